@@ -86,6 +86,7 @@ static void cast(struct device *device, const struct agent_action *action)
                                      .poll = action->poll,
                                      .ring_id = action->ring_id,
                                      .until_ms = action->until_ms,
+                                     .next_ring_until_ms = action->next_ring_until_ms,
                                      .poll_ms = device->config.agent.timing.poll_ms,
                                      .device_timeout_ms = device->config.agent.timing.device_timeout_ms};
 
@@ -146,7 +147,7 @@ static void carry_out(struct device *device, const struct agent_action *action)
         heuristics_run(device->heuristics, action->run, action->sequence, action->timeout_ms);
         return;
     case AGENT_ACT_STORE:
-        require(state_file_write(&device->state, &action->stored));
+        require(state_file_write(&device->state, action->stored));
         return;
     case AGENT_ACT_JOIN:
         group_join(&device->group, device->loop, step, device);
@@ -447,10 +448,10 @@ static void shut_down(void *context)
         qb_loop_stop(device->loop);
 }
 
-const char *device_confirm_off(struct device *device, uint32_t node_id)
+const char *device_confirm_off(struct device *device, const struct agent_confirm_off *request)
 {
-    struct agent_event event = {.type = AGENT_EV_CONFIRM_OFF, .u.confirm_off.node_id = node_id};
-    const char *refusal = agent_check_confirm_off(device->agent, node_id);
+    struct agent_event event = {.type = AGENT_EV_CONFIRM_OFF, .u.confirm_off = *request};
+    const char *refusal = agent_check_confirm_off(device->agent, request);
 
     if (refusal == NULL)
         step(device, &event);
@@ -499,8 +500,11 @@ static void reload(void *context)
 static void on_tick(void *context)
 {
     struct device *device = context;
+    uint32_t watched = agent_watched_node(device->agent);
 
     report_host(device);
+    if (watched != 0 && core_device_votes(device->core, watched))
+        step(device, &(struct agent_event){.type = AGENT_EV_PEER_VOTES});
     if (device->credentials != NULL && credentials_are_old(device->settings, &device->files))
         reload(device);
 }

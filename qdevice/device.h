@@ -85,7 +85,7 @@ enum agent_cast device_carried_out(const struct device *device, const struct age
 void device_get_status(const struct device *device, struct agent_status *status);
 
 /* Ends the promise to this node. Returns why that was refused, or NULL. */
-const char *device_confirm_off(struct device *device, uint32_t node_id);
+const char *device_confirm_off(struct device *device, const struct agent_confirm_off *request);
 
 /*
  * Runs the device until it is stopped or fails. Returns the exit status. `commands` are those of the control

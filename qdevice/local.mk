@@ -8,6 +8,7 @@ libqdevice_logic_a_SOURCES = \
 	qdevice/logic/agent.c \
 	qdevice/logic/cause.c \
 	qdevice/logic/command_line.c \
+	qdevice/logic/confirm_off.c \
 	qdevice/logic/conversation.c \
 	qdevice/logic/device_config.c \
 	qdevice/logic/election.c \

@@ -28,34 +28,13 @@ static void on_status(void *context, const struct control_request *request, stru
         status_text(device, control_request_is(request, 1, "verbose"), &reply->body);
 }
 
-/* "confirm-off node ID" */
-static void on_confirm_off(void *context, const struct control_request *request, struct control_reply *reply)
-{
-    struct device *device = context;
-    struct agent_status status;
-    uint64_t node_id;
-
-    if (request->word_count < 3 || !control_request_is(request, 1, "node") ||
-        !text_parse_number(request->words[2], 1, UINT32_MAX, &node_id)) {
-        reply->error = "A node ID is required";
-        return;
-    }
-    reply->error = device->configured ? device_confirm_off(device, (uint32_t)node_id) : NO_CORE;
-    if (reply->error != NULL)
-        return;
-    device_get_status(device, &status);
-    text_append(&reply->body, "The promise to node %u has ended.\n", (uint32_t)node_id);
-    if (status.link != AGENT_READY)
-        text_append(&reply->body,
-                    "This node still needs the arbiter's vote, and cannot reach the arbiter.\n");
-}
-
-/* The disk is written in the background, so the tool asks this until the answer is no longer "pending". */
-static void on_promise_erased(void *context, const struct control_request *request,
-                              struct control_reply *reply)
+/* The arbiter and the disk answer later, so the caller repeats this request while the answer is "pending". */
+static void on_confirm_off_result(void *context, const struct control_request *request,
+                                  struct control_reply *reply)
 {
     const struct device *device = context;
     struct agent_status status;
+    bool is_erasing;
 
     (void)request;
     if (!device->configured) {
@@ -63,19 +42,44 @@ static void on_promise_erased(void *context, const struct control_request *reque
         return;
     }
     device_get_status(device, &status);
-    if (status.store_failed)
-        reply->error = "The change cannot be written to disk, so the promise returns if the device restarts. "
-                       "The device's log says why";
+    is_erasing = !status.promised && status.stored.promise != 0;
+    if (status.off_outcome == AGENT_OFF_RUNNING)
+        reply->error =
+            "That node is not off: the arbiter is in contact with it, or with a member of its ring";
+    else if (status.off_outcome == AGENT_OFF_UNANSWERED)
+        reply->error = "The arbiter did not answer, or the members have changed. Try again";
+    else if (is_erasing && status.store_failed)
+        reply->error =
+            "The promise has ended, but that cannot be written to disk, so it returns if the device "
+            "restarts. The device's log says why";
     else
-        text_append(&reply->body, "%s\n", status.stored.promise == 0 ? "yes" : "pending");
+        text_append(&reply->body, "%s\n",
+                    is_erasing || status.off_outcome == AGENT_OFF_PENDING ? "pending" : "done");
+}
+
+/* "confirm-off [force] ID..." */
+static void on_confirm_off(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    struct agent_confirm_off off = {.force = control_request_is(request, 1, "force")};
+    struct device *device = context;
+    bool ok = request->word_count < CONTROL_WORDS_MAX; /* otherwise some may have been dropped */
+
+    for (size_t i = off.force ? 2 : 1; i < request->word_count && ok; i++)
+        ok = text_parse_number(request->words[i], 1, UINT32_MAX, &off.nodes.values[off.nodes.count++]);
+    if (!ok || off.nodes.count == 0)
+        reply->error = "Between 1 and 29 node IDs are required";
+    else
+        reply->error = device->configured ? device_confirm_off(device, &off) : NO_CORE;
+    if (reply->error == NULL)
+        on_confirm_off_result(context, request, reply);
 }
 
 static int run(void)
 {
     static const struct control_command commands[] = {
         {"status", on_status, "Can't get QDevice status"},
-        {"confirm-off", on_confirm_off, "Cannot end the promise"},
-        {"promise-erased", on_promise_erased, "Can't get QDevice status"},
+        {"confirm-off", on_confirm_off, "Cannot confirm that"},
+        {"confirm-off-result", on_confirm_off_result, "Can't get QDevice status"},
         {"shutdown", control_on_shutdown, "Can't shut down"},
     };
 

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/hash.h"
@@ -14,32 +15,49 @@
 #include "common/os/file.h"
 
 #define FILE_NAME "state"
-#define FILE_SIZE_MAX 128
+#define FILE_SIZE_MAX 1024
+#define NUMBERS_SIZE (WIRE_NUMBERS_MAX * 17 + 1)
 
-/* The last line is a hash of the others. Returns the size. */
+/* The last line is a hash of the others. The lines after the promise are left out if they say nothing. */
 static size_t encode(const struct agent_stored *stored, char text[FILE_SIZE_MAX])
 {
+    char ended[NUMBERS_SIZE] = "";
     size_t size =
         (size_t)snprintf(text, FILE_SIZE_MAX,
                          "quorate-device 1\nagreement %016" PRIx64 " %" PRIu32 "\npromise %016" PRIx64 "\n",
                          stored->agreement.id, stored->agreement.seconds, stored->promise);
 
+    for (size_t i = 0; i < stored->ended.count; i++)
+        snprintf(ended + 17 * i, sizeof(ended) - 17 * i, " %016" PRIx64, stored->ended.values[i]);
+    if (stored->promised_to != 0 || stored->agreement.common_s != 0 || stored->lease_number != 0 ||
+        stored->ended.count > 0)
+        size +=
+            (size_t)snprintf(text + size, FILE_SIZE_MAX - size,
+                             "to %" PRIu32 "\ncommon %" PRIu32 "\nlease %016" PRIx64 "\nended%s\n",
+                             stored->promised_to, stored->agreement.common_s, stored->lease_number, ended);
     return size + (size_t)snprintf(text + size, FILE_SIZE_MAX - size, "end %08" PRIx32 "\n",
                                    hash_bytes_32(text, size));
 }
 
-/* Accepts only what encode() writes, byte for byte. */
+/* Accepts only what encode() writes, byte for byte. *stored must be zero. */
 static bool decode(const struct q_buf *bytes, struct agent_stored *stored)
 {
-    char text[FILE_SIZE_MAX + 1], again[FILE_SIZE_MAX];
+    char text[FILE_SIZE_MAX + 1], again[FILE_SIZE_MAX], *next;
+    int used = 0;
 
     if (bytes->size == 0)
         return false;
     memcpy(text, q_buf_bytes(bytes), bytes->size);
     text[bytes->size] = '\0';
-    return sscanf(text, "quorate-device 1 agreement %16" SCNx64 " %10" SCNu32 " promise %16" SCNx64,
-                  &stored->agreement.id, &stored->agreement.seconds, &stored->promise) == 3 &&
-           encode(stored, again) == bytes->size && memcmp(text, again, bytes->size) == 0;
+    if (sscanf(text,
+               "quorate-device 1 agreement %16" SCNx64 " %10" SCNu32 " promise %16" SCNx64 " to %10" SCNu32
+               " common %10" SCNu32 " lease %16" SCNx64 " ended%n",
+               &stored->agreement.id, &stored->agreement.seconds, &stored->promise, &stored->promised_to,
+               &stored->agreement.common_s, &stored->lease_number, &used) < 3)
+        return false;
+    for (next = text + used; *next == ' ' && stored->ended.count < WIRE_NUMBERS_MAX;)
+        stored->ended.values[stored->ended.count++] = strtoull(next, &next, 16);
+    return encode(stored, again) == bytes->size && memcmp(text, again, bytes->size) == 0;
 }
 
 void state_file_read(const struct state_file *file, struct agent_event *event)
@@ -66,7 +84,7 @@ void state_file_read(const struct state_file *file, struct agent_event *event)
         condition_set(
             "state_file", LOG_ERR,
             "Cannot read %s: %s. This node may have to wait for the vote while it is alone. The file is "
-            "replaced once both nodes and the arbiter are connected",
+            "replaced once all nodes and the arbiter are connected",
             path, problem);
 }
 

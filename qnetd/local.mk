@@ -12,6 +12,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/arbiter.c \
 	qnetd/logic/arrival.c \
 	qnetd/logic/clusters.c \
+	qnetd/logic/confirm_off.c \
 	qnetd/logic/delivery.c \
 	qnetd/logic/durable.c \
 	qnetd/logic/emit.c \

@@ -29,6 +29,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/outlook.c \
 	quorate/logic/plan.c \
 	quorate/logic/redact.c \
+	quorate/logic/rescue.c \
 	quorate/logic/restore_plan.c \
 	quorate/logic/rollout.c \
 	quorate/logic/screen.c \
@@ -66,6 +67,7 @@ quorate_on_nodes = \
 	quorate/setup/conf_file.c \
 	quorate/setup/describe.c \
 	quorate/setup/enrol.c \
+	quorate/setup/confirm_off.c \
 	quorate/setup/node.c \
 	quorate/setup/peers.c
 quorate_anywhere = \

@@ -269,6 +269,13 @@ static int run_set(const struct call *call)
     return conclude_change(setup_set(&call->setup, call->words[1], call->words[2], &why), &why);
 }
 
+static int run_confirm_off(const struct call *call)
+{
+    struct q_failure why;
+
+    return conclude_change(setup_confirm_off(&call->setup, call->words + 1, &why), &why);
+}
+
 static int run_cancel(const struct call *call)
 {
     struct q_failure why;
@@ -375,6 +382,12 @@ static const struct command commands[] = {
               "    algorithm        ffsplit or lms\n"
               "    tie_breaker      a node, lowest or highest\n"
               "    without_arbiter  a number of seconds, or always\n\n" ON_EVERY_NODE},
+    {"confirm-off", "NODE...", "these nodes are switched off: get quorum without them", run_confirm_off,
+     1, FACTS_NODES_MAX,
+     .options = {{"--yes", "do not ask whether they are really off"},
+                 {"--force", "like --yes, and force quorum if the arbiter is dead too"}},
+     .notes = "If one of them is running, this causes split brain.\n"
+              "Exit status: 0 done, 3 failed, 4 confirmed but still without quorum."},
     {"cancel", "", "call off a join, leave or set that waits here", run_cancel, 0, 0,
      .options = {{"--force", "forget an unfinished change that you have repaired by hand"}}},
 

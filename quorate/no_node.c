@@ -58,6 +58,14 @@ enum q_err setup_set(const struct setup_options *options, const char *key, const
     return refuse(why);
 }
 
+enum q_err setup_confirm_off(const struct setup_options *options, const char *const *nodes,
+                             struct q_failure *why)
+{
+    (void)options;
+    (void)nodes;
+    return refuse(why);
+}
+
 enum q_err setup_cancel(const struct setup_options *options, struct q_failure *why)
 {
     (void)options;

@@ -21,9 +21,9 @@ endif
 soak-sim: test-build ## 100,000 seeds of the whole stack (SEEDS=...): 10 minutes
 	@$(QSIM) --seeds $(SEEDS)
 
-soak-pairs: test-build ## as many of two nodes that lose their arbiter for minutes: 8 minutes
-	@$(QSIM) --pairs --seeds $(SEEDS)
-	@$(QSIM) --pairs --several --seeds $$(($(SEEDS) / 10))
+soak-halves: test-build ## as many of even clusters that lose their arbiter for minutes: 20 minutes
+	@$(QSIM) --halves --seeds $(SEEDS)
+	@$(QSIM) --halves --several --seeds $$(($(SEEDS) / 10))
 
 soak-several: test-build ## as many with several arbiters that share a store: 13 minutes
 	@$(QSIM) --several --seeds $(SEEDS)

@@ -3,8 +3,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "common/base/text.h"
 #include "common/control/request.h"
@@ -16,9 +14,6 @@ void control_tool_init(struct control_tool *tool, const struct option_row *own, 
         {TOOL_SHUTDOWN, "shutdown", .select = &tool->operation},
         {TOOL_WATCH, "watch", .select = &tool->operation, .is_optional = true,
          OPTION_SECONDS(&tool->watch_interval_ms)},
-        {TOOL_CONFIRM_OFF, "confirm-off", .select = &tool->operation, .number32 = &tool->off_node_id,
-         .min = 1, .expected = "is not a node ID"},
-        {0, "yes", .flag = &tool->yes},
         {'h', .select = &tool->operation, .ends = true},
         {'v', "verbose", .flag = &tool->verbose},
         {'p', "socket", .text = &tool->socket_path},
@@ -82,40 +77,4 @@ enum tool_exit control_tool_explain(const struct control_tool *tool, const struc
         return TOOL_EXIT_UNREACHABLE;
     }
     return TOOL_EXIT_INTERNAL;
-}
-
-static bool user_agrees(const struct control_tool *tool)
-{
-    char line[16];
-
-    if (!isatty(STDIN_FILENO)) {
-        fprintf(stderr, "%s: --confirm-off asks for confirmation. Run it in a terminal, or add --yes\n",
-                tool->program.name);
-        return false;
-    }
-    fprintf(stderr,
-            "If node %u is still running, this causes split brain and can destroy data.\n"
-            "Is node %u switched off or fenced? Type yes to continue: ",
-            tool->off_node_id, tool->off_node_id);
-    if (fgets(line, sizeof(line), stdin) != NULL && strcmp(line, "yes\n") == 0)
-        return true;
-    fprintf(stderr, "Nothing was changed.\n");
-    return false;
-}
-
-enum tool_exit control_tool_confirm_off(const struct control_tool *tool)
-{
-    struct control_answer answer;
-    enum tool_exit status;
-    char words[64];
-
-    if (!tool->yes && !user_agrees(tool))
-        return TOOL_EXIT_USAGE;
-    snprintf(words, sizeof(words), "confirm-off node %u", tool->off_node_id);
-    control_tool_ask(tool, words, false, &answer);
-    status = control_tool_explain(tool, &answer);
-    if (answer.outcome == CONTROL_OK)
-        fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
-    control_answer_fini(&answer);
-    return status;
 }

@@ -18,13 +18,7 @@ enum tool_exit {
 };
 
 /* Operations of both tools. Each tool's own are letters, or begin at TOOL_OPERATION_END. */
-enum {
-    TOOL_STATUS = 's',
-    TOOL_SHUTDOWN = 'H',
-    TOOL_WATCH = OPTION_LONG,
-    TOOL_CONFIRM_OFF,
-    TOOL_OPERATION_END
-};
+enum { TOOL_STATUS = 's', TOOL_SHUTDOWN = 'H', TOOL_WATCH = OPTION_LONG, TOOL_OPERATION_END };
 
 struct control_tool {
     /* Preset by the tool. */
@@ -38,8 +32,6 @@ struct control_tool {
     const char *cluster; /* NULL: all */
     uint32_t timeout_ms;
     uint32_t watch_interval_ms;
-    uint32_t off_node_id; /* --confirm-off */
-    bool yes;             /* do not ask */
 };
 
 /* Reads the shared options and the tool's own (may be NULL); may exit, like options_read. */
@@ -51,11 +43,5 @@ void control_tool_ask(const struct control_tool *tool, const char *words, bool v
 
 /* Explains on stderr an answer other than CONTROL_OK; returns the exit status for it. */
 enum tool_exit control_tool_explain(const struct control_tool *tool, const struct control_answer *answer);
-
-/*
- * --confirm-off: asks the user unless --yes was given, sends "confirm-off node ID" and prints the answer.
- * Returns the exit status; TOOL_EXIT_USAGE if the user did not agree, or could not be asked.
- */
-enum tool_exit control_tool_confirm_off(const struct control_tool *tool);
 
 #endif

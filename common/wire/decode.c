@@ -198,7 +198,8 @@ static bool decode_body(struct tlv_cursor cursor, struct values *values, struct 
 
 static struct wire_agreement agreement_at(const uint8_t *bytes)
 {
-    return (struct wire_agreement){big_endian(bytes, 8), (uint32_t)big_endian(bytes + 8, 4)};
+    return (struct wire_agreement){big_endian(bytes, 8), (uint32_t)big_endian(bytes + 8, 4),
+                                   (uint32_t)big_endian(bytes + 12, 4)};
 }
 
 static struct wire_agreement agreement(const struct values *values)
@@ -216,19 +217,32 @@ static struct wire_device_state device_state(const struct values *values)
         return (struct wire_device_state){0};
     }
     return (struct wire_device_state){.stored = agreement_at(value.data),
-                                      .setting_s = (uint32_t)big_endian(value.data + 12, 4),
-                                      .device_timeout_ms = (uint32_t)big_endian(value.data + 16, 4),
-                                      .extended_s = (uint32_t)big_endian(value.data + 20, 4),
-                                      .claim = value.data[24] & WIRE_STATE_CLAIM_MASK,
-                                      .promised = (value.data[24] & WIRE_STATE_PROMISED) != 0,
-                                      .elected = (value.data[24] & WIRE_STATE_ELECTED) != 0};
+                                      .setting_s = (uint32_t)big_endian(value.data + 16, 4),
+                                      .device_timeout_ms = (uint32_t)big_endian(value.data + 20, 4),
+                                      .extended_s = (uint32_t)big_endian(value.data + 24, 4),
+                                      .extended_number = big_endian(value.data + 28, 8),
+                                      .claim = value.data[36] & WIRE_STATE_CLAIM_MASK,
+                                      .promised = (value.data[36] & WIRE_STATE_PROMISED) != 0,
+                                      .elected = (value.data[36] & WIRE_STATE_ELECTED) != 0};
 }
 
 static struct wire_extended extended(const struct values *values)
 {
-    uint64_t both = number(values, WIRE_SLOT_EXTENDED);
+    const uint8_t *data = view(values, WIRE_SLOT_EXTENDED).data;
 
-    return (struct wire_extended){(uint32_t)(both >> 32), (uint32_t)both};
+    if (data == NULL) {
+        return (struct wire_extended){0};
+    }
+    return (struct wire_extended){(uint32_t)big_endian(data, 4), (uint32_t)big_endian(data + 4, 4),
+                                  big_endian(data + 8, 8)};
+}
+
+static void fill_numbers(struct wire_numbers *out, struct wire_bytes value)
+{
+    out->count = (uint32_t)(value.size / 8);
+    for (size_t i = 0; i < out->count; i++) {
+        out->values[i] = big_endian(value.data + 8 * i, 8);
+    }
 }
 
 static struct wire_weight weight(const struct values *values)
@@ -282,8 +296,10 @@ static void fill_init_reply(struct wire_init_reply *out, const struct values *va
 
 static void fill_set_option(struct wire_set_option *out, const struct values *values)
 {
+    memset(out, 0, sizeof(*out)); /* too large for clear() */
     out->heartbeat_ms = number32(values, WIRE_TLV_HEARTBEAT_INTERVAL);
     out->keep_active_partition = number(values, WIRE_TLV_KEEP_ACTIVE_PARTITION) != 0;
+    fill_numbers(&out->off, view(values, WIRE_SLOT_OFF));
 }
 
 /* The node infos are there already. */
@@ -331,6 +347,7 @@ static void fill(struct wire_message *out, const struct values *values)
         fill_set_option(&out->u.set_option, values);
         out->u.set_option.state = device_state(values);
         out->u.set_option.weight = weight(values);
+        fill_numbers(&out->u.set_option.ended, view(values, WIRE_SLOT_ENDED));
         break;
     case WIRE_SET_OPTION_REPLY:
         fill_set_option(&out->u.set_option, values);
@@ -371,7 +388,7 @@ static void fill(struct wire_message *out, const struct values *values)
 /* Zeroes all fields but the array of nodes, whose 33 KB would cost more than decoding an echo. */
 static void clear(struct wire_message *out)
 {
-    enum { FIELDS_SIZE = 144 };
+    enum { FIELDS_SIZE = 160 };
 
     _Static_assert(sizeof(struct wire_init) <= FIELDS_SIZE, "INIT is not cleared");
     _Static_assert(sizeof(struct wire_init_reply) <= FIELDS_SIZE, "INIT_REPLY is not cleared");

@@ -81,12 +81,21 @@ static void append_agreement(struct q_buf *buf, struct wire_agreement agreement)
 {
     q_buf_append_u64(buf, agreement.id);
     q_buf_append_u32(buf, agreement.seconds);
+    q_buf_append_u32(buf, agreement.common_s);
 }
 
 static void append_extended(struct q_buf *buf, struct wire_extended extended)
 {
     q_buf_append_u32(buf, extended.node_id);
     q_buf_append_u32(buf, extended.seconds);
+    q_buf_append_u64(buf, extended.number);
+}
+
+static void append_numbers(struct q_buf *buf, const struct wire_numbers *numbers)
+{
+    for (uint32_t i = 0; i < numbers->count; i++) {
+        q_buf_append_u64(buf, numbers->values[i]);
+    }
 }
 
 static void append_device_state(struct q_buf *buf, const struct wire_device_state *state)
@@ -95,6 +104,7 @@ static void append_device_state(struct q_buf *buf, const struct wire_device_stat
     q_buf_append_u32(buf, state->setting_s);
     q_buf_append_u32(buf, state->device_timeout_ms);
     q_buf_append_u32(buf, state->extended_s);
+    q_buf_append_u64(buf, state->extended_number);
     q_buf_append_u8(buf, (uint8_t)((state->claim & WIRE_STATE_CLAIM_MASK) |
                                    (state->promised ? WIRE_STATE_PROMISED : 0) |
                                    (state->elected ? WIRE_STATE_ELECTED : 0)));
@@ -116,6 +126,12 @@ static void append_set_option(struct q_buf *buf, const struct wire_set_option *o
         break;
     case WIRE_SLOT_DEVICE_STATE:
         append_device_state(buf, &option->state);
+        break;
+    case WIRE_SLOT_ENDED:
+        append_numbers(buf, &option->ended);
+        break;
+    case WIRE_SLOT_OFF:
+        append_numbers(buf, &option->off);
         break;
     case WIRE_SLOT_WEIGHT:
         append_weight(buf, option->weight);

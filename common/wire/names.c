@@ -1,7 +1,33 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <stdio.h>
+#include <string.h>
 
 #include "common/wire/wire.h"
+
+bool wire_agreement_equal(struct wire_agreement a, struct wire_agreement b)
+{
+    return a.id == b.id && a.seconds == b.seconds && a.common_s == b.common_s;
+}
+
+bool wire_numbers_equal(const struct wire_numbers *a, const struct wire_numbers *b)
+{
+    return a->count == b->count && memcmp(a->values, b->values, a->count * sizeof(a->values[0])) == 0;
+}
+
+bool wire_numbers_have(const struct wire_numbers *numbers, uint64_t value)
+{
+    for (uint32_t i = 0; i < numbers->count && value != 0; i++) {
+        if (numbers->values[i] == value) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool wire_has_halves(enum wire_algorithm algorithm, uint32_t node_count)
+{
+    return node_count == 2 || (algorithm == WIRE_ALGORITHM_FFSPLIT && node_count > 0 && node_count % 2 == 0);
+}
 
 bool wire_ring_id_equal(struct wire_ring_id a, struct wire_ring_id b)
 {

@@ -48,9 +48,11 @@ const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT] = {
     [WIRE_SLOT_INSTANCE] = EXACT(8),
     [WIRE_SLOT_GROUP] = EXACT(8),
     [WIRE_SLOT_CAN_WAIT] = EXACT(0),
-    [WIRE_SLOT_DEVICE_STATE] = EXACT(25),
-    [WIRE_SLOT_AGREEMENT] = EXACT(12),
-    [WIRE_SLOT_EXTENDED] = EXACT(8),
+    [WIRE_SLOT_DEVICE_STATE] = EXACT(37),
+    [WIRE_SLOT_AGREEMENT] = EXACT(16),
+    [WIRE_SLOT_EXTENDED] = EXACT(16),
+    [WIRE_SLOT_ENDED] = {.length = WIRE_LENGTH_NUMBERS},
+    [WIRE_SLOT_OFF] = {.length = WIRE_LENGTH_NUMBERS},
     [WIRE_SLOT_NODE_NAME] = {.length = WIRE_LENGTH_UP_TO, .size = WIRE_NODE_NAME_SIZE_MAX},
     [WIRE_SLOT_FIELDS] = {.length = WIRE_LENGTH_ANY},
     [WIRE_SLOT_WEIGHT] = EXACT(8),
@@ -65,7 +67,8 @@ uint16_t wire_slot_tlv(uint32_t slot)
         [WIRE_SLOT_CAN_WAIT] = WIRE_TLV_CAN_WAIT,   [WIRE_SLOT_DEVICE_STATE] = WIRE_TLV_DEVICE_STATE,
         [WIRE_SLOT_AGREEMENT] = WIRE_TLV_AGREEMENT, [WIRE_SLOT_EXTENDED] = WIRE_TLV_EXTENDED,
         [WIRE_SLOT_NODE_NAME] = WIRE_TLV_NODE_NAME, [WIRE_SLOT_FIELDS] = WIRE_TLV_FIELDS,
-        [WIRE_SLOT_WEIGHT] = WIRE_TLV_WEIGHT,       [WIRE_SLOT_WEIGHTS] = WIRE_TLV_WEIGHTS};
+        [WIRE_SLOT_WEIGHT] = WIRE_TLV_WEIGHT,       [WIRE_SLOT_WEIGHTS] = WIRE_TLV_WEIGHTS,
+        [WIRE_SLOT_ENDED] = WIRE_TLV_ENDED,         [WIRE_SLOT_OFF] = WIRE_TLV_OFF};
 
     return slot < WIRE_TLV_COUNT ? (uint16_t)slot : extensions[slot];
 }
@@ -86,10 +89,11 @@ const uint8_t wire_tlv_order[WIRE_TYPE_COUNT][WIRE_ORDER_MAX] = {
                          WIRE_TLV_SUPPORTED_DECISION_ALGORITHMS, WIRE_SLOT_LEASE, WIRE_SLOT_GROUP, END},
     [WIRE_SERVER_ERROR] = {SEQ, WIRE_TLV_REPLY_ERROR_CODE, END},
     [WIRE_SET_OPTION] = {SEQ, WIRE_TLV_HEARTBEAT_INTERVAL, WIRE_TLV_KEEP_ACTIVE_PARTITION,
-                         WIRE_SLOT_DEVICE_STATE, WIRE_SLOT_WEIGHT, WIRE_SLOT_FIELDS, END},
+                         WIRE_SLOT_DEVICE_STATE, WIRE_SLOT_ENDED, WIRE_SLOT_OFF, WIRE_SLOT_WEIGHT,
+                         WIRE_SLOT_FIELDS, END},
     [WIRE_SET_OPTION_REPLY] = {SEQ, WIRE_TLV_HEARTBEAT_INTERVAL, WIRE_TLV_KEEP_ACTIVE_PARTITION,
-                               WIRE_SLOT_AGREEMENT, WIRE_SLOT_EXTENDED, WIRE_SLOT_FIELDS, WIRE_SLOT_WEIGHTS,
-                               END},
+                               WIRE_SLOT_AGREEMENT, WIRE_SLOT_EXTENDED, WIRE_SLOT_OFF, WIRE_SLOT_FIELDS,
+                               WIRE_SLOT_WEIGHTS, END},
     [WIRE_ECHO_REQUEST] = {SEQ, END},
     [WIRE_ECHO_REPLY] = {SEQ, END},
     [WIRE_NODE_LIST] = {SEQ, WIRE_TLV_NODE_LIST_TYPE, WIRE_TLV_RING_ID, WIRE_TLV_CONFIG_VERSION,
@@ -177,6 +181,8 @@ static bool length_is_valid(const struct wire_tlv_rule *rule, size_t size)
         return size == rule->size;
     case WIRE_LENGTH_PAIRS:
         return size % 2 == 0;
+    case WIRE_LENGTH_NUMBERS:
+        return size % 8 == 0 && size / 8 <= WIRE_NUMBERS_MAX;
     case WIRE_LENGTH_UP_TO:
         return size <= rule->size;
     case WIRE_LENGTH_NESTED:

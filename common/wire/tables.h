@@ -27,7 +27,9 @@
 #define WIRE_SLOT_FIELDS 33
 #define WIRE_SLOT_WEIGHT 34
 #define WIRE_SLOT_WEIGHTS 35
-#define WIRE_SLOT_COUNT 36
+#define WIRE_SLOT_ENDED 36
+#define WIRE_SLOT_OFF 37
+#define WIRE_SLOT_COUNT 38
 #define WIRE_SLOT_NONE UINT32_MAX
 
 #define WIRE_WEIGHTS_ENTRY_SIZE 12
@@ -39,11 +41,12 @@
 
 /* Which lengths a value may have. */
 enum wire_length {
-    WIRE_LENGTH_ANY,   /* 0..65535 */
-    WIRE_LENGTH_EXACT, /* exactly `size` */
-    WIRE_LENGTH_PAIRS, /* a multiple of 2, 0 included */
-    WIRE_LENGTH_UP_TO, /* at most `size` */
-    WIRE_LENGTH_NESTED /* a non-empty list of TLVs, checked by the decoder */
+    WIRE_LENGTH_ANY,     /* 0..65535 */
+    WIRE_LENGTH_EXACT,   /* exactly `size` */
+    WIRE_LENGTH_PAIRS,   /* a multiple of 2, 0 included */
+    WIRE_LENGTH_NUMBERS, /* a multiple of 8, for at most WIRE_NUMBERS_MAX numbers */
+    WIRE_LENGTH_UP_TO,   /* at most `size` */
+    WIRE_LENGTH_NESTED   /* a non-empty list of TLVs, checked by the decoder */
 };
 
 struct wire_tlv_rule {

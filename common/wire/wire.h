@@ -85,15 +85,18 @@ enum wire_tlv {
      *        their records, and each honours the grants of the others.
      * CAN_WAIT empty, in PREINIT: this node's quorum does not depend on the vote now, so the arbiter may
      *        serve the TLS handshakes of others first.
-     * DEVICE_STATE struct wire_device_state as u64 agreement ID, u32 agreed seconds, u32 setting_s,
-     *        u32 device_timeout_ms, u32 extended_s, u8 flags (bits 0 and 1: claim; 2: promised; 3: elected).
-     *        In INIT, and in SET_OPTION whenever it has changed.
-     * AGREEMENT u64 ID, u32 seconds, in a SET_OPTION_REPLY that answers no request: the device is to store
-     *        this on disk and then report it in DEVICE_STATE.
-     * EXTENDED u32 node ID, u32 seconds, in VOTE_INFO. With ACK: the node is granted an extended lease of
-     *        that length. With NACK: the extended lease of another node is in the way for that long. Any
-     *        other VOTE_INFO ends the receiver's extended lease. In a SET_OPTION_REPLY that answers no
-     *        request, for status only: the node would be granted this if it were left alone.
+     * AGREEMENT struct wire_agreement as u64, u32, u32, in a SET_OPTION_REPLY that answers no request: the
+     *        device is to store this on disk and then report it in DEVICE_STATE.
+     * DEVICE_STATE struct wire_device_state as the agreement, u32 setting_s, u32 device_timeout_ms,
+     *        u32 extended_s, u64 extended_number, u8 flags (bits 0 and 1: claim; 2: promised; 3: elected).
+     *        In INIT, and in SET_OPTION whenever it has changed. (0x5106 was its form without numbers.)
+     * EXTENDED u32 node ID, u32 seconds, u64 number, in VOTE_INFO. With ACK: the node is granted an extended
+     *        lease of that length. With NACK: the extended lease of another node is in the way for that long.
+     *        Any other VOTE_INFO ends the receiver's extended lease. In a SET_OPTION_REPLY that answers no
+     *        request, for status only: the node would be granted this if its half were left alone.
+     * ENDED  u64 each, in SET_OPTION: the extended leases with these numbers have ended for good.
+     * OFF    u64 each. In SET_OPTION: an administrator says that these nodes are off. In the reply: those of
+     *        them that are running. If there are any, nothing was changed.
      * NODE_NAME text, at most WIRE_NODE_NAME_SIZE_MAX bytes, in INIT, for status only: what corosync.conf
      *        calls the node.
      * WEIGHT u64, what the node's services weigh; above WIRE_WEIGHT_MAX: unknown. In a membership list, the
@@ -106,10 +109,12 @@ enum wire_tlv {
     WIRE_TLV_INSTANCE = 0x5103,
     WIRE_TLV_GROUP = 0x5104,
     WIRE_TLV_CAN_WAIT = 0x5105,
-    WIRE_TLV_DEVICE_STATE = 0x5106,
     WIRE_TLV_AGREEMENT = 0x5107,
     WIRE_TLV_EXTENDED = 0x5108,
     WIRE_TLV_NODE_NAME = 0x5109,
+    WIRE_TLV_DEVICE_STATE = 0x510a,
+    WIRE_TLV_ENDED = 0x510b,
+    WIRE_TLV_OFF = 0x510c,
     WIRE_TLV_WEIGHT = 0x5110,
     WIRE_TLV_WEIGHTS = 0x5111,
     WIRE_TLV_FIELDS = 0x5118
@@ -130,6 +135,8 @@ enum wire_tlv {
 #define WIRE_HAS_FIELDS (UINT64_C(1) << 33)
 #define WIRE_HAS_WEIGHT (UINT64_C(1) << 34)
 #define WIRE_HAS_WEIGHTS (UINT64_C(1) << 35)
+#define WIRE_HAS_ENDED (UINT64_C(1) << 36)
+#define WIRE_HAS_OFF (UINT64_C(1) << 37)
 
 enum wire_tls_supported { WIRE_TLS_UNSUPPORTED = 0, WIRE_TLS_SUPPORTED = 1, WIRE_TLS_REQUIRED = 2 };
 enum wire_algorithm {
@@ -220,8 +227,9 @@ struct wire_lease {
 
 /* What the nodes of a cluster have agreed to (docs/design/safety.md, "The extended lease"). */
 struct wire_agreement {
-    uint64_t id;      /* random; 0: none */
-    uint32_t seconds; /* no node holds a longer extended lease */
+    uint64_t id;       /* random; 0: none */
+    uint32_t seconds;  /* no node holds a longer extended lease */
+    uint32_t common_s; /* every node has stored at least this many seconds */
 };
 
 /* How a connecting device stands to the vote. */
@@ -229,7 +237,7 @@ enum wire_claim {
     WIRE_CLAIM_NONE = 0,
     WIRE_CLAIM_LAST_HOLDER =
         1,                     /* its lease still runs, or its last verdict was an ACK for its present ring */
-    WIRE_CLAIM_SOLE_HOLDER = 2 /* it is casting YES now, in a two-node cluster, without the other node */
+    WIRE_CLAIM_SOLE_HOLDER = 2 /* it is casting YES now, in a ring of exactly half of the nodes */
 };
 
 struct wire_device_state {
@@ -237,6 +245,7 @@ struct wire_device_state {
     uint32_t setting_s;           /* quorum.device.net.without_arbiter */
     uint32_t device_timeout_ms;   /* quorum.device.timeout */
     uint32_t extended_s;          /* INIT only: the whole length of the extended lease it holds; 0: none */
+    uint64_t extended_number;     /* INIT only: of that lease */
     uint8_t claim;                /* INIT only: enum wire_claim */
     bool promised;                /* pre-election: it casts NO in any ring without the other node */
     bool elected;                 /* pre-election: it casts YES whatever the arbiter says */
@@ -245,6 +254,14 @@ struct wire_device_state {
 struct wire_extended {
     uint32_t node_id;
     uint32_t seconds;
+    uint64_t number; /* unique; 0: the arbiter has lost its records, and only assumes this lease */
+};
+
+#define WIRE_NUMBERS_MAX 32
+
+struct wire_numbers {
+    uint32_t count;
+    uint64_t values[WIRE_NUMBERS_MAX];
 };
 
 /* The sum over WIRE_NODES_MAX nodes fits an int64_t. */
@@ -310,6 +327,8 @@ struct wire_set_option { /* also SET_OPTION_REPLY; which fields are there is tol
     struct wire_extended extended;   /* SET_OPTION_REPLY, WIRE_HAS_EXTENDED */
     struct wire_weight weight;       /* SET_OPTION, WIRE_HAS_WEIGHT */
     struct wire_weights weights;     /* SET_OPTION_REPLY, WIRE_HAS_WEIGHTS */
+    struct wire_numbers ended;       /* SET_OPTION, WIRE_HAS_ENDED */
+    struct wire_numbers off;         /* WIRE_HAS_OFF */
 };
 struct wire_node_list {
     enum wire_node_list_type list_type;
@@ -391,6 +410,11 @@ static inline bool wire_has(const struct wire_message *message, enum wire_tlv tl
 
 bool wire_ring_id_equal(struct wire_ring_id a, struct wire_ring_id b);
 bool wire_tie_breaker_equal(struct wire_tie_breaker a, struct wire_tie_breaker b);
+bool wire_agreement_equal(struct wire_agreement a, struct wire_agreement b);
+bool wire_numbers_equal(const struct wire_numbers *a, const struct wire_numbers *b);
+bool wire_numbers_have(const struct wire_numbers *numbers, uint64_t value); /* false for 0 */
+/* Whether the vote only ever decides between two exact halves. Only such clusters get extended leases. */
+bool wire_has_halves(enum wire_algorithm algorithm, uint32_t node_count);
 bool wire_type_is_known(uint32_t type);
 bool wire_type_is_server_only(enum wire_type type); /* types only an arbiter sends */
 

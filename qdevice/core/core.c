@@ -734,6 +734,14 @@ bool core_node_votes(const struct core *core, uint32_t node_id, uint32_t *votes)
     return true;
 }
 
+bool core_device_votes(const struct core *core, uint32_t node_id)
+{
+    struct votequorum_info info;
+
+    return core->attached && votequorum_getinfo(core->votequorum, node_id, &info) == CS_OK &&
+           (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0;
+}
+
 bool core_is_attached(const struct core *core)
 {
     return core->attached;

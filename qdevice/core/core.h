@@ -60,6 +60,9 @@ uint32_t core_expected_votes(const struct core *core); /* 0: not known */
 uint32_t core_highest_expected(const struct core *core);
 /* The votes that votequorum gives this node now. False: it does not know the node. */
 bool core_node_votes(const struct core *core, uint32_t node_id, uint32_t *votes);
+
+/* Whether votequorum shows that node's device casting a vote. Blocks while the core hangs. */
+bool core_device_votes(const struct core *core, uint32_t node_id);
 bool core_is_attached(const struct core *core);
 
 #endif

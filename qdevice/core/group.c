@@ -17,7 +17,7 @@
 #include "common/os/qb_listener.h"
 #include "qdevice/helper.h"
 
-#define GROUP_NAME "quorate-election"
+#define GROUP_NAME "quorate-device"
 #define MESSAGE_SIZE_MAX 128 /* a longer one is cut off, and the agent then rejects it */
 #define TRY_AGAIN_MS 20
 #define NO_CORE_MS 500
@@ -141,7 +141,7 @@ static void restart_later(struct group *group)
     stop_helper(group);
     if (qb_loop_timer_add(group->loop, QB_LOOP_LOW, RESTART_NS, group, start_helper, &group->restart_timer) !=
         0)
-        log_line(LOG_CRIT, "Cannot set a timer: this device will not take part in pre-election again");
+        log_line(LOG_CRIT, "Cannot set a timer: this device will not talk to the other devices again");
 }
 
 static int32_t on_readable(int32_t fd, int32_t revents, void *data)
@@ -155,7 +155,7 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *data)
     if (size < 0 && (errno == EAGAIN || errno == EINTR))
         return 0;
     if (size != (ssize_t)sizeof(report)) {
-        log_line(LOG_INFO, "Lost the CPG group for pre-election; joining it again");
+        log_line(LOG_INFO, "Lost the devices' CPG group; joining it again");
         restart_later(group);
     } else if (report.sender == 0) {
         event.u.group.members = report.u.members;
@@ -179,11 +179,11 @@ static void start_helper(void *data)
         run_helper(group->fd, daemon);
     if (group->pid > 0 &&
         qb_loop_poll_add(group->loop, QB_LOOP_MED, group->fd, POLLIN, group, on_readable) == 0) {
-        condition_clear("election_process");
+        condition_clear("group_process");
         return;
     }
-    condition_set("election_process", LOG_ERR, "Cannot start the process for pre-election, trying again: %s",
-                  strerror(errno));
+    condition_set("group_process", LOG_ERR,
+                  "Cannot start the process for the devices' CPG group, trying again: %s", strerror(errno));
     restart_later(group);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The CPG group in which two devices hold their election (qdevice/logic/election.c).
+ * The CPG group in which devices hold elections and report the end of leases (qdevice/logic/election.c).
  *
  * Calls to libcpg block while the core hangs, and are refused while the ring synchronises, which is when the
  * agent must cast its vote. So a helper process, qdevice-group, makes them. It joins as soon as a core runs,

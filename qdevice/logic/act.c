@@ -51,6 +51,7 @@ void agent_act_cast(struct agent *a, bool poll)
     action->poll = poll;
     action->ring_id = a->cast_ring;
     action->until_ms = a->cast_until_ms;
+    action->next_ring_until_ms = a->cast_next_ring_until_ms;
     action->sequence = a->cast_sequence;
 }
 
@@ -65,7 +66,7 @@ void agent_act_heuristics(struct agent *a, enum agent_run run, uint32_t timeout_
 
 void agent_act_store(struct agent *a)
 {
-    add_action(a, AGENT_ACT_STORE)->stored = a->storing;
+    add_action(a, AGENT_ACT_STORE)->stored = &a->storing;
 }
 
 void agent_act_join(struct agent *a)

@@ -177,17 +177,18 @@ static void follow_token(struct agent *a)
 static void on_nodelist(struct agent *a, const struct agent_event *event)
 {
     bool first = !a->has_ring;
-    uint32_t former_count = first ? 0 : a->members.count;
+    struct node_set former = {0};
 
-    if (node_set_assign(&a->members, event->u.nodelist.members, event->u.nodelist.member_count) != Q_OK) {
+    if (!first)
+        node_set_move(&former, &a->members);
+    if (node_set_assign(&a->members, event->u.nodelist.members, event->u.nodelist.member_count) != Q_OK)
         a->out->failed = true;
-        return;
-    }
     a->has_ring = true;
     a->ring = event->u.nodelist.ring_id;
     weight_on_ring(a);
+    without_arbiter_on_ring(a, &former);
+    node_set_fini(&former);
     vote_on_ring(a);
-    without_arbiter_on_ring(a, former_count);
     a->in_sync = true;
     if (first)
         link_begin(a);
@@ -365,7 +366,10 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         election_on_message(a, event->u.group_message.node_id, event->u.group_message.bytes);
         return;
     case AGENT_EV_CONFIRM_OFF:
-        election_on_confirm_off(a, event->u.confirm_off.node_id);
+        confirm_off_on_request(a, &event->u.confirm_off);
+        return;
+    case AGENT_EV_PEER_VOTES:
+        election_on_peer_votes(a);
         return;
     case AGENT_EV_SHUTDOWN:
         if (!a->shutting_down)
@@ -454,6 +458,7 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     status->extended_until_ms = a->extended_until_ms;
     status->waits_for = a->link == AGENT_READY && status->verdict == WIRE_VOTE_NACK ? a->waits_for : 0;
     status->waits_until_ms = a->waits_until_ms;
+    status->off_outcome = a->override.outcome;
     status->elected = a->elected;
     status->promised = election_has_promised(a);
     without_arbiter_explain(a, status->without_arbiter, sizeof(status->without_arbiter));

@@ -35,9 +35,9 @@
  *   link lost, verdict ACK, no ride        | NO
  *   link lost, new ring                    | ride: nothing until the lease ends, then NO; otherwise NO
  *
- * Two rules take precedence over that table (without_arbiter.c): with an extended lease, or when elected, the
- * node casts YES in every ring, once a node that has left it has had time to notice; and after a promise
- * (election.c) it casts NO in every ring.
+ * Two rules take precedence over that table (without_arbiter.c): with an extended lease, when elected, or
+ * when forced by an administrator, the node casts YES; and after a promise (election.c) it casts NO in every
+ * ring.
  *
  * While the core hangs, the agent stays away from the arbiter: what it could report is out of date, and the
  * healthy nodes would have to wait for this one. It leaves without a clean shutdown, since votequorum cannot
@@ -105,6 +105,22 @@ struct agent_stored {
     struct wire_agreement agreement;
     uint64_t
         promise; /* the number of the election in which it promised the vote to the other node; 0: none */
+    uint32_t promised_to;  /* that node; 0: not known */
+    uint64_t lease_number; /* of its newest extended lease, so that it can report the end after a restart */
+    struct wire_numbers ended; /* the extended leases, of any node, that it has most recently seen end */
+};
+
+/* An administrator says that these nodes are off (confirm_off.c). */
+struct agent_confirm_off {
+    struct wire_numbers nodes;
+    bool force; /* the arbiter is dead too: cast the vote without it */
+};
+
+enum agent_off_outcome {
+    AGENT_OFF_DONE,
+    AGENT_OFF_PENDING,   /* the arbiter is being asked */
+    AGENT_OFF_RUNNING,   /* it knows that one of the nodes is running, so nothing was changed */
+    AGENT_OFF_UNANSWERED /* it does not know the request, or the connection or the members changed first */
 };
 
 enum agent_event_type {
@@ -127,6 +143,7 @@ enum agent_event_type {
     AGENT_EV_WEIGHT,     /* the services probe has run */
     AGENT_EV_GROUP,      /* after AGENT_ACT_JOIN: the members of the devices' process group have changed */
     AGENT_EV_GROUP_MESSAGE,
+    AGENT_EV_PEER_VOTES,  /* votequorum shows that the device of agent_watched_node casts a vote */
     AGENT_EV_CONFIRM_OFF, /* an administrator says that a node is off; see agent_check_confirm_off */
     AGENT_EV_SHUTDOWN,
     AGENT_EV_TIME
@@ -196,9 +213,7 @@ struct agent_event {
             uint32_t node_id; /* of the sender, which may be this node */
             struct wire_bytes bytes;
         } group_message;
-        struct {
-            uint32_t node_id;
-        } confirm_off;
+        struct agent_confirm_off confirm_off;
     } u;
 };
 
@@ -238,11 +253,12 @@ struct agent_action {
     struct wire_ring_id ring_id; /* CAST */
     /* CAST: void from then on (voting.h), in the clock of the events; AGENT_NEVER */
     uint64_t until_ms;
-    enum agent_run run; /* HEURISTICS */
-    uint64_t sequence;  /* CAST, HEURISTICS */
+    uint64_t next_ring_until_ms; /* CAST: as in struct voting_command */
+    enum agent_run run;          /* HEURISTICS */
+    uint64_t sequence;           /* CAST, HEURISTICS */
     uint32_t timeout_ms;
-    struct agent_stored stored; /* STORE */
-    int priority;               /* NOTE: of syslog(3) */
+    const struct agent_stored *stored; /* STORE: valid until it is answered */
+    int priority;                      /* NOTE: of syslog(3) */
     /* NOTE: the code of a condition (common/log/condition.h), which an empty text ends; NULL: a log line */
     const char *condition;
 };
@@ -263,8 +279,15 @@ void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_o
 /* When AGENT_EV_TIME is due; AGENT_NEVER: no timer needed. */
 uint64_t agent_deadline_ms(const struct agent *agent);
 
-/* Why AGENT_EV_CONFIRM_OFF for this node would be ignored, as a sentence; NULL: it would end the promise. */
-const char *agent_check_confirm_off(const struct agent *agent, uint32_t node_id);
+/*
+ * Why AGENT_EV_CONFIRM_OFF would be ignored, as a sentence; NULL: see off_outcome in the status afterwards.
+ */
+const char *agent_check_confirm_off(const struct agent *agent, const struct agent_confirm_off *request);
+
+/*
+ * The node about whose device the shell must ask votequorum once a second, for AGENT_EV_PEER_VOTES; 0: none.
+ */
+uint32_t agent_watched_node(const struct agent *agent);
 
 /* ---- for status: valid until the next step ---- */
 
@@ -309,6 +332,7 @@ struct agent_status {
     uint64_t extended_until_ms; /* its end unless it is renewed; AGENT_NEVER */
     uint32_t waits_for;      /* the arbiter refuses the vote because of this node's extended lease; 0: no */
     uint64_t waits_until_ms; /* its end; AGENT_NEVER */
+    enum agent_off_outcome off_outcome; /* of the newest AGENT_EV_CONFIRM_OFF */
     bool elected;  /* it keeps the vote without the arbiter, and the other node has promised to yield */
     bool promised; /* it casts NO, because the other node may be elected */
     char without_arbiter[AGENT_TEXT_SIZE]; /* what happens to the vote if the arbiter is away */

@@ -17,7 +17,7 @@ struct echo {
     uint64_t sent_ms;
 };
 
-/* What a device tells the other one (election.c). */
+/* What a device tells the others (election.c). */
 struct election_state {
     uint8_t flags;
     uint32_t partner;
@@ -25,6 +25,7 @@ struct election_state {
     uint64_t proposal;
     uint64_t promise;
     uint64_t released;
+    uint64_t ended;
 };
 
 struct election {
@@ -38,8 +39,8 @@ struct election {
     uint64_t proposal; /* this node's; 0: none */
     uint64_t proposal_count;
     uint64_t reached_ms; /* when the arbiter was last connected, or when the device started */
-    bool is_silent;      /* the partner is in the ring, but its state is not known, */
-    uint64_t silent_ms;  /* since then */
+    bool
+        was_holder; /* the partner's return has ended this node's extended lease, and no ACK has come since */
     bool has_logged_message;
     bool has_logged_failure;
 };
@@ -55,6 +56,14 @@ struct weighing {
     struct wire_weight of_ring; /* goes with every report of the present ring */
     struct wire_weight told;    /* in this session */
     struct wire_weights all;    /* from the arbiter, in this session */
+};
+
+/* The newest confirmation that nodes are off (confirm_off.c). */
+struct override {
+    struct wire_numbers nodes;
+    enum agent_off_outcome outcome;
+    uint32_t seq; /* of the request to the arbiter in this session; 0: not sent */
+    bool is_forced;
 };
 
 struct agent {
@@ -115,6 +124,7 @@ struct agent {
     uint64_t init_sent_ms;
     struct timing stated;                /* the times that the newest INIT announced */
     struct wire_device_state told_state; /* as the arbiter knows it */
+    struct wire_numbers told_ended;      /* likewise */
     bool init_pending;                   /* AGENT_INIT: to be sent when another arbiter's vote is withdrawn */
     uint32_t echo_seq;
     struct echo echoes[ECHOES_MAX];
@@ -135,6 +145,7 @@ struct agent {
     uint64_t verdict_deadline_ms; /* for a verdict on this ring */
     char reason[REASON_SIZE];     /* the arbiter's words, printable */
     char cause[FIELDS_SIZE];      /* the same as fields */
+    uint64_t cause_ms;            /* when it came */
 
     struct wire_ring_id
         acked_ring; /* of the newest verdict if that was ACK, even after its lease has ended */
@@ -159,11 +170,13 @@ struct agent {
     bool lapsed;              /* that YES ran out: NO must be cast before the next one */
     uint32_t waits_for;       /* as in struct agent_status */
     uint64_t waits_until_ms;
+    struct override override;
 
     /* What the voter was told last. */
     enum agent_cast cast;
     struct wire_ring_id cast_ring;
     uint64_t cast_until_ms;
+    uint64_t cast_next_ring_until_ms;
     uint64_t cast_sequence;
     uint64_t polled_sequence; /* the newest that asked for a poll */
     uint64_t done_sequence;   /* the newest that the voter has carried out */
@@ -330,12 +343,30 @@ void store_on_stored(struct agent *a, bool ok);
 /* Writes a->to_store if it differs from the disk. Called at the end of every step. */
 void store_update(struct agent *a);
 uint64_t store_deadline_ms(const struct agent *a);
+/* Whether a change waits for an earlier write, so that it would be lost if the device stopped now. */
+bool store_is_behind(const struct agent *a);
+/* Remembers that the extended lease with this number has ended; 0 is ignored. */
+void store_add_ended(struct agent *a, uint64_t number);
+
+/* ---- confirm_off.c: the administrator's override ---- */
+void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *request);
+/* Whether the arbiter has yet to be told in this session. */
+bool confirm_off_is_due(const struct agent *a);
+/* For every SET_OPTION_REPLY. */
+void confirm_off_on_reply(struct agent *a, const struct wire_message *message);
+void confirm_off_on_session_end(struct agent *a);
+void confirm_off_on_members(struct agent *a);
+/* Ends a forced vote, if there is one. */
+void confirm_off_expire(struct agent *a, const char *why);
 
 /* ---- election.c: which node continues if the nodes lose each other while the arbiter is away ---- */
 void election_on_config(struct agent *a, bool is_first);
 void election_on_group(struct agent *a, const uint32_t *members, uint32_t member_count);
 void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes bytes);
-void election_on_confirm_off(struct agent *a, uint32_t node_id);
+void election_on_peer_votes(struct agent *a);
+/* Whether this node has a promise that the administrator ends by confirming that these nodes are off. */
+bool election_is_promised_to(const struct agent *a, const struct wire_numbers *nodes);
+void election_on_confirm_off(struct agent *a);
 /* Proposes, withdraws and promises. Called in every step, before the vote is worked out. */
 void election_update(struct agent *a);
 /* Tells the other device what has changed. Called at the end of every step. */
@@ -343,6 +374,8 @@ void election_announce(struct agent *a);
 uint64_t election_deadline_ms(const struct agent *a);
 /* True from the moment of the promise, even before it is on disk. */
 bool election_has_promised(const struct agent *a);
+/* The node that it was made to; 0: not known. */
+uint32_t election_promised_to(const struct agent *a);
 /* Whether a device that is stopping should stay, so that the other node can be elected. */
 bool election_is_handing_over(const struct agent *a);
 /* Why no node can be elected although the setting asks for it and the ring is whole; otherwise NULL. */
@@ -359,8 +392,10 @@ void extended_limit(struct agent *a, uint32_t seconds, const char *why);
 /* Whether this node casts YES whatever the table in agent.h says, and whether it casts NO. */
 bool without_arbiter_may_vote(const struct agent *a);
 bool without_arbiter_must_yield(const struct agent *a);
-/* There is a new ring; the previous one had that many members. */
-void without_arbiter_on_ring(struct agent *a, uint32_t former_count);
+/* There is a new ring; the previous one had these members. Called before vote_on_ring. */
+void without_arbiter_on_ring(struct agent *a, const struct node_set *former);
+/* Whether the ring has exactly half of the nodes, of a cluster that can have extended leases. */
+bool without_arbiter_is_half(const struct agent *a);
 /* without_arbiter_may_vote: whether the YES must still wait for the node that has left the ring. */
 bool without_arbiter_must_wait(const struct agent *a);
 void without_arbiter_on_hung(struct agent *a);
@@ -371,7 +406,7 @@ uint64_t without_arbiter_valid_until_ms(const struct agent *a);
 uint64_t without_arbiter_deadline_ms(const struct agent *a);
 /* The other node of a two-node cluster; 0 in any other cluster. */
 uint32_t without_arbiter_peer(const struct agent *a);
-/* Known gaps of the extended lease, in seconds; WIRE_FOREVER_S if it has no end. */
+/* What is left of the extended lease, in seconds; WIRE_FOREVER_S if it has no end. */
 uint32_t extended_left_s(const struct agent *a);
 void without_arbiter_explain(const struct agent *a, char *text, size_t size);
 

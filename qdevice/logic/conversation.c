@@ -71,6 +71,7 @@ void conversation_send_init(struct agent *a)
     a->told_state.claim = (uint8_t)vote_claim(a);
     m->u.init.state = a->told_state;
     m->u.init.state.extended_s = a->now_ms < a->extended_until_ms ? a->extended_s : 0;
+    m->u.init.state.extended_number = a->to_store.lease_number;
     m->u.init.instance = a->config.instance;
     m->u.init.node_id = a->config.node_id;
     m->u.init.node_name =
@@ -221,6 +222,7 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     a->available_s = 0;
     a->weighing.told = (struct wire_weight){0};
     a->weighing.all.count = 0;
+    a->told_ended.count = 0;
     a->echo_count = 0;
     a->echo_seq = 0;
     a->heard_until_ms = 0;
@@ -266,7 +268,7 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
     /* Another arbiter of the group may have served the cluster since INIT (qnetd/logic/extended.c). */
     if (reply->group != 0 && a->told_state.claim == WIRE_CLAIM_SOLE_HOLDER &&
         vote_claim(a) != WIRE_CLAIM_SOLE_HOLDER) {
-        link_drop(a, OBSTACLE_UNKNOWN, "it answered only after this node had stopped holding the vote alone");
+        link_drop(a, OBSTACLE_UNKNOWN, "it answered only after this node had lost the vote");
         return;
     }
     become_ready(a, message);
@@ -309,6 +311,26 @@ static void send_node_list(struct agent *a, enum wire_node_list_type type, uint6
     agent_act_send(a, m);
 }
 
+/*
+ * Tells our arbiter which leases have ended and which nodes are off. This precedes every membership list, so
+ * that the verdict takes it into account.
+ */
+static void send_endings(struct agent *a)
+{
+    uint64_t present = (wire_numbers_equal(&a->told_ended, &a->to_store.ended) ? 0 : WIRE_HAS_ENDED) |
+                       (confirm_off_is_due(a) ? WIRE_HAS_OFF : 0);
+    struct wire_message *m;
+
+    if (!a->ours || present == 0)
+        return;
+    m = begin(a, WIRE_SET_OPTION, present);
+    m->u.set_option.ended = a->told_ended = a->to_store.ended;
+    m->u.set_option.off = a->override.nodes;
+    if (confirm_off_is_due(a))
+        a->override.seq = m->seq;
+    agent_act_send(a, m);
+}
+
 static void send_config(struct agent *a, enum wire_node_list_type type)
 {
     send_node_list(a, type, a->config.has_config_version ? WIRE_HAS(WIRE_TLV_CONFIG_VERSION) : 0, a->nodes,
@@ -330,6 +352,7 @@ static void send_membership(struct agent *a)
         present |= WIRE_HAS(WIRE_TLV_HEURISTICS);
     if (a->ours && a->weighing.of_ring.is_known)
         present |= WIRE_HAS_WEIGHT;
+    send_endings(a);
     send_node_list(a, WIRE_LIST_MEMBERSHIP, present, nodes, a->members.count);
     free(nodes);
 }
@@ -394,10 +417,12 @@ void conversation_state(struct agent *a)
     const struct wire_device_state state = present_state(a), *told = &a->told_state;
     struct wire_message *m;
 
-    if (!talks(a) || !a->ours ||
-        (state.stored.id == told->stored.id && state.stored.seconds == told->stored.seconds &&
-         state.setting_s == told->setting_s && state.device_timeout_ms == told->device_timeout_ms &&
-         state.promised == told->promised && state.elected == told->elected))
+    if (!talks(a) || !a->ours)
+        return;
+    send_endings(a);
+    if (wire_agreement_equal(state.stored, told->stored) && state.setting_s == told->setting_s &&
+        state.device_timeout_ms == told->device_timeout_ms && state.promised == told->promised &&
+        state.elected == told->elected)
         return;
     m = begin(a, WIRE_SET_OPTION, WIRE_HAS_DEVICE_STATE);
     m->u.set_option.state = a->told_state = state;
@@ -458,8 +483,10 @@ static void on_echo_reply(struct agent *a, uint32_t seq)
 /* The fields belong to the reason, so they are kept whenever vote_on_verdict() keeps that. */
 static void on_vote(struct agent *a, const struct wire_message *message)
 {
-    if (message->u.vote.reason.size > 0 && wire_ring_id_equal(message->u.vote.ring_id, a->ring))
+    if (message->u.vote.reason.size > 0 && wire_ring_id_equal(message->u.vote.ring_id, a->ring)) {
         printable_text(message->fields.data, message->fields.size, a->cause, sizeof(a->cause));
+        a->cause_ms = a->now_ms;
+    }
     if (message->type == WIRE_VOTE_INFO)
         vote_on_info(a, message);
     else
@@ -511,6 +538,7 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
             a->to_store.agreement = message->u.set_option.agreement;
         if ((message->present & WIRE_HAS_EXTENDED) != 0)
             a->available_s = message->u.set_option.extended.seconds;
+        confirm_off_on_reply(a, message);
         return;
     case WIRE_PREINIT:
     case WIRE_STARTTLS:

@@ -8,16 +8,18 @@
  * arbiter. That right exists only in memory. A promise ends when the proposer releases it, which it does for
  * every number that it does not propose: it has withdrawn that proposal, or has restarted since.
  *
- * The devices talk through the CPG group "quorate-election". There is one message, which holds the sender's
+ * The devices talk through the CPG group "quorate-device". There is one message, which holds the sender's
  * whole state and is sent whenever that changes, so only the newest one matters. Numbers are big-endian.
  *
- *   u8  version    1. Other versions are ignored
+ *   u8  version    2. Other versions are ignored
  *   u8  flags      see below
  *   u32 partner    the other node in the sender's node list
  *   u32 favourite  the node that the sender's tie-breaker prefers
  *   u64 proposal   the number with which the sender proposes itself; 0: none
  *   u64 promise    the number to which the sender has promised; 0: none
  *   u64 released   a promise of the partner that has ended; 0: none
+ *   u64 ended      the sender's newest extended lease, if that has ended (without_arbiter.c). Only this
+ *                  field matters in clusters without pre-election
  *
  * Answers name the number that they refer to, and no number is used twice. So a late message, even from a
  * process that has ended, can neither elect a node nor release a promise that is still needed.
@@ -28,8 +30,8 @@
 #include "common/base/hash.h"
 #include "qdevice/logic/agent_machine.h"
 
-#define VERSION 1
-#define MESSAGE_SIZE 34
+#define VERSION 2
+#define MESSAGE_SIZE 42
 
 #define ELIGIBLE 0x01u /* its setting is "always", and its node list has two nodes */
 #define AWAY 0x02u     /* it has not reached the arbiter for election_delay_ms */
@@ -39,12 +41,6 @@
 #define ELECTED 0x20u
 #define STORED 0x40u /* its promise is on disk */
 #define ASKS 0x80u   /* it does not know the partner's state: send it again */
-
-/*
- * A node that stays in the ring without its device taking part may have been given upstream's device, which
- * knows nothing of the promise.
- */
-#define SILENCE_MS 60000
 
 /* ---- the two nodes ---- */
 
@@ -149,28 +145,50 @@ static const char *why_withdraw(const struct agent *a)
         return "the node list has changed";
     if (!is_eligible(a))
         return "quorum.device.net.without_arbiter has changed";
-    if (!ring_is_pair(a))
+    if (!ring_is_pair(a) || !e->knows_peer)
         return NULL;
-    if (!e->knows_peer)
-        return a->now_ms >= e->silent_ms + SILENCE_MS ? "the other node's device does not take part" : NULL;
     if (!peer_is(a, ELIGIBLE))
         return "the other node has a different setting or node list";
     if (peer_is(a, STOPPING))
         return NULL;
-    if (both_are_served(a))
-        return "the arbiter is back";
+    if (peer_is(a, SERVED))
+        return "the other node has the arbiter's vote";
     if (is_away(a) && peer_is(a, AWAY) && peer_is(a, PASSES) && !passes(a))
         return "only the other node's heuristics pass";
     return NULL;
 }
 
-/* A node that stops cannot wait for the delay, and leaves only one candidate. */
+/*
+ * A node that is in the ring without taking part is usually just shutting down. But if it casts a vote, it
+ * has been given upstream's device, which knows nothing of the promise.
+ */
+uint32_t agent_watched_node(const struct agent *agent)
+{
+    const struct agent *a = agent;
+
+    return a->elected && ring_is_pair(a) && !a->election.knows_peer && !a->hung && !a->in_sync
+               ? a->election.partner
+               : 0;
+}
+
+void election_on_peer_votes(struct agent *a)
+{
+    if (agent_watched_node(a) != 0)
+        withdraw(a, "the other node's device casts a vote, and does not take part");
+}
+
+/*
+ * A node that stops cannot wait for the delay, and leaves only one candidate. Nor does the former holder of
+ * an extended lease wait, since the node that has just returned may fail again.
+ */
 static bool should_propose(const struct agent *a)
 {
     if (!both_take_part(a) || a->shutting_down || election_has_promised(a))
         return false;
     if (peer_is(a, STOPPING))
         return !both_are_served(a);
+    if (a->election.was_holder && a->link != AGENT_READY)
+        return true;
     return is_away(a) && peer_is(a, AWAY) && is_preferred(a);
 }
 
@@ -180,6 +198,7 @@ static void propose(struct agent *a)
     const uint64_t sources[] = {a->config.instance, ++a->election.proposal_count, a->random};
 
     a->election.proposal = hash_bytes(HASH_START, sources, sizeof(sources)) | UINT64_C(1) << 63;
+    a->election.was_holder = false;
 }
 
 static void become_elected(struct agent *a)
@@ -197,6 +216,11 @@ bool election_has_promised(const struct agent *a)
     return a->to_store.promise != 0;
 }
 
+uint32_t election_promised_to(const struct agent *a)
+{
+    return a->to_store.promised_to != 0 ? a->to_store.promised_to : a->election.partner;
+}
+
 static bool promise_is_stored(const struct agent *a)
 {
     return election_has_promised(a) && a->stored.promise == a->to_store.promise && !a->is_storing &&
@@ -208,6 +232,7 @@ static void promise(struct agent *a)
     withdraw(a, "the other node has proposed itself");
     extended_limit(a, 0, "the other node is being elected");
     a->to_store.promise = a->election.peer.proposal;
+    a->to_store.promised_to = a->election.partner;
     a->election.has_logged_failure = false;
     a->cast_again = true; /* so that the voter confirms that it knows */
     agent_act_note(a, LOG_NOTICE,
@@ -219,6 +244,7 @@ static void promise(struct agent *a)
 static void end_promise(struct agent *a, const char *why)
 {
     a->to_store.promise = 0;
+    a->to_store.promised_to = 0;
     agent_act_note(a, LOG_NOTICE, "the promise to the other node has ended: %s", why);
 }
 
@@ -229,7 +255,9 @@ static void end_promise(struct agent *a, const char *why)
  */
 static bool has_outgrown_promise(const struct agent *a)
 {
-    if (!a->has_ring || a->config.node_count == 2)
+    uint32_t peer = without_arbiter_peer(a), promised_to = a->to_store.promised_to;
+
+    if (!a->has_ring || (peer != 0 && (peer == promised_to || promised_to == 0)))
         return false;
     for (uint32_t i = 0; i < a->config.node_count; i++)
         if (!node_set_has(&a->members, a->nodes[i].node_id))
@@ -250,34 +278,18 @@ static void log_failure(struct agent *a)
 
 /* ---- the override ---- */
 
-const char *agent_check_confirm_off(const struct agent *agent, uint32_t node_id)
+bool election_is_promised_to(const struct agent *a, const struct wire_numbers *nodes)
 {
-    const struct agent *a = agent;
-    bool is_listed = false;
-
-    for (uint32_t i = 0; i < a->config.node_count; i++)
-        is_listed = is_listed || a->nodes[i].node_id == node_id;
-    if (!election_has_promised(a) && a->stored.promise == 0)
-        return "This node has not promised the vote to another node. If it waits for the arbiter, run "
-               "corosync-qnetd-tool --confirm-off on the arbiter";
-    if (!a->has_ring)
-        return "Corosync is not running, so it is not known which nodes are in the ring";
-    if (node_set_has(&a->members, node_id))
-        return "That node is not off: it is a member of the ring";
-    if (a->election.partner != 0 ? node_id != a->election.partner : !is_listed)
-        return "The vote was not promised to that node. Check the node ID";
-    return NULL;
+    return election_has_promised(a) &&
+           (a->to_store.promised_to == 0 || wire_numbers_have(nodes, a->to_store.promised_to));
 }
 
 /*
  * This elects nobody. The other node has promised nothing, so when it starts again, an arbiter that only it
  * can reach would give it the vote.
  */
-void election_on_confirm_off(struct agent *a, uint32_t node_id)
+void election_on_confirm_off(struct agent *a)
 {
-    if (agent_check_confirm_off(a, node_id) != NULL)
-        return;
-    agent_act_note(a, LOG_WARNING, "an administrator has confirmed that node %u is off", node_id);
     end_promise(a, "that node is off");
     forget_peer(a);
 }
@@ -302,7 +314,8 @@ static bool decode(struct wire_bytes bytes, struct election_state *state)
                                      .favourite = (uint32_t)read_number(bytes.data + 6, 4),
                                      .proposal = read_number(bytes.data + 10, 8),
                                      .promise = read_number(bytes.data + 18, 8),
-                                     .released = read_number(bytes.data + 26, 8)};
+                                     .released = read_number(bytes.data + 26, 8),
+                                     .ended = read_number(bytes.data + 34, 8)};
     return state->proposal == 0 || (state->proposal >> 63 != 0 && state->promise == 0);
 }
 
@@ -318,6 +331,7 @@ static void send_state(struct agent *a, const struct election_state *state)
     q_buf_append_u64(data, state->proposal);
     q_buf_append_u64(data, state->promise);
     q_buf_append_u64(data, state->released);
+    q_buf_append_u64(data, state->ended);
     agent_act_multicast(a, actions_since(a->out, offset));
 }
 
@@ -329,27 +343,33 @@ static struct election_state own_state(const struct agent *a)
                      (a->elected ? ELECTED : 0) | (promise_is_stored(a) ? STORED : 0) |
                      (e->knows_peer ? 0 : ASKS);
 
+    if (!is_eligible(a))
+        flags &= STORED | ASKS; /* the others would only cause messages */
     return (struct election_state){.flags = (uint8_t)flags,
                                    .partner = e->partner,
                                    .favourite = own_favourite(a),
                                    .proposal = e->proposal,
                                    .promise = a->to_store.promise,
-                                   .released = e->peer.promise != e->proposal ? e->peer.promise : 0};
+                                   .released = e->peer.promise != e->proposal ? e->peer.promise : 0,
+                                   .ended = a->extended_s == 0 ? a->to_store.lease_number : 0};
 }
 
 static bool equal(const struct election_state *a, const struct election_state *b)
 {
     return a->flags == b->flags && a->partner == b->partner && a->favourite == b->favourite &&
-           a->proposal == b->proposal && a->promise == b->promise && a->released == b->released;
+           a->proposal == b->proposal && a->promise == b->promise && a->released == b->released &&
+           a->ended == b->ended;
 }
 
-/* A promise or a release lets the other node vote, so votequorum must first have this node's NO. */
+/*
+ * A promise, a release or an ended lease lets other nodes vote, so votequorum must first have this node's NO.
+ */
 void election_announce(struct agent *a)
 {
     struct election *e = &a->election;
     const struct election_state state = own_state(a);
 
-    if (a->stopped || !a->has_ring || !node_set_has(&e->group, e->partner) || !vote_is_carried_out(a) ||
+    if (a->stopped || !a->has_ring || e->group.count < 2 || !vote_is_carried_out(a) ||
         (equal(&state, &e->announced) && !e->must_repeat))
         return;
     e->announced = state;
@@ -370,16 +390,19 @@ void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes by
     struct election *e = &a->election;
     struct election_state state;
 
-    if (node_id != e->partner)
+    if (node_id == a->config.node_id)
         return;
     if (!decode(bytes, &state)) {
         agent_act_note(a, e->has_logged_message ? LOG_DEBUG : LOG_WARNING,
-                       "ignoring an unreadable election message from node %u; check that both nodes run the "
+                       "ignoring an unreadable message from node %u; check that all nodes run the "
                        "same version of corosync-qdevice",
                        node_id);
         e->has_logged_message = true;
         return;
     }
+    store_add_ended(a, state.ended);
+    if (node_id != e->partner)
+        return;
     if (state.partner != a->config.node_id)
         state =
             (struct election_state){0}; /* it has another node list, so nothing in it is about this node */
@@ -418,10 +441,10 @@ void election_update(struct agent *a)
         return;
     if (a->link == AGENT_READY)
         e->reached_ms = a->now_ms;
-    if (!e->is_silent)
-        e->silent_ms = a->now_ms;
-    e->is_silent = ring_is_pair(a) && !e->knows_peer;
-    if (!e->has_joined && a->has_ring && (is_eligible(a) || election_has_promised(a))) {
+    if (is_served(a) || peer_is(a, SERVED))
+        e->was_holder = false;
+    if (!e->has_joined && a->has_ring &&
+        (is_eligible(a) || election_has_promised(a) || a->stored.agreement.seconds > 0)) {
         e->has_joined = true;
         agent_act_join(a);
     }
@@ -449,12 +472,7 @@ bool election_is_handing_over(const struct agent *a)
 
 uint64_t election_deadline_ms(const struct agent *a)
 {
-    const struct election *e = &a->election;
-    uint64_t at_ms = e->proposal != 0 && e->is_silent ? e->silent_ms + SILENCE_MS : AGENT_NEVER;
-
-    if (is_eligible(a) && a->link != AGENT_READY && !is_away(a) && away_at_ms(a) < at_ms)
-        return away_at_ms(a);
-    return at_ms;
+    return is_eligible(a) && a->link != AGENT_READY && !is_away(a) ? away_at_ms(a) : AGENT_NEVER;
 }
 
 /* ---- status ---- */
@@ -481,18 +499,18 @@ const char *election_obstacle(const struct agent *a)
 
 void election_explain_promise(const struct agent *a, char *text, size_t size)
 {
-    uint32_t partner = a->election.partner;
+    uint32_t partner = election_promised_to(a);
 
     if (partner == 0)
         snprintf(text, size,
                  "No: this node promised the vote to another node before the node list changed. Start all "
-                 "nodes, or if that node is switched off, run corosync-qdevice-tool --confirm-off NODE_ID");
+                 "nodes, or if that node is switched off, run quorate confirm-off NODE");
     else if (node_set_has(&a->members, partner))
         snprintf(text, size,
                  "No: this node has promised the vote to node %u, and needs none while both are up", partner);
     else
         snprintf(text, size,
                  "No: this node has promised the vote to node %u, which may be running without the arbiter. "
-                 "If node %u is switched off, run corosync-qdevice-tool --confirm-off %u",
+                 "If node %u is switched off, run quorate confirm-off %u",
                  partner, partner, partner);
 }

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Tracks what the node keeps on disk: its agreement with the arbiter, and its promise to the other node.
- * Other files request a change by writing to a->to_store. They must not announce the change until it has been
- * written, which a->stored shows.
+ * Tracks what the node keeps on disk (struct agent_stored). Other files request a change by writing to
+ * a->to_store. They must not announce an agreement or a promise until it has been written, which a->stored
+ * shows. The numbers of leases only spare other nodes a wait, so nothing waits for them to be written.
  */
+#include <string.h>
+
 #include "qdevice/logic/agent_machine.h"
 
 #define RETRY_MS 10000
@@ -13,18 +15,31 @@
 
 static bool equal(const struct agent_stored *a, const struct agent_stored *b)
 {
-    return a->agreement.id == b->agreement.id && a->agreement.seconds == b->agreement.seconds &&
-           a->promise == b->promise;
+    return wire_agreement_equal(a->agreement, b->agreement) && a->promise == b->promise &&
+           a->promised_to == b->promised_to && a->lease_number == b->lease_number &&
+           wire_numbers_equal(&a->ended, &b->ended);
+}
+
+void store_add_ended(struct agent *a, uint64_t number)
+{
+    struct wire_numbers *ended = &a->to_store.ended;
+
+    if (number == 0 || wire_numbers_have(ended, number))
+        return;
+    if (ended->count == WIRE_NUMBERS_MAX)
+        memmove(ended->values, ended->values + 1, --ended->count * sizeof(number));
+    ended->values[ended->count++] = number;
 }
 
 /* A damaged file may have held anything that the setting allows, so assume the worst. */
 void store_on_restored(struct agent *a, const struct agent_stored *stored, bool damaged)
 {
     uint32_t setting_s = a->config.without_arbiter_s;
-    const struct agent_stored unknown = {.agreement = {UNKNOWN_NUMBER, setting_s},
+    const struct agent_stored unknown = {.agreement = {UNKNOWN_NUMBER, setting_s, 0},
                                          .promise = setting_s == WIRE_FOREVER_S ? UNKNOWN_NUMBER : 0};
 
     a->stored = a->to_store = damaged ? unknown : *stored;
+    store_add_ended(a, a->stored.lease_number);
 }
 
 void store_on_stored(struct agent *a, bool ok)
@@ -51,6 +66,11 @@ void store_update(struct agent *a)
     a->storing = a->to_store;
     a->is_storing = true;
     agent_act_store(a);
+}
+
+bool store_is_behind(const struct agent *a)
+{
+    return a->is_storing && !equal(&a->storing, &a->to_store);
 }
 
 uint64_t store_deadline_ms(const struct agent *a)

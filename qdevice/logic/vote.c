@@ -64,7 +64,7 @@ enum wire_claim vote_claim(const struct agent *a)
     bool is_leased = a->verdict == WIRE_VOTE_ACK && lease_holds(a);
     bool may_vote = without_arbiter_may_vote(a) || (is_leased && verdict_is_current(a));
 
-    if (may_vote && a->config.node_count == 2 && a->members.count == 1 && !without_arbiter_must_yield(a))
+    if (may_vote && without_arbiter_is_half(a) && !a->override.is_forced && !without_arbiter_must_yield(a))
         return WIRE_CLAIM_SOLE_HOLDER;
     if (may_vote || is_leased || wire_ring_id_equal(a->acked_ring, a->ring))
         return WIRE_CLAIM_LAST_HOLDER;
@@ -137,6 +137,18 @@ static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
     return a->link == AGENT_READY && !without_arbiter_must_yield(a) ? a->heard_until_ms : 0;
 }
 
+/*
+ * A new ring ends the extended lease of a half with several nodes, and the arbiter may then serve some of
+ * them without waiting for this one. So even if the agent stalls, votequorum must not wait for a vote on that
+ * ring beyond the ordinary lease.
+ */
+static uint64_t next_ring_until_ms(const struct agent *a)
+{
+    if (a->extended_s == 0 || a->members.count == 1)
+        return 0;
+    return latest(a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0, 1);
+}
+
 static void forget_ended_verdict(struct agent *a)
 {
     bool undecided;
@@ -154,7 +166,7 @@ static void forget_ended_verdict(struct agent *a)
     a->undecided_until_ms = AGENT_NEVER;
     a->ride_until_ms = 0;
     a->verdict_deadline_ms = a->now_ms; /* nothing to wait for: say NO until there is a new verdict */
-    if (a->shutting_down)
+    if (a->shutting_down || a->override.is_forced)
         return;
     if (without_arbiter_may_vote(a))
         agent_act_note(a, LOG_WARNING, "the arbiter has not renewed the vote; this node keeps it %s",
@@ -188,12 +200,13 @@ void vote_update(struct agent *a)
         a->confirm_pending = false; /* superseded by a newer verdict */
     until = valid_until_ms(a, cast);
     poll = a->cast_again || cast != a->cast || !wire_ring_id_equal(a->ring, a->cast_ring);
-    if (!poll && until == a->cast_until_ms)
+    if (!poll && until == a->cast_until_ms && next_ring_until_ms(a) == a->cast_next_ring_until_ms)
         return;
     a->cast_again = false;
     a->cast = cast;
     a->cast_ring = a->ring;
     a->cast_until_ms = until;
+    a->cast_next_ring_until_ms = next_ring_until_ms(a);
     a->cast_sequence++;
     if (poll)
         a->polled_sequence = a->cast_sequence;
@@ -228,6 +241,7 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
     if (a->verdict != vote || !wire_ring_id_equal(a->verdict_ring, ring))
         agent_act_note(a, LOG_NOTICE, "%s for ring %x.%llx%s%s", wire_vote_name(vote), ring.node_id,
                        (unsigned long long)ring.seq, a->reason[0] != '\0' ? ": " : "", a->reason);
+    confirm_off_expire(a, "the arbiter has decided");
     if (vote == WIRE_VOTE_ACK)
         a->peer_notices_ms = 0; /* the arbiter has waited for the other node */
     a->verdict = vote;
@@ -328,7 +342,7 @@ void vote_on_cast_done(struct agent *a, uint64_t sequence)
 
 void vote_finish_stop(struct agent *a)
 {
-    if (a->stop_pending && vote_is_carried_out(a) && !election_is_handing_over(a))
+    if (a->stop_pending && vote_is_carried_out(a) && !election_is_handing_over(a) && !store_is_behind(a))
         stop(a, true);
 }
 
@@ -348,6 +362,7 @@ void vote_begin_stop(struct agent *a)
 void vote_on_core_lost(struct agent *a)
 {
     extended_limit(a, 0, "corosync has stopped");
+    confirm_off_expire(a, "corosync has stopped");
     a->verdict = WIRE_VOTE_UNDEFINED;
     a->undecided_until_ms = AGENT_NEVER;
     a->ride_until_ms = 0;
@@ -367,6 +382,7 @@ void vote_on_time(struct agent *a)
 
 void vote_on_session_end(struct agent *a)
 {
+    confirm_off_on_session_end(a);
     a->confirm_pending = false;
     if (a->verdict_session != a->session) {
         /* the verdict is from an earlier session: it is not extended */
@@ -459,6 +475,8 @@ void vote_explain(const struct agent *a, char *text, size_t size)
         election_explain_promise(a, text, size);
     else if (a->cast == AGENT_CAST_NOTHING && without_arbiter_may_vote(a))
         snprintf(text, size, "No, not yet: the other node may not have noticed that the ring has changed");
+    else if (a->cast == AGENT_CAST_YES && a->override.is_forced)
+        snprintf(text, size, "Yes: an administrator has forced it without the arbiter");
     else if (a->cast == AGENT_CAST_YES && a->elected)
         snprintf(text, size, "Yes: this node was elected to continue without the arbiter");
     else if (a->cast == AGENT_CAST_YES && a->extended_s > 0)

@@ -24,10 +24,19 @@ void voting_init(struct voting *voting)
     voting->poll_at_ms = VOTING_NEVER;
 }
 
+static uint64_t void_from_ms(const struct voting *voting)
+{
+    const struct voting_command *command = &voting->command;
+
+    if (command->next_ring_until_ms == 0 || voting->newest_ring.seq <= command->ring_id.seq)
+        return command->until_ms;
+    return earliest(command->until_ms, command->next_ring_until_ms);
+}
+
 /* The voter is on its own. */
 static bool is_void(const struct voting *voting, uint64_t now_ms)
 {
-    return voting->told && (voting->agent_gone || now_ms >= voting->command.until_ms);
+    return voting->told && (voting->agent_gone || now_ms >= void_from_ms(voting));
 }
 
 /* What votequorum should have now, or nothing. */
@@ -131,7 +140,7 @@ uint64_t voting_deadline_ms(const struct voting *voting, uint64_t now_ms)
     if (wants(voting, now_ms, &poll))
         at_ms = voting->poll_now || is_update(voting, &poll) ? now_ms : voting->poll_at_ms;
     if (voting->told && !is_void(voting, now_ms))
-        at_ms = earliest(at_ms, voting->command.until_ms);
+        at_ms = earliest(at_ms, void_from_ms(voting));
     return at_ms;
 }
 

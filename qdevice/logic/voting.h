@@ -40,10 +40,11 @@ struct voting_command {
     /* poll now; false: only until_ms or poll_ms have changed, or this is a request for a sign of life */
     bool poll;
     struct wire_ring_id ring_id;
-    uint64_t until_ms;          /* the voter's clock (CLOCK_BOOTTIME): void from then on */
-    uint32_t poll_ms;           /* between two polls */
-    uint32_t device_timeout_ms; /* how long votequorum considers the device alive after a poll */
-    bool end;                   /* the device has left votequorum: end at once */
+    uint64_t until_ms;           /* the voter's clock (CLOCK_BOOTTIME): void from then on */
+    uint64_t next_ring_until_ms; /* void from then on if there is a newer ring; 0: only until_ms counts */
+    uint32_t poll_ms;            /* between two polls */
+    uint32_t device_timeout_ms;  /* how long votequorum considers the device alive after a poll */
+    bool end;                    /* the device has left votequorum: end at once */
 };
 
 struct voting_report {

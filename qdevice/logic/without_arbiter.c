@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Voting while the arbiter is away (docs/design/safety.md, "The extended lease"). A node may do that with an
- * extended lease, or because it was elected. Both rights exist only in this process: a node that has
- * restarted holds nothing, which is why "I have switched it off" is enough for an administrator to say.
+ * extended lease, because it was elected, or because an administrator forces it. These rights exist only in
+ * this process: a node that has restarted holds nothing, which is why "I have switched it off" is enough for
+ * an administrator to say.
+ *
+ * An extended lease is for one ring. The holder may be unable to tell the arbiter that it has ended, so it
+ * also tells the other devices (election.c), which store the number and relay it. For that reason a lease
+ * that has ended is never accepted again.
  *
  * The voter is never given more than quorum.device.timeout at a time. So if the agent is stopped or blocked,
  * the voter still answers new rings with NO, and the other node is not kept waiting.
@@ -41,6 +46,7 @@ void extended_limit(struct agent *a, uint32_t seconds, const char *why)
     if (seconds > 0)
         return;
     a->extended_until_ms = 0;
+    store_add_ended(a, a->to_store.lease_number);
     /*
      * The YES for this ring may rest on nothing else, and votequorum would go on counting it during a wait.
      */
@@ -48,16 +54,24 @@ void extended_limit(struct agent *a, uint32_t seconds, const char *why)
     agent_act_note(a, LOG_NOTICE, "the extended lease has ended: %s", why);
 }
 
-static void accept_offer(struct agent *a, uint32_t seconds)
+static void accept_offer(struct agent *a, uint32_t seconds, uint64_t number)
 {
     char length[WIRE_DURATION_TEXT_SIZE];
 
     if (seconds != a->extended_s)
-        agent_act_note(a, LOG_NOTICE, "this node is alone: it keeps the vote %s even if the arbiter fails",
+        agent_act_note(a, LOG_NOTICE,
+                       "this node has an extended lease: it keeps the vote %s even if the arbiter fails",
                        wire_duration_text(seconds, length));
     a->extended_s = seconds;
+    a->to_store.lease_number = number;
     a->extended_session = a->session;
     extended_on_answer(a);
+}
+
+bool without_arbiter_is_half(const struct agent *a)
+{
+    return wire_has_halves(a->config.algorithm, a->config.node_count) &&
+           2 * a->members.count == a->config.node_count;
 }
 
 void extended_on_info(struct agent *a, const struct wire_message *message)
@@ -65,10 +79,11 @@ void extended_on_info(struct agent *a, const struct wire_message *message)
     const struct wire_vote_message *info = &message->u.vote;
     bool is_offer = info->vote == WIRE_VOTE_ACK && info->extended.node_id == a->config.node_id;
     uint32_t seconds = is_offer ? (uint32_t)earliest(info->extended.seconds, a->config.without_arbiter_s) : 0;
+    bool has_ended = a->extended_s == 0 && info->extended.number == a->to_store.lease_number;
 
-    if (seconds > 0 && wire_ring_id_equal(info->ring_id, a->ring) && a->config.node_count == 2 &&
-        a->to_store.promise == 0) {
-        accept_offer(a, seconds);
+    if (seconds > 0 && wire_ring_id_equal(info->ring_id, a->ring) && without_arbiter_is_half(a) &&
+        !election_has_promised(a) && !has_ended) {
+        accept_offer(a, seconds, info->extended.number);
     } else if (a->extended_s > seconds) {
         extended_limit(a, seconds, "the arbiter has withdrawn it");
         extended_on_answer(a);
@@ -92,25 +107,36 @@ bool without_arbiter_must_yield(const struct agent *a)
 
 bool without_arbiter_may_vote(const struct agent *a)
 {
-    return (a->elected || a->now_ms < a->extended_until_ms) && !without_arbiter_must_yield(a);
+    return (a->elected || a->override.is_forced || a->now_ms < a->extended_until_ms) &&
+           !without_arbiter_must_yield(a);
+}
+
+/*
+ * Even a ring with the same members ends a lease, since some of them may have been in other rings meanwhile.
+ * Only a node that stays alone can rule that out.
+ */
+void without_arbiter_on_ring(struct agent *a, const struct node_set *former)
+{
+    if (a->members.count > 1 || former->count > 1) {
+        a->election.was_holder = a->election.was_holder || a->extended_s > 0;
+        extended_limit(a, 0, "there is a new ring");
+    }
+    if (!node_set_equal(&a->members, former))
+        confirm_off_on_members(a);
+    if (a->members.count > 1)
+        a->peer_notices_ms = 0;
+    else if (former->count > 1)
+        a->peer_notices_ms = a->now_ms + a->config.timing.skew_ms;
 }
 
 /*
  * After a network partition the other node still shows the whole ring's quorum until it has formed its own
- * ring. An arbiter would wait for its report. Without one, this node waits for as long as that can take.
- * Votequorum goes on showing the previous answer meanwhile, so quorum is not lost.
+ * ring. An arbiter would wait for its report. Without one, an elected node waits for as long as that can
+ * take. Votequorum goes on showing the previous answer meanwhile, so quorum is not lost.
  */
-void without_arbiter_on_ring(struct agent *a, uint32_t former_count)
-{
-    if (a->members.count > 1)
-        a->peer_notices_ms = 0;
-    else if (former_count > 1)
-        a->peer_notices_ms = a->now_ms + a->config.timing.skew_ms;
-}
-
 bool without_arbiter_must_wait(const struct agent *a)
 {
-    return a->now_ms < a->peer_notices_ms;
+    return a->elected && a->now_ms < a->peer_notices_ms;
 }
 
 void without_arbiter_on_hung(struct agent *a)
@@ -149,7 +175,7 @@ uint64_t without_arbiter_valid_until_ms(const struct agent *a)
 {
     uint64_t until_ms = a->renewed_ms + a->config.timing.device_timeout_ms;
 
-    return a->elected ? until_ms : earliest(until_ms, a->extended_until_ms);
+    return a->elected || a->override.is_forced ? until_ms : earliest(until_ms, a->extended_until_ms);
 }
 
 uint64_t without_arbiter_deadline_ms(const struct agent *a)
@@ -183,8 +209,8 @@ uint32_t extended_left_s(const struct agent *a)
 
 static const char *why_no_extended_lease(const struct agent *a)
 {
-    if (a->config.node_count != 2)
-        return "only two-node clusters get one";
+    if (!wire_has_halves(a->config.algorithm, a->config.node_count))
+        return "it requires two nodes, or ffsplit with an even number";
     if (a->config.without_arbiter_s == 0)
         return "quorum.device.net.without_arbiter is 0";
     if (a->link != AGENT_READY)
@@ -210,12 +236,14 @@ void without_arbiter_explain(const struct agent *a, char *text, size_t size)
             "Node %u was elected. If node %u fails, node %u continues; if node %u fails, the cluster stops.",
             a->elected ? own : peer, a->elected ? peer : own, a->elected ? own : peer,
             a->elected ? own : peer);
+    else if (a->override.is_forced)
+        snprintf(text, size, "The vote is forced until the arbiter or another node returns.");
     else if (a->extended_s > 0)
         snprintf(text, size, "This node keeps the vote %s without the arbiter.",
                  wire_duration_text(extended_left_s(a), length));
     else if (a->link == AGENT_READY && a->available_s > 0)
-        snprintf(text, size, "A node that is left alone keeps the vote %s even if the arbiter fails.",
-                 wire_duration_text(a->available_s, length));
+        snprintf(text, size, "%s that is left alone keeps the vote %s even if the arbiter fails.",
+                 peer != 0 ? "A node" : "A half of the cluster", wire_duration_text(a->available_s, length));
     else
         snprintf(text, size, "No extended lease: %s.", why_no_extended_lease(a));
     if (obstacle != NULL && !a->elected)

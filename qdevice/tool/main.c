@@ -13,25 +13,21 @@
 #include "common/os/terminal.h"
 
 #define PROGRAM "corosync-qdevice-tool"
-#define ERASED_POLL_MS 50
 #define USAGE "usage: " PROGRAM " [-Hhsv] [-p qdevice_ipc_socket_path]\n"
 
 static const char help[] =
     USAGE "       " PROGRAM " --watch[=SECONDS] [-v] [-p qdevice_ipc_socket_path]\n"
-          "       " PROGRAM " --confirm-off NODE_ID [--yes] [-p qdevice_ipc_socket_path]\n"
           "\n"
           "Shows and controls the running device, corosync-qdevice.\n"
           "\n"
           "  -s, --status            status of the device\n"
           "  -H, --shutdown          shut the device down\n"
           "      --watch[=SECONDS]   refresh the status on the screen (default: every second)\n"
-          "      --confirm-off=ID    that node is switched off: end this node's promise to it\n"
           "\n"
           "  -v, --verbose           more detail, and why the node does or does not have the vote\n"
           "  -p, --socket=PATH       control socket (default: " Q_RUNDIR
           "/corosync-qdevice/corosync-qdevice.sock)\n"
           "      --format=text|json  json: see docs/reference/json.md\n"
-          "      --yes               --confirm-off: do not ask for confirmation\n"
           "      --timeout=SECONDS   how long to wait for the device's answer (default: 10)\n"
           "  -h                      usage\n"
           "      --help              this text\n"
@@ -90,34 +86,6 @@ static enum tool_exit run_watch(const struct control_tool *options)
     }
 }
 
-/* The device answers at once, and writes its disk afterwards. */
-static enum tool_exit run_confirm_off(const struct control_tool *options)
-{
-    enum tool_exit status = control_tool_confirm_off(options);
-    uint64_t until_ms = clock_monotonic_ms() + options->timeout_ms;
-
-    fflush(stdout);
-    while (status == TOOL_EXIT_OK) {
-        struct control_answer answer;
-        bool is_erased;
-
-        control_tool_ask(options, "promise-erased", false, &answer);
-        status = control_tool_explain(options, &answer);
-        is_erased = answer.body.size >= 3 && memcmp(q_buf_bytes(&answer.body), "yes", 3) == 0;
-        control_answer_fini(&answer);
-        if (status != TOOL_EXIT_OK || is_erased)
-            break;
-        if (clock_monotonic_ms() >= until_ms) {
-            fprintf(stderr,
-                    PROGRAM ": The change is not on disk yet, so the promise may return if the device "
-                            "restarts. Check the storage\n");
-            return TOOL_EXIT_UNREACHABLE;
-        }
-        poll(NULL, 0, ERASED_POLL_MS);
-    }
-    return status;
-}
-
 /* ---- command line ---- */
 
 int main(int argc, char **argv)
@@ -127,7 +95,5 @@ int main(int argc, char **argv)
                                    .socket_path = Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"};
 
     control_tool_init(&options, NULL, argc, argv);
-    if (options.operation == TOOL_CONFIRM_OFF)
-        return (int)run_confirm_off(&options);
     return (int)(options.operation == TOOL_WATCH ? run_watch(&options) : run_once(&options));
 }

@@ -6,18 +6,23 @@
  * The ID tells the arbiter whether its own disk can be trusted. If a node comes with the recorded ID, no
  * other arbiter has offered an extended lease since the record was written, because that arbiter would first
  * have replaced the ID on every node. If a node comes with any other ID, the arbiter has lost its disk, or
- * has an old copy, and must assume that the absent node holds what was agreed.
+ * has an old copy, and must assume that the absent nodes hold what was agreed. Each run of the arbiter renews
+ * the ID, so that a disk which is reset at every boot has an old one.
  *
- * A new agreement is made while all nodes are connected:
+ * A new agreement is made while all nodes are connected or confirmed off:
  *
- *   1. The arbiter makes sure that it can write its record. Otherwise the nodes would store an ID that the
- *      arbiter does not know after a restart, and would wait for a lease that was never offered.
- *   2. It proposes a new ID. Each node stores it and reports it.
- *   3. It records the ID, if no connection has ended in between.
+ *   1. The arbiter writes its record. If it knows the present ID of every node, the record names the next ID
+ *      too, so that nobody has to wait if the exchange is interrupted. No lease begins until step 3.
+ *   2. It proposes the new ID. Each node stores it and reports it.
+ *   3. It records the ID as the agreement, if no connection has ended in between.
  *
- * The length on a node's disk is an upper bound. When the setting is lowered, the nodes store the new ID with
- * the old length, since the old agreement is valid until step 3. They learn the new length afterwards.
+ * A node stores two lengths. `seconds` is an upper bound for every lease, and `common_s` a lower bound for
+ * what the other nodes have stored. When the setting changes, the old agreement is valid until step 3, so the
+ * proposal covers both the old length and the new one. The nodes learn the exact length afterwards.
  */
+#include <string.h>
+
+#include "common/base/array.h"
 #include "common/base/hash.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
@@ -25,85 +30,139 @@
 /* How long ACKs wait for a longer ordinary lease to reach the disk. A broken disk must not stop the vote. */
 #define SAVE_TIMEOUT_MS 1000
 
-static bool can_agree(const struct member *member)
+static uint32_t shorter(uint32_t a, uint32_t b)
 {
-    return member->conn != 0 && member->has_state && member->tls_cert_verified;
+    return a < b ? a : b;
+}
+
+static uint32_t longer(uint32_t a, uint32_t b)
+{
+    return a > b ? a : b;
+}
+
+static bool has_stored(const struct member *member, uint64_t id)
+{
+    return member->conn != 0 && member->has_state && id != 0 && member->state.stored.id == id;
 }
 
 bool member_has_agreement(const struct cluster *cluster, const struct member *member)
 {
-    return can_agree(member) && cluster->agreement.id != 0 &&
-           member->state.stored.id == cluster->agreement.id;
+    return has_stored(member, cluster->agreement.id) && cluster->agreement.next_id == 0;
 }
 
-static bool has_proposal(const struct cluster *cluster, const struct member *member)
+bool agreement_is_known(const struct cluster *cluster, const struct member *member)
 {
-    return can_agree(member) && cluster->proposal.terms.id != 0 &&
-           member->state.stored.id == cluster->proposal.terms.id;
+    return has_stored(member, cluster->agreement.id) || has_stored(member, cluster->agreement.next_id);
+}
+
+/* It has agreed to extended leases under an ID that is not in the record. */
+static bool is_foreign(const struct cluster *cluster, const struct member *member)
+{
+    return member->conn != 0 && member->state.stored.id != 0 && member->state.stored.seconds > 0 &&
+           !agreement_is_known(cluster, member);
+}
+
+static void tell(struct arbiter *a, const struct member *member, struct wire_agreement terms)
+{
+    a->reply.type = WIRE_SET_OPTION_REPLY;
+    a->reply.present = WIRE_HAS_AGREEMENT;
+    a->reply.u.set_option.agreement = terms;
+    emit_message(a, session_find(a, member->conn), &a->reply);
 }
 
 /* ---- a node with a foreign agreement ---- */
 
 /*
- * Remembers that the node has come with its agreement. False if that was already known. This is deliberately
- * not in the record: a spare host must be suspicious again each time it takes over.
+ * Remembers that this run of the arbiter has allowed for an agreement. False if it had before. This is
+ * deliberately not in the record: a spare host must be suspicious again each time it takes over.
  */
-static bool note_foreign(struct cluster *cluster, const struct member *member)
+static bool note_seen(struct cluster *cluster, struct wire_agreement agreement)
 {
-    struct foreign_agreement *known = cluster->foreign;
-
-    for (size_t i = 0; i < 2; i++)
-        if (known[i].node_id == member->node_id && known[i].id == member->state.stored.id)
+    for (size_t i = 0; i < ARRAY_COUNT(cluster->seen); i++)
+        if (cluster->seen[i].id == agreement.id && cluster->seen[i].seconds >= agreement.seconds)
             return false;
-    if (known[0].node_id != member->node_id)
-        known[1] = known[0];
-    known[0] = (struct foreign_agreement){member->node_id, member->state.stored.id};
+    memmove(cluster->seen + 1, cluster->seen, sizeof(cluster->seen) - sizeof(cluster->seen[0]));
+    cluster->seen[0] = agreement;
     return true;
 }
 
-static void allow_for_foreign(struct arbiter *a, struct cluster *cluster, const struct member *member)
+/* One node with the recorded ID is enough to show that the record is the newest. */
+static bool record_is_confirmed(const struct cluster *cluster)
+{
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (member_is_reporting(cluster, m) && agreement_is_known(cluster, m))
+            return true;
+    return false;
+}
+
+static void allow_for_foreign(struct arbiter *a, struct cluster *cluster, struct member *member)
 {
     const struct node_set *nodes = &member->reported.config;
 
-    if (!can_agree(member) || member->state.stored.id == 0 || member->state.stored.seconds == 0 ||
-        member_has_agreement(cluster, member) || has_proposal(cluster, member) ||
-        !note_foreign(cluster, member))
+    if (member->reported.reviewed_id == member->state.stored.id)
         return;
-    if (member->claim == WIRE_CLAIM_SOLE_HOLDER) /* then the other node holds nothing */
+    member->reported.reviewed_id = member->state.stored.id;
+    if (member->state.stored.seconds == 0 || !note_seen(cluster, member->state.stored) ||
+        !is_foreign(cluster, member) || record_is_confirmed(cluster))
         return;
+    emit_cluster_note(a, LOG_WARNING, cluster, member->node_id,
+                      "this arbiter has no record of the node's agreement, so absent nodes may hold extended "
+                      "leases. Unless the arbiter is new, it has lost its records: %s must survive reboots, "
+                      "and needs a volume in a container",
+                      a->settings.durable_place);
     for (uint32_t i = 0; i < nodes->count; i++) {
-        const struct member *other = cluster_find_member(cluster, nodes->ids[i]);
+        const struct extended_holder lease = {.node_id = nodes->ids[i],
+                                              .seconds = member->state.stored.seconds};
+        const struct member *other = cluster_find_member(cluster, lease.node_id);
 
-        if (other != NULL && other->conn != 0)
+        if ((other != NULL && other->conn != 0) || node_set_has(&cluster->confirmed_off, lease.node_id))
             continue;
-        emit_decision(a, cluster,
-                      "node %u has an agreement that this arbiter has no record of, so node %u may hold an "
-                      "extended lease",
-                      member->node_id, nodes->ids[i]);
-        if (extended_assume(a, cluster, nodes->ids[i], member->state.stored.seconds) == NULL)
+        if (extended_inherit(a, cluster, &lease) == NULL)
             a->out->failed = true;
     }
 }
 
 /* ---- keeping the recorded agreement true ---- */
 
+static uint32_t setting_s(const struct cluster *cluster, const struct member *member)
+{
+    bool is_possible =
+        member->tls_cert_verified && wire_has_halves(cluster->algorithm, member->reported.config.count);
+
+    return is_possible ? member->state.setting_s : 0;
+}
+
 /* The longest extended lease that this member still consents to under the recorded agreement. */
 static uint32_t consent_s(const struct cluster *cluster, const struct member *member)
 {
-    if (!member_has_agreement(cluster, member) && !has_proposal(cluster, member))
+    if (!agreement_is_known(cluster, member) ||
+        !node_set_equal(&member->reported.config, &cluster->agreement.nodes))
         return 0;
-    return node_set_equal(&member->reported.config, &cluster->agreement.nodes) ? member->state.setting_s : 0;
+    return setting_s(cluster, member);
+}
+
+/* Upstream's device stores nothing, so the other nodes' lower bound no longer holds. */
+static void allow_for_upstream(struct arbiter *a, struct cluster *cluster)
+{
+    for (struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (!member_is_reporting(cluster, m) || m->state.stored.common_s == 0)
+            continue;
+        m->state.stored.common_s = 0;
+        tell(a, m, m->state.stored);
+    }
 }
 
 void agreement_review(struct arbiter *a, struct cluster *cluster)
 {
     struct agreement *agreement = &cluster->agreement;
+    bool has_upstream = false;
 
     if (!a->settings.strict)
         return;
-    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+    for (struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!member_is_reporting(cluster, m))
             continue;
+        has_upstream = has_upstream || !m->has_state;
         if (m->reported.has_config)
             allow_for_foreign(a, cluster, m);
         if (agreement->id == 0)
@@ -117,62 +176,126 @@ void agreement_review(struct arbiter *a, struct cluster *cluster)
             cluster->durable.awaited_until_ms = a->now_ms + SAVE_TIMEOUT_MS;
         }
     }
+    if (has_upstream)
+        allow_for_upstream(a, cluster);
 }
 
 /* ---- making a new one ---- */
 
 /* What the connected nodes want, and what they have stored. */
 struct survey {
+    bool is_partial; /* some nodes are confirmed off */
     uint32_t wanted_s;
     uint32_t longest_stored_s;
+    uint32_t shortest_stored_s;
     uint32_t longest_lease_ms;
+    uint32_t longest_extended_s;
+    bool all_have_certificates;
     bool all_have_agreement;
     bool all_have_proposal;
+    bool all_are_exact; /* both of their lengths are the agreement's */
+    bool any_is_foreign;
 };
 
-/* False unless all configured nodes, and no others, are connected, can agree, and hold no extended lease. */
+/* The last 16 bits of an ID are a hash of the node list, which shows whether nodes have been added since. */
+static uint64_t with_node_list(uint64_t id, const struct node_set *nodes)
+{
+    return (id & ~UINT64_C(0xffff)) |
+           (hash_bytes(HASH_START, nodes->ids, nodes->count * sizeof(*nodes->ids)) & 0xffff);
+}
+
+static void add_to_survey(const struct arbiter *a, const struct cluster *cluster, const struct member *member,
+                          struct survey *survey)
+{
+    const struct wire_agreement *stored = &member->state.stored;
+
+    survey->wanted_s = shorter(survey->wanted_s, setting_s(cluster, member));
+    /* If the disk is lost again, a node that is off waits only for as long as it has stored. */
+    if (survey->is_partial)
+        survey->wanted_s =
+            shorter(survey->wanted_s,
+                    stored->id == with_node_list(stored->id, &cluster->config) ? stored->common_s : 0);
+    survey->longest_stored_s = longer(survey->longest_stored_s, stored->seconds);
+    survey->shortest_stored_s = shorter(survey->shortest_stored_s, stored->seconds);
+    survey->longest_lease_ms = longer(survey->longest_lease_ms, lease_bound_ms(member, &a->settings));
+    survey->longest_extended_s = longer(survey->longest_extended_s, member->grant.extended_s);
+    survey->all_have_certificates &= member->tls_cert_verified;
+    survey->all_have_agreement &= member_has_agreement(cluster, member);
+    survey->all_have_proposal &= has_stored(member, cluster->proposal.terms.id);
+    survey->all_are_exact &=
+        stored->seconds == cluster->agreement.seconds && stored->common_s == stored->seconds;
+    survey->any_is_foreign |= is_foreign(cluster, member);
+}
+
+/* False unless the configured nodes, and no others, report with our device or are confirmed off. */
 static bool take_survey(const struct arbiter *a, const struct cluster *cluster, struct survey *survey)
 {
-    *survey = (struct survey){.wanted_s = cluster->config.count == 2 ? WIRE_FOREVER_S : 0,
+    uint32_t off_count = cluster_count_off(cluster);
+
+    *survey = (struct survey){.is_partial = off_count > 0,
+                              .wanted_s = WIRE_FOREVER_S,
+                              .shortest_stored_s = WIRE_FOREVER_S,
+                              .all_have_certificates = true,
                               .all_have_agreement = true,
-                              .all_have_proposal = true};
-    if (cluster->connected_count == 0 || cluster->connected_count != cluster->config.count)
+                              .all_have_proposal = true,
+                              .all_are_exact = true};
+    if (cluster->connected_count == 0 || cluster->connected_count + off_count != cluster->config.count)
         return false;
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        if (!can_agree(m) || !member_is_reporting(cluster, m) || m->grant.extended_s > 0 ||
+        if (!member_is_reporting(cluster, m) || !m->has_state ||
             !node_set_has(&cluster->config, m->node_id) ||
             !node_set_equal(&m->reported.config, &cluster->config))
             return false;
-        if (m->state.setting_s < survey->wanted_s)
-            survey->wanted_s = m->state.setting_s;
-        if (m->state.stored.seconds > survey->longest_stored_s)
-            survey->longest_stored_s = m->state.stored.seconds;
-        if (lease_bound_ms(m, &a->settings) > survey->longest_lease_ms)
-            survey->longest_lease_ms = lease_bound_ms(m, &a->settings);
-        survey->all_have_agreement = survey->all_have_agreement && member_has_agreement(cluster, m);
-        survey->all_have_proposal = survey->all_have_proposal && has_proposal(cluster, m);
+        add_to_survey(a, cluster, m, survey);
     }
-    return true;
+    return survey->longest_extended_s <= survey->wanted_s;
 }
 
-static void propose(struct arbiter *a, struct cluster *cluster, struct wire_agreement terms)
+static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster, const struct survey *survey)
 {
-    cluster->proposal.terms = terms;
-    cluster->proposal.is_open = true;
-    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        a->reply.type = WIRE_SET_OPTION_REPLY;
-        a->reply.present = WIRE_HAS_AGREEMENT;
-        a->reply.u.set_option.agreement = terms;
-        emit_message(a, session_find(a, m->conn), &a->reply);
-    }
+    const struct agreement *agreement = &cluster->agreement;
+
+    /* In these two cases a new ID only replaces one that would make the nodes wait after every restart. */
+    if (survey->is_partial)
+        return survey->any_is_foreign;
+    if (!survey->all_have_certificates && survey->longest_stored_s == 0)
+        return false;
+    if (!survey->all_have_agreement)
+        return true;
+    if (agreement->seconds != survey->wanted_s || !node_set_equal(&agreement->nodes, &cluster->config))
+        return true;
+    if (cluster->proposal.was_adopted)
+        return false;
+    /* The ID is from an earlier run. etcd is never restored from a copy, so there it may stay. */
+    return !survey->all_are_exact || (!a->settings.shared && agreement->seconds > 0);
 }
 
-/* IDs need to be unique, not secret. The highest bit keeps them apart from 0 and other small numbers. */
-static uint64_t new_id(const struct arbiter *a, const struct cluster *cluster)
+/*
+ * The record has room for one next ID, which some nodes may have stored already. So an interrupted renewal is
+ * completed first. That ID may be in an old copy of the disk, and is therefore renewed again at once.
+ */
+static void prepare(struct arbiter *a, struct cluster *cluster, const struct survey *survey)
 {
-    const uint64_t parts[] = {a->settings.seed, cluster->id, cluster->proposal.terms.id, a->now_ms};
+    bool is_resumed = cluster->agreement.next_id != 0 && !survey->any_is_foreign;
+    struct wire_agreement terms = {.id = cluster->agreement.next_id,
+                                   .seconds = longer(survey->wanted_s, survey->longest_stored_s)};
 
-    return hash_bytes(HASH_START, parts, sizeof(parts)) | UINT64_C(1) << 63;
+    if (!is_resumed)
+        terms.id = with_node_list(cluster_new_number(a, cluster), &cluster->config);
+    if (terms.id == with_node_list(terms.id, &cluster->config))
+        terms.common_s = shorter(survey->wanted_s, survey->shortest_stored_s);
+    if (!survey->any_is_foreign)
+        cluster->agreement.next_id = terms.id;
+    cluster->proposal =
+        (struct cluster_proposal){.terms = terms, .step = PROPOSAL_SAVING, .is_resumed = is_resumed};
+    cluster->durable.is_probing = true;
+}
+
+static void tell_all(struct arbiter *a, struct cluster *cluster, struct wire_agreement terms)
+{
+    (void)note_seen(cluster, terms);
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        tell(a, m, terms);
 }
 
 static void adopt(struct arbiter *a, struct cluster *cluster, const struct survey *survey)
@@ -180,19 +303,23 @@ static void adopt(struct arbiter *a, struct cluster *cluster, const struct surve
     struct agreement *agreement = &cluster->agreement;
     char length[WIRE_DURATION_TEXT_SIZE];
 
+    if (!node_set_equal(&agreement->nodes, &cluster->config)) /* its bits are positions in that list */
+        agreement->freshness = (struct freshness){0};
     if (node_set_copy(&agreement->nodes, &cluster->config) != Q_OK) {
         a->out->failed = true;
         return;
     }
     agreement->id = cluster->proposal.terms.id;
+    agreement->next_id = 0;
     agreement->seconds = survey->wanted_s;
     agreement->lease_ms = survey->longest_lease_ms;
-    cluster->proposal.is_open = false;
+    cluster->proposal.step = PROPOSAL_NONE;
     cluster->proposal.was_adopted = true;
-    if (agreement->seconds > 0)
+    if (cluster->proposal.is_resumed)
+        prepare(a, cluster, survey);
+    else if (agreement->seconds > 0)
         emit_cluster_note(a, LOG_INFO, cluster, 0,
-                          "both nodes agree that a node which is left alone may keep the vote %s without the "
-                          "arbiter",
+                          "the nodes agree that half of them may keep the vote %s without the arbiter",
                           wire_duration_text(agreement->seconds, length));
 }
 
@@ -200,38 +327,43 @@ static void adopt(struct arbiter *a, struct cluster *cluster, const struct surve
  * The nodes may lower the length on their disks only under an ID that never stood for a longer lease, since
  * an old copy of the record would still permit that one.
  */
-static bool is_up_to_date(const struct cluster *cluster, const struct survey *survey)
+static void make_exact(struct arbiter *a, struct cluster *cluster, const struct survey *survey)
 {
     const struct agreement *agreement = &cluster->agreement;
 
-    return survey->all_have_agreement && agreement->seconds == survey->wanted_s &&
-           node_set_equal(&agreement->nodes, &cluster->config) &&
-           (survey->longest_stored_s <= agreement->seconds || cluster->proposal.was_adopted);
+    if (survey->all_are_exact || !cluster->proposal.was_adopted || cluster->proposal.step != PROPOSAL_NONE ||
+        !durable_is_current(cluster))
+        return;
+    cluster->proposal.step = PROPOSAL_DONE;
+    tell_all(a, cluster, (struct wire_agreement){agreement->id, agreement->seconds, agreement->seconds});
 }
 
 void agreement_negotiate(struct arbiter *a, struct cluster *cluster)
 {
-    const struct cluster_proposal *proposal = &cluster->proposal;
-    struct agreement *agreement = &cluster->agreement;
+    struct cluster_proposal *proposal = &cluster->proposal;
+    bool is_under_way = proposal->step == PROPOSAL_SAVING || proposal->step == PROPOSAL_SENT;
     struct survey survey;
-    bool is_pending;
 
     if (!a->settings.strict || !take_survey(a, cluster, &survey))
         return;
-    is_pending = proposal->is_open && proposal->terms.id != agreement->id;
-    if (is_pending && proposal->terms.seconds >= survey.wanted_s) {
+    if (is_under_way ? survey.wanted_s > proposal->terms.seconds || survey.wanted_s < proposal->terms.common_s
+                     : needs_new_id(a, cluster, &survey)) {
+        prepare(a, cluster, &survey);
+    } else if (proposal->step == PROPOSAL_SAVING) {
+        if (cluster->durable.is_probing || !durable_is_current(cluster))
+            return;
+        proposal->step = PROPOSAL_SENT;
+        tell_all(a, cluster, proposal->terms);
+    } else if (proposal->step == PROPOSAL_SENT) {
         if (survey.all_have_proposal)
             adopt(a, cluster, &survey);
-    } else if (!is_pending && is_up_to_date(cluster, &survey)) {
-        agreement->lease_ms = survey.longest_lease_ms;
-        if (survey.longest_stored_s > agreement->seconds && !proposal->is_open && durable_is_current(cluster))
-            propose(a, cluster, (struct wire_agreement){agreement->id, agreement->seconds});
-    } else if (cluster->durable.works) {
-        uint32_t seconds =
-            survey.wanted_s > survey.longest_stored_s ? survey.wanted_s : survey.longest_stored_s;
-
-        propose(a, cluster, (struct wire_agreement){new_id(a, cluster), seconds});
-    } else {
-        cluster->durable.is_probing = true;
+    } else if (survey.all_have_agreement) {
+        cluster->agreement.lease_ms = survey.longest_lease_ms;
+        make_exact(a, cluster, &survey);
     }
+}
+
+void agreement_interrupt(struct cluster *cluster)
+{
+    cluster->proposal.step = PROPOSAL_NONE;
 }

@@ -25,6 +25,7 @@ void arbiter_settings_default(struct arbiter_settings *settings)
         .init_timeout_ms = 60000,
         .clients_max = 0,
         .nodes_per_cluster_max = 128,
+        .durable_place = "durable_dir",
     };
 }
 
@@ -166,7 +167,6 @@ static void take_over(struct arbiter *a, struct wire_bytes name, const struct gr
     cluster->restored_complete = record != NULL && !record->incomplete;
     cluster->record.incomplete = !cluster->restored_complete;
     cluster->record.is_written = true; /* it names this arbiter */
-    cluster->durable.works = true;
     if (record != NULL && restore_cluster(a, cluster, record) != Q_OK)
         a->out->failed = true;
 }
@@ -236,24 +236,19 @@ enum arbiter_node_off arbiter_check_node_off(const struct arbiter *arbiter, stru
                                              uint32_t node_id)
 {
     const struct cluster *cluster = clusters_find(arbiter, name);
-    const struct member *member = cluster != NULL ? cluster_find_member(cluster, node_id) : NULL;
 
-    if (member == NULL)
-        return ARBITER_NODE_OFF_NO_GRANT;
-    if (member->conn != 0)
-        return ARBITER_NODE_OFF_CONNECTED;
-    for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (member_is_reporting(cluster, m) && node_set_has(&m->reported.membership, node_id))
-            return ARBITER_NODE_OFF_IN_RING;
-    return ARBITER_NODE_OFF_ACCEPTED;
+    return cluster != NULL ? confirm_off_check(cluster, node_id) : ARBITER_NODE_OFF_NO_GRANT;
 }
 
 static void on_node_off(struct arbiter *a, struct wire_bytes name, uint32_t node_id)
 {
     struct cluster *cluster = clusters_find(a, name);
 
-    if (arbiter_check_node_off(a, name, node_id) == ARBITER_NODE_OFF_ACCEPTED)
-        delivery_on_node_off(a, cluster, cluster_find_member(cluster, node_id));
+    if (arbiter_check_node_off(a, name, node_id) != ARBITER_NODE_OFF_ACCEPTED)
+        return;
+    confirm_off_apply(a, cluster, node_id);
+    delivery_evaluate(a, cluster);
+    clusters_collect(a, cluster);
 }
 
 static void on_session_event(struct arbiter *a, const struct arbiter_event *event)
@@ -495,7 +490,7 @@ void arbiter_check(const struct arbiter *arbiter)
         }
         assert(connected == c->connected_count && expiring_grants == c->expiring_count);
         assert(!cluster_is_idle(c) || c->agreement.id != 0 || c->durable.generation > 0 ||
-               c->foreign[0].id != 0);
+               c->agreement.next_id != 0 || c->seen[0].id != 0);
     }
     assert(clusters == arbiter->cluster_total);
 }

@@ -75,7 +75,8 @@ struct arbiter_settings {
     /* Several arbiters share the records (owner.h): a cluster is claimed before its first node joins. Needs
      * `strict`. */
     bool shared;
-    uint64_t seed; /* random, different for every start: the IDs of agreements are derived from it */
+    uint64_t seed; /* random, different for every start: agreements and leases are numbered from it */
+    const char *durable_place; /* where the shell keeps durable records, for messages; borrowed */
 };
 
 /* The upstream defaults, and ours for what the upstream arbiter does not have. TLS required. */
@@ -216,7 +217,7 @@ uint64_t arbiter_deadline_ms(const struct arbiter *arbiter);
 
 enum arbiter_node_off {
     ARBITER_NODE_OFF_ACCEPTED,
-    ARBITER_NODE_OFF_NO_GRANT,  /* this arbiter knows no grant of that node, or no such cluster */
+    ARBITER_NODE_OFF_NO_GRANT,  /* this arbiter knows no such node, or no such cluster */
     ARBITER_NODE_OFF_CONNECTED, /* the node is connected */
     ARBITER_NODE_OFF_IN_RING    /* a connected node reports it as a member */
 };

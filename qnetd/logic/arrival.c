@@ -41,8 +41,7 @@ static bool is_silent(const struct member *member, uint64_t now_ms)
 void arrival_on_join(struct member *member, uint64_t now_ms)
 {
     member->claim = member->state.claim == WIRE_CLAIM_NONE ? WIRE_CLAIM_NONE : WIRE_CLAIM_LAST_HOLDER;
-    if (member->tls_cert_verified &&
-        (member->state.claim == WIRE_CLAIM_SOLE_HOLDER || member->state.extended_s > 0))
+    if (member->state.claim == WIRE_CLAIM_SOLE_HOLDER || member->state.extended_s > 0)
         member->claim = WIRE_CLAIM_SOLE_HOLDER;
     member->new_until_ms = now_ms + new_for_ms(member);
 }

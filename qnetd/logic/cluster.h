@@ -39,6 +39,7 @@ struct report {
     struct wire_weight weight;                        /* the present one, for status */
     bool has_quorum;                                  /* a quorum list came */
     bool quorate;                                     /* as reported */
+    uint64_t reviewed_id;                             /* the stored agreement that has been dealt with */
     bool wants_presence, hosts_arbiter, is_read_only; /* presence.c */
     uint32_t expected_votes;                          /* likewise; 0: not known */
 };
@@ -58,7 +59,9 @@ struct member_vote {
     enum wire_vote latest;         /* in any message, for status; WIRE_VOTE_UNDEFINED: none yet */
     /* The extended lease that the newest VOTE_INFO granted; before the first, the one that INIT reported. */
     uint32_t extended_s;
-    uint64_t waits_until_ms; /* the end of the extended lease that the newest NACK named; 0: none */
+    uint64_t claimed_number; /* of the one that INIT reported */
+    uint32_t waits_for;      /* the node whose extended lease the newest NACK named; 0: none */
+    uint64_t waits_until_ms; /* the end of that lease */
     uint32_t available_s;    /* the extended lease that it was told it would get if it were alone */
     uint64_t weights_digest; /* of the weights that it was last sent */
     bool knows_of_dispute;   /* node lists differed when the newest VOTE_INFO was sent */
@@ -88,6 +91,9 @@ struct grant {
     uint32_t planned_s;         /* to be offered as soon as it is in the durable record */
     uint32_t saving_s;          /* in the newest durable record that was emitted */
     uint32_t saved_s;           /* certainly on disk */
+    uint64_t number;            /* of the lease that is held or planned; 0: not known */
+    struct node_set half;       /* the ring in which it counts; empty: not known */
+    bool is_inherited;          /* it was granted before this arbiter began to serve the cluster */
 };
 
 struct member {
@@ -151,24 +157,25 @@ struct cluster_durable {
     uint64_t digest; /* of the newest that was emitted or restored; 0: it is empty */
     uint64_t generation;
     bool in_flight;
-    bool works;                /* the newest write succeeded */
     bool failed;               /* the newest write failed */
     bool is_probing;           /* write it even if nothing has changed, to learn whether that works */
     uint64_t retry_ms;         /* failed: when to try again */
     uint64_t awaited_until_ms; /* ACKs wait for the write until then at most */
 };
 
-/* The agreement that the arbiter last asked the nodes to store. */
-struct cluster_proposal {
-    struct wire_agreement terms;
-    bool is_open;     /* all nodes that were asked are still connected */
-    bool was_adopted; /* it became the cluster's agreement, whose length has not been lowered since */
+enum proposal_step {
+    PROPOSAL_NONE,   /* also after a node has come or gone */
+    PROPOSAL_SAVING, /* the arbiter writes its record first */
+    PROPOSAL_SENT,   /* the nodes are storing the new ID */
+    PROPOSAL_DONE    /* it was adopted, and the nodes have been told the exact length */
 };
 
-/* A node came with an agreement that is not the recorded one, and the arbiter has allowed for that. */
-struct foreign_agreement {
-    uint32_t node_id;
-    uint64_t id;
+/* The newest agreement that this run of the arbiter has begun to make. */
+struct cluster_proposal {
+    struct wire_agreement terms;
+    enum proposal_step step;
+    bool is_resumed;  /* it completes a renewal that was interrupted */
+    bool was_adopted; /* it became the cluster's agreement, whose length has not been lowered since */
 };
 
 struct cluster {
@@ -203,6 +210,7 @@ struct cluster {
     uint64_t unstable_until_ms;
     /* CLUSTER_WAITING: latest end of what is waited for; ARBITER_NEVER if unknown */
     uint64_t waiting_until_ms;
+    const char *waiting_code; /* CLUSTER_WAITING: the cause, for programs */
     /* what is being waited for, in words; "": nothing, or only the record being written */
     char waiting_for[VERDICT_REASON_SIZE];
     bool waited;                       /* it had to wait for a lease: its delivery is logged */
@@ -215,7 +223,10 @@ struct cluster {
 
     struct agreement agreement;
     struct cluster_proposal proposal;
-    struct foreign_agreement foreign[2]; /* the newest first */
+    struct wire_agreement seen[4]; /* those that this run has allowed for, the newest first */
+    uint64_t number_count;         /* of cluster_new_number */
+    struct node_set confirmed_off; /* by an administrator, and not seen since */
+    struct node_set unrivalled;    /* a half that no inherited lease can exclude */
     struct cluster_durable durable;
     uint64_t extend_from_ms; /* no extended lease begins earlier: the other node may be about to return */
     uint32_t waits_for;      /* nobody gets the vote because of this absent node's extended lease; 0: none */
@@ -240,7 +251,10 @@ bool cluster_is_idle(const struct cluster *cluster);
 /* GRANT_EXPIRING: when both the ordinary and the extended lease have ended; may be ARBITER_NEVER. */
 uint64_t grant_end_ms(const struct grant *grant);
 
-/* Whether this connected member has a certificate and has stored the cluster's recorded agreement. */
+/* When the extended lease that keeps everybody from the vote ends; 0: there is none. */
+uint64_t cluster_refusal_end_ms(const struct cluster *cluster);
+
+/* Whether this connected member has stored the cluster's agreement, and no renewal of it has begun. */
 bool member_has_agreement(const struct cluster *cluster, const struct member *member);
 
 /* Takes part in decisions: connected, and has sent what its algorithm needs since INIT. */

@@ -81,6 +81,8 @@ static void cluster_free(struct cluster *cluster)
     node_set_fini(&cluster->granted.nodes);
     node_set_fini(&cluster->record.active);
     node_set_fini(&cluster->agreement.nodes);
+    node_set_fini(&cluster->confirmed_off);
+    node_set_fini(&cluster->unrivalled);
     free((void *)cluster->name.data);
     free(cluster);
 }
@@ -169,13 +171,12 @@ bool cluster_is_idle(const struct cluster *cluster)
 
 /*
  * The durable record is read only at the start, because the disk may hang later. So an idle cluster stays in
- * memory if it has one. Only nodes with a certificate can cause that. In etcd, the record is read with the
- * next claim.
+ * memory if it has one. In etcd, the record is read with the next claim.
  */
 static bool is_remembered(const struct arbiter *a, const struct cluster *cluster)
 {
-    return !a->settings.shared &&
-           (cluster->agreement.id != 0 || cluster->durable.generation > 0 || cluster->foreign[0].id != 0);
+    return !a->settings.shared && (cluster->agreement.id != 0 || cluster->agreement.next_id != 0 ||
+                                   cluster->durable.generation > 0 || cluster->seen[0].id != 0);
 }
 
 void clusters_collect(struct arbiter *a, struct cluster *cluster)
@@ -247,6 +248,7 @@ void cluster_remove_member(struct cluster *cluster, struct member *member)
         place = &(*place)->next;
     *place = member->next;
     free_report(member);
+    node_set_fini(&member->grant.half);
     free(member);
 }
 
@@ -258,9 +260,24 @@ void member_forget_connection(struct member *member)
     member->vote = (struct member_vote){0};
 }
 
+uint64_t cluster_new_number(const struct arbiter *a, struct cluster *cluster)
+{
+    const uint64_t parts[] = {a->settings.seed, cluster->id, ++cluster->number_count, a->now_ms};
+
+    return hash_bytes(HASH_START, parts, sizeof(parts)) | UINT64_C(1) << 63;
+}
+
 uint64_t grant_end_ms(const struct grant *grant)
 {
     return grant->extended_until_ms > grant->until_ms ? grant->extended_until_ms : grant->until_ms;
+}
+
+uint64_t cluster_refusal_end_ms(const struct cluster *cluster)
+{
+    const struct member *holder =
+        cluster->waits_for != 0 ? cluster_find_member(cluster, cluster->waits_for) : NULL;
+
+    return holder != NULL ? grant_end_ms(&holder->grant) : 0;
 }
 
 bool member_is_reporting(const struct cluster *cluster, const struct member *member)

@@ -98,42 +98,6 @@ bool delivery_is_due(const struct cluster *cluster, const struct member *member)
 
 /* ---- sending ---- */
 
-/* When the extended lease that keeps everybody from the vote ends; 0: there is none. */
-static uint64_t refusal_end_ms(const struct cluster *cluster)
-{
-    return cluster->waits_for == 0 ? 0
-                                   : grant_end_ms(&cluster_find_member(cluster, cluster->waits_for)->grant);
-}
-
-/* Adds to a VOTE_INFO the extended lease that an ACK grants, or that is the reason for a NACK. */
-static void add_extended(struct arbiter *a, const struct cluster *cluster, struct member *member,
-                         struct wire_message *message)
-{
-    bool is_ack = message->u.vote.vote == WIRE_VOTE_ACK;
-    uint32_t offer_s = is_ack ? extended_offer_s(cluster, member) : 0;
-    char length[WIRE_DURATION_TEXT_SIZE];
-
-    if (offer_s > member->grant.extended_s) {
-        member->grant.extended_s = offer_s;
-        emit_decision(a, cluster, "node %u is alone: it keeps the vote %s even if the arbiter fails",
-                      member->node_id, wire_duration_text(offer_s, length));
-    }
-    member->vote.extended_s = offer_s;
-    member->vote.waits_until_ms = is_ack ? 0 : refusal_end_ms(cluster);
-    if (offer_s > 0) {
-        message->u.vote.extended = (struct wire_extended){member->node_id, offer_s};
-    } else if (member->vote.waits_until_ms != 0 && member->has_state) {
-        uint64_t end_ms = member->vote.waits_until_ms;
-        uint64_t left_s = (end_ms - earliest(a->now_ms, end_ms)) / 1000 + 1;
-
-        message->u.vote.extended =
-            (struct wire_extended){cluster->waits_for, (uint32_t)earliest(left_s, WIRE_FOREVER_S)};
-    } else {
-        return;
-    }
-    message->present |= WIRE_HAS_EXTENDED;
-}
-
 static void send_verdict(struct arbiter *a, const struct cluster *cluster, struct member *member,
                          enum wire_vote vote)
 {
@@ -153,7 +117,7 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
         message->u.vote.reason.size = strlen(cluster->verdict.reason);
         wire_set_fields(message, cluster->verdict.cause);
     }
-    add_extended(a, cluster, member, message);
+    extended_add_to(a, cluster, member, message);
     arrival_on_verdict(member, vote);
     member->vote.verdict = vote;
     member->vote.ring = member->reported.ring;
@@ -162,7 +126,7 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
     member->vote.knows_of_dispute = cluster->config_disputed;
     member->vote.knows_of_split = cluster->is_split;
     member->vote.unconfirmed = true;
-    member->vote.withdrawing = false;
+    member->vote.withdrawing = member->vote.withdrawing && vote == WIRE_VOTE_NACK;
     member->vote.sent_ms = a->now_ms;
     if (vote == WIRE_VOTE_ACK)
         member->grant.state = GRANT_HELD;
@@ -174,7 +138,8 @@ static void send_nacks(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next)
         if (member_is_reporting(cluster, m) && !in_winning_partition(cluster, m) &&
-            (!has_verdict(m, WIRE_VOTE_NACK) || m->vote.waits_until_ms != refusal_end_ms(cluster)))
+            (!has_verdict(m, WIRE_VOTE_NACK) || m->vote.waits_for != cluster->waits_for ||
+             m->vote.waits_until_ms != cluster_refusal_end_ms(cluster)))
             send_verdict(a, cluster, m, WIRE_VOTE_NACK);
 }
 
@@ -186,7 +151,7 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
     at = earliest(at, durable_deadline_ms(cluster, a->now_ms));
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         if (m->grant.state == GRANT_EXPIRING)
-            at = earliest(at, grant_end_ms(&m->grant));
+            at = earliest(at, m->grant.until_ms > a->now_ms ? m->grant.until_ms : grant_end_ms(&m->grant));
         if (m->vote.withdrawing)
             at = earliest(at, m->vote.withdrawing_until_ms);
     }
@@ -211,8 +176,7 @@ static bool needs_update(const struct cluster *cluster, const struct member *mem
     bool has_old_reason = member->vote.knows_of_dispute != cluster->config_disputed ||
                           (member->vote.knows_of_split && !cluster->is_split);
 
-    return member->vote.extended_s != extended_offer_s(cluster, member) ||
-           (member->has_lease && has_old_reason);
+    return member->vote.extended_s != extended_offer_s(member) || (member->has_lease && has_old_reason);
 }
 
 /* Ends every change to a cluster: updates extended leases, the agreement and their record, and the timer. */
@@ -239,7 +203,7 @@ static void set_phase(struct cluster *cluster, enum cluster_phase phase)
 }
 
 /* Records the winner as the partition that was granted last. All or nothing. */
-static enum q_err remember_grant(struct cluster *cluster)
+static enum q_err remember_grant(struct cluster *cluster, uint64_t now_ms)
 {
     struct node_set granted = {0};
     struct node_set config = {0};
@@ -252,6 +216,9 @@ static enum q_err remember_grant(struct cluster *cluster)
     node_set_move(&cluster->granted.nodes, &granted);
     node_set_move(&cluster->granted.config, &config);
     cluster->granted.is_exclusive = cluster->verdict.rank == VERDICT_EXCLUSIVE;
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (m->grant.state == GRANT_EXPIRING && m->grant.until_ms <= now_ms)
+            cluster->granted.is_exclusive = false; /* an extended lease that is not in the way */
     return Q_OK;
 }
 
@@ -260,7 +227,7 @@ static void release(struct arbiter *a, struct cluster *cluster)
 {
     bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
 
-    if (remember_grant(cluster) != Q_OK) {
+    if (remember_grant(cluster, a->now_ms) != Q_OK) {
         a->out->failed = true;
         return;
     }
@@ -330,18 +297,27 @@ void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t 
 /* ---- waiting for losers ---- */
 
 struct obstacles {
-    bool any;
     uint64_t until_ms; /* when the last of them ends at the latest; ARBITER_NEVER if no deadline is known */
+    const char *code;  /* for programs; NULL: there are none */
     char text[VERDICT_REASON_SIZE];
 };
 
-static void add_obstacle(const struct arbiter *a, struct obstacles *obstacles, const struct member *member)
+/* Until when an expiring grant keeps the vote from the winners. */
+static uint64_t obstacle_end_ms(const struct cluster *cluster, const struct member *member)
+{
+    return extended_excludes(cluster, member, &cluster->winner, cluster->config.count)
+               ? grant_end_ms(&member->grant)
+               : member->grant.until_ms;
+}
+
+static void add_obstacle(const struct arbiter *a, const struct cluster *cluster, struct obstacles *obstacles,
+                         const struct member *member)
 {
     size_t used = strlen(obstacles->text);
     char *text = obstacles->text + used;
     size_t room = sizeof(obstacles->text) - used;
     const char *comma = used > 0 ? ", " : "";
-    uint64_t end_ms = grant_end_ms(&member->grant);
+    uint64_t end_ms = obstacle_end_ms(cluster, member);
 
     if (member->grant.state == GRANT_EXPIRING && end_ms == ARBITER_NEVER) {
         snprintf(text, room, "%snode %u (disconnected, may hold an extended lease)", comma, member->node_id);
@@ -349,7 +325,7 @@ static void add_obstacle(const struct arbiter *a, struct obstacles *obstacles, c
     } else if (member->grant.state == GRANT_EXPIRING) {
         snprintf(text, room, "%snode %u (disconnected, may hold a vote for another %.1f s)", comma,
                  member->node_id, (double)(end_ms - earliest(a->now_ms, end_ms)) / 1000.0);
-        if (!obstacles->any || end_ms > obstacles->until_ms)
+        if (obstacles->code == NULL || end_ms > obstacles->until_ms)
             obstacles->until_ms = end_ms;
     } else {
         snprintf(text, room,
@@ -358,12 +334,13 @@ static void add_obstacle(const struct arbiter *a, struct obstacles *obstacles, c
                  comma, member->node_id);
         obstacles->until_ms = ARBITER_NEVER;
     }
-    obstacles->any = true;
+    obstacles->code = "other_vote";
 }
 
-static bool is_obstacle(const struct cluster *cluster, const struct member *member)
+static bool is_obstacle(const struct arbiter *a, const struct cluster *cluster, const struct member *member)
 {
-    if (!conflicts(cluster, member))
+    if (!conflicts(cluster, member) ||
+        (member->grant.state == GRANT_EXPIRING && obstacle_end_ms(cluster, member) <= a->now_ms))
         return false;
     if (MUTATION(losers_first) && member->grant.state != GRANT_EXPIRING)
         return false;
@@ -415,12 +392,12 @@ static void find_obstacles(const struct arbiter *a, const struct cluster *cluste
     if (is_beyond_doubt(a, cluster))
         return;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (is_obstacle(cluster, m))
-            add_obstacle(a, obstacles, m);
-    if (obstacles->any || !may_be_unknown || nobody_is_missing(cluster, storage) ||
+        if (is_obstacle(a, cluster, m))
+            add_obstacle(a, cluster, obstacles, m);
+    if (obstacles->code != NULL || !may_be_unknown || nobody_is_missing(cluster, storage) ||
         !grace_applies(a, cluster))
         return;
-    obstacles->any = true;
+    obstacles->code = "grace_period";
     obstacles->until_ms = grace_end_ms(a, cluster);
     snprintf(obstacles->text, sizeof(obstacles->text),
              "votes granted before the arbiter started, of which it has no record, to expire in %.1f s",
@@ -435,11 +412,11 @@ static void find_delays(const struct arbiter *a, const struct cluster *cluster,
         arrival_wait_until_ms(cluster, &storage->partitions[cluster->verdict.winner], a->now_ms);
 
     if (until_ms != 0) {
-        obstacles->any = true;
+        obstacles->code = "arrival";
         obstacles->until_ms = until_ms;
         snprintf(obstacles->text, sizeof(obstacles->text), "the other nodes, which may be about to return");
     } else if (durable_is_awaited(cluster, a->now_ms)) {
-        obstacles->any = true;
+        obstacles->code = "disk";
         obstacles->until_ms = ARBITER_NEVER;
         snprintf(obstacles->text, sizeof(obstacles->text), "the arbiter's disk");
     }
@@ -453,6 +430,7 @@ static void wait_for(struct arbiter *a, struct cluster *cluster, const struct ob
         cluster->warning[0] = '\0';
     set_phase(cluster, CLUSTER_WAITING);
     cluster->waiting_until_ms = obstacles->until_ms;
+    cluster->waiting_code = obstacles->code;
     memcpy(cluster->waiting_for, obstacles->text, sizeof(cluster->waiting_for));
     if (changed && obstacles->until_ms != ARBITER_NEVER) {
         cluster->waited = true;
@@ -471,9 +449,9 @@ static void deliver(struct arbiter *a, struct cluster *cluster, const struct vie
         return;
     }
     find_obstacles(a, cluster, storage, &obstacles);
-    if (!obstacles.any && a->settings.strict)
+    if (obstacles.code == NULL && a->settings.strict)
         find_delays(a, cluster, storage, &obstacles);
-    if (obstacles.any)
+    if (obstacles.code != NULL)
         wait_for(a, cluster, &obstacles);
     else if (!a->settings.strict || MUTATION(persist_first) || record_is_in_place(a, cluster))
         release(a, cluster);
@@ -523,23 +501,25 @@ static enum q_err set_winner(struct cluster *cluster, const struct view *view, i
     return node_set_copy(&cluster->winner, &member->reported.membership);
 }
 
-/*
- * An absent node with an extended lease casts YES in any ring, at once. So its rival is refused instead of
- * being kept waiting: while votequorum waits for a vote, it shows the previous ring's answer.
- */
-static void refuse_rivals(struct cluster *cluster, struct verdict *verdict)
+/* The wait for an extended lease takes minutes, so the rival gets a NACK that names its cause and its end. */
+static void refuse_rivals(struct cluster *cluster, const struct view *view, struct verdict *verdict)
 {
-    const struct member *holder = verdict->winner != VERDICT_NOBODY ? extended_find_obstacle(cluster) : NULL;
+    const struct member *holder = NULL;
 
+    if (verdict->winner != VERDICT_NOBODY)
+        holder = extended_find_obstacle(
+            cluster, cluster_find_member(cluster, view->partitions[verdict->winner].lowest_reporting));
     if (holder == NULL)
         return;
     cluster->waits_for = holder->node_id;
     node_set_fini(&cluster->winner);
     *verdict = (struct verdict){.winner = VERDICT_NOBODY, .rank = VERDICT_NONE};
+    fields_add(verdict->cause, "wait=%s", holder->grant.number == 0 ? "no_record" : "extended_lease");
     snprintf(verdict->reason, sizeof(verdict->reason),
-             "node %u may still be running with an extended lease. If it is off, run on the arbiter: "
-             "corosync-qnetd-tool -c %s --confirm-off %u",
-             holder->node_id, cluster->label, holder->node_id);
+             "%snode %u may still be running with an extended lease. If it is off, run on a waiting node: "
+             "quorate confirm-off %u",
+             holder->grant.number == 0 ? "the arbiter is new or has lost its records, so " : "",
+             holder->node_id, holder->node_id);
 }
 
 /* False without memory. The previous verdict then remains, and does not fit this view. */
@@ -553,7 +533,7 @@ static bool decide(struct arbiter *a, struct cluster *cluster, const struct view
         a->out->failed = true;
         return false;
     }
-    refuse_rivals(cluster, &verdict);
+    refuse_rivals(cluster, view, &verdict);
     if (strcmp(verdict.reason, cluster->verdict.reason) != 0) {
         emit_decision(a, cluster, "%s", verdict.reason);
         cluster->decided_ms = a->now_ms;
@@ -586,6 +566,7 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
         return;
     }
     agreement_review(a, cluster);
+    extended_review(a, cluster);
     cluster->waits_for = 0;
     switch (view_build(cluster, forced, a->now_ms, &storage)) {
     case VIEW_EMPTY:
@@ -719,8 +700,10 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
 {
     uint64_t until = 0;
 
+    agreement_interrupt(cluster);
     extended_on_departure(a, cluster, member, how);
-    if (member->grant.state != GRANT_NONE)
+    /* Our device extends its lease only in a session with a verdict, so a mere reconnection adds nothing. */
+    if (member->grant.state == GRANT_HELD || (member->grant.state == GRANT_EXPIRING && !member->has_state))
         until = lease_expiry_ms(member, &a->settings, cluster->algorithm, how, a->now_ms);
     if (member->grant.state ==
         GRANT_EXPIRING) /* reconnected and left without a report: the older bound applies too */
@@ -729,7 +712,8 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
         member->vote.withdrawing) /* whatever its device said, its votequorum keeps running */
         until = latest(until, member->vote.withdrawing_until_ms);
     member->conn = 0;
-    cluster->connected_count--;
+    if (--cluster->connected_count == 0) /* the nodes may now be with a spare host */
+        node_set_fini(&cluster->confirmed_off);
     until = latest(until, a->now_ms);
     if (latest(until, member->grant.extended_until_ms) <= a->now_ms) {
         cluster->expiring_count -= member->grant.state == GRANT_EXPIRING;
@@ -753,11 +737,12 @@ static bool drop_expired_grants(struct arbiter *a, struct cluster *cluster)
 
     for (struct member *m = cluster->members; m != NULL; m = next) {
         next = m->next;
+        if (m->grant.state == GRANT_EXPIRING && m->grant.until_ms <= a->now_ms)
+            m->grant.lease_ms = 0;
         if (m->grant.state != GRANT_EXPIRING || grant_end_ms(&m->grant) > a->now_ms)
             continue;
         m->grant.state = GRANT_NONE;
-        m->grant.extended_s = m->vote.extended_s = 0;
-        m->grant.extended_until_ms = 0;
+        extended_end(m);
         m->grant.restored = false;
         cluster->expiring_count--;
         ended = true;
@@ -786,14 +771,4 @@ void delivery_on_deadline(struct arbiter *a, struct cluster *cluster)
     if (cluster->phase == CLUSTER_PERSISTING && a->now_ms >= cluster->record.retry_ms)
         cluster->record.retry_ms = ARBITER_NEVER;
     delivery_evaluate(a, cluster);
-}
-
-void delivery_on_node_off(struct arbiter *a, struct cluster *cluster, struct member *member)
-{
-    emit_decision(a, cluster, "an administrator has confirmed that node %u is off: its grant has ended",
-                  member->node_id);
-    cluster->expiring_count--;
-    cluster_remove_member(cluster, member);
-    delivery_evaluate(a, cluster);
-    clusters_collect(a, cluster);
 }

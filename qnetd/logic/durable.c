@@ -18,15 +18,17 @@ static uint32_t seconds_to_record(const struct grant *grant)
     return grant->extended_s > grant->planned_s ? grant->extended_s : grant->planned_s;
 }
 
-/* 0 if there is nothing to record. The agreement's nodes change only together with its ID. */
+/* 0 if there is nothing to record. A set of nodes changes only together with its ID or number. */
 static uint64_t digest_of(const struct cluster *cluster)
 {
     const struct agreement *agreement = &cluster->agreement;
-    const uint64_t terms[] = {agreement->id, agreement->seconds, agreement->lease_ms};
-    uint64_t digest = agreement->id != 0 ? hash_bytes(HASH_START, terms, sizeof(terms)) : 0;
+    const uint64_t terms[] = {agreement->id, agreement->next_id, agreement->seconds, agreement->lease_ms};
+    uint64_t digest =
+        agreement->id != 0 || agreement->next_id != 0 ? hash_bytes(HASH_START, terms, sizeof(terms)) : 0;
 
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        const uint32_t lease[] = {m->node_id, seconds_to_record(&m->grant)};
+        const uint64_t lease[] = {m->node_id, seconds_to_record(&m->grant), m->grant.number,
+                                  m->grant.half.count};
 
         if (lease[1] > 0)
             digest = hash_bytes(digest ^ HASH_START, lease, sizeof(lease));
@@ -69,7 +71,7 @@ void durable_add_to(struct arbiter *a, struct cluster *cluster, struct grant_rec
             grant->saved_s = grant->saving_s;
         if (grant->saving_s > 0)
             record->extended[record->extended_count++] =
-                (struct extended_holder){m->node_id, grant->saving_s};
+                (struct extended_holder){m->node_id, grant->saving_s, grant->number, grant->half};
     }
     cluster->durable.digest = digest_of(cluster);
     cluster->durable.in_flight = true;
@@ -105,7 +107,6 @@ void durable_on_written(struct arbiter *a, struct cluster *cluster, bool ok)
     if (ok && durable->failed)
         emit_cluster_note(a, LOG_NOTICE, cluster, 0, "the record is saved to disk again");
     durable->in_flight = false;
-    durable->works = ok;
     durable->failed = !ok;
     durable->retry_ms = a->now_ms + RETRY_MS;
     for (struct member *m = cluster->members; m != NULL && ok; m = m->next)
@@ -114,17 +115,18 @@ void durable_on_written(struct arbiter *a, struct cluster *cluster, bool ok)
 
 enum q_err durable_restore(struct arbiter *a, struct cluster *cluster, const struct grant_record *record)
 {
-    if (record->agreement.id == 0 && record->extended_count == 0)
+    if (record->agreement.id == 0 && record->agreement.next_id == 0 && record->extended_count == 0)
         return Q_OK;
     if (node_set_copy(&cluster->agreement.nodes, &record->agreement.nodes) != Q_OK)
         return Q_ERR_NO_MEMORY;
     cluster->agreement.id = record->agreement.id;
+    cluster->agreement.next_id = record->agreement.next_id;
     cluster->agreement.seconds = record->agreement.seconds;
     cluster->agreement.lease_ms = record->agreement.lease_ms;
     cluster->agreement.freshness = record->agreement.freshness;
     for (uint32_t i = 0; i < record->extended_count; i++) {
         const struct extended_holder *holder = &record->extended[i];
-        struct member *member = extended_assume(a, cluster, holder->node_id, holder->seconds);
+        struct member *member = extended_inherit(a, cluster, holder);
 
         if (member == NULL)
             return Q_ERR_NO_MEMORY;

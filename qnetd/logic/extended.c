@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The extended lease lets the last running node of a two-node cluster keep the vote while the arbiter is away
+ * The extended lease lets the surviving half of a cluster keep the vote while the arbiter is away
  * (docs/design/safety.md, "The extended lease"; the rules are checked in tests/sim/model).
  *
- * It is part of the node's grant, and travels in the same VOTE_INFO as the ACK. The arbiter counts it from
- * the moment the offer is sent until one of these happens: the node confirms a later VOTE_INFO without it,
- * the node shuts down cleanly, its time has passed since the node was last heard, or an administrator says
- * that the node is off. It is in the durable record for all that time.
+ * Each node of the half holds its own lease, which has a unique number and names the half. It is part of the
+ * node's grant, and travels in the same VOTE_INFO as the ACK. The holder gives it up in any other ring, so it
+ * stands in the way only of a partition that shares no node with that half.
+ *
+ * The arbiter counts a lease, and keeps it in the durable record, from before the offer is sent until:
+ *
+ *  - the holder confirms a VOTE_INFO without it, reconnects without it, or shuts down cleanly;
+ *  - any node reports that the lease with this number has ended;
+ *  - its time has passed since the holder was last heard;
+ *  - the holder has been removed from the cluster, or an administrator says that it is off.
  */
 #include "qnetd/logic/machine.h"
 
@@ -17,6 +23,29 @@ static uint32_t shorter(uint32_t a, uint32_t b)
 {
     return a < b ? a : b;
 }
+
+static void copy_set(struct arbiter *a, struct node_set *set, const struct node_set *from)
+{
+    if (node_set_copy(set, from) != Q_OK)
+        a->out->failed = true;
+}
+
+static bool is_in_half(const struct cluster *cluster, const struct member *member)
+{
+    const struct report *report = &member->reported;
+
+    return wire_has_halves(cluster->algorithm, report->config.count) &&
+           2 * report->membership.count == report->config.count &&
+           node_set_is_subset(&report->membership, &report->config);
+}
+
+/* The lease that the member was given on this connection, or came with, if it is for its present ring. */
+static uint32_t running_s(const struct member *member)
+{
+    return node_set_equal(&member->grant.half, &member->reported.membership) ? member->vote.extended_s : 0;
+}
+
+/* ---- counting leases ---- */
 
 /* The lease was renewed at from_ms at the latest. */
 static void count_down(struct grant *grant, uint64_t from_ms)
@@ -29,14 +58,28 @@ static void count_down(struct grant *grant, uint64_t from_ms)
         grant->extended_until_ms = until_ms;
 }
 
-static void end_lease(struct grant *grant)
+/* What is on the disk under the old number permits no offer under the new one. */
+static void renumber(struct grant *grant, uint64_t number)
 {
-    grant->extended_s = 0;
-    grant->extended_until_ms = 0;
+    grant->number = number;
+    grant->planned_s = grant->saving_s = grant->saved_s = 0;
+    node_set_fini(&grant->half);
 }
 
-/* A member that does not report yet, or any more, may hold this lease. */
-static void add_lease(struct arbiter *a, struct cluster *cluster, struct member *member, uint32_t seconds)
+void extended_end(struct member *member)
+{
+    renumber(&member->grant, 0);
+    member->grant.extended_s = member->vote.extended_s = 0;
+    member->grant.extended_until_ms = 0;
+    member->grant.is_inherited = false;
+}
+
+/*
+ * A member that does not report yet, or any more, may hold this lease. If another lease is already counted,
+ * the member may hold either, so the number and the half are no longer known.
+ */
+static void add_lease(struct arbiter *a, struct cluster *cluster, struct member *member,
+                      const struct extended_holder *lease)
 {
     struct grant *grant = &member->grant;
 
@@ -45,44 +88,65 @@ static void add_lease(struct arbiter *a, struct cluster *cluster, struct member 
         grant->until_ms = a->now_ms;
         cluster->expiring_count++;
     }
-    if (seconds > grant->extended_s)
-        grant->extended_s = seconds;
+    if (grant->extended_s == 0) {
+        renumber(grant, lease->number);
+        copy_set(a, &grant->half, &lease->half);
+    } else if (grant->number != lease->number) {
+        renumber(grant, 0);
+    }
+    if (lease->seconds > grant->extended_s)
+        grant->extended_s = lease->seconds;
     count_down(grant, a->now_ms);
     cluster->granted.is_exclusive = false; /* the last grant was made without knowing of this one */
 }
 
-struct member *extended_assume(struct arbiter *a, struct cluster *cluster, uint32_t node_id, uint32_t seconds)
+struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
+                                const struct extended_holder *lease)
 {
-    struct member *member = cluster_add_member(cluster, node_id);
+    struct member *member = cluster_add_member(cluster, lease->node_id);
 
     if (member == NULL)
         return NULL;
     member->grant.restored = member->grant.restored || member->grant.state == GRANT_NONE;
-    add_lease(a, cluster, member, seconds);
+    member->grant.is_inherited = member->grant.is_inherited || member->grant.extended_s == 0;
+    add_lease(a, cluster, member, lease);
+    node_set_fini(&cluster->unrivalled);
     return member;
 }
 
 bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member)
 {
-    if (!a->settings.strict || member->claim != WIRE_CLAIM_SOLE_HOLDER || member->state.extended_s == 0)
+    const struct extended_holder lease = {.seconds = member->state.extended_s,
+                                          .number = member->state.extended_number};
+
+    node_set_remove(&cluster->confirmed_off, member->node_id);
+    if (!a->settings.strict || lease.seconds == 0)
         return false;
-    member->vote.extended_s = member->state.extended_s;
-    add_lease(a, cluster, member, member->state.extended_s);
+    member->vote.extended_s = lease.seconds;
+    member->vote.claimed_number = lease.number;
+    add_lease(a, cluster, member, &lease);
     return true;
 }
 
 /*
- * The sole holder had the vote after this arbiter began to serve the cluster, so what an old record says
- * about the other node is out of date. INIT alone does not prove that: it may have been delayed while another
- * arbiter of the group gave the vote to the other node. But a device sends no report if it has lost the vote
- * by the time that INIT is answered.
+ * INIT may have been delayed while another arbiter of the group gave the node a lease. The first report shows
+ * that the device still used this connection after INIT was answered, so it holds at most what INIT named.
+ * A device reports the end of a lease before the ring that ended it, so the membership is the lease's half.
  */
-void extended_on_reporting(struct cluster *cluster, const struct member *member)
+void extended_on_reporting(struct arbiter *a, struct member *member)
 {
-    for (struct member *m = cluster->members; m != NULL && member->claim == WIRE_CLAIM_SOLE_HOLDER;
-         m = m->next)
-        if (m != member && m->grant.restored)
-            end_lease(&m->grant);
+    struct grant *grant = &member->grant;
+
+    if (!member->has_state)
+        return;
+    if (member->vote.extended_s == 0) {
+        extended_end(member);
+        return;
+    }
+    if (grant->number != member->vote.claimed_number)
+        renumber(grant, member->vote.claimed_number);
+    copy_set(a, &grant->half, &member->reported.membership);
+    grant->is_inherited = false;
 }
 
 void extended_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
@@ -91,12 +155,11 @@ void extended_on_departure(struct arbiter *a, struct cluster *cluster, struct me
     bool is_clean = how == ARBITER_GONE_CLOSE_NOTIFY;
 
     cluster->extend_from_ms = is_clean ? a->now_ms : member->heard_ms + EXTENDED_DELAY_MS;
-    cluster->proposal.is_open = false;
     member->grant.planned_s = 0;
     if (member->grant.state != GRANT_HELD || member->grant.extended_s == 0)
         return;
     if (is_clean)
-        end_lease(&member->grant);
+        extended_end(member);
     else
         count_down(&member->grant, member->heard_ms);
 }
@@ -105,55 +168,194 @@ bool extended_on_confirmation(struct arbiter *a, struct cluster *cluster, struct
 {
     if (member->vote.extended_s >= member->grant.extended_s)
         return false;
-    end_lease(&member->grant);
     member->grant.extended_s = member->vote.extended_s;
-    if (member->grant.extended_s == 0)
+    member->grant.extended_until_ms = 0;
+    if (member->grant.extended_s == 0) {
+        extended_end(member);
         emit_decision(a, cluster, "node %u no longer holds an extended lease", member->node_id);
+    }
     return true;
 }
 
-/* The only member of a two-node cluster: it depends on the vote, and the other node holds none. */
-static bool is_alone(const struct cluster *cluster, const struct member *member)
+bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct member *reporter,
+                       const struct wire_numbers *ended)
 {
-    return cluster->members == member && member->next == NULL && member->reported.config.count == 2 &&
-           cluster->winner.count == 1 && delivery_is_winner(cluster, member);
+    bool changed = false;
+
+    for (struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (m->grant.number == 0 && wire_numbers_have(ended, m->vote.claimed_number))
+            m->vote.extended_s = 0;
+        if (m->grant.extended_s == 0 || !wire_numbers_have(ended, m->grant.number))
+            continue;
+        extended_end(m);
+        emit_decision(a, cluster, "node %u no longer holds an extended lease, as node %u reports", m->node_id,
+                      reporter->node_id);
+        changed = true;
+    }
+    return changed;
+}
+
+/*
+ * This half has cast the vote since this arbiter began to serve the cluster. Whoever granted that vote had
+ * first seen the end of the other half's leases. The other nodes may still hold leases for a half that
+ * overlaps this one, unless there are only two nodes.
+ */
+static void note_unrivalled(struct arbiter *a, struct cluster *cluster, const struct node_set *half)
+{
+    if (!node_set_equal(&cluster->unrivalled, half))
+        copy_set(a, &cluster->unrivalled, half);
+    for (struct member *m = cluster->members; m != NULL && half->count == 1; m = m->next)
+        if (m->grant.is_inherited && !node_set_has(half, m->node_id))
+            extended_end(m);
+}
+
+/* A node is stopped before it is removed from the node list (docs/design/safety.md, "Assumptions"). */
+static void end_unlisted(struct arbiter *a, struct cluster *cluster, const struct node_set *listed)
+{
+    for (struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (m->conn != 0 || m->grant.extended_s == 0 || node_set_has(listed, m->node_id))
+            continue;
+        extended_end(m);
+        emit_decision(a, cluster, "node %u has been removed from the cluster: its extended lease has ended",
+                      m->node_id);
+    }
+}
+
+void extended_review(struct arbiter *a, struct cluster *cluster)
+{
+    for (const struct member *m = cluster->members; m != NULL && cluster->expiring_count > 0; m = m->next) {
+        const struct report *report = &m->reported;
+
+        if (!member_is_reporting(cluster, m) || report->config.count == 0)
+            continue;
+        if ((m->claim == WIRE_CLAIM_SOLE_HOLDER || running_s(m) > 0) && is_in_half(cluster, m))
+            note_unrivalled(a, cluster, &report->membership);
+        if (node_set_is_subset(&report->config, &report->membership))
+            end_unlisted(a, cluster, &report->config);
+    }
+}
+
+/* ---- who has to wait ---- */
+
+bool extended_excludes(const struct cluster *cluster, const struct member *holder,
+                       const struct node_set *partition, uint32_t node_count)
+{
+    const struct grant *grant = &holder->grant;
+
+    if (grant->extended_s == 0 || node_set_has(partition, holder->node_id) ||
+        (grant->is_inherited && node_set_equal(partition, &cluster->unrivalled)))
+        return false;
+    if (grant->half.count > 0)
+        return !node_set_overlap(&grant->half, partition);
+    /* A majority overlaps every half. If the count is odd, the list may have grown or shrunk by one. */
+    return node_count == 0 || 2 * partition->count <= node_count + 1;
+}
+
+const struct member *extended_find_obstacle(const struct cluster *cluster, const struct member *member)
+{
+    const struct member *holder = NULL;
+
+    if (member->state.elected)
+        return NULL; /* it would ignore a NACK, and the other node has promised to cast NO */
+    for (const struct member *m = cluster->members; m != NULL && cluster->expiring_count > 0; m = m->next)
+        if (!member_is_reporting(cluster, m) &&
+            extended_excludes(cluster, m, &member->reported.membership, member->reported.config.count) &&
+            (holder == NULL || grant_end_ms(&m->grant) > grant_end_ms(&holder->grant)))
+            holder = m;
+    return holder;
+}
+
+/* ---- offering leases ---- */
+
+static bool has_connected_rival(const struct cluster *cluster)
+{
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (m->conn != 0 && !node_set_has(&cluster->winner, m->node_id))
+            return true;
+    return false;
 }
 
 static uint32_t wanted_s(const struct arbiter *a, const struct cluster *cluster, const struct member *member)
 {
-    uint32_t running_s = member->vote.extended_s;
-
-    if (!a->settings.strict || !is_alone(cluster, member))
+    if (!delivery_is_winner(cluster, member) || !is_in_half(cluster, member))
         return 0;
     /*
      * A lease that is running may be renewed without an agreement. It has run without a break since an
      * arbiter with the agreement recorded it, and that arbiter will count it again when it returns.
      */
     if (!member_has_agreement(cluster, member))
-        return shorter(running_s, member->state.setting_s);
-    if (running_s == 0 && (a->now_ms < cluster->extend_from_ms || member->grant.state != GRANT_HELD))
+        return shorter(running_s(member), member->state.setting_s);
+    /* The record has room for one lease of each node, so a new one begins only after the old one's end. */
+    if (running_s(member) == 0 && (member->grant.extended_s > 0 || a->now_ms < cluster->extend_from_ms ||
+                                   delivery_is_due(cluster, member)))
         return 0;
     return shorter(cluster->agreement.seconds, member->state.stored.seconds);
 }
 
-void extended_plan(const struct arbiter *a, struct cluster *cluster)
+void extended_plan(struct arbiter *a, struct cluster *cluster)
 {
-    for (struct member *m = cluster->members; m != NULL; m = m->next)
-        m->grant.planned_s = wanted_s(a, cluster, m);
+    bool may_extend = a->settings.strict && !has_connected_rival(cluster);
+
+    for (struct member *m = cluster->members; m != NULL; m = m->next) {
+        struct grant *grant = &m->grant;
+        uint32_t seconds = may_extend ? wanted_s(a, cluster, m) : 0;
+
+        if (seconds > 0 && grant->extended_s == 0 &&
+            (grant->planned_s == 0 || !node_set_equal(&grant->half, &cluster->winner))) {
+            renumber(grant, cluster_new_number(a, cluster));
+            copy_set(a, &grant->half, &cluster->winner);
+        }
+        grant->planned_s = seconds;
+    }
 }
 
-uint32_t extended_offer_s(const struct cluster *cluster, const struct member *member)
+uint32_t extended_offer_s(const struct member *member)
 {
-    /* Without the agreement, the other node makes any later start of this arbiter assume the lease anyway. */
-    if (!member_has_agreement(cluster, member))
-        return member->grant.planned_s;
-    return shorter(member->grant.planned_s, member->grant.saved_s);
+    uint32_t saved_s = member->grant.saved_s;
+
+    return shorter(member->grant.planned_s, saved_s > running_s(member) ? saved_s : running_s(member));
+}
+
+void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct member *member,
+                     struct wire_message *message)
+{
+    const struct member *holder =
+        cluster->waits_for != 0 ? cluster_find_member(cluster, cluster->waits_for) : NULL;
+    uint32_t offer_s = message->u.vote.vote == WIRE_VOTE_ACK ? extended_offer_s(member) : 0;
+    uint64_t end_ms = cluster_refusal_end_ms(cluster);
+    char length[WIRE_DURATION_TEXT_SIZE];
+
+    if (offer_s > member->grant.extended_s) {
+        member->grant.extended_s = offer_s;
+        emit_decision(a, cluster,
+                      "node %u has an extended lease: it keeps the vote %s even if the arbiter fails",
+                      member->node_id, wire_duration_text(offer_s, length));
+    }
+    member->vote.extended_s = offer_s;
+    member->vote.waits_for = cluster->waits_for;
+    member->vote.waits_until_ms = end_ms;
+    if (offer_s > 0) {
+        message->u.vote.extended = (struct wire_extended){member->node_id, offer_s, member->grant.number};
+    } else if (holder != NULL && member->has_state &&
+               extended_excludes(cluster, holder, &member->reported.membership,
+                                 member->reported.config.count)) {
+        uint64_t left_s = end_ms > a->now_ms ? (end_ms - a->now_ms) / 1000 + 1 : 1;
+
+        message->u.vote.extended = (struct wire_extended){
+            holder->node_id, left_s < WIRE_FOREVER_S ? (uint32_t)left_s : WIRE_FOREVER_S,
+            holder->grant.number};
+    } else {
+        return;
+    }
+    message->present |= WIRE_HAS_EXTENDED;
 }
 
 void extended_announce(struct arbiter *a, struct cluster *cluster)
 {
+    bool is_current = durable_is_current(cluster);
+
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
-        bool is_saved = durable_is_current(cluster) || (m->vote.available_s > 0 && !cluster->durable.failed);
+        bool is_saved = is_current || (m->vote.available_s > 0 && !cluster->durable.failed);
         uint32_t seconds = is_saved && member_has_agreement(cluster, m) ? cluster->agreement.seconds : 0;
 
         if (!member_is_reporting(cluster, m) || seconds == m->vote.available_s)
@@ -161,28 +363,14 @@ void extended_announce(struct arbiter *a, struct cluster *cluster)
         m->vote.available_s = seconds;
         a->reply.type = WIRE_SET_OPTION_REPLY;
         a->reply.present = WIRE_HAS_EXTENDED;
-        a->reply.u.set_option.extended = (struct wire_extended){m->node_id, seconds};
+        a->reply.u.set_option.extended = (struct wire_extended){.node_id = m->node_id, .seconds = seconds};
         emit_message(a, session_find(a, m->conn), &a->reply);
     }
 }
 
-const struct member *extended_find_obstacle(const struct cluster *cluster)
-{
-    const struct member *holder = NULL;
-
-    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        if (delivery_is_winner(cluster, m) && m->state.elected)
-            return NULL; /* it would ignore a NACK, and the other node has promised to cast NO */
-        if (m->grant.extended_s > 0 && !member_is_reporting(cluster, m) &&
-            !node_set_has(&cluster->winner, m->node_id))
-            holder = m;
-    }
-    return holder;
-}
-
 uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms)
 {
-    bool may_begin = cluster->connected_count == 1 && cluster->agreement.seconds > 0;
+    bool may_begin = 2 * cluster->winner.count == cluster->config.count && cluster->agreement.seconds > 0;
 
     return may_begin && cluster->extend_from_ms > now_ms ? cluster->extend_from_ms : ARBITER_NEVER;
 }

@@ -12,7 +12,7 @@
 static uint32_t longest_earlier_lease_ms(const struct arbiter *a, const struct cluster *cluster,
                                          const struct member *member)
 {
-    if (member_has_agreement(cluster, member) &&
+    if (agreement_is_known(cluster, member) &&
         node_set_equal(&member->reported.config, &cluster->agreement.nodes))
         return cluster->agreement.lease_ms;
     return lease_unknown_bound_ms(member, &a->settings);
@@ -60,6 +60,15 @@ static bool has_sole_holder(const struct cluster *cluster)
     return false;
 }
 
+static bool all_others_are_off(const struct cluster *cluster, const struct view_storage *storage)
+{
+    uint32_t count = cluster_count_off(cluster);
+
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        count += member_is_reporting(cluster, m);
+    return storage->knows_all && count == cluster->config.count;
+}
+
 /*
  * All configured nodes report. Each has been treated as a holder since its first report, so every vote that
  * may be out is known. That remains true when nodes leave, but not when a node is added to the configuration.
@@ -67,7 +76,8 @@ static bool has_sole_holder(const struct cluster *cluster)
 void grace_note_reports(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage)
 {
     if (cluster->restored_complete ||
-        !(storage->complete || has_sole_holder(cluster) || MUTATION(accounted)) ||
+        !(storage->complete || all_others_are_off(cluster, storage) || has_sole_holder(cluster) ||
+          MUTATION(accounted)) ||
         node_set_equal(&cluster->accounted, &storage->config))
         return;
     if (node_set_copy(&cluster->accounted, &storage->config) != Q_OK)

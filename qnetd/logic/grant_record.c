@@ -11,8 +11,11 @@
  *   holder 1 19000            node id, lease in milliseconds; ascending, one line each
  *   agreement 8c01d2e3f4a5b6c7 300 5807 1,2
  *                             ID, seconds, the longest ordinary lease in milliseconds, nodes; no line: none
+ *   next 9d12e3f4a5b6c7d8     the ID of a renewal that is not complete; no line: none
  *   behind 2 0                struct freshness; no line: no node is behind
- *   extended 1 300            node id, extended lease in seconds; ascending, one line each
+ *   extended 1 300 ae23f4a5b6c7d8e9 1,2
+ *                             node id, extended lease in seconds, and if known its number and half;
+ *                             ascending, one line each
  *   end 9f3a00c1              CRC-32 (IEEE) of everything before this line
  */
 #include "qnetd/logic/grant_record.h"
@@ -38,6 +41,8 @@ void grant_record_fini(struct grant_record *record)
     node_set_fini(&record->config);
     free(record->holders);
     node_set_fini(&record->agreement.nodes);
+    for (uint32_t i = 0; i < record->extended_count; i++)
+        node_set_fini(&record->extended[i].half);
     free(record->extended);
     grant_record_init(record);
 }
@@ -69,6 +74,14 @@ static void put_number(struct q_buf *buf, const char *before, uint32_t number)
     put(buf, text);
 }
 
+static void put_id(struct q_buf *buf, const char *before, uint64_t id)
+{
+    char text[32];
+
+    snprintf(text, sizeof(text), "%s%016llx", before, (unsigned long long)id);
+    put(buf, text);
+}
+
 static void put_set(struct q_buf *buf, const char *before, const struct node_set *set)
 {
     put(buf, before);
@@ -83,14 +96,17 @@ static void put_set(struct q_buf *buf, const char *before, const struct node_set
 static void put_durable(struct q_buf *buf, const struct grant_record *record)
 {
     const struct agreement *agreement = &record->agreement;
-    char text[32];
+    size_t begin = buf->size; /* halves that would make the record too large are written as not known */
 
     if (agreement->id != 0) {
-        snprintf(text, sizeof(text), "agreement %016llx", (unsigned long long)agreement->id);
-        put(buf, text);
+        put_id(buf, "agreement ", agreement->id);
         put_number(buf, " ", agreement->seconds);
         put_number(buf, " ", agreement->lease_ms);
         put_set(buf, " ", &agreement->nodes);
+        put(buf, "\n");
+    }
+    if (agreement->next_id != 0) {
+        put_id(buf, "next ", agreement->next_id);
         put(buf, "\n");
     }
     if (agreement->freshness.behind != 0) {
@@ -101,6 +117,10 @@ static void put_durable(struct q_buf *buf, const struct grant_record *record)
     for (uint32_t i = 0; i < record->extended_count; i++) {
         put_number(buf, "extended ", record->extended[i].node_id);
         put_number(buf, " ", record->extended[i].seconds);
+        if (record->extended[i].number != 0 && buf->size - begin < GRANT_RECORD_SIZE_MAX / 4) {
+            put_id(buf, " ", record->extended[i].number);
+            put_set(buf, " ", &record->extended[i].half);
+        }
         put(buf, "\n");
     }
 }
@@ -255,20 +275,26 @@ static enum q_err take_holders(struct cursor *cursor, struct grant_record *recor
     return Q_OK;
 }
 
+/* Sixteen hexadecimal digits, not all of them 0. */
+static bool take_id(struct cursor *cursor, uint64_t *id)
+{
+    for (int i = 0; i < 16; i++) {
+        int digit = cursor->at < cursor->end ? hex_digit(*cursor->at++) : -1;
+
+        if (digit < 0)
+            return false;
+        *id = *id << 4 | (uint64_t)digit;
+    }
+    return *id != 0;
+}
+
 static enum q_err take_agreement(struct cursor *cursor, struct agreement *agreement)
 {
     enum q_err err;
 
     if (!take(cursor, "agreement "))
         return Q_OK;
-    for (int i = 0; i < 16; i++) {
-        int digit = cursor->at < cursor->end ? hex_digit(*cursor->at++) : -1;
-
-        if (digit < 0)
-            return Q_ERR_INVALID;
-        agreement->id = agreement->id << 4 | (uint64_t)digit;
-    }
-    if (agreement->id == 0 || !take(cursor, " ") || !take_number(cursor, &agreement->seconds) ||
+    if (!take_id(cursor, &agreement->id) || !take(cursor, " ") || !take_number(cursor, &agreement->seconds) ||
         !take(cursor, " ") || !take_number(cursor, &agreement->lease_ms) || !take(cursor, " "))
         return Q_ERR_INVALID;
     err = take_set(cursor, &agreement->nodes);
@@ -285,11 +311,11 @@ static bool take_freshness(struct cursor *cursor, struct freshness *freshness)
 static enum q_err take_extended(struct cursor *cursor, struct grant_record *record)
 {
     while (take(cursor, "extended ")) {
-        struct extended_holder holder, *all;
+        struct extended_holder holder = {0}, *all;
+        enum q_err err = Q_OK;
 
         if (record->extended_count == GRANT_RECORD_HOLDERS_MAX || !take_number(cursor, &holder.node_id) ||
-            !take(cursor, " ") || !take_number(cursor, &holder.seconds) || !take(cursor, "\n") ||
-            holder.seconds == 0)
+            !take(cursor, " ") || !take_number(cursor, &holder.seconds) || holder.seconds == 0)
             return Q_ERR_INVALID;
         if (record->extended_count > 0 &&
             holder.node_id <= record->extended[record->extended_count - 1].node_id)
@@ -298,7 +324,14 @@ static enum q_err take_extended(struct cursor *cursor, struct grant_record *reco
         if (all == NULL)
             return Q_ERR_NO_MEMORY;
         record->extended = all;
+        if (take(cursor, " "))
+            err = take_id(cursor, &holder.number) && take(cursor, " ") ? take_set(cursor, &holder.half)
+                                                                       : Q_ERR_INVALID;
         all[record->extended_count++] = holder;
+        if (err != Q_OK)
+            return err;
+        if (!take(cursor, "\n"))
+            return Q_ERR_INVALID;
     }
     return Q_OK;
 }
@@ -332,6 +365,9 @@ static enum q_err decode(struct grant_record *record, const uint8_t *bytes, size
     err = take_holders(&cursor, record);
     if (err == Q_OK)
         err = take_agreement(&cursor, &record->agreement);
+    if (err == Q_OK && take(&cursor, "next ") &&
+        !(take_id(&cursor, &record->agreement.next_id) && take(&cursor, "\n")))
+        err = Q_ERR_INVALID;
     if (err == Q_OK)
         err = take_freshness(&cursor, &record->agreement.freshness) ? take_extended(&cursor, record)
                                                                     : Q_ERR_INVALID;

@@ -32,7 +32,9 @@ struct grant_holder {
 
 struct extended_holder {
     uint32_t node_id;
-    uint32_t seconds; /* the whole length of its extended lease; not 0 */
+    uint32_t seconds;     /* the whole length of its extended lease; not 0 */
+    uint64_t number;      /* 0: not known */
+    struct node_set half; /* the ring in which the lease counts; empty: not known */
 };
 
 /* Which nodes have the latest data (services.c). Bit i stands for the agreement's node i, up to 32. */
@@ -44,6 +46,7 @@ struct freshness {
 /* What all nodes of a cluster have stored on their disks, and the arbiter has recorded (agreement.c). */
 struct agreement {
     uint64_t id;                /* 0: there is none */
+    uint64_t next_id;           /* of a renewal that not all nodes have confirmed; 0: there is none */
     uint32_t seconds;           /* of an extended lease; 0: none may be offered */
     uint32_t lease_ms;          /* the longest ordinary lease of any node, margins included */
     struct node_set nodes;      /* the configured nodes */

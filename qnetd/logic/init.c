@@ -342,6 +342,7 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
         cluster->tie_breaker = init->tie_breaker;
     }
     cluster->connected_count++;
+    agreement_interrupt(cluster);
     if (!cluster_identity_is_set(&cluster->identity))
         cluster->identity = session->identity;
     fill_member(a, session, member, message);

@@ -176,6 +176,9 @@ void cluster_remove_member(struct cluster *cluster, struct member *member);
 /* Forgets what was reported and what was sent on a former connection; the grant stays. */
 void member_forget_connection(struct member *member);
 
+/* For agreements and extended leases: unique, but not secret. Never 0 or another small number. */
+uint64_t cluster_new_number(const struct arbiter *a, struct cluster *cluster);
+
 /* ---- services.c: what the nodes learn about each other's services ---- */
 /* Adds to the verdict's cause which absent nodes may have newer data than cluster->winner. */
 void services_add_newer(const struct cluster *cluster, struct verdict *verdict);
@@ -228,8 +231,6 @@ void delivery_on_relapse(struct arbiter *a, struct session *session);
 void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t generation,
                            enum arbiter_persist_result result);
 void delivery_on_deadline(struct arbiter *a, struct cluster *cluster);
-/* The administrator says that this disconnected node is off: its grant ends. May free the cluster. */
-void delivery_on_node_off(struct arbiter *a, struct cluster *cluster, struct member *member);
 /* Emits the PERSIST actions of the step. */
 void delivery_finish_step(struct arbiter *a);
 /*
@@ -299,32 +300,60 @@ uint64_t arrival_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 void agreement_review(struct arbiter *a, struct cluster *cluster);
 /* After a decision: takes the next step towards a new agreement, if one is needed. */
 void agreement_negotiate(struct arbiter *a, struct cluster *cluster);
+/* A node has come or gone. All nodes must confirm an ID on the connections on which it was proposed. */
+void agreement_interrupt(struct cluster *cluster);
+/* Whether the record has this member's ID, which shows that it also has every extended lease. */
+bool agreement_is_known(const struct cluster *cluster, const struct member *member);
+
+/* ---- confirm_off.c: the administrator's override ---- */
+
+enum arbiter_node_off confirm_off_check(const struct cluster *cluster, uint32_t node_id);
+/* The node must not be connected. The caller evaluates afterwards. */
+void confirm_off_apply(struct arbiter *a, struct cluster *cluster, uint32_t node_id);
+/* A device's request. Returns those of the nodes that are running; if there are any, nothing has changed. */
+struct wire_numbers confirm_off_on_message(struct arbiter *a, struct cluster *cluster,
+                                           const struct wire_numbers *nodes);
+/* How many of the configured nodes are confirmed off. */
+uint32_t cluster_count_off(const struct cluster *cluster);
 
 /* ---- extended.c: who holds an extended lease ---- */
 
-/* How long the other node must have been gone, unless it shut down cleanly. */
+/* How long the other half must have been gone, unless it shut down cleanly. */
 #define EXTENDED_DELAY_MS 10000
 
-/* An absent node may hold an extended lease of this length, counted from now. NULL without memory. */
-struct member *extended_assume(struct arbiter *a, struct cluster *cluster, uint32_t node_id,
-                               uint32_t seconds);
+/* An absent node may hold this lease from an earlier arbiter, counted from now. NULL without memory. */
+struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
+                                const struct extended_holder *lease);
+/* The member can no longer hold one. */
+void extended_end(struct member *member);
 /* The member has completed INIT. True if it holds an extended lease: the cluster must decide again. */
 bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member);
 /* The member has sent its first report. */
-void extended_on_reporting(struct cluster *cluster, const struct member *member);
+void extended_on_reporting(struct arbiter *a, struct member *member);
+/* A member reports the numbers of leases that have ended. True if the arbiter was counting one of them. */
+bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct member *reporter,
+                       const struct wire_numbers *ended);
+/* Before a decision: takes note of what the reports prove about the leases of absent nodes. */
+void extended_review(struct arbiter *a, struct cluster *cluster);
 /* The member's connection has ended; called before its grant begins to expire. */
 void extended_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
                            enum arbiter_disconnect how);
 /* The member has confirmed the newest VOTE_INFO. True if that has shortened its extended lease. */
 bool extended_on_confirmation(struct arbiter *a, struct cluster *cluster, struct member *member);
 /* Decides who is to be offered an extended lease: sets planned_s of all members. */
-void extended_plan(const struct arbiter *a, struct cluster *cluster);
+void extended_plan(struct arbiter *a, struct cluster *cluster);
 /* The extended lease that an ACK for this member may carry now, in seconds; 0: none. */
-uint32_t extended_offer_s(const struct cluster *cluster, const struct member *member);
+uint32_t extended_offer_s(const struct member *member);
+/* Adds to a VOTE_INFO the extended lease that an ACK grants, or that is the reason for a NACK. */
+void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct member *member,
+                     struct wire_message *message);
 /* Tells the devices which extended lease they would be offered, if that has changed. */
 void extended_announce(struct arbiter *a, struct cluster *cluster);
-/* The absent node whose extended lease keeps the vote from the winners; NULL: none. */
-const struct member *extended_find_obstacle(const struct cluster *cluster);
+/* Whether the holder's lease keeps the vote from this partition of node_count nodes in all (0: unknown). */
+bool extended_excludes(const struct cluster *cluster, const struct member *holder,
+                       const struct node_set *partition, uint32_t node_count);
+/* The absent node whose lease keeps the vote from this member's partition for longest; NULL: none does. */
+const struct member *extended_find_obstacle(const struct cluster *cluster, const struct member *member);
 uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 
 /* ---- durable.c: what must survive a reboot ---- */

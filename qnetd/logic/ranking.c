@@ -64,6 +64,8 @@ static int64_t key(const struct view *view, const struct view_partition *partiti
 {
     switch (criterion) {
     case RANKING_RECOVERY:
+        if (partition->excluded)
+            return -1;
         if (partition->resumes)
             return 2;
         return view->recovering && partition->incumbent ? 1 : 0;
@@ -180,7 +182,9 @@ void ranking_text(const struct view *view, const struct ranking_result *result, 
 
     switch (result->decided_by) {
     case RANKING_RECOVERY:
-        snprintf(text, size, winner->resumes ? "still holds the vote" : "held the vote before the restart");
+        snprintf(text, size,
+                 winner->resumes || rival->excluded ? "still holds the vote"
+                                                    : "held the vote before the restart");
         return;
     case RANKING_ARRIVAL:
         snprintf(text, size, "the rival has only just connected");

@@ -34,6 +34,14 @@ static const char *reason_for(const struct cluster *cluster, const struct member
     return waits && cluster->waiting_for[0] != '\0' ? cluster->waiting_for : cluster->verdict.reason;
 }
 
+static void describe_wait(const struct arbiter *a, const struct cluster *cluster, char fields[FIELDS_SIZE])
+{
+    if (cluster->phase == CLUSTER_WAITING)
+        fields_add(fields, "wait=%s", cluster->waiting_code);
+    if (cluster->waiting_until_ms != ARBITER_NEVER && cluster->waiting_until_ms > a->now_ms)
+        fields_add(fields, "wait_ms=%u", (uint32_t)(cluster->waiting_until_ms - a->now_ms));
+}
+
 static void reply_vote(struct arbiter *a, struct session *session, enum wire_type type,
                        const struct wire_message *request, enum wire_vote vote)
 {
@@ -41,6 +49,7 @@ static void reply_vote(struct arbiter *a, struct session *session, enum wire_typ
     struct member *member = session->member;
     struct wire_message *reply = &a->reply;
     const char *reason = reason_for(cluster, member);
+    char wait[FIELDS_SIZE] = "";
 
     reply->type = type;
     reply->present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_VOTE) | WIRE_HAS(WIRE_TLV_RING_ID);
@@ -58,8 +67,8 @@ static void reply_vote(struct arbiter *a, struct session *session, enum wire_typ
     if (member->has_lease && reason[0] != '\0') {
         reply->present |= WIRE_HAS_REASON;
         reply->u.vote.reason = (struct wire_bytes){(const uint8_t *)reason, strlen(reason)};
-        if (reason == cluster->verdict.reason)
-            wire_set_fields(reply, cluster->verdict.cause);
+        describe_wait(a, cluster, wait);
+        wire_set_fields(reply, reason == cluster->verdict.reason ? cluster->verdict.cause : wait);
     }
     member->vote.latest = vote;
     emit_message(a, session, reply);
@@ -129,7 +138,7 @@ static enum q_err list_to_set(const struct wire_node_list *list, struct node_set
  */
 static void on_reporting(struct arbiter *a, struct cluster *cluster, struct member *member)
 {
-    extended_on_reporting(cluster, member);
+    extended_on_reporting(a, member);
     if (member->grant.state == GRANT_EXPIRING) {
         member->grant.state = GRANT_HELD;
         member->grant.restored = false;
@@ -215,6 +224,12 @@ static void on_membership(struct arbiter *a, struct session *session, const stru
     if (!wire_ring_id_equal(member->reported.ring, list->ring_id) ||
         !node_set_equal(&member->reported.membership, &membership))
         delivery_on_new_lists(a, session->cluster);
+    /* The claim in INIT was about the ring of that time, unless the node was alone and still is. */
+    if (member->claim == WIRE_CLAIM_SOLE_HOLDER && membership.count > 1 &&
+        !wire_ring_id_equal(member->reported.ring, list->ring_id))
+        member->claim = WIRE_CLAIM_LAST_HOLDER;
+    for (uint32_t i = 0; i < membership.count; i++)
+        node_set_remove(&session->cluster->confirmed_off, membership.ids[i]);
     node_set_move(&member->reported.membership, &membership);
     member->reported.has_membership = true;
     member->reported.ring = list->ring_id;
@@ -336,11 +351,16 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
         member->state = option->state;
         commit(a, session, true);
     }
+    if ((message->present & WIRE_HAS_ENDED) != 0 &&
+        extended_on_ended(a, session->cluster, member, &option->ended))
+        delivery_evaluate(a, session->cluster);
+    if ((message->present & WIRE_HAS_OFF) != 0)
+        reply->u.set_option.off = confirm_off_on_message(a, session->cluster, &option->off);
     reply->type = WIRE_SET_OPTION_REPLY;
     reply->seq = message->seq;
     reply->present =
         message->present & (WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) |
-                            WIRE_HAS(WIRE_TLV_KEEP_ACTIVE_PARTITION));
+                            WIRE_HAS(WIRE_TLV_KEEP_ACTIVE_PARTITION) | WIRE_HAS_OFF);
     reply->u.set_option.heartbeat_ms = member->heartbeat_ms;
     reply->u.set_option.keep_active_partition = member->reported.keep_active_partition;
     emit_message(a, session, reply);

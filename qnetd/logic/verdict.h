@@ -38,6 +38,7 @@ struct view_partition {
     bool resumes;   /* its node has reconnected, and is still casting the vote (arrival.c) */
     bool held;      /* one of its nodes held the vote last, and has not been refused since (arrival.c) */
     bool defers;    /* all its nodes have only just arrived (arrival.c) */
+    bool excluded;  /* an absent node's extended lease keeps the vote from it (extended.c) */
     bool promised;  /* its only node has promised the vote to another one, and would not cast it */
 };
 

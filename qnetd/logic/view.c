@@ -41,6 +41,7 @@ static enum q_err add_report(struct view_storage *storage, const struct cluster 
         partition->ring = member->reported.ring;
         partition->lowest_reporting = member->node_id;
         partition->incumbent = node_set_overlap(&partition->members, &cluster->granted.nodes);
+        partition->excluded = extended_find_obstacle(cluster, member) != NULL;
     }
     arrival_add_member(partition, cluster, member, now_ms);
     partition->promised =
@@ -198,10 +199,10 @@ static void keep_configured(struct view_storage *storage)
         node_set_intersect(&storage->partitions[i].members, &storage->config);
 }
 
-static bool is_recovering(const struct cluster *cluster)
+static bool is_recovering(const struct cluster *cluster, uint64_t now_ms)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (m->grant.state == GRANT_EXPIRING && m->grant.restored)
+        if (m->grant.state == GRANT_EXPIRING && m->grant.restored && now_ms < m->grant.until_ms)
             return true;
     return false;
 }
@@ -276,7 +277,7 @@ enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t 
         return VIEW_UNSTABLE;
     if (overlap && settle_overlap(storage, cluster) != Q_OK)
         return VIEW_NO_MEMORY;
-    storage->view.recovering = is_recovering(cluster);
+    storage->view.recovering = is_recovering(cluster, now_ms);
     storage->knows_all = names_only_configured(cluster, &storage->config);
     storage->complete = storage->knows_all && all_configured_report(cluster, &storage->config);
     if (algorithm_table[cluster->algorithm].needs_config)

@@ -132,7 +132,7 @@ static void on_confirm_off(void *context, const struct control_request *request,
 {
     static const char *const refusals[] = {
         [ARBITER_NODE_OFF_NO_GRANT] =
-            "This arbiter knows of no vote held by that node. Check the cluster name and the node ID",
+            "This arbiter does not know that node. Check the cluster name and the node ID",
         [ARBITER_NODE_OFF_CONNECTED] = "That node is not off: it is connected to the arbiter",
         [ARBITER_NODE_OFF_IN_RING] = "That node is not off: another node reports it as a member"};
     const struct status_source *source = context;

@@ -420,11 +420,16 @@ static json_t *overview_cause(const struct status_source *source, const struct c
     char cause[FIELDS_SIZE] = "";
 
     if (holder != NULL)
-        fields_add(cause, "wait=extended_lease peers=%u", holder->node_id);
+        fields_add(cause, "%s peers=%u", cluster->verdict.cause, holder->node_id);
     else if (cluster->waiting_for[0] != '\0')
-        fields_add(cause, "wait=%s", cluster->phase == CLUSTER_UNSTABLE ? "reports" : "other");
+        fields_add(cause, "wait=%s",
+                   cluster->phase == CLUSTER_UNSTABLE  ? "reports"
+                   : cluster->phase == CLUSTER_WAITING ? cluster->waiting_code
+                                                       : "disk");
     else
         return text_or_null(cluster->verdict.cause);
+    if (end_ms == ARBITER_NEVER && holder != NULL)
+        fields_add(cause, "left_s=%u", WIRE_FOREVER_S);
     if (end_ms != ARBITER_NEVER && end_ms > source->now_ms)
         fields_add(cause, "left_s=%u", (unsigned)((end_ms - source->now_ms + 999) / 1000));
     return json_string(cause);

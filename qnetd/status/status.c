@@ -85,8 +85,8 @@ static const char *why_no_extended_lease(const struct status_source *source, con
 {
     if (!source->settings->logic.strict)
         return "the arbiter runs with vote_lease=upstream";
-    if (member->reported.config.count != 2)
-        return "only two-node clusters get one";
+    if (!wire_has_halves(cluster->algorithm, member->reported.config.count))
+        return "it requires two nodes, or ffsplit with an even number";
     if (!member->has_state)
         return "a node runs the upstream device";
     if (!member->tls_cert_verified)
@@ -117,12 +117,13 @@ const char *status_without_arbiter(const struct status_source *source, const str
     }
     if (available_s > 0)
         snprintf(text, STATUS_WARNING_SIZE,
-                 "A node that is left alone keeps the vote %s even if the arbiter fails.",
+                 "%s that is left alone keeps the vote %s even if the arbiter fails.",
+                 cluster->config.count == 2 ? "A node" : "A half of the cluster",
                  wire_duration_text(available_s, length));
     else
         snprintf(text, STATUS_WARNING_SIZE, "No extended lease: %s.",
                  why != NULL
                      ? why
-                     : "the nodes have not agreed to one; both must be connected, with writable disks");
+                     : "the nodes have not agreed to one; all must be connected, with writable disks");
     return text;
 }

@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 #include <strings.h>
 
 #include "common/base/printable.h"
@@ -80,6 +81,42 @@ static enum tool_exit run_text(const struct control_tool *options)
     return status;
 }
 
+static bool user_agrees(uint32_t node_id)
+{
+    char line[16];
+
+    if (!isatty(STDIN_FILENO)) {
+        fprintf(stderr, "%s: --confirm-off asks for confirmation. Run it in a terminal, or add --yes\n",
+                TOOL_PROGRAM);
+        return false;
+    }
+    fprintf(stderr,
+            "If node %u is still running, this causes split brain and can destroy data.\n"
+            "Is node %u switched off or fenced? Type yes to continue: ",
+            node_id, node_id);
+    if (fgets(line, sizeof(line), stdin) != NULL && strcmp(line, "yes\n") == 0)
+        return true;
+    fprintf(stderr, "Nothing was changed.\n");
+    return false;
+}
+
+static enum tool_exit run_confirm_off(const struct control_tool *tool, uint32_t node_id, bool yes)
+{
+    struct control_answer answer;
+    enum tool_exit status;
+    char words[64];
+
+    if (!yes && !user_agrees(node_id))
+        return TOOL_EXIT_USAGE;
+    snprintf(words, sizeof(words), "confirm-off node %u", node_id);
+    control_tool_ask(tool, words, false, &answer);
+    status = control_tool_explain(tool, &answer);
+    if (answer.outcome == CONTROL_OK)
+        fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
+    control_answer_fini(&answer);
+    return status;
+}
+
 /* ---- command line -------------------------------------------------------------------------------------- */
 
 int main(int argc, char **argv)
@@ -87,7 +124,12 @@ int main(int argc, char **argv)
     struct control_tool options = {.program = {TOOL_PROGRAM, help, USAGE, .usage_status = TOOL_EXIT_USAGE},
                                    .cannot_connect = "Can't connect to qnetd socket (is QNetd running?)",
                                    .socket_path = arbiter_path(ARBITER_PATH_SOCKET)};
+    uint32_t off_node_id = 0;
+    bool yes = false;
     const struct option_row rows[] = {
+        {TOOL_CONFIRM_OFF, "confirm-off", .select = &options.operation, .number32 = &off_node_id, .min = 1,
+         .expected = "is not a node ID"},
+        {0, "yes", .flag = &yes},
         {TOOL_LIST, "list", .select = &options.operation},
         {TOOL_DECISIONS, "decisions", .select = &options.operation},
         {TOOL_HISTORY, "history", .select = &options.operation},
@@ -106,7 +148,7 @@ int main(int argc, char **argv)
         return TOOL_EXIT_USAGE;
     case TOOL_CONFIRM_OFF:
         if (options.cluster != NULL)
-            return (int)control_tool_confirm_off(&options);
+            return (int)run_confirm_off(&options, off_node_id, yes);
         fprintf(stderr, TOOL_PROGRAM ": --confirm-off needs the cluster's name: add -c NAME\n");
         return TOOL_EXIT_USAGE;
     case TOOL_FORGET:

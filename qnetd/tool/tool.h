@@ -18,7 +18,14 @@
 #define TOOL_PROGRAM "corosync-qnetd-tool"
 
 /* In addition to the operations shared with the device's tool. */
-enum { TOOL_LIST = 'l', TOOL_DECISIONS = TOOL_OPERATION_END, TOOL_HISTORY, TOOL_FORGET, TOOL_WHAT_IF };
+enum {
+    TOOL_LIST = 'l',
+    TOOL_DECISIONS = TOOL_OPERATION_END,
+    TOOL_HISTORY,
+    TOOL_CONFIRM_OFF,
+    TOOL_FORGET,
+    TOOL_WHAT_IF
+};
 
 /*
  * The answer to one request that a daemon of ours answers in JSON; NULL after an explanation on stderr, with

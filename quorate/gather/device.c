@@ -6,8 +6,6 @@
 #include "common/control/json.h"
 #include "quorate/gather/gather.h"
 
-#define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"
-
 static void read_weights(const json_t *status, struct device_facts *device)
 {
     const json_t *own = json_object_get(status, "weight"), *all = json_object_get(status, "weights");
@@ -31,6 +29,8 @@ static void read_json(const json_t *status, struct device_facts *device)
     device->connected = strcmp(q_json_string(arbiter, "state"), "connected") == 0;
     device->votes_yes = strcmp(q_json_string(vote, "cast"), "yes") == 0;
     snprintf(device->cause, sizeof(device->cause), "%s", q_json_string(vote, "cause"));
+    if (fields_is(device->cause, "vote", "forced")) /* it outlasts the arbiter, and ends with the ring */
+        device->extended_left_s = WIRE_FOREVER_S;
     device->arbiter_is_ours = device->connected && json_is_true(json_object_get(arbiter, "honours_leases"));
     device->election_is_blocked = json_is_true(json_object_get(without, "election_blocked"));
     device->has_agreement = (json_is_string(available) || json_integer_value(available) > 0) &&

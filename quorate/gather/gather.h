@@ -12,6 +12,8 @@
 #include "common/os/arbiter_paths.h"
 #include "quorate/logic/facts.h"
 
+#define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"
+
 enum gather_depth {
     GATHER_NODE,    /* not the clusters of the arbiter on this host */
     GATHER_DAEMONS, /* those too */

@@ -5,6 +5,7 @@
 
 #include "quorate/logic/checks.h"
 #include "quorate/logic/outlook.h"
+#include "quorate/logic/rescue.h"
 #include "quorate/logic/services.h"
 #include "quorate/logic/vote.h"
 
@@ -84,6 +85,13 @@ bool check_core(const struct facts *facts, struct finding *f)
 
 /* ---- no quorum ---- */
 
+static void say_way_out(const struct facts *facts, struct finding *f)
+{
+    SAY(f->remedy, " Only if you have seen for yourself that they are off, run ");
+    rescue_add_command(facts, f->remedy, sizeof(f->remedy));
+    SAY(f->remedy, " on this node.");
+}
+
 /* Votes that count although nobody can cast them any more. */
 static uint32_t votes_of_removed_nodes(const struct core_facts *core)
 {
@@ -132,28 +140,19 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
         SAY(f->remedy, "%s on", names);
     else
         SAY(f->remedy, "them on until %" PRIu32 " more vote%s here", lacking, lacking == 1 ? " is" : "s are");
-    SAY(f->remedy,
-        "%s. Do not force quorum on this node unless you have seen for yourself that they are off.",
+    SAY(f->remedy, "%s.",
         lacking > 0 && core->device_votes >= lacking && !facts->device.connected
             ? ", or get the arbiter's vote back"
             : "");
+    say_way_out(facts, f);
 }
 
 static void say_how_to_confirm(const struct facts *facts, struct finding *f)
 {
-    uint32_t peer = fields_number(facts->device.cause, "peers");
-
-    SAY(f->remedy,
-        "The missing node can run without the arbiter, so the services may be running there. Switch "
-        "it on, or fix the network to it.");
-    SAY(f->remedy, " Only if you have seen for yourself that it is off, run ");
-    if (!facts->device.promised)
-        SAY(f->remedy, "corosync-qnetd-tool -c %s --confirm-off %" PRIu32 " on the arbiter's host.",
-            facts->core.running.value[CONF_CLUSTER_NAME], peer);
-    else if (peer != 0)
-        SAY(f->remedy, "corosync-qdevice-tool --confirm-off %" PRIu32 " on this node.", peer);
-    else
-        SAY(f->remedy, "corosync-qdevice-tool --confirm-off NODE_ID on this node.");
+    SAY(f->remedy, "The missing nodes can run without the arbiter, so the services may be running there. "
+                   "Switch them on, "
+                   "or fix the network to them.");
+    say_way_out(facts, f);
 }
 
 static void say_what_refusal_means(const struct facts *facts, struct finding *f)

@@ -395,9 +395,17 @@ static const struct node_facts *sole_voter(const struct trial *trial)
     if (trial->failure.kind == FAILURE_SHUTDOWN && is_always && own_device_is_ours(facts) &&
         !facts->device.election_is_blocked && peer != NULL && peer->has_device)
         return trial->failure.node == own ? peer : own;
-    if (votes_without_arbiter(&facts->device))
+    if (facts->device.elected)
         return own;
     return facts->device.promised && peer != NULL && peer->has_device_vote ? peer : NULL;
+}
+
+static bool changes_ring(const struct trial *trial)
+{
+    for (uint32_t i = 0; i < trial->facts->core.node_count; i++)
+        if (trial->facts->core.nodes[i].is_member && trial->side[i] != SIDE_REST)
+            return true;
+    return false;
 }
 
 static void cast_votes(struct trial *trial)
@@ -407,6 +415,14 @@ static void cast_votes(struct trial *trial)
 
     if (voter != NULL) {
         trial->has_vote[voter - facts->core.nodes] = true;
+        return;
+    }
+    /* Each member of a half holds its own extended lease, which ends if another member fails. */
+    if (facts->device.extended_left_s > 0) {
+        bool is_kept = !changes_ring(trial);
+
+        for (uint32_t i = 0; i < facts->core.node_count && is_kept; i++)
+            trial->has_vote[i] = facts->core.nodes[i].has_device_vote;
         return;
     }
     if (!hits_arbiter(facts, trial->failure) || assumes(trial, ASSUME_SPARE_ARBITER)) {

@@ -162,11 +162,13 @@ void served_explain(const struct cluster_facts *cluster, char *text, size_t size
     const char *cause = cluster->cause;
     char names[NAMES_SIZE] = "";
 
-    if (fields_is(cause, "wait", "extended_lease")) {
+    if (fields_find(cause, "peers") != NULL) {
         words_add(names, sizeof(names), "node %" PRIu32, fields_number(cause, "peers"));
         served_name_nodes(cluster, names, text, size);
         words_add(text, size,
                   " may still be running with an extended lease, so the arbiter withholds its vote.");
+        if (fields_is(cause, "wait", "no_record"))
+            words_add(text, size, " The arbiter is new or has lost its records; its log says what to keep.");
     } else if (fields_is(cause, "wait", "reports")) {
         words_add(text, size, "The arbiter waits for the nodes to agree on the membership.");
     } else if (fields_find(cause, "wait") != NULL) {
@@ -177,11 +179,8 @@ void served_explain(const struct cluster_facts *cluster, char *text, size_t size
                cluster->voting < cluster->connected) {
         vote_add_winners(cause, names, name_nodes(cluster, is_voting, names), text, size);
     }
-    if (fields_number(cause, "left_s") == 0)
-        return;
-    words_add(text, size, " The wait ends in ");
-    words_add_time_left(text, size, fields_number(cause, "left_s"));
-    words_add(text, size, ".");
+    if (fields_number(cause, "left_s") > 0)
+        words_add_wait(text, size, fields_number(cause, "left_s"));
 }
 
 void served_describe_all(const struct arbiter_facts *arbiter, enum cluster_state state, char *text,

@@ -151,6 +151,7 @@ static const struct {
     {"promised", "This node has promised the vote to ", ", which may be running without the arbiter."},
     {"new_ring", "This node gets the vote as soon as ", " has had time to notice the new ring."},
     {"elected", "This node has the vote, because it was elected to continue without the arbiter.", NULL},
+    {"forced", "This node has the vote only because an administrator has forced it.", NULL},
     {"withheld", "The arbiter withholds its vote, because ", " may still be running with an extended lease."},
     {"corosync_hung", "This node has no vote, because corosync does not answer.", NULL},
     {"undecided", "The arbiter has not decided yet.", NULL},
@@ -189,6 +190,25 @@ static bool add_extended_lease(const char *cause, char *text, size_t size)
     return true;
 }
 
+static void add_wait(const char *cause, char *text, size_t size)
+{
+    static const struct {
+        const char *code, *sentence;
+    } waits[] = {
+        {"no_record", "The arbiter is new or has lost its records, so it cannot rule that out."},
+        {"other_vote", "It waits for another node's vote to end."},
+        {"grace_period", "It has just started, and waits for earlier votes to expire."},
+        {"arrival", "It gives the other nodes a moment to return."},
+        {"disk", "It waits for its disk."},
+    };
+
+    for (size_t i = 0; i < ARRAY_COUNT(waits); i++)
+        if (fields_is(cause, "wait", waits[i].code))
+            words_add(text, size, " %s", waits[i].sentence);
+    if (fields_find(cause, "left_s") != NULL)
+        words_add_wait(text, size, fields_number(cause, "left_s"));
+}
+
 void vote_sentence(const struct core_facts *core, const char *cause, char *text, size_t size)
 {
     struct decision decision;
@@ -206,6 +226,7 @@ void vote_sentence(const struct core_facts *core, const char *cause, char *text,
     words_add(text, size, "%s", reasons[i].sentence);
     if (reasons[i].after_peer != NULL)
         add_peers(core, cause, reasons[i].after_peer, text, size);
+    add_wait(cause, text, size);
 }
 
 void vote_describe(const struct facts *facts, char *text, size_t size)

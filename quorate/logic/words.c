@@ -92,6 +92,17 @@ void words_add_votes(char *text, size_t size, const struct core_facts *core)
               core->total_votes, core->expected_votes, core->quorum);
 }
 
+void words_add_wait(char *text, size_t size, uint32_t seconds)
+{
+    if (seconds == WIRE_FOREVER_S) {
+        words_add(text, size, " The wait does not end by itself.");
+        return;
+    }
+    words_add(text, size, " The wait ends in ");
+    words_add_time_left(text, size, seconds);
+    words_add(text, size, ".");
+}
+
 const char *words_plural(uint64_t count)
 {
     return count == 1 ? "" : "s";

@@ -32,6 +32,9 @@ void words_add_time_left(char *text, size_t size, uint32_t seconds);
 /* Appends "This node counts 1 of 3 votes, and needs 2." */
 void words_add_votes(char *text, size_t size, const struct core_facts *core);
 
+/* Appends " The wait ends in 4 min 5 s.", or that it has no end if `seconds` is WIRE_FOREVER_S. */
+void words_add_wait(char *text, size_t size, uint32_t seconds);
+
 /* "1 vote", "2 votes" and the like: the ending of a plural. */
 const char *words_plural(uint64_t count);
 

@@ -17,8 +17,7 @@
 
 /* ---- the check ---- */
 
-/* The result is a copy, which outlives a move to the background. NULL: see `why`. */
-static const struct facts *check_node(const struct setup_options *options, struct q_failure *why)
+const struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why)
 {
     static struct facts copy;
     const struct facts *facts = gather(options->timeout_ms, GATHER_NODE);
@@ -162,7 +161,7 @@ enum q_err setup_join(const struct setup_options *options, const char *host, str
 
     if (!conf_edit_is_host(host))
         return q_fail(why, Q_ERR_INVALID, "The arbiter must be given as a host name or an IP address.");
-    facts = check_node(options, why);
+    facts = setup_check_node(options, why);
     return facts != NULL ? change_node(options, &request, facts, why) : Q_ERR_INVALID;
 }
 
@@ -186,7 +185,7 @@ static bool offer_two_node(const struct setup_options *options)
 enum q_err setup_leave(const struct setup_options *options, struct q_failure *why)
 {
     struct conf_request request = {.action = CONF_LEAVE, .two_node = options->two_node};
-    const struct facts *facts = check_node(options, why);
+    const struct facts *facts = setup_check_node(options, why);
 
     if (facts == NULL)
         return Q_ERR_INVALID;
@@ -242,7 +241,7 @@ enum q_err setup_set(const struct setup_options *options, const char *key, const
 {
     char value[FACTS_TEXT_SIZE];
     const struct conf_request request = {.action = CONF_SET, .key = key, .value = value};
-    const struct facts *facts = check_node(options, why);
+    const struct facts *facts = setup_check_node(options, why);
 
     if (facts == NULL || read_setting(&facts->core, key, word, value, why) != Q_OK)
         return Q_ERR_INVALID;

@@ -12,6 +12,8 @@
 #define SETUP_EXIT_FAILED 3
 #define SETUP_EXIT_WAITING 4
 
+struct facts;
+
 struct setup_options {
     const char *host; /* invite: how nodes reach this arbiter; NULL: guess */
     uint32_t port;    /* 0: the default */
@@ -28,8 +30,14 @@ bool setup_ask(const char *question);
  */
 enum q_err setup_confirm(const struct setup_options *options, bool is_risky, struct q_failure *why);
 
+/* The facts, if root asks on a node whose corosync runs: a copy, which outlives a fork. NULL: see `why`. */
+const struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why);
+
 /* All of them block. With anything but Q_OK, `why` says what is wrong. */
 enum q_err setup_cancel(const struct setup_options *options, struct q_failure *why);
+/* `nodes` ends with NULL. Q_ERR_AGAIN: confirmed, but there is still no quorum. */
+enum q_err setup_confirm_off(const struct setup_options *options, const char *const *nodes,
+                             struct q_failure *why);
 
 /* These may exit, and return in the background (cluster.h). Q_ERR_AGAIN: done, but a vote is missing. */
 enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why);

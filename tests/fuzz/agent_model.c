@@ -326,6 +326,8 @@ static void check_action(struct agent_model *model, const struct agent_action *a
         model->run_sequence = action->sequence;
         return;
     case AGENT_ACT_NOTE:
+        if (action->condition != NULL && action->data.size == 0) /* the condition has ended */
+            return;
         assert(strlen((const char *)actions_bytes(&model->actions, action->data)) == action->data.size);
         assert(printable_is_plain(actions_bytes(&model->actions, action->data), action->data.size));
         return;
@@ -490,6 +492,8 @@ static void note_event(struct agent_model *model, const struct agent_event *even
     case AGENT_EV_STORED:
     case AGENT_EV_GROUP:
     case AGENT_EV_GROUP_MESSAGE:
+    case AGENT_EV_WEIGHT:
+    case AGENT_EV_PEER_VOTES:
     case AGENT_EV_CONFIRM_OFF:
     case AGENT_EV_CORE_QUORUM:
     case AGENT_EV_UNREADABLE:

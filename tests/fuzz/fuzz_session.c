@@ -373,13 +373,14 @@ static struct wire_device_state device_state(const struct device *device, uint8_
     static const uint32_t lengths_s[] = {300, 10, WIRE_FOREVER_S, 0};
     uint32_t seconds = lengths_s[kind % 4];
 
-    return (struct wire_device_state){.stored = (kind & 4) != 0 ? (struct wire_agreement){kind / 64u, seconds}
-                                                                : device->proposed,
-                                      .setting_s = seconds,
-                                      .device_timeout_ms = 10000,
-                                      .extended_s = (kind & 0x18) == 0x18 ? seconds : 0,
-                                      .claim = kind / 8 % 4 % 3,
-                                      .promised = (kind & 0xe0) == 0xe0};
+    return (struct wire_device_state){
+        .stored = (kind & 4) != 0 ? (struct wire_agreement){kind / 64u, seconds, seconds} : device->proposed,
+        .setting_s = seconds,
+        .device_timeout_ms = 10000,
+        .extended_s = (kind & 0x18) == 0x18 ? seconds : 0,
+        .extended_number = kind,
+        .claim = kind / 8 % 4 % 3,
+        .promised = (kind & 0xe0) == 0xe0};
 }
 
 static void send_state(struct state *state, struct program *program, struct device *device)

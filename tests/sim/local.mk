@@ -27,6 +27,7 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/canon.c \
 	tests/sim/cluster/check.c \
 	tests/sim/cluster/check_rights.c \
+	tests/sim/cluster/check_waits.c \
 	tests/sim/cluster/core_model.c \
 	tests/sim/cluster/core_stack.c \
 	tests/sim/cluster/cpg_client.c \
@@ -45,7 +46,7 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/qsim.c \
 	tests/sim/cluster/ride.c \
 	tests/sim/cluster/scenario.c \
-	tests/sim/cluster/scenario_pair.c \
+	tests/sim/cluster/scenario_halves.c \
 	tests/sim/cluster/scenario_real.c \
 	tests/sim/cluster/scenario_several.c \
 	tests/sim/cluster/schedule.c \

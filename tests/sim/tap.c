@@ -52,13 +52,13 @@ static void test_several(uint64_t last)
 }
 
 /* A campaign that never reaches the extended lease or the election would prove nothing about them. */
-static void test_pairs(uint64_t last, bool several)
+static void test_halves(uint64_t last, bool several)
 {
-    struct campaign campaign = {.first = 1, .last = last, .jobs = 1, .pairs = true, .several = several};
+    struct campaign campaign = {.first = 1, .last = last, .jobs = 1, .halves = true, .several = several};
     char name[160];
     bool good = campaign_run(&campaign);
 
-    (void)snprintf(name, sizeof name, "seeds 1 to %llu of two nodes that lose their arbiter%s",
+    (void)snprintf(name, sizeof name, "seeds 1 to %llu of even clusters that lose their arbiter%s",
                    (unsigned long long)last, several ? "s" : "");
     result(good, name, campaign.failure);
     result(campaign.runs_with[COUNT_KEPT_EXTENDED] > 0 && campaign.runs_with[COUNT_KEPT_ELECTED] > 0,
@@ -196,10 +196,10 @@ static void test_several_mutation(const char *mutation, uint64_t within)
     run_mutation(mutation, &campaign);
 }
 
-static void test_pair_mutation(const char *mutation, uint64_t first)
+static void test_halves_mutation(const char *mutation, uint64_t first)
 {
     struct campaign campaign = {
-        .first = first, .last = first + 20000, .cores = CORES_MODELLED, .pairs = true};
+        .first = first, .last = first + 20000, .cores = CORES_MODELLED, .halves = true};
 
     run_mutation(mutation, &campaign);
 }
@@ -215,22 +215,26 @@ static void test_core_mutation(const char *mutation, uint64_t within)
 }
 
 /* The broken rules of model/model.pml. The search for a rare one begins where it last found it. */
-static void test_pair_mutations(void)
+static void test_halves_mutations(void)
 {
-    test_pair_mutation("not_recorded", 1);
-    test_pair_mutation("short_grace", 1);
-    test_pair_mutation("stale_record", 1);
-    test_pair_mutation("agreed_with_one", 3238);
-    test_pair_mutation("without_agreement", 1);
-    test_pair_mutation("reduced_unconfirmed", 1);
-    test_pair_mutation("any_confirmation", 1149);
-    test_pair_mutation("lease_on_disk", 1);
-    test_pair_mutation("promise_ignored", 1);
-    test_pair_mutation("promise_in_memory", 1);
-    test_pair_mutation("elected_early", 1);
-    test_pair_mutation("keeps_own_election", 2008);
-    test_pair_mutation("any_promise", 1439);
-    test_pair_mutation("arbiter_ends_promise", 1);
+    test_halves_mutation("not_recorded", 1);
+    test_halves_mutation("short_grace", 1);
+    test_halves_mutation("stale_record", 1);
+    test_halves_mutation("agreed_with_one", 3238);
+    test_halves_mutation("without_agreement", 1);
+    test_halves_mutation("reduced_unconfirmed", 1);
+    test_halves_mutation("any_confirmation", 1149);
+    test_halves_mutation("not_renewed", 1);
+    test_halves_mutation("not_relayed", 1);
+    test_halves_mutation("overlap_waits", 1);
+    test_halves_mutation("lease_survives_ring", 1);
+    test_halves_mutation("lease_on_disk", 1);
+    test_halves_mutation("promise_ignored", 1);
+    test_halves_mutation("promise_in_memory", 1);
+    test_halves_mutation("elected_early", 1);
+    test_halves_mutation("keeps_own_election", 2008);
+    test_halves_mutation("any_promise", 1439);
+    test_halves_mutation("arbiter_ends_promise", 1);
 }
 
 static void test_mutations(bool is_short)
@@ -257,7 +261,7 @@ static void test_mutations(bool is_short)
     test_core_mutation("sync_barrier", 100);
     test_core_mutation("stale_poll", 200);
     if (!is_short) {
-        test_pair_mutations();
+        test_halves_mutations();
         test_several_mutation("overtaking", 1000);
         test_several_mutation("unanswered", 1000);
         test_several_mutation("former_stream", 1000);
@@ -281,8 +285,8 @@ int tap_run(void)
 
     test_seeds(slow ? 100 : is_short ? 500 : 1600);
     test_several(slow ? 30 : is_short ? 100 : 400);
-    test_pairs(slow ? 60 : is_short ? 100 : 600, false);
-    test_pairs(slow || is_short ? 40 : 200, true);
+    test_halves(slow ? 60 : is_short ? 100 : 600, false);
+    test_halves(slow || is_short ? 40 : 200, true);
     test_ride();
     test_liveness_deadline();
     test_determinism(1, slow ? 10 : 60);

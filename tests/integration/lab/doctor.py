@@ -183,8 +183,6 @@ def follow(node, finding, start, where=None):
         return _systemctl(where, words[1:])
     if words[0] == "quorate":
         return quorate(where, *words[1:])
-    if "--confirm-off" in words:
-        words.append("--yes")  # the answer that an administrator would type
     if words[0].startswith("corosync-q") and words[0] != "corosync-quorumtool":
         words[0] = program(words[0], "ours")
     return where.host.run(["/usr/bin/env", "PATH=/usr/sbin:/usr/bin", *words], ok=True)

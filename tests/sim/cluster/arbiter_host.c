@@ -11,7 +11,7 @@
 #include "tests/sim/cluster/check.h"
 #include "tests/sim/cluster/disk.h"
 #include "tests/sim/cluster/owner_host.h"
-#include "tests/sim/cluster/scenario_pair.h"
+#include "tests/sim/cluster/scenario_halves.h"
 
 #define SEND_QUEUE_MAX 256 /* pieces; what the daemon counts are messages */
 
@@ -433,7 +433,7 @@ static void send(struct arbiter_host *host, const struct arbiter_action *action)
         note_sent(host->world, conn, &host->world->out);
         check_on_sent(conn, &host->world->out);
         if (host->world->out.type == WIRE_VOTE_INFO && conn->node->ledger.extended.seconds > 0) {
-            scenario_pair_strike(conn->node);
+            scenario_halves_strike(conn->node);
         }
         offset += length;
     }

@@ -60,6 +60,10 @@ static const struct {
     {"without_agreement", MUTATION_without_agreement},
     {"reduced_unconfirmed", MUTATION_reduced_unconfirmed},
     {"any_confirmation", MUTATION_any_confirmation},
+    {"not_renewed", MUTATION_not_renewed},
+    {"not_relayed", MUTATION_not_relayed},
+    {"overlap_waits", MUTATION_overlap_waits},
+    {"lease_survives_ring", MUTATION_lease_survives_ring},
     {"lease_on_disk", MUTATION_lease_on_disk},
     {"promise_ignored", MUTATION_promise_ignored},
     {"promise_in_memory", MUTATION_promise_in_memory},
@@ -109,7 +113,7 @@ bool campaign_cores(const char *name, enum sim_cores *cores)
 static volatile uint64_t guarded_seed;
 static volatile enum sim_cores guarded_cores;
 static volatile bool guarded_several;
-static volatile bool guarded_pairs;
+static volatile bool guarded_halves;
 
 static void on_abort(int number)
 {
@@ -118,7 +122,7 @@ static void on_abort(int number)
     int size = snprintf(
         text, sizeof text, "\nqsim: died in seed %llu; replay: qsim --seeds %llu..%llu --cores %s%s%s%s%s\n",
         (unsigned long long)guarded_seed, (unsigned long long)guarded_seed, (unsigned long long)guarded_seed,
-        cores_names[guarded_cores], guarded_several ? " --several" : "", guarded_pairs ? " --pairs" : "",
+        cores_names[guarded_cores], guarded_several ? " --several" : "", guarded_halves ? " --halves" : "",
         mutation != NULL ? " --mutate " : "", mutation != NULL ? mutation : "");
 
     if (size > 0 && write(STDERR_FILENO, text, (size_t)size) < 0) {
@@ -131,7 +135,7 @@ static void on_abort(int number)
 void campaign_guard(const struct world *world, uint64_t seed)
 {
     guarded_several = world->several;
-    guarded_pairs = world->pairs;
+    guarded_halves = world->halves;
     guarded_seed = seed;
     guarded_cores = world->cores;
     (void)signal(SIGABRT, on_abort);
@@ -194,7 +198,7 @@ static void show_failure(struct world *world, uint64_t seed)
     }
     (void)printf("replay: qsim --seeds %llu..%llu --cores %s%s%s --verbose%s%s\n", (unsigned long long)seed,
                  (unsigned long long)seed, cores_names[world->cores], world->several ? " --several" : "",
-                 world->pairs ? " --pairs" : "", mutation != NULL ? " --mutate " : "",
+                 world->halves ? " --halves" : "", mutation != NULL ? " --mutate " : "",
                  mutation != NULL ? mutation : "");
     (void)fflush(stdout);
 }
@@ -245,7 +249,7 @@ static void run_share(struct campaign *campaign, unsigned share)
     world.only_safety = campaign->only_safety;
     world.cores = campaign->cores;
     world.several = campaign->several;
-    world.pairs = campaign->pairs;
+    world.halves = campaign->halves;
     for (uint64_t seed = campaign->first + share; seed <= campaign->last; seed += campaign->jobs) {
         campaign_guard(&world, seed);
         scenario_run(&world, seed, campaign->verbose);
@@ -351,6 +355,10 @@ static void print_counts(const struct campaign *campaign)
     static const char *const names[COUNT_KINDS] = {
         [COUNT_EXTENDED] = "an extended lease",
         [COUNT_KEPT_EXTENDED] = "quorum kept by it",
+        [COUNT_KEPT_HALF] = "by several nodes",
+        [COUNT_RELAYED] = "its end relayed",
+        [COUNT_REPLACED] = "a node replaced",
+        [COUNT_DISK_RESET] = "a disk reset at boot",
         [COUNT_REFUSED] = "a node refused because of it",
         [COUNT_ELECTED] = "an election",
         [COUNT_KEPT_ELECTED] = "quorum kept by it",

@@ -20,7 +20,7 @@ struct campaign {
     bool only_safety; /* see world.h */
     enum sim_cores cores;
     bool several;    /* arbiters */
-    bool pairs;      /* see world.h */
+    bool halves;     /* see world.h */
     bool quiet;      /* failures are counted, not shown */
     bool keep_going; /* otherwise each process stops at its first failure */
 

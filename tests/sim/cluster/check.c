@@ -200,7 +200,7 @@ static bool may_hold_against(const struct node *other, const struct node *winner
     if (winner->ledger.extended.elected) {
         return false;
     }
-    return rights_extended_in_force(other) ||
+    return (rights_extended_in_force(other) && !(other->ledger.extended.half & winner->ledger.membership)) ||
            (ledger_in_force(other) &&
             !(rights_extended_in_force(winner) && (other->ledger.acked & node_bit(winner))));
 }
@@ -339,6 +339,7 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
         ledger->held = ledger->held && ledger->stuck_until_ms != 0;
         ledger->clean_shutdown = ledger->held;
         ledger->extended.seconds = 0;
+        ledger->extended.ended_life = ledger->reported ? conn->host->life : 0;
     }
     if (ledger->now_conn == conn) {
         ledger->now_conn = NULL;
@@ -355,7 +356,6 @@ void check_on_node_off(struct node *node)
 {
     node->ledger.held = false;
     node->ledger.extended.seconds = 0;
-    node->world->counts[COUNT_CONFIRMED_OFF]++;
 }
 
 /*
@@ -732,6 +732,18 @@ static int rank_of(const struct sim_cluster *cluster, const struct side *side)
     return 64 * score_of(cluster, side) + (int)mask_count(side->reach);
 }
 
+/* A side wins whatever its rank if one of its nodes is out of reach and may hold an extended lease. */
+static bool lease_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        if (sides[i].all != sides[i].reach &&
+            cluster->nodes[__builtin_ctz(sides[i].reach)].disk.stored.agreement.seconds > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool check_winner(const struct sim_cluster *cluster, char *why, size_t size)
 {
     struct side sides[SIM_NODES_MAX];
@@ -740,7 +752,8 @@ bool check_winner(const struct sim_cluster *cluster, char *why, size_t size)
     int best = 0;
     char text[64];
 
-    if (count < 2 || cluster->settings.algorithm == WIRE_ALGORITHM_TEST) {
+    if (count < 2 || cluster->settings.algorithm == WIRE_ALGORITHM_TEST ||
+        lease_decides(cluster, sides, count)) {
         return true;
     }
     for (unsigned i = 0; i < count; i++) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "tests/sim/cluster/check_rights.h"
 
+#include "tests/sim/cluster/check_waits.h"
+
 /* After a pause or a new ring, the device and votequorum get this long to count the vote again. */
 #define KEEP_SLACK_MS 1000
 
@@ -39,6 +41,9 @@ void rights_on_sent(const struct conn *conn, const struct wire_message *message)
     ledger->waits_for = is_refusal ? message->u.vote.extended.node_id : 0;
     ledger->waits_until_ms = is_refusal ? end_of(node->world->now_ms, message->u.vote.extended.seconds) : 0;
     node->world->counts[COUNT_REFUSED] += is_refusal;
+    if (is_refusal) {
+        waits_on_refusal(conn, &message->u.vote.extended);
+    }
     ledger->offered_s = offer_of(message);
     if (ledger->offered_s == 0) {
         return;
@@ -47,6 +52,9 @@ void rights_on_sent(const struct conn *conn, const struct wire_message *message)
         ledger->seconds = ledger->offered_s;
     }
     ledger->conn = conn;
+    ledger->number = message->u.vote.extended.number;
+    ledger->half = node->ledger.membership;
+    ledger->ended_life = 0;
     node->world->counts[COUNT_EXTENDED]++;
 }
 
@@ -57,6 +65,18 @@ static void on_state(struct node *node, const struct wire_device_state *state)
     for (unsigned i = 0; i < node->cluster->node_count && state->elected; i++) {
         if (i != node->index) {
             node->cluster->nodes[i].ledger.extended.seconds = 0;
+        }
+    }
+}
+
+static void on_ended(const struct node *node, const struct wire_numbers *ended)
+{
+    for (unsigned i = 0; i < node->cluster->node_count; i++) {
+        struct node *holder = &node->cluster->nodes[i];
+
+        if (wire_numbers_have(ended, holder->ledger.extended.number)) {
+            node->world->counts[COUNT_RELAYED] += holder != node && rights_extended_in_force(holder);
+            holder->ledger.extended.seconds = 0;
         }
     }
 }
@@ -74,6 +94,8 @@ void rights_on_received(const struct conn *conn, const struct wire_message *mess
         }
     } else if (message->type == WIRE_SET_OPTION && has_state) {
         on_state(node, &message->u.set_option.state);
+    } else if (message->type == WIRE_SET_OPTION) {
+        on_ended(node, &message->u.set_option.ended);
     } else if (message->type == WIRE_VOTE_INFO_REPLY && message->seq == node->ledger.vote_seq &&
                ledger->offered_s < ledger->seconds) {
         ledger->seconds = ledger->offered_s;
@@ -125,6 +147,14 @@ void rights_on_status(struct node *node, const struct agent_status *status)
     node->rights.extended_until_ms = status->extended_until_ms;
 }
 
+void rights_on_ring(struct node *node, node_mask members)
+{
+    if ((members | node->rights.members) != node_bit(node)) {
+        limit(&node->rights, 0);
+    }
+    node->rights.members = members;
+}
+
 void rights_on_config(struct node *node)
 {
     struct rights *rights = &node->rights;
@@ -157,7 +187,7 @@ static bool has_right(const struct node *node)
 
 static void check_pair(const struct node *node, const struct node *other)
 {
-    if (has_right(other)) {
+    if (has_right(other) && (node->rights.elected || !(node->rights.members & other->rights.members))) {
         world_fail(node->world, "RIGHTS", "%s: nodes %u and %u may both vote without the arbiter",
                    node->cluster->name, node->id, other->id);
     } else if (node->rights.elected && !has_promised(other)) {
@@ -180,11 +210,12 @@ static void check_keep(struct node *node)
 {
     struct rights *rights = &node->rights;
     struct world *world = node->world;
-    bool is_alone = node->members == node_bit(node);
+    bool is_alone = node->members == (rights->elected ? node_bit(node) : rights->members);
     bool was_quorate = rights->was_quorate;
     uint64_t skew_ms = (uint64_t)node->cluster->settings.token_ms * 6 / 5 + 200;
 
-    if (node->ring_state == RING_DOWN || rights->promised) {
+    if (node->ring_state == RING_DOWN || rights->promised ||
+        (node->members != node_bit(node) && node->ring_state != RING_OPERATIONAL)) {
         rights->owed_until_ms = 0;
     }
     if (node->ring_state == RING_OPERATIONAL) {
@@ -216,7 +247,9 @@ static void check_keep(struct node *node)
                    was_quorate ? "has lost quorum" : "does not become quorate");
     }
     if (node->view.quorate && !rights->has_verdict) {
-        world->counts[rights->elected ? COUNT_KEPT_ELECTED : COUNT_KEPT_EXTENDED]++;
+        world->counts[rights->elected                   ? COUNT_KEPT_ELECTED
+                      : node->members == node_bit(node) ? COUNT_KEPT_EXTENDED
+                                                        : COUNT_KEPT_HALF]++;
     }
 }
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The rules about voting without the arbiter (README.md has them in full):
- *   RIGHTS   both nodes of a cluster are entitled to vote alone
+ *   RIGHTS   nodes of two disjoint halves are entitled to vote without the arbiter
  *   PROMISE  a node is elected, and the other node has no promise on its disk
- *   KEEP     a lone node is without quorum although its extended lease is running
+ *   KEEP     a node is without quorum although its extended lease is running
  * and the extended lease's part of ORDER (check.h) and VOTE (device_agent.c).
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_CHECK_RIGHTS_H
@@ -20,6 +20,7 @@ bool rights_extended_in_force(const struct node *node);
 /* The device's side: our agent is given a message, has changed its state, or has read its configuration. */
 void rights_on_message(struct node *node, const struct wire_message *message, uint32_t lease_ms);
 void rights_on_status(struct node *node, const struct agent_status *status);
+void rights_on_ring(struct node *node, node_mask members);
 void rights_on_config(struct node *node);
 /* Whether the messages that the agent has received allow a YES without an ACK for the ring. */
 bool rights_may_vote(const struct node *node);

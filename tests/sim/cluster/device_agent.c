@@ -14,7 +14,7 @@
 #include "tests/sim/cluster/disk.h"
 #include "tests/sim/cluster/group.h"
 #include "tests/sim/cluster/node.h"
-#include "tests/sim/cluster/scenario_pair.h"
+#include "tests/sim/cluster/scenario_halves.h"
 #include "tests/sim/cluster/voter.h"
 #include "tests/sim/mutations/mutations.h"
 
@@ -102,6 +102,7 @@ static void tell_voter(struct agent_device *device, const struct agent_action *a
                                      .poll = action->poll,
                                      .ring_id = action->ring_id,
                                      .until_ms = action->until_ms,
+                                     .next_ring_until_ms = action->next_ring_until_ms,
                                      .poll_ms = timing_of(settings_of(device)).poll_ms};
 
     check_cast(device, action);
@@ -148,8 +149,8 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
         NOTE(node->world, node, "(%s)", data != NULL ? (const char *)data : "");
         break;
     case AGENT_ACT_STORE:
-        disk_store(node, &action->stored);
-        scenario_pair_strike(node);
+        disk_store(node, action->stored);
+        scenario_halves_strike(node);
         break;
     case AGENT_ACT_STOP:
         device->stopped = true;
@@ -160,12 +161,12 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
         break;
     case AGENT_ACT_MULTICAST:
         group_send(node, data, action->data.size);
-        scenario_pair_strike(node);
+        scenario_halves_strike(node);
         break;
     }
 }
 
-/* Only two nodes can vote without the arbiter, and a status takes its time. */
+/* Only even clusters can vote without the arbiter, and a status takes its time. */
 static void follow_status(struct agent_device *device, const struct agent_event *event)
 {
     const struct rights *rights = &device->node->rights;
@@ -174,7 +175,7 @@ static void follow_status(struct agent_device *device, const struct agent_event 
     struct agent_status status;
 
     if (rights->elected || rights->extended_until_ms > 0 || (rights->promised && !is_routine) ||
-        (!is_routine && mask_count(rights->config) == 2)) {
+        (!is_routine && mask_count(rights->config) % 2 == 0)) {
         agent_get_status(device->agent, &status);
         rights_on_status(device->node, &status);
     }
@@ -276,6 +277,7 @@ static void on_nodelist(struct agent_device *device, const struct device_event *
     for (uint32_t i = 0; i < count; i++) {
         ids[i] = nodes[i].node_id;
     }
+    rights_on_ring(device->node, from->members);
     event.u.nodelist.ring_id = from->ring;
     event.u.nodelist.members = ids;
     event.u.nodelist.member_count = count;
@@ -413,7 +415,7 @@ static void agent_device_step(void *self, const struct device_event *from)
         return;
     case DEVICE_EV_CONFIRM_OFF:
         event.type = AGENT_EV_CONFIRM_OFF;
-        event.u.confirm_off.node_id = from->node_id;
+        event.u.confirm_off = (struct agent_confirm_off){.nodes = {1, {from->node_id}}};
         break;
     case DEVICE_EV_STORED:
         event.type = AGENT_EV_STORED;

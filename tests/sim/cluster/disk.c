@@ -18,6 +18,8 @@ void disk_roll_faults(struct world *world, struct disk_faults *faults)
     faults->write_ms_max = prng_chance(prng, 600) ? 20 : prng_below(prng, 4000);
     faults->fail_permille = prng_chance(prng, 750) ? 0 : prng_chance(prng, 500) ? 300 : 1000;
     faults->hang_permille = prng_chance(prng, 800) ? 0 : 300;
+    faults->has_been_bad |=
+        faults->write_ms_max > 20 || faults->fail_permille > 0 || faults->hang_permille > 0;
 }
 
 /* The fate of one write. */
@@ -106,7 +108,7 @@ void disk_restore(struct arbiter_host *host)
         grant_record_init(&record);
         if (file->size > 0 && grant_record_decode(&record, file->bytes, file->size) == Q_OK) {
             NOTE(host->world, NULL, "c%u agreement %04x for %u s, extended lease of node %u", i,
-                 (unsigned)(record.agreement.id & 0xffff), record.agreement.seconds,
+                 (unsigned)(record.agreement.id >> 48), record.agreement.seconds,
                  record.extended_count > 0 ? record.extended[0].node_id : 0);
             arbiter_host_step(host, &event, NULL);
         }
@@ -156,6 +158,18 @@ void disk_swap(struct arbiter_host *host)
     }
 }
 
+void disk_copy(struct sim_file to[SIM_CLUSTERS_MAX], const struct sim_file from[SIM_CLUSTERS_MAX])
+{
+    for (unsigned i = 0; i < SIM_CLUSTERS_MAX; i++) {
+        file_assign(&to[i], from[i].bytes, from[i].size);
+    }
+}
+
+void disk_clear_spare(struct arbiter_host *host, const struct sim_cluster *cluster)
+{
+    file_assign(&host->spare[cluster->index], NULL, 0);
+}
+
 void disk_fill_spare(struct arbiter_host *host, const struct sim_cluster *cluster)
 {
     uint32_t ids[] = {cluster->nodes[0].id, cluster->nodes[1].id};
@@ -180,7 +194,7 @@ static void finish_store(struct node *node)
     disk->stored = disk->storing;
     disk->damaged = false;
     NOTE(node->world, node, "stores agreement %04x for %u s, promise %04x",
-         (unsigned)(disk->stored.agreement.id & 0xffff), disk->stored.agreement.seconds,
+         (unsigned)(disk->stored.agreement.id >> 48), disk->stored.agreement.seconds,
          (unsigned)(disk->stored.promise & 0xffff));
 }
 

@@ -22,6 +22,8 @@ void disk_lose(struct arbiter_host *host);
 void disk_damage(struct arbiter_host *host);
 /* A spare host takes over the address, with whatever it wrote when it last had it. */
 void disk_swap(struct arbiter_host *host);
+void disk_copy(struct sim_file to[SIM_CLUSTERS_MAX], const struct sim_file from[SIM_CLUSTERS_MAX]);
+void disk_clear_spare(struct arbiter_host *host, const struct sim_cluster *cluster);
 /* The spare host served this cluster long before the run, and has an agreement from that time. */
 void disk_fill_spare(struct arbiter_host *host, const struct sim_cluster *cluster);
 

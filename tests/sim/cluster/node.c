@@ -346,7 +346,7 @@ void node_device_stop(struct node *node)
         return;
     }
     NOTE(node->world, node, "device is stopped");
-    node->device_stopping = node->group.joined;
+    node->device_stopping = node->group.joined || node->disk.storing.agreement.id != 0;
     node_give(node, &event);
     if (!node->device_stopping) {
         destroy_device(node);

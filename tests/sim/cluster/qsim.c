@@ -22,7 +22,7 @@ static void usage(FILE *out)
     (void)fprintf(
         out,
         "usage: qsim [--seeds N | --seeds A..B] [--jobs N] [--cores KIND] [--mutate RULE] [--only-safety] "
-        "[--several] [--pairs] [--keep-going] [--verbose]\n"
+        "[--several] [--halves] [--keep-going] [--verbose]\n"
         "       qsim --canon [--mutate RULE]\n"
         "       qsim --ride\n"
         "       qsim --tap\n"
@@ -36,10 +36,10 @@ static void usage(FILE *out)
         "             with --several proof, overtaking, compare, unanswered, bare_forget, living_owner, "
         "expiring_grants,\n"
         "             given_back, former_stream;\n"
-        "             with --pairs the names in tests/sim/mutations/without_arbiter.patch\n"
+        "             with --halves the names in tests/sim/mutations/without_arbiter.patch\n"
         "  --only-safety  leave the ledger out: find only split brain\n"
         "  --several  in each run two or three arbiters share a store\n"
-        "  --pairs    each run has one cluster of two nodes with our device, and long outages\n"
+        "  --halves    each run has two, four or six nodes with our device, and long outages\n"
         "  --keep-going  do not stop at the first seed that fails\n"
         "  --canon    the canonical decisions, the arbiter killed at every point of each\n"
         "  --ride     what a fault of one of several arbiters costs the node that depends on its vote\n"
@@ -69,7 +69,7 @@ int main(int argc, char *argv[])
         {"canon", no_argument, NULL, 'c'},       {"tap", no_argument, NULL, 't'},
         {"verbose", no_argument, NULL, 'v'},     {"only-safety", no_argument, NULL, 'o'},
         {"several", no_argument, NULL, 'e'},     {"ride", no_argument, NULL, 'r'},
-        {"pairs", no_argument, NULL, 'p'},       {"keep-going", no_argument, NULL, 'g'},
+        {"halves", no_argument, NULL, 'p'},      {"keep-going", no_argument, NULL, 'g'},
         {"help", no_argument, NULL, 'h'},        {NULL, 0, NULL, 0},
     };
     struct campaign campaign = {.first = 1, .last = 1000, .jobs = 1, .progress = true};
@@ -114,7 +114,7 @@ int main(int argc, char *argv[])
             campaign.several = true;
             break;
         case 'p':
-            campaign.pairs = true;
+            campaign.halves = true;
             break;
         case 'g':
             campaign.keep_going = true;

@@ -12,7 +12,7 @@
 #include "tests/sim/cluster/network.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/disk.h"
-#include "tests/sim/cluster/scenario_pair.h"
+#include "tests/sim/cluster/scenario_halves.h"
 #include "tests/sim/cluster/scenario_real.h"
 #include "tests/sim/cluster/scenario_several.h"
 #include "tests/sim/cluster/synchrony.h"
@@ -105,7 +105,7 @@ static void on_look(const struct occurrence *occurrence)
     for (unsigned i = 0; i < world->cluster_count && !world->failed; i++) {
         struct sim_cluster *cluster = &world->clusters[i];
 
-        if (scenario_pair_attend(cluster)) {
+        if (scenario_halves_attend(cluster)) {
             world->healed_ms = cluster->healed_ms = world->now_ms;
             since_ms = 0;
         }
@@ -233,7 +233,7 @@ static void on_heal(const struct occurrence *occurrence)
     world->hosts[0].persist_fail_permille = 0;
     world->hosts[0].persist_ms_max = 20;
     world->hosts[0].crash_at_point = 0;
-    scenario_pair_calm(world);
+    scenario_halves_calm(world);
     if (world->several) {
         scenario_several_calm(world);
     }
@@ -524,8 +524,8 @@ static void on_fault(const struct occurrence *occurrence)
     uint32_t roll = prng_below(dice(world), 100);
 
     world->faults++;
-    if (scenario_is_pair(cluster) && prng_chance(dice(world), 600)) {
-        scenario_pair_fault(cluster, node);
+    if (scenario_has_halves(cluster) && prng_chance(dice(world), 600)) {
+        scenario_halves_fault(cluster, node);
     } else if (cluster->core == &core_stack && prng_chance(dice(world), 250)) {
         scenario_real_fault(cluster, node);
     } else if (world->several && prng_chance(dice(world), 200)) {
@@ -611,15 +611,23 @@ static void roll_settings(struct world *world, struct cluster_settings *settings
     settings->heuristics_on = settings->heuristics_used && prng_chance(prng, 600);
 }
 
+static unsigned roll_node_count(struct world *world)
+{
+    struct prng *prng = dice(world);
+
+    if (world->halves) {
+        return prng_chance(prng, 650) ? 2 : prng_chance(prng, 750) ? 4 : 6;
+    }
+    return prng_chance(prng, 400) ? 2 : prng_chance(prng, 500) ? 4 : prng_between(prng, 2, SIM_NODES_MAX);
+}
+
 static void add_cluster(struct world *world, const struct core_ops *core)
 {
     const struct device_ops *ops[SIM_NODES_MAX];
     struct cluster_settings settings;
     struct sim_cluster *cluster;
     struct prng *prng = dice(world);
-    unsigned node_count = world->pairs || prng_chance(prng, 400) ? 2
-                          : prng_chance(prng, 500)               ? 4
-                                                                 : prng_between(prng, 2, SIM_NODES_MAX);
+    unsigned node_count = roll_node_count(world);
     static const struct device_ops *const kinds[] = {&device_upstream, &device_agent, &device_ours};
     uint32_t devices = prng_below(prng, 4);
     unsigned spare = 0;
@@ -632,12 +640,15 @@ static void add_cluster(struct world *world, const struct core_ops *core)
     for (unsigned i = 0; i < SIM_NODES_MAX; i++) { /* with no timeout set what matters is a mixture */
         ops[i] = kinds[devices < 3 && !settings.timeout_unset ? devices : prng_below(prng, 3)];
     }
-    if (world->pairs || (node_count == 2 && prng_chance(prng, 150))) {
-        ops[0] = ops[1] = &device_agent;
+    if (world->halves || (node_count == 2 && prng_chance(prng, 150))) {
+        for (unsigned i = 0; i < (world->halves ? SIM_NODES_MAX : 2); i++) {
+            ops[i] = &device_agent;
+        }
+        settings.algorithm = node_count > 2 ? WIRE_ALGORITHM_FFSPLIT : settings.algorithm;
         settings.tls = prng_chance(prng, 970);
     }
     if (settings.algorithm != WIRE_ALGORITHM_2NODELMS && node_count < SIM_NODES_MAX &&
-        prng_chance(prng, 150)) {
+        prng_chance(prng, world->halves ? 300 : 150)) {
         spare = 1;
     }
     cluster = world_add_cluster(world, &settings, node_count + spare, ops, core);
@@ -655,7 +666,7 @@ static void add_cluster(struct world *world, const struct core_ops *core)
         schedule_add(&world->schedule, world->now_ms + prng_below(prng, 2000), on_boot, &cluster->nodes[i], 0,
                      0, 0);
     }
-    scenario_pair_prepare(cluster);
+    scenario_halves_prepare(cluster);
 }
 
 static void roll_network(struct world *world)
@@ -694,7 +705,7 @@ static void on_arbiter_start(const struct occurrence *occurrence)
 
 static uint32_t pause_between_faults(struct world *world)
 {
-    if (world->pairs &&
+    if (world->halves &&
         prng_chance(dice(world), 400)) { /* long enough for an extended lease, or an election */
         return prng_between(dice(world), 12000, prng_chance(dice(world), 700) ? 30000 : 90000);
     }
@@ -740,7 +751,7 @@ void scenario_run(struct world *world, uint64_t seed, bool tracing)
 
     world_reset(world, seed, tracing);
     clusters =
-        world->pairs || prng_chance(dice(world), 600) ? 1 : prng_between(dice(world), 2, SIM_CLUSTERS_MAX);
+        world->halves || prng_chance(dice(world), 600) ? 1 : prng_between(dice(world), 2, SIM_CLUSTERS_MAX);
     if (choose_cores(world, clusters, cores) && clusters > REAL_CLUSTERS_MAX) {
         clusters = REAL_CLUSTERS_MAX;
     }
@@ -756,7 +767,7 @@ void scenario_run(struct world *world, uint64_t seed, bool tracing)
         schedule_add(&world->schedule, world->now_ms + prng_below(dice(world), 1500), on_arbiter_start,
                      &world->hosts[i], 0, 0, 0);
     }
-    faults = prng_between(dice(world), 1, world->pairs ? 20 : 6 + 4 * clusters);
+    faults = prng_between(dice(world), 1, world->halves ? 20 : 6 + 4 * clusters);
     at_ms = world->now_ms + prng_between(dice(world), 500, 25000);
     for (unsigned i = 0; i < faults; i++) {
         schedule_add(&world->schedule, at_ms, on_fault, world, 0, 0, 0);

@@ -100,6 +100,7 @@ static void evict(struct world *world, const struct store_request *request)
 
 void store_wipe(struct world *world)
 {
+    world->records_lost = true;
     struct store *store = &world->store;
 
     NOTE(world, NULL, "the store has lost everything");

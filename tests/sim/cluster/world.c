@@ -102,6 +102,7 @@ void world_reset(struct world *world, uint64_t seed, bool tracing)
     world->faults = 0;
     memset(world->counts, 0, sizeof world->counts);
     world->strike_permille = world->strikes = 0;
+    world->records_lost = world->image_is_current = world->has_overlay = false;
     for (unsigned i = 0; i < SIM_ARBITERS_MAX; i++) {
         arbiter_host_init(&world->hosts[i], world);
     }

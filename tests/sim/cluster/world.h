@@ -130,8 +130,11 @@ struct model_core {
 struct extended_ledger {
     uint32_t seconds;        /* of the lease that may be in force; 0: none */
     const struct conn *conn; /* whose messages renew it */
-    uint32_t offered_s;      /* in the newest VOTE_INFO */
-    uint32_t waits_for;      /* the node whose lease that VOTE_INFO named as the reason for a NACK */
+    uint64_t number;
+    node_mask half;
+    uint32_t ended_life; /* of the arbiter that the node itself told of the end; 0: none */
+    uint32_t offered_s;  /* in the newest VOTE_INFO */
+    uint32_t waits_for;  /* the node whose lease that VOTE_INFO named as the reason for a NACK */
     uint64_t waits_until_ms;
     bool elected; /* as the node has reported */
 };
@@ -167,6 +170,7 @@ struct rights {
     /* From what it was given. The ends of leases are in the node's clock. */
     uint32_t setting_s;
     node_mask config;
+    node_mask members;
     uint32_t offered_s;
     const struct conn *conn;
     uint64_t allowed_until_ms; /* the extended lease ends then at the latest, */
@@ -189,6 +193,22 @@ struct disk_faults {
     uint32_t write_ms_max;
     uint32_t fail_permille;
     uint32_t hang_permille;
+    bool has_been_bad; /* slow, failing or damaged at some time in this run */
+};
+
+/* What a node has had the time to learn (check_waits.h). */
+struct waits {
+    /* As at the previous look. */
+    struct wire_ring_id ring;
+    uint32_t epoch;
+    const struct conn *conn;
+    uint64_t faults;
+    uint64_t offered;
+
+    unsigned steady_looks;            /* for which its device has been at work in one ring, */
+    unsigned served_looks;            /* and has had the arbiter's ACK too */
+    uint64_t held;                    /* the number of the newest lease that it is known to have received */
+    uint64_t seen_end[SIM_NODES_MAX]; /* of each node's lease after which they were in one ring */
 };
 
 struct node_disk {
@@ -281,8 +301,9 @@ struct node {
     uint32_t without_arbiter_s; /* quorum.device.net.without_arbiter */
     struct node_disk disk;
     struct rights rights;
+    struct waits waits;
     struct group_member group;
-    uint64_t attended_ms; /* when the administrator came to end its wait (scenario_pair.h); 0: not yet */
+    node_mask attended; /* those that the administrator has switched off to end its wait */
 
     struct ledger ledger;
 };
@@ -434,10 +455,14 @@ enum sim_cores { CORES_BY_SEED, CORES_MODELLED, CORES_REAL };
 enum sim_count {
     COUNT_EXTENDED,      /* an extended lease was offered */
     COUNT_KEPT_EXTENDED, /* a lone node was quorate by nothing else */
+    COUNT_KEPT_HALF,     /* likewise a half of several nodes */
+    COUNT_RELAYED,       /* the arbiter learned of the end of one from another node */
     COUNT_REFUSED,       /* a node was refused because of one */
     COUNT_ELECTED,
     COUNT_KEPT_ELECTED,
     COUNT_CONFIRMED_OFF,
+    COUNT_REPLACED,
+    COUNT_DISK_RESET,
     COUNT_KINDS
 };
 
@@ -468,7 +493,7 @@ struct world {
 
     enum sim_cores cores;
     bool several;     /* arbiters, in each run */
-    bool pairs;       /* each run has one cluster: two nodes with our agent */
+    bool halves;      /* each run has one cluster: two, four or six nodes with our agent */
     bool only_safety; /* the ledger is not looked at: what remains is what nodes themselves believe */
     bool tracing;
     char (*lines)[200];
@@ -491,9 +516,13 @@ struct world {
     uint64_t core_defects;    /* the same, but votequorum itself is to blame */
     uint64_t faults;
     uint64_t counts[COUNT_KINDS];
-    uint32_t strike_permille; /* scenario_pair_strike */
+    uint32_t strike_permille; /* scenario_halves_strike */
     unsigned strikes;
-    void *scenario; /* of canon.c */
+    /* Both last until all nodes have been served together for a while. */
+    bool records_lost;
+    bool image_is_current; /* the spare disk is a copy that the agreement cannot tell from the original */
+    bool has_overlay;      /* the arbiter's disk is reset to that copy at each boot */
+    void *scenario;        /* of canon.c */
 };
 
 void world_init(struct world *world);

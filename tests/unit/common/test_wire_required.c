@@ -182,7 +182,7 @@ static void text_knows_every_field(void **state)
         .ring_id = {2, 9},
         .lease = {8000, 12000},
         .instance = UINT64_C(0x123456789abcdef0),
-        .state = {{0xab, 300}, 200, 10000, 100, WIRE_CLAIM_SOLE_HOLDER, true, true},
+        .state = {{0xab, 300, 300}, 200, 10000, 100, 7, WIRE_CLAIM_SOLE_HOLDER, true, true},
         .supported_messages = all,
         .supported_options = all,
     };
@@ -196,7 +196,7 @@ static void text_knows_every_field(void **state)
     decoded.u.vote = (struct wire_vote_message){.vote = WIRE_VOTE_NACK,
                                                 .ring_id = {1, 5},
                                                 .reason = {(const uint8_t *)"2 against 2", 11},
-                                                .extended = {2, 300}};
+                                                .extended = {2, 300, 7}};
     wire_text(text, sizeof(text), &decoded);
     assert_string_equal(text, "VOTE_INFO seq=1 vote=NACK ring=1.5 reason=\"2 against 2\" extended=2/300s");
     decoded = (struct wire_message){.type = (enum wire_type)99};

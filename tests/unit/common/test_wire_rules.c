@@ -36,8 +36,8 @@ static bool expected_length(uint32_t slot, size_t size)
         [21] = 5,  [22] = 1,
         [23] = 1,  [24] = 8,
         [26] = 8,  [27] = 8,
-        [29] = 25, [30] = 12,
-        [31] = 8,  [WIRE_SLOT_WEIGHT] = 8,
+        [29] = 37, [30] = 16,
+        [31] = 16, [WIRE_SLOT_WEIGHT] = 8,
     };
 
     if (exact[slot] != 0 || slot == WIRE_SLOT_CAN_WAIT) {
@@ -46,6 +46,9 @@ static bool expected_length(uint32_t slot, size_t size)
     if (slot == WIRE_TLV_SUPPORTED_MESSAGES || slot == WIRE_TLV_SUPPORTED_OPTIONS ||
         slot == WIRE_TLV_SUPPORTED_DECISION_ALGORITHMS) {
         return size % 2 == 0;
+    }
+    if (slot == WIRE_SLOT_ENDED || slot == WIRE_SLOT_OFF) {
+        return size % 8 == 0 && size <= 256;
     }
     if (slot == WIRE_SLOT_WEIGHTS) {
         return size <= 768;

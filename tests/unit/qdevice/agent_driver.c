@@ -141,9 +141,9 @@ static void carry_out(struct agent_driver *driver, const struct actions *actions
         return;
     case AGENT_ACT_STORE:
         driver->is_storing = true;
-        driver->storing = action->stored;
-        print(driver, "STORE %llx/%u promise %llx", (unsigned long long)action->stored.agreement.id,
-              action->stored.agreement.seconds, (unsigned long long)action->stored.promise);
+        driver->storing = *action->stored;
+        print(driver, "STORE %llx/%u promise %llx", (unsigned long long)action->stored->agreement.id,
+              action->stored->agreement.seconds, (unsigned long long)action->stored->promise);
         return;
     case AGENT_ACT_JOIN:
         driver->joined = true;

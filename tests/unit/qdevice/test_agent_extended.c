@@ -6,14 +6,15 @@
 #include "tests/unit/support/unit.h"
 
 static struct agent_driver d; /* large */
+static uint64_t number;       /* of the lease that is offered */
 
 static void offer(uint32_t seconds, uint64_t ring_seq)
 {
     d.message.type = WIRE_VOTE_INFO;
     d.message.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_VOTE) |
                         WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_EXTENDED;
-    d.message.u.vote =
-        (struct wire_vote_message){.vote = WIRE_VOTE_ACK, .ring_id = {1, ring_seq}, .extended = {1, seconds}};
+    d.message.u.vote = (struct wire_vote_message){
+        .vote = WIRE_VOTE_ACK, .ring_id = {1, ring_seq}, .extended = {1, seconds, number}};
     agent_driver_message(&d);
 }
 
@@ -21,7 +22,7 @@ static const char *propose(uint64_t id)
 {
     d.message.type = WIRE_SET_OPTION_REPLY;
     d.message.present = WIRE_HAS_AGREEMENT;
-    d.message.u.set_option = (struct wire_set_option){.agreement = {id, 300}};
+    d.message.u.set_option = (struct wire_set_option){.agreement = {id, 300, 300}};
     return agent_driver_message(&d);
 }
 
@@ -33,7 +34,9 @@ static int set_up(void **state)
     d.config.without_arbiter_s = 300;
     agent_driver_config(&d);
     agent_driver_nodelist(&d, "1", 12);
+    number = 7;
     offer(300, 12);
+    agent_driver_stored(&d, true);
     return 0;
 }
 
@@ -88,15 +91,6 @@ static void answers_in_a_new_session_do_not_renew_it(void **state)
     expect_yes_for(end_ms - d.now_ms);
 }
 
-static void it_survives_new_rings(void **state)
-{
-    (void)state;
-    agent_driver_pass(&d, 10000);
-    assert_non_null(strstr(agent_driver_nodelist(&d, "1,2", 16), "YES until"));
-    assert_non_null(strstr(agent_driver_nodelist(&d, "1", 20), "YES until"));
-    expect_yes_for(290000);
-}
-
 static void it_is_never_longer_than_the_setting(void **state)
 {
     (void)state;
@@ -116,7 +110,8 @@ static void an_ordinary_ack_ends_it_before_it_is_confirmed(void **state)
 {
     (void)state;
     d.hold_casts = true;
-    assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_ACK, 12), "YES until +2500");
+    assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_ACK, 12),
+                        "YES until +2500; STORE 0/0 promise 0; SEND SET_OPTION");
     d.hold_casts = false;
     assert_string_equal(agent_driver_cast_done(&d), "SEND VOTE_INFO_REPLY");
     expect_yes_for(2500);
@@ -136,7 +131,8 @@ static void a_vote_for_an_earlier_ring_ends_it_too(void **state)
 static void a_nack_ends_it(void **state)
 {
     (void)state;
-    assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 12), "NO; SEND VOTE_INFO_REPLY");
+    assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 12),
+                        "NO; SEND VOTE_INFO_REPLY; STORE 0/0 promise 0; SEND SET_OPTION");
 }
 
 static void only_another_node_list_ends_it(void **state)
@@ -200,7 +196,75 @@ static void an_agreement_is_reported_when_it_is_on_the_disk(void **state)
     assert_string_equal(propose(0xb), "");
     assert_string_equal(agent_driver_stored(&d, false), "");
     assert_non_null(strstr(agent_driver_pass_answered(&d, 10000), "STORE b/300 promise 0"));
-    assert_string_equal(agent_driver_stored(&d, true), "SEND SET_OPTION");
+    assert_non_null(strstr(agent_driver_stored(&d, true), "SEND SET_OPTION"));
+}
+
+static void it_lasts_only_while_the_node_stays_alone(void **state)
+{
+    (void)state;
+    agent_driver_pass(&d, 10000);
+    assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "YES until"));
+    assert_null(strstr(agent_driver_nodelist(&d, "1,2", 20), "YES"));
+    assert_true(wire_numbers_have(&d.storing.ended, number));
+    assert_null(strstr(agent_driver_nodelist(&d, "1", 24), "YES"));
+}
+
+static void one_that_has_ended_is_not_accepted_again(void **state)
+{
+    (void)state;
+    agent_driver_nodelist(&d, "1,2", 16);
+    agent_driver_nodelist(&d, "1", 20);
+    offer(300, 20);
+    expect_yes_for(2500);
+}
+
+static void in_a_larger_half_any_new_ring_ends_it(void **state)
+{
+    static const struct wire_node_info nodes[] = {
+        {.node_id = 1}, {.node_id = 2}, {.node_id = 3}, {.node_id = 4}};
+
+    (void)state;
+    d.config.nodes = nodes;
+    d.config.node_count = 4;
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 16);
+    number++;
+    offer(300, 16);
+    agent_driver_pass(&d, 30000);
+    assert_int_equal(d.cast, AGENT_CAST_YES);
+    agent_driver_nodelist(&d, "1,2", 20);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+}
+
+static void force(void)
+{
+    struct agent_event event = {.type = AGENT_EV_CONFIRM_OFF, .u.confirm_off = {{1, {2}}, .force = true}};
+
+    assert_non_null(strstr(agent_check_confirm_off(d.agent, &event.u.confirm_off), "can be reached"));
+    expect_yes_for(300000);
+    agent_driver_step(&d, &event);
+    assert_null(strstr(agent_driver_pass(&d, 30000), "NO"));
+    assert_int_equal(d.cast, AGENT_CAST_YES);
+}
+
+static void a_forced_vote_ends_when_the_members_change(void **state)
+{
+    (void)state;
+    force();
+    assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "YES until"));
+    agent_driver_nodelist(&d, "1,2", 20);
+    agent_driver_nodelist(&d, "1", 24);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+}
+
+static void a_forced_vote_ends_with_the_first_verdict(void **state)
+{
+    (void)state;
+    force();
+    reconnect();
+    assert_int_equal(d.cast, AGENT_CAST_YES);
+    agent_driver_vote(&d, WIRE_VOTE_NACK, 12);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
 int main(void)
@@ -208,7 +272,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(it_runs_from_the_newest_answered_request, set_up, tear_down),
         cmocka_unit_test_setup_teardown(answers_in_a_new_session_do_not_renew_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(it_survives_new_rings, set_up, tear_down),
         cmocka_unit_test_setup_teardown(it_is_never_longer_than_the_setting, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_lower_setting_shortens_it, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_ordinary_ack_ends_it_before_it_is_confirmed, set_up, tear_down),
@@ -221,6 +284,11 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_core_that_hung_for_long_hears_a_single_no, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_agreement_is_reported_when_it_is_on_the_disk, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(it_lasts_only_while_the_node_stays_alone, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(one_that_has_ended_is_not_accepted_again, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(in_a_larger_half_any_new_ring_ends_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_forced_vote_ends_when_the_members_change, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_forced_vote_ends_with_the_first_verdict, set_up, tear_down),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

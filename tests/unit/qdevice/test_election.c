@@ -184,11 +184,14 @@ static void set_node_count(uint32_t id, uint32_t count)
     agent_driver_config(&d[id]);
 }
 
-static void confirm_off(uint32_t id, uint32_t off_id)
+/* Returns the refusal, if there is one. */
+static const char *confirm_off(uint32_t id, uint32_t off_id)
 {
-    struct agent_event event = {.type = AGENT_EV_CONFIRM_OFF, .u.confirm_off.node_id = off_id};
+    struct agent_event event = {.type = AGENT_EV_CONFIRM_OFF, .u.confirm_off.nodes = {1, {off_id}}};
+    const char *refusal = agent_check_confirm_off(d[id].agent, &event.u.confirm_off);
 
     agent_driver_step(&d[id], &event);
+    return refusal;
 }
 
 static void assert_elected(uint32_t id)
@@ -247,7 +250,7 @@ static void it_starts_after_the_delay_and_survives_the_other_node(void **state)
     pass(3600000);
     assert_elected(1);
     assert_non_null(strstr(status(1).why, "Yes: this node was elected"));
-    assert_non_null(strstr(status(2).why, "corosync-qdevice-tool --confirm-off 1"));
+    assert_non_null(strstr(status(2).why, "quorate confirm-off 1"));
 }
 
 static void the_elected_node_gives_the_other_time_to_notice_a_partition(void **state)
@@ -342,14 +345,15 @@ static void two_proposals_at_once_end_with_one_elected_node(void **state)
     assert_elected(2);
 }
 
-static void it_ends_only_when_both_have_the_arbiter(void **state)
+static void it_ends_when_the_other_node_has_the_arbiter(void **state)
 {
     (void)state;
     wait_for_election();
-    reach_arbiter(2);
+    reach_arbiter(1);
     settle();
     assert_elected(1);
-    reach_arbiter(1);
+    agent_driver_event(&d[1], AGENT_EV_DISCONNECTED);
+    reach_arbiter(2);
     settle();
     assert_no_election();
     for (uint32_t id = 1; id <= 2; id++)
@@ -367,19 +371,19 @@ static void the_arbiter_releases_nobody_in_a_partition(void **state)
     assert_elected(1);
 }
 
-static void a_promise_ends_the_extended_lease(void **state)
+static void the_holder_of_a_lease_is_elected_as_soon_as_the_other_node_returns(void **state)
 {
     (void)state;
     set_ring(false);
     reach_arbiter(2);
     d[2].message.present |= WIRE_HAS_EXTENDED;
-    d[2].message.u.vote.extended = (struct wire_extended){2, WIRE_FOREVER_S};
+    d[2].message.u.vote.extended = (struct wire_extended){2, WIRE_FOREVER_S, 7};
     agent_driver_message(&d[2]);
     agent_driver_event(&d[2], AGENT_EV_DISCONNECTED);
     set_ring(true);
-    assert_int_equal(status(2).extended_s, WIRE_FOREVER_S);
-    wait_for_election();
-    assert_elected(1);
+    settle();
+    assert_elected(2);
+    assert_true(wire_numbers_have(&disk[1].ended, 7));
     assert_int_equal(status(2).extended_s, 0);
 }
 
@@ -518,7 +522,7 @@ static void a_reload_in_a_partition_does_not_end_the_promise(void **state)
     assert_no_election();
 }
 
-static void it_ends_if_the_other_node_stays_in_the_ring_without_taking_part(void **state)
+static void it_ends_if_the_other_node_votes_without_taking_part(void **state)
 {
     (void)state;
     wait_for_election();
@@ -526,9 +530,10 @@ static void it_ends_if_the_other_node_stays_in_the_ring_without_taking_part(void
     agent_driver_event(&d[2], AGENT_EV_SHUTDOWN);
     pass(100000);
     set_ring(true);
-    pass(59999);
+    pass(100000);
     assert_elected(1);
-    pass(1);
+    assert_int_equal(agent_watched_node(d[1].agent), 2);
+    agent_driver_event(&d[1], AGENT_EV_PEER_VOTES);
     assert_false(is_elected(1));
     assert_int_equal(d[1].cast, AGENT_CAST_NO);
 }
@@ -580,21 +585,20 @@ static void a_damaged_file_is_not_released_by_an_elected_node(void **state)
 static void the_override_ends_the_promise_and_elects_nobody(void **state)
 {
     (void)state;
-    assert_non_null(strstr(agent_check_confirm_off(d[2].agent, 1), "has not promised"));
     wait_for_election();
-    assert_non_null(strstr(agent_check_confirm_off(d[2].agent, 1), "member of the ring"));
-    confirm_off(2, 1);
+    assert_non_null(strstr(confirm_off(2, 1), "member of the ring"));
     assert_true(status(2).promised);
     set_ring(false);
     restart(1);
-    assert_non_null(agent_check_confirm_off(d[2].agent, 2));
-    assert_non_null(agent_check_confirm_off(d[2].agent, 3));
-    assert_null(agent_check_confirm_off(d[2].agent, 1));
-    confirm_off(2, 1);
-    wait_for_election();
-    assert_no_election();
-    assert_int_equal(d[2].cast, AGENT_CAST_NO);
+    assert_non_null(confirm_off(2, 2));
+    assert_non_null(confirm_off(2, 3));
+    assert_non_null(strstr(confirm_off(2, 1), "cannot be reached"));
+    d[2].ours = false; /* ours would be asked first */
     reach_arbiter(2);
+    assert_int_equal(d[2].cast, AGENT_CAST_NO);
+    assert_null(confirm_off(2, 1));
+    settle();
+    assert_no_election();
     assert_int_equal(d[2].cast, AGENT_CAST_YES);
 }
 
@@ -602,22 +606,22 @@ static void the_override_ends_the_promise_and_elects_nobody(void **state)
 
 static void bad_messages_are_ignored_and_logged_once(void **state)
 {
-    uint8_t proposal[35] = {1, 0x03, 0, 0, 0, 2, 0, 0, 0, 1, 0x80, 0, 0, 0, 0, 0, 0, 7};
+    uint8_t proposal[43] = {2, 0x03, 0, 0, 0, 2, 0, 0, 0, 1, 0x80, 0, 0, 0, 0, 0, 0, 7};
     uint32_t warnings = d[2].warning_count;
 
     (void)state;
     for (size_t size = 0; size <= sizeof(proposal); size++)
-        if (size != 34)
+        if (size != 42)
             receive(2, proposal, size);
+    proposal[0] = 3;
+    receive(2, proposal, 42);
     proposal[0] = 2;
-    receive(2, proposal, 34);
-    proposal[0] = 1;
     proposal[10] = 0;
-    receive(2, proposal, 34);
+    receive(2, proposal, 42);
     assert_false(status(2).promised);
     assert_int_equal(d[2].warning_count, warnings + 1);
     proposal[10] = 0x80;
-    receive(2, proposal, 34);
+    receive(2, proposal, 42);
     assert_int_equal(d[2].storing.promise, UINT64_C(0x8000000000000007));
 }
 
@@ -710,6 +714,27 @@ static void any_two_accidents_at_any_steps_are_safe_and_end_with_an_election(voi
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void a_promise_to_a_replaced_node_ends_when_all_listed_nodes_are_in_the_ring(void **state)
+{
+    (void)state;
+    wait_for_election();
+    set_ring(false);
+    d[2].nodes[0].node_id = 3;
+    agent_driver_config(&d[2]);
+    assert_true(status(2).promised);
+    agent_driver_nodelist(&d[2], "2,3", 100);
+    assert_false(status(2).promised);
+}
+
+static void the_end_of_a_lease_is_passed_on_after_a_restart(void **state)
+{
+    (void)state;
+    disk[2].lease_number = 7;
+    restart(2);
+    settle();
+    assert_true(wire_numbers_have(&disk[1].ended, 7));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -719,9 +744,9 @@ int main(void)
         TEST(the_tie_breaker_chooses),
         TEST(it_moves_only_to_a_node_whose_heuristics_alone_pass),
         TEST(two_proposals_at_once_end_with_one_elected_node),
-        TEST(it_ends_only_when_both_have_the_arbiter),
+        TEST(it_ends_when_the_other_node_has_the_arbiter),
         TEST(the_arbiter_releases_nobody_in_a_partition),
-        TEST(a_promise_ends_the_extended_lease),
+        TEST(the_holder_of_a_lease_is_elected_as_soon_as_the_other_node_returns),
         TEST(a_promise_is_not_sent_before_the_voter_knows_it),
         TEST(it_ends_with_the_core),
         TEST(an_elected_node_hands_over_before_it_stops),
@@ -731,7 +756,7 @@ int main(void)
         TEST(another_setting_means_no_election),
         TEST(a_reload_on_either_node_ends_it),
         TEST(a_reload_in_a_partition_does_not_end_the_promise),
-        TEST(it_ends_if_the_other_node_stays_in_the_ring_without_taking_part),
+        TEST(it_ends_if_the_other_node_votes_without_taking_part),
         TEST(a_promise_that_cannot_be_written_elects_nobody),
         TEST(a_damaged_file_counts_as_a_promise_until_it_is_released),
         TEST(a_damaged_file_is_not_released_by_an_elected_node),
@@ -739,6 +764,9 @@ int main(void)
         TEST(bad_messages_are_ignored_and_logged_once),
         TEST(old_messages_neither_elect_nor_release),
         TEST(any_two_accidents_at_any_steps_are_safe_and_end_with_an_election),
+        cmocka_unit_test_setup_teardown(
+            a_promise_to_a_replaced_node_ends_when_all_listed_nodes_are_in_the_ring, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_end_of_a_lease_is_passed_on_after_a_restart, set_up, tear_down),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -9,7 +9,8 @@
 #include "qdevice/state_file.h"
 #include "tests/unit/support/unit.h"
 
-static const struct agent_stored example = {{UINT64_C(0x8c01d2e3f4a5b6c7), WIRE_FOREVER_S}, UINT64_MAX};
+static const struct agent_stored example = {
+    {UINT64_C(0x8c01d2e3f4a5b6c7), WIRE_FOREVER_S, 300}, UINT64_MAX, 2, 9, {2, {7, 8}}};
 
 static char parent[64], directory[80], path[96];
 static struct state_file file;
@@ -60,6 +61,8 @@ static void expect_example(void)
     assert_int_equal(event.u.restored.stored.agreement.id, example.agreement.id);
     assert_int_equal(event.u.restored.stored.agreement.seconds, example.agreement.seconds);
     assert_int_equal(event.u.restored.stored.promise, example.promise);
+    assert_int_equal(event.u.restored.stored.lease_number, example.lease_number);
+    assert_true(wire_numbers_equal(&event.u.restored.stored.ended, &example.ended));
 }
 
 static void a_missing_file_is_empty_and_a_written_one_is_read_back(void **state)

@@ -248,9 +248,21 @@ static void the_first_accepted_no_wakes_each_ring(void **state)
     assert_false(wakes_ring(VOTING_ACCEPTED));
 }
 
+static void a_command_can_end_early_with_its_ring(void **state)
+{
+    (void)state;
+    tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
+    voting.command.next_ring_until_ms = now_ms;
+    voting_on_ring(&voting, (struct wire_ring_id){1, 8});
+    assert_string_equal(polls(VOTING_ACCEPTED), "");
+    voting_on_ring(&voting, (struct wire_ring_id){1, 12});
+    assert_string_equal(polls(VOTING_ACCEPTED), "NO 12");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_command_can_end_early_with_its_ring, setup),
         cmocka_unit_test_setup(what_is_told_is_polled_and_repeated, setup),
         cmocka_unit_test_setup(yes_ends_with_its_time, setup),
         cmocka_unit_test_setup(yes_for_a_ring_that_has_passed_ends_as_no_for_the_newest, setup),

@@ -2,6 +2,8 @@
 /*
  * The arbiter's side of keeping quorum while it is away: the agreement, the extended lease, and who comes
  * first after an outage. Two nodes with our device: H = 2 s, an ordinary lease of 2,777 ms with margins.
+ *
+ * Long because all cases share one model of the nodes and their disks.
  */
 #include <stdio.h>
 #include <string.h>
@@ -27,7 +29,8 @@ static struct {
     bool cannot_store;
     bool does_not_confirm;
     uint32_t confirmed_seq;
-} nodes[3];
+} nodes[5];
+static const char *config;
 
 static char disk[sizeof(d.saving)]; /* the arbiter's durable record */
 static enum { DISK_WORKS, DISK_FAILS, DISK_HANGS } disk_state;
@@ -80,7 +83,7 @@ static bool serve_disk(void)
 /* The nodes and the disk answer until nothing is left to answer. */
 static void settle(void)
 {
-    while (serve_disk() || serve_node(1) || serve_node(2))
+    while (serve_disk() || serve_node(1) || serve_node(2) || serve_node(3) || serve_node(4))
         continue;
 }
 
@@ -90,7 +93,7 @@ static void pass(uint64_t ms)
     while (ms > 0) {
         uint64_t part = ms < 500 ? ms : 500;
 
-        for (int node = 1; node <= 2; node++)
+        for (int node = 1; node <= 4; node++)
             if (nodes[node].is_connected)
                 driver_echo(&d, node);
         driver_pass(&d, part);
@@ -101,9 +104,9 @@ static void pass(uint64_t ms)
 
 static void report(int node, const char *members)
 {
-    bool is_whole = strlen(members) > 1;
+    bool is_whole = strcmp(members, config) == 0;
 
-    driver_membership(&d, node, members, is_whole ? 1 : (uint32_t)node, is_whole ? 8 : 12,
+    driver_membership(&d, node, members, (uint32_t)(members[0] - '0'), is_whole ? 8 : 12,
                       WIRE_HEURISTICS_UNDEFINED);
     settle();
 }
@@ -132,7 +135,7 @@ static void join(int node, const char *members)
 {
     introduce(node);
     driver_keep_active(&d, node, true);
-    driver_config(&d, node, "1,2");
+    driver_config(&d, node, config);
     report(node, members);
 }
 
@@ -155,7 +158,8 @@ static void boot(const char *record_text)
     settings.tls = WIRE_TLS_SUPPORTED;
     settings.seed = ++boots;
     driver_init_with(&d, &settings, false);
-    nodes[1].is_connected = nodes[2].is_connected = false;
+    for (int node = 1; node <= 4; node++)
+        nodes[node].is_connected = false;
     if (record_text[0] == '\0')
         return;
     assert_int_equal(grant_record_decode(&record, (const uint8_t *)record_text, strlen(record_text)), Q_OK);
@@ -167,8 +171,9 @@ static int set_up(void **state)
 {
     (void)state;
     memset(nodes, 0, sizeof(nodes));
-    for (int node = 1; node <= 2; node++)
+    for (int node = 1; node <= 4; node++)
         nodes[node].state = (struct wire_device_state){.setting_s = 300, .device_timeout_ms = 10000};
+    config = "1,2";
     disk[0] = '\0';
     disk_state = DISK_WORKS;
     driver_init(&d);
@@ -234,7 +239,7 @@ static void the_smaller_setting_is_agreed_and_written_once(void **state)
     assert_int_equal(d.save_count, saves);
     boot(disk);
     together();
-    assert_int_equal(d.save_count, 0);
+    assert_int_equal(d.save_count, 2); /* a new run renews the ID */
     assert_int_equal(leave_2_alone(), 40);
 }
 
@@ -268,18 +273,6 @@ static void nodes_without_certificates_agree_to_nothing(void **state)
     nodes[1].has_no_certificate = true;
     together();
     assert_int_equal(leave_2_alone(), 0);
-}
-
-static void a_claim_without_a_certificate_blocks_nobody(void **state)
-{
-    (void)state;
-    nodes[2].has_no_certificate = true;
-    nodes[2].state.extended_s = WIRE_FOREVER_S;
-    join(2, "2");
-    leave(2, ARBITER_GONE_EOF);
-    join(1, "1");
-    pass(19000);
-    assert_int_equal(d.vote[1], ACK);
 }
 
 static void nothing_is_proposed_while_the_disk_fails(void **state)
@@ -371,7 +364,7 @@ static void it_is_on_the_disk_before_it_is_offered(void **state)
     disk_state = DISK_WORKS;
     pass(10000);
     assert_int_equal(d.extended[2].seconds, 300);
-    assert_non_null(strstr(disk, "extended 2 300\n"));
+    assert_non_null(strstr(disk, "extended 2 300 "));
 }
 
 static void nobody_waits_for_a_lease_that_was_never_offered(void **state)
@@ -483,7 +476,7 @@ static void the_rival_is_told_when_its_wait_gets_longer(void **state)
     boot("");
     join(1, "1");
     expect_refusal(1, 2);
-    nodes[1].state.stored = (struct wire_agreement){7, WIRE_FOREVER_S}; /* a slow write has finished */
+    nodes[1].state.stored = (struct wire_agreement){7, WIRE_FOREVER_S, 0}; /* a slow write has finished */
     send_state(1);
     assert_int_equal(d.extended[1].seconds, WIRE_FOREVER_S);
 }
@@ -501,6 +494,7 @@ static void the_holder_is_served_at_once_with_or_without_the_record(void **state
     together();
     leave_2_alone();
     nodes[2].state.extended_s = 300;
+    nodes[2].state.extended_number = d.extended[2].number;
     for (int with_disk = 1; with_disk >= 0; with_disk--) {
         boot(with_disk ? disk : "");
         join(2, "2");
@@ -562,7 +556,7 @@ static void an_administrator_can_end_the_grant_of_a_node_that_is_off(void **stat
     nodes[1].state.setting_s = nodes[2].state.setting_s = WIRE_FOREVER_S;
     together();
     assert_int_equal(leave_2_alone(), WIRE_FOREVER_S);
-    assert_int_equal(arbiter_check_node_off(d.arbiter, name, 1), ARBITER_NODE_OFF_NO_GRANT);
+    assert_int_equal(arbiter_check_node_off(d.arbiter, name, 3), ARBITER_NODE_OFF_NO_GRANT);
     assert_int_equal(arbiter_check_node_off(d.arbiter, name, 2), ARBITER_NODE_OFF_CONNECTED);
     leave(2, ARBITER_GONE_EOF);
     driver_pass(&d, UINT64_C(1) << 40);
@@ -654,6 +648,142 @@ static void upstream_devices_that_reconnect_in_any_order_tie(void **state)
     assert_int_equal(d.vote[2], NACK);
 }
 
+/* ---- two failures in a row ---- */
+
+static void send_number(int node, uint64_t field, uint64_t value)
+{
+    static struct wire_message message = {.type = WIRE_SET_OPTION};
+
+    message.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | field;
+    message.u.set_option.ended = message.u.set_option.off = (struct wire_numbers){1, {value}};
+    driver_message(&d, node, &message);
+    settle();
+}
+
+static void a_lease_ends_by_its_number_and_not_by_a_ring_report(void **state)
+{
+    uint64_t number;
+
+    (void)state;
+    together();
+    leave_2_alone();
+    number = d.extended[2].number;
+    boot(disk);
+    join(1, "1,2");
+    pass(10000);
+    report(1, "1");
+    send_number(1, WIRE_HAS_ENDED, number + 1);
+    expect_refusal(1, 2);
+    send_number(1, WIRE_HAS_ENDED, number);
+    assert_int_equal(d.vote[1], ACK);
+}
+
+static void an_interrupted_renewal_permits_no_lease_and_causes_no_wait(void **state)
+{
+    (void)state;
+    together();
+    nodes[1].cannot_store = true;
+    for (int run = 0; run < 3; run++) {
+        boot(disk);
+        together();
+        assert_int_equal(leave_2_alone(), 0);
+        boot(disk);
+        join(1 + run % 2, run % 2 == 0 ? "1" : "2");
+        expect_vote_after(1 + run % 2, ORDINARY_MS);
+    }
+}
+
+static void an_arbiter_that_checks_no_certificates_waits_too_until_all_have_come(void **state)
+{
+    (void)state;
+    together();
+    nodes[1].has_no_certificate = nodes[2].has_no_certificate = true;
+    boot("");
+    join(1, "1");
+    expect_refusal(1, 2);
+    join(2, "2");
+    assert_int_equal(nodes[1].state.stored.seconds, 0);
+}
+
+/* That node would not wait if the arbiter lost its disk again. */
+static void there_is_no_lease_if_the_node_that_is_off_has_never_agreed(void **state)
+{
+    (void)state;
+    nodes[2].cannot_store = true;
+    together();
+    boot("");
+    join(1, "1");
+    send_number(1, WIRE_HAS_OFF, 2);
+    expect_vote_after(1, NEW_MS);
+    pass(20000);
+    assert_int_equal(d.extended[1].seconds, 0);
+}
+
+/* Nodes 3 and 4 of four get extended leases, and then vanish. */
+static void lose_second_site(void)
+{
+    config = "1,2,3,4";
+    for (int node = 1; node <= 4; node++)
+        join(node, config);
+    for (int node = 1; node <= 2; node++) {
+        leave(node, ARBITER_GONE_CLOSE_NOTIFY);
+        report(node + 2, "3,4");
+    }
+    for (int node = 3; node <= 4; node++) {
+        assert_int_equal(d.extended[node].seconds, 300);
+        leave(node, ARBITER_GONE_EOF);
+    }
+    pass(10000);
+}
+
+static void each_lease_of_a_half_ends_separately(void **state)
+{
+    (void)state;
+    lose_second_site();
+    join(1, "1,2");
+    pass(NEW_MS);
+    send_number(1, WIRE_HAS_OFF, 3);
+    expect_refusal(1, 4);
+    send_number(1, WIRE_HAS_OFF, 4);
+    assert_int_equal(d.vote[1], ACK);
+}
+
+static void a_half_that_has_to_wait_does_not_take_the_vote_from_its_rival(void **state)
+{
+    (void)state;
+    lose_second_site();
+    join(1, "1,2");
+    join(2, "1,2");
+    join(3, "3,4");
+    pass(20000);
+    assert_int_equal(d.vote[3], ACK);
+}
+
+static void a_confirmation_does_not_cover_a_later_stay_with_a_spare_host(void **state)
+{
+    (void)state;
+    together();
+    leave_2_alone();
+    send_number(2, WIRE_HAS_OFF, 1);
+    leave(2, ARBITER_GONE_EOF);
+    nodes[2].state.stored.id ^= 2;
+    join(2, "2");
+    expect_refusal(2, 1);
+}
+
+static void a_holder_that_reconnects_without_reporting_prolongs_nothing(void **state)
+{
+    (void)state;
+    together();
+    leave(1, ARBITER_GONE_EOF);
+    d.vote[2] = NO_VOTE;
+    report(2, "2");
+    pass(2000);
+    introduce(1);
+    leave(1, ARBITER_GONE_EOF);
+    expect_vote_after(2, ORDINARY_MS - 2000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -662,7 +792,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_change_to_the_upstream_device_ends_the_agreement, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(nodes_without_certificates_agree_to_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_claim_without_a_certificate_blocks_nobody, set_up, tear_down),
         cmocka_unit_test_setup_teardown(nothing_is_proposed_while_the_disk_fails, set_up, tear_down),
         cmocka_unit_test_setup_teardown(one_node_alone_makes_no_agreement, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_node_stores_a_shorter_length_only_when_the_old_id_is_dead, set_up,
@@ -697,6 +826,21 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(single_nodes_wait_for_the_ring_to_merge, set_up, tear_down),
         cmocka_unit_test_setup_teardown(upstream_devices_that_reconnect_in_any_order_tie, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_lease_ends_by_its_number_and_not_by_a_ring_report, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(an_interrupted_renewal_permits_no_lease_and_causes_no_wait, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(an_arbiter_that_checks_no_certificates_waits_too_until_all_have_come,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(there_is_no_lease_if_the_node_that_is_off_has_never_agreed, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(each_lease_of_a_half_ends_separately, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_half_that_has_to_wait_does_not_take_the_vote_from_its_rival, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_confirmation_does_not_cover_a_later_stay_with_a_spare_host, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_holder_that_reconnects_without_reporting_prolongs_nothing, set_up,
+                                        tear_down),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

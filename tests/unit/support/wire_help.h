@@ -61,14 +61,14 @@ static inline void append_valid_tlv(struct q_buf *buf, uint32_t slot)
 {
     static const uint8_t node_info[] = {0, WIRE_TLV_NODE_ID, 0, 4, 0, 0, 0, 7};
     const struct wire_tlv_rule *rule = &wire_tlv_rules[slot];
-    uint8_t value[32] = {0};
+    uint8_t value[64] = {0};
 
     if (slot == WIRE_TLV_NODE_INFO) {
         append_tlv(buf, WIRE_TLV_NODE_INFO, node_info, sizeof(node_info));
         return;
     }
     value[0] = rule->byte_min;
-    append_tlv(buf, wire_slot_tlv(slot), value, rule->length == WIRE_LENGTH_EXACT ? rule->size : 2);
+    append_tlv(buf, wire_slot_tlv(slot), value, rule->length == WIRE_LENGTH_EXACT ? rule->size : 8);
 }
 
 /* Decodes from memory of exactly that size, so that a sanitizer sees every read beyond. */

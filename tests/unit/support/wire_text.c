@@ -129,6 +129,14 @@ static void add_extended(struct line *line, struct wire_extended extended)
     line_add(line, " extended=%" PRIu32 "/%" PRIu32 "s", extended.node_id, extended.seconds);
 }
 
+static void add_numbers(struct line *line, const char *name, const struct wire_numbers *numbers)
+{
+    line_add(line, " %s=", name);
+    for (uint32_t i = 0; i < numbers->count; i++) {
+        line_add(line, "%s%" PRIx64, i > 0 ? "," : "", numbers->values[i]);
+    }
+}
+
 static void add_device_state(struct line *line, const struct wire_device_state *state)
 {
     add_agreement(line, state->stored);
@@ -329,6 +337,10 @@ static void add_field(struct line *line, const struct wire_message *message, uin
             add_weight(line, message->u.set_option.weight);
         } else if (slot == WIRE_SLOT_WEIGHTS) {
             add_weights(line, &message->u.set_option.weights);
+        } else if (slot == WIRE_SLOT_ENDED) {
+            add_numbers(line, "ended", &message->u.set_option.ended);
+        } else if (slot == WIRE_SLOT_OFF) {
+            add_numbers(line, "off", &message->u.set_option.off);
         } else if (slot == WIRE_SLOT_AGREEMENT) {
             add_agreement(line, message->u.set_option.agreement);
         } else {

@@ -5,6 +5,7 @@ docs/howto/without-arbiter.md says so, and there must never be split brain."""
 import os
 import signal
 
+from lab.doctor import quorate
 from lab.our_device import (
     check_no_overlap,
     helper,
@@ -21,7 +22,7 @@ from lab.wait import check, check_equal, now_ns, wait_for
 from .. import ANY_CORE, register, scenario
 
 _MIXED = {1: "upstream", 2: "ours"}
-_REFUSED = 4
+_REFUSED = 3
 
 
 def _cluster(lab, start=True, **config):
@@ -80,7 +81,7 @@ def _bring_back(cluster, node_id, *roles):
 
 
 def _confirm_off(node, node_id):
-    return node.device_tool("--confirm-off", str(node_id), "--yes")
+    return quorate(node, "confirm-off", str(node_id), "--force")
 
 
 def _make_read_only(node):
@@ -119,17 +120,16 @@ def _partition(core):
         loser = cluster.nodes[1]
         cluster.block_arbiter(1, 2)
         _wait_roles(cluster, "promised", "elected")
-        cluster.heal_arbiter(1)
-        wait_for("node 1 to reach the arbiter", loser.connected, 20)
         check_equal(_confirm_off(loser, 2).status, _REFUSED, "the override for a member of the ring")
         loser.freeze_device()
         start = now_ns()
         cluster.partition([1], [2])
         cluster.wait_quorate([2], not_quorate=[1])
+        cluster.heal_arbiter(1)
         loser.thaw_device()
         loser.kill()
         loser.start()
-        _wait_says(loser, "corosync-qdevice-tool --confirm-off 2")
+        _wait_says(loser, "quorate confirm-off 2")
         wait_for("node 1 to reach the arbiter", loser.connected, 20)
         cluster.hold("only node 1 reaches the arbiter", [2], 2)
         cluster.check_quorate_since([2], start)
@@ -171,17 +171,15 @@ def device_election_override(lab):
     _make_read_only(survivor)
     result = _confirm_off(survivor, 1)
     check(
-        result.status == _REFUSED and "cannot be written" in result.err and "still needs the arbiter" in result.out,
+        result.status == _REFUSED and "cannot be written" in result.err,
         f"{result}",
     )
-    cluster.hold("the override elects nobody", [], 1)
     check_equal(survivor.device.stop(), 0, "the device's exit status")
     _make_writable(survivor)
     survivor.start_device()
     arbiter.start()
     wait_for("node 2 to reach the arbiter", survivor.connected, 20)
-    _wait_says(survivor, "corosync-qdevice-tool --confirm-off 1")
-    check_equal(survivor.device_tool("--confirm-off", "1").status, 1, "the override without a terminal or --yes")
+    _wait_says(survivor, "quorate confirm-off 1")
     check_equal(_confirm_off(survivor, 3).status, _REFUSED, "the override for an unknown node")
     cluster.hold("the promise stands", [], 1)
     check_equal(_confirm_off(survivor, 1).status, 0, "the override")
@@ -194,16 +192,17 @@ def device_election_override(lab):
 
 @scenario(ANY_CORE)
 def device_election_after_extended_lease(lab):
-    """Node 2 holds an endless extended lease when node 1 returns and is elected. Node 2 crashes, and the arbiter comes back with its
-    record of that lease: node 1 keeps quorum."""
+    """Node 2 holds an endless extended lease when node 1 returns, and is elected instead. It is shut down, and the arbiter comes
+    back with its record of that lease: node 1 keeps quorum."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
     wait_agreed(cluster)
     cluster.nodes[1].stop()
     wait_extended(cluster.nodes[2])
     arbiter.kill()
-    _bring_back(cluster, 1, "elected", "promised")
+    cluster.nodes[1].device_options = []
+    _bring_back(cluster, 1, "promised", "elected")
     start = now_ns()
-    _survives(cluster, 1, cluster.nodes[2].kill)
+    _survives(cluster, 1, cluster.nodes[2].stop)
     arbiter.start()
     wait_for("node 1 to reach the arbiter", cluster.nodes[1].connected, 20)
     cluster.hold("the arbiter is back", [1], 2)
@@ -231,7 +230,7 @@ def device_election_bad_disk(lab):
     arbiter.start()
     node.start()
     wait_for("node 2 to reach the arbiter", node.connected, 20)
-    _wait_says(node, "corosync-qdevice-tool --confirm-off 1")
+    _wait_says(node, "quorate confirm-off 1")
     check("it is damaged" in node.device.text(), "the damage is not logged")
     cluster.heal()
     _bring_back(cluster, 1, "free", "free")
@@ -245,9 +244,9 @@ def device_election_setting(lab):
     cluster.config.net["without_arbiter"] = 300
     cluster.write_config(second)
     _start(cluster)
+    wait_agreed(cluster)
     arbiter.kill()
-    _wait_says(first, "No pre-election: the other node's device")
-    check_equal(helper(second, "qdevice-group"), None, "the helper of a device without 'always'")
+    _wait_says(first, "No pre-election: the other node has a different")
     cluster.config.net["without_arbiter"] = "always"
     reload(cluster, 1)
     _wait_roles(cluster, "elected", "promised")
@@ -259,3 +258,18 @@ def device_election_setting(lab):
     cluster.config.net["without_arbiter"] = 300
     reload(cluster, 1)
     _wait_roles(cluster, "free", "free")
+
+
+@scenario(ANY_CORE)
+def device_election_beside_upstream_device(lab):
+    """The node that has promised is given upstream's device. The election ends when that casts the arbiter's vote."""
+    _, cluster = _cluster(lab)
+    cluster.block_arbiter(1)
+    wait_cast(cluster.nodes[1], "no")
+    cluster.nodes[2].device.stop()
+    check_equal(_role(cluster.nodes[1]), "elected", "node 1 after the hand-over")
+    cluster.nodes[2].device_options = []
+    lab.device_flavour = "upstream"
+    cluster.nodes[2].start_device()
+    lab.device_flavour = "ours"
+    wait_for("the end of the election", lambda: _role(cluster.nodes[1]) == "free", 20)

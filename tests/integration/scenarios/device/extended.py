@@ -211,6 +211,7 @@ def device_extended_confirm_off(lab):
     survivor, other = _leave_alone(cluster), cluster.nodes[1]
     wait_extended(survivor)
     cluster.block_arbiter(2)
+    survivor.kill_device()  # so that it cannot report the end of its lease
     other.boot()
     cluster.wait_quorate([1, 2])
     cluster.wait_listed([1])
@@ -225,7 +226,7 @@ def device_extended_confirm_off(lab):
     cluster.wait_listed([1])
     _wait_refused(other, 2)
     check(
-        "corosync-qnetd-tool -c alpha --confirm-off 2" in status(other)["vote"]["why"],
+        "quorate confirm-off 2" in status(other)["vote"]["why"],
         "the waiting node shows the command",
     )
     _check_override_refused(arbiter, "--yes")

@@ -1,27 +1,123 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""quorate doctor on a node that waits for another one's extended lease."""
+"""quorate confirm-off: the way out of a wait for an absent node, and out of the loss of a node and the arbiter."""
 
-from lab.doctor import follow, wait_first
-from lab.wait import wait_for
+import re
+import shutil
 
-from .. import scenario
+from lab.doctor import command_in, quorate, wait_finding, wait_first
+from lab.our_device import check_no_overlap, our_cluster, split, wait_agreed, wait_cast, wait_extended
+from lab.wait import check, now_ns, wait_for
+
+from .. import ANY_CORE, scenario
+
+
+def _says(where, status, words, *command):
+    result = quorate(where, *command)
+    check(result.status == status and words in " ".join((result.out + result.err).split()), f"'{words}': {result}")
+    return result
 
 
 @scenario()
 def remedy_confirm_off(lab):
-    """The last node crashes with an extended lease, and the other one starts. The doctor's command ends its wait."""
-    lab.device_flavour = "ours"
-    arbiter = lab.arbiter()
-    cluster = lab.cluster(net={"without_arbiter": "always"})
+    """The last node crashes with an extended lease, the arbiter loses its disk, and the other node starts. Node and arbiter show
+    the cause and the end of the wait, and the doctor's command ends it."""
+    arbiter, cluster = our_cluster(lab)
     one, two = cluster.nodes.values()
-    wait_for(
-        "the nodes to agree to extended leases", lambda: "No extended lease" not in one.device_tool("-s", "-v").out, 20
-    )
+    wait_agreed(cluster)
     two.stop()
-    wait_for("the extended lease", lambda: "Extended lease left" in one.device_tool("-s", "-v").out, 20)
+    wait_extended(one)
     one.kill()
+    arbiter.power_off()
+    shutil.rmtree(arbiter.host.path("lib", "corosync-qnetd"))
+    arbiter.boot()
     two.start()
-    follow(
-        two, wait_first(two, "no_quorum", "--confirm-off 1 on the arbiter's host"), "corosync-qnetd-tool", where=arbiter
-    )
-    cluster.wait_quorate([2])
+    finding = wait_first(two, "no_quorum", "extended lease")
+    for where in (two, arbiter):
+        shown = " ".join(quorate(where).out.split())
+        check("has lost its records" in shown and "The wait ends in" in shown, shown)
+    check("/var/lib/corosync-qnetd must survive reboots" in arbiter.log, "the arbiter does not name the directory")
+    command = command_in(finding, "quorate confirm-off")[1:]
+    _says(two, 3, "confirm with --yes", *command)
+    _says(two, 0, "This node has quorum", *command, "--yes")
+    for log in (arbiter.log, two.device.text()):
+        check("an administrator has confirmed that node 1 is off" in log, "the confirmation is not logged")
+
+
+@scenario(ANY_CORE)
+def confirm_off_refusals(lab):
+    """It is refused for a node that this one or the arbiter knows to be running, even with --force."""
+    _, cluster = our_cluster(lab)
+    loser = cluster.nodes[2]
+    for node, words in (("1", "member of the ring"), ("2", "is this node"), ("7", "has no node")):
+        _says(loser, 3, words, "confirm-off", node, "--force")
+    split(cluster, 1, 2)
+    _says(loser, 3, "the arbiter is in contact with it", "confirm-off", "1", "--force")
+    cluster.hold("nothing was changed", [1], 1)
+
+
+@scenario(ANY_CORE)
+def confirm_off_without_arbiter(lab):
+    """The holder of a lease and the arbiter are dead. A second confirmation forces quorum, which shows as trouble, and ends with the
+    device or a larger ring. When the arbiter returns with its record of the lease, quorum stays."""
+    arbiter, cluster = our_cluster(lab)
+    one, two = cluster.nodes.values()
+
+    def force():
+        _says(two, 3, "add --force", "confirm-off", "1", "--yes")
+        cluster.hold("one confirmation is not enough", [], 1)
+        _says(two, 0, "off until it can reach this node", "confirm-off", "1", "--force")
+        cluster.wait_quorate([2])
+
+    wait_agreed(cluster)
+    two.stop()
+    wait_extended(one)
+    one.power_off()
+    arbiter.power_off()
+    two.start()
+    wait_finding(two, "no_quorum", "quorate confirm-off")
+    wait_cast(two, "no")
+    force()
+    _says(two, 2, "has forced quorum")
+    two.device.stop()
+    two.start_device()
+    wait_cast(two, "no")
+    force()
+    start = now_ns()
+    arbiter.boot()
+    wait_extended(two)
+    cluster.check_quorate_since([2], start)
+    check("forced" not in quorate(two).out, "the vote is still shown as forced")
+
+    arbiter.power_off()
+    wait_for("node 2 to miss the arbiter", lambda: not two.connected(), 20)
+    _says(two, 0, "This node has quorum", "confirm-off", "1", "--force")
+    one.boot()
+    cluster.wait_quorate([1, 2])
+    cluster.partition([1], [2])
+    cluster.wait_quorate([], not_quorate=[1, 2])
+    check_no_overlap(lab)
+
+
+@scenario(ANY_CORE)
+def confirm_off_by_hand(lab):
+    """One node of four is left, which the arbiter's vote cannot help. The printed steps give quorum, and take it back."""
+    _, cluster = our_cluster(lab, nodes=4)
+    last, *others = cluster.nodes.values()
+    for node in others:
+        node.power_off()
+    cluster.wait_quorate([], not_quorate=[1])
+    cluster.wait_listed([1])
+    _says(last, 3, "Other nodes are missing too", "confirm-off", "2", "--force")
+    steps = _says(last, 3, "only 2 of the 3 votes", "confirm-off", "2", "3", "4", "--force").out
+    give, *take_back = re.findall(r"(?m)^ *(corosync-quorumtool .*)$", steps)
+    last.host.run(f"/usr/sbin/{give}".split(), ok=True)
+    cluster.wait_quorate([1])
+    start = now_ns()
+    for count, node in enumerate(others[:2], 2):
+        node.boot()
+        cluster.wait_quorate(list(range(1, count + 1)))
+    for step in take_back:
+        last.host.run(f"/usr/sbin/{step}".split(), ok=True)
+    cluster.hold("three nodes are back", [1, 2, 3], 2)
+    cluster.check_quorate_since([1], start)
+    check(re.search(r"Expected votes: +5\n", last.host.run(["/usr/sbin/corosync-quorumtool"]).out), "expected votes")

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "tests/sim/cluster/scenario_pair.h"
+#include "tests/sim/cluster/scenario_halves.h"
 
 #include <string.h>
 
 #include "tests/sim/cluster/arbiter_host.h"
 #include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/check_waits.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/device.h"
 #include "tests/sim/cluster/disk.h"
@@ -25,21 +26,48 @@ static bool is_calm(const struct world *world)
     return world->no_more_faults_ms != 0;
 }
 
-static struct node *peer_of(const struct node *node)
+/*
+ * The node's ring if that is a half of the cluster; otherwise its site, the first or second half of the list.
+ */
+static node_mask half_of(const struct node *node)
 {
-    node_mask others = node->cluster->config & ~node_bit(node);
+    node_mask config = node->cluster->config, site = config;
 
-    return &node->cluster->nodes[__builtin_ctz(others)];
+    if (node->up && (node->members & node_bit(node)) &&
+        2 * mask_count(node->members & config) == mask_count(config)) {
+        return node->members & config;
+    }
+    while (2 * mask_count(site) > mask_count(config)) {
+        site &= site - 1;
+    }
+    return (site & node_bit(node)) ? site : config & ~site;
 }
 
-bool scenario_is_pair(const struct sim_cluster *cluster)
+static node_mask rivals_of(const struct node *node)
+{
+    return node->cluster->config & ~half_of(node);
+}
+
+static struct node *peer_of(const struct node *node)
+{
+    return &node->cluster->nodes[__builtin_ctz(rivals_of(node))];
+}
+
+static void for_each(struct sim_cluster *cluster, node_mask nodes, void (*act)(struct node *node))
+{
+    for (; nodes != 0; nodes &= nodes - 1) {
+        act(&cluster->nodes[__builtin_ctz(nodes)]);
+    }
+}
+
+bool scenario_has_halves(const struct sim_cluster *cluster)
 {
     for (unsigned i = 0; i < cluster->node_count; i++) {
         if ((cluster->config & (1u << i)) && cluster->nodes[i].ops != &device_agent) {
             return false;
         }
     }
-    return mask_count(cluster->config) == 2;
+    return wire_has_halves(cluster->settings.algorithm, mask_count(cluster->config));
 }
 
 /* ---- settings ------------------------------------------------------------------------------------------ */
@@ -68,7 +96,7 @@ static void prepare_rival_proposals(struct sim_cluster *cluster)
     }
 }
 
-void scenario_pair_prepare(struct sim_cluster *cluster)
+void scenario_halves_prepare(struct sim_cluster *cluster)
 {
     struct world *world = cluster->world;
     uint32_t setting_s = roll_setting(world);
@@ -76,8 +104,11 @@ void scenario_pair_prepare(struct sim_cluster *cluster)
     cluster->election_delay_ms = prng_chance(dice(world), 200) ? AGENT_ELECTION_DELAY_DEFAULT_MS
                                                                : prng_between(dice(world), 1000, 15000);
     cluster->group_late_permille = prng_chance(dice(world), 500) ? 0 : prng_below(dice(world), 400);
-    if (world->pairs && setting_s == WIRE_FOREVER_S && prng_chance(dice(world), 200)) {
+    if (world->halves && setting_s == WIRE_FOREVER_S && prng_chance(dice(world), 200)) {
         prepare_rival_proposals(cluster);
+    }
+    if (world->halves) {
+        waits_watch(cluster);
     }
     if (prng_chance(dice(world), 500)) {
         disk_fill_spare(&world->hosts[0], cluster);
@@ -86,7 +117,7 @@ void scenario_pair_prepare(struct sim_cluster *cluster)
         struct node *node = &cluster->nodes[i];
 
         node->without_arbiter_s = prng_chance(dice(world), 100) ? roll_setting(world) : setting_s;
-        if (prng_chance(dice(world), 200)) {
+        if (prng_chance(dice(world), 400 / cluster->node_count)) {
             disk_roll_faults(world, &node->disk.faults);
         }
     }
@@ -151,13 +182,23 @@ static void on_power_off(const struct occurrence *occurrence)
     }
 }
 
+/* Corosync may stop long after the device. */
+static void shut_down(struct node *node)
+{
+    struct prng *prng = dice(node->world);
+
+    if (node_responds(node)) {
+        node_device_stop(node);
+    }
+    later(node, prng_below(prng, prng_chance(prng, 750) ? 3000 : 90000), on_power_off, node->boot);
+}
+
 static void fault_off(struct node *node)
 {
     struct world *world = node->world;
 
-    if (node_responds(node) && prng_chance(dice(world), 400)) {
-        node_device_stop(node);
-        later(node, prng_below(dice(world), 3000), on_power_off, node->boot);
+    if (prng_chance(dice(world), 400)) {
+        shut_down(node);
     } else {
         node_crash(node);
     }
@@ -174,7 +215,7 @@ static void fault_restart_device(struct node *node)
     node_device_kill(node);
     if (prng_chance(dice(node->world), 200) && setting_covers_disk(node, node->without_arbiter_s)) {
         NOTE(node->world, node, "its file is damaged");
-        node->disk.damaged = true;
+        node->disk.damaged = node->disk.faults.has_been_bad = true;
     }
     node_device_start(node, prng_between(dice(node->world), 200, 3000));
 }
@@ -195,14 +236,29 @@ static void on_reconnect(const struct occurrence *occurrence)
     }
 }
 
-/* From the other node and from the arbiter. */
+static void split(struct node *node)
+{
+    struct sim_cluster *cluster = node->cluster;
+    node_mask half = half_of(node);
+
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        cluster->nodes[i].color = (half >> i) & 1;
+    }
+    cluster->core->topology_changed(cluster);
+}
+
+static void lose_arbiter(struct node *node)
+{
+    network_path(node, false, false);
+    later(node, 15000 + long_time(node->world), on_reconnect, 0);
+}
+
+/* Cuts the node's half off from the other nodes and from the arbiter. */
 static void isolate(struct node *node)
 {
-    NOTE(node->world, node, "is cut off from everything");
-    network_path(node, false, false);
-    node->color = peer_of(node)->color == 0 ? 1 : 0;
-    node->cluster->core->topology_changed(node->cluster);
-    later(node, 15000 + long_time(node->world), on_reconnect, 0);
+    NOTE(node->world, node, "and its half are cut off from everything");
+    for_each(node->cluster, half_of(node), lose_arbiter);
+    split(node);
 }
 
 static void bring_back(struct node *node)
@@ -239,9 +295,8 @@ static void on_one_way(const struct occurrence *occurrence)
 static void fault_late_confirmation(struct node *node)
 {
     network_path(node, false, true);
-    node->color = peer_of(node)->color == 0 ? 1 : 0;
-    node->cluster->core->topology_changed(node->cluster);
-    bring_back(peer_of(node));
+    split(node);
+    for_each(node->cluster, rivals_of(node), bring_back);
     later(node, prng_between(dice(node->world), 50, 600), on_one_way, 1);
     later(node, 15000 + long_time(node->world), on_reconnect, 0);
 }
@@ -267,6 +322,36 @@ static void block_hosts(struct world *world, uint32_t duration_ms)
     schedule_add(&world->schedule, world->now_ms + duration_ms, on_hosts_back, world, 0, 0, 0);
 }
 
+/*
+ * An old copy of the disk is detected only if all nodes have been served since (README.md, "What is
+ * assumed").
+ */
+static void change_disk(struct arbiter_host *host, uint32_t roll)
+{
+    struct world *world = host->world;
+
+    if (world->has_overlay && !world->image_is_current) {
+        NOTE(world, NULL, "the arbiter's disk is reset");
+        disk_copy(host->durable, host->spare);
+        world->counts[COUNT_DISK_RESET]++;
+    } else if (roll < 15) {
+        disk_lose(host);
+        host->settings.client_cert_required = roll >= 3;
+    } else if (roll < 20) {
+        disk_damage(host);
+    } else if (roll < 45 && !world->has_overlay) {
+        disk_swap(host);
+    } else if (roll < 60 && !world->has_overlay && world->halves) {
+        NOTE(world, NULL, "the arbiter's root becomes an overlay");
+        disk_copy(host->spare, host->durable);
+        world->has_overlay = world->image_is_current = true;
+        return;
+    } else {
+        return;
+    }
+    world->records_lost = true;
+}
+
 /* The records of ordinary grants are in /run, and never survive this. */
 static void reboot_host(struct arbiter_host *host, uint32_t duration_ms)
 {
@@ -285,13 +370,7 @@ static void reboot_host(struct arbiter_host *host, uint32_t duration_ms)
         return;
     }
     arbiter_host_lose_disk(host);
-    if (roll < 15) {
-        disk_lose(host);
-    } else if (roll < 20) {
-        disk_damage(host);
-    } else if (roll < 55) {
-        disk_swap(host);
-    }
+    change_disk(host, roll);
 }
 
 static void reboot_arbiters(struct world *world, uint32_t duration_ms)
@@ -299,6 +378,14 @@ static void reboot_arbiters(struct world *world, uint32_t duration_ms)
     for (unsigned i = 0; i < world->host_count; i++) {
         reboot_host(&world->hosts[i], duration_ms);
     }
+}
+
+/* The administrator also confirms that earlier arbiters are gone for good. */
+static void note_confirmation(struct node *node)
+{
+    check_on_node_off(node);
+    disk_clear_spare(&node->world->hosts[0], node->cluster);
+    node->world->counts[COUNT_CONFIRMED_OFF]++;
 }
 
 static void confirm_off(struct node *node)
@@ -313,20 +400,22 @@ static void confirm_off(struct node *node)
         if (host->arbiter != NULL && !host->paused &&
             arbiter_check_node_off(host->arbiter, event.u.node_off.name, node->id) ==
                 ARBITER_NODE_OFF_ACCEPTED) {
-            check_on_node_off(node);
+            note_confirmation(node);
             arbiter_host_step(host, &event, NULL);
         }
     }
 }
 
-static void confirm_off_on(struct node *peer, const struct node *node)
+static void confirm_off_on(struct node *peer, struct node *node)
 {
     struct device_event event = {.type = DEVICE_EV_CONFIRM_OFF, .node_id = node->id};
     uint64_t until_ms;
 
-    if (!node->up && peer->rights.promised && !node_device_frozen(peer, &until_ms)) {
+    if (peer->ops != &device_agent) {
+        confirm_off(node);
+    } else if (!node->up && peer->device != NULL && !node_device_frozen(peer, &until_ms)) {
+        note_confirmation(node);
         node_give(peer, &event);
-        node->world->counts[COUNT_CONFIRMED_OFF] += !peer->rights.promised;
     }
 }
 
@@ -344,21 +433,113 @@ static void fault_forget_survivor(struct node *node)
     if (prng_chance(dice(node->world), 300)) {
         fault_restart_device(peer_of(survivor));
     }
-    bring_back(peer_of(survivor));
+    for_each(node->cluster, rivals_of(survivor), bring_back);
 }
 
-static void fault_power(struct node *node)
+/* a: whether the node's half is only cut off */
+static void on_second_failure(const struct occurrence *occurrence)
+{
+    struct node *node = occurrence->who;
+
+    if (is_calm(node->world) || !scenario_has_halves(node->cluster) ||
+        !(node->cluster->config & node_bit(node))) {
+        return;
+    }
+    node->world->faults++;
+    if (occurrence->a != 0) {
+        split(node);
+    } else {
+        for_each(node->cluster, half_of(node), fault_off);
+    }
+}
+
+/* The survivors lose the arbiter, the other nodes rejoin their ring, and then they part again. */
+static void fault_rejoin(struct node *node)
+{
+    struct node *survivor = node_serves(node) ? node : peer_of(node);
+    node_mask half = half_of(survivor);
+    bool is_cut_off = prng_chance(dice(node->world), 500);
+
+    fault_repair(node->cluster);
+    for_each(node->cluster, half, lose_arbiter);
+    later(survivor, prng_between(dice(node->world), 500, 30000), on_second_failure, is_cut_off);
+}
+
+static void on_shut_down(const struct occurrence *occurrence)
+{
+    struct node *node = occurrence->who;
+
+    if (!is_calm(node->world)) {
+        shut_down(node);
+        later(node, long_time(node->world), on_boot, 0);
+    }
+}
+
+/* Its services stop first. */
+static void begin_shutdown(struct node *node)
+{
+    later(node, prng_below(dice(node->world), 90000), on_shut_down, 0);
+}
+
+/* A dead node is replaced by a new one with another ID, while all other nodes are in one ring. */
+static void fault_replace(struct sim_cluster *cluster, struct node *dead)
+{
+    node_mask rest = cluster->config & ~node_bit(dead), unused = cluster_all(cluster) & ~cluster->config;
+
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct node *node = &cluster->nodes[i];
+
+        if ((rest & node_bit(node)) ? !node_responds(node) || node->ring_state != RING_OPERATIONAL ||
+                                          node->members != rest || node->config != cluster->config
+                                    : node->up) {
+            return;
+        }
+    }
+    if (unused == 0 || !cluster->world->halves) {
+        return;
+    }
+    NOTE(cluster->world, dead, "is replaced");
+    cluster->world->counts[COUNT_REPLACED]++;
+    cluster->config = rest | (unused & -unused);
+    check_on_node_off(dead);
+    for (; rest != 0; rest &= rest - 1) {
+        node_set_config(&cluster->nodes[__builtin_ctz(rest)], cluster->config);
+    }
+    later(&cluster->nodes[__builtin_ctz(unused)], prng_between(dice(cluster->world), 2000, 10000), on_boot,
+          0);
+}
+
+/* What an administrator does about the nodes that are off. */
+static void fault_administration(struct sim_cluster *cluster, struct node *node)
+{
+    uint32_t roll = prng_below(dice(cluster->world), 3);
+
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        struct node *off = &cluster->nodes[i];
+
+        if (off->up || !(cluster->config & node_bit(off))) {
+            continue;
+        }
+        if (roll == 0) {
+            fault_replace(cluster, off);
+        } else if (roll == 1) {
+            confirm_off(off);
+        } else {
+            confirm_off_on(node->up ? node : peer_of(node), off);
+        }
+    }
+}
+
+static void lose_power(struct node *node)
 {
     struct world *world = node->world;
 
     node_crash(node);
-    node_crash(peer_of(node));
-    reboot_arbiters(world, prng_between(dice(world), 500, 20000));
-    later(node, prng_between(dice(world), 500, 20000), on_boot, 0);
-    later(peer_of(node), long_time(world), on_boot, 0);
+    later(node, prng_chance(dice(world), 500) ? prng_between(dice(world), 500, 20000) : long_time(world),
+          on_boot, 0);
 }
 
-void scenario_pair_fault(struct sim_cluster *cluster, struct node *node)
+void scenario_halves_fault(struct sim_cluster *cluster, struct node *node)
 {
     struct world *world = cluster->world;
     uint32_t roll = prng_below(dice(world), 100);
@@ -367,30 +548,30 @@ void scenario_pair_fault(struct sim_cluster *cluster, struct node *node)
         node = peer_of(node);
     }
     if (roll < 18) {
-        fault_off(node);
-    } else if (roll < 24) {
+        for_each(cluster, half_of(node), fault_off);
+    } else if (roll < 23) {
         isolate(node);
-    } else if (roll < 38) {
+    } else if (roll < 35) {
         fault_forget_survivor(node);
-    } else if (roll < 50) {
+    } else if (roll < 43) {
+        fault_rejoin(node);
+    } else if (roll < 54) {
         reboot_arbiters(world, long_time(world));
-    } else if (roll < 57) {
+    } else if (roll < 59) {
         block_hosts(world, 40000 + long_time(world));
-    } else if (roll < 75) {
+    } else if (roll < 73) {
         fault_repair(cluster);
-    } else if (roll < 81) {
+    } else if (roll < 78) {
         fault_setting(cluster, node);
-    } else if (roll < 84) {
-        disk_roll_faults(world, &world->hosts[0].disk_faults);
-    } else if (roll < 87) {
-        disk_roll_faults(world, &node->disk.faults);
-    } else if (roll < 92) {
+    } else if (roll < 82) {
+        disk_roll_faults(world, roll < 80 ? &world->hosts[0].disk_faults : &node->disk.faults);
+    } else if (roll < 86) {
         fault_restart_device(node);
-    } else if (roll < 94) {
-        fault_power(node);
+    } else if (roll < 90) { /* a power cut, with a UPS or without */
+        for_each(cluster, cluster->config, roll < 88 ? begin_shutdown : lose_power);
+        reboot_arbiters(world, prng_between(dice(world), 500, roll < 88 ? 150000 : 20000));
     } else {
-        confirm_off(node->up ? peer_of(node) : node);
-        confirm_off_on(node->up ? node : peer_of(node), node->up ? peer_of(node) : node);
+        fault_administration(cluster, node);
     }
 }
 
@@ -398,7 +579,7 @@ static void on_strike(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
 
-    if (is_calm(node->world) || !scenario_is_pair(node->cluster) ||
+    if (is_calm(node->world) || !scenario_has_halves(node->cluster) ||
         !(node->cluster->config & node_bit(node))) {
         return;
     }
@@ -421,12 +602,12 @@ static void on_strike(const struct occurrence *occurrence)
         fault_restart_device(node);
         break;
     default:
-        scenario_pair_fault(node->cluster, node);
+        scenario_halves_fault(node->cluster, node);
         break;
     }
 }
 
-void scenario_pair_strike(struct node *node)
+void scenario_halves_strike(struct node *node)
 {
     struct world *world = node->world;
 
@@ -439,21 +620,26 @@ void scenario_pair_strike(struct node *node)
 
 /* ---- how it ends --------------------------------------------------------------------------------------- */
 
-void scenario_pair_calm(struct world *world)
+static void repair_disk(struct disk_faults *faults)
+{
+    *faults = (struct disk_faults){.has_been_bad = faults->has_been_bad};
+}
+
+void scenario_halves_calm(struct world *world)
 {
     const struct occurrence now = {.who = world};
 
     world->strike_permille = 0;
     on_hosts_back(&now);
     for (unsigned i = 0; i < world->host_count; i++) {
-        world->hosts[i].disk_faults = (struct disk_faults){0};
+        repair_disk(&world->hosts[i].disk_faults);
         if (world->hosts[i].arbiter == NULL && world->hosts[i].life > 0) {
             arbiter_host_start(&world->hosts[i]);
         }
     }
     for (unsigned i = 0; i < world->cluster_count; i++) {
         for (unsigned j = 0; j < world->clusters[i].node_count; j++) {
-            world->clusters[i].nodes[j].disk.faults = (struct disk_faults){0};
+            repair_disk(&world->clusters[i].nodes[j].disk.faults);
         }
     }
 }
@@ -464,16 +650,15 @@ static bool is_absent(const struct node *node)
     return !node_responds(node) || !node->path_to_arbiter || !node->path_to_device;
 }
 
-/* True at the first call for this node. */
+/* True at the first call for these two nodes. */
 static bool switch_off_for(struct node *node, struct node *absent)
 {
-    if (node->attended_ms == 0) {
-        node->attended_ms = node->world->now_ms;
-    }
+    bool is_first = !(node->attended & node_bit(absent));
+
+    node->attended |= node_bit(absent);
     node_crash(absent);
-    confirm_off(absent);
     confirm_off_on(node, absent);
-    return node->attended_ms == node->world->now_ms;
+    return is_first;
 }
 
 /* A promise also outlives a longer node list, until all nodes of that list have been in one ring. */
@@ -485,7 +670,8 @@ static bool attend_promise(struct node *node)
     for (unsigned i = 0; i < cluster->node_count && node->rights.promised && !is_absent(node); i++) {
         struct node *other = &cluster->nodes[i];
 
-        if ((node_responds(other) && other->color == node->color) || (is_pair && other != peer_of(node))) {
+        if ((node_responds(other) && other->color == node->color) ||
+            (is_pair && other != peer_of(node) && other->id != node->disk.stored.promised_to)) {
             continue;
         }
         if (!is_pair || is_absent(other) || other->rights.promised) {
@@ -511,7 +697,7 @@ static bool attend_refusal(struct node *node)
     return switch_off_for(node, &node->cluster->nodes[index]);
 }
 
-bool scenario_pair_attend(struct sim_cluster *cluster)
+bool scenario_halves_attend(struct sim_cluster *cluster)
 {
     bool waits = false;
 

@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * An administrator's word that other nodes are switched off (quorate confirm-off). It ends this node's
+ * promise to them, and the arbiter's wait for their leases. The arbiter is asked first, because it may know
+ * that one of them is running.
+ *
+ * If there is no arbiter, the administrator can also force the vote. Nothing then keeps the other nodes from
+ * getting a vote of their own, so that is outside the guarantee, and ends as early as possible: with the
+ * first verdict, with any change of the members, or with this process. Until then every arbiter that is
+ * reached is told which nodes are off, so that its first verdict is not a refusal.
+ */
+#include "qdevice/logic/agent_machine.h"
+
+static bool is_listed(const struct agent *a, uint64_t node_id)
+{
+    for (uint32_t i = 0; i < a->config.node_count; i++)
+        if (a->nodes[i].node_id == node_id)
+            return true;
+    return false;
+}
+
+static const char *check_force(const struct agent *a, const struct wire_numbers *nodes)
+{
+    if (a->link == AGENT_READY)
+        return "The arbiter can be reached, so quorum need not be forced";
+    for (uint32_t i = 0; i < a->config.node_count; i++)
+        if (!node_set_has(&a->members, a->nodes[i].node_id) && !wire_numbers_have(nodes, a->nodes[i].node_id))
+            return "Quorum can be forced only if all missing nodes are confirmed off";
+    if (election_has_promised(a) && !election_is_promised_to(a, nodes))
+        return "This node has promised the vote to a node that is not among those named";
+    return NULL;
+}
+
+const char *agent_check_confirm_off(const struct agent *agent, const struct agent_confirm_off *request)
+{
+    const struct agent *a = agent;
+
+    if (!a->has_ring || a->hung)
+        return "Corosync does not answer, so it is not known which nodes are in the ring";
+    for (uint32_t i = 0; i < request->nodes.count; i++) {
+        uint32_t node_id = (uint32_t)request->nodes.values[i];
+
+        if (node_set_has(&a->members, node_id))
+            return "That node is not off: it is a member of the ring";
+        /* A node that has been removed from the list may still be waited for. */
+        if (!is_listed(a, node_id) && node_id != a->waits_for && node_id != a->to_store.promised_to)
+            return "The cluster has no such node";
+    }
+    if (request->force)
+        return check_force(a, &request->nodes);
+    return a->link == AGENT_READY ? NULL : "The arbiter cannot be reached. Try again";
+}
+
+static void take_effect(struct agent *a)
+{
+    a->override.outcome = AGENT_OFF_DONE;
+    if (election_is_promised_to(a, &a->override.nodes))
+        election_on_confirm_off(a);
+}
+
+void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *request)
+{
+    if (agent_check_confirm_off(a, request) != NULL)
+        return;
+    for (uint32_t i = 0; i < request->nodes.count; i++)
+        agent_act_note(a, LOG_WARNING, "an administrator has confirmed that node %u is off",
+                       (uint32_t)request->nodes.values[i]);
+    if (!a->override.is_forced) /* otherwise all missing nodes have been named before */
+        a->override.nodes = request->nodes;
+    a->override.seq = 0;
+    if (a->link == AGENT_READY && a->ours) {
+        a->override.outcome = AGENT_OFF_PENDING;
+        return;
+    }
+    take_effect(a);
+    if (!request->force || a->override.is_forced)
+        return;
+    a->override.is_forced = true;
+    agent_act_condition(
+        a, "vote_forced", LOG_CRIT,
+        "An administrator has forced quorum without the arbiter, so nothing prevents split brain. "
+        "Keep the other nodes off until they can reach this one, and bring the arbiter back");
+}
+
+bool confirm_off_is_due(const struct agent *a)
+{
+    return (a->override.outcome == AGENT_OFF_PENDING || a->override.is_forced) && a->override.seq == 0;
+}
+
+void confirm_off_on_reply(struct agent *a, const struct wire_message *message)
+{
+    const struct wire_numbers *running = &message->u.set_option.off;
+
+    if (a->override.outcome != AGENT_OFF_PENDING || !wire_has(message, WIRE_TLV_MSG_SEQ_NUMBER) ||
+        message->seq != a->override.seq)
+        return;
+    if ((message->present & WIRE_HAS_OFF) == 0) {
+        a->override.outcome = AGENT_OFF_UNANSWERED;
+    } else if (running->count > 0) {
+        a->override.outcome = AGENT_OFF_RUNNING;
+        agent_act_note(a, LOG_WARNING,
+                       "the confirmation is refused: the arbiter knows that node %u is running",
+                       (uint32_t)running->values[0]);
+    } else {
+        take_effect(a);
+    }
+}
+
+void confirm_off_on_session_end(struct agent *a)
+{
+    a->override.seq = 0;
+    if (a->override.outcome == AGENT_OFF_PENDING)
+        a->override.outcome = AGENT_OFF_UNANSWERED;
+}
+
+void confirm_off_expire(struct agent *a, const char *why)
+{
+    if (!a->override.is_forced)
+        return;
+    a->override.is_forced = false;
+    agent_act_note(a, LOG_NOTICE, "the vote is no longer forced: %s", why);
+    agent_act_resolved(a, "vote_forced");
+}
+
+/* The nodes may be back, and a late answer must not end a promise that is made from now on. */
+void confirm_off_on_members(struct agent *a)
+{
+    confirm_off_expire(a, "the members have changed");
+    if (a->override.outcome == AGENT_OFF_PENDING)
+        a->override.outcome = AGENT_OFF_UNANSWERED;
+}

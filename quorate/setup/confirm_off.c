@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * `quorate confirm-off`: asks the user, tells the device, and waits for quorum. logic/rescue.h decides how.
+ */
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/control/client.h"
+#include "common/os/clock.h"
+#include "quorate/gather/gather.h"
+#include "quorate/logic/rescue.h"
+#include "quorate/logic/words.h"
+#include "quorate/setup/setup.h"
+
+#define POLL_MS 100
+#define ANSWER_MS 15000 /* for the arbiter and the disk */
+#define QUORUM_MS 15000 /* a node that has just connected waits for up to 10 s (qnetd/logic/arrival.c) */
+
+static void print_wrapped(const char *text)
+{
+    struct q_buf out = {0};
+
+    words_wrap(&out, "", text);
+    if (!out.failed)
+        fwrite(q_buf_bytes(&out), 1, out.size, stdout);
+    q_buf_fini(&out);
+}
+
+/* Q_ERR_AGAIN: the outcome is not known yet. */
+static enum q_err ask_device(const char *request, struct q_failure *why)
+{
+    struct control_answer answer;
+    enum q_err err = Q_OK;
+    const char *body;
+
+    control_ask(DEVICE_SOCKET, request, strlen(request), ANSWER_MS, &answer);
+    q_buf_append_u8(&answer.body, '\0');
+    body = answer.body.failed ? "" : (const char *)q_buf_bytes(&answer.body);
+    if (answer.outcome == CONTROL_REFUSED)
+        err = q_fail(why, Q_ERR_INVALID, "%.*s.", (int)strcspn(body, "\n"), body);
+    else if (answer.outcome != CONTROL_OK)
+        err = q_fail(why, Q_ERR_IO, "corosync-qdevice does not answer: %s.", answer.error_text);
+    else if (strcmp(body, "done\n") != 0)
+        err = Q_ERR_AGAIN;
+    control_answer_fini(&answer);
+    return err;
+}
+
+static enum q_err tell_device(const struct rescue *rescue, struct q_failure *why)
+{
+    uint64_t until_ms = clock_monotonic_ms() + ANSWER_MS;
+    char request[sizeof(rescue->ids) + 32];
+    enum q_err err;
+
+    snprintf(request, sizeof(request), "confirm-off%s%s\n", rescue->way == RESCUE_FORCE ? " force" : "",
+             rescue->ids);
+    for (err = ask_device(request, why); err == Q_ERR_AGAIN; err = ask_device("confirm-off-result\n", why)) {
+        if (clock_monotonic_ms() >= until_ms)
+            return q_fail(why, Q_ERR_IO,
+                          "The arbiter or this node's disk has not answered yet. Run quorate doctor.");
+        poll(NULL, 0, POLL_MS);
+    }
+    return err;
+}
+
+static enum q_err wait_for_quorum(const struct setup_options *options, struct q_failure *why)
+{
+    for (uint64_t until_ms = clock_monotonic_ms() + QUORUM_MS; clock_monotonic_ms() < until_ms;
+         poll(NULL, 0, POLL_MS)) {
+        const struct facts *facts = gather(options->timeout_ms, GATHER_NODE);
+        bool is_quorate = facts != NULL && facts->core.quorate;
+
+        gather_free(facts);
+        if (is_quorate) {
+            puts("Confirmed. This node has quorum.");
+            return Q_OK;
+        }
+    }
+    return q_fail(why, Q_ERR_AGAIN, "Confirmed, but this node still has no quorum. Run quorate to see why.");
+}
+
+static enum q_err ask_user(const struct setup_options *options, const struct rescue *rescue,
+                           struct q_failure *why)
+{
+    char text[sizeof(rescue->text)] = "";
+    enum q_err err;
+
+    words_add(
+        text, sizeof(text),
+        "You confirm that %s %s switched off or fenced, and that any arbiter which this cluster used "
+        "before its present one is gone for good. Otherwise this causes split brain and can destroy data.",
+        rescue->names, rescue->count == 1 ? "is" : "are");
+    print_wrapped(text);
+    err = setup_confirm(options, false, why);
+    if (err != Q_OK || rescue->way != RESCUE_FORCE)
+        return err;
+    putchar('\n');
+    print_wrapped(rescue->text);
+    return setup_confirm(options, true, why);
+}
+
+enum q_err setup_confirm_off(const struct setup_options *options, const char *const *nodes,
+                             struct q_failure *why)
+{
+    const struct facts *facts = setup_check_node(options, why);
+    struct rescue rescue;
+    enum q_err err;
+
+    if (facts == NULL)
+        return Q_ERR_INVALID;
+    rescue_plan(facts, nodes, &rescue);
+    if (rescue.way == RESCUE_REFUSED)
+        return q_fail(why, Q_ERR_INVALID, "%s Nothing was changed.", rescue.text);
+    if (rescue.way == RESCUE_BY_HAND) {
+        print_wrapped(rescue.text);
+        return q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
+    }
+    err = ask_user(options, &rescue, why);
+    if (err == Q_OK)
+        err = tell_device(&rescue, why);
+    return err == Q_OK ? wait_for_quorum(options, why) : err;
+}
