@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What outages of the arbiter cost a two-node cluster, with upstream's daemons and ours. Needs root and Q_BUILD.
+"""What outages of the arbiter cost a cluster, with upstream's daemons and ours. Needs root and Q_BUILD.
 
 Prints a Markdown table. The rows are in tests/integration/lab/outages.py. Each case of each row runs on a fresh cluster in its
-own sandbox. Many run at the same time, because the daemons mostly sleep; the whole table takes about seven minutes.
+own sandbox. Many run at the same time, because the daemons mostly sleep; the whole table takes about fifteen minutes.
 """
 
 import argparse
@@ -26,7 +26,7 @@ from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START, Mix  # noqa: E402
 from lab.wait import Failure  # noqa: E402
 
 MIXES = {"upstream": ALL_UPSTREAM, "ours": QUICK_START, "ours with our core": ALL_OURS}
-LONGEST = ("for_good", "long_silence", "election", "pause")
+LONGEST = ("for_good", "long_silence", "site_silence", "after_ups", "election", "pause")
 """These rows start first, so that the run does not end waiting for them."""
 START_INTERVAL_S = 0.7
 """Starting a cluster is the only step that needs much processor time."""

@@ -43,6 +43,8 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
     links: int = 1
     """2: the nodes also reach each other over the arbiter's net (knet only)."""
     family: int = 4
+    ids: tuple = ()
+    """The node IDs, unless they are 1 to `nodes`."""
     first_host: int = 0
     """Added to a node id, this gives the number of the node's host, so that two clusters can share a lab."""
 
@@ -78,7 +80,7 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
 
     @property
     def node_ids(self):
-        return list(range(1, self.nodes + 1))
+        return list(self.ids or range(1, self.nodes + 1))
 
     def host_number(self, node_id):
         return self.first_host + node_id

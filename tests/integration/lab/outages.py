@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Outages of a two-node cluster and its arbiter, at default timeouts and with certificates.
+"""Outages of a cluster and its arbiter, at default timeouts and with certificates.
 
 Each `Row` of `ROWS` causes one kind of outage in a fresh lab and measures what it costs. tests/bench/without_arbiter.py prints
 the results for upstream's daemons and ours; scenarios/device/outages.py checks ours. So the rows must work with any daemons,
 including builds of ours that have no extended lease.
 
-Unless a row says otherwise, the node that remains is node 2, which the tie-breaker does not favour.
+Unless a row says otherwise, there are two nodes, and the one that remains is node 2, which the tie-breaker does not favour.
 """
 
 import dataclasses
 import math
+import shutil
 import signal
 
-from .our_device import wait_agreed, wait_extended, without_arbiter
+from . import certs
+from .cluster import Node
+from .our_device import NOISE_MS, wait_agreed, wait_extended, without_arbiter
 from .wait import Failure, now_ns, pause_ms, wait_for
 from .watch import quorate_ms
 
@@ -60,10 +63,10 @@ def _healthy(lab, **config):
     """A cluster that has been running for a while."""
     lab.arbiter().know_all()
     cluster = lab.cluster(**config)
-    cluster.wait_votes({1: "ACK", 2: "ACK"})
-    if _has_extended_lease(lab, cluster.nodes[1]):
+    cluster.wait_votes(dict.fromkeys(cluster.nodes, "ACK"))
+    if len(cluster.nodes) == 2 and _has_extended_lease(lab, cluster.nodes[1]):
         wait_agreed(cluster)
-    cluster.hold("a healthy cluster", [1, 2], 6)  # until the arbiter no longer treats the nodes as new
+    cluster.hold("a healthy cluster", cluster.nodes, 6)  # until the arbiter no longer treats the nodes as new
     return cluster
 
 
@@ -257,6 +260,189 @@ def _failover(lab, how, late_ms=0):
     return Result((quorate_ns - next(at for at, _ in survivor.watch.rings if at > start_ns)) / 1e9)
 
 
+# ---- two failures in a row ----
+
+
+def _split_brain(lab, seconds):
+    pause_ms(seconds * 1000)
+    worst_ms = lab.worst_ms()
+    return Result(worst_ms / 1000 if worst_ms > NOISE_MS else 0)
+
+
+def _rejoin(cluster, away_s=0):
+    """Node 2 loses the arbiter, and node 1 returns. After `away_s`, node 1 reaches the arbiter and has the vote."""
+    first = cluster.nodes[1]
+    cluster.block_arbiter(2)
+    pause_ms(20000)  # until every device has noticed
+    cluster.lab.wires.plug_in(first.host.name)
+    if away_s:
+        cluster.block_arbiter(1)
+    first.restart_watcher()
+    first.start()
+    cluster.wait_quorate([1, 2])
+    pause_ms(away_s * 1000)
+    cluster.heal_arbiter(1)
+    cluster.wait_votes({1: "ACK"})
+    pause_ms(3000)
+
+
+def _rejoin_and_split(lab, role):
+    slow = {"mode": "sync", "exec_slow": '/bin/sh -c "test ! -e /run/slow || /bin/sleep 10"'}
+    elected = {"net": _ALWAYS, "tie_breaker": "highest"} if role == "elected" else {}
+    cluster = _one_node_off(lab, heuristics=slow, **elected)
+    _rejoin(cluster, 65 if elected else 0)
+    cluster.nodes[1].host.run(["/usr/bin/touch", "/run/slow"], ok=True)
+    cluster.partition([1], [2])
+    return _split_brain(lab, 25)
+
+
+def _rejoin_and_leave(lab, how):
+    cluster = _one_node_off(lab)
+    _rejoin(cluster)
+    start_ns = now_ns()
+    if how == "shutdown":
+        cluster.nodes[2].stop()
+    cluster.nodes[2].power_off()
+    return Result(_lost_s(cluster, [1], start_ns))
+
+
+def _records(lab):
+    directory = lab.the_arbiter.host.path("lib", "corosync-qnetd")
+    directory.mkdir(exist_ok=True)
+    return directory
+
+
+def _forgetful_arbiter(lab, kind):
+    cluster, arbiter, image = _healthy(lab), lab.the_arbiter, lab.scratch / "image"
+    arbiter.stop()
+    arbiter.power_off()
+    shutil.copytree(_records(lab), image)
+    arbiter.boot()
+    cluster.wait_votes({1: "ACK", 2: "ACK"})
+    pause_ms(3000)
+    _shut_down(cluster.nodes[1])
+    cluster.wait_quorate([2])
+    if _has_extended_lease(lab, cluster.nodes[2]):
+        wait_extended(cluster.nodes[2])
+    cluster.isolate_host(2)
+    arbiter.power_off()
+    shutil.rmtree(_records(lab))
+    if kind == "overlay":
+        shutil.copytree(image, _records(lab), dirs_exist_ok=True)
+    else:
+        arbiter.options = ["-c", "off"]
+    arbiter.boot()
+    cluster.nodes[1].boot()
+    return _split_brain(lab, 40)
+
+
+def _ups(lab, arbiter, last_id):
+    """Each node stops its device after its services, as the units say. Only on one node do they take long."""
+    cluster = _healthy(lab, net=_ALWAYS if arbiter == "first" else {})
+    start_ns = now_ns()
+    if arbiter == "first":
+        lab.the_arbiter.stop()
+    pause_ms(2000)
+    _shut_down(cluster.nodes[3 - last_id])
+    pause_ms(5000)
+    if arbiter == "last":
+        lab.the_arbiter.stop()
+    lab.the_arbiter.power_off()
+    pause_ms((90 - 7 - _AFTERMATH_S) * 1000)
+    return Result(_lost_s(cluster, [last_id], start_ns))
+
+
+def _after_ups(lab, arbiter, last_id):
+    _ups(lab, arbiter, last_id)
+    node = lab.clusters[0].nodes[last_id]
+    _shut_down(node)
+    lab.the_arbiter.boot()
+    start_ns = now_ns()
+    node.boot()
+    quorate_ns = _comes_true(lambda: _quorate_alone_ns(node, start_ns))
+    return Result((quorate_ns - start_ns) / 1e9 if quorate_ns else FOR_GOOD)
+
+
+def _site_off(lab, nodes, how, seconds, sync_timeout_ms=0):
+    cluster = _healthy(lab, nodes=nodes, sync_timeout_ms=sync_timeout_ms)
+    survivors = list(cluster.nodes)[nodes // 2 :]
+    for node_id in list(cluster.nodes)[: nodes // 2]:
+        _shut_down(cluster.nodes[node_id])
+    cluster.wait_quorate(survivors)
+    pause_ms(12000)
+    start_ns = now_ns()
+    if how == "reboot":
+        lab.the_arbiter.power_off()
+        pause_ms(seconds * 1000)
+        lab.the_arbiter.boot()
+    else:
+        _unplug(lab, seconds, "arbiter")
+    return Result(max(_lost_s(cluster, [node_id], start_ns) for node_id in survivors))
+
+
+def _confirmed_off(lab, seconds):
+    cluster, arbiter = _healthy(lab), lab.the_arbiter
+    arbiter.power_off()
+    cluster.nodes[1].power_off()
+    cluster.wait_quorate([], not_quorate=[2])
+    shutil.rmtree(_records(lab))
+    arbiter.boot()
+    if _has_extended_lease(lab, cluster.nodes[2]):
+        wait_for("the refusal", lambda: without_arbiter(cluster.nodes[2])["waits_for_node"], _RETURN_S)
+        arbiter.tool("-c", "alpha", "--confirm-off", "1", "--yes")
+    cluster.wait_quorate([2])
+    pause_ms(3000)
+    start_ns = now_ns()
+    arbiter.power_off()
+    pause_ms(seconds * 1000)
+    arbiter.boot()
+    return Result(_lost_s(cluster, [2], start_ns))
+
+
+def _slow_shutdown(lab, seconds):
+    cluster = _healthy(lab, net=_ALWAYS)
+    start_ns = now_ns()
+    lab.the_arbiter.power_off()
+    pause_ms(20000)
+    cluster.nodes[1].device.stop()
+    pause_ms(seconds * 1000)
+    cluster.nodes[1].stop_corosync()
+    return Result(_lost_s(cluster, [2], start_ns))
+
+
+def _replaced(lab, new_id):
+    """The new node then crashes, so that node 1 needs the vote."""
+    cluster = _one_node_off(lab, net=_ALWAYS)
+    cluster.nodes.pop(2).power_off()
+    pause_ms(20000)
+    cluster.config.ids = (1, new_id)
+    new = cluster.nodes[new_id] = Node(lab, cluster, new_id)
+    certs.install_device(new.host, lab.certificates, cluster.config.name)
+    for node in cluster.nodes.values():
+        cluster.write_config(node)
+    cluster.nodes[1].boot()
+    new.start()
+    cluster.wait_all()
+    pause_ms(6000)
+    start_ns = now_ns()
+    new.power_off()
+    return Result(_lost_s(cluster, [1], start_ns))
+
+
+def _device_restart(lab, seconds):
+    cluster = _healthy(lab, net=_ALWAYS)
+    start_ns = now_ns()
+    cluster.block_arbiter(2)
+    pause_ms(20000)
+    cluster.nodes[1].device.stop()
+    cluster.nodes[1].start_device()
+    pause_ms(seconds * 1000)
+    cluster.nodes[2].power_off()
+    return Result(_lost_s(cluster, [1], start_ns))
+
+
+_UPS_CASES = [("last", 2), ("first", 1), ("first", 2)]
+
 ROWS = [
     Row("blip", "one node off; arbiter silent for 3 s", _silence, [(3,)]),
     Row("silence", "the same for 10 s", _silence, [(10,)]),
@@ -313,5 +499,73 @@ ROWS = [
         _failover,
         [(how, late_ms) for how in ("dies", "isolated") for late_ms in (0, 250)],
         wanted_s=0.7,
+    ),
+    Row(
+        "rejoin_split",
+        "**split brain:** n2 is alone and loses the arbiter; n1 rejoins; the ring splits; n1's heuristic takes 10 s",
+        _rejoin_and_split,
+        [("holder",), ("elected",)],
+    ),
+    Row(
+        "overlay",
+        "**split brain:** n1 is off, n2 cut off; the arbiter reboots and forgets its writes; n1 boots",
+        _forgetful_arbiter,
+        [("overlay",)],
+    ),
+    Row(
+        "unchecked",
+        "**split brain:** the same with a fresh arbiter that has `-c off`",
+        _forgetful_arbiter,
+        [("fresh",)],
+    ),
+    Row(
+        "rejoin_leave",
+        "n2 is alone and loses the arbiter; n1 rejoins; n2 is shut down, or crashes",
+        _rejoin_and_leave,
+        [("shutdown",), ("crash",)],
+    ),
+    Row(
+        "ups",
+        "a UPS stops one node, then the arbiter (`always`: the arbiter first); the other node takes 90 s",
+        _ups,
+        _UPS_CASES,
+    ),
+    Row("after_ups", "afterwards the arbiter and that node start: quorate after", _after_ups, _UPS_CASES, wanted_s=8),
+    Row(
+        "site_reboot",
+        "four or six nodes, one site off; the arbiter reboots in 20 s",
+        _site_off,
+        [(4, "reboot", 20), (6, "reboot", 20)],
+    ),
+    Row(
+        "site_silence",
+        "the same; the arbiter is silent for 4 minutes",
+        _site_off,
+        [(4, "silent", 240), (6, "silent", 240)],
+    ),
+    Row(
+        "site_sbd",
+        "the same with our values for SBD; it is silent for 4 s",
+        _site_off,
+        [(4, "silent", 4, 4000), (6, "silent", 4, 4000)],
+    ),
+    Row(
+        "confirmed",
+        "a new arbiter; the absent node is confirmed off; the arbiter reboots in 20 s",
+        _confirmed_off,
+        [(20,)],
+    ),
+    Row(
+        "slow_shutdown",
+        "`always`: the arbiter is gone; a node's corosync stops 70 s after its device",
+        _slow_shutdown,
+        [(70,)],
+    ),
+    Row("replaced", "`always`: the dead holder is replaced by a new node, which then crashes", _replaced, [(3,)]),
+    Row(
+        "device_restart",
+        "`always`: only n2 has lost the arbiter; n1's device restarts; n2 dies",
+        _device_restart,
+        [(5,)],
     ),
 ]

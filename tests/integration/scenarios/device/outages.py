@@ -22,6 +22,13 @@ _SHORT_CASES = {
     "switch": (0,),
     "cold_start": (2,),
     "failover": ("isolated",),
+    "rejoin_split": ("holder",),
+    "rejoin_leave": ("crash",),
+    "overlay": ("overlay",),
+    "site_reboot": (4, "reboot", 8),
+    "confirmed": (8,),
+    "replaced": (3,),
+    "device_restart": (5,),
 }
 """For `make check-all`. The split's outage is a second shorter than in the benchmark, which leaves room for a busy machine."""
 
@@ -35,7 +42,7 @@ def _register(name, row, case, mixes=ANY_CORE, soak=False):
         if row.wanted_s:
             lab.check_took(row.title, result.seconds * 1000, row.wanted_s * 1000 + _SLACK_MS, start)
         else:
-            check(not result.seconds, f"seconds without quorum: {result.seconds}")
+            check(not result.seconds, f"seconds without quorum, or of split brain: {result.seconds}")
 
     register(f"device_outage_{name}", f"{row.title}; case {', '.join(map(str, case))}.", run, mixes, soak=soak)
 
