@@ -11,7 +11,8 @@ void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_o
 {
     char line[FIELDS_SIZE] = "";
 
-    fields_add(line, "local=%d read_only=%d expected_votes=%u", hosts_arbiter, is_read_only, expected_votes);
+    fields_add(line, "local=%d read_only=%d expected_votes=%u token_ms=%u", hosts_arbiter, is_read_only,
+               expected_votes, agent->config.timing.token_ms);
     if (strcmp(line, agent->about_host) != 0)
         agent->about_host_session = 0;
     memcpy(agent->about_host, line, sizeof(line));

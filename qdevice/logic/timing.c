@@ -61,6 +61,7 @@ static uint64_t derive_skew_ms(uint32_t token_ms)
 
 void timing_derive(const struct timing_input *input, struct timing *timing)
 {
+    timing->token_ms = input->token_ms;
     timing->device_timeout_ms = input->device_timeout_ms;
     timing->sync_timeout_ms = input->sync_timeout_ms;
     timing->heartbeat_ms = derive_heartbeat_ms(input);

@@ -32,6 +32,7 @@ struct timing_input {
 };
 
 struct timing {
+    uint32_t token_ms;          /* as given */
     uint32_t device_timeout_ms; /* in force in votequorum: a vote not repeated for so long is dropped */
     uint32_t sync_timeout_ms;
     uint32_t heartbeat_ms; /* H, announced to the arbiter */

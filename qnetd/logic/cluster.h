@@ -41,7 +41,7 @@ struct report {
     bool quorate;                                     /* as reported */
     uint64_t reviewed_id;                             /* the stored agreement that has been dealt with */
     bool wants_presence, hosts_arbiter, is_read_only; /* presence.c */
-    uint32_t expected_votes;                          /* likewise; 0: not known */
+    uint32_t expected_votes, token_ms;                /* likewise; 0: not known */
 };
 
 /* What the arbiter has told a client on its present connection, and what became of it. */

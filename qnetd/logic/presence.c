@@ -8,6 +8,7 @@
  *   leased      of those, the ones that may still be casting this arbiter's vote
  *   local       by their own report, the arbiter runs on their machine
  *   read_only   by their own report, corosync cannot write its state, and will exit at the next ring
+ *   long_token  their token timeout is longer than that of another node
  *   connected
  *
  * "duplicate" and "from" are sent once for each refused connection of a node's copy.
@@ -32,6 +33,18 @@ static void add_absent(const struct cluster *cluster, char line[FIELDS_SIZE])
     }
 }
 
+static void add_long_token(const struct cluster *cluster, char line[FIELDS_SIZE])
+{
+    uint32_t shortest_ms = UINT32_MAX;
+
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (m->reported.token_ms > 0 && m->reported.token_ms < shortest_ms)
+            shortest_ms = m->reported.token_ms;
+    for (const struct member *m = cluster->members; m != NULL && !cluster->config_disputed; m = m->next)
+        if (m->reported.token_ms > shortest_ms)
+            fields_add_id(line, "long_token", m->node_id);
+}
+
 /* In this order, a line that is too long for a large cluster raises no false alarm. */
 static void describe(const struct cluster *cluster, char line[FIELDS_SIZE])
 {
@@ -47,6 +60,7 @@ static void describe(const struct cluster *cluster, char line[FIELDS_SIZE])
         if (m->conn == 0)
             fields_add_id(line, "leased", m->node_id);
     add_absent(cluster, line);
+    add_long_token(cluster, line);
     for (m = cluster->members; m != NULL; m = m->next)
         if (m->conn != 0)
             fields_add_id(line, "connected", m->node_id);
@@ -88,6 +102,7 @@ void presence_on_report(struct arbiter *a, struct session *session, struct wire_
     report->hosts_arbiter = fields_number(line, "local") != 0;
     report->is_read_only = fields_number(line, "read_only") != 0;
     report->expected_votes = fields_number(line, "expected_votes");
+    report->token_ms = fields_number(line, "token_ms");
     presence_announce(a, session->cluster);
 }
 

@@ -116,6 +116,25 @@ bool check_neighbour_disk(const struct facts *facts, struct finding *f)
     return true;
 }
 
+static bool has_long_token(const struct facts *facts, const struct node_facts *node)
+{
+    return fields_has_id(facts->device.sees, "long_token", node->id);
+}
+
+bool check_unequal_tokens(const struct facts *facts, struct finding *f)
+{
+    char names[FACTS_TEXT_SIZE];
+
+    if (fields_find(facts->device.sees, "long_token") == NULL)
+        return false;
+    SAY(f->what, "The nodes have different token timeouts, so a network partition can interrupt quorum on "
+                 "both sides.");
+    if (find_members(facts, has_long_token, names))
+        SAY(f->evidence, "It is longer on %s.", names);
+    SAY(f->remedy, "Give totem.token the same value on all nodes, and run corosync-cfgtool -R.");
+    return true;
+}
+
 bool check_short_timeout(const struct facts *facts, struct finding *f)
 {
     const char *key = settings_find_hasty(facts);

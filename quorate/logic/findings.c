@@ -34,6 +34,7 @@ static const struct check {
     {"different_arbiters", check_other_arbiter, .severity = SEVERITY_PROBLEM},
     {"arbiter_on_node", check_arbiter_on_node, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"neighbour_disk", check_neighbour_disk, .severity = SEVERITY_WARNING, .costs_vote = true},
+    {"unequal_tokens", check_unequal_tokens, .severity = SEVERITY_WARNING},
     {"unequal_votes", check_unequal_votes, .severity = SEVERITY_PROBLEM},
     {"device",
      check_device,

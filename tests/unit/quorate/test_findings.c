@@ -227,6 +227,7 @@ static void what_the_arbiter_sees_counts(void **state)
         {"local=2", 0, 2, "arbiter_on_node"},
         {"local=1", 0, 1, "arbiter_on_node"},
         {"local=1,2", 0, 0, NULL},
+        {"long_token=2", 0, 1, "unequal_tokens"},
         {"read_only=2", 0, 1, "neighbour_disk"},
     };
 
