@@ -12,7 +12,7 @@
 
 #include "common/base/err.h"
 #include "common/os/event_log.h"
-#include "quorate/logic/facts.h"
+#include "quorate/logic/facts/facts.h"
 
 #define JOB_LOG EVENT_LOG_DIRECTORY "/setup.log"
 

@@ -7,11 +7,11 @@
 #include <jansson.h>
 
 #include "common/base/printable.h"
-#include "quorate/logic/headline.h"
-#include "quorate/logic/screen.h"
-#include "quorate/logic/served.h"
-#include "quorate/logic/services.h"
-#include "quorate/logic/vote.h"
+#include "quorate/logic/facts/served.h"
+#include "quorate/logic/facts/services.h"
+#include "quorate/logic/facts/vote.h"
+#include "quorate/logic/status/headline.h"
+#include "quorate/logic/status/screen.h"
 
 /* null for "". Names come from the configuration and may be any bytes. */
 static json_t *text(const char *bytes)

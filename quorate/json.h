@@ -10,9 +10,9 @@
 
 #include "common/base/buf.h"
 #include "common/control/json.h"
-#include "quorate/logic/events.h"
-#include "quorate/logic/findings.h"
-#include "quorate/logic/outlook.h"
+#include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/facts/events.h"
+#include "quorate/logic/outlook/outlook.h"
 
 /* The object itself; the caller owns it. NULL: no memory. */
 json_t *json_from(const struct facts *facts, const struct findings *findings);

@@ -9,7 +9,7 @@
 
 #include "certs/logic/conf_value.h"
 #include "certs/store/directory.h"
-#include "quorate/logic/redact.h"
+#include "quorate/logic/facts/redact.h"
 
 #define SCRIPT_SUFFIX "-report"
 

@@ -16,7 +16,7 @@
 #include "common/os/event_log.h"
 #include "common/os/file.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/events.h"
+#include "quorate/logic/facts/events.h"
 #include "quorate/notify/queue.h"
 
 #define INTERVAL_MS 1000

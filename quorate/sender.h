@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Sends a message for each change of state (logic/notice.h), and runs the hooks. `quorate notify --run`,
- * `quorate serve` and `quorate arbiter` all can; a lock decides which of them does.
+ * Sends a message for each change of state (logic/notify/notice.h), and runs the hooks. `quorate notify
+ * --run`, `quorate serve` and `quorate arbiter` all can; a lock decides which of them does.
  */
 #ifndef QUORATE_QUORATE_SENDER_H
 #define QUORATE_QUORATE_SENDER_H
 
-#include "quorate/logic/findings.h"
+#include "quorate/logic/doctor/findings.h"
 
 /* Call it before each look at the host. False: there are no targets or hooks, or another process sends. */
 bool sender_prepare(void);

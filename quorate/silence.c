@@ -12,7 +12,7 @@
 
 #include "common/base/printable.h"
 #include "common/os/arbiter_paths.h"
-#include "quorate/logic/findings.h"
+#include "quorate/logic/doctor/findings.h"
 
 static const char *silence_directory(void)
 {

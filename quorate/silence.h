@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "quorate/logic/facts.h"
+#include "quorate/logic/facts/facts.h"
 
 /* Fills in facts->silenced. */
 void silence_read(struct facts *facts);

@@ -10,9 +10,9 @@
 #include "common/os/terminal.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
-#include "quorate/logic/events.h"
-#include "quorate/logic/screen.h"
-#include "quorate/logic/words.h"
+#include "quorate/logic/facts/events.h"
+#include "quorate/logic/facts/words.h"
+#include "quorate/logic/status/screen.h"
 
 #define INTERVAL_MS 1000
 

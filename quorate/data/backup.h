@@ -19,7 +19,7 @@
 
 #include "certs/logic/revocations.h"
 #include "quorate/data/areas.h"
-#include "quorate/logic/restore_plan.h"
+#include "quorate/logic/setup/restore_plan.h"
 
 /* Zero it first, and call backup_fini() after a failure too. */
 struct backup {

@@ -22,7 +22,7 @@
 #include "common/os/file.h"
 #include "common/os/options.h"
 #include "quorate/data/areas.h"
-#include "quorate/logic/restore_plan.h"
+#include "quorate/logic/setup/restore_plan.h"
 #include "quorate/programs.h"
 
 #define NO_GROUP 65534

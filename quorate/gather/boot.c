@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Would this machine come back from a reboot as it is now? Looks at what the running daemons read when they
- * start. Certificates are in stores.c, and the keys of corosync.conf are compared by logic/settings.c.
+ * start. Certificates are in stores.c, and the keys of corosync.conf are compared by logic/facts/settings.c.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -21,8 +21,8 @@
 #include "common/os/file.h"
 #include "common/os/options.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/settings.h"
-#include "quorate/logic/words.h"
+#include "quorate/logic/facts/settings.h"
+#include "quorate/logic/facts/words.h"
 #include "quorate/programs.h"
 
 #define CONF_FILE Q_CONFDIR "/corosync.conf"

@@ -14,7 +14,7 @@
 #include "common/log/condition.h"
 #include "common/os/qb_listener.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/settings.h"
+#include "quorate/logic/facts/settings.h"
 
 #define CMAP_TEXT_SIZE 4096 /* longer values are not shown */
 

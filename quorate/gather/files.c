@@ -14,7 +14,7 @@
 #include "quorate/gather/gather.h"
 #include "quorate/job.h"
 #include "quorate/notify/store.h"
-#include "quorate/logic/settings.h"
+#include "quorate/logic/facts/settings.h"
 #include "quorate/silence.h"
 
 #define LINE_SIZE 1024

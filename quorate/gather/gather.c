@@ -24,7 +24,7 @@
 #include "common/os/clock.h"
 #include "common/os/options.h"
 #include "quorate/child.h"
-#include "quorate/logic/words.h"
+#include "quorate/logic/facts/words.h"
 
 #define PROBE_MS 3000
 #define LISTEN_MS 2000 /* some pings, with the default token timeout */

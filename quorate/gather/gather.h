@@ -10,7 +10,7 @@
 #include <jansson.h>
 
 #include "common/os/arbiter_paths.h"
-#include "quorate/logic/facts.h"
+#include "quorate/logic/facts/facts.h"
 
 #define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"
 

@@ -11,7 +11,7 @@
 #include "common/os/file.h"
 #include "quorate/child.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/events.h"
+#include "quorate/logic/facts/events.h"
 
 #define FILE_SIZE_MAX (1024 * 1024)
 

@@ -12,7 +12,7 @@
 #include "common/os/file.h"
 #include "common/services/probe.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/words.h"
+#include "quorate/logic/facts/words.h"
 
 #define FILE_SIZE_MAX (1 << 20)
 #define COPY_S 3 /* Proxmox has copied a new shared file by then */

@@ -13,7 +13,7 @@
 
 #include "common/os/clock.h"
 #include "quorate/http/page.h"
-#include "quorate/logic/site.h"
+#include "quorate/logic/http/site.h"
 
 #define CLIENTS_MAX 400      /* beyond this, the longest idle client is dropped */
 #define CLIENT_LIFE_MS 20000 /* after its latest request; also the time to read the answer */

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "quorate/logic/snapshot.h"
+#include "quorate/logic/http/snapshot.h"
 
 struct http_server;
 

@@ -7,7 +7,7 @@
 #ifndef QUORATE_QUORATE_NOTIFY_QUEUE_H
 #define QUORATE_QUORATE_NOTIFY_QUEUE_H
 
-#include "quorate/logic/notice.h"
+#include "quorate/logic/notify/notice.h"
 #include "quorate/notify/store.h"
 
 /* Never blocks. */

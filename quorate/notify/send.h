@@ -4,8 +4,8 @@
 #define QUORATE_QUORATE_NOTIFY_SEND_H
 
 #include "common/base/err.h"
-#include "quorate/logic/notice.h"
-#include "quorate/logic/target.h"
+#include "quorate/logic/notify/notice.h"
+#include "quorate/logic/notify/target.h"
 
 /* One attempt, which blocks for 30 s at most. Q_ERR_IO: `why` is a sentence that does not contain the URL. */
 enum q_err notify_send(const struct target *target, const struct notice *notice, struct q_failure *why);

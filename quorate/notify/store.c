@@ -17,7 +17,7 @@
 #include "common/os/arbiter_paths.h"
 #include "common/os/file.h"
 #include "common/os/options.h"
-#include "quorate/logic/checks.h"
+#include "quorate/logic/doctor/checks.h"
 
 /* What editors and package managers leave behind, and the usual ways to switch a file off. */
 #define LEFTOVERS "@(.*|*~|#*#|README*|*.@(dpkg-*|rpm*|bak|old|orig|disabled))"

@@ -9,8 +9,8 @@
 
 #include <limits.h>
 
-#include "quorate/logic/facts.h"
-#include "quorate/logic/target.h"
+#include "quorate/logic/facts/facts.h"
+#include "quorate/logic/notify/target.h"
 
 #define NOTIFY_TARGETS_MAX 32
 

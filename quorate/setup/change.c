@@ -8,8 +8,8 @@
 
 #include "certs/store/node_store.h"
 #include "common/os/qb_listener.h"
-#include "quorate/logic/plan.h"
-#include "quorate/logic/vote.h"
+#include "quorate/logic/facts/vote.h"
+#include "quorate/logic/setup/plan.h"
 #include "quorate/programs.h"
 #include "quorate/setup/enrol.h"
 #include "quorate/setup/unit.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What each stage of a rollout (quorate/logic/rollout.h) does on this node: to the device's unit, to the
- * certificate, to corosync.conf and to corosync. All functions block.
+ * What each stage of a rollout (quorate/logic/setup/rollout.h) does on this node: to the device's unit, to
+ * the certificate, to corosync.conf and to corosync. All functions block.
  */
 #ifndef QUORATE_QUORATE_SETUP_CHANGE_H
 #define QUORATE_QUORATE_SETUP_CHANGE_H
 
 #include "certs/x509/identity.h"
-#include "quorate/logic/rollout.h"
+#include "quorate/logic/setup/rollout.h"
 #include "quorate/setup/conf_file.h"
 
 struct device_state {

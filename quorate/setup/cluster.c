@@ -8,8 +8,8 @@
 
 #include "common/os/clock.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/plan.h"
-#include "quorate/logic/vote.h"
+#include "quorate/logic/facts/vote.h"
+#include "quorate/logic/setup/plan.h"
 #include "quorate/job.h"
 #include "quorate/setup/peers.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Runs a rollout (quorate/logic/rollout.h) on this node, and tells the user how it goes. */
+/* Runs a rollout (quorate/logic/setup/rollout.h) on this node, and tells the user how it goes. */
 #ifndef QUORATE_QUORATE_SETUP_CLUSTER_H
 #define QUORATE_QUORATE_SETUP_CLUSTER_H
 

@@ -3,8 +3,8 @@
 #ifndef QUORATE_QUORATE_SETUP_CONF_FILE_H
 #define QUORATE_QUORATE_SETUP_CONF_FILE_H
 
-#include "quorate/logic/conf_edit.h"
-#include "quorate/logic/facts.h"
+#include "quorate/logic/facts/facts.h"
+#include "quorate/logic/setup/conf_edit.h"
 
 #define CONF_FILE_OWN Q_CONFDIR "/corosync.conf"
 

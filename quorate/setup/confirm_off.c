@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * `quorate confirm-off`: asks the user, tells the device, and waits for quorum. logic/rescue.h decides how.
+ * `quorate confirm-off`: asks the user, tells the device, and waits for quorum. logic/doctor/rescue.h decides
+ * how.
  */
 #include <poll.h>
 #include <stdio.h>
@@ -9,8 +10,8 @@
 #include "common/control/client.h"
 #include "common/os/clock.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/rescue.h"
-#include "quorate/logic/words.h"
+#include "quorate/logic/doctor/rescue.h"
+#include "quorate/logic/facts/words.h"
 #include "quorate/setup/setup.h"
 
 #define POLL_MS 100

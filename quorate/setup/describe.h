@@ -7,7 +7,7 @@
 #define QUORATE_QUORATE_SETUP_DESCRIBE_H
 
 #include "certs/logic/claim.h"
-#include "quorate/logic/facts.h"
+#include "quorate/logic/facts/facts.h"
 
 /* `host` and `port` are the arbiter's. `name` becomes what the node calls itself. */
 void describe_node(const struct facts *facts, const char *host, uint16_t port, struct claim *claim,

@@ -8,7 +8,7 @@
 
 #include "certs/store/place.h"
 #include "common/base/err.h"
-#include "quorate/logic/facts.h"
+#include "quorate/logic/facts/facts.h"
 #include "quorate/setup/arbiter.h"
 
 struct enrol_request {

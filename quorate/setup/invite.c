@@ -7,7 +7,7 @@
 
 #include "certs/enrol/invite.h"
 #include "common/control/json.h"
-#include "quorate/logic/conf_edit.h"
+#include "quorate/logic/setup/conf_edit.h"
 #include "quorate/setup/arbiter.h"
 
 #define HOST_SIZE 256

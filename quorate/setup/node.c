@@ -9,7 +9,7 @@
 #include "common/base/text.h"
 #include "common/os/terminal.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/plan.h"
+#include "quorate/logic/setup/plan.h"
 #include "quorate/setup/cluster.h"
 #include "quorate/job.h"
 

@@ -8,7 +8,7 @@
 #include "certs/enrol/daemon.h"
 #include "certs/enrol/invitations.h"
 #include "common/tls/peer_names.h"
-#include "quorate/logic/words.h"
+#include "quorate/logic/facts/words.h"
 #include "quorate/setup/arbiter.h"
 
 struct plan {

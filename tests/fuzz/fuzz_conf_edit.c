@@ -11,7 +11,7 @@
 #include "common/base/array.h"
 #include "common/base/conf_reader.h"
 #include "common/base/text.h"
-#include "quorate/logic/conf_edit.h"
+#include "quorate/logic/setup/conf_edit.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

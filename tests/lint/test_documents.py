@@ -21,7 +21,7 @@ MAKE = re.compile(r"\bmake(?: -C \S+)?((?: [a-z][a-z0-9-]*(?![\w/=.-]))+)(?: NAM
 AUTOMAKE = {"install", "uninstall", "dist", "distcheck", "install-core-tools", "check-build", "bench-build"}
 COLUMNS_MAX = 100
 TOUR = "docs/design/architecture.md"
-METRICS = "quorate/logic/metrics.c"
+METRICS = "quorate/logic/status/metrics.c"
 # Words that this project once invented, and what everybody else calls these things.
 RETIRED = {
     r"packaged": "upstream",
@@ -172,7 +172,7 @@ def check_tour(text, sources):
         parents[len(indent) // 2 :] = [name]
         drawn.add("/".join(parents))
     real = {os.path.dirname(path) for path in sources if not path.startswith("tests/")}
-    real |= {path.split("/")[0] for path in real}
+    real |= {os.path.dirname(path) or path for path in real}
     return (
         ["the tour does not draw %s/" % name for name in sorted(real - drawn)]
         + ["the tour draws %s/, which does not exist" % name for name in sorted(drawn - real)]

@@ -54,7 +54,7 @@ C_HEADERS = {
 }  # for its priorities; test_symbols.py finds the calls
 # quorate predicts with the code that really votes.
 BORROWED = {
-    "quorate/logic/forecast.c": (
+    "quorate/logic/outlook/forecast.c": (
         "core/services/votequorum/rules.h",
         "core/services/votequorum/wire.h",
         "qnetd/logic/ranking.h",

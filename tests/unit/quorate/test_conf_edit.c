@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "quorate/logic/conf_edit.h"
+#include "quorate/logic/setup/conf_edit.h"
 #include "tests/unit/support/unit.h"
 
 #define NODE "  node {\n    ring0_addr: n\n  }\n"

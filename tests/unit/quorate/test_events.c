@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "quorate/logic/events.h"
-#include "quorate/logic/findings.h"
+#include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/facts/events.h"
 #include "tests/unit/support/unit.h"
 
 #define NOW 1800000000

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "quorate/logic/findings.h"
-#include "quorate/logic/settings.h"
+#include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/facts/settings.h"
 #include "tests/unit/support/unit.h"
 
 #define NOW 1800000000

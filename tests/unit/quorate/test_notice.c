@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* quorate notify: which changes become messages, and what URLs mean. */
 #include "common/base/array.h"
-#include "quorate/logic/events.h"
-#include "quorate/logic/notice.h"
-#include "quorate/logic/target.h"
+#include "quorate/logic/facts/events.h"
+#include "quorate/logic/notify/notice.h"
+#include "quorate/logic/notify/target.h"
 #include "tests/unit/support/unit.h"
 
 static struct notice_tracker tracker;

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "quorate/logic/findings.h"
-#include "quorate/logic/screen.h"
-#include "quorate/logic/settings.h"
-#include "quorate/logic/words.h"
+#include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/facts/settings.h"
+#include "quorate/logic/facts/words.h"
+#include "quorate/logic/status/screen.h"
 #include "tests/unit/support/unit.h"
 
 #define NOW 1800000000

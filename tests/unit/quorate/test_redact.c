@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "quorate/logic/redact.h"
+#include "quorate/logic/facts/redact.h"
 #include "tests/unit/support/unit.h"
 
 #define LONG "SesameSesameSesameSesameSesameSesameSesameSesameSesameSesameSesame"

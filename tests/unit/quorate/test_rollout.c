@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "quorate/logic/rollout.h"
+#include "quorate/logic/setup/rollout.h"
 #include "tests/unit/support/unit.h"
 
 #define NODES 3

@@ -2,7 +2,7 @@
 /* The SBD timeouts in corosync-qnetd(8) and in the how-to are those of the rule that the doctor applies. */
 #include <stdio.h>
 
-#include "quorate/logic/checks.h"
+#include "quorate/logic/doctor/checks.h"
 #include "tests/unit/support/unit.h"
 
 #define ROWS_MAX 10

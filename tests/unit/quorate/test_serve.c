@@ -5,9 +5,9 @@
 
 #include "common/base/array.h"
 #include "common/base/text.h"
-#include "quorate/logic/openmetrics.h"
-#include "quorate/logic/site.h"
-#include "quorate/logic/snapshot.h"
+#include "quorate/logic/http/openmetrics.h"
+#include "quorate/logic/http/site.h"
+#include "quorate/logic/http/snapshot.h"
 #include "tests/unit/support/unit.h"
 
 /* ---- snapshots ---- */

@@ -5,10 +5,10 @@
 
 #include "common/base/array.h"
 #include "common/services/probe.h"
-#include "quorate/logic/can_stop.h"
-#include "quorate/logic/events.h"
-#include "quorate/logic/findings.h"
-#include "quorate/logic/services.h"
+#include "quorate/logic/doctor/can_stop.h"
+#include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/facts/events.h"
+#include "quorate/logic/facts/services.h"
 #include "tests/unit/support/unit.h"
 
 #define NODES                                                                                                \

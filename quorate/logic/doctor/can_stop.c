@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/doctor/can_stop.h"
+
+#include <string.h>
+
+#include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/facts/served.h"
+#include "quorate/logic/facts/services.h"
+#include "quorate/logic/facts/settings.h"
+
+/* "No" overrides "unknown", which overrides "yes". Among equals, the first reason stays. */
+static void object(struct stop_advice *advice, enum can_stop answer, const char *why)
+{
+    if (advice->answer == CAN_STOP_NO || advice->answer == answer)
+        return;
+    *advice = (struct stop_advice){.answer = answer, .command = ""};
+    SAY(advice->text, "%s %s", answer == CAN_STOP_NO ? "No." : "Unknown.", why);
+}
+
+/*
+ * A resource manager that has never run here knows nothing about the other nodes. The arbiter's weight for
+ * the node tells whether one runs there. Failing that, a weight of 0 here means that one is installed.
+ */
+static bool may_run_unseen_services(const struct facts *facts, const struct node_facts *node)
+{
+    const struct services_report *report = &facts->services;
+    struct wire_weight weight = services_weight(facts, node->id);
+
+    if (node->id == facts->core.own_id || report->node_count > 0 || report->weight > 0)
+        return false;
+    return weight.is_known ? weight.value > 0 : report->has_weight;
+}
+
+static void consider_services(const struct facts *facts, const struct node_facts *node,
+                              struct stop_advice *advice)
+{
+    const struct services_report *report = &facts->services;
+    char why[FACTS_WHY_SIZE] = "";
+    enum takeover takeover;
+
+    if (report->is_cached)
+        object(advice, CAN_STOP_UNKNOWN, SERVICES_PROBE_LATE " Try a longer --timeout.");
+    /* Stopping Pacemaker first is the usual way to shut a node down. */
+    if (report->is_stopped && report->has_weight && report->weight == 0 && node->id == facts->core.own_id)
+        return;
+    takeover = services_takeover(facts, node, why, sizeof(why));
+    if (takeover == TAKEOVER_UNKNOWN) {
+        SAY(why, " So it is unknown whether another node can take the services.");
+        object(advice, CAN_STOP_UNKNOWN, why);
+    } else if (may_run_unseen_services(facts, node)) {
+        SAY(why, "This node cannot see which services run on %s. Run quorate can-stop there.", node->name);
+        object(advice, CAN_STOP_UNKNOWN, why);
+    } else if (takeover == TAKEOVER_NO) {
+        object(advice, CAN_STOP_NO, why);
+    } else if (services_name(facts, node, true, why, sizeof(why)) > 0) {
+        SAY(why, " would stop with %s, because only %s. Move or stop the others first.", node->name,
+            facts->proxmox.is_here ? "HA guests fail over" : "managed services fail over");
+        object(advice, CAN_STOP_NO, why);
+    } else if (advice->answer == CAN_STOP_YES && services_name(facts, node, false, why, sizeof(why)) > 0) {
+        SAY(advice->text, " Another node can take %s.%s%s", why, report->checked[0] != '\0' ? " " : "",
+            report->checked);
+    }
+}
+
+/* Why it is a risk to stop the node although the others would keep quorum; NULL: it is none. */
+static const char *find_risk(const struct facts *facts, const struct node_facts *node)
+{
+    /* The ordinary lease of a device that has died ends while votequorum still waits for the vote. */
+    bool outlasts_lease = facts->now - facts->device.sees_since > 2 * facts->device.lease_ms / 1000;
+    struct setting_difference difference;
+
+    /* While votequorum waits for the vote, it still shows its answer for the previous ring. */
+    if (!node->is_member)
+        return fields_is(facts->device.cause, "vote", "undecided") ? "The arbiter has not decided yet."
+                                                                   : NULL;
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *one = &facts->core.nodes[i];
+
+        if (facts_has_other_arbiter(facts, one))
+            return "The nodes seem to use different arbiters.";
+        if (one->is_member && fields_has_id(facts->device.sees, "leased", one->id) &&
+            (one->has_device_vote || outlasts_lease))
+            return "A node that has lost the arbiter may still hold its vote, and the others may have to "
+                   "wait.";
+    }
+    for (uint32_t i = 0; i < facts->device.conditions.count; i++) {
+        if (strcmp(facts->device.conditions.list[i].code, "duplicate_node") == 0)
+            return "A copy of a node is running, and may take its place at the arbiter.";
+    }
+    if (settings_find_hasty(facts) != NULL)
+        return "A timeout of the device is too short for its vote to count reliably.";
+    if (node->id == facts->core.own_id && settings_differ(facts, &difference))
+        return "The others would keep quorum, but this node would come back with other settings.";
+    for (int i = 0; i < BOOT_PROBLEM_COUNT && node->id == facts->core.own_id; i++) {
+        if (facts->boot.evidence[i][0] != '\0')
+            return "The others would keep quorum, but this node may not come back as it is now.";
+    }
+    return NULL;
+}
+
+void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice)
+{
+    const char *risk = node != NULL ? find_risk(facts, node) : NULL;
+
+    outlook_can_stop(facts, node, advice);
+    if (risk != NULL && advice->answer == CAN_STOP_YES) {
+        *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate doctor"};
+        SAY(advice->text, "Unknown. %s Run quorate doctor.", risk);
+    }
+    if (node != NULL && node->is_member)
+        consider_services(facts, node, advice);
+}
+
+/*
+ * A ring of all nodes has quorum by itself, unless its expected votes were raised. Half of them or fewer have
+ * not. In between, that depends on votes that the arbiter does not know.
+ */
+static enum can_stop does_without_arbiter(const struct cluster_facts *cluster)
+{
+    uint32_t holders = 0, for_good = 0, together = 0;
+
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        const struct served_node *node = &cluster->nodes[i];
+
+        holders += node->has_vote;
+        for_good += node->has_vote && node->extended_s == WIRE_FOREVER_S;
+        together += node->partition != 0 && node->partition == cluster->nodes[0].partition;
+    }
+    if (together == cluster->node_count && together > 1)
+        return cluster->expected_votes < 2 * together ? CAN_STOP_YES : CAN_STOP_UNKNOWN;
+    if (holders == for_good && (holders > 0 || cluster->connected == 0))
+        return CAN_STOP_YES;
+    return 2 * holders <= cluster->node_count ? CAN_STOP_NO : CAN_STOP_UNKNOWN;
+}
+
+static void consider_clusters(const struct arbiter_facts *arbiter, struct stop_advice *advice)
+{
+    for (uint32_t i = 0; i < arbiter->cluster_count && advice->answer != CAN_STOP_NO; i++) {
+        enum can_stop answer = does_without_arbiter(&arbiter->clusters[i]);
+        char why[FACTS_WHY_SIZE] = "";
+
+        if (answer == CAN_STOP_YES)
+            continue;
+        SAY(why, "A cluster %s on this arbiter. ", answer == CAN_STOP_NO ? "depends" : "may depend");
+        served_describe(&arbiter->clusters[i], why, sizeof(why));
+        SAY(why, " To see how long it would last, run quorate can-stop arbiter on one of its nodes.");
+        object(advice, answer, why);
+    }
+}
+
+void can_stop_host(const struct facts *facts, struct stop_advice *advice)
+{
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+
+    *advice = (struct stop_advice){.answer = CAN_STOP_YES, .command = ""};
+    if (facts_is_node(facts) || (arbiter->state == SOURCE_ABSENT && !arbiter->is_set_up))
+        can_stop_node(facts, facts_node(&facts->core, facts->core.own_id), advice);
+    else if (arbiter->state == SOURCE_ABSENT)
+        SAY(advice->text, "Yes. The arbiter is stopped already.");
+    else
+        SAY(advice->text, "Yes. No cluster depends on this arbiter's vote now.");
+    if (arbiter->state == SOURCE_ANSWERS)
+        consider_clusters(arbiter, advice);
+    else if (arbiter->state != SOURCE_ABSENT)
+        object(advice, CAN_STOP_UNKNOWN,
+               arbiter->state == SOURCE_DENIED ? "Only root may ask the arbiter on this host."
+                                               : "The arbiter on this host does not answer.");
+}

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The doctor's checks. Each one returns true if it has found something, and then fills in the texts of the
+ * finding, which start empty. The name and severity come from the table in findings.c, though a check may
+ * raise the severity.
+ */
+#ifndef QUORATE_QUORATE_CHECKS_H
+#define QUORATE_QUORATE_CHECKS_H
+
+#include <stdio.h>
+
+#include "quorate/logic/facts/facts.h"
+#include "quorate/logic/facts/words.h"
+
+/* Advice changes neither the status nor the exit status. SEVERITY_PROBLEM is "trouble" in quorate(8). */
+enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };
+
+struct finding {
+    char name[64]; /* "no_quorum": for programs, never changed */
+    enum severity severity;
+    bool silenced; /* by the administrator: it is listed, but does not count */
+    char what[FACTS_WHY_SIZE];
+    char evidence[FACTS_WHY_SIZE + 512]; /* "": `what` says all */
+    char remedy[FACTS_WHY_SIZE];
+};
+
+typedef bool check_function(const struct facts *facts, struct finding *f);
+
+/* One of the finding's texts: SAY(f->what, "format", ...) */
+#define SAY(text, ...) words_add(text, sizeof(text), __VA_ARGS__)
+
+/* checks_health.c. A condition of "corosync", "qdevice" or "qnetd" also sets the name and the severity. */
+bool check_condition(const struct facts *facts, const char *daemon, const struct condition_facts *condition,
+                     struct finding *f);
+check_function check_arbiter_on_node, check_other_arbiter, check_neighbour_absent, check_neighbour_disk,
+    check_unequal_tokens, check_short_timeout, check_unproven, check_core_boot, check_host_name,
+    check_examination, check_file_invalid, check_key_missing, check_key_changed, check_name_changed,
+    check_port_changed, check_disk, check_heuristic_missing, check_program_missing, check_unit_masked,
+    check_options_changed;
+/* checks_quorum.c */
+check_function check_two_node_with_device, check_core, check_quorum, check_missing, check_removed, check_even,
+    check_odd, check_unequal_votes;
+/* checks_device.c */
+check_function check_certificate_ended, check_certificate_ends, check_device, check_device_boot,
+    check_arbiter, check_neighbours;
+void say_how_to_enrol(const struct facts *facts, struct finding *f);
+/* checks_certificates.c */
+check_function check_node_store, check_arbiter_store, check_arbiter_access, check_private_keys,
+    check_arbiter_expiry, check_rollover, check_other_certificate, check_tls_off, check_test_connection,
+    check_clock_offset;
+/* checks_arbiter.c */
+check_function check_arbiter_boot, check_arbiter_daemon, check_clusters_vanished, check_clusters_without_vote,
+    check_clusters_split, check_clusters_partly, check_arbiter_etcd, check_arbiter_group;
+/* checks_network.c */
+check_function check_half_deaf, check_link_unstable, check_loss, check_latency, check_packet_size,
+    check_shared_interface, check_arbiter_network;
+/* checks_notify.c */
+check_function check_notify_sender, check_notify_failing, check_notify_ignored;
+/* checks_history.c */
+check_function check_quorum_losses, check_vote_losses, check_reset;
+/* checks_host.c */
+check_function check_pauses, check_clock_behind, check_clock;
+/* checks_proxmox.c */
+check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, check_proxmox_order;
+/* On Proxmox VE, rewrites the remedy of any finding so that it works there. */
+void proxmox_adapt(const struct facts *facts, struct finding *f);
+/* checks_services.c */
+check_function check_services_known, check_stale, check_takeover, check_fencing, check_fence_device,
+    check_sbd, check_sbd_fence_wait, check_ha_watchdog;
+/* Adds to the remedy how to set this token timeout, or why the watchdog in use does not allow it. */
+void say_longer_token(const struct facts *facts, uint32_t token_ms, struct finding *f);
+/* The lowest SBD_WATCHDOG_TIMEOUT that fits quorum.device.sync_timeout. */
+uint32_t sbd_watchdog_s(uint32_t sync_timeout_ms);
+/* The lowest safe stonith-watchdog-timeout for Pacemaker with diskless SBD and a quorum device. */
+uint32_t sbd_fence_wait_s(uint32_t sync_timeout_ms, uint32_t watchdog_s);
+/* checks_node.c */
+check_function check_change_unfinished, check_change, check_loopback, check_link_down, check_one_link,
+    check_file, check_versions, check_encryption, check_key_file, check_priority, check_memory;
+
+#endif

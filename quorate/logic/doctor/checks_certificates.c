@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Checks of the certificate stores, and of test connections. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "quorate/logic/doctor/checks.h"
+
+#define DAY_S 86400
+#define WARN_DAYS 30
+#define CLOCK_OFFSET_MAX_S 60
+
+bool check_node_store(const struct facts *facts, struct finding *f)
+{
+    if (facts->store.contents.problem[0] == '\0')
+        return false;
+    SAY(f->what, "This node has no usable certificate in %s.", facts->store.directory);
+    SAY(f->evidence, "%s", facts->store.contents.problem);
+    say_how_to_enrol(facts, f);
+    return true;
+}
+
+bool check_arbiter_store(const struct facts *facts, struct finding *f)
+{
+    const struct store_facts *store = &facts->arbiter.store;
+
+    if (store->contents.problem[0] == '\0')
+        return false;
+    SAY(f->what, "The arbiter's certificates in %s are missing or damaged.", store->directory);
+    SAY(f->evidence, "%s", store->contents.problem);
+    SAY(f->remedy,
+        "If you have a backup, run quorate restore FILE --replace. A new CA would lock out every node.");
+    return true;
+}
+
+bool check_arbiter_access(const struct facts *facts, struct finding *f)
+{
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+    size_t first_length = strcspn(arbiter->unreadable + 1, " ");
+
+    if (arbiter->lacks_user)
+        SAY(f->what, "The arbiter's user, coroqnetd, does not exist.");
+    else if (arbiter->unreadable[0] != '\0')
+        SAY(f->what, "The arbiter's user, coroqnetd, cannot read%s.", arbiter->unreadable);
+    else
+        return false;
+    SAY(f->remedy, "Run %schgrp -R coroqnetd %s && chmod -R g+rX %s",
+        arbiter->lacks_user ? "systemd-sysusers && " : "", arbiter->store.directory,
+        arbiter->store.directory);
+    /* Directories above the store come first in the list. */
+    if (!arbiter->lacks_user && first_length < strlen(arbiter->store.directory))
+        SAY(f->remedy, " && chmod a+x %.*s", (int)first_length, arbiter->unreadable + 1);
+    SAY(f->remedy, ".");
+    return true;
+}
+
+bool check_private_keys(const struct facts *facts, struct finding *f)
+{
+    if (facts->store.exposed[0] == '\0' && facts->arbiter.store.exposed[0] == '\0')
+        return false;
+    SAY(f->what, "Every user of this machine can read or replace the private key of a certificate.");
+    SAY(f->remedy, "Run chmod o=%s%s. If this machine has other users, replace the key too.",
+        facts->store.exposed, facts->arbiter.store.exposed);
+    return true;
+}
+
+static bool say_expiry(const struct facts *facts, const char *what, int64_t not_after, const char *remedy,
+                       struct finding *f)
+{
+    long long days = (not_after - facts->now + DAY_S - 1) / DAY_S;
+
+    if (not_after == 0 || days > WARN_DAYS)
+        return false;
+    if (not_after <= facts->now)
+        SAY(f->what, "%s has expired.", what);
+    else
+        SAY(f->what, "%s expires within %lld day%s.", what, days, words_plural((uint64_t)days));
+    SAY(f->evidence, "By this machine's clock, today is %s.", facts->today);
+    SAY(f->remedy, "If that date is right, run corosync-qnetd-certutil %s on the arbiter's host.", remedy);
+    return true;
+}
+
+bool check_arbiter_expiry(const struct facts *facts, struct finding *f)
+{
+    const struct store_contents *own = &facts->arbiter.store.contents;
+
+    return say_expiry(facts, "The arbiter's CA", own->ca_not_after,
+                      own->is_in_rollover ? "--roll-over finish" : "--roll-over begin", f) ||
+           say_expiry(facts, "A CA that this node trusts", facts->store.contents.ca_not_after,
+                      "--roll-over begin", f) ||
+           say_expiry(facts, "The arbiter's certificate", own->not_after, "--renew", f) ||
+           say_expiry(facts, "The arbiter's certificate", facts->probed.not_after, "--renew", f);
+}
+
+bool check_rollover(const struct facts *facts, struct finding *f)
+{
+    if (!facts->arbiter.store.contents.is_in_rollover)
+        return false;
+    SAY(f->what, "A CA rollover is in progress.");
+    SAY(f->remedy, "Run corosync-qnetd-certutil --roll-over finish. If some nodes still have to renew their "
+                   "certificates, it only lists them.");
+    return true;
+}
+
+/* The arbiter's status has no fingerprint, but two certificates hardly ever expire in the same second. */
+bool check_other_certificate(const struct facts *facts, struct finding *f)
+{
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+
+    if (arbiter->not_after == 0 || arbiter->store.contents.not_after == 0 ||
+        arbiter->not_after == arbiter->store.contents.not_after)
+        return false;
+    SAY(f->what, "The running arbiter does not use the certificate in %s.", arbiter->store.directory);
+    SAY(f->remedy, "It loads a new one within seconds. If this persists, check its -S options and its log.");
+    return true;
+}
+
+bool check_tls_off(const struct facts *facts, struct finding *f)
+{
+    if (!facts_device_is_configured(facts) || !facts_tls_is_off(facts))
+        return false;
+    SAY(f->what, "TLS to the arbiter is off, so anybody can pose as this cluster.");
+    SAY(f->remedy, "Give each node a certificate, and set tls: on in quorum.device.net in corosync.conf.");
+    return true;
+}
+
+bool check_test_connection(const struct facts *facts, struct finding *f)
+{
+    if (facts->probed.failures[0] == '\0')
+        return false;
+    SAY(f->what,
+        "A test connection to the arbiter fails, so corosync-qdevice may not be able to connect next time.");
+    SAY(f->evidence, "%s", facts->probed.failures);
+    SAY(f->remedy, "Check host and port in corosync.conf, and run quorate doctor on the arbiter's host.");
+    return true;
+}
+
+bool check_clock_offset(const struct facts *facts, struct finding *f)
+{
+    long long offset_s = llabs(facts->probed.ahead_s);
+    int unit_s = offset_s >= 36 * 3600 ? DAY_S : offset_s >= 7200 ? 3600 : 1;
+
+    if (offset_s <= CLOCK_OFFSET_MAX_S)
+        return false;
+    SAY(f->what, "This node's clock is %lld %s %s the arbiter's, so certificates expire at the wrong time.",
+        (offset_s + unit_s / 2) / unit_s,
+        unit_s == DAY_S ? "days"
+        : unit_s == 1   ? "seconds"
+                        : "hours",
+        facts->probed.ahead_s > 0 ? "behind" : "ahead of");
+    SAY(f->remedy, "Set the wrong clock, and run a time service such as chrony on both hosts.");
+    return true;
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Checks for recent losses of quorum and of the vote, even if they are over. */
+#include <string.h>
+
+#include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/facts/events.h"
+
+#define HOUR_S 3600
+#define WEEK_S (7 * 24 * HOUR_S)
+#define REPEATED 3 /* so many losses within an hour are a pattern, not an incident */
+#define SHOWN_MAX 5
+
+struct tally {
+    unsigned day, hour;
+};
+
+static struct tally count_events(const struct facts *facts, const char *name)
+{
+    const struct history *history = facts->history;
+    struct tally tally = {0};
+
+    for (uint64_t i = events_first_of_day(history, facts->now); i < history->count; i++) {
+        const struct event *event = events_get(history, i);
+
+        if (strcmp(event->name, name) != 0 || event->is_planned)
+            continue;
+        tally.day++;
+        tally.hour += event->time_ms / 1000 > facts->now - HOUR_S;
+    }
+    return tally;
+}
+
+static void say_times(unsigned count, struct finding *f)
+{
+    if (count <= 2)
+        SAY(f->what, count == 1 ? "once" : "twice");
+    else
+        SAY(f->what, "%u times", count);
+}
+
+/* The latest few, oldest first. */
+static void list_losses(const struct facts *facts, const char *lost, const char *back, unsigned count,
+                        struct finding *f)
+{
+    const struct history *history = facts->history;
+    bool is_shown = false;
+
+    for (uint64_t i = events_first_of_day(history, facts->now); i < history->count; i++) {
+        const struct event *event = events_get(history, i);
+        char time[EVENTS_TIME_SIZE];
+
+        if (strcmp(event->name, lost) == 0 && !event->is_planned && count-- <= SHOWN_MAX) {
+            is_shown = true;
+            history->time_text(event->time_ms, time);
+            SAY(f->evidence, "%sAt %.8s %s %s", f->evidence[0] != '\0' ? " " : "",
+                time + strlen("2026-12-31T"), event->text,
+                event->cause[0] != '\0' ? event->cause : "The cause is unknown.");
+        } else if (is_shown && strcmp(event->name, back) == 0) {
+            SAY(f->evidence, " %s", event->text);
+            is_shown = false;
+        }
+    }
+}
+
+static bool check_losses(const struct facts *facts, const char *lost, const char *back, const char *what,
+                         struct finding *f)
+{
+    struct tally tally = facts->history != NULL ? count_events(facts, lost) : (struct tally){0};
+    bool is_repeated = tally.hour >= REPEATED;
+
+    if (tally.day == 0)
+        return false;
+    if (is_repeated)
+        f->severity = SEVERITY_WARNING;
+    SAY(f->what, "This node lost %s ", what);
+    say_times(is_repeated ? tally.hour : tally.day, f);
+    SAY(f->what, is_repeated ? " in the last hour." : " in the last 24 hours.");
+    list_losses(facts, lost, back, tally.day, f);
+    SAY(f->remedy, "If you did not expect this, look at those times in journalctl -u corosync -u "
+                   "corosync-qdevice, here and on the other nodes.");
+    return true;
+}
+
+bool check_quorum_losses(const struct facts *facts, struct finding *f)
+{
+    return check_losses(facts, "quorum_lost", "quorum_regained", "quorum", f);
+}
+
+bool check_vote_losses(const struct facts *facts, struct finding *f)
+{
+    return check_losses(facts, "vote_lost", "vote_granted", "the arbiter's vote", f);
+}
+
+/* The latest one. A week is long enough to find one that happened on Friday. */
+bool check_reset(const struct facts *facts, struct finding *f)
+{
+    const struct history *history = facts->history;
+    const struct event *event;
+    char time[EVENTS_TIME_SIZE];
+
+    if (history == NULL)
+        return false;
+    for (uint64_t i = history->count - 1; (event = events_get(history, i)) != NULL; i--) {
+        if (strcmp(event->name, "node_reset") != 0 || event->time_ms / 1000 < facts->now - WEEK_S)
+            continue;
+        history->time_text(event->time_ms, time);
+        SAY(f->what, "On %.10s at %.8s: %s", time, time + strlen("2026-12-31T"), event->text);
+        SAY(f->evidence, "%s", event->cause);
+        SAY(f->remedy, "Run journalctl -b -1 -e here, and look at the same time in the other nodes' logs.");
+        return true;
+    }
+    return false;
+}

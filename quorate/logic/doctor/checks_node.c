@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Checks of this node's links, files and processes. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/facts/redact.h"
+#include "quorate/logic/facts/settings.h"
+
+/* ---- network ---- */
+
+bool check_loopback(const struct facts *facts, struct finding *f)
+{
+    const struct core_facts *core = &facts->core;
+
+    if (core->loopback_address[0] == '\0')
+        return false;
+    SAY(f->what,
+        "This node's own name, %s, resolves to %s here: corosync talks to itself, and no other node hears "
+        "it.",
+        core->loopback_name, core->loopback_address);
+    SAY(f->remedy,
+        "In /etc/hosts, give %s the address that the other nodes reach it by, in place of %s. Then run "
+        "systemctl restart corosync.",
+        core->loopback_name, core->loopback_address);
+    return true;
+}
+
+/* A link that corosync could not set up is configured, but has no statistics, unlike the other links. */
+static bool is_left_out(const struct node_facts *node, int link)
+{
+    bool has_statistics = false;
+
+    for (int i = 0; i < FACTS_LINKS_MAX; i++)
+        has_statistics |= node->links[i].known;
+    return has_statistics && !node->links[link].known && node->links[link].address[0] != '\0';
+}
+
+bool check_link_down(const struct facts *facts, struct finding *f)
+{
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+
+        for (int link = 0; node->is_member && link < FACTS_LINKS_MAX; link++) {
+            const char *space = f->evidence[0] == '\0' ? "" : " ";
+
+            if (is_left_out(node, link))
+                SAY(f->evidence, "%sLink %d to %s (%s) could not be set up; corosync's log says why.", space,
+                    link, node->name, node->links[link].address);
+            else if (node->links[link].known && !node->links[link].up && !node->links[link].is_half_deaf)
+                SAY(f->evidence, "%sLink %d to %s (%s) is down.", space, link, node->name,
+                    node->links[link].address);
+        }
+    }
+    if (f->evidence[0] == '\0')
+        return false;
+    SAY(f->what, "A network between the nodes is down. A node is lost when its last link fails.");
+    SAY(f->remedy, "Check the cable, switch and interface of that network: ping the address above. corosync "
+                   "uses the link again by itself.");
+    return true;
+}
+
+bool check_one_link(const struct facts *facts, struct finding *f)
+{
+    uint32_t others = 0;
+
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+
+        if (node->id == facts->core.own_id || !node->is_configured)
+            continue;
+        others++;
+        if (!node->links[0].known || node->links[1].known || is_left_out(node, 1))
+            return false;
+    }
+    if (others == 0)
+        return false;
+    SAY(f->what, "The nodes have only one network between them: when it fails, the cluster splits.");
+    SAY(f->remedy, "Give each node a second address, ring1_addr, on another network: corosync.conf(5).");
+    return true;
+}
+
+/* ---- configuration ---- */
+
+/* A command that is at work, and waits for nobody, will be done in a few seconds. */
+static bool is_stuck(const struct change_facts *change)
+{
+    return change->state == CHANGE_UNFINISHED && (!change->is_running || change->detail[0] != '\0');
+}
+
+bool check_change_unfinished(const struct facts *facts, struct finding *f)
+{
+    const struct change_facts *change = &facts->change;
+
+    if (!is_stuck(change))
+        return false;
+    SAY(f->what, "\"%s\" is unfinished. The device may be stopped, and the nodes may have different files.",
+        change->command);
+    SAY(f->evidence, "%s", change->detail);
+    SAY(f->remedy,
+        "Run the same command %son every node that it waits for. Do not start corosync-qdevice by hand.",
+        change->is_running ? "" : "here, and then ");
+    if (!facts->core.quorate && facts->file.value[CONF_DEVICE_HOST][0] != '\0')
+        SAY(f->remedy,
+            " If the missing nodes are dead, keep them off and run quorate join %s to get the vote back.",
+            facts->file.value[CONF_DEVICE_HOST]);
+    return true;
+}
+
+bool check_change(const struct facts *facts, struct finding *f)
+{
+    const struct change_facts *change = &facts->change;
+
+    if (change->state == CHANGE_NONE || is_stuck(change))
+        return false;
+    if (change->state == CHANGE_UNFINISHED) {
+        SAY(f->what, "\"%s\" is changing this node right now.", change->command);
+        SAY(f->remedy, "Wait a minute.");
+    } else if (change->state == CHANGE_WAITING && change->is_running) {
+        SAY(f->what, "\"%s\" is pending on this node. %s", change->command, change->detail);
+        SAY(f->remedy, "Run the same command there, or quorate cancel here.");
+    } else {
+        SAY(f->what, "\"%s\" has not succeeded.", change->command);
+        SAY(f->evidence, "%s",
+            change->state == CHANGE_FAILED ? change->detail
+                                           : "It was killed while it waited, perhaps by a reboot.");
+        SAY(f->remedy, "Run it again on every node, or run quorate cancel here to dismiss this warning.");
+    }
+    return true;
+}
+
+static bool say_reload_refused(const struct core_facts *core, struct finding *f)
+{
+    if (!core->reload_refused)
+        return false;
+    SAY(f->what,
+        "corosync refused to reload corosync.conf on this node, and still uses the previous settings.");
+    SAY(f->evidence, "%s", core->reload_error);
+    SAY(f->remedy,
+        "Correct the file or undo the change; journalctl -u corosync -n 30 shows what corosync objects "
+        "to. Until then, every reload fails in the same way. Afterwards, run corosync-cfgtool -R.");
+    return true;
+}
+
+bool check_file(const struct facts *facts, struct finding *f)
+{
+    struct setting_difference one;
+
+    if (say_reload_refused(&facts->core, f))
+        return true;
+    if (!settings_differ(facts, &one))
+        return false;
+    SAY(f->what, "The running corosync does not use the current corosync.conf of this node.");
+    /* A line that lacks its colon becomes a key that includes a part of the value. */
+    if (redact_is_secret(one.key) || strpbrk(one.key, " =") != NULL)
+        SAY(f->evidence, "%.*s differs.", (int)strcspn(one.key, " ="), one.key);
+    else
+        SAY(f->evidence, "%s is %s in the file, and %s in corosync.", one.key,
+            one.written[0] != '\0' ? one.written : "not set", one.used[0] != '\0' ? one.used : "not set");
+    if (strcmp(one.key, "totem.cluster_name") == 0 || strcmp(one.key, "totem.transport") == 0)
+        SAY(f->remedy,
+            "A reload cannot change this setting, and a node that starts with it cannot join the "
+            "others. Undo the change, or plan an outage: stop corosync on all nodes, then start it.");
+    else if (one.needs_restart)
+        SAY(f->remedy, "corosync reads this setting only when it starts. Undo the change, or restart "
+                       "corosync on one node at a time.");
+    else
+        SAY(f->remedy, "Make sure that all nodes have the same file, then run corosync-cfgtool -R on one of "
+                       "them. If that does not help, the setting needs a restart of corosync.");
+    return true;
+}
+
+/* Only files with a version can be compared. */
+bool check_versions(const struct facts *facts, struct finding *f)
+{
+    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
+
+    for (uint32_t i = 0; own != NULL && own->config_version > 0 && i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+
+        if (!node->is_member || node->config_version == own->config_version || node->config_version == 0)
+            continue;
+        SAY(f->evidence, "%s%s runs with config_version %" PRIu64 ".", f->evidence[0] != '\0' ? " " : "",
+            node->name, node->config_version);
+    }
+    if (f->evidence[0] == '\0')
+        return false;
+    SAY(f->what, "The nodes have different corosync.conf files; this node's has config_version %" PRIu64 ".",
+        own->config_version);
+    SAY(f->remedy, "Copy the newest file to all nodes, then run corosync-cfgtool -R on one of them.");
+    return true;
+}
+
+bool check_encryption(const struct facts *facts, struct finding *f)
+{
+    const struct config_file_facts *conf = &facts->core.running;
+
+    if (!conf->known || facts_is_encrypted(conf))
+        return false;
+    SAY(f->what, "The nodes talk to each other in plain text: anyone on their network can read the traffic "
+                 "and pose as a node. Any user of a node can pose as one too, and take over the cluster.");
+    SAY(f->remedy, "Make a key with corosync-keygen, and copy /etc/corosync/authkey to all nodes. Then plan "
+                   "an outage: stop "
+                   "corosync on all nodes, set transport: knet, crypto_cipher: aes256 and crypto_hash: "
+                   "sha256 in the totem section, "
+                   "and start it again.");
+    return true;
+}
+
+bool check_key_file(const struct facts *facts, struct finding *f)
+{
+    const char *path = facts->file.value[CONF_KEYFILE][0] != '\0' ? facts->file.value[CONF_KEYFILE]
+                                                                  : "/etc/corosync/authkey";
+
+    if (!facts->key_is_public)
+        return false;
+    SAY(f->what, "The cluster's secret key can be read by every user of this machine: %s.", path);
+    SAY(f->remedy, "Run chmod 400 %s. If others use this machine, make a new key.", path);
+    return true;
+}
+
+/* ---- processes ---- */
+
+/* Nothing here is worth restarting a node that the cluster needs. */
+#define AT_NEXT_START                                                                                        \
+    "That takes effect when corosync next starts; ask quorate can-stop before you restart it."
+
+bool check_priority(const struct facts *facts, struct finding *f)
+{
+    if (!facts->without_real_time)
+        return false;
+    SAY(f->what, "corosync runs without real-time priority: on a busy machine it answers late, and the other "
+                 "nodes declare this one dead.");
+    SAY(f->remedy, "If corosync.conf has sched_rr: no, remove it. In a container, allow real-time priority "
+                   "(CAP_SYS_NICE). " AT_NEXT_START);
+    return true;
+}
+
+bool check_memory(const struct facts *facts, struct finding *f)
+{
+    if (!facts->without_locked_memory)
+        return false;
+    SAY(f->what, "corosync's memory is not locked: when this machine swaps, corosync answers late, and the "
+                 "other nodes declare this one dead.");
+    SAY(f->remedy, "Let it lock memory: LimitMEMLOCK=infinity in its systemd unit; in a container, "
+                   "CAP_IPC_LOCK and CAP_SYS_RESOURCE, too. " AT_NEXT_START);
+    return true;
+}

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Checks of the services, of fencing, and of the timeouts that a watchdog limits. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/facts/services.h"
+
+#define SYNC_TIMEOUT_MS 30000 /* quorum.device.sync_timeout, if it is not set */
+#define TOKEN_MS 3000         /* likewise */
+#define TOKEN_COEFFICIENT_MS 650
+
+/* ---- services ---- */
+
+bool check_services_known(const struct facts *facts, struct finding *f)
+{
+    const struct services_report *report = &facts->services;
+
+    if (report->problem[0] == '\0')
+        return false;
+    SAY(f->what, "%s %s", report->problem,
+        report->is_stopped ? "So this node cannot take services."
+                           : "So it is unknown where services run, and whether they can fail over.");
+    if (report->is_stopped)
+        SAY(f->remedy, "Run systemctl start %s.", facts->proxmox.is_here ? "pve-cluster" : "pacemaker");
+    else
+        SAY(f->remedy, "Check that the resource manager answers, and try the probe by hand: see SERVICES in "
+                       "quorate(8).");
+    return true;
+}
+
+bool check_takeover(const struct facts *facts, struct finding *f)
+{
+    for (uint32_t i = 0; facts->core.quorate && i < facts->core.node_count; i++) {
+        char why[sizeof(f->what)] = "";
+
+        if (services_takeover(facts, &facts->core.nodes[i], why, sizeof(why)) != TAKEOVER_NO)
+            continue;
+        SAY(f->what, "If %s failed, %s", facts->core.nodes[i].name, why);
+        SAY(f->remedy, "Make another node available again. Run %s to see the details.",
+            facts->proxmox.is_here ? "ha-manager status" : "crm_mon -1 --include=bans,failcounts");
+        return true;
+    }
+    return false;
+}
+
+bool check_stale(const struct facts *facts, struct finding *f)
+{
+    const struct core_facts *core = &facts->core;
+    bool is_newer[FACTS_NODES_MAX] = {0};
+    char names[FACTS_TEXT_SIZE];
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        is_newer[i] =
+            !core->nodes[i].is_member && fields_has_id(facts->device.cause, "newer", core->nodes[i].id);
+    if (!core->quorate || words_chosen(core, is_newer, "and", names, sizeof(names)) == 0)
+        return false;
+    SAY(f->what, "This node may be stale: %s ran without it, and may have newer data.", names);
+    SAY(f->remedy, "Bring %s back before you change anything. %s", names,
+        facts->proxmox.is_here
+            ? "When the nodes meet, one copy of " PROXMOX " replaces the other, so first save "
+              "/var/lib/pve-cluster/config.db there, with its network unplugged."
+            : "If you cannot, check that replicated data and the configuration are current here.");
+    return true;
+}
+
+/* ---- fencing ---- */
+
+static const char *option_prefix(const struct facts *facts)
+{
+    return facts->services.has_fencing_names ? "fencing" : "stonith";
+}
+
+bool check_fencing(const struct facts *facts, struct finding *f)
+{
+    if (!facts->services.without_fencing)
+        return false;
+    SAY(f->what, "Fencing is disabled in Pacemaker: a node that hangs may still use shared data when its "
+                 "services have been started elsewhere.");
+    SAY(f->remedy,
+        "Set up a fence device (pcs stonith create, crm configure primitive), then the property "
+        "%s-enabled=true.",
+        option_prefix(facts));
+    return true;
+}
+
+bool check_fence_device(const struct facts *facts, struct finding *f)
+{
+    if (!facts->services.lacks_fence_device)
+        return false;
+    SAY(f->what,
+        "Fencing is enabled in Pacemaker, but there is no fence device, so services cannot fail over.");
+    SAY(f->remedy,
+        "Set up a fence device (pcs stonith create, crm configure primitive), or SBD with the property "
+        "%s-watchdog-timeout.",
+        option_prefix(facts));
+    return true;
+}
+
+/* ---- SBD ---- */
+
+/*
+ * These rules are the source of the tables in corosync-qnetd(8) and docs/howto/sbd.md. test_sbd.c compares
+ * the tables with them, and `make soak NAME=kernels` tries every row against a watchdog.
+ */
+
+/* sbd goes on feeding the watchdog until Pacemaker's last healthy report is this old. */
+#define SBD_NOTICE_S 4
+#define SBD_MARGIN_S 3
+
+/* sbd does not trust a quorum device whose sync_timeout is longer than the watchdog timeout. */
+uint32_t sbd_watchdog_s(uint32_t sync_timeout_ms)
+{
+    return sync_timeout_ms / 1000 + 1;
+}
+
+/*
+ * The loser of a partition shows its old quorum for up to sync_timeout if its device hangs. Then sbd has to
+ * notice, and the watchdog has to fire. Pacemaker's own rule, twice the watchdog timeout, is the minimum.
+ */
+uint32_t sbd_fence_wait_s(uint32_t sync_timeout_ms, uint32_t watchdog_s)
+{
+    uint32_t reset_s = sync_timeout_ms / 1000 + (sync_timeout_ms % 1000 != 0) + SBD_NOTICE_S + watchdog_s;
+
+    return reset_s + SBD_MARGIN_S > 2 * watchdog_s ? reset_s + SBD_MARGIN_S : 2 * watchdog_s;
+}
+
+static uint32_t sync_timeout_ms(const struct facts *facts)
+{
+    const char *set = facts->core.running.value[CONF_DEVICE_SYNC_TIMEOUT];
+
+    return set[0] != '\0' ? (uint32_t)strtoul(set, NULL, 10) : SYNC_TIMEOUT_MS;
+}
+
+static bool uses_sbd(const struct facts *facts)
+{
+    return facts->services.watchdog == WATCHDOG_SBD && facts->services.watchdog_s > 0 &&
+           facts_device_is_configured(facts);
+}
+
+/*
+ * An idle ring holds the token for a fifth of its timeout, so the loser may notice a partition that much
+ * later than the winner. The margin covers that for the default token.
+ */
+static uint32_t needed_wait_s(const struct facts *facts, uint32_t watchdog_s, uint32_t token_ms)
+{
+    uint32_t late_s = token_ms > TOKEN_MS ? (token_ms - TOKEN_MS) / 5000 : 0;
+
+    return sbd_fence_wait_s(sync_timeout_ms(facts) + late_s * 1000, watchdog_s);
+}
+
+static void say_sbd_timeouts(const struct facts *facts, uint32_t watchdog_s, uint32_t token_ms,
+                             struct finding *f)
+{
+    const char *file = facts->services.watchdog_file;
+
+    SAY(f->remedy,
+        "Set SBD_WATCHDOG_TIMEOUT=%" PRIu32
+        " in %s on all nodes, and Pacemaker's %s-watchdog-timeout to %" PRIu32
+        ". That takes effect when the cluster is next started.",
+        watchdog_s, file[0] != '\0' ? file : "/etc/default/sbd", option_prefix(facts),
+        needed_wait_s(facts, watchdog_s, token_ms));
+}
+
+bool check_sbd(const struct facts *facts, struct finding *f)
+{
+    uint32_t sync_ms = sync_timeout_ms(facts), watchdog_s = sbd_watchdog_s(sync_ms);
+
+    if (!uses_sbd(facts) || facts->services.watchdog_s >= watchdog_s)
+        return false;
+    SAY(f->what,
+        "SBD's watchdog may reset this node while corosync still waits for the arbiter: that takes up to "
+        "%" PRIu32 " ms, and the watchdog fires after %" PRIu32 " s.",
+        sync_ms, facts->services.watchdog_s);
+    say_sbd_timeouts(facts, watchdog_s, facts->core.ring.token_ms, f);
+    SAY(f->remedy, " corosync-qnetd(8), section SBD, has shorter times that fit together.");
+    return true;
+}
+
+bool check_sbd_fence_wait(const struct facts *facts, struct finding *f)
+{
+    uint32_t needed_s = needed_wait_s(facts, facts->services.watchdog_s, facts->core.ring.token_ms);
+    /* A negative value tells Pacemaker to take twice the watchdog timeout. */
+    uint32_t set_s = facts->services.fence_wait_s < 0 ? 2 * facts->services.watchdog_s
+                                                      : (uint32_t)facts->services.fence_wait_s;
+
+    if (!uses_sbd(facts) || set_s == 0 || set_s >= needed_s)
+        return false;
+    SAY(f->what,
+        "After a network partition, Pacemaker may start services before SBD has reset the other node.");
+    SAY(f->evidence, "It waits %" PRIu32 " s for that reset, and should wait %" PRIu32 " s.", set_s,
+        needed_s);
+    SAY(f->remedy, "Run crm_attribute -n %s-watchdog-timeout -v %" PRIu32 ".", option_prefix(facts),
+        needed_s);
+    return true;
+}
+
+/* ---- Proxmox VE ---- */
+
+/*
+ * HA feeds its watchdog only while it can write to /etc/pve, which blocks while a ring forms and waits for
+ * the arbiter. It last did so up to one round of 10 s before the failure, and needs a moment afterwards.
+ */
+#define PROXMOX_USABLE_MS 45000
+#define PROXMOX_VOTE_MS 15000      /* enough for the vote of a dead node's upstream device to expire */
+#define PROXMOX_TOKEN_MS_MAX 13000 /* with the default consensus, this leaves that much */
+
+bool check_ha_watchdog(const struct facts *facts, struct finding *f)
+{
+    uint64_t ring_ms = (uint64_t)facts->core.ring.token_ms + facts->core.ring.consensus_ms;
+    uint32_t vote_ms = facts_device_is_configured(facts) ? sync_timeout_ms(facts) : 0;
+
+    if (facts->services.watchdog != WATCHDOG_PROXMOX || ring_ms + vote_ms <= PROXMOX_USABLE_MS)
+        return false;
+    SAY(f->what,
+        "After one node has failed, HA's watchdog may reset the others too, before they have quorum again.");
+    SAY(f->evidence,
+        "A new ring takes %" PRIu64 " s, the arbiter's vote up to %" PRIu32 " s, and HA can wait about %d s.",
+        ring_ms / 1000, vote_ms / 1000, PROXMOX_USABLE_MS / 1000);
+    if (ring_ms + PROXMOX_VOTE_MS > PROXMOX_USABLE_MS)
+        SAY(f->remedy,
+            "Set token: %d or less and token_coefficient: 0 in the totem section of corosync.conf, and "
+            "remove consensus.",
+            PROXMOX_TOKEN_MS_MAX);
+    else
+        SAY(f->remedy, "Set sync_timeout: %" PRIu64 " in quorum.device in corosync.conf.",
+            (PROXMOX_USABLE_MS - ring_ms) / 1000 * 1000);
+    return true;
+}
+
+/* ---- advice about the token ---- */
+
+void say_longer_token(const struct facts *facts, uint32_t token_ms, struct finding *f)
+{
+    const struct services_report *report = &facts->services;
+    /* While the probe fails, HA may be in use. */
+    bool has_ha =
+        report->watchdog == WATCHDOG_PROXMOX || (facts->proxmox.is_here && report->problem[0] != '\0');
+    uint32_t count = facts_count_configured(&facts->core);
+    uint64_t effective_ms = (uint64_t)token_ms + (count > 2 ? count - 2 : 0) * TOKEN_COEFFICIENT_MS;
+    uint32_t watchdog_s = token_ms / 1000 + 1;
+
+    if (has_ha && effective_ms > PROXMOX_TOKEN_MS_MAX) {
+        SAY(f->remedy,
+            "Do not raise the token timeout above %d ms: after one crash, HA's watchdog could then reset the "
+            "other nodes too.",
+            PROXMOX_TOKEN_MS_MAX);
+        return;
+    }
+    SAY(f->remedy,
+        "If you cannot, set token: %" PRIu32
+        " in the totem section of corosync.conf on all nodes, and run corosync-cfgtool -R.",
+        token_ms);
+    if (has_ha && facts_device_is_configured(facts) &&
+        effective_ms * 11 / 5 + sync_timeout_ms(facts) > PROXMOX_USABLE_MS)
+        SAY(f->remedy, " For HA's watchdog, also set sync_timeout: %d in quorum.device.", PROXMOX_VOTE_MS);
+    if (report->watchdog == WATCHDOG_SBD && report->watchdog_s < watchdog_s) {
+        SAY(f->remedy, " SBD has to wait as long, so change it first. ");
+        say_sbd_timeouts(facts, watchdog_s, token_ms, f);
+    }
+}

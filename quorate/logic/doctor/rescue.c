@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/doctor/rescue.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "common/base/text.h"
+#include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/facts/words.h"
+
+static bool is_missing(const struct node_facts *node)
+{
+    return node->is_configured && !node->is_member;
+}
+
+void rescue_add_command(const struct facts *facts, char *text, size_t size)
+{
+    uint32_t awaited = fields_number(facts->device.cause, "peers");
+
+    words_add(text, size, "quorate confirm-off");
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+
+        if (!is_missing(node))
+            continue;
+        if (strchr(node->name, ' ') == NULL)
+            words_add(text, size, " %s", node->name);
+        else
+            words_add(text, size, " %" PRIu32, node->id);
+        if (node->id == awaited)
+            awaited = 0;
+    }
+    if (awaited != 0) /* it has been removed from the node list */
+        words_add(text, size, " %" PRIu32, awaited);
+}
+
+static bool is_heard(const struct node_facts *node)
+{
+    for (size_t i = 0; i < FACTS_LINKS_MAX; i++)
+        if (node->links[i].known && (node->links[i].up || node->links[i].is_half_deaf))
+            return true;
+    return false;
+}
+
+/* False after a refusal. */
+static bool add_node(const struct facts *facts, const char *word, bool is_last, bool *named,
+                     struct rescue *rescue)
+{
+    const struct node_facts *node = facts_find_node(&facts->core, word);
+    uint64_t id = node != NULL ? node->id : 0;
+
+    if (node == NULL && !(text_parse_number(word, 1, UINT32_MAX, &id) &&
+                          fields_has_id(facts->device.cause, "peers", (uint32_t)id)))
+        SAY(rescue->text, "This cluster has no node \"%s\". Run quorate to list its nodes.", word);
+    else if (node != NULL && id == facts->core.own_id)
+        SAY(rescue->text, "%s is this node. Name the nodes that are off.", node->name);
+    else if (node != NULL && node->is_member)
+        SAY(rescue->text, "%s is not off: it is a member of the ring.", node->name);
+    else if (node != NULL && is_heard(node))
+        SAY(rescue->text, "%s is not off: its packets still reach this node.", node->name);
+    else if (facts->device.connected && fields_has_id(facts->device.sees, "connected", (uint32_t)id))
+        SAY(rescue->text, "%s is not off: the arbiter is in contact with it.",
+            node != NULL ? node->name : word);
+    if (rescue->text[0] != '\0')
+        return false;
+    if (node != NULL)
+        named[node - facts->core.nodes] = true;
+    SAY(rescue->ids, " %" PRIu64, id);
+    SAY(rescue->names, "%s%s%s",
+        rescue->count == 0 ? ""
+        : is_last          ? " and "
+                           : ", ",
+        node != NULL ? "" : "node ", node != NULL ? node->name : word);
+    rescue->count++;
+    return true;
+}
+
+static bool all_missing_are_named(const struct core_facts *core, const bool *named)
+{
+    for (uint32_t i = 0; i < core->node_count; i++)
+        if (is_missing(&core->nodes[i]) && !named[i])
+            return false;
+    return true;
+}
+
+/* With a device configured, corosync ignores a lower number of expected votes. More votes for a node work. */
+static void say_steps(const struct core_facts *core, uint32_t member_votes, struct rescue *rescue)
+{
+    const struct node_facts *own = facts_node(core, core->own_id);
+
+    SAY(rescue->text, "\n\nOnly if you have seen for yourself that %s %s off, run on this node alone:\n",
+        rescue->names, rescue->count == 1 ? "is" : "are");
+    if (core->waits_for_all)
+        SAY(rescue->text, "    corosync-cmapctl -s quorum.cancel_wait_for_all u8 1\n");
+    SAY(rescue->text,
+        "    corosync-quorumtool -v %" PRIu32 "\n"
+        "A reload of corosync.conf undoes that. Keep the other nodes off until they can reach this one, or "
+        "there will be split brain. As soon as more than half of the nodes are back, run:\n"
+        "    corosync-quorumtool -v %" PRIu32 "\n"
+        "    corosync-quorumtool -e %" PRIu32,
+        own->votes + core->quorum - member_votes, own->votes, core->expected_votes);
+}
+
+/* The arbiter's vote is out of reach, or would not be enough. */
+static void plan_emergency(const struct facts *facts, uint32_t member_votes, struct rescue *rescue)
+{
+    const struct core_facts *core = &facts->core;
+
+    rescue->way = RESCUE_BY_HAND;
+    if (core->device_votes == 0) {
+        SAY(rescue->text, "This cluster has no arbiter.");
+    } else if (member_votes + core->device_votes < core->quorum) {
+        SAY(rescue->text,
+            "Even with the arbiter's vote, this node would have only %" PRIu32 " of the %" PRIu32
+            " votes that it needs.",
+            member_votes + core->device_votes, core->quorum);
+    } else if (facts->device.cause[0] == '\0') {
+        SAY(rescue->text,
+            "Quorate's corosync-qdevice does not run on this node. If you can, start it and try again.");
+    } else {
+        rescue->way = RESCUE_FORCE;
+        SAY(rescue->text,
+            "The arbiter cannot be reached either. This node can force quorum, but nothing then prevents "
+            "split "
+            "brain: keep %s off until %s can reach this node. The forced quorum ends when the arbiter or "
+            "another node returns, or when corosync or corosync-qdevice restarts.",
+            rescue->names, rescue->count == 1 ? "it" : "they");
+        if (member_votes > facts_node(core, core->own_id)->votes)
+            SAY(rescue->text, " Run this command on each of the running nodes.");
+        return;
+    }
+    say_steps(core, member_votes, rescue);
+}
+
+void rescue_plan(const struct facts *facts, const char *const *words, struct rescue *rescue)
+{
+    const struct core_facts *core = &facts->core;
+    const struct device_facts *device = &facts->device;
+    bool named[FACTS_NODES_MAX] = {false};
+    uint32_t member_votes = 0;
+    bool can_suffice;
+
+    *rescue = (struct rescue){.way = RESCUE_REFUSED};
+    for (; *words != NULL; words++)
+        if (!add_node(facts, *words, words[1] == NULL, named, rescue))
+            return;
+    for (uint32_t i = 0; i < core->node_count; i++)
+        member_votes += core->nodes[i].is_member ? core->nodes[i].votes : 0;
+    can_suffice = member_votes + core->device_votes >= core->quorum;
+    if (device->connected && can_suffice && device->cause[0] != '\0') {
+        rescue->way = RESCUE_CONFIRM;
+    } else if (device->connected && can_suffice) {
+        SAY(rescue->text,
+            "This node runs upstream's device. On the arbiter, run corosync-qnetd-tool -c %s --confirm-off "
+            "ID for each of these IDs:%s.",
+            core->running.value[CONF_CLUSTER_NAME], rescue->ids);
+    } else if (member_votes >= core->quorum || facts_vote_lasts_s(device) == WIRE_FOREVER_S) {
+        SAY(rescue->text, "This node has the votes that it needs, and there is no arbiter to tell.");
+    } else if (!all_missing_are_named(core, named)) {
+        SAY(rescue->text, "Other nodes are missing too. If all of them are off, run ");
+        rescue_add_command(facts, rescue->text, sizeof(rescue->text));
+        SAY(rescue->text, ".");
+    } else {
+        plan_emergency(facts, member_votes, rescue);
+    }
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What `quorate confirm-off` can do for this node, given the nodes that an administrator says are off. Pure.
+ */
+#ifndef QUORATE_QUORATE_RESCUE_H
+#define QUORATE_QUORATE_RESCUE_H
+
+#include "quorate/logic/facts/facts.h"
+
+enum rescue_way {
+    RESCUE_REFUSED, /* `text` says why */
+    RESCUE_BY_HAND, /* the device cannot give this node quorum: `text` has the steps */
+    RESCUE_CONFIRM, /* tell the device, which tells the arbiter */
+    RESCUE_FORCE    /* there is no arbiter either, so the vote must be forced: `text` is the warning */
+};
+
+struct rescue {
+    enum rescue_way way;
+    char ids[FACTS_WHY_SIZE];   /* each follows a space */
+    char names[FACTS_WHY_SIZE]; /* "n3 and n4" */
+    uint32_t count;
+    char text[2 * FACTS_WHY_SIZE]; /* may have several lines */
+};
+
+/* `words` are names or IDs, and end with NULL. Corosync must have answered. */
+void rescue_plan(const struct facts *facts, const char *const *words, struct rescue *rescue);
+
+/* Appends "quorate confirm-off n3 n4", with all the nodes that this one may be waiting for. */
+void rescue_add_command(const struct facts *facts, char *text, size_t size);
+
+#endif

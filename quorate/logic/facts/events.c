@@ -1,0 +1,548 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/facts/events.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/array.h"
+#include "common/base/conf_reader.h"
+#include "common/base/printable.h"
+#include "quorate/logic/facts/served.h"
+#include "quorate/logic/facts/words.h"
+
+#define DAY_S 86400
+#define CERTIFICATE_DAYS 30
+#define TIME_MAX_MS INT64_C(253402300799000) /* the end of the year 9999 */
+#define NAMED_MAX 3
+
+/* The vote and quorum are logged by different processes, so one change can appear in either order. */
+#define SAME_CHANGE_MS 1000
+#define LONGEST_LEASE_MS 15000 /* apart from an extended one */
+
+/* ---- the list ---- */
+
+const struct event *events_get(const struct history *history, uint64_t number)
+{
+    return number < history->count && history->count - number <= EVENTS_MAX
+               ? &history->ring[number % EVENTS_MAX]
+               : NULL;
+}
+
+uint64_t events_first_of_day(const struct history *history, int64_t now_s)
+{
+    uint64_t number = history->count > EVENTS_MAX ? history->count - EVENTS_MAX : 0;
+
+    /* From the oldest, because a machine without a clock boots in the past. */
+    while (number < history->count && events_get(history, number)->time_ms / 1000 <= now_s - DAY_S)
+        number++;
+    return number;
+}
+
+int64_t events_known_since_ms(const struct history *history)
+{
+    const struct event *oldest = events_get(history, history->count - EVENTS_MAX);
+
+    if (!history->is_recorded)
+        return 0;
+    return oldest != NULL && oldest->time_ms > history->since_ms ? oldest->time_ms : history->since_ms;
+}
+
+__attribute__((format(printf, 5, 6))) static struct event *
+add(struct history *history, int64_t time_ms, const char *name, const char *node, const char *format, ...)
+{
+    struct event *event = &history->ring[history->count++ % EVENTS_MAX];
+    va_list args;
+
+    *event = (struct event){.time_ms = time_ms};
+    snprintf(event->name, sizeof(event->name), "%s", name);
+    snprintf(event->node, sizeof(event->node), "%s", node);
+    va_start(args, format);
+    vsnprintf(event->text, sizeof(event->text), format, args);
+    va_end(args);
+    return event;
+}
+
+/* NULL: it was never lost, or too many events ago. */
+static struct event *latest_loss(struct history *history, const struct possession *possession)
+{
+    return events_get(history, possession->loss - 1) != NULL
+               ? &history->ring[(possession->loss - 1) % EVENTS_MAX]
+               : NULL;
+}
+
+static bool is_same_change(const struct event *event, int64_t time_ms)
+{
+    return event != NULL && llabs(time_ms - event->time_ms) <= SAME_CHANGE_MS;
+}
+
+/* ---- names ---- */
+
+void events_name_nodes(struct history *history, const struct core_facts *core)
+{
+    history->core = *core;
+}
+
+void events_name_nodes_by_conf(struct history *history, const char *text, size_t size, const char *host)
+{
+    struct core_facts *core = &history->core;
+    struct node_facts node = {.is_configured = true};
+    size_t length = strcspn(host, ".");
+    struct conf_reader reader;
+    enum conf_event event;
+
+    conf_reader_init(&reader, text, size);
+    while ((event = conf_reader_next(&reader)) != CONF_EVENT_END_OF_TEXT &&
+           core->node_count < FACTS_NODES_MAX) {
+        if (event == CONF_EVENT_KEY && strcmp(reader.name, "nodeid") == 0)
+            node.id = (uint32_t)strtoul(reader.value, NULL, 10);
+        if (event == CONF_EVENT_KEY && (strcmp(reader.name, "name") == 0 ||
+                                        (strcmp(reader.name, "ring0_addr") == 0 && node.name[0] == '\0')))
+            printable_text(reader.value, strlen(reader.value), node.name, sizeof(node.name));
+        if (event != CONF_EVENT_END)
+            continue;
+        if (node.id != 0 && node.name[0] != '\0')
+            core->nodes[core->node_count++] = node;
+        if (strcspn(node.name, ".") == length && strncmp(node.name, host, length) == 0)
+            core->own_id = node.id;
+        node = (struct node_facts){.is_configured = true};
+    }
+}
+
+static const char *own_name(const struct history *history)
+{
+    const struct node_facts *own = facts_node(&history->core, history->core.own_id);
+
+    return own != NULL ? own->name : "This node";
+}
+
+static bool contains(const uint32_t *ids, uint32_t count, uint32_t id)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (ids[i] == id)
+            return true;
+    }
+    return false;
+}
+
+/* ---- causes ---- */
+
+/* The device's cause (qdevice/logic/cause.c) as a sentence about the past. */
+static void explain_vote(const char *why, char cause[EVENTS_CAUSE_SIZE])
+{
+    static const struct {
+        const char *key, *value, *sentence;
+    } reasons[] = {
+        {"vote", "stopped", "corosync-qdevice was stopped on this node."},
+        {"vote", "promised", "This node had promised the vote to the other node."},
+        {"vote", "promised_to_member", "This node had promised the vote to the other node."},
+        {"vote", "promised_earlier", "This node had promised the vote to another node."},
+        {"vote", "withheld", "The other node might still have held the vote under an extended lease."},
+        {"vote", "corosync_hung", "corosync did not answer on this node."},
+        {"vote", "undecided", "The arbiter did not decide before the vote's lease ended."},
+        {"vote", "not_registered", "corosync had dropped the device's registration."},
+        {"vote", "zero_votes", "corosync gave the device no votes."},
+        {"vote", "denied", "The arbiter did not accept this node's connection."},
+        {"obstacle", "network", "The arbiter did not answer."},
+        {"obstacle", "port", "corosync-qnetd was not running, or its port was closed."},
+        {"vote", "unreachable", "The connection to the arbiter was lost."},
+        {"rule", "lowest_id", "The cluster was split, and the tie-breaker favoured the other side."},
+        {"rule", "highest_id", "The cluster was split, and the tie-breaker favoured the other side."},
+        {"rule", "named_node", "The cluster was split, and the tie-breaker favoured the other side."},
+        {"rule", "score",
+         "The cluster was split, and the other side scored higher in connected nodes and heuristics."},
+        {"vote", "refused", "The arbiter decided against this node's partition."},
+    };
+
+    for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
+        if (fields_is(why, reasons[i].key, reasons[i].value)) {
+            snprintf(cause, EVENTS_CAUSE_SIZE, "%s", reasons[i].sentence);
+            return;
+        }
+    }
+    snprintf(cause, EVENTS_CAUSE_SIZE, "The device's status was \"%.512s\".", why);
+    printable_disarm(cause, strlen(cause), false);
+}
+
+static void say_who_was_missing(const struct history *history, char cause[EVENTS_CAUSE_SIZE])
+{
+    const char *names[NAMED_MAX];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; history->member_count > 0 && i < history->core.node_count; i++) {
+        const struct node_facts *node = &history->core.nodes[i];
+
+        if (node->is_configured && !contains(history->members, history->member_count, node->id) &&
+            count++ < NAMED_MAX)
+            names[count - 1] = node->name;
+    }
+    if (count > NAMED_MAX) {
+        words_add(cause, EVENTS_CAUSE_SIZE, "%" PRIu32 " nodes were missing.", count);
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        words_add(cause, EVENTS_CAUSE_SIZE, "%s%s", i == 0 ? "" : i + 1 == count ? " and " : ", ", names[i]);
+    if (count > 0)
+        words_add(cause, EVENTS_CAUSE_SIZE, count == 1 ? " was missing." : " were missing.");
+}
+
+/* Names the votes that were lacking. */
+static void explain_quorum(struct history *history, struct event *loss)
+{
+    bool lacked_vote = history->vote.state == POSSESSION_LACKING ||
+                       is_same_change(latest_loss(history, &history->vote), loss->time_ms);
+
+    loss->cause[0] = '\0';
+    say_who_was_missing(history, loss->cause);
+    if (lacked_vote)
+        words_add(loss->cause, sizeof(loss->cause), "%s%s", loss->cause[0] != '\0' ? " " : "",
+                  history->vote_cause[0] != '\0' ? history->vote_cause
+                                                 : "This node did not have the arbiter's vote.");
+}
+
+/* ---- lines of the event log ---- */
+
+/* " after 98 ms", or "" if the loss is not known. */
+static void say_how_long(const struct event *loss, int64_t time_ms, char text[48])
+{
+    int64_t ms = loss != NULL ? time_ms - loss->time_ms : -1;
+
+    if (ms < 0)
+        text[0] = '\0';
+    else if (ms < 2000)
+        snprintf(text, 48, " after %" PRId64 " ms", ms);
+    else if (ms < 120000)
+        snprintf(text, 48, " after %" PRId64 " s", ms / 1000);
+    else
+        snprintf(text, 48, " after %" PRId64 " minutes", ms / 60000);
+}
+
+static void add_member_event(struct history *history, int64_t time_ms, uint32_t id, bool joined)
+{
+    const struct node_facts *node = facts_node(&history->core, id);
+    char number[32];
+    const char *name = node != NULL ? node->name : number;
+
+    snprintf(number, sizeof(number), "node %" PRIu32, id);
+    add(history, time_ms, joined ? "node_joined" : "node_left", name, "%s %s the cluster.", name,
+        joined ? "joined" : "left");
+}
+
+static void read_members(struct history *history, int64_t time_ms, const char *text)
+{
+    uint32_t ids[FACTS_NODES_MAX], count = 0;
+
+    for (char *end; count < FACTS_NODES_MAX; text = end) {
+        ids[count] = (uint32_t)strtoul(text, &end, 10);
+        if (end == text)
+            break;
+        count++;
+    }
+    if (count == 0)
+        return;
+    for (uint32_t i = 0; i < history->member_count; i++) {
+        if (!contains(ids, count, history->members[i]))
+            add_member_event(history, time_ms, history->members[i], false);
+    }
+    for (uint32_t i = 0; history->member_count > 0 && i < count; i++) {
+        if (!contains(history->members, history->member_count, ids[i]))
+            add_member_event(history, time_ms, ids[i], true);
+    }
+    memcpy(history->members, ids, count * sizeof(ids[0]));
+    history->member_count = count;
+}
+
+/* Returns the event if quorum was lost. */
+static struct event *read_quorum(struct history *history, int64_t time_ms, bool quorate)
+{
+    const char *name = own_name(history);
+    struct event *loss = NULL;
+    char after[48];
+
+    if (quorate && history->quorum.state == POSSESSION_LACKING) {
+        say_how_long(history->after_gap ? NULL : latest_loss(history, &history->quorum), time_ms, after);
+        add(history, time_ms, "quorum_regained", name, "%s %s quorum%s.", name,
+            history->quorum.loss != 0 ? "regained" : "gained", after);
+    } else if (!quorate && history->quorum.state == POSSESSION_HELD) {
+        loss = add(history, time_ms, "quorum_lost", name, "%s lost quorum%s.", name,
+                   history->after_gap ? " at some time before this, while nothing was recording" : "");
+        history->quorum.loss = history->count;
+        history->lost_in_gap = history->after_gap;
+        loss->is_planned = history->after_gap && history->device_was_stopped;
+        if (!history->lost_in_gap)
+            explain_quorum(history, loss);
+        else if (history->vote.state == POSSESSION_LACKING) /* only what was seen before the gap is known */
+            memcpy(loss->cause, history->vote_cause, sizeof(loss->cause));
+    }
+    history->quorum.state = quorate ? POSSESSION_HELD : POSSESSION_LACKING;
+    history->after_gap = false;
+    return loss;
+}
+
+/* The recorder may log the loss first; the device's line then adds the cause. */
+static void read_vote_lost(struct history *history, int64_t time_ms, const char *why)
+{
+    const char *name = own_name(history);
+    struct event *loss, *quorum_loss;
+    bool arbiter_was_stopped =
+        fields_is(why, "vote", "unreachable") && llabs(time_ms - history->closed_ms) < LONGEST_LEASE_MS;
+
+    if (history->vote.state == POSSESSION_HELD) {
+        add(history, time_ms, "vote_lost", name, "%s lost the arbiter's vote.", name);
+        history->vote.loss = history->count;
+    }
+    if (history->vote.state != POSSESSION_LACKING)
+        history->vote_cause[0] = '\0';
+    history->vote.state = POSSESSION_LACKING;
+    if (why[0] != '\0') {
+        explain_vote(why, history->vote_cause);
+        history->device_was_stopped = fields_is(why, "vote", "stopped");
+    }
+    if (arbiter_was_stopped)
+        snprintf(history->vote_cause, sizeof(history->vote_cause), "The arbiter was stopped.");
+    loss = latest_loss(history, &history->vote);
+    if (is_same_change(loss, time_ms) && loss->cause[0] == '\0') {
+        memcpy(loss->cause, history->vote_cause, sizeof(loss->cause));
+        loss->is_planned = history->device_was_stopped || arbiter_was_stopped;
+    }
+    quorum_loss = latest_loss(history, &history->quorum);
+    if (is_same_change(quorum_loss, time_ms) && history->quorum.state == POSSESSION_LACKING &&
+        history->member_count > 0 && !history->lost_in_gap)
+        explain_quorum(history, quorum_loss);
+}
+
+static void read_vote_granted(struct history *history, int64_t time_ms)
+{
+    const char *name = own_name(history);
+    char after[48];
+
+    if (history->vote.state == POSSESSION_LACKING) {
+        say_how_long(latest_loss(history, &history->vote), time_ms, after);
+        add(history, time_ms, "vote_granted", name, "%s got the arbiter's vote%s%s.", name,
+            history->vote.loss != 0 ? " back" : "", after);
+    }
+    history->vote.state = POSSESSION_HELD;
+    history->device_was_stopped = false;
+    history->closed_ms = 0;
+}
+
+/*
+ * The last node loses quorum when its device is stopped. That is an outage if corosync goes on, but is part
+ * of the plan if a shutdown follows.
+ */
+static void excuse_shutdown(struct history *history)
+{
+    struct event *loss = latest_loss(history, &history->quorum), *vote = latest_loss(history, &history->vote);
+
+    if (history->quorum.state == POSSESSION_LACKING && history->device_was_stopped && vote != NULL &&
+        vote->is_planned && is_same_change(loss, vote->time_ms))
+        loss->is_planned = true;
+}
+
+static void read_exited(struct history *history)
+{
+    struct event *loss = latest_loss(history, &history->quorum);
+
+    if (loss == NULL || !history->lost_with_corosync)
+        return;
+    loss->is_planned = true;
+    snprintf(loss->cause, sizeof(loss->cause), "corosync was stopped on this node.");
+}
+
+static void read_stopped(struct history *history, int64_t time_ms)
+{
+    struct event *loss = read_quorum(history, time_ms, false);
+
+    if (loss != NULL)
+        snprintf(loss->cause, sizeof(loss->cause), "corosync was stopped, or crashed, on this node.");
+    history->lost_with_corosync = loss != NULL;
+    excuse_shutdown(history);
+    history->vote.state = POSSESSION_UNKNOWN;
+    history->member_count = 0;
+}
+
+/* What follows these words; NULL: the text does not start with them. */
+static const char *after_words(const char *text, const char *words)
+{
+    size_t length = strlen(words);
+
+    return strncmp(text, words, length) == 0 ? text + length + strspn(text + length, " ") : NULL;
+}
+
+void events_read_line(struct history *history, const char *line)
+{
+    const char *rest;
+    char *text;
+    int64_t time_ms = strtoll(line, &text, 10);
+
+    if (time_ms <= 0 || time_ms > TIME_MAX_MS || *text++ != ' ')
+        return;
+    if (history->since_ms == 0)
+        history->since_ms = time_ms;
+    history->has_ended = strcmp(text, "end") == 0;
+    if (strcmp(text, "begin") == 0) {
+        history->since_ms = time_ms;
+        history->after_gap = true;
+        history->member_count = 0;
+    } else if (strcmp(text, "quorum 0") == 0 || strcmp(text, "quorum 1") == 0) {
+        (void)read_quorum(history, time_ms, strcmp(text, "quorum 1") == 0);
+    } else if (strcmp(text, "stopped") == 0) {
+        read_stopped(history, time_ms);
+    } else if (strcmp(text, "closed") == 0) {
+        history->closed_ms = time_ms;
+    } else if (strcmp(text, "exited") == 0) {
+        read_exited(history);
+    } else if ((rest = after_words(text, "members")) != NULL) {
+        read_members(history, time_ms, rest);
+    } else if ((rest = after_words(text, "vote 0")) != NULL) {
+        read_vote_lost(history, time_ms, rest);
+    } else if (after_words(text, "vote 1") != NULL) {
+        read_vote_granted(history, time_ms);
+    }
+}
+
+/* ---- earlier boots ---- */
+
+static void explain_reset(struct history *history, char cause[EVENTS_CAUSE_SIZE])
+{
+    const struct event *loss = latest_loss(history, &history->quorum);
+    char time[EVENTS_TIME_SIZE], missing[EVENTS_CAUSE_SIZE] = "";
+
+    if (history->quorum.state == POSSESSION_LACKING && loss != NULL) {
+        history->time_text(loss->time_ms, time);
+        words_add(cause, EVENTS_CAUSE_SIZE, "It had lost quorum at %.8s.", time + strlen("2026-12-31T"));
+        words_add_unsaid(cause, EVENTS_CAUSE_SIZE, loss->cause, "");
+        return;
+    }
+    words_add(cause, EVENTS_CAUSE_SIZE, "By its last record it %s quorum.",
+              history->quorum.state == POSSESSION_HELD ? "still had" : "had no");
+    say_who_was_missing(history, missing);
+    words_add_unsaid(cause, EVENTS_CAUSE_SIZE, missing, "");
+    if (history->vote.state == POSSESSION_LACKING)
+        words_add_unsaid(cause, EVENTS_CAUSE_SIZE, history->vote_cause, "");
+}
+
+static void note_boot(struct history *history, int64_t time_ms)
+{
+    const char *name = own_name(history);
+
+    if (history->has_ended) {
+        excuse_shutdown(history);
+        add(history, time_ms, "node_rebooted", name, "%s was rebooted.", name);
+    } else {
+        explain_reset(history, add(history, time_ms, "node_reset", name,
+                                   "%s started after it was fenced, crashed or lost power.", name)
+                                   ->cause);
+    }
+    history->quorum = history->vote = (struct possession){0};
+    history->member_count = 0;
+    history->device_was_stopped = false;
+}
+
+void events_read_saved(struct history *history, const char *text, size_t size, int64_t boot_ms,
+                       int64_t started_ms)
+{
+    int64_t current = 0;
+
+    for (const char *at = text, *end; (end = memchr(at, '\n', size - (size_t)(at - text))) != NULL;
+         at = end + 1) {
+        char line[EVENTS_LINE_SIZE], *rest;
+        int64_t boot, time_ms;
+
+        snprintf(line, sizeof(line), "%.*s", (int)(end - at), at);
+        boot = strtoll(line, &rest, 10);
+        if (boot <= 0 || boot > TIME_MAX_MS || boot == boot_ms || *rest++ != ' ')
+            continue;
+        if (current != 0 && boot != current)
+            note_boot(history, boot);
+        current = boot;
+        time_ms = strtoll(rest, NULL, 10);
+        if (time_ms > started_ms && time_ms <= TIME_MAX_MS) /* a container has its host's uptime */
+            started_ms = time_ms;
+        events_read_line(history, rest);
+    }
+    if (current != 0)
+        note_boot(history, boot_ms != 0 ? boot_ms : started_ms);
+}
+
+/* ---- links and certificates ---- */
+
+static void compare_links(struct history *history, const struct node_facts *node, int64_t now_ms)
+{
+    const struct node_facts *former = facts_node(&history->core, node->id);
+
+    for (int i = 0; former != NULL && i < FACTS_LINKS_MAX; i++) {
+        const struct link_facts *link = &node->links[i], *was = &former->links[i];
+        bool went_down = was->up && (!link->up || link->down_count > was->down_count);
+
+        if (!was->known || !link->known)
+            continue;
+        /* The count also shows an outage that began and ended between two looks. */
+        if (went_down)
+            add(history, now_ms, "link_down", node->name, "Link %d to %s (%s) is down.", i, node->name,
+                link->address);
+        if (link->up && (went_down || !was->up))
+            add(history, now_ms, "link_up", node->name, "Link %d to %s (%s) is up again.", i, node->name,
+                link->address);
+    }
+}
+
+static void look_at_certificate(struct history *history, const struct facts *facts, int64_t now_ms)
+{
+    const struct certificate_facts *certificate = &facts->certificate;
+    int64_t days = (certificate->not_after - facts->now) / DAY_S;
+    char when[48] = "has expired";
+
+    if (!certificate->known || !facts_device_is_configured(facts) ||
+        certificate->not_after == history->certificate_told ||
+        certificate->not_after - facts->now > CERTIFICATE_DAYS * DAY_S)
+        return;
+    history->certificate_told = certificate->not_after;
+    if (days > 0)
+        snprintf(when, sizeof(when), "expires in %" PRId64 " day%s", days, words_plural((uint64_t)days));
+    else if (certificate->not_after > facts->now)
+        snprintf(when, sizeof(when), "expires within a day");
+    add(history, now_ms, "certificate_expires", own_name(history),
+        "This node's certificate for the arbiter %s. Run quorate doctor.", when);
+}
+
+void events_compare(struct history *history, const struct facts *facts, int64_t now_ms)
+{
+    if (facts->core.state == SOURCE_ANSWERS) {
+        for (uint32_t i = 0; i < facts->core.node_count; i++)
+            compare_links(history, &facts->core.nodes[i], now_ms);
+        history->core = facts->core;
+    }
+    look_at_certificate(history, facts, now_ms);
+}
+
+/* ---- the arbiter on this host ---- */
+
+void events_compare_arbiter(struct history *history, const struct arbiter_facts *before,
+                            const struct facts *facts, int64_t now_ms)
+{
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+
+    if (before->state == SOURCE_ANSWERS && arbiter->state == SOURCE_ABSENT)
+        add(history, now_ms, "arbiter_stopped", facts->host, "The arbiter stopped.");
+    if (before->state == SOURCE_ABSENT && arbiter->state == SOURCE_ANSWERS)
+        add(history, now_ms, "arbiter_started", facts->host, "The arbiter started.");
+    /* The worst come last, so that they remain if there are more than EVENTS_MAX. */
+    for (uint32_t i = arbiter->cluster_count; i-- > 0;) {
+        const struct cluster_facts *cluster = &arbiter->clusters[i];
+        char name[32], text[FACTS_WHY_SIZE];
+
+        if (served_was_same(before, cluster))
+            continue;
+        text[0] = '\0';
+        snprintf(name, sizeof(name), "cluster_%s", served_state_names[cluster->state]);
+        if (cluster->state == CLUSTER_VANISHED)
+            words_add(text, sizeof(text), "%s: no node is connected.", cluster->name);
+        else
+            served_describe(cluster, text, sizeof(text));
+        served_explain(cluster, add(history, now_ms, name, cluster->name, "%s", text)->cause,
+                       EVENTS_CAUSE_SIZE);
+    }
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What has happened on this node, for hooks, quorate watch, the page and the doctor. Pure.
+ *
+ * Changes of quorum, members and the arbiter's vote come from the lines of the event log
+ * (common/os/event_log.h), so none is missed, however brief. Corosync does not notify votequorum's clients
+ * of links; they, certificates and the clusters of an arbiter are found by comparing one look at the
+ * host with the next.
+ */
+#ifndef QUORATE_QUORATE_EVENTS_H
+#define QUORATE_QUORATE_EVENTS_H
+
+#include "quorate/logic/facts/facts.h"
+
+#define EVENTS_MAX 500
+#define EVENTS_LINE_SIZE 8192 /* of the event log */
+#define EVENTS_CAUSE_SIZE 640
+#define EVENTS_TIME_SIZE 40
+
+struct event {
+    int64_t time_ms;               /* since 1970 */
+    char name[32];                 /* "quorum_lost": for programs, never changed; quorate(8) lists them */
+    char node[FACTS_TEXT_SIZE];    /* the subject: this node or another */
+    char text[384];                /* a sentence */
+    char cause[EVENTS_CAUSE_SIZE]; /* of a loss, in sentences; "": not known */
+    bool is_planned;               /* a loss by a clean stop; that may turn out only with a later line */
+};
+
+/* Quorum, or the arbiter's vote. */
+struct possession {
+    enum { POSSESSION_UNKNOWN, POSSESSION_HELD, POSSESSION_LACKING } state;
+    uint64_t loss; /* 1 + the number of the event in which it was last lost; 0: never */
+};
+
+/* Large. All 0 at first, except for time_text. */
+struct history {
+    /* Writes local time: "2026-11-22T08:43:49.123+01:00". */
+    void (*time_text)(int64_t time_ms, char text[EVENTS_TIME_SIZE]);
+    uint64_t count;        /* of all events so far; they are numbered from 0 */
+    uint64_t first_new;    /* the first that happened after the previous look at the host */
+    uint64_t first_unseen; /* the same for the next look */
+    bool is_recorded;      /* somebody writes the event log now, */
+    int64_t since_ms;      /* and it has had no gap since then */
+
+    /* The rest belongs to events.c. */
+    struct event ring[EVENTS_MAX];
+    struct core_facts core; /* as last known */
+    struct possession quorum, vote;
+    char vote_cause[EVENTS_CAUSE_SIZE]; /* why the vote was last lost */
+    bool device_was_stopped;            /* cleanly, and it has not voted since */
+    bool has_ended;                     /* the latest line says that the last writer was stopped cleanly */
+    bool lost_with_corosync;            /* quorum lasted until corosync last ended */
+    int64_t closed_ms;                  /* when the arbiter last closed the connection cleanly */
+    bool after_gap;                     /* quorum has not been logged since a gap */
+    bool lost_in_gap;                   /* the latest loss of quorum was noticed only after one */
+    uint32_t member_count;              /* 0: not known */
+    uint32_t members[FACTS_NODES_MAX];
+    int64_t certificate_told; /* expiry of the certificate that was last reported */
+};
+
+/* Gives the names for the lines that follow. */
+void events_name_nodes(struct history *history, const struct core_facts *core);
+
+/* The same from the text of corosync.conf. This node is the one that is named like `host`. */
+void events_name_nodes_by_conf(struct history *history, const char *text, size_t size, const char *host);
+
+/*
+ * The saved log, without the lines of the present boot, which has `boot_ms` as in event_log_boot_ms(). The
+ * machine started at `started_ms`. Call it once, before events_read_line().
+ */
+void events_read_saved(struct history *history, const char *text, size_t size, int64_t boot_ms,
+                       int64_t started_ms);
+
+/* One line of the event log, without its newline. A line that makes no sense is ignored. */
+void events_read_line(struct history *history, const char *line);
+
+/* Adds what has changed about links and certificates since the previous call. */
+void events_compare(struct history *history, const struct facts *facts, int64_t now_ms);
+
+/* Adds what has changed between two looks at the arbiter on this host. The nodes of `before` are not read. */
+void events_compare_arbiter(struct history *history, const struct arbiter_facts *before,
+                            const struct facts *facts, int64_t now_ms);
+
+/* NULL: there is no such event yet, or it has made room for newer ones. */
+const struct event *events_get(const struct history *history, uint64_t number);
+
+/* The number of the first event of the last 24 hours; history->count if there is none. */
+uint64_t events_first_of_day(const struct history *history, int64_t now_s);
+
+/* Since when every event is known; 0: nobody is recording, so events may be missing at any time. */
+int64_t events_known_since_ms(const struct history *history);
+
+#endif

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/facts/facts.h"
+
+#include <inttypes.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/text.h"
+#include "common/wire/protocol_text.h"
+
+const char *const conf_key_names[CONF_KEY_COUNT] = {
+    [CONF_CLUSTER_NAME] = "totem.cluster_name",
+    [CONF_VERSION] = "totem.config_version",
+    [CONF_TRANSPORT] = "totem.transport",
+    [CONF_CIPHER] = "totem.crypto_cipher",
+    [CONF_HASH] = "totem.crypto_hash",
+    [CONF_SECAUTH] = "totem.secauth",
+    [CONF_KEYFILE] = "totem.keyfile",
+    [CONF_TWO_NODE] = "quorum.two_node",
+    [CONF_EXPECTED_VOTES] = "quorum.expected_votes",
+    [CONF_TIE_BREAKER_NODE] = "quorum.auto_tie_breaker_node",
+    [CONF_DEVICE_MODEL] = "quorum.device.model",
+    [CONF_DEVICE_VOTES] = "quorum.device.votes",
+    [CONF_DEVICE_HOST] = "quorum.device.net.host",
+    [CONF_DEVICE_PORT] = "quorum.device.net.port",
+    [CONF_DEVICE_TLS] = "quorum.device.net.tls",
+    [CONF_DEVICE_ALGORITHM] = "quorum.device.net.algorithm",
+    [CONF_DEVICE_SYNC_TIMEOUT] = "quorum.device.sync_timeout",
+    [CONF_DEVICE_TIE_BREAKER] = "quorum.device.net.tie_breaker",
+    [CONF_DEVICE_HEURISTICS] = "quorum.device.heuristics.mode",
+    [CONF_DEVICE_WITHOUT_ARBITER] = "quorum.device.net.without_arbiter",
+};
+
+bool facts_is_node(const struct facts *facts)
+{
+    /* On a busy arbiter's host it may take too long to find out that there is no corosync. */
+    return facts->file.known || facts->core.state == SOURCE_ANSWERS || facts->core.state == SOURCE_DENIED;
+}
+
+const struct config_file_facts *facts_conf(const struct facts *facts)
+{
+    return facts->core.running.known ? &facts->core.running : &facts->file;
+}
+
+bool facts_device_is_configured(const struct facts *facts)
+{
+    return facts_conf(facts)->value[CONF_DEVICE_MODEL][0] != '\0';
+}
+
+bool facts_tls_is_off(const struct facts *facts)
+{
+    bool uses_tls;
+
+    return text_parse_bool(facts_conf(facts)->value[CONF_DEVICE_TLS], &uses_tls) && !uses_tls;
+}
+
+static bool is_set(const struct config_file_facts *conf, enum conf_key key)
+{
+    return conf->value[key][0] != '\0' && strcmp(conf->value[key], "none") != 0;
+}
+
+bool facts_is_encrypted(const struct config_file_facts *conf)
+{
+    return is_set(conf, CONF_CIPHER) || is_set(conf, CONF_HASH) ||
+           strcmp(conf->value[CONF_SECAUTH], "on") == 0;
+}
+
+enum obstacle facts_obstacle(const struct facts *facts)
+{
+    enum obstacle reported = obstacle_in_fields(facts->device.cause);
+
+    /* A test connection ends before it would name a node. */
+    if (facts->probe.has_passed)
+        return reported == OBSTACLE_DUPLICATE ? reported : OBSTACLE_SETTINGS;
+    return facts->probe.obstacle != OBSTACLE_UNKNOWN ? facts->probe.obstacle : reported;
+}
+
+void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE])
+{
+    const char *hosts = facts_conf(facts)->value[CONF_DEVICE_HOST];
+
+    snprintf(host, FACTS_TEXT_SIZE, "%.*s", (int)strcspn(hosts, ", "), hosts);
+}
+
+const struct node_facts *facts_node(const struct core_facts *core, uint32_t id)
+{
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        if (core->nodes[i].id == id)
+            return &core->nodes[i];
+    }
+    return NULL;
+}
+
+const struct node_facts *facts_find_node(const struct core_facts *core, const char *word)
+{
+    const struct node_facts *found = NULL;
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        char id[16];
+
+        snprintf(id, sizeof(id), "%" PRIu32, core->nodes[i].id);
+        if (strcmp(word, core->nodes[i].name) == 0)
+            return &core->nodes[i];
+        if (strcmp(word, id) == 0)
+            found = &core->nodes[i];
+    }
+    return found;
+}
+
+const struct node_facts *facts_arbiter_node(const struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+    const char *host = core->running.value[CONF_DEVICE_HOST],
+               *list = fields_find(facts->device.sees, "local");
+    uint32_t id = fields_next_id(&list);
+
+    /* If several nodes find one arbiter at an address of their own, they use tunnels or proxies. */
+    if (id != 0)
+        return list == NULL ? facts_node(core, id) : NULL;
+    if (facts->device.arbiter_is_local)
+        return facts_node(core, core->own_id);
+    for (uint32_t i = 0; host[0] != '\0' && i < core->node_count; i++) {
+        for (int link = 0; link < FACTS_LINKS_MAX; link++) {
+            if (strcmp(host, core->nodes[i].links[link].address) == 0 ||
+                strcmp(host, core->nodes[i].name) == 0)
+                return &core->nodes[i];
+        }
+    }
+    return NULL;
+}
+
+bool facts_is_absent(const struct facts *facts, const struct node_facts *node)
+{
+    return fields_has_id(facts->device.sees, "absent", node->id);
+}
+
+bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts *node)
+{
+    const struct device_facts *device = &facts->device;
+
+    /* An arbiter that has just rebooted does not know of the lease on which the node may still be voting. */
+    return node->has_device_vote && facts_is_absent(facts, node) && !device->promised &&
+           !fields_has_id(device->sees, "leased", node->id) &&
+           facts->now - device->sees_since > 2 * device->lease_ms / 1000;
+}
+
+uint32_t facts_count_configured(const struct core_facts *core)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        count += core->nodes[i].is_configured;
+    return count;
+}
+
+const struct node_facts *facts_peer(const struct core_facts *core)
+{
+    const struct node_facts *peer = NULL;
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        const struct node_facts *node = &core->nodes[i];
+
+        if (node->id == core->own_id || (!node->is_configured && !node->is_member))
+            continue;
+        if (peer != NULL || !node->is_member)
+            return NULL;
+        peer = node;
+    }
+    return peer;
+}
+
+/* Reads the words of the device's status as well as those of corosync.conf. */
+static struct wire_tie_breaker read_tie_breaker(const char *words)
+{
+    uint32_t id = (uint32_t)strtoul(words + strcspn(words, "0123456789"), NULL, 10);
+
+    if (id != 0)
+        return (struct wire_tie_breaker){.mode = WIRE_TIE_BREAKER_NODE_ID, .node_id = id};
+    return (struct wire_tie_breaker){.mode = strstr(words, "highest") != NULL ? WIRE_TIE_BREAKER_HIGHEST
+                                                                              : WIRE_TIE_BREAKER_LOWEST};
+}
+
+struct device_rules facts_device_rules(const struct facts *facts)
+{
+    const struct device_facts *device = &facts->device;
+    const struct config_file_facts *conf = &facts->core.running;
+    const char *mode = conf->value[CONF_DEVICE_HEURISTICS];
+    bool is_told = device->algorithm[0] != '\0';
+    struct device_rules rules = {
+        .algorithm = WIRE_ALGORITHM_FFSPLIT,
+        .tie_breaker = read_tie_breaker(is_told ? device->tie_breaker : conf->value[CONF_DEVICE_TIE_BREAKER]),
+        .has_heuristics = is_told ? device->has_heuristics : mode[0] != '\0' && strcmp(mode, "off") != 0};
+
+    for (uint32_t i = 0; i < WIRE_ALGORITHM_COUNT; i++) {
+        if (is_told ? strcmp(device->algorithm, algorithm_text(i)) == 0
+                    : strcmp(conf->value[CONF_DEVICE_ALGORITHM], wire_algorithm_name(i)) == 0)
+            rules.algorithm = (enum wire_algorithm)i;
+    }
+    return rules;
+}
+
+uint32_t facts_vote_lasts_s(const struct device_facts *device)
+{
+    uint32_t left_s = device->extended_left_s;
+
+    if (!device->votes_yes)
+        return 0;
+    if (device->elected || left_s == WIRE_FOREVER_S)
+        return WIRE_FOREVER_S;
+    if (left_s == 0)
+        return ((device->connected ? device->lease_ms : device->lease_left_ms) + 500) / 1000;
+    if (!device->connected)
+        return left_s;
+    /* The lease is renewed twice a second, so a little less than 300 s is left of "5 minutes". */
+    return left_s % 60 >= 55 ? left_s + 60 - left_s % 60 : left_s + 1;
+}
+
+/* The value of a line "NAME:<tabs>VALUE"; false: there is none. */
+static bool read_line(const char *text, const char *name, char *value, size_t size)
+{
+    size_t length = strlen(name);
+
+    while (text != NULL) {
+        if (strncmp(text, name, length) == 0 && text[length] == ':') {
+            text += length + 1;
+            text += strspn(text, " \t");
+            snprintf(value, size, "%.*s", (int)strcspn(text, "\n"), text);
+            return true;
+        }
+        text = strchr(text, '\n');
+        text = text != NULL ? text + 1 : NULL;
+    }
+    return false;
+}
+
+void facts_read_device(const char *text, struct device_facts *device)
+{
+    char value[FACTS_TEXT_SIZE];
+
+    (void)read_line(text, "QNetd host", device->arbiter, sizeof(device->arbiter));
+    (void)read_line(text, "Algorithm", device->algorithm, sizeof(device->algorithm));
+    (void)read_line(text, "Tie-breaker", device->tie_breaker, sizeof(device->tie_breaker));
+    (void)read_line(text, "Vote", device->why, sizeof(device->why));
+    if (read_line(text, "State", value, sizeof(value)))
+        device->connected = strcmp(value, "Connected") == 0;
+    device->has_lease = read_line(text, "Vote lease left", value, sizeof(value));
+    if (device->has_lease)
+        device->lease_left_ms = (uint32_t)strtoul(value, NULL, 10);
+    if (read_line(text, "Extended lease left", value, sizeof(value)))
+        device->extended_left_s =
+            strcmp(value, "always") == 0 ? WIRE_FOREVER_S : (uint32_t)strtoul(value, NULL, 10);
+    if (read_line(text, "Pre-election", value, sizeof(value))) {
+        device->elected = strcmp(value, "Elected") == 0;
+        device->promised = !device->elected;
+    }
+    (void)read_line(text, "Without arbiter", device->without_arbiter, sizeof(device->without_arbiter));
+    if (read_line(text, "Vote lease", value, sizeof(value)))
+        device->lease_ms = (uint32_t)strtoul(value, NULL, 10);
+    if (read_line(text, "KAP Tie-breaker", value, sizeof(value)))
+        device->keeps_active = strcmp(value, "Enabled") == 0;
+    device->has_heuristics = read_line(text, "Heuristics result", value, sizeof(value));
+    if (device->has_heuristics && strncmp(value, "Undefined", strlen("Undefined")) != 0)
+        device->heuristics = value[0] == 'P' ? WIRE_HEURISTICS_PASS : WIRE_HEURISTICS_FAIL;
+    if (read_line(text, "Poll timer running", value, sizeof(value)))
+        device->votes_yes = strcmp(value, "Yes (cast vote)") == 0;
+}

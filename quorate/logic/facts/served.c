@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/facts/served.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/array.h"
+#include "quorate/logic/facts/vote.h"
+#include "quorate/logic/facts/words.h"
+
+#define CLUSTERS_NAMED_MAX 3
+#define NODES_NAMED_MAX 4
+#define NAMES_SIZE 512
+#define DIGEST_FACTOR 1000003
+
+const char *const served_state_names[CLUSTER_STATE_COUNT] = {"healthy", "degraded", "split", "no_vote",
+                                                             "vanished"};
+
+/* ---- states ---- */
+
+static void assess(struct cluster_facts *cluster)
+{
+    uint32_t partition = 0;
+    bool is_split = false;
+
+    cluster->connected = cluster->voting = 0;
+    cluster->digest = 0;
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        const struct served_node *node = &cluster->nodes[i];
+
+        if (!node->connected)
+            continue;
+        cluster->connected++;
+        cluster->digest = cluster->digest * DIGEST_FACTOR + 2 * (uint64_t)node->id + node->has_vote;
+        cluster->voting += node->has_vote;
+        if (partition == 0)
+            partition = node->partition;
+        is_split = is_split || (node->partition != 0 && node->partition != partition);
+    }
+    if (cluster->connected == 0)
+        cluster->state = CLUSTER_VANISHED;
+    else if (cluster->voting == 0)
+        cluster->state = CLUSTER_WITHOUT_VOTE;
+    else if (is_split)
+        cluster->state = CLUSTER_SPLIT;
+    else
+        cluster->state = cluster->voting < cluster->node_count ? CLUSTER_PARTLY : CLUSTER_WHOLE;
+    cluster->is_split = is_split;
+    cluster->digest = cluster->digest * DIGEST_FACTOR + cluster->state;
+}
+
+static int compare_clusters(const void *a, const void *b)
+{
+    const struct cluster_facts *one = a, *other = b;
+    int worse = (int)other->state - (int)one->state;
+
+    return worse != 0 ? worse : strcmp(one->name, other->name);
+}
+
+void served_assess(struct arbiter_facts *arbiter)
+{
+    memset(arbiter->in_state, 0, sizeof(arbiter->in_state));
+    for (uint32_t i = 0; i < arbiter->cluster_count; i++) {
+        assess(&arbiter->clusters[i]);
+        arbiter->in_state[arbiter->clusters[i].state]++;
+    }
+    if (arbiter->cluster_count > 0)
+        qsort(arbiter->clusters, arbiter->cluster_count, sizeof(arbiter->clusters[0]), compare_clusters);
+}
+
+bool served_was_same(const struct arbiter_facts *before, const struct cluster_facts *cluster)
+{
+    size_t index;
+
+    ARRAY_BISECT(index, before->cluster_count, compare_clusters(&before->clusters[index], cluster) < 0);
+    return index < before->cluster_count && compare_clusters(&before->clusters[index], cluster) == 0 &&
+           before->clusters[index].digest == cluster->digest;
+}
+
+const struct served_node *served_last_heard(const struct cluster_facts *cluster)
+{
+    const struct served_node *last = NULL;
+
+    for (uint32_t i = 0; i < cluster->node_count; i++)
+        if (last == NULL || cluster->nodes[i].last_contact > last->last_contact)
+            last = &cluster->nodes[i];
+    return last;
+}
+
+/* ---- sentences ---- */
+
+static bool is_absent(const struct served_node *node)
+{
+    return !node->connected;
+}
+
+static bool is_voting(const struct served_node *node)
+{
+    return node->connected && node->has_vote;
+}
+
+static bool is_refused(const struct served_node *node)
+{
+    return node->connected && !node->has_vote;
+}
+
+/* "n1, n2 and n3"; returns how many there are. */
+static uint32_t name_nodes(const struct cluster_facts *cluster, bool (*wanted)(const struct served_node *),
+                           char names[NAMES_SIZE])
+{
+    uint32_t count = 0, said = 0;
+
+    names[0] = '\0';
+    for (uint32_t i = 0; i < cluster->node_count; i++)
+        count += wanted(&cluster->nodes[i]);
+    for (uint32_t i = 0; i < cluster->node_count && said < NODES_NAMED_MAX; i++) {
+        if (!wanted(&cluster->nodes[i]))
+            continue;
+        if (said++ > 0)
+            words_add(names, NAMES_SIZE, said == count ? " and " : ", ");
+        words_add(names, NAMES_SIZE, "%.64s", cluster->nodes[i].name);
+    }
+    if (count > said)
+        words_add(names, NAMES_SIZE, " and %" PRIu32 " more", count - said);
+    return count;
+}
+
+void served_describe(const struct cluster_facts *cluster, char *text, size_t size)
+{
+    char voting[NAMES_SIZE], refused[NAMES_SIZE], absent[NAMES_SIZE];
+    uint32_t voting_count = name_nodes(cluster, is_voting, voting);
+    uint32_t refused_count = name_nodes(cluster, is_refused, refused);
+    uint32_t absent_count = name_nodes(cluster, is_absent, absent);
+    const struct served_node *last = served_last_heard(cluster);
+    const char *name = cluster->name, *has = voting_count == 1 ? "has" : "have";
+
+    if (cluster->state == CLUSTER_VANISHED && last != NULL && last->before_restart)
+        words_add(text, size, "%s: last seen before the arbiter restarted (%s).", name, cluster->last_seen);
+    else if (cluster->state == CLUSTER_VANISHED)
+        words_add(text, size, "%s: last seen %s.", name, cluster->last_seen);
+    else if (voting_count == 0 && cluster->is_split)
+        words_add(text, size, "%s is split, and no connected node has the arbiter's vote.", name);
+    else if (voting_count == 0)
+        words_add(text, size, "%s: no connected node has the arbiter's vote.", name);
+    else if (cluster->is_split && refused_count == 0)
+        words_add(text, size, "%s is split, and the arbiter's vote is still in force on more than one side.",
+                  name);
+    else if (refused_count > 0)
+        words_add(text, size, "%s%s: %s %s the arbiter's vote, and %s %s not.", name,
+                  cluster->is_split ? " is split" : "", voting, has, refused,
+                  refused_count == 1 ? "does" : "do");
+    else if (absent_count > 0)
+        words_add(text, size, "%s: %s %s not connected; %s %s the arbiter's vote.", name, absent,
+                  absent_count == 1 ? "is" : "are", voting, has);
+    else
+        words_add(text, size, "%s: every node is connected and has the arbiter's vote.", name);
+}
+
+void served_explain(const struct cluster_facts *cluster, char *text, size_t size)
+{
+    const char *cause = cluster->cause;
+    char names[NAMES_SIZE] = "";
+
+    if (fields_find(cause, "peers") != NULL) {
+        words_add(names, sizeof(names), "node %" PRIu32, fields_number(cause, "peers"));
+        served_name_nodes(cluster, names, text, size);
+        words_add(text, size,
+                  " may still be running with an extended lease, so the arbiter withholds its vote.");
+        if (fields_is(cause, "wait", "no_record"))
+            words_add(text, size, " The arbiter is new or has lost its records; its log says what to keep.");
+    } else if (fields_is(cause, "wait", "reports")) {
+        words_add(text, size, "The arbiter waits for the nodes to agree on the membership.");
+    } else if (fields_find(cause, "wait") != NULL) {
+        words_add(text, size, "The arbiter waits for ");
+        served_name_nodes(cluster, cluster->decision, text, size);
+        words_add(text, size, ".");
+    } else if (cluster->state == CLUSTER_SPLIT && fields_find(cause, "losers") != NULL &&
+               cluster->voting < cluster->connected) {
+        vote_add_winners(cause, names, name_nodes(cluster, is_voting, names), text, size);
+    }
+    if (fields_number(cause, "left_s") > 0)
+        words_add_wait(text, size, fields_number(cause, "left_s"));
+}
+
+void served_describe_all(const struct arbiter_facts *arbiter, enum cluster_state state, char *text,
+                         size_t size)
+{
+    uint32_t said = 0;
+
+    for (uint32_t i = 0; i < arbiter->cluster_count && said < CLUSTERS_NAMED_MAX; i++) {
+        if (arbiter->clusters[i].state != state)
+            continue;
+        if (said++ > 0)
+            words_add(text, size, " ");
+        served_describe(&arbiter->clusters[i], text, size);
+    }
+    if (arbiter->in_state[state] > said)
+        words_add(text, size, " The same goes for %" PRIu32 " more.", arbiter->in_state[state] - said);
+}
+
+void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size)
+{
+    uint32_t count = arbiter->cluster_count - arbiter->in_state[CLUSTER_VANISHED];
+
+    words_add(text, size, "This arbiter serves %" PRIu32 " cluster%s.", count, words_plural(count));
+    if (arbiter->in_state[CLUSTER_WHOLE] == arbiter->cluster_count)
+        return;
+    words_add(text, size, " ");
+    served_describe_all(arbiter, arbiter->clusters[0].state, text, size);
+}
+
+void served_title(const struct arbiter_facts *arbiter, char *text, size_t size)
+{
+    static const char *const predicates[CLUSTER_STATE_COUNT][2] = {
+        [CLUSTER_WHOLE] = {"is healthy", "are healthy"},
+        [CLUSTER_PARTLY] = {"is degraded", "are degraded"},
+        [CLUSTER_SPLIT] = {"is split", "are split"},
+        [CLUSTER_WITHOUT_VOTE] = {"does not have the vote", "do not have the vote"},
+        [CLUSTER_VANISHED] = {"has vanished", "have vanished"}};
+    const struct cluster_facts *worst = arbiter->clusters;
+
+    if (arbiter->cluster_count == 0)
+        words_add(text, size, "No cluster is connected");
+    else if (arbiter->in_state[worst->state] == 1)
+        words_add(text, size, "Cluster %s %s", worst->name, predicates[worst->state][0]);
+    else
+        words_add(text, size, "%" PRIu32 " clusters %s", arbiter->in_state[worst->state],
+                  predicates[worst->state][1]);
+}
+
+static bool is_digit(char c)
+{
+    return c >= '0' && c <= '9';
+}
+
+/* The length of `word` if the text starts with it and a digit follows; otherwise 0. */
+static size_t before_number(const char *text, const char *word)
+{
+    return strncmp(text, word, strlen(word)) == 0 && is_digit(text[strlen(word)]) ? strlen(word) : 0;
+}
+
+/* Appends the name for the ID at `at`, and returns what follows the ID. */
+static const char *name_node(const struct cluster_facts *cluster, const char *at, char *text, size_t size)
+{
+    uint32_t id = 0, i = 0;
+
+    for (; is_digit(*at); at++)
+        id = id * 10 + (uint32_t)(*at - '0');
+    while (i < cluster->node_count && cluster->nodes[i].id != id)
+        i++;
+    if (i < cluster->node_count)
+        words_add(text, size, "%s", cluster->nodes[i].name);
+    else
+        words_add(text, size, "node %u", (unsigned)id);
+    return at;
+}
+
+void served_name_nodes(const struct cluster_facts *cluster, const char *decision, char *text, size_t size)
+{
+    for (const char *at = decision; *at != '\0';) {
+        size_t kept = before_number(at, "vote to ") + before_number(at, "members ");
+        size_t skip = kept + before_number(at, "node ") + before_number(at, "nodes ");
+
+        if (skip == 0) {
+            words_add(text, size, "%c", *at++);
+            continue;
+        }
+        words_add(text, size, "%.*s", (int)kept, at);
+        at = name_node(cluster, at + skip, text, size);
+        while ((skip = before_number(at, ",") + before_number(at, " | ")) > 0) {
+            words_add(text, size, "%s", *at == ',' ? ", " : " | ");
+            at = name_node(cluster, at + skip, text, size);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The clusters of the arbiter on this host: what state each is in, and how to say that. Pure. */
+#ifndef QUORATE_QUORATE_SERVED_H
+#define QUORATE_QUORATE_SERVED_H
+
+#include <stddef.h>
+
+#include "quorate/logic/facts/facts.h"
+
+/* For programs: "healthy". */
+extern const char *const served_state_names[CLUSTER_STATE_COUNT];
+
+/* Call it when all clusters have their nodes. Fills in counts and states, and puts the worst first. */
+void served_assess(struct arbiter_facts *arbiter);
+
+/* Whether an earlier look at the arbiter found this cluster as it is now. Their nodes are not read. */
+bool served_was_same(const struct arbiter_facts *before, const struct cluster_facts *cluster);
+
+/* The node that the arbiter heard last; NULL: there are no nodes. */
+const struct served_node *served_last_heard(const struct cluster_facts *cluster);
+
+/* Each of these appends whole sentences to `text`. */
+
+/* One cluster: "alpha is split: n1 has the arbiter's vote, and n2 does not." */
+void served_describe(const struct cluster_facts *cluster, char *text, size_t size);
+
+/* Why a split was decided as it was, or what the cluster waits for, and how long. Otherwise nothing. */
+void served_explain(const struct cluster_facts *cluster, char *text, size_t size);
+
+/* A decision of the arbiter, with names in place of "node 1" and "nodes 2,3". */
+void served_name_nodes(const struct cluster_facts *cluster, const char *decision, char *text, size_t size);
+
+/* The first few clusters in this state, and how many more there are. */
+void served_describe_all(const struct arbiter_facts *arbiter, enum cluster_state state, char *text,
+                         size_t size);
+
+/* How many clusters the arbiter serves, and what is wrong with the worst. */
+void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size);
+
+/* The worst state in a few words, without a full stop: "Cluster alpha is split". */
+void served_title(const struct arbiter_facts *arbiter, char *text, size_t size);
+
+#endif

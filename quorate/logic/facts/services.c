@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/facts/services.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "quorate/logic/facts/events.h"
+#include "quorate/logic/facts/words.h"
+
+#define NAMED_MAX 4
+#define NAMES_SIZE 512
+
+/* ---- what runs where ---- */
+
+const struct services_node *services_node(const struct facts *facts, const struct node_facts *node)
+{
+    for (uint32_t i = 0; node->is_member && i < facts->services.node_count; i++) {
+        const struct services_node *one = &facts->services.nodes[i];
+
+        if (one->id != 0 ? one->id == node->id : strcmp(one->name, node->name) == 0)
+            return one;
+    }
+    return NULL;
+}
+
+struct list {
+    uint32_t count;
+    const struct service *first[NAMED_MAX];
+};
+
+typedef bool service_filter(const struct facts *facts, const struct service *service);
+
+/* `wanted` may be NULL. */
+static struct list list_on(const struct facts *facts, const struct node_facts *node, service_filter *wanted)
+{
+    const struct services_report *report = &facts->services;
+    const struct services_node *place = services_node(facts, node);
+    struct list list = {0};
+
+    for (const struct service *one = report->services; one < report->services + report->service_count;
+         one++) {
+        if (&report->nodes[one->node] != place || (wanted != NULL && !wanted(facts, one)))
+            continue;
+        if (list.count < NAMED_MAX)
+            list.first[list.count] = one;
+        list.count++;
+    }
+    return list;
+}
+
+static void add_list(const struct list *list, char *text, size_t size)
+{
+    for (uint32_t i = 0; i < list->count && i < NAMED_MAX; i++)
+        words_add(text, size, "%s%s%s",
+                  i == 0                 ? ""
+                  : i + 1 == list->count ? " and "
+                                         : ", ",
+                  list->first[i]->name, list->first[i]->is_promoted ? " (promoted)" : "");
+    if (list->count > NAMED_MAX)
+        words_add(text, size, " and %" PRIu32 " more", list->count - NAMED_MAX);
+}
+
+void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text, size_t size)
+{
+    const struct services_node *place = services_node(facts, node);
+    struct list list = list_on(facts, node, NULL);
+
+    if (place == NULL)
+        return;
+    if (list.count == 0) {
+        words_add(text, size, "%s", place->unavailable[0] != '\0' ? place->unavailable : "runs no services");
+        return;
+    }
+    words_add(text, size, "%s%sruns ", place->unavailable, place->unavailable[0] != '\0' ? ", and " : "");
+    add_list(&list, text, size);
+}
+
+/* ---- takeover ---- */
+
+/* False for an instance of a clone that also runs on another node that is available. */
+static bool must_move(const struct services_report *report, const struct service *service)
+{
+    for (const struct service *one = report->services; one < report->services + report->service_count;
+         one++) {
+        if (one->node != service->node && one->is_promoted >= service->is_promoted &&
+            report->nodes[one->node].unavailable[0] == '\0' && strcmp(one->name, service->name) == 0)
+            return false;
+    }
+    return true;
+}
+
+static bool is_managed(const struct facts *facts, const struct service *service)
+{
+    return !service->is_unmanaged && must_move(&facts->services, service);
+}
+
+static bool is_unmanaged(const struct facts *facts, const struct service *service)
+{
+    return service->is_unmanaged && must_move(&facts->services, service);
+}
+
+uint32_t services_name(const struct facts *facts, const struct node_facts *node, bool unmanaged, char *text,
+                       size_t size)
+{
+    struct list list = list_on(facts, node, unmanaged ? is_unmanaged : is_managed);
+
+    add_list(&list, text, size);
+    return list.count;
+}
+
+/* Why this node cannot take the service, or NULL. */
+static const char *obstacle(const struct facts *facts, const struct service *service,
+                            const struct node_facts *node)
+{
+    const struct services_node *place = services_node(facts, node);
+
+    if (place == NULL)
+        return node->is_member ? "is not known to the resource manager" : "is missing";
+    if (place->unavailable[0] != '\0')
+        return place->unavailable;
+    return (service->barred >> (place - facts->services.nodes) & 1) != 0
+               ? "is ruled out by a ban or by earlier failures"
+               : NULL;
+}
+
+/* Maintenance mode makes a node's services unmanaged, but they are meant to be managed again. */
+static bool is_stranded(const struct facts *facts, const struct service *service)
+{
+    const struct services_node *place = &facts->services.nodes[service->node];
+
+    if (service->is_unmanaged && place->unavailable[0] == '\0')
+        return false;
+    for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
+         node++) {
+        if (services_node(facts, node) != place && obstacle(facts, service, node) == NULL)
+            return false;
+    }
+    return must_move(&facts->services, service);
+}
+
+enum takeover services_takeover(const struct facts *facts, const struct node_facts *node, char *text,
+                                size_t size)
+{
+    struct list stranded = list_on(facts, node, is_stranded);
+    uint32_t said = 0;
+
+    if (facts->services.problem[0] != '\0') {
+        words_add(text, size, "%s", facts->services.problem);
+        return TAKEOVER_UNKNOWN;
+    }
+    if (stranded.count == 0)
+        return TAKEOVER_YES;
+    add_list(&stranded, text, size);
+    words_add(text, size, " would have nowhere to run");
+    for (uint32_t i = 0; i < facts->core.node_count && said < NAMED_MAX; i++) {
+        const struct node_facts *other = &facts->core.nodes[i];
+        const char *why = obstacle(facts, stranded.first[0], other);
+
+        if (other != node && why != NULL)
+            words_add(text, size, "%s %s %s", said++ == 0 ? ":" : ";", other->name, why);
+    }
+    words_add(text, size, ".");
+    return TAKEOVER_NO;
+}
+
+/* ---- without quorum ---- */
+
+static const struct {
+    const char *would, *does;
+} policies[] = {
+    [POLICY_UNKNOWN] = {"services stop", "It is unknown whether the services here have stopped."},
+    [POLICY_STOP] = {"services stop", "The services here are stopped."},
+    [POLICY_DEMOTE] = {"services stop or are demoted",
+                       "Promoted services here are demoted, and the others are stopped."},
+    [POLICY_FREEZE] = {"services keep running, but cannot be started or moved",
+                       "The services here keep running, so do not start them elsewhere."},
+    [POLICY_IGNORE] = {"services carry on, because no-quorum-policy is ignore",
+                       "This node keeps running and starting services, because no-quorum-policy is ignore."},
+    [POLICY_FENCE] = {"the nodes fence themselves", "This node fences itself, as no-quorum-policy demands."},
+    [POLICY_RESET] = {"the watchdog resets the nodes", NULL},
+};
+
+const char *services_consequence(const struct facts *facts)
+{
+    if (facts->services.watchdog == WATCHDOG_PROXMOX)
+        return "the watchdog resets nodes with HA guests";
+    if (facts->services.without_quorum == POLICY_UNKNOWN && facts->services.problem[0] != '\0')
+        return "services may stop";
+    return policies[facts->services.without_quorum].would;
+}
+
+/* When quorum was lost, in seconds since 1970; 0: that is not known, or was before corosync's start. */
+static int64_t quorum_lost_at(const struct facts *facts)
+{
+    const struct history *history = facts->history;
+
+    for (uint64_t i = history != NULL ? history->count : 0; i > 0 && events_get(history, i - 1) != NULL;
+         i--) {
+        const struct event *event = events_get(history, i - 1);
+
+        if (event->time_ms / 1000 <= facts->corosync_started || strcmp(event->name, "quorum_regained") == 0)
+            break;
+        if (strcmp(event->name, "quorum_lost") == 0)
+            return event->time_ms / 1000;
+    }
+    return 0;
+}
+
+/* Proxmox stops feeding its watchdog when the ring breaks. SBD does so when it learns of the lost quorum. */
+static void add_reset(const struct facts *facts, char *text, size_t size)
+{
+    const struct ring_facts *ring = &facts->core.ring;
+    bool is_sbd = facts->services.watchdog == WATCHDOG_SBD;
+    const char *who = is_sbd ? "SBD" : "The watchdog";
+    int64_t lost_at = quorum_lost_at(facts), left_s = lost_at + facts->services.watchdog_s - facts->now;
+
+    if (!is_sbd)
+        left_s -= (ring->token_ms + ring->consensus_ms) / 1000;
+    if (lost_at == 0)
+        words_add(text, size,
+                  "If this node has had quorum since it started, %s resets it about %" PRIu32
+                  " s after the loss.",
+                  is_sbd ? "SBD" : "the watchdog", facts->services.watchdog_s);
+    else if (left_s > 0)
+        words_add(text, size, "%s resets this node in about %" PRId64 " s.", who, left_s);
+    else
+        words_add(text, size, "%s may reset this node at any moment.", who);
+    if (!is_sbd)
+        words_add(text, size, " Its services keep running until then, so do not start them elsewhere.");
+}
+
+void services_without_quorum(const struct facts *facts, char *text, size_t size)
+{
+    const struct services_report *report = &facts->services;
+    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
+    struct list running = own != NULL ? list_on(facts, own, NULL) : (struct list){0};
+
+    if (report->without_quorum == POLICY_RESET) {
+        add_reset(facts, text, size);
+    } else if (report->problem[0] != '\0' && !facts->proxmox.is_here) {
+        words_add(text, size, "%s", policies[POLICY_UNKNOWN].does);
+    } else if (report->without_quorum == POLICY_STOP && running.count > 0) {
+        words_add(text, size, "This node should stop its services, but still runs ");
+        add_list(&running, text, size);
+        words_add(text, size, ".");
+    } else {
+        words_add(text, size, "%s", policies[report->without_quorum].does);
+    }
+}
+
+/* ---- weights ---- */
+
+struct wire_weight services_weight(const struct facts *facts, uint32_t node_id)
+{
+    const struct wire_weights *weights = &facts->device.weights;
+
+    for (uint32_t i = 0; i < weights->count; i++) {
+        if (weights->node_ids[i] == node_id)
+            return (struct wire_weight){true, weights->values[i]};
+    }
+    return (struct wire_weight){0};
+}
+
+#define NOT_FOLLOWED "In a tie, the tie-breaker decides and not the services, because "
+
+void services_rule(const struct facts *facts, char *text, size_t size)
+{
+    const struct device_facts *device = &facts->device;
+    const struct core_facts *core = &facts->core;
+    bool unweighed[FACTS_NODES_MAX] = {0};
+    char names[NAMES_SIZE];
+
+    if (!device->connected || !core->quorate ||
+        (facts->services.manager[0] == '\0' && facts->services.problem[0] == '\0' &&
+         !device->weight.is_known))
+        return;
+    for (uint32_t i = 0; i < core->node_count; i++)
+        unweighed[i] = core->nodes[i].has_device_vote && !services_weight(facts, core->nodes[i].id).is_known;
+    if (facts_device_rules(facts).tie_breaker.mode != WIRE_TIE_BREAKER_LOWEST)
+        words_add(text, size, NOT_FOLLOWED "tie_breaker names a side.");
+    else if (!device->arbiter_is_ours)
+        words_add(text, size, NOT_FOLLOWED "%s is upstream's.",
+                  device->cause[0] != '\0' ? "the arbiter" : "this node's device");
+    else if (!device->weight.is_known)
+        words_add(text, size, NOT_FOLLOWED "this node's services probe gives no weight.");
+    else if (words_chosen(core, unweighed, "and", names, sizeof(names)) > 0)
+        words_add(text, size, NOT_FOLLOWED "the arbiter does not know what runs on %s. Run quorate there.",
+                  names);
+    else
+        words_add(text, size, "In a tie, the arbiter votes for the side that runs the services.");
+}

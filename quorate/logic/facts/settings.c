@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/facts/settings.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/array.h"
+#include "common/base/conf_reader.h"
+#include "common/base/printable.h"
+#include "quorate/logic/facts/words.h"
+
+#define DEPTH_MAX 16
+
+static bool begins(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
+}
+
+void settings_add(struct settings_facts *settings, const char *key, const char *value)
+{
+    if (!begins(key, "totem.") && !begins(key, "nodelist.") && !begins(key, "quorum."))
+        return;
+    if (settings->size > FACTS_SETTINGS_SIZE - 2 * FACTS_TEXT_SIZE) {
+        settings->is_complete = false;
+        return;
+    }
+    for (int i = 0; i < 2; i++) {
+        char *at = settings->text + settings->size;
+
+        snprintf(at, FACTS_TEXT_SIZE, "%.*s", FACTS_TEXT_SIZE - 1, i == 0 ? key : value);
+        printable_disarm(at, strlen(at), false);
+        settings->size += (uint32_t)strlen(at) + 1;
+    }
+}
+
+static const char *after(const char *text)
+{
+    return text + strlen(text) + 1;
+}
+
+const char *settings_next(const struct settings_facts *settings, const char *key)
+{
+    key = key == NULL ? settings->text : after(after(key));
+    return key < settings->text + settings->size ? key : NULL;
+}
+
+const char *settings_get(const struct settings_facts *settings, const char *key)
+{
+    const char *value = "";
+
+    for (const char *at = NULL; (at = settings_next(settings, at)) != NULL;) {
+        if (strcmp(at, key) == 0)
+            value = after(at);
+    }
+    return value;
+}
+
+/* ---- the file ---- */
+
+static bool is_link_number(const char *name)
+{
+    return strcmp(name, "linknumber") == 0 || strcmp(name, "ringnumber") == 0;
+}
+
+/* It may be anywhere in the interface section that the reader has just entered. */
+static unsigned find_link_number(struct conf_reader reader)
+{
+    unsigned number = 0;
+
+    for (uint32_t depth = reader.depth; reader.depth >= depth;) {
+        enum conf_event event = conf_reader_next(&reader);
+
+        if (event == CONF_EVENT_END_OF_TEXT)
+            break;
+        if (event == CONF_EVENT_KEY && is_link_number(reader.name))
+            number = (unsigned)strtoul(reader.value, NULL, 10);
+    }
+    return number;
+}
+
+void settings_read_file(const char *text, size_t size, struct settings_facts *settings)
+{
+    size_t ends[DEPTH_MAX + 1] = {0}, depth = 0;
+    char path[FACTS_TEXT_SIZE];
+    struct conf_reader reader;
+    unsigned nodes = 0;
+
+    conf_reader_init(&reader, text, size);
+    settings->is_complete = true;
+    for (enum conf_event event; (event = conf_reader_next(&reader)) != CONF_EVENT_END_OF_TEXT;) {
+        if (event == CONF_EVENT_ERROR || depth == DEPTH_MAX) {
+            settings->is_complete = false;
+            return;
+        }
+        path[ends[depth]] = '\0';
+        words_add(path, sizeof(path), "%s", reader.name);
+        if (event == CONF_EVENT_END) {
+            depth--;
+        } else if (event == CONF_EVENT_SECTION) {
+            if (strcmp(path, "nodelist.node") == 0)
+                words_add(path, sizeof(path), ".%u", nodes++);
+            else if (strcmp(path, "totem.interface") == 0)
+                words_add(path, sizeof(path), ".%u", find_link_number(reader));
+            words_add(path, sizeof(path), ".");
+            ends[++depth] = strlen(path);
+        } else if (!is_link_number(reader.name) && strcmp(reader.name, "memberaddr") != 0) {
+            settings_add(settings, path, reader.value);
+        }
+    }
+}
+
+/* ---- the comparison ---- */
+
+/* Corosync stores numbers as such, so "03000" becomes "3000". */
+static bool is_same(const char *written, const char *used)
+{
+    char *end, number[32];
+
+    snprintf(number, sizeof(number), "%llu", strtoull(written, &end, 10));
+    return strcmp(written, used) == 0 || (end != written && *end == '\0' && strcmp(number, used) == 0);
+}
+
+/* Keys that corosync or its clients make although the file does not have them. */
+static bool is_generated(const struct facts *facts, const char *key)
+{
+    return begins(key, "totem.interface.") || strcmp(key, "nodelist.local_node_pos") == 0 ||
+           strcmp(key, "quorum.cancel_wait_for_all") == 0 ||
+           (strcmp(strrchr(key, '.'), ".nodeid") == 0 && begins(facts->file.value[CONF_TRANSPORT], "udp"));
+}
+
+/* After a reload upstream's corosync shows these in cmap, but it reads them only when it starts. */
+static bool find_ineffective(const struct facts *facts, struct setting_difference *difference)
+{
+    const struct core_facts *core = &facts->core;
+    const struct {
+        const char *key;
+        bool is_in_force;
+    } options[] = {{"quorum.wait_for_all", core->wait_for_all},
+                   {"quorum.auto_tie_breaker", core->auto_tie_breaker},
+                   {"quorum.last_man_standing", core->last_man_standing},
+                   {"quorum.allow_downscale", core->allow_downscale}};
+
+    for (size_t i = 0; core->counts_votes && core->has_reloaded && i < ARRAY_COUNT(options); i++) {
+        *difference = (struct setting_difference){options[i].key, "1", "0", true};
+        if (!options[i].is_in_force && is_same(settings_get(&facts->file_settings, options[i].key), "1"))
+            return true;
+    }
+    return false;
+}
+
+/* Likewise, a reload drops these from cmap if the file has lost them, although they stay in force. */
+static bool find_deleted(const struct facts *facts, struct setting_difference *difference)
+{
+    const struct core_facts *core = &facts->core;
+    bool uses_udp = core->ring.known && core->node_count > 1; /* only knet has statistics of links */
+
+    for (uint32_t i = 0; i < core->node_count * FACTS_LINKS_MAX; i++)
+        uses_udp = uses_udp && !core->nodes[i / FACTS_LINKS_MAX].links[i % FACTS_LINKS_MAX].known;
+    if (core->counts_votes && settings_get(&facts->file_settings, "quorum.provider")[0] == '\0')
+        *difference = (struct setting_difference){"quorum.provider", "", "corosync_votequorum", true};
+    else if (uses_udp && facts->file.value[CONF_TRANSPORT][0] == '\0')
+        *difference = (struct setting_difference){"totem.transport", "", "udp or udpu", true};
+    else
+        return false;
+    return core->has_reloaded;
+}
+
+bool settings_differ(const struct facts *facts, struct setting_difference *difference)
+{
+    const struct settings_facts *file = &facts->file_settings, *running = &facts->core.settings;
+    const struct settings_facts *sides[] = {file, running};
+
+    if (!file->is_complete || !running->is_complete)
+        return false;
+    for (size_t i = 0; i < ARRAY_COUNT(sides); i++) {
+        for (const char *key = NULL; (key = settings_next(sides[i], key)) != NULL;) {
+            *difference =
+                (struct setting_difference){key, settings_get(file, key), settings_get(running, key), false};
+            /* Corosync replaces bindnetaddr with the node's address, and may hide the key. */
+            if (strcmp(strrchr(key, '.'), ".bindnetaddr") == 0 || strcmp(key, "totem.key") == 0)
+                continue;
+            if (!is_same(difference->written, difference->used) &&
+                (sides[i] == file || !is_generated(facts, key)))
+                return true;
+        }
+    }
+    return find_ineffective(facts, difference) || find_deleted(facts, difference);
+}
+
+const char *settings_find_hasty(const struct facts *facts)
+{
+    static const char *const keys[] = {"quorum.device.timeout", "quorum.device.sync_timeout"};
+
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
+        const char *value = settings_get(&facts->core.settings, keys[i]);
+
+        if (value[0] != '\0' && strtoul(value, NULL, 10) < 1000)
+            return keys[i];
+    }
+    return NULL;
+}

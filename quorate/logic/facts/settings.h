@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Compares corosync.conf with the running corosync, key by key, in the sections that decide whether a node
+ * can join and has quorum: totem, nodelist and quorum. Keys are named as in cmap. Pure.
+ */
+#ifndef QUORATE_QUORATE_LOGIC_SETTINGS_H
+#define QUORATE_QUORATE_LOGIC_SETTINGS_H
+
+#include <stddef.h>
+
+#include "quorate/logic/facts/facts.h"
+
+/* Ignores other sections. Clears is_complete if there is no room. */
+void settings_add(struct settings_facts *settings, const char *key, const char *value);
+
+/* `settings` starts out zeroed, and is complete afterwards unless the text has a syntax error. */
+void settings_read_file(const char *text, size_t size, struct settings_facts *settings);
+
+/* The key after `key`, or with NULL the first; NULL at the end. */
+const char *settings_next(const struct settings_facts *settings, const char *key);
+
+/* As for corosync, the last value counts. "": not set. */
+const char *settings_get(const struct settings_facts *settings, const char *key);
+
+/* These point into the facts. The values may be secrets. */
+struct setting_difference {
+    const char *key, *written, *used;
+    bool needs_restart; /* a reload has been tried, and has had no effect */
+};
+
+/* Finds one difference. False: there is none, or one side is not known. */
+bool settings_differ(const struct facts *facts, struct setting_difference *difference);
+
+/* The key of a running timeout of the device that was probably meant as seconds; NULL: none. */
+const char *settings_find_hasty(const struct facts *facts);
+
+#endif

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Why this node has or lacks the arbiter's vote, in whole sentences and with the names of nodes. Our device
+ * gives the cause as fields (qdevice/logic/cause.c), including those of the arbiter's verdict. Pure.
+ */
+#ifndef QUORATE_QUORATE_VOTE_H
+#define QUORATE_QUORATE_VOTE_H
+
+#include <stddef.h>
+
+#include "quorate/logic/facts/facts.h"
+
+/*
+ * "The cluster is split. The arbiter voted for n1, because it has the lowest node ID." `cause` is what our
+ * device says, now or earlier (device_facts.cause). "" if `cause` is "".
+ */
+void vote_sentence(const struct core_facts *core, const char *cause, char *text, size_t size);
+
+/* The same for the present moment, also if the device is upstream's. "" if no device answers. */
+void vote_describe(const struct facts *facts, char *text, size_t size);
+
+/* Appends "The arbiter voted for n1, because ...", by the rule in `cause`. There are `count` names. */
+void vote_add_winners(const char *cause, const char *names, uint32_t count, char *text, size_t size);
+
+/* Whether the arbiter's decision in `cause` refuses configured nodes, which were thus running. */
+bool vote_tells_of_split(const struct core_facts *core, const char *cause);
+
+/* Whether `cause` says that the arbiter voted for other nodes. If so, sets their indexes in `holders`. */
+bool vote_went_elsewhere(const struct core_facts *core, const char *cause, bool holders[FACTS_NODES_MAX]);
+
+/* Nodes that the arbiter's decision in `cause` counts, but that are not in this node's list. */
+struct unlisted {
+    uint32_t count;
+    uint32_t id; /* one of them that is connected; 0: none is */
+};
+
+struct unlisted vote_unlisted(const struct core_facts *core, const char *cause);
+
+#endif

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/notify/notice.h"
+
+#include <string.h>
+
+#include "common/base/hash.h"
+#include "quorate/logic/facts/events.h"
+#include "quorate/logic/status/headline.h"
+
+#define SETTLE_MS 8000     /* longer than a node that starts alone waits for the vote */
+#define UNSETTLED_MS 15000 /* a state that keeps changing is reported after this time */
+#define WARNING_MS 120000
+#define FINDINGS_TOLD 3
+#define CLUSTERS_TOLD 5
+
+const char *const notice_level_names[] = {"ok", "warning", "degraded", "down"};
+
+/* ---- the state ---- */
+
+/* Digests are sums of these, so the order does not matter. */
+static uint64_t item(const char *name, uint64_t value)
+{
+    return hash_bytes(hash_bytes(HASH_START, &value, sizeof(value)), name, strlen(name));
+}
+
+/* What the finding is about. 0 unless it says that a machine is missing or without a vote. */
+static uint64_t digest_machines(const struct facts *facts, const char *name)
+{
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+    uint64_t digest = strcmp(name, "arbiter") == 0;
+
+    if (strcmp(name, "node_missing") == 0) {
+        for (uint32_t i = 0; i < facts->core.node_count; i++)
+            digest += item(facts->core.nodes[i].name, facts->core.nodes[i].is_member);
+    } else if (strncmp(name, "clusters_", strlen("clusters_")) == 0) {
+        for (uint32_t i = 0; i < arbiter->cluster_count - arbiter->in_state[CLUSTER_WHOLE]; i++)
+            digest += item(arbiter->clusters[i].name, arbiter->clusters[i].digest);
+    }
+    return digest;
+}
+
+/* NULL: there was none. */
+static const struct event *latest_outage(const struct history *history)
+{
+    const struct event *event;
+
+    for (uint64_t i = history->count - 1; (event = events_get(history, i)) != NULL; i--) {
+        if (!event->is_planned &&
+            (strcmp(event->name, "quorum_lost") == 0 || strcmp(event->name, "node_reset") == 0))
+            break;
+    }
+    return event;
+}
+
+struct notice_state notice_state_of(const struct facts *facts, const struct findings *findings)
+{
+    const struct event *outage = latest_outage(facts->history);
+    struct notice_state state = {.outage_ms = outage != NULL ? outage->time_ms : 0};
+    uint64_t urgent = 0, warnings = 0;
+    struct headline headline;
+
+    for (const struct finding *f = findings->list; f < findings->list + findings->problems; f++) {
+        uint64_t machines = digest_machines(facts, f->name);
+
+        if (machines != 0 || f->severity == SEVERITY_PROBLEM)
+            urgent += item(f->name, machines);
+        else
+            warnings += item(f->name, 0);
+    }
+    headline_find(facts, findings, &headline);
+    if (urgent != 0)
+        state.level = headline.state >= HEADLINE_DOWN ? NOTICE_DOWN : NOTICE_DEGRADED;
+    else if (warnings != 0)
+        state.level = NOTICE_WARNING;
+    state.digest = urgent != 0 ? urgent : warnings;
+    return state;
+}
+
+/* ---- when ---- */
+
+static bool differs(struct notice_state a, struct notice_state b)
+{
+    return a.level != b.level || a.digest != b.digest;
+}
+
+/* The end of an emergency must not wait because a warning remains. */
+static bool can_wait(struct notice_state state, struct notice_state told)
+{
+    return state.level == NOTICE_WARNING && told.level != NOTICE_DOWN && state.outage_ms <= told.outage_ms;
+}
+
+bool notice_is_due(struct notice_tracker *tracker, struct notice_state state, uint64_t now_ms)
+{
+    bool waits = can_wait(state, tracker->told);
+
+    if (!tracker->is_pending || waits != can_wait(tracker->seen, tracker->told))
+        tracker->pending_ms = now_ms;
+    if (!tracker->is_pending || differs(state, tracker->seen))
+        tracker->seen_ms = now_ms;
+    tracker->seen = state;
+    tracker->is_pending = differs(state, tracker->told) || state.outage_ms > tracker->told.outage_ms;
+    if (waits)
+        return tracker->is_pending && now_ms - tracker->pending_ms >= WARNING_MS;
+    return tracker->is_pending &&
+           (now_ms - tracker->seen_ms >= SETTLE_MS || now_ms - tracker->pending_ms >= UNSETTLED_MS);
+}
+
+/* ---- what ---- */
+
+static void add_line(struct notice *notice, const char *text, const char *more)
+{
+    char line[sizeof(notice->body)] = "";
+
+    words_add_unsaid(line, sizeof(line), text, notice->body);
+    words_add_unsaid(line, sizeof(line), more, notice->body);
+    if (line[0] != '\0')
+        SAY(notice->body, "%s%s", notice->body[0] != '\0' ? "\n" : "", line);
+}
+
+/* An arbiter's headline is about its worst clusters, which need not be those that have changed. */
+static void add_changed_clusters(const struct history *history, uint64_t first, struct notice *notice)
+{
+    const char *told[CLUSTERS_TOLD];
+    const struct event *event;
+    size_t count = 0;
+
+    for (uint64_t i = history->count;
+         i-- > first && count < CLUSTERS_TOLD && (event = events_get(history, i)) != NULL;) {
+        bool is_latest = strncmp(event->name, "cluster_", strlen("cluster_")) == 0;
+
+        for (size_t k = 0; k < count; k++)
+            is_latest = is_latest && strcmp(told[k], event->node) != 0;
+        if (!is_latest)
+            continue;
+        told[count++] = event->node;
+        add_line(notice, event->text, "");
+    }
+}
+
+void notice_tell(struct notice_tracker *tracker, const struct facts *facts, const struct findings *findings,
+                 struct notice *notice)
+{
+    const struct event *outage = latest_outage(facts->history);
+    struct headline headline;
+
+    headline_find(facts, findings, &headline);
+    *notice =
+        (struct notice){.time_ms = facts->now * 1000, .level = tracker->seen.level, .event = NOTICE_EVENT};
+    SAY(notice->host, "%s", facts->host);
+    SAY(notice->title, "%s", headline.text);
+    add_line(notice, headline.cause, "");
+    /* Without quorum, the headline has said that it was lost. */
+    if (outage != NULL && outage->time_ms > tracker->told.outage_ms &&
+        (facts->core.quorate || strcmp(outage->name, "node_reset") == 0))
+        add_line(notice, outage->text, outage->cause);
+    if (facts->arbiter.cluster_count > 1 || facts_is_node(facts))
+        add_changed_clusters(facts->history, tracker->first_event, notice);
+    for (unsigned i = 0; i < findings->problems && i < FINDINGS_TOLD; i++) {
+        char details[sizeof(notice->body)];
+
+        headline_details(&headline, &findings->list[i], details, sizeof(details));
+        add_line(notice, details, findings->list[i].remedy);
+    }
+    if (notice->body[0] == '\0')
+        SAY(notice->body, "No problems found.");
+    if (tracker->seen.outage_ms < tracker->told.outage_ms)
+        tracker->seen.outage_ms = tracker->told.outage_ms;
+    tracker->told = tracker->seen;
+    tracker->is_pending = false;
+    tracker->first_event = facts->history->count;
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/notify/target.h"
+
+#include <string.h>
+
+#include "quorate/logic/doctor/checks.h"
+
+static bool skip(const char **text, const char *start)
+{
+    if (strncmp(*text, start, strlen(start)) != 0)
+        return false;
+    *text += strlen(start);
+    return true;
+}
+
+/*
+ * Adds an IP address, or the last two labels of a name: some services put the secret in a subdomain. The port
+ * is left out too, because it would be part of a password if that had an unescaped slash.
+ */
+static void label_host(const char *host, struct target *target)
+{
+    size_t end = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":/?#");
+    bool is_name = host[0] != '[' && strspn(host, "0123456789.") < end;
+    size_t start = 0, last_dot = 0;
+
+    for (size_t i = 0; is_name && i + 1 < end; i++) {
+        if (host[i] == '.') {
+            start = last_dot;
+            last_dot = i;
+        }
+    }
+    SAY(target->label, "%s%.*s", start > 0 ? "*" : "", (int)(end - start), host + start);
+}
+
+static bool parse_http(const char *url, struct target *target)
+{
+    bool is_ntfy = skip(&url, "ntfy+");
+    const char *host = url, *path, *at;
+
+    if (!skip(&host, "https://") && !skip(&host, "http://"))
+        return false;
+    path = host + strcspn(host, "/?#");
+    while ((at = memchr(host, '@', (size_t)(path - host))) != NULL)
+        host = at + 1;
+    is_ntfy = is_ntfy || strncmp(host, "ntfy.", strlen("ntfy.")) == 0;
+    target->kind = is_ntfy ? TARGET_NTFY : TARGET_WEBHOOK;
+    SAY(target->address, "%s", url);
+    SAY(target->label, "%s at ", is_ntfy ? "ntfy" : "the webhook");
+    label_host(host, target);
+    return path > host && (!is_ntfy || (path[0] == '/' && strcspn(path, "?#") > 1));
+}
+
+bool target_parse(const char *url, struct target *target)
+{
+    *target = (struct target){.kind = TARGET_MAIL};
+    for (size_t i = 0; url[i] != '\0'; i++) {
+        if ((unsigned char)url[i] <= ' ' || i + 1 == TARGET_URL_SIZE)
+            return false;
+    }
+    if (!skip(&url, "mailto:"))
+        return parse_http(url, target);
+    SAY(target->address, "%s", url);
+    SAY(target->label, "%s by mail", url);
+    return url[0] != '\0' && url[0] != '-' && url[strcspn(url, "/?")] == '\0';
+}

@@ -1,0 +1,472 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/outlook/outlook.h"
+
+#include <string.h>
+
+#include "common/base/array.h"
+#include "quorate/logic/facts/services.h"
+#include "quorate/logic/facts/words.h"
+
+#define NAMES_SIZE 512
+/* In a larger cluster, a row for each node that could be cut off is only noise. */
+#define CUT_OFF_MEMBERS_MAX 16
+
+const char *const outcome_names[] = {"continues", "stops_later", "stops", "split_brain", "unknown"};
+
+static bool has_quorum(const struct core_facts *core)
+{
+    return core->state == SOURCE_ANSWERS && core->counts_votes && core->quorate &&
+           facts_node(core, core->own_id) != NULL;
+}
+
+static uint32_t count_members(const struct core_facts *core)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        count += core->nodes[i].is_member;
+    return count;
+}
+
+/* ---- which failures ---- */
+
+static size_t add_members(const struct core_facts *core, enum failure_kind kind, struct failure *failures)
+{
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        if (core->nodes[i].is_member)
+            failures[count++] = (struct failure){kind, &core->nodes[i]};
+    }
+    return count;
+}
+
+size_t outlook_failures(const struct facts *facts, struct failure failures[OUTLOOK_FAILURES_MAX])
+{
+    const struct core_facts *core = &facts->core;
+    uint32_t members = count_members(core);
+    size_t count;
+
+    if (!has_quorum(core))
+        return 0;
+    count = add_members(core, FAILURE_NODE, failures);
+    if (core->device_votes > 0)
+        failures[count++] = (struct failure){FAILURE_ARBITER, NULL};
+    if (members > 2 && members <= CUT_OFF_MEMBERS_MAX)
+        count += add_members(core, FAILURE_PARTITION, &failures[count]);
+    if (members % 2 == 0)
+        failures[count++] = (struct failure){FAILURE_PARTITION, NULL};
+    return count;
+}
+
+/* ---- what is known about one ---- */
+
+static enum outcome outcome_of(const struct forecast *forecast)
+{
+    if (forecast->quorate_sides != 1)
+        return forecast->quorate_sides == 0 ? OUTCOME_STOPS : OUTCOME_SPLIT_BRAIN;
+    return forecast->lasts_s > 0 ? OUTCOME_STOPS_LATER : OUTCOME_CONTINUES;
+}
+
+/* The subsets of `all`, in turn. It begins with 0, and comes back to 0 after the last one. */
+static unsigned next_subset(unsigned subset, unsigned all)
+{
+    return (subset - all) & all;
+}
+
+static bool makes_difference(const struct facts *facts, const struct outlook *outlook, unsigned open,
+                             unsigned assumption)
+{
+    unsigned assumed = 0;
+
+    do {
+        struct forecast without, with;
+
+        forecast_run(facts, outlook->failure, assumed, &without);
+        forecast_run(facts, outlook->failure, assumed | assumption, &with);
+        if (outlook->outcome == OUTCOME_UNKNOWN
+                ? outcome_of(&without) != outcome_of(&with)
+                : memcmp(without.quorate, with.quorate, sizeof(with.quorate)) != 0)
+            return true;
+        assumed = next_subset(assumed, open & ~assumption);
+    } while (assumed != 0);
+    return false;
+}
+
+void outlook_find(const struct facts *facts, struct failure failure, struct outlook *outlook)
+{
+    unsigned open = forecast_open_questions(facts, failure);
+    struct forecast forecast;
+
+    forecast_run(facts, failure, ASSUME_NOTHING, &forecast);
+    *outlook =
+        (struct outlook){.failure = failure, .outcome = outcome_of(&forecast), .after_s = forecast.lasts_s};
+    memcpy(outlook->surely, forecast.quorate, sizeof(forecast.quorate));
+    memcpy(outlook->possibly, forecast.quorate, sizeof(forecast.quorate));
+    for (unsigned assumed = next_subset(0, open); assumed != 0; assumed = next_subset(assumed, open)) {
+        forecast_run(facts, failure, assumed, &forecast);
+        if (outcome_of(&forecast) != outlook->outcome)
+            outlook->outcome = OUTCOME_UNKNOWN;
+        for (uint32_t i = 0; i < facts->core.node_count; i++) {
+            outlook->surely[i] = outlook->surely[i] && forecast.quorate[i];
+            outlook->possibly[i] = outlook->possibly[i] || forecast.quorate[i];
+        }
+    }
+    if (outlook->outcome != OUTCOME_UNKNOWN &&
+        memcmp(outlook->surely, outlook->possibly, sizeof(outlook->surely)) == 0)
+        return;
+    for (unsigned one = 1; one <= open && outlook->doubt == ASSUME_NOTHING; one <<= 1) {
+        if ((open & one) != 0 && makes_difference(facts, outlook, open, one))
+            outlook->doubt = (enum assumption)one;
+    }
+}
+
+/* Whether the members that the failure leaves running are all in `quorate`, and there is at least one. */
+static bool spares_all(const struct core_facts *core, struct failure failure, const bool *quorate)
+{
+    uint32_t spared = 0;
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        if (!core->nodes[i].is_member || forecast_is_hit(core, failure, &core->nodes[i]))
+            continue;
+        if (!quorate[i])
+            return false;
+        spared++;
+    }
+    return spared > 0;
+}
+
+static bool is_harmless(const struct core_facts *core, const struct outlook *outlook)
+{
+    return outlook->outcome == OUTCOME_CONTINUES && spares_all(core, outlook->failure, outlook->surely);
+}
+
+bool outlook_is_fragile(const struct facts *facts)
+{
+    struct failure failures[OUTLOOK_FAILURES_MAX];
+    size_t count = outlook_failures(facts, failures);
+    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
+
+    for (size_t i = 0; i < count; i++) {
+        struct outlook outlook;
+
+        if (failures[i].kind == FAILURE_PARTITION || failures[i].node == own)
+            continue;
+        outlook_find(facts, failures[i], &outlook);
+        if (outlook.outcome == OUTCOME_STOPS_LATER || !outlook.possibly[own - facts->core.nodes])
+            return true;
+    }
+    return false;
+}
+
+static bool arbiter_is_away(const struct facts *facts)
+{
+    return facts->device.state == SOURCE_ANSWERS && !facts->device.connected;
+}
+
+uint32_t outlook_countdown_s(const struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+    uint32_t left_s = facts_vote_lasts_s(&facts->device);
+    bool needs_vote = core->quorate && core->total_votes < core->quorum + core->device_votes;
+
+    return needs_vote && arbiter_is_away(facts) && left_s != WIRE_FOREVER_S ? left_s : 0;
+}
+
+/* ---- doubts ---- */
+
+#define LIST_CLIENTS "corosync-qnetd-tool -l -v"
+#define ON_ARBITER "on the arbiter"
+
+static const struct doubt {
+    unsigned assumptions;
+    const char *sentence;
+    const char *command; /* NULL: nothing can tell beforehand */
+    const char *where;
+} doubts[] = {
+    {ASSUME_REMOVED_INTERFERE,
+     "A node that was removed from the cluster may still be connected to the arbiter.", LIST_CLIENTS,
+     ON_ARBITER},
+    {ASSUME_MISSING_RUN, "A missing node may still be running behind a broken network.", "quorate",
+     "on the missing nodes"},
+    {ASSUME_PEER_TWO_NODE, "The other node runs no quorum device, so it may still have two_node set.",
+     "quorate", "on the other node"},
+    {ASSUME_ARBITER_GRANTS, "The arbiter is connected, but withholds its vote.", LIST_CLIENTS, ON_ARBITER},
+    {ASSUME_VOTES_LEFT_OVER, "A node may still be casting the vote although it has lost the arbiter.",
+     LIST_CLIENTS, ON_ARBITER},
+    {ASSUME_REST_PASSES | ASSUME_CUT_OFF_PASSES | ASSUME_MISSING_PASS,
+     "That depends on the heuristics of the other nodes.", LIST_CLIENTS, ON_ARBITER},
+    {ASSUME_SPARE_ARBITER, "That depends on whether another arbiter of the group takes over.",
+     "corosync-qnetd-tool -s -v", "on the other arbiters"},
+    {ASSUME_UPSTREAM_ARBITER, "Quorate's arbiter and upstream's decide this case differently.",
+     "corosync-qnetd -v", ON_ARBITER},
+    {ASSUME_UPSTREAM_DEVICES, "Quorate's device and upstream's differ in this case.", "quorate",
+     "on the other nodes"},
+    {ASSUME_UPSTREAM_CORE, "Quorate's core and upstream's corosync break this tie differently.",
+     "corosync -v", "on each node"},
+    {ASSUME_DEVICE_HANGS, "corosync-qdevice does not answer, so it may hang.", "corosync-qdevice-tool -s",
+     "here"},
+    {ASSUME_NOT_DOWNSCALED, "With allow_downscale, each node has its own quorum.", "corosync-quorumtool",
+     "on each node"},
+    {ASSUME_LATE_NOTICE, "With 2nodelms, that depends on how soon upstream's arbiter notices the failure.",
+     NULL, NULL},
+};
+
+/* NULL: there is none. */
+static const struct doubt *doubt_of(const struct outlook *outlook)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(doubts); i++) {
+        if ((doubts[i].assumptions & outlook->doubt) != 0)
+            return &doubts[i];
+    }
+    return NULL;
+}
+
+const char *outlook_command(const struct outlook *outlook)
+{
+    const struct doubt *doubt = doubt_of(outlook);
+
+    return doubt != NULL && doubt->command != NULL ? doubt->command : "";
+}
+
+static void add_doubt(const struct outlook *outlook, char *text, size_t size)
+{
+    const struct doubt *doubt = doubt_of(outlook);
+
+    if (doubt == NULL)
+        return;
+    words_add(text, size, " %s", doubt->sentence);
+    if (doubt->command != NULL)
+        words_add(text, size, " To find out, run %s %s.", doubt->command, doubt->where);
+}
+
+/* ---- sentences ---- */
+
+static void add_partition(const struct core_facts *core, struct failure failure, char *text, size_t size)
+{
+    bool cut_off[FACTS_NODES_MAX] = {0}, is_pair = count_members(core) == 2;
+    char names[NAMES_SIZE];
+    uint32_t count;
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        cut_off[i] = is_pair ? core->nodes[i].is_member : forecast_is_hit(core, failure, &core->nodes[i]);
+    count = words_chosen(core, cut_off, "and", names, sizeof(names));
+    if (is_pair)
+        words_add(text, size, "If %s lose contact with each other, ", names);
+    else
+        words_add(text, size, "If %s %s cut off from the other nodes, ", names, count == 1 ? "is" : "are");
+}
+
+static void add_condition(const struct facts *facts, struct failure failure, char *text, size_t size)
+{
+    if (failure.kind == FAILURE_PARTITION)
+        add_partition(&facts->core, failure, text, size);
+    else if (failure.kind == FAILURE_ARBITER && arbiter_is_away(facts))
+        words_add(text, size, "Without the arbiter, ");
+    else if (failure.kind == FAILURE_SHUTDOWN)
+        words_add(text, size, "If %s is shut down, ", failure.node->name);
+    else
+        words_add(text, size, "If %s fails, ", failure.node != NULL ? failure.node->name : "the arbiter");
+}
+
+/* Whether every member is sure to lose quorum, so that only a missing node could have it. */
+static bool members_lose(const struct core_facts *core, const struct outlook *outlook)
+{
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        if (core->nodes[i].is_member && outlook->possibly[i])
+            return false;
+    }
+    return true;
+}
+
+#define STOPS "the cluster loses quorum and %s."
+
+static void add_consequence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
+{
+    const struct core_facts *core = &facts->core;
+    char names[NAMES_SIZE], length[WIRE_DURATION_TEXT_SIZE];
+    uint32_t count = words_chosen(core, outlook->surely, "and", names, sizeof(names));
+    bool is_some = outlook->failure.kind == FAILURE_PARTITION || !is_harmless(core, outlook);
+
+    if (outlook->outcome == OUTCOME_STOPS)
+        words_add(text, size, STOPS, services_consequence(facts));
+    else if (outlook->outcome == OUTCOME_SPLIT_BRAIN)
+        words_add(text, size, "both sides keep quorum. Only fencing then prevents split brain.");
+    else if (outlook->outcome == OUTCOME_STOPS_LATER)
+        words_add(text, size, "%s keeps quorum %s, and then %s.", names,
+                  wire_duration_text(outlook->after_s, length), services_consequence(facts));
+    else if (outlook->outcome == OUTCOME_UNKNOWN && members_lose(core, outlook))
+        words_add(text, size, "%s, unless a missing node takes over.", services_consequence(facts));
+    else if (outlook->outcome == OUTCOME_UNKNOWN)
+        words_add(text, size, "the outcome is unknown.");
+    else if (outlook->doubt != ASSUME_NOTHING)
+        words_add(text, size, "the cluster keeps quorum, but it is unknown on which nodes.");
+    else
+        words_add(text, size, "%s%s keep%s quorum.", is_some ? "only " : "", names, count == 1 ? "s" : "");
+}
+
+static void add_prediction(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
+{
+    add_condition(facts, outlook->failure, text, size);
+    add_consequence(facts, outlook, text, size);
+}
+
+void outlook_sentence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
+{
+    text[0] = '\0';
+    add_prediction(facts, outlook, text, size);
+    add_doubt(outlook, text, size);
+}
+
+/* Partitions come last in the list, and are the more surprising. */
+bool outlook_weakness(const struct facts *facts, char *text, size_t size)
+{
+    struct failure failures[OUTLOOK_FAILURES_MAX];
+
+    for (size_t i = outlook_failures(facts, failures); i-- > 0;) {
+        struct outlook outlook;
+
+        outlook_find(facts, failures[i], &outlook);
+        if (outlook.outcome != OUTCOME_STOPS && outlook.outcome != OUTCOME_SPLIT_BRAIN)
+            continue;
+        outlook_sentence(facts, &outlook, text, size);
+        return true;
+    }
+    return false;
+}
+
+bool outlook_is_proven(const struct facts *facts, bool is_fenced, char *text, size_t size)
+{
+    struct failure failures[OUTLOOK_FAILURES_MAX];
+
+    for (size_t i = outlook_failures(facts, failures); i-- > 0;) {
+        struct outlook outlook;
+
+        outlook_find(facts, failures[i], &outlook);
+        if (outlook.outcome == OUTCOME_CONTINUES || (outlook.outcome == OUTCOME_SPLIT_BRAIN && is_fenced))
+            continue;
+        outlook_sentence(facts, &outlook, text, size);
+        return false;
+    }
+    return true;
+}
+
+/* ---- all failures in short ---- */
+
+struct summary {
+    bool is_fatal[FACTS_NODES_MAX]; /* the node's failure stops the cluster */
+    bool nodes_are_harmless, arbiter_is_harmless;
+    char rest[OUTLOOK_TEXT_SIZE]; /* what the first sentence does not cover */
+    unsigned said, left_out;      /* sentences in `rest` */
+    unsigned doubts_said;
+};
+
+#define SENTENCES_MAX 6
+
+static void summarize(const struct facts *facts, struct failure failure, const char *separator,
+                      struct summary *summary)
+{
+    const struct core_facts *core = &facts->core;
+    struct outlook outlook;
+    bool harmless;
+
+    outlook_find(facts, failure, &outlook);
+    harmless = is_harmless(core, &outlook);
+    if (failure.kind == FAILURE_ARBITER)
+        summary->arbiter_is_harmless = harmless && !arbiter_is_away(facts);
+    if (failure.kind == FAILURE_NODE)
+        summary->nodes_are_harmless = summary->nodes_are_harmless && harmless;
+    if (failure.kind == FAILURE_NODE && outlook.outcome == OUTCOME_STOPS) {
+        summary->is_fatal[failure.node - core->nodes] = true;
+        return;
+    }
+    /* A node that is cut off is worth a sentence only if that differs from its failure. */
+    if (failure.kind == FAILURE_PARTITION && failure.node != NULL && outlook.outcome == OUTCOME_STOPS &&
+        summary->is_fatal[failure.node - core->nodes])
+        return;
+    if (harmless && (failure.kind != FAILURE_PARTITION || failure.node != NULL))
+        return;
+    if (summary->said == SENTENCES_MAX) {
+        summary->left_out++;
+        return;
+    }
+    summary->said++;
+    words_add(summary->rest, sizeof(summary->rest), "%s", separator);
+    add_prediction(facts, &outlook, summary->rest, sizeof(summary->rest));
+    if ((summary->doubts_said & outlook.doubt) == 0)
+        add_doubt(&outlook, summary->rest, sizeof(summary->rest));
+    summary->doubts_said |= outlook.doubt;
+}
+
+void outlook_summary(const struct facts *facts, const char *separator, char *text, size_t size)
+{
+    struct failure failures[OUTLOOK_FAILURES_MAX];
+    size_t count = outlook_failures(facts, failures);
+    struct summary summary = {.nodes_are_harmless = true};
+    char names[NAMES_SIZE];
+
+    text[0] = '\0';
+    if (count == 0)
+        return;
+    for (size_t i = 0; i < count; i++)
+        summarize(facts, failures[i], separator, &summary);
+    if (words_chosen(&facts->core, summary.is_fatal, "or", names, sizeof(names)) > 0)
+        words_add(text, size, "If %s fails, " STOPS, names, services_consequence(facts));
+    else if (summary.nodes_are_harmless)
+        words_add(text, size, "If any one node%s fails, the others keep quorum.",
+                  summary.arbiter_is_harmless ? " or the arbiter" : "");
+    words_add(text, size, "%s", summary.rest + (text[0] == '\0' && summary.said > 0 ? strlen(separator) : 0));
+    if (summary.left_out > 0)
+        words_add(text, size, "%squorate --format=json lists all failures.", separator);
+}
+
+/* ---- may a node be stopped? ---- */
+
+/* The answer where there is nothing to predict. */
+static enum can_stop without_quorum(const struct core_facts *core, char *text, size_t size)
+{
+    if (core->state == SOURCE_ANSWERS && core->counts_votes) {
+        words_add(text, size, "No. This node has no quorum. Run quorate to see why.");
+        return CAN_STOP_NO;
+    }
+    words_add(text, size, "Unknown. %s",
+              core->state == SOURCE_ANSWERS  ? "corosync counts no votes, because quorum.provider is not set."
+              : core->state == SOURCE_DENIED ? "Only root may ask corosync. Run this command with sudo."
+              : core->state == SOURCE_ABSENT ? "corosync is not running here. Ask on another node."
+                                             : "corosync does not answer here. Ask on another node.");
+    return CAN_STOP_UNKNOWN;
+}
+
+void outlook_can_stop(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice)
+{
+    static const char *const words[] = {"Yes. ", "No. ", "Unknown. "};
+    const struct core_facts *core = &facts->core;
+    struct outlook outlook;
+
+    *advice = (struct stop_advice){.answer = CAN_STOP_YES, .command = ""};
+    if (!has_quorum(core)) {
+        advice->answer = without_quorum(core, advice->text, sizeof(advice->text));
+        return;
+    }
+    if (node != NULL && !node->is_member) {
+        words_add(advice->text, sizeof(advice->text),
+                  "Yes. %s is missing already, and the cluster has quorum without it.", node->name);
+        return;
+    }
+    outlook_find(facts, (struct failure){node != NULL ? FAILURE_SHUTDOWN : FAILURE_ARBITER, node}, &outlook);
+    if (!spares_all(core, outlook.failure, outlook.possibly) || outlook.outcome == OUTCOME_STOPS_LATER)
+        advice->answer = CAN_STOP_NO;
+    else if (!spares_all(core, outlook.failure, outlook.surely))
+        advice->answer = CAN_STOP_UNKNOWN;
+    words_add(advice->text, sizeof(advice->text), "%s", words[advice->answer]);
+    if (advice->answer == CAN_STOP_NO && node != NULL && node == facts_arbiter_node(facts))
+        words_add(advice->text, sizeof(advice->text), "The arbiter runs on %s. ", node->name);
+    if (advice->answer != CAN_STOP_UNKNOWN) {
+        add_prediction(facts, &outlook, advice->text, sizeof(advice->text));
+        return;
+    }
+    words_add(advice->text, sizeof(advice->text), "Shutting down %s may cost other nodes their quorum.",
+              node != NULL ? node->name : "the arbiter");
+    add_doubt(&outlook, advice->text, sizeof(advice->text));
+    advice->command = outlook_command(&outlook);
+}

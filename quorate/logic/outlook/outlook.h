@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Predicts and describes what happens if one part of the cluster fails. Pure.
+ *
+ * Some inputs cannot be checked from this host, so each failure is simulated (forecast.h) under every
+ * combination of assumptions about them. If all results agree, that is the prediction. Otherwise it is
+ * "unknown", and the text names the command that would settle the deciding assumption.
+ */
+#ifndef QUORATE_QUORATE_OUTLOOK_H
+#define QUORATE_QUORATE_OUTLOOK_H
+
+#include <stddef.h>
+
+#include "quorate/logic/outlook/forecast.h"
+
+#define OUTLOOK_TEXT_SIZE 2048
+#define OUTLOOK_FAILURES_MAX (2 * FACTS_NODES_MAX + 2)
+
+enum outcome { OUTCOME_CONTINUES, OUTCOME_STOPS_LATER, OUTCOME_STOPS, OUTCOME_SPLIT_BRAIN, OUTCOME_UNKNOWN };
+
+extern const char *const outcome_names[]; /* for programs: "split_brain" */
+
+struct outlook {
+    struct failure failure;
+    enum outcome outcome;
+    uint32_t after_s;               /* OUTCOME_STOPS_LATER */
+    bool surely[FACTS_NODES_MAX];   /* quorate afterwards, by index in core.nodes */
+    bool possibly[FACTS_NODES_MAX]; /* the same as `surely` if there is no doubt */
+    enum assumption doubt;          /* on which the outcome depends, or else which nodes are quorate */
+};
+
+/*
+ * Each member, the arbiter, each member cut off, and a split into halves. Returns how many: none unless this
+ * node is quorate.
+ */
+size_t outlook_failures(const struct facts *facts, struct failure failures[OUTLOOK_FAILURES_MAX]);
+
+/* Precondition: this node is quorate. */
+void outlook_find(const struct facts *facts, struct failure failure, struct outlook *outlook);
+
+/* "If n1 fails, n2 keeps quorum." With a doubt, further sentences say what is not known and what to run. */
+void outlook_sentence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size);
+
+/* The command that would resolve the doubt; "" if there is no doubt, or no such command. */
+const char *outlook_command(const struct outlook *outlook);
+
+/* The sentence about a failure that is known to cause split brain or to stop the cluster. False: none is. */
+bool outlook_weakness(const struct facts *facts, char *text, size_t size);
+
+/*
+ * Whether the cluster is known to survive each failure with one quorate partition. With `is_fenced`, two are
+ * good enough. If not, `text` is the sentence about one such failure.
+ */
+bool outlook_is_proven(const struct facts *facts, bool is_fenced, char *text, size_t size);
+
+/* All failures in a few sentences, with `separator` between them; "" unless this node is quorate. */
+void outlook_summary(const struct facts *facts, const char *separator, char *text, size_t size);
+
+/*
+ * Whether this node is quorate, and is known to lose quorum, at once or when a lease ends, if one other node
+ * or the arbiter fails.
+ */
+bool outlook_is_fragile(const struct facts *facts);
+
+/* In how many seconds this node loses quorum if nothing changes. 0: it has none, or keeps it. */
+uint32_t outlook_countdown_s(const struct facts *facts);
+
+/* In this order they are the exit statuses of `quorate can-stop`. */
+enum can_stop { CAN_STOP_YES, CAN_STOP_NO, CAN_STOP_UNKNOWN };
+
+struct stop_advice {
+    enum can_stop answer;
+    char text[OUTLOOK_TEXT_SIZE]; /* one line, which begins with "Yes.", "No." or "Unknown." */
+    const char *command;          /* as from outlook_command() */
+};
+
+/*
+ * Whether all other members keep quorum if `node` is shut down cleanly. NULL means the arbiter.
+ */
+void outlook_can_stop(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice);
+
+#endif

@@ -1,0 +1,414 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/setup/plan.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/array.h"
+#include "common/base/conf_reader.h"
+#include "common/base/hash.h"
+#include "common/base/text.h"
+#include "quorate/logic/facts/vote.h"
+#include "quorate/logic/outlook/outlook.h"
+
+#define NAMES_SIZE 512
+
+/* ---- counting votes (docs/spec/votequorum.md, sections 1.2 and 3.2) ---- */
+
+static uint32_t smaller(uint32_t one, uint32_t other)
+{
+    return one < other ? one : other;
+}
+
+static uint32_t number(const struct config_file_facts *conf, enum conf_key key, uint32_t otherwise)
+{
+    uint64_t value = otherwise;
+
+    (void)text_parse_number(conf->value[key], 0, UINT32_MAX, &value);
+    return (uint32_t)value;
+}
+
+static bool has_device(const struct config_file_facts *conf)
+{
+    return conf->value[CONF_DEVICE_MODEL][0] != '\0';
+}
+
+static bool is_member(const struct node_facts *node)
+{
+    return node->is_member;
+}
+
+static bool is_missing(const struct node_facts *node)
+{
+    return node->is_configured && !node->is_member;
+}
+
+static uint32_t votes_of(const struct core_facts *core, bool (*counts)(const struct node_facts *))
+{
+    uint32_t votes = 0;
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        votes += counts(&core->nodes[i]) ? core->nodes[i].votes : 0;
+    return votes;
+}
+
+static uint32_t node_votes(const struct core_facts *core)
+{
+    return votes_of(core, is_member) + votes_of(core, is_missing);
+}
+
+static uint32_t device_votes(const struct core_facts *core, const struct config_file_facts *conf)
+{
+    return has_device(conf) ? number(conf, CONF_DEVICE_VOTES, node_votes(core) - 1) : 0;
+}
+
+bool plan_needs_vote(const struct core_facts *core)
+{
+    return core->quorate && votes_of(core, is_member) < core->quorum && !core->auto_tie_breaker;
+}
+
+/* ---- comparing a file with the running corosync ---- */
+
+static bool is_listed(const struct core_facts *core, const struct node_facts *written)
+{
+    const struct node_facts *node = facts_node(core, written->id);
+
+    for (int link = 0; node != NULL && link < FACTS_LINKS_MAX; link++)
+        if (written->links[link].address[0] != '\0' &&
+            strcmp(node->links[link].address, written->links[link].address) != 0)
+            return false;
+    return node != NULL && node->is_configured;
+}
+
+bool plan_same_nodes(const struct core_facts *core, const struct q_buf *text)
+{
+    struct node_facts node = {0};
+    struct conf_reader reader;
+    enum conf_event event;
+    uint32_t count = 0;
+    unsigned link;
+
+    conf_reader_init(&reader, q_buf_bytes(text), text->size);
+    while ((event = conf_reader_next(&reader)) != CONF_EVENT_END_OF_TEXT) {
+        if (event == CONF_EVENT_KEY && reader.depth == 2 && strcmp(reader.name, "nodeid") == 0)
+            node.id = (uint32_t)strtoul(reader.value, NULL, 10);
+        if (event == CONF_EVENT_KEY && sscanf(reader.name, "ring%1u_addr", &link) == 1 &&
+            link < FACTS_LINKS_MAX)
+            SAY(node.links[link].address, "%s", reader.value);
+        if (event != CONF_EVENT_END)
+            continue;
+        if (node.id != 0 && !is_listed(core, &node))
+            return false;
+        count += node.id != 0;
+        node = (struct node_facts){0};
+    }
+    return count == facts_count_configured(core);
+}
+
+bool plan_same_quorum(const struct config_file_facts *one, const struct config_file_facts *other)
+{
+    for (int key = 0; key < CONF_KEY_COUNT; key++)
+        if (strncmp(conf_key_names[key], "quorum.", strlen("quorum.")) == 0 &&
+            strcmp(one->value[key], other->value[key]) != 0)
+            return false;
+    return one->known && other->known;
+}
+
+uint64_t plan_digest(const struct config_file_facts *conf)
+{
+    static const enum conf_key keys[] = {CONF_DEVICE_HOST, CONF_DEVICE_PORT, CONF_DEVICE_ALGORITHM,
+                                         CONF_DEVICE_TIE_BREAKER};
+    uint64_t hash = HASH_START + number(conf, CONF_TWO_NODE, 0);
+
+    for (size_t i = 0; has_device(conf) && i < ARRAY_COUNT(keys); i++)
+        hash = hash_bytes(hash, conf->value[keys[i]], strlen(conf->value[keys[i]]) + 1);
+    return hash;
+}
+
+bool plan_same_arbiter(const struct device_facts *device, const struct config_file_facts *conf)
+{
+    char arbiter[2 * FACTS_TEXT_SIZE];
+
+    snprintf(arbiter, sizeof(arbiter), "%s:%" PRIu32, conf->value[CONF_DEVICE_HOST],
+             number(conf, CONF_DEVICE_PORT, CONF_EDIT_PORT_DEFAULT));
+    return strcmp(device->arbiter, arbiter) == 0;
+}
+
+bool plan_is_loaded(const struct core_facts *core, const struct config_file_facts *conf)
+{
+    return plan_same_quorum(&core->running, conf) && core->counts_votes &&
+           core->device_votes == device_votes(core, conf) && (has_device(conf) || !plan_needs_vote(core));
+}
+
+/* ---- the facts afterwards ---- */
+
+static bool device_must_stop(const struct facts *facts, enum conf_action action, const struct facts *after)
+{
+    const struct device_rules old = facts_device_rules(facts), new = facts_device_rules(after);
+    const struct device_facts *device = &facts->device;
+    bool follows_reload = device->why[0] != '\0'; /* ours does */
+
+    if (action == CONF_LEAVE || old.algorithm != new.algorithm)
+        return true;
+    if (action == CONF_SET)
+        return !follows_reload && !wire_tie_breaker_equal(old.tie_breaker, new.tie_breaker);
+    /* An extended lease lasts through the move, and a new arbiter honours it. A restart would end it. */
+    if (device->extended_left_s > 0 && plan_needs_vote(&facts->core))
+        return false;
+    return !plan_same_arbiter(device, &after->file) || !(device->connected || device->votes_yes);
+}
+
+static void assume_devices(struct facts *after, bool run)
+{
+    static const struct device_facts running = {.state = SOURCE_ANSWERS,
+                                                .connected = true,
+                                                .votes_yes = true,
+                                                .arbiter_is_ours = true,
+                                                .keeps_active = true,
+                                                .why = "Yes"};
+
+    for (struct node_facts *node = after->core.nodes; node < after->core.nodes + after->core.node_count;
+         node++)
+        node->has_device = node->has_registered_device = node->has_device_vote = run && node->is_member;
+    after->device = run ? running : (struct device_facts){.state = SOURCE_ABSENT};
+    after->device_has_process = run;
+    after->device_unit.known = after->certificate.known = false; /* join sees to both */
+}
+
+static void count_again(struct core_facts *core)
+{
+    const struct node_facts *own = facts_node(core, core->own_id);
+    uint32_t all = node_votes(core) + device_votes(core, &core->running);
+    uint32_t written = number(&core->running, CONF_EXPECTED_VOTES, 0);
+
+    core->two_node = number(&core->running, CONF_TWO_NODE, 0) != 0;
+    core->device_votes = device_votes(core, &core->running);
+    core->expected_votes = core->own_expected_votes = all > written ? all : written;
+    core->quorum = core->two_node ? 1 : core->expected_votes / 2 + 1;
+    core->total_votes =
+        votes_of(core, is_member) + (own != NULL && own->has_device_vote ? core->device_votes : 0);
+    core->quorate = core->total_votes >= core->quorum;
+}
+
+static void predict(const struct facts *facts, enum conf_action action, const struct config_file_facts *conf,
+                    struct plan *plan)
+{
+    struct facts *after = &plan->after;
+
+    *after = *facts;
+    after->file = after->core.running = *conf;
+    after->device.algorithm[0] = '\0'; /* so that facts_device_rules() reads the configuration */
+    after->device.extended_left_s =
+        smaller(after->device.extended_left_s, number(conf, CONF_DEVICE_WITHOUT_ARBITER, WIRE_FOREVER_S));
+    plan->changes_config = !plan_is_loaded(&facts->core, conf) || facts->change.state == CHANGE_UNFINISHED;
+    plan->stops_device = device_must_stop(facts, action, after);
+    if (plan->stops_device && action != CONF_SET)
+        assume_devices(after, action == CONF_JOIN);
+    if (plan->changes_config || action == CONF_JOIN)
+        count_again(&after->core);
+}
+
+/* ---- what must not be done at all ---- */
+
+static enum q_err refuse(const struct facts *facts, const struct plan *plan, struct q_failure *why)
+{
+    const struct core_facts *core = &facts->core;
+    uint32_t unlisted = vote_unlisted(core, facts->device.cause).id;
+    char names[NAMES_SIZE];
+
+    if (has_device(&plan->after.file) && (core->auto_tie_breaker || core->allow_downscale))
+        return q_fail(why, Q_ERR_INVALID,
+                      "corosync was started with auto_tie_breaker or allow_downscale, and accepts no arbiter "
+                      "until it is restarted without them.");
+    if (plan->changes_config && unlisted != 0)
+        return q_fail(why, Q_ERR_INVALID,
+                      "Node %" PRIu32 " is not in the node list, but is connected to the arbiter, so this "
+                      "change could cause split brain. Stop corosync there first.",
+                      unlisted);
+    if (!plan->changes_config || words_nodes(core, is_missing, names, sizeof(names)) == 0)
+        return Q_OK;
+    if (!core->quorate && facts->change.state != CHANGE_UNFINISHED)
+        return q_fail(
+            why, Q_ERR_INVALID,
+            "This node has no quorum, so the services may be running on %s. Changing the votes here "
+            "could cause split brain. Run quorate doctor.",
+            names);
+    if (vote_tells_of_split(core, facts->device.cause))
+        return q_fail(
+            why, Q_ERR_INVALID,
+            "The cluster is split, and %s would keep the old configuration. That could cause split "
+            "brain. Fix the network first, or remove nodes that are gone for good from the node list.",
+            names);
+    if (!plan->after.core.quorate)
+        return q_fail(
+            why, Q_ERR_INVALID,
+            "Without %s, this change would cost the cluster its quorum. Start the missing nodes first, "
+            "or remove them from the node list if they are gone for good.",
+            names);
+    return Q_OK;
+}
+
+/* ---- warnings ---- */
+
+static void __attribute__((format(printf, 3, 4)))
+warn(struct plan *plan, struct q_buf *out, const char *format, ...)
+{
+    char text[OUTLOOK_TEXT_SIZE];
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    text_append(out, "\n");
+    words_wrap(out, "WARNING  ", text);
+    plan->is_risky = true;
+}
+
+static bool can_have_split_brain(const struct facts *facts)
+{
+    struct failure failures[OUTLOOK_FAILURES_MAX];
+    struct outlook outlook = {0};
+
+    for (size_t i = outlook_failures(facts, failures); i-- > 0 && outlook.outcome != OUTCOME_SPLIT_BRAIN;)
+        outlook_find(facts, failures[i], &outlook);
+    return outlook.outcome == OUTCOME_SPLIT_BRAIN;
+}
+
+/* Finds one failure that would end worse than today. */
+static bool find_worse_outcome(const struct facts *facts, const struct facts *after, struct outlook *worse)
+{
+    static const int rank[] = {[OUTCOME_SPLIT_BRAIN] = 0,
+                               [OUTCOME_STOPS] = 1,
+                               [OUTCOME_UNKNOWN] = 2,
+                               [OUTCOME_STOPS_LATER] = 3,
+                               [OUTCOME_CONTINUES] = 4};
+    struct failure failures[OUTLOOK_FAILURES_MAX];
+    size_t count = outlook_failures(after, failures);
+
+    for (size_t i = 0; i < count; i++) {
+        const struct node_facts *node = failures[i].node;
+        struct outlook today;
+
+        outlook_find(after, failures[i], worse);
+        outlook_find(
+            facts,
+            (struct failure){failures[i].kind, node != NULL ? facts_node(&facts->core, node->id) : NULL},
+            &today);
+        /* An unknown outcome today means that the services might continue on a missing node. */
+        if (rank[worse->outcome] < rank[today.outcome] &&
+            !(today.outcome == OUTCOME_UNKNOWN && worse->outcome == OUTCOME_STOPS))
+            return true;
+    }
+    return false;
+}
+
+/* The votes that the members can lose, of `total`, while one of them remains quorate. */
+static uint32_t spare_votes(const struct core_facts *core, uint32_t total)
+{
+    return total < core->quorum ? 0 : smaller(total - core->quorum, votes_of(core, is_member) - 1);
+}
+
+/* The outlook covers single failures. Counting the spare votes covers several at once. */
+static void compare_outlooks(const struct facts *facts, struct plan *plan, struct q_buf *out)
+{
+    const struct core_facts *old = &facts->core, *new = &plan->after.core;
+    uint32_t members = votes_of(old, is_member);
+    char sentence[OUTLOOK_TEXT_SIZE];
+    struct outlook worse;
+
+    if (find_worse_outcome(facts, &plan->after, &worse)) {
+        outlook_sentence(&plan->after, &worse, sentence, sizeof(sentence));
+        warn(plan, out, "The cluster will survive less than it does now. %s", sentence);
+    } else if (spare_votes(new, new->total_votes) < spare_votes(old, old->total_votes)) {
+        warn(plan, out,
+             "The cluster will survive less than it does now. It can lose %" PRIu32
+             " of its nodes today, and %" PRIu32 " afterwards.",
+             spare_votes(old, old->total_votes), spare_votes(new, new->total_votes));
+    } else if (spare_votes(new, members) < spare_votes(old, members) && !can_have_split_brain(facts)) {
+        warn(
+            plan, out,
+            "The cluster will survive less than it does now. Without the arbiter's vote, it can lose %" PRIu32
+            " of its nodes today, and %" PRIu32 " afterwards.%s",
+            spare_votes(old, members), spare_votes(new, members),
+            node_votes(new) % 2 != 0
+                ? " A cluster with an odd number of nodes is better off without an arbiter."
+                : "");
+    }
+}
+
+static void warn_of_transition(const struct facts *facts, struct plan *plan, struct q_buf *out)
+{
+    const struct core_facts *core = &facts->core;
+    char names[NAMES_SIZE];
+
+    if (core->quorate && plan_needs_vote(&plan->after.core) && plan->stops_device)
+        warn(plan, out,
+             "Quorum will be interrupted, because the running nodes depend on the arbiter's vote. Services "
+             "stop, "
+             "and a watchdog may reset this node. A new arbiter can take 5 minutes or more to vote; quorate "
+             "doctor then says how to shorten that.");
+    else if (plan_needs_vote(&plan->after.core) && plan->changes_config && !facts->device.connected)
+        warn(plan, out,
+             "Quorum may be interrupted, because this node has the vote only by a lease that the arbiter "
+             "cannot renew now.");
+    if (plan->changes_config && words_nodes(core, is_missing, names, sizeof(names)) > 0)
+        warn(plan, out,
+             "The change will not reach %s. A node that runs with the old configuration can cause split "
+             "brain. "
+             "Make sure that corosync is off there, and copy /etc/corosync/corosync.conf from this node "
+             "before "
+             "it starts again.",
+             names);
+}
+
+static bool has_finding(const struct findings *findings, const char *name)
+{
+    for (unsigned i = 0; i < findings->count; i++)
+        if (strcmp(findings->list[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+static void compare_findings(const struct facts *facts, struct plan *plan, struct q_buf *out)
+{
+    findings_find(facts, &plan->findings_before);
+    findings_find(&plan->after, &plan->findings_after);
+    for (unsigned i = 0; i < plan->findings_after.problems; i++) {
+        const struct finding *finding = &plan->findings_after.list[i];
+
+        /* The outlook has already said what these three would. */
+        if (has_finding(&plan->findings_before, finding->name) || strcmp(finding->name, "no_reserve") == 0 ||
+            strcmp(finding->name, "unproven") == 0 || strcmp(finding->name, "even_without_device") == 0)
+            continue;
+        text_append(out, "\n");
+        findings_put(finding, false, out);
+        plan->is_risky = true;
+    }
+}
+
+enum q_err plan_make(const struct facts *facts, enum conf_action action, const struct config_file_facts *conf,
+                     struct plan *plan, struct q_buf *out, struct q_failure *why)
+{
+    char summary[OUTLOOK_TEXT_SIZE];
+
+    plan->is_risky = false;
+    predict(facts, action, conf, plan);
+    if (refuse(facts, plan, why) != Q_OK)
+        return Q_ERR_INVALID;
+    outlook_summary(&plan->after, "\n", summary, sizeof(summary));
+    if (plan->changes_config && summary[0] != '\0') {
+        if (facts->core.removed_id != 0 && plan->stops_device && facts_device_is_configured(facts))
+            SAY(summary,
+                "\nA node that was removed must stay off, because the old arbiter would vote for it.");
+        text_append(out, "\nAfterwards:\n");
+        words_wrap(out, "  ", summary);
+    }
+    if (plan->changes_config && facts->core.quorate)
+        compare_outlooks(facts, plan, out);
+    warn_of_transition(facts, plan, out);
+    if (plan->changes_config)
+        compare_findings(facts, plan, out);
+    return Q_OK;
+}

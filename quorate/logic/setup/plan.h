@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The check before `quorate join`, `leave` and `set`. It works out the facts that the cluster would have with
+ * the new corosync.conf, runs the outlook and the doctor on them, and compares the result with today's. Pure.
+ */
+#ifndef QUORATE_QUORATE_LOGIC_PLAN_H
+#define QUORATE_QUORATE_LOGIC_PLAN_H
+
+#include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/setup/conf_edit.h"
+
+/* Too large for the stack. */
+struct plan {
+    struct facts after;
+    struct findings findings_before, findings_after;
+    bool changes_config; /* of the running corosync, here or on another node */
+    bool stops_device;   /* it cannot follow the change while it runs, or is no longer wanted */
+    bool is_risky;       /* there was a warning: the result is unsafe, or survives less */
+};
+
+/*
+ * `conf` has the values of the new file. Appends to `out` what the cluster will survive, and any warnings.
+ * Q_ERR_INVALID: the change would cost quorum for good, or cause split brain; `why` names the way out.
+ * Precondition: corosync answers and counts votes.
+ */
+enum q_err plan_make(const struct facts *facts, enum conf_action action, const struct config_file_facts *conf,
+                     struct plan *plan, struct q_buf *out, struct q_failure *why);
+
+/* Whether this node would lose quorum if its device stopped. */
+bool plan_needs_vote(const struct core_facts *core);
+
+/* Whether this text of corosync.conf has the node IDs and addresses that corosync runs with. */
+bool plan_same_nodes(const struct core_facts *core, const struct q_buf *text);
+
+/* Whether the two agree on all values of the quorum section. */
+bool plan_same_quorum(const struct config_file_facts *one, const struct config_file_facts *other);
+
+/* A hash of the values that decide who gets quorum in a partition. */
+uint64_t plan_digest(const struct config_file_facts *conf);
+
+/* Whether the device uses the one host that `conf` names. */
+bool plan_same_arbiter(const struct device_facts *device, const struct config_file_facts *conf);
+
+/* Whether corosync has these values of the quorum section, and counts votes by them. */
+bool plan_is_loaded(const struct core_facts *core, const struct config_file_facts *conf);
+
+#endif

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/setup/restore_plan.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "quorate/logic/facts/served.h"
+#include "quorate/logic/facts/words.h"
+
+#define WARNING "Warning: "
+
+/* Returns the end of the value. Quotes and backslashes continue it on the next line. */
+static const char *read_value(const char *at, char options[RESTORE_OPTIONS_SIZE])
+{
+    size_t size = 0;
+    char quote = '\0';
+
+    for (; *at != '\0' && (*at != '\n' || quote != '\0'); at++) {
+        if (at[0] == '\\' && at[1] == '\n')
+            at++;
+        else if (*at == quote)
+            quote = '\0';
+        else if (quote == '\0' && (*at == '"' || *at == '\''))
+            quote = *at;
+        else if (size < RESTORE_OPTIONS_SIZE - 1)
+            options[size++] = (unsigned char)*at < ' ' ? ' ' : *at;
+    }
+    options[size] = '\0';
+    return at;
+}
+
+void restore_find_options(const char *text, char options[RESTORE_OPTIONS_SIZE])
+{
+    static const char assignment[] = RESTORE_OPTIONS_VARIABLE "=";
+
+    options[0] = '\0';
+    for (; *text != '\0'; text += strcspn(text, "\n")) {
+        text += strspn(text, " \t\n");
+        if (strncmp(text, assignment, strlen(assignment)) == 0)
+            text = read_value(text + strlen(assignment), options);
+    }
+}
+
+__attribute__((format(printf, 3, 4))) static void say(struct q_buf *out, const char *label,
+                                                      const char *format, ...)
+{
+    char text[3 * RESTORE_OPTIONS_SIZE];
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    words_wrap(out, label, text);
+}
+
+static void put_notes(const struct restore_plan *plan, struct q_buf *out)
+{
+    if (plan->has_data_dir && plan->options_then[0] != '\0')
+        say(out, "",
+            "A data directory does not set options. To keep those of the backup, end the command "
+            "quorate arbiter with: -- %s",
+            plan->options_then);
+    else if (!plan->has_data_dir && strcmp(plan->options_now, plan->options_then) != 0)
+        say(out, "", "The arbiter's options change from \"%s\" to \"%s\".", plan->options_now,
+            plan->options_then);
+    if (plan->ca == RESTORE_CA_SAME && plan->has_newer_records)
+        say(out, "",
+            "Certificates that are newer than the backup stay valid, but will not be listed. Newer "
+            "codes will not work.");
+    if (plan->has_unit)
+        say(out, "", "corosync-qnetd will be %s, and will start at boot.",
+            plan->arbiter->state == SOURCE_ABSENT ? "started" : "restarted");
+    say(out, "",
+        "If the backup is from another machine, the arbiter there must stay off: two arbiters can "
+        "cause split brain.");
+}
+
+static void warn_of_cluster(const struct restore_plan *plan, const struct cluster_facts *cluster,
+                            struct q_buf *out)
+{
+    char state[FACTS_WHY_SIZE] = "";
+
+    if (cluster->connected == 0)
+        return;
+    if (plan->ca == RESTORE_CA_OTHER)
+        say(out, WARNING, "Cluster %s is connected, and will be cut off.", cluster->name);
+    else if (plan->ca != RESTORE_CA_SAME)
+        say(out, WARNING,
+            "Cluster %s is connected, and will be cut off unless its certificates are from the "
+            "backup's CA.",
+            cluster->name);
+    else if (strcmp(plan->options_now, plan->options_then) != 0)
+        say(out, WARNING, "Cluster %s is connected, and the change of options may cut it off.",
+            cluster->name);
+    if (cluster->voting == 0 || cluster->state == CLUSTER_WHOLE)
+        return;
+    served_describe(cluster, state, sizeof(state));
+    say(out, WARNING,
+        "%s If the cluster depends on that vote, it can lose quorum, because a restored arbiter "
+        "first waits for all leases to expire.",
+        state);
+}
+
+static void warn_of_revocations(const struct restore_plan *plan, struct q_buf *out)
+{
+    for (size_t i = 0; i < plan->revoked_now->count; i++) {
+        const struct revocation *one = &plan->revoked_now->items[i];
+
+        if (revocations_include(plan->revoked_then, one))
+            continue;
+        say(out, WARNING, "The revocation of %s%scluster %s is not in the backup. Repeat it afterwards.",
+            one->node, one->node[0] != '\0' ? " in " : "", one->cluster);
+    }
+}
+
+static bool leaves_group(const struct restore_plan *plan)
+{
+    if (strstr(plan->options_then, "etcd=") != NULL)
+        return plan->has_data_dir;
+    return strstr(plan->options_now, "etcd=") != NULL;
+}
+
+bool restore_plan_put(const struct restore_plan *plan, struct q_buf *out)
+{
+    size_t notes_size;
+
+    put_notes(plan, out);
+    notes_size = out->size;
+    if (plan->ca == RESTORE_CA_OTHER && (plan->has_newer_records || plan->arbiter->cluster_count > 0))
+        say(out, WARNING,
+            "The backup has another CA. Nodes with a certificate from the present CA must join again.");
+    if (plan->ca == RESTORE_CA_ROLLOVER)
+        say(out, WARNING,
+            "The backup is from another step of a CA rollover. Some nodes may have to join again.");
+    if (plan->arbiter->state == SOURCE_SILENT || plan->arbiter->state == SOURCE_DENIED)
+        say(out, WARNING, "The running arbiter does not say which clusters depend on its vote.");
+    for (uint32_t i = 0; i < plan->arbiter->cluster_count; i++)
+        warn_of_cluster(plan, &plan->arbiter->clusters[i], out);
+    if (plan->ca != RESTORE_CA_OTHER)
+        warn_of_revocations(plan, out);
+    if (plan->has_expired)
+        say(out, WARNING,
+            "The backup's certificate or CA has expired, so nodes will refuse the arbiter. Check the "
+            "clock, or renew it afterwards with corosync-qnetd-certutil.");
+    if (leaves_group(plan))
+        say(out, WARNING,
+            "Without its etcd option, the arbiter decides alone. That can cause split brain unless the "
+            "other arbiters of its group stay off.");
+    return out->size > notes_size || out->failed;
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The order in which `quorate join`, `leave` and `set` change a running cluster. Pure.
+ *
+ * The command runs once on every node. Each run reports its stage to the others, and works towards the next
+ * stage only when all have reached the present one. This is a two-phase commit with extra barriers, because
+ * the old and the new configuration must never vote side by side: neither two arbiters, nor an arbiter and
+ * two_node. So no file changes until all devices are stopped and disabled, and no device starts until every
+ * corosync has reloaded. A power cut in between leaves nodes without a device, which is safe.
+ *
+ * If a run fails, it reports why, and all runs pass through the same stages again, towards the old state.
+ *
+ * If a run disappears after reporting STOPPED, nobody knows which file its node has. As in any two-phase
+ * commit, the others must then neither finish nor undo. They wait until the command is repeated there.
+ */
+#ifndef QUORATE_QUORATE_LOGIC_ROLLOUT_H
+#define QUORATE_QUORATE_LOGIC_ROLLOUT_H
+
+#include "quorate/logic/facts/facts.h"
+
+#define ROLLOUT_STEP_MS 40000 /* for an action to take effect */
+
+enum rollout_stage {
+    ROLLOUT_NOT_STARTED,
+    ROLLOUT_STAGED,  /* checked, confirmed and rehearsed; nothing has changed */
+    ROLLOUT_STOPPED, /* the device is stopped, unless it may keep running, or has to */
+    ROLLOUT_WRITTEN, /* corosync.conf and the certificate are in place */
+    ROLLOUT_LOADED,  /* corosync uses that file */
+    ROLLOUT_VERIFIED /* the device is connected, or gone, whichever is wanted */
+};
+
+/* What a run tells the others. It has only bytes, so it is also the message. */
+struct rollout_report {
+    uint8_t stage;
+    uint8_t needs_all;   /* false: this node has the configuration already, and can do the rest alone */
+    uint8_t is_undoing;  /* `stage` then counts towards the old state */
+    uint8_t cannot_undo; /* it does not know the old state, or would lose quorum on the way back */
+    char command[FACTS_COMMAND_SIZE];
+    char digest[17]; /* of the result, which must be the same on all nodes: plan_digest() in hexadecimal */
+    char failure[FACTS_WHY_SIZE]; /* on that node itself; "": none */
+};
+
+struct rollout_peer {
+    uint32_t id;
+    bool is_required;             /* it is in the node list, and the user has not agreed to do without it */
+    bool is_present;              /* a command runs there, */
+    bool has_reported;            /* and has said which */
+    bool has_stopped;             /* it has reported STOPPED at some time */
+    bool was_interrupted;         /* an earlier run there has disappeared when it may have written */
+    bool has_heard_of_failure;    /* it has been seen undoing */
+    struct rollout_report report; /* the latest one for our command; it outlasts that run */
+    char other_command[FACTS_COMMAND_SIZE]; /* "", or what the latest run there wants instead */
+    bool other_is_over;
+};
+
+struct rollout {
+    uint32_t own_id;
+    struct rollout_report own;
+    bool is_delivered;  /* `own` has come back through the ring */
+    bool has_acted;     /* towards the next stage, */
+    bool has_arrived;   /* and the result can be seen */
+    bool has_withdrawn; /* its report of STOPPED; the device is still stopped */
+    bool undo_has_failed;
+    bool is_cancelled;    /* by a signal or a newer command */
+    bool is_in_long_wait; /* the user has been told to run the command elsewhere */
+    uint64_t waited_ms;   /* since the latest action or change of stage */
+    uint32_t peer_count;
+    struct rollout_peer peers[FACTS_NODES_MAX];
+};
+
+enum rollout_step {
+    ROLLOUT_WAIT,
+    ROLLOUT_WAIT_LONG, /* for the administrator to run the command on other nodes */
+    ROLLOUT_ACT,       /* do what leads to the next stage */
+    ROLLOUT_ADVANCE,   /* report that stage */
+    ROLLOUT_WITHDRAW,  /* report STAGED again, because a run has disappeared before it reported STOPPED */
+    ROLLOUT_STEP_BACK, /* that came in time, so no file can change: restore the device */
+    ROLLOUT_TIME_OUT,  /* report a failure */
+    ROLLOUT_UNDO,      /* turn towards the old state */
+    /* The others end the run. */
+    ROLLOUT_CONFLICT,
+    ROLLOUT_CANCEL,
+    ROLLOUT_ABANDON, /* half-way; the command must be repeated */
+    ROLLOUT_END      /* in the new state, or in the old one if is_undoing */
+};
+
+enum rollout_step rollout_next(const struct rollout *rollout);
+
+/* Updates the rollout for a step that the caller takes. */
+void rollout_take(struct rollout *rollout, enum rollout_step step);
+
+/* Whether this run has changed nothing so far. */
+bool rollout_is_untouched(const struct rollout *rollout);
+
+/* The entry for another node, which is added if it is new. NULL for this node, or if there is no room. */
+struct rollout_peer *rollout_peer(struct rollout *rollout, uint32_t id);
+
+/* Takes in another node's report, whose texts are terminated. */
+void rollout_hear(struct rollout *rollout, struct rollout_peer *peer, const struct rollout_report *report);
+
+/* Whether this node writes first. It is also the only one that writes a shared file. */
+bool rollout_is_leader(const struct rollout *rollout);
+
+/* Whether this peer keeps the run at its present stage. */
+bool rollout_awaits(const struct rollout *rollout, const struct rollout_peer *peer);
+
+/* Whether this run has failed, and a node that would wait for it does not know yet. */
+bool rollout_has_failure_to_tell(const struct rollout *rollout);
+
+#endif

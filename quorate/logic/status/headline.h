@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The state of this host in a few words, and its cause: the top of the screen and of the page. Pure. */
+#ifndef QUORATE_QUORATE_HEADLINE_H
+#define QUORATE_QUORATE_HEADLINE_H
+
+#include "quorate/logic/doctor/findings.h"
+
+enum headline_state { HEADLINE_OK, HEADLINE_DEGRADED, HEADLINE_DOWN, HEADLINE_UNKNOWN };
+
+extern const char *const headline_state_names[]; /* for programs: "degraded" */
+
+struct headline {
+    enum headline_state state;
+    char text[2 * FACTS_TEXT_SIZE]; /* without a full stop */
+    char cause[FACTS_WHY_SIZE];     /* whole sentences; "": all is well */
+    uint32_t countdown_s;           /* until this node loses quorum; 0: it is not about to */
+    bool is_about_clusters;         /* `cause` only describes the worst clusters of this arbiter */
+    char said[4 * FACTS_WHY_SIZE];  /* sentences that would only repeat the headline or the count of votes */
+};
+
+void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline);
+
+/* Writes what the finding and its evidence add to the headline; that may be nothing. */
+void headline_details(const struct headline *headline, const struct finding *finding, char *text,
+                      size_t size);
+
+#endif

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The first screen: the headline, nodes and arbiter, the votes, what happens if one part fails, and the worst
+ * finding. Pure.
+ */
+#ifndef QUORATE_QUORATE_SCREEN_H
+#define QUORATE_QUORATE_SCREEN_H
+
+#include "common/base/buf.h"
+#include "quorate/logic/doctor/findings.h"
+
+/* "Cluster alpha is quorate: n1, n2 and the arbiter have 3 of 3 votes; 2 are needed." Whatever is known, one
+ * sentence. */
+void screen_summary(const struct facts *facts, char *text, size_t size);
+
+/* With `colour` for a terminal; nothing that is said needs it. */
+void screen_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out);
+
+#endif
