@@ -113,7 +113,6 @@ static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
     struct server *server = &daemon->server;
     struct arbiter_settings logic = daemon->settings->logic;
 
-    logic.durable_place = logic.shared ? "the data of etcd" : daemon->settings->durable_dir;
     if (getrandom(&logic.seed, sizeof(logic.seed), 0) != (ssize_t)sizeof(logic.seed))
         return q_fail(why, Q_ERR_IO, "The kernel provides no random numbers");
     if (durable_dir_open(&daemon->durable, daemon->loop, daemon->settings->durable_dir, step, server) != Q_OK)

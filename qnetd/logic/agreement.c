@@ -105,11 +105,10 @@ static void allow_for_foreign(struct arbiter *a, struct cluster *cluster, struct
     if (member->state.stored.seconds == 0 || !note_seen(cluster, member->state.stored) ||
         !is_foreign(cluster, member) || record_is_confirmed(cluster))
         return;
+    cluster->lacked_record = true;
     emit_cluster_note(a, LOG_WARNING, cluster, member->node_id,
                       "this arbiter has no record of the node's agreement, so absent nodes may hold extended "
-                      "leases. Unless the arbiter is new, it has lost its records: %s must survive reboots, "
-                      "and needs a volume in a container",
-                      a->settings.durable_place);
+                      "leases");
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct extended_holder lease = {.node_id = nodes->ids[i],
                                               .seconds = member->state.stored.seconds};

@@ -25,7 +25,6 @@ void arbiter_settings_default(struct arbiter_settings *settings)
         .init_timeout_ms = 60000,
         .clients_max = 0,
         .nodes_per_cluster_max = 128,
-        .durable_place = "durable_dir",
     };
 }
 

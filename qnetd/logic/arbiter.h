@@ -76,7 +76,6 @@ struct arbiter_settings {
      * `strict`. */
     bool shared;
     uint64_t seed; /* random, different for every start: agreements and leases are numbered from it */
-    const char *durable_place; /* where the shell keeps durable records, for messages; borrowed */
 };
 
 /* The upstream defaults, and ours for what the upstream arbiter does not have. TLS required. */

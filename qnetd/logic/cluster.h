@@ -224,6 +224,7 @@ struct cluster {
     struct agreement agreement;
     struct cluster_proposal proposal;
     struct wire_agreement seen[4]; /* those that this run has allowed for, the newest first */
+    bool lacked_record;            /* a node has come with an agreement that this run did not know */
     uint64_t number_count;         /* of cluster_new_number */
     struct node_set confirmed_off; /* by an administrator, and not seen since */
     struct node_set unrivalled;    /* a half that no inherited lease can exclude */

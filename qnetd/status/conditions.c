@@ -97,6 +97,7 @@ void status_review_clusters(const struct status_source *source)
 {
     const struct cluster *copied = NULL, *namesake = NULL, *shrunk = NULL, *late = NULL;
     const struct member *removed = NULL;
+    const struct cluster *forgotten = NULL;
 
     for (const struct cluster *c = arbiter_first_cluster(source->arbiter); c != NULL;
          c = arbiter_next_cluster(c)) {
@@ -108,6 +109,8 @@ void status_review_clusters(const struct status_source *source)
             shrunk = c;
         if (c->warning[0] != '\0')
             late = c;
+        if (c->lacked_record)
+            forgotten = c;
     }
     condition_update(
         copied != NULL, "duplicate_node", LOG_CRIT,
@@ -123,4 +126,9 @@ void status_review_clusters(const struct status_source *source)
                      removed->node_id, shrunk->label, removed->peer);
     condition_update(late != NULL, "vote_too_late", LOG_NOTICE, "In cluster %s, %s", late->label,
                      late->warning);
+    condition_update(forgotten != NULL, "records_lost", LOG_NOTICE,
+                     "This arbiter had no record of cluster %s. Unless it is new, it has lost its records: "
+                     "%s must survive reboots, and needs a volume in a container",
+                     forgotten->label,
+                     source->settings->etcd != NULL ? "the data of etcd" : source->settings->durable_dir);
 }
