@@ -89,8 +89,13 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "In %" PRIu32 " cluster%s, no connected node has this arbiter's vote.", count,
         words_plural(count));
-    SAY(f->remedy,
-        "Run quorate doctor on a node that is connected. For the arbiter's decisions, run quorate log.");
+    if (count == 1 &&
+        served_waits_for_absent(&facts->arbiter.clusters[facts->arbiter.in_state[CLUSTER_VANISHED]]))
+        SAY(f->remedy, "Switch the missing nodes on. Only if you have seen for yourself that they are off, "
+                       "run quorate confirm-off NODE on a node that is connected.");
+    else
+        SAY(f->remedy,
+            "Run quorate doctor on a node that is connected. For the arbiter's decisions, run quorate log.");
     return true;
 }
 

@@ -157,6 +157,11 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
         words_add(text, size, "%s: every node is connected and has the arbiter's vote.", name);
 }
 
+bool served_waits_for_absent(const struct cluster_facts *cluster)
+{
+    return fields_find(cluster->cause, "peers") != NULL || fields_is(cluster->cause, "rule", "promised");
+}
+
 void served_explain(const struct cluster_facts *cluster, char *text, size_t size)
 {
     const char *cause = cluster->cause;
@@ -168,7 +173,13 @@ void served_explain(const struct cluster_facts *cluster, char *text, size_t size
         words_add(text, size,
                   " may still be running with an extended lease, so the arbiter withholds its vote.");
         if (fields_is(cause, "wait", "no_record"))
-            words_add(text, size, " The arbiter is new or has lost its records; its log says what to keep.");
+            words_add(text, size, " The arbiter is new or has lost its records.");
+    } else if (fields_is(cause, "rule", "promised")) {
+        name_nodes(cluster, is_refused, names);
+        words_add(text, size,
+                  "%s has promised the vote to the other node, which may be running without the arbiter.",
+                  names);
+        words_add_wait(text, size, WIRE_FOREVER_S);
     } else if (fields_is(cause, "wait", "reports")) {
         words_add(text, size, "The arbiter waits for the nodes to agree on the membership.");
     } else if (fields_find(cause, "wait") != NULL) {

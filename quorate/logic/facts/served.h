@@ -19,6 +19,9 @@ bool served_was_same(const struct arbiter_facts *before, const struct cluster_fa
 /* The node that the arbiter heard last; NULL: there are no nodes. */
 const struct served_node *served_last_heard(const struct cluster_facts *cluster);
 
+/* Whether the cluster waits for a lease or a promise, which quorate confirm-off would end. */
+bool served_waits_for_absent(const struct cluster_facts *cluster);
+
 /* Each of these appends whole sentences to `text`. */
 
 /* One cluster: "alpha is split: n1 has the arbiter's vote, and n2 does not." */

@@ -293,7 +293,7 @@ static void add_consequence(const struct facts *facts, const struct outlook *out
     else if (outlook->outcome == OUTCOME_SPLIT_BRAIN)
         words_add(text, size, "both sides keep quorum. Only fencing then prevents split brain.");
     else if (outlook->outcome == OUTCOME_STOPS_LATER)
-        words_add(text, size, "%s keeps quorum %s, and then %s.", names,
+        words_add(text, size, "%s keep%s quorum %s, and then %s.", names, count == 1 ? "s" : "",
                   wire_duration_text(outlook->after_s, length), services_consequence(facts));
     else if (outlook->outcome == OUTCOME_UNKNOWN && members_lose(core, outlook))
         words_add(text, size, "%s, unless a missing node takes over.", services_consequence(facts));

@@ -180,6 +180,10 @@ def device_election_override(lab):
     arbiter.start()
     wait_for("node 2 to reach the arbiter", survivor.connected, 20)
     _wait_says(survivor, "quorate confirm-off 1")
+    wait_for("the arbiter to show the wait", lambda: "n2 has promised the vote" in quorate(arbiter).out, 20)
+    for where in (survivor, arbiter):
+        shown = " ".join(quorate(where).out.split())
+        check("does not end by itself" in shown and "quorate confirm-off" in shown, shown)
     check_equal(_confirm_off(survivor, 3).status, _REFUSED, "the override for an unknown node")
     cluster.hold("the promise stands", [], 1)
     check_equal(_confirm_off(survivor, 1).status, 0, "the override")

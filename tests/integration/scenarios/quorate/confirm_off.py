@@ -35,12 +35,42 @@ def remedy_confirm_off(lab):
     for where in (two, arbiter):
         shown = " ".join(quorate(where).out.split())
         check("has lost its records" in shown and "The wait ends in" in shown, shown)
-    check("/var/lib/corosync-qnetd must survive reboots" in arbiter.log, "the arbiter does not name the directory")
+    check("quorate confirm-off" in shown, shown)
     command = command_in(finding, "quorate confirm-off")[1:]
     _says(two, 3, "confirm with --yes", *command)
     _says(two, 0, "This node has quorum", *command, "--yes")
     for log in (arbiter.log, two.device.text()):
         check("an administrator has confirmed that node 1 is off" in log, "the confirmation is not logged")
+    _says(arbiter, 1, "/var/lib/corosync-qnetd must survive reboots", "doctor")
+
+
+@scenario()
+def confirm_off_site(lab):
+    """Two of four nodes hold extended leases, which outlast the arbiter and a reload. Both crash, and the other two start.
+    They wait until each holder is confirmed off."""
+    arbiter, cluster = our_cluster(lab, nodes=4)
+    one, two, *holders = cluster.nodes.values()
+    wait_agreed(cluster)
+    for node in (one, two):
+        node.stop()
+    for node in holders:
+        wait_extended(node)
+    _says(holders[0], 2, "n3 and n4 keep quorum for 5 minutes")
+    start = now_ns()
+    arbiter.power_off()
+    wait_for("node 3 to miss the arbiter", lambda: not holders[0].connected(), 20)
+    holders[0].reload()
+    cluster.hold("after a reload", [3, 4], 2)
+    cluster.check_quorate_since([3, 4], start)
+    for node in holders:
+        node.power_off()
+    arbiter.boot()
+    for node in (one, two):
+        node.start()
+    wait_first(one, "no_quorum", "quorate confirm-off n3 n4")
+    _says(one, 4, "still has no quorum", "confirm-off", "n3", "--yes")
+    _says(one, 0, "This node has quorum", "confirm-off", "n4", "--yes")
+    cluster.wait_quorate([1, 2])
 
 
 @scenario(ANY_CORE)
