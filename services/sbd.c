@@ -53,8 +53,10 @@ void sbd_describe(json_t *answer)
     other = read_settings("/etc/sysconfig/sbd");
     if (other.path != NULL && settings.timeout_s == 0)
         settings = other;
-    /* A disk has its own timeout in its header. SBD tolerates a loss of quorum while it can read the disk. */
-    if (settings.timeout_s == 0 && !settings.has_disk)
+    /* The disk's header overrides the timeout. SBD tolerates a loss of quorum while it can read the disk. */
+    if (settings.has_disk)
+        settings.timeout_s = 0;
+    else if (settings.timeout_s == 0)
         settings.timeout_s = TIMEOUT_DEFAULT_S;
     if (!settings.has_disk && !settings.ignores_pacemaker)
         answer_set(answer, "without_quorum", "reset");

@@ -132,10 +132,18 @@ static uint32_t sync_timeout_ms(const struct facts *facts)
     return set[0] != '\0' ? (uint32_t)strtoul(set, NULL, 10) : SYNC_TIMEOUT_MS;
 }
 
+/*
+ * With a disk, the probe gives no timeout. A node without quorum is then not reset, so Pacemaker must never
+ * be told to wait for that.
+ */
+static bool has_diskless_sbd(const struct facts *facts)
+{
+    return facts->services.watchdog == WATCHDOG_SBD && facts->services.watchdog_s > 0;
+}
+
 static bool uses_sbd(const struct facts *facts)
 {
-    return facts->services.watchdog == WATCHDOG_SBD && facts->services.watchdog_s > 0 &&
-           facts_device_is_configured(facts);
+    return has_diskless_sbd(facts) && facts_device_is_configured(facts);
 }
 
 /*
@@ -192,6 +200,21 @@ bool check_sbd_fence_wait(const struct facts *facts, struct finding *f)
         needed_s);
     SAY(f->remedy, "Run crm_attribute -n %s-watchdog-timeout -v %" PRIu32 ".", option_prefix(facts),
         needed_s);
+    return true;
+}
+
+/* The timeout on the disk is not known, but it is rarely longer than the default sync_timeout. */
+bool check_sbd_disk(const struct facts *facts, struct finding *f)
+{
+    if (facts->services.watchdog != WATCHDOG_SBD || has_diskless_sbd(facts) ||
+        !facts_device_is_configured(facts) || facts->core.running.value[CONF_DEVICE_SYNC_TIMEOUT][0] != '\0')
+        return false;
+    SAY(f->what,
+        "SBD does not trust the quorum if the watchdog timeout on its disk is less than the device's "
+        "sync_timeout of %d s. It then resets this node when the disk fails.",
+        SYNC_TIMEOUT_MS / 1000);
+    SAY(f->remedy, "Set a shorter sync_timeout in quorum.device in corosync.conf. corosync-qnetd(8), section "
+                   "SBD, has the values.");
     return true;
 }
 
@@ -254,7 +277,7 @@ void say_longer_token(const struct facts *facts, uint32_t token_ms, struct findi
     if (has_ha && facts_device_is_configured(facts) &&
         effective_ms * 11 / 5 + sync_timeout_ms(facts) > PROXMOX_USABLE_MS)
         SAY(f->remedy, " For HA's watchdog, also set sync_timeout: %d in quorum.device.", PROXMOX_VOTE_MS);
-    if (report->watchdog == WATCHDOG_SBD && report->watchdog_s < watchdog_s) {
+    if (has_diskless_sbd(facts) && report->watchdog_s < watchdog_s) {
         SAY(f->remedy, " SBD has to wait as long, so change it first. ");
         say_sbd_timeouts(facts, watchdog_s, token_ms, f);
     }

@@ -121,6 +121,7 @@ static const struct check {
     {"rollover", check_rollover, .severity = SEVERITY_ADVICE},
     {"other_certificate", check_other_certificate, .severity = SEVERITY_ADVICE},
     {"tls_off", check_tls_off, {"arbiter", "device"}, .severity = SEVERITY_ADVICE},
+    {"sbd_disk", check_sbd_disk, {"corosync"}, .severity = SEVERITY_ADVICE},
     {"no_fencing", check_fencing, .severity = SEVERITY_ADVICE},
     {"odd_with_ffsplit", check_odd, {"no_quorum", "loopback_address"}, .severity = SEVERITY_ADVICE},
     {"arbiter_network", check_arbiter_network, .severity = SEVERITY_ADVICE},

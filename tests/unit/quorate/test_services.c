@@ -193,6 +193,9 @@ static void advice_about_the_token_fits_the_watchdog(void **state)
     given("{'watchdog': {'kind': 'sbd', 'timeout_s': 5}}");
     facts.core.ring.pause_ms = 4000;
     assert_contains(finding("pauses")->remedy, "SBD_WATCHDOG_TIMEOUT=10");
+    given("{'watchdog': {'kind': 'sbd', 'timeout_s': 0}}");
+    facts.core.ring.pause_ms = 4000;
+    assert_null(strstr(finding("pauses")->remedy, "watchdog-timeout"));
 }
 
 static void remedies_name_the_shared_file(void **state)

@@ -206,5 +206,7 @@ def services_sbd(lab):
     doctor.wait_finding(two, "sbd_fence_wait", "crm_attribute -n fencing-watchdog-timeout -v 180")
     split(cluster, 1, 2)
     wait_says(two, "SBD resets this node in about ")
-    settings.write_text("SBD_DEVICE=/dev/sdb\nSBD_WATCHDOG_TIMEOUT=90\n")
+    settings.write_text("SBD_DEVICE=/dev/sdb\nSBD_WATCHDOG_TIMEOUT=5\n")
+    doctor.wait_gone(two, "sbd_watchdog")  # its remedy is for diskless SBD only
+    doctor.wait_finding(two, "sbd_disk", "shorter sync_timeout")
     check("SBD resets" not in wait_says(two, "no quorum"), "with a disk, SBD tolerates the loss")
