@@ -22,6 +22,7 @@
 #include "services/managers.h"
 
 #define CIB_DIRECTORY Q_STATEDIR "/pacemaker/cib"
+#define OPTIONS "/cib/configuration/crm_config/*[not(rule)]/nvpair"
 #define PARSE_OPTIONS (XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_NOBLANKS)
 #define CRM_MON_TIMEOUT_MS 9000
 #define EXIT_NOT_CONNECTED 102
@@ -134,7 +135,7 @@ static bool has_fence_device(xmlDoc *cib, int wait_s)
 static void describe_options(xmlDoc *cib, json_t *answer)
 {
     static const char *const policies[] = {"stop", "demote", "freeze", "ignore", NULL};
-    xmlNodeSet *options = select_all(cib, "/cib/configuration/crm_config/*[not(rule)]/nvpair");
+    xmlNodeSet *options = select_all(cib, OPTIONS);
     bool fences = !pacemaker_is_false(renamed_option(options, "fencing-enabled", "stonith-enabled"));
     int wait_s = duration_s(renamed_option(options, "fencing-watchdog-timeout", "stonith-watchdog-timeout"));
     const char *policy = option(options, "no-quorum-policy");
@@ -153,7 +154,9 @@ static void describe_options(xmlDoc *cib, json_t *answer)
 /* ---- resources ---- */
 
 struct state {
-    xmlNodeSet *priorities, *derived; /* from the configuration; `derived` are primitives with a template */
+    /* From the configuration. `derived` are the primitives that have a template. */
+    xmlNodeSet *options, *meta_pairs, *derived, *locations;
+    /* From crm_mon. */
     xmlNodeSet *summary, *nodes, *bans, *failures;
     xmlNodeSet *places; /* a <node> inside a <resource>, for each running instance */
 };
@@ -166,29 +169,32 @@ static bool same_resource(const char *one, const char *other)
     return length == strcspn(other, ":") && strncmp(one, other, length) == 0;
 }
 
-/* The priority that is set on the element with this ID, or NULL. rsc_defaults has the ID "". */
-static const char *own_priority(const struct state *state, const char *id)
+/* The meta attribute that is set on the element with this ID, or NULL. rsc_defaults has the ID "". */
+static const char *own_meta(const struct state *state, const char *id, const char *name)
 {
-    for (int i = 0; i < state->priorities->nodeNr; i++) {
-        const xmlNode *pair = state->priorities->nodeTab[i];
+    for (int i = 0; i < state->meta_pairs->nodeNr; i++) {
+        const xmlNode *pair = state->meta_pairs->nodeTab[i];
 
-        if (same_resource(attribute(pair->parent->parent, "id"), id))
+        if (same_resource(attribute(pair->parent->parent, "id"), id) && has(pair, "name", name))
             return attribute(pair, "value");
     }
     return NULL;
 }
 
-/* A resource inherits from its template, its group, clone or bundle, and the defaults, in this order. */
-static long long priority(const struct state *state, const xmlNode *resource)
+/*
+ * A resource inherits from its template, its group, clone or bundle, and the defaults, in this order. "0",
+ * which also means false, if none of them has the attribute.
+ */
+static const char *meta(const struct state *state, const xmlNode *resource, const char *name)
 {
     const xmlNode *derived = find(state->derived, "id", attribute(resource, "id"));
-    const char *value = own_priority(state, attribute(resource, "id"));
+    const char *value = own_meta(state, attribute(resource, "id"), name);
 
     if (value == NULL && derived != NULL)
-        value = own_priority(state, attribute(derived, "template"));
+        value = own_meta(state, attribute(derived, "template"), name);
     for (const xmlNode *at = resource->parent; value == NULL && at != NULL; at = at->parent)
-        value = own_priority(state, attribute(at, "id"));
-    return value != NULL ? score(value) : 0;
+        value = own_meta(state, attribute(at, "id"), name);
+    return value != NULL ? value : "0";
 }
 
 static bool is_promoted(const xmlNode *resource)
@@ -196,21 +202,58 @@ static bool is_promoted(const xmlNode *resource)
     return has(resource, "role", "Promoted") || has(resource, "role", "Master");
 }
 
+static bool has_failed(const xmlNode *resource)
+{
+    return has(resource, "failed", "true") && !has(resource, "failure_ignored", "true");
+}
+
+/* Whether the ID is that of the resource, or of its group, clone or bundle. "" matches every resource. */
+static bool is_part_of(const xmlNode *resource, const char *id)
+{
+    while (resource != NULL && !same_resource(attribute(resource, "id"), id))
+        resource = resource->parent;
+    return resource != NULL;
+}
+
 static bool ban_applies(const xmlNode *ban, const xmlNode *resource)
 {
     if (score(attribute(ban, "weight")) > -SCORE_INFINITY ||
         (!is_promoted(resource) && (has(ban, "promoted-only", "true") || has(ban, "master_only", "true"))))
         return false;
-    while (resource != NULL && !same_resource(attribute(resource, "id"), attribute(ban, "resource")))
-        resource = resource->parent;
-    return resource != NULL;
+    return is_part_of(resource, attribute(ban, "resource"));
 }
 
-/* The nodes from which the resource is banned, or on which it has failed too often. */
-static json_t *barred_nodes(const struct state *state, const xmlNode *resource)
+/* Rules, patterns and sets are not evaluated: a constraint that names no node or no resource may fit any. */
+static bool may_have_location(const struct state *state, const xmlNode *resource, const xmlNode *node)
 {
+    for (int i = 0; i < state->locations->nodeNr; i++) {
+        const xmlNode *location = state->locations->nodeTab[i];
+
+        if ((has(location, "node", "") || has(location, "node", attribute(node, "name"))) &&
+            is_part_of(resource, attribute(location, "rsc")))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * The nodes from which the resource is banned, or on which it has failed too often. In an opt-in cluster,
+ * also those that no constraint allows, unless the resource runs without one, as a guest's connection does.
+ * A resource on a guest node has no obstacles of its own, because it moves with the guest.
+ */
+static json_t *barred_nodes(const struct state *state, const xmlNode *place, const xmlNode *host)
+{
+    const xmlNode *resource = place->parent;
+    bool opts_in = find(state->summary, "symmetric-cluster", "false") != NULL &&
+                   may_have_location(state, resource, host);
     json_t *names = json_array();
 
+    if (!has(place, "name", attribute(host, "name")))
+        return names;
+    for (int i = 0; opts_in && i < state->nodes->nodeNr; i++) {
+        if (!may_have_location(state, resource, state->nodes->nodeTab[i]))
+            json_array_append_new(names, json_string(attribute(state->nodes->nodeTab[i], "name")));
+    }
     for (int i = 0; i < state->bans->nodeNr; i++) {
         if (ban_applies(state->bans->nodeTab[i], resource))
             json_array_append_new(names, json_string(attribute(state->bans->nodeTab[i], "node")));
@@ -244,20 +287,23 @@ static json_t *list_services(const struct state *state)
     json_t *services = json_array();
 
     for (int i = 0; i < state->places->nodeNr; i++) {
-        const xmlNode *resource = state->places->nodeTab[i]->parent;
-        const xmlNode *host = host_of(state, state->places->nodeTab[i]);
+        const xmlNode *place = state->places->nodeTab[i], *resource = place->parent;
+        const xmlNode *host = host_of(state, place);
 
         if (host != NULL)
-            json_array_append_new(
-                services,
-                json_pack("{s:s, s:s, s:b, s:b, s:o}", "name", attribute(resource, "id"), "node",
-                          attribute(host, "name"), "promoted", is_promoted(resource), "unmanaged",
-                          has(resource, "managed", "false"), "barred", barred_nodes(state, resource)));
+            json_array_append_new(services,
+                                  json_pack("{s:s, s:s, s:b, s:b, s:b, s:o}", "name",
+                                            attribute(resource, "id"), "node", attribute(host, "name"),
+                                            "promoted", is_promoted(resource), "failed", has_failed(resource),
+                                            "unmanaged", has(resource, "managed", "false"), "barred",
+                                            barred_nodes(state, place, host)));
     }
     return services;
 }
 
 /* ---- nodes ---- */
+
+static const char unhealthy[] = "is unhealthy by its #health attributes";
 
 static bool is_in_maintenance(const struct state *state, const xmlNode *node)
 {
@@ -275,13 +321,16 @@ static const char *why_unavailable(const struct state *state, const xmlNode *nod
         {"unclean", "true", "is about to be fenced"},
         {"shutdown", "true", "is shutting down"},
         {"standby", "true", "is in standby"},
-        {"health", "red", "has the health status red"},
+        {"health", "red", unhealthy},
     };
 
     for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
         if (has(node, reasons[i].attribute, reasons[i].value))
             return reasons[i].why;
     }
+    if (has(node, "health", "yellow") &&
+        strcasecmp(option(state->options, "node-health-strategy"), "only-green") == 0)
+        return unhealthy;
     return is_in_maintenance(state, node) ? "is in maintenance mode" : NULL;
 }
 
@@ -312,28 +361,34 @@ static const xmlNode *own_node(const struct state *state)
 }
 
 /*
- * Services on a node in standby are about to leave, and do not count. In maintenance mode they stay. As for
- * priority-fencing-delay, promotion adds 1 to a priority other than 0.
+ * Services are about to leave a node that is unavailable, unless they are unmanaged, as all are in
+ * maintenance mode, or tolerate its bad health.
  */
+static bool stays(const struct state *state, const xmlNode *resource, const char *unavailable)
+{
+    return unavailable == NULL || has(resource, "managed", "false") ||
+           (unavailable == unhealthy && !pacemaker_is_false(meta(state, resource, "allow-unhealthy-nodes")));
+}
+
+/* As for priority-fencing-delay, promotion adds 1 to a priority other than 0. */
 static long long weigh(const struct state *state, const xmlNode *node)
 {
-    bool is_available = why_unavailable(state, node) == NULL;
+    const char *unavailable = why_unavailable(state, node);
     long long priorities = 0, count = 0;
 
-    if (!is_available && !is_in_maintenance(state, node))
-        return 0;
     for (int i = 0; i < state->places->nodeNr; i++) {
         const xmlNode *resource = state->places->nodeTab[i]->parent;
         long long value;
 
-        if (host_of(state, state->places->nodeTab[i]) != node)
+        if (host_of(state, state->places->nodeTab[i]) != node || has_failed(resource) ||
+            !stays(state, resource, unavailable))
             continue;
-        value = priority(state, resource);
+        value = score(meta(state, resource, "priority"));
         priorities += value + (value != 0 && is_promoted(resource));
         count += is_promoted(resource) ? 2 : 1;
     }
     return MIN(MAX(priorities, 0) * WEIGHT_PRIORITY + count * WEIGHT_SERVICE +
-                   is_available * WEIGHT_AVAILABLE,
+                   (unavailable == NULL) * WEIGHT_AVAILABLE,
                (long long)WIRE_WEIGHT_MAX);
 }
 
@@ -342,18 +397,20 @@ static long long weigh(const struct state *state, const xmlNode *node)
 static void describe_state(xmlDoc *cib, xmlDoc *status, json_t *answer)
 {
     const struct state state = {
-        .priorities = select_all(cib, "/cib/configuration/*[self::resources or self::rsc_defaults]"
-                                      "//meta_attributes[not(rule)]/nvpair[@name='priority']"),
+        .options = select_all(cib, OPTIONS),
+        .meta_pairs = select_all(
+            cib, "/cib/configuration/*[self::resources or self::rsc_defaults]"
+                 "//meta_attributes[not(rule)]/nvpair[@name='priority' or @name='allow-unhealthy-nodes']"),
+        .locations = select_all(cib, "/cib/configuration/constraints/rsc_location"),
         .derived = select_all(cib, "/cib/configuration/resources//primitive[@template]"),
         .summary = select_all(status, "/*/summary/cluster_options"),
         .nodes = select_all(status, "/*/nodes/node"),
         .bans = select_all(status, "/*/bans/ban"),
         .failures = select_all(status, "/*/node_history/node/resource_history[@fail-count]"),
         .places =
-            select_all(status, "/*/resources//resource[(@failed='false' or @failure_ignored='true') and "
-                               "not(starts-with(@resource_agent, 'stonith:'))]/node")};
-    xmlNodeSet *sets[] = {state.priorities, state.derived,  state.summary, state.nodes,
-                          state.bans,       state.failures, state.places};
+            select_all(status, "/*/resources//resource[not(starts-with(@resource_agent, 'stonith:'))]/node")};
+    xmlNodeSet *sets[] = {state.options, state.meta_pairs, state.locations, state.derived, state.summary,
+                          state.nodes,   state.bans,       state.failures,  state.places};
     const xmlNode *own = own_node(&state);
 
     if (own != NULL)

@@ -40,6 +40,7 @@ struct service {
     char name[SERVICES_NAME_SIZE];
     uint32_t node; /* an index into `nodes` */
     bool is_promoted;
+    bool has_failed;   /* but it has not been stopped */
     bool is_unmanaged; /* nothing would start it elsewhere */
     uint64_t barred;   /* bit i: it may not run on nodes[i] */
 };

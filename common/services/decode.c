@@ -40,16 +40,18 @@ static bool add_node(json_t *json, struct services_report *report)
 static bool add_service(json_t *json, struct services_report *report)
 {
     struct service *service = &report->services[report->service_count];
-    int is_promoted = false, is_unmanaged = false;
+    int is_promoted = false, has_failed = false, is_unmanaged = false;
     const char *name, *node;
     json_t *barred = NULL;
 
     if (report->service_count == SERVICES_MAX ||
-        json_unpack(json, "{s:s, s:s, s?b, s?b, s?o}", "name", &name, "node", &node, "promoted", &is_promoted,
-                    "unmanaged", &is_unmanaged, "barred", &barred) != 0)
+        json_unpack(json, "{s:s, s:s, s?b, s?b, s?b, s?o}", "name", &name, "node", &node, "promoted",
+                    &is_promoted, "failed", &has_failed, "unmanaged", &is_unmanaged, "barred", &barred) != 0)
         return false;
-    *service = (struct service){
-        .node = find_node(report, node), .is_promoted = is_promoted, .is_unmanaged = is_unmanaged};
+    *service = (struct service){.node = find_node(report, node),
+                                .is_promoted = is_promoted,
+                                .has_failed = has_failed,
+                                .is_unmanaged = is_unmanaged};
     COPY(service->name, name);
     for (size_t i = 0; i < json_array_size(barred); i++) {
         uint32_t index = find_node(report, json_string_value(json_array_get(barred, i)));

@@ -55,7 +55,10 @@ static void add_list(const struct list *list, char *text, size_t size)
                   i == 0                 ? ""
                   : i + 1 == list->count ? " and "
                                          : ", ",
-                  list->first[i]->name, list->first[i]->is_promoted ? " (promoted)" : "");
+                  list->first[i]->name,
+                  list->first[i]->has_failed    ? " (failed)"
+                  : list->first[i]->is_promoted ? " (promoted)"
+                                                : "");
     if (list->count > NAMED_MAX)
         words_add(text, size, " and %" PRIu32 " more", list->count - NAMED_MAX);
 }
@@ -82,7 +85,7 @@ static bool must_move(const struct services_report *report, const struct service
 {
     for (const struct service *one = report->services; one < report->services + report->service_count;
          one++) {
-        if (one->node != service->node && one->is_promoted >= service->is_promoted &&
+        if (one->node != service->node && !one->has_failed && one->is_promoted >= service->is_promoted &&
             report->nodes[one->node].unavailable[0] == '\0' && strcmp(one->name, service->name) == 0)
             return false;
     }
@@ -119,7 +122,7 @@ static const char *obstacle(const struct facts *facts, const struct service *ser
     if (place->unavailable[0] != '\0')
         return place->unavailable;
     return (service->barred >> (place - facts->services.nodes) & 1) != 0
-               ? "is ruled out by a ban or by earlier failures"
+               ? "is ruled out by a location constraint or by earlier failures"
                : NULL;
 }
 

@@ -97,6 +97,7 @@ static void can_stop_needs_a_place_for_each_service(void **state)
         {", 'barred': ['x']", "No. db would have nowhere to run: n2 is in standby; n3 is ruled out"},
         {", 'unmanaged': true", "No. db would stop with n1"},
         {", 'barred': ['x']}, {'name': 'db', 'node': 'x'", "Yes."},
+        {", 'barred': ['x']}, {'name': 'db', 'node': 'x', 'failed': true", "No. db would have nowhere"},
         {", 'barred': ['x']}, {'name': 'db', 'node': 'n2'", "No. db would have nowhere to run"},
         {", 'barred': ['x'], 'promoted': true}, {'name': 'db', 'node': 'x'", "No. db (promoted) would"},
     };

@@ -16,6 +16,8 @@ from lab.wait import check, check_equal, now_ns, wait_for
 from .. import ANY_CORE, scenario
 from ..quorate.serve import Serve
 
+GUEST = '<node_state id="b-0" uname="b-0" remote_node="true" in_ccm="true"/>'
+
 
 def _start(lab, *arguments):
     lab.arbiter()
@@ -58,7 +60,7 @@ def services_nowhere_to_run(lab):
         ("is in standby", "crm_attribute -N n1 -n standby", "-v on", "-D"),
         ("is in maintenance mode", "crm_attribute -N n1 -n maintenance", "-v true", "-D"),
         ("is in maintenance mode", "crm_attribute -n maintenance-mode", "-v true", "-D"),
-        ("is ruled out by a ban", "crm_resource -r db -N n1", "--ban", "--clear"),
+        ("is ruled out by a location", "crm_resource -r db -N n1", "--ban", "--clear"),
     ):
         tool(two, *f"{command} {harm}".split())
         wait_says(two, f"No. db would have nowhere to run: n1 {why}", command="can-stop")
@@ -126,14 +128,16 @@ def _dummy(name, **meta):
     return f'<primitive id="{name}" class="ocf" provider="pacemaker" type="Dummy">{_meta(name, **meta)}</primitive>'
 
 
-def _probe(host, resources="", **more):
-    """The probe's answer for one node on which Pacemaker's simulator has started these resources."""
-    host.path("etc", "cib.xml").write_text(pacemaker.cib([1], resources, **more), encoding="ascii")
-    simulate = "/usr/sbin/crm_simulate -S --quorum=true --node-up n1 -x /etc/corosync/cib.xml -O /run/cib.xml"
-    host.run(simulate.split(), ok=True)
-    # The simulator takes a bundle's guest node for a member of the cluster.
+def _probe(host, resources="", ids=(1,), then=(), **more):
+    """The probe's answer on n1, after Pacemaker's simulator has started these resources, and then these commands."""
+    host.path("etc", "cib.xml").write_text(pacemaker.cib(ids, resources, **more), encoding="ascii")
+    simulate = "/usr/sbin/crm_simulate -S --quorum=true -x /etc/corosync/cib.xml -O /run/cib.xml"
+    host.run([*simulate.split(), *(f"--node-up=n{i}" for i in ids)], ok=True)
+    # The simulator takes a guest node for a member of the cluster.
     host.run(["/usr/bin/sed", "-i", '/<node id="b-0"/d', "/run/cib.xml"], ok=True)
     environment = {"CIB_file": "/run/cib.xml", "QUORATE_NODE_ID": "1"}
+    for command in then:
+        host.run(f"/usr/sbin/{command}".split(), env=environment, ok=True)
     return json.loads(host.run([program("services/quorate-services", "ours")], env=environment, ok=True).out)
 
 
@@ -153,8 +157,7 @@ def services_pacemaker_configurations(lab):
         (f'{template}<primitive id="a" template="t"/>', 40001001),
     ):
         check_equal(_probe(host, resources).get("weight"), weight, resources)
-    guest = '<node_state id="b-0" uname="b-0" remote_node="true" in_ccm="true"/>'
-    check_equal(_probe(host, bundle, status=guest)["weight"], 20003001, "a bundle counts for its host")
+    check_equal(_probe(host, bundle, status=GUEST)["weight"], 20003001, "a bundle counts for its host")
 
     for resources, has_device in ((PLAIN, False), (pacemaker.FENCE_DEVICE, True)):
         check_equal(_probe(host, resources)["fencing"]["device"], has_device, resources)
@@ -171,6 +174,62 @@ def services_pacemaker_configurations(lab):
             answer["fencing"], {"enabled": enabled, "device": True, "wait_s": wait_s, "new_names": enabled}, version
         )
         check_equal(answer["without_quorum"], "fence" if enabled else "stop", version)
+
+
+@scenario()
+def services_that_stay(lab):
+    """On a node that cannot take services, those count that Pacemaker leaves there."""
+    host = lab.host("other-name", {})
+    standby, health = "crm_attribute -N n1 -n standby -v on", "crm_attribute -N n1 -n #health-disk -v"
+    tolerant = _dummy("a", **{"allow-unhealthy-nodes": "true"})
+    for resources, strategy, then, weight in (
+        (_dummy("a"), "none", [standby], 0),
+        (_dummy("a"), "none", [standby, "crm_resource -r a --meta -p is-managed -v false"], 1000),
+        (_dummy("a"), "none", ["crm_attribute -N n1 -n maintenance -v true"], 1000),
+        (_dummy("a"), "none", ["crm_attribute -n maintenance-mode -v true"], 1000),
+        (_dummy("a"), "none", [f"{health} red"], 1001),
+        (_dummy("a"), "migrate-on-red", [f"{health} yellow"], 1001),
+        (_dummy("a"), "only-green", [f"{health} yellow"], 0),
+        (tolerant + _dummy("b"), "migrate-on-red", [f"{health} red"], 1000),
+        (tolerant, "migrate-on-red", [f"{health} red", standby], 0),
+    ):
+        answer = _probe(host, resources, then=then, options={"node-health-strategy": strategy})
+        check_equal(answer["weight"], weight, f"{strategy}, {then}")
+
+
+def _location(resource, node, score):
+    return f'<rsc_location id="{resource}-{node}" rsc="{resource}" node="{node}" score="{score}"/>'
+
+
+@scenario()
+def services_barred(lab):
+    """An opt-in cluster bars the nodes that no constraint names. What runs in a guest moves with the guest."""
+    host = lab.host("other-name", {})
+    here, group = _location("g", "n1", 9), f'<group id="g">{_dummy("a")}</group>'
+    rule = '<rule id="r" score="1"><expression id="e" attribute="#uname" operation="defined"/></rule>'
+    for constraints, barred in (
+        (here, ["n2"]),
+        (here + _location("g", "n2", 0), []),
+        (here + f'<rsc_location id="l" rsc="g">{rule}</rsc_location>', []),
+        (here + '<rsc_location id="l" rsc-pattern="g" node="n2" score="0"/>', []),
+    ):
+        answer = _probe(host, group, (1, 2), constraints=constraints, options={"symmetric-cluster": "false"})
+        check_equal(answer["services"][0]["barred"], barred, constraints)
+    bans = "".join(_location("a", node, "-INFINITY") for node in ("n1", "n2"))
+    answer = _probe(host, _dummy("vm", **{"remote-node": "b-0"}) + _dummy("a"), (1, 2), constraints=bans, status=GUEST)
+    check_equal({one["name"]: one["barred"] for one in answer["services"]}, {"vm": [], "a": [], "b-0": []}, "a guest")
+
+
+@scenario()
+def services_failed(lab):
+    """A resource that has failed and is left alone has no weight, but nobody says that it has stopped."""
+    monitor = '><operations><op id="m" name="monitor" interval="1s" on-fail="block"/></operations></primitive>'
+    cluster, _, _, two = _start(lab, PLAIN.replace("/>", monitor))
+    next(admin.root(two, "/run").glob("*-db.state")).unlink()
+    wait_weights(cluster, 1, 1)
+    wait_says(two, "No. db (failed) would stop with n2", command="can-stop")
+    split(cluster, 1, 2)
+    wait_says(two, "should stop its services, but still runs db (failed).")
 
 
 @scenario()
