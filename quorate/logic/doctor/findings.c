@@ -50,7 +50,7 @@ static const struct check {
     {"arbiter_etcd", check_arbiter_etcd, .severity = SEVERITY_PROBLEM},
     {"clusters_vanished", check_clusters_vanished, .severity = SEVERITY_PROBLEM},
     {"clusters_without_vote", check_clusters_without_vote, .severity = SEVERITY_PROBLEM},
-    {"stale_node", check_stale, .severity = SEVERITY_WARNING},
+    {"stale_node", check_stale, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"node_missing", check_missing, {"loopback_address"}, SEVERITY_WARNING, .costs_vote = true},
     {"removed_node", check_removed, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"neighbour_device", check_neighbours, {"device", "arbiter"}, .severity = SEVERITY_WARNING},

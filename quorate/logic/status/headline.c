@@ -124,7 +124,7 @@ static void say_fate(const struct facts *facts, struct headline *headline)
         SAY(headline->cause, " %s", fate);
 }
 
-/* The missing node is always a finding too, and may be the worse one. */
+/* This must not be overlooked if the headline has another cause, such as a countdown. */
 static void say_stale(const struct findings *findings, struct headline *headline)
 {
     for (unsigned i = 0; i < findings->problems; i++) {

@@ -187,7 +187,7 @@ def _check_stale(cluster, restart_arbiter):
     stop(late)
     restart_arbiter()
     start(early)
-    wait_says(early[0], warning)
+    wait_says(early[0], warning, "back before you change anything")
     stop(early)
     restart_arbiter()
     start(early)
