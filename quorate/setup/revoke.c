@@ -165,9 +165,8 @@ static bool warn(const struct plan *plan)
         is_risky |= is_connected;
     }
     if (is_risky)
-        puts("A node that depends on that vote loses quorum, and its services stop. To avoid that, first "
-             "remove\n"
-             "the node from its cluster, or run quorate leave on all nodes.");
+        puts("A node that depends on that vote loses quorum. To avoid that, first remove the node from\n"
+             "its cluster, or run quorate leave on all nodes.");
     if (plan->roster != NULL && (is_served || json_object_get(plan->status, "group") == NULL))
         return is_risky;
     printf("Warning: %s, so running nodes may still need these certificates.\n",

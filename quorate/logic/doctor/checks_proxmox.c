@@ -67,6 +67,7 @@ static const struct {
 } phrases[] = {
     {" on all nodes, and run corosync-cfgtool -R", ""},
     {", and run corosync-cfgtool -R", ""},
+    {" on every node. Then run corosync-cfgtool -R", ""},
     {" Afterwards, run corosync-cfgtool -R.", ""},
     {"Make sure that all nodes have the same file, then run corosync-cfgtool -R on one of them",
      "Run corosync-cfgtool -R"},
@@ -77,7 +78,7 @@ static const struct {
 };
 
 /* A remedy with one of these asks for an edit of the configuration. */
-static const char *const edits[] = {" corosync.conf", "totem section", "quorum section", "Correct the file",
+static const char *const edits[] = {" corosync.conf", "totem", "quorum section", "Correct the file",
                                     "Undo the change"};
 
 static const struct {
@@ -105,7 +106,8 @@ static void replace(struct finding *f, const char *usual, const char *here)
 
 void proxmox_adapt(const struct facts *facts, struct finding *f)
 {
-    bool is_edit = false;
+    /* A daemon's condition has its advice in its own text. */
+    bool is_edit = strchr(f->name, '.') != NULL && strstr(f->what, " corosync.conf") != NULL;
 
     if (!facts->proxmox.is_here)
         return;
@@ -113,7 +115,8 @@ void proxmox_adapt(const struct facts *facts, struct finding *f)
         replace(f, phrases[i].usual, phrases[i].here);
     for (size_t i = 0; i < ARRAY_COUNT(edits); i++)
         is_edit = is_edit || strstr(f->remedy, edits[i]) != NULL;
-    if (is_edit && facts->core.quorate)
+    /* Mere advice can wait for quorum. */
+    if (is_edit && (facts->core.quorate || f->severity == SEVERITY_ADVICE))
         SAY(f->remedy, " Edit only " PROXMOX_FILE ", on one node, and raise its config_version.");
     else if (is_edit)
         SAY(f->remedy, " Without quorum you can edit only " OWN_FILE
@@ -124,7 +127,10 @@ void proxmox_adapt(const struct facts *facts, struct finding *f)
     }
     if (strcmp(f->name, "no_quorum") == 0 && facts_device_is_configured(facts))
         SAY(f->remedy,
-            " With an arbiter, lowering the expected votes has no effect, although it reports success.");
+            " While an arbiter is configured, pvecm expected 1 reports success, but gives no quorum.");
+    if (strstr(f->remedy, "stop corosync") != NULL && facts->services.watchdog == WATCHDOG_PROXMOX)
+        SAY(f->remedy, " Before an outage, stop pve-ha-lrm and then pve-ha-crm on all nodes, or the watchdog "
+                       "resets them.");
     if (strcmp(f->name, "node_missing") == 0 && facts->services.watchdog == WATCHDOG_PROXMOX)
         SAY(f->remedy,
             " HA restarts a failed node's guests after about three minutes: do not start them by hand.");

@@ -232,18 +232,28 @@ static void add_reset(const struct facts *facts, char *text, size_t size)
         words_add(text, size, " Its services keep running until then, so do not start them elsewhere.");
 }
 
+/* Whether the policy is against a service that still runs. Demotion leaves the unpromoted instances. */
+static bool defies_policy(const struct facts *facts, const struct service *service)
+{
+    enum services_policy policy = facts->services.without_quorum;
+
+    return policy == POLICY_STOP ||
+           (policy == POLICY_DEMOTE && (service->is_promoted || service->is_unmanaged));
+}
+
 void services_without_quorum(const struct facts *facts, char *text, size_t size)
 {
     const struct services_report *report = &facts->services;
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
-    struct list running = own != NULL ? list_on(facts, own, NULL) : (struct list){0};
+    struct list running = own != NULL ? list_on(facts, own, defies_policy) : (struct list){0};
 
     if (report->without_quorum == POLICY_RESET) {
         add_reset(facts, text, size);
     } else if (report->problem[0] != '\0' && !facts->proxmox.is_here) {
         words_add(text, size, "%s", policies[POLICY_UNKNOWN].does);
-    } else if (report->without_quorum == POLICY_STOP && running.count > 0) {
-        words_add(text, size, "This node should stop its services, but still runs ");
+    } else if (running.count > 0) {
+        words_add(text, size, "This node should %s its services, but still runs ",
+                  report->without_quorum == POLICY_STOP ? "stop" : "stop or demote");
         add_list(&running, text, size);
         words_add(text, size, ".");
     } else {

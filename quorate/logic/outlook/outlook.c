@@ -281,22 +281,31 @@ static bool members_lose(const struct core_facts *core, const struct outlook *ou
 
 #define STOPS "the cluster loses quorum and %s."
 
+/* No policy keeps the services running when the last node itself goes down. */
+static const char *fate_of_services(const struct facts *facts, enum failure_kind kind)
+{
+    if ((kind == FAILURE_NODE || kind == FAILURE_SHUTDOWN) && count_members(&facts->core) == 1)
+        return "services stop";
+    return services_consequence(facts);
+}
+
 static void add_consequence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
 {
     const struct core_facts *core = &facts->core;
     char names[NAMES_SIZE], length[WIRE_DURATION_TEXT_SIZE];
     uint32_t count = words_chosen(core, outlook->surely, "and", names, sizeof(names));
     bool is_some = outlook->failure.kind == FAILURE_PARTITION || !is_harmless(core, outlook);
+    const char *fate = fate_of_services(facts, outlook->failure.kind);
 
     if (outlook->outcome == OUTCOME_STOPS)
-        words_add(text, size, STOPS, services_consequence(facts));
+        words_add(text, size, STOPS, fate);
     else if (outlook->outcome == OUTCOME_SPLIT_BRAIN)
         words_add(text, size, "both sides keep quorum. Only fencing then prevents split brain.");
     else if (outlook->outcome == OUTCOME_STOPS_LATER)
         words_add(text, size, "%s keep%s quorum %s, and then %s.", names, count == 1 ? "s" : "",
-                  wire_duration_text(outlook->after_s, length), services_consequence(facts));
+                  wire_duration_text(outlook->after_s, length), fate);
     else if (outlook->outcome == OUTCOME_UNKNOWN && members_lose(core, outlook))
-        words_add(text, size, "%s, unless a missing node takes over.", services_consequence(facts));
+        words_add(text, size, "%s, unless a missing node takes over.", fate);
     else if (outlook->outcome == OUTCOME_UNKNOWN)
         words_add(text, size, "the outcome is unknown.");
     else if (outlook->doubt != ASSUME_NOTHING)
@@ -411,7 +420,7 @@ void outlook_summary(const struct facts *facts, const char *separator, char *tex
     for (size_t i = 0; i < count; i++)
         summarize(facts, failures[i], separator, &summary);
     if (words_chosen(&facts->core, summary.is_fatal, "or", names, sizeof(names)) > 0)
-        words_add(text, size, "If %s fails, " STOPS, names, services_consequence(facts));
+        words_add(text, size, "If %s fails, " STOPS, names, fate_of_services(facts, FAILURE_NODE));
     else if (summary.nodes_are_harmless)
         words_add(text, size, "If any one node%s fails, the others keep quorum.",
                   summary.arbiter_is_harmless ? " or the arbiter" : "");

@@ -11,6 +11,7 @@
 #include "common/base/hash.h"
 #include "common/base/text.h"
 #include "quorate/logic/facts/vote.h"
+#include "quorate/logic/facts/services.h"
 #include "quorate/logic/outlook/outlook.h"
 
 #define NAMES_SIZE 512
@@ -345,10 +346,10 @@ static void warn_of_transition(const struct facts *facts, struct plan *plan, str
 
     if (core->quorate && plan_needs_vote(&plan->after.core) && plan->stops_device)
         warn(plan, out,
-             "Quorum will be interrupted, because the running nodes depend on the arbiter's vote. Services "
-             "stop, "
-             "and a watchdog may reset this node. A new arbiter can take 5 minutes or more to vote; quorate "
-             "doctor then says how to shorten that.");
+             "Quorum will be interrupted, because the running nodes depend on the arbiter's vote. Without "
+             "quorum, %s. A new arbiter can take 5 minutes or more to vote; quorate doctor then says how to "
+             "shorten that.",
+             services_consequence(facts));
     else if (plan_needs_vote(&plan->after.core) && plan->changes_config && !facts->device.connected)
         warn(plan, out,
              "Quorum may be interrupted, because this node has the vote only by a lease that the arbiter "

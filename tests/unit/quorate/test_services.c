@@ -9,6 +9,7 @@
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/facts/events.h"
 #include "quorate/logic/facts/services.h"
+#include "quorate/logic/outlook/outlook.h"
 #include "tests/unit/support/unit.h"
 
 #define NODES                                                                                                \
@@ -217,6 +218,54 @@ static void remedies_name_the_shared_file(void **state)
         assert_null(strstr(finding(names[i])->remedy, "cfgtool"));
     }
     assert_contains(finding("unequal_votes")->remedy, "Set quorum_votes: 1");
+    SAY(facts.device.sees, "long_token=2");
+    assert_contains(finding("unequal_tokens")->remedy, "Edit only /etc/pve/corosync.conf");
+    facts.device.conditions.count = 1;
+    SAY(facts.device.conditions.list[0].code, "config");
+    SAY(facts.device.conditions.list[0].text, "Correct corosync.conf and run corosync-cfgtool -R");
+    assert_contains(finding("qdevice.config")->remedy, "Edit only /etc/pve/corosync.conf");
+    facts.core.quorate = false;
+    assert_contains(finding("unequal_votes")->remedy, "you can edit only /etc/corosync/corosync.conf");
+    assert_contains(finding("not_encrypted")->remedy, "Edit only /etc/pve/corosync.conf");
+    facts.services.watchdog = WATCHDOG_PROXMOX;
+    assert_contains(finding("not_encrypted")->remedy, "stop pve-ha-lrm");
+}
+
+static void nothing_outlives_the_last_node(void **state)
+{
+    struct stop_advice advice;
+    char text[OUTLOOK_TEXT_SIZE];
+
+    (void)state;
+    given("{'without_quorum': 'freeze'}");
+    facts.core.node_count = facts.core.expected_votes = facts.core.total_votes = facts.core.quorum = 1;
+    can_stop_node(&facts, &facts.core.nodes[0], &advice);
+    assert_contains(advice.text, "services stop");
+    outlook_summary(&facts, " ", text, sizeof(text));
+    assert_contains(text, "services stop");
+}
+
+static void no_service_is_said_to_stop_while_it_runs(void **state)
+{
+    static const struct {
+        const char *policy, *db, *wanted;
+    } cases[] = {
+        {"stop", "", "should stop its services, but still runs db."},
+        {"demote", "", "Promoted services here are demoted"},
+        {"demote", ", 'promoted': true", "should stop or demote its services, but still runs db (promoted)."},
+        {"demote", ", 'unmanaged': true", "but still runs db."},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        char answer[512] = "", text[FACTS_WHY_SIZE] = "";
+
+        SAY(answer, "{'without_quorum': '%s', " NODES ", 'services': [{'name': 'db', 'node': 'n1'%s}]}",
+            cases[i].policy, cases[i].db);
+        given(answer);
+        services_without_quorum(&facts, text, sizeof(text));
+        assert_contains(text, cases[i].wanted);
+    }
 }
 
 int main(void)
@@ -229,6 +278,8 @@ int main(void)
         cmocka_unit_test(the_time_until_a_reset_counts_down),
         cmocka_unit_test(advice_about_the_token_fits_the_watchdog),
         cmocka_unit_test(remedies_name_the_shared_file),
+        cmocka_unit_test(nothing_outlives_the_last_node),
+        cmocka_unit_test(no_service_is_said_to_stop_while_it_runs),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -33,7 +33,7 @@ def proxmox_ha_guest_wins(lab):
     wait_says(two, "runs vm:100 and ct:101", "this node; runs vm:102", "only n2 keeps quorum")
     split(cluster, 2, 1)
     wait_says(
-        one, "The services here keep running, so do not start them elsewhere.", "Permission denied", "has no effect"
+        one, "The services here keep running, so do not start them elsewhere.", "Permission denied", "pvecm expected 1"
     )
     wait_says(two, "after about three minutes")
 
