@@ -18,10 +18,8 @@
 #include "core/host/scheduling.h"
 #include "core/host/watchdog.h"
 
-#define MS_TO_NS UINT64_C(1000000)
-#define WATCHDOG_TICK_MS 1000   /* short, so that a new token timeout soon takes effect */
+#define TICK_MS 1000            /* short, so that a new token timeout soon takes effect */
 #define WATCHDOG_LIMIT_MS 30000 /* the least limit for a hang, unless the unit's WatchdogSec sets another */
-#define LOG_FLUSH_MS 5000       /* the next line flushes too */
 
 /* While names cannot be resolved. */
 #define ATTEMPT_INTERVAL_MS 1000
@@ -36,21 +34,7 @@
 
 /* ---- ticks and signals --------------------------------------------------------------------------------- */
 
-static void every(struct core_daemon *daemon, uint64_t interval_ms, qb_loop_timer_dispatch_fn on_tick)
-{
-    qb_loop_timer_handle handle;
-
-    if (qb_loop_timer_add(daemon->loop, QB_LOOP_MED, interval_ms * MS_TO_NS, daemon, on_tick, &handle) != 0)
-        log_line(LOG_ERR, "Cannot set a timer: out of memory");
-}
-
-static void on_log_tick(void *data)
-{
-    log_flush();
-    every(data, LOG_FLUSH_MS, on_log_tick);
-}
-
-static void on_watchdog_tick(void *data)
+static void on_tick(void *data)
 {
     struct core_daemon *daemon = data;
     const struct totem_settings *ring = stack_ring_settings(daemon->node.stack);
@@ -58,11 +42,11 @@ static void on_watchdog_tick(void *data)
     uint64_t tolerated_ms = (uint64_t)ring->token_ms + ring->consensus_ms;
     uint64_t unit_limit_ms = 2 * notify_watchdog_interval_ms();
 
-    watchdog_feed(
-        MAX(unit_limit_ms > 0 ? unit_limit_ms : WATCHDOG_LIMIT_MS, tolerated_ms + WATCHDOG_TICK_MS));
-    notify_watchdog_tolerate(tolerated_ms + WATCHDOG_TICK_MS);
+    watchdog_feed(MAX(unit_limit_ms > 0 ? unit_limit_ms : WATCHDOG_LIMIT_MS, tolerated_ms + TICK_MS));
+    notify_watchdog_tolerate(tolerated_ms + TICK_MS);
     notify_watchdog();
-    every(daemon, WATCHDOG_TICK_MS, on_watchdog_tick);
+    log_flush();
+    loop_timer_set_in_ms(&daemon->tick, TICK_MS);
 }
 
 static int32_t on_stop_signal(int32_t signal_number, void *data)
@@ -207,7 +191,8 @@ int core_daemon_start(struct core_daemon *daemon, const struct core_settings *se
     }
     if (status == 0) {
         daemon->loop = qb_loop_create();
-        if (daemon->loop == NULL || !handle_signals(daemon))
+        if (daemon->loop == NULL || !handle_signals(daemon) ||
+            loop_timer_open(&daemon->tick, daemon->loop, QB_LOOP_MED, on_tick, daemon) != Q_OK)
             status = fail(NODE_EXIT_FATAL, "Cannot create the event loop");
     }
     if (status != 0) {
@@ -225,8 +210,7 @@ int core_daemon_start(struct core_daemon *daemon, const struct core_settings *se
 
 int core_daemon_run(struct core_daemon *daemon)
 {
-    every(daemon, LOG_FLUSH_MS, on_log_tick);
-    on_watchdog_tick(daemon);
+    on_tick(daemon);
     node_run(&daemon->node);
     qb_loop_run(daemon->loop);
     log_line(LOG_NOTICE, "Corosync Cluster Engine exiting normally");
@@ -239,6 +223,7 @@ void core_daemon_stop(struct core_daemon *daemon)
 
     if (daemon->node_started)
         node_stop(&daemon->node);
+    loop_timer_close(&daemon->tick);
     pid_lock_remove(&daemon->lock, &lock_directory);
     pid_lock_release(&daemon->lock);
     if (daemon->loop != NULL)

@@ -7,12 +7,14 @@
 #define QUORATE_CORE_DAEMON_H
 
 #include "common/daemon/pid_lock.h"
+#include "common/os/loop_timer.h"
 #include "core/node.h"
 #include "core/settings.h"
 
 struct core_daemon {
     const struct core_settings *settings;
     qb_loop_t *loop;
+    struct loop_timer tick;
     struct pid_lock lock;
     struct node node;
     bool node_started;

@@ -533,7 +533,6 @@ enum q_err node_start(struct node *node, qb_loop_t *loop, struct config_loaded *
     enum q_err err;
 
     *node = (struct node){.loop = loop, .config_file = config_file, .config = config};
-    node->timer.fd = node->token_delay.fd = -1;
     node->id = core->nodes[core->local_index].id;
     stack_actions_init(&node->actions);
     if (getrandom(&node->random, sizeof(node->random), 0) != (ssize_t)sizeof(node->random))

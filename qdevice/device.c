@@ -150,7 +150,7 @@ static void carry_out(struct device *device, const struct agent_action *action)
         require(state_file_write(&device->state, action->stored));
         return;
     case AGENT_ACT_JOIN:
-        group_join(&device->group, device->loop, step, device);
+        group_join(&device->group);
         return;
     case AGENT_ACT_MULTICAST:
         group_send(&device->group, actions_bytes(&device->actions, action->data), action->data.size);
@@ -550,7 +550,9 @@ static enum q_err start_core(struct device *device, struct q_failure *why)
                                  .on_votes = check_node_votes,
                                  .context = device};
 
-    return core_new(&config, &device->core) == Q_OK ? Q_OK : q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
+    if (core_new(&config, &device->core) != Q_OK)
+        return q_fail(why, Q_ERR_IO, "Cannot prepare the connection to corosync: %s", strerror(errno));
+    return Q_OK;
 }
 
 /* Forks the helpers, takes the lock, opens the control socket and begins to look for the core. */
@@ -572,7 +574,6 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
     device->settings = settings;
     device->lock.fd = -1;
     device->voter.voter = (struct voter){-1, -1};
-    device->timer.fd = -1;
     actions_init(&device->actions, sizeof(struct agent_action));
     be_prompt();
     err = start_helpers(device, why);
@@ -592,8 +593,10 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
         log_line(LOG_NOTICE, "Cannot write to %s: %s. quorate doctor will not know of past losses of quorum",
                  EVENT_LOG_DIRECTORY, strerror(errno));
     arbiter_link_init(&device->link, device->loop, &limits, on_link_event, device);
-    voter_watch_attach(&device->voter, device->loop, &voter_handlers, device);
-    heuristics_attach(device->heuristics, device->loop, &heuristics_handlers, device);
+    if (voter_watch_attach(&device->voter, device->loop, &voter_handlers, device) != Q_OK ||
+        heuristics_attach(device->heuristics, device->loop, &heuristics_handlers, device) != Q_OK ||
+        group_init(&device->group, device->loop, step, device) != Q_OK)
+        return q_fail(why, Q_ERR_IO, "Cannot create a timer: %s", strerror(errno));
     err = open_control(device, why);
     if (err != Q_OK)
         return err;

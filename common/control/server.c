@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #include "common/log/log.h"
+#include "common/os/clock.h"
+#include "common/os/loop_timer.h"
 
 #define READ_SIZE 256
 #define ACCEPTS_PER_TURN 16
@@ -23,7 +25,7 @@ struct control_client {
     struct q_buf out;
     bool answered;
     bool stop_daemon;
-    qb_loop_timer_handle timer;
+    uint64_t deadline_ms;
 };
 
 struct control_server {
@@ -31,6 +33,7 @@ struct control_server {
     int fd;
     struct control_client *clients;
     uint64_t client_count;
+    struct loop_timer timer; /* due at the oldest client's deadline, or earlier */
 };
 
 static int32_t on_client(int32_t fd, int32_t revents, void *data);
@@ -44,7 +47,6 @@ static void client_free(struct control_client *client)
         link = &(*link)->next;
     *link = client->next;
     server->client_count--;
-    qb_loop_timer_del(server->config.loop, client->timer);
     qb_loop_poll_del(server->config.loop, client->fd);
     close(client->fd);
     q_buf_fini(&client->in);
@@ -54,11 +56,20 @@ static void client_free(struct control_client *client)
 
 static void on_timeout(void *data)
 {
-    struct control_client *client = data;
+    struct control_server *server = data;
+    uint64_t now_ms = clock_monotonic_ms(), next_ms = LOOP_TIMER_NEVER;
 
-    log_line(LOG_WARNING, "Control socket: a client was dropped: it %s in time (ipc_timeout)",
-             client->answered ? "did not read its reply" : "did not send a request");
-    client_free(client);
+    for (struct control_client *client = server->clients, *next; client != NULL; client = next) {
+        next = client->next;
+        if (client->deadline_ms > now_ms) {
+            next_ms = client->deadline_ms; /* the list ends with the oldest */
+            continue;
+        }
+        log_line(LOG_WARNING, "Control socket: a client was dropped: it %s in time (ipc_timeout)",
+                 client->answered ? "did not read its reply" : "did not send a request");
+        client_free(client);
+    }
+    loop_timer_set(&server->timer, next_ms);
 }
 
 /* Q_OK: a whole request has arrived. */
@@ -143,19 +154,6 @@ static int32_t on_client(int32_t fd, int32_t revents, void *data)
     return -1;
 }
 
-static bool register_client(struct control_client *client)
-{
-    const struct control_server_config *config = &client->server->config;
-
-    if (qb_loop_timer_add(config->loop, QB_LOOP_MED, config->options->ipc_timeout * 1000000, client,
-                          on_timeout, &client->timer) != 0)
-        return false;
-    if (qb_loop_poll_add(config->loop, QB_LOOP_MED, client->fd, POLLIN, client, on_client) == 0)
-        return true;
-    qb_loop_timer_del(config->loop, client->timer);
-    return false;
-}
-
 /* Drops the client that has been silent for longest; otherwise a few such clients would lock the tools
  * out. */
 static bool dismiss_silent(struct control_server *server)
@@ -191,7 +189,8 @@ static void add_client(struct control_server *server, int fd)
     }
     client->server = server;
     client->fd = fd;
-    if (!register_client(client)) {
+    client->deadline_ms = clock_monotonic_ms() + server->config.options->ipc_timeout;
+    if (qb_loop_poll_add(server->config.loop, QB_LOOP_MED, fd, POLLIN, client, on_client) != 0) {
         free(client);
         close(fd);
         return;
@@ -199,6 +198,8 @@ static void add_client(struct control_server *server, int fd)
     client->next = server->clients;
     server->clients = client;
     server->client_count++;
+    if (!loop_timer_is_set(&server->timer))
+        loop_timer_set(&server->timer, client->deadline_ms);
 }
 
 static int32_t on_listener(int32_t fd, int32_t revents, void *data)
@@ -261,7 +262,8 @@ enum q_err control_server_new(const struct control_server_config *config, struct
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
     server->config = *config;
     server->fd = open_socket(config->options);
-    if (server->fd < 0) {
+    if (server->fd < 0 ||
+        loop_timer_open(&server->timer, config->loop, QB_LOOP_MED, on_timeout, server) != Q_OK) {
         (void)q_fail(why, Q_ERR_IO, "Cannot open control socket %s: %s", config->options->local_socket_file,
                      strerror(errno));
         control_server_free(server);
@@ -289,6 +291,7 @@ void control_server_free(struct control_server *server)
         return;
     while (server->clients != NULL)
         client_free(server->clients);
+    loop_timer_close(&server->timer);
     if (server->fd >= 0) {
         qb_loop_poll_del(server->config.loop, server->fd);
         close(server->fd);

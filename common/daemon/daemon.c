@@ -11,6 +11,7 @@
 #include "common/daemon/notify.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
+#include "common/os/loop_timer.h"
 #include "common/os/version.h"
 
 /* ---- command line ---- */
@@ -109,27 +110,21 @@ int daemon_main(const struct daemon_program *program, const struct daemon_option
 
 static qb_loop_t *loop;
 static struct daemon_handlers installed;
-
-static void call_in(uint64_t delay_ms, qb_loop_timer_dispatch_fn on_due, void *context)
-{
-    qb_loop_timer_handle handle;
-
-    if (qb_loop_timer_add(loop, QB_LOOP_HIGH, delay_ms * 1000000, context, on_due, &handle) != 0)
-        log_line(LOG_ERR, "Cannot set a timer: out of memory");
-}
+static struct loop_timer tick_timer, watchdog_timer;
 
 static void on_second(void *context)
 {
     log_flush();
     conditions_tick();
     installed.tick(context);
-    call_in(1000, on_second, context);
+    loop_timer_set_in_ms(&tick_timer, 1000);
 }
 
 static void on_watchdog(void *context)
 {
+    (void)context;
     notify_watchdog();
-    call_in(notify_watchdog_interval_ms(), on_watchdog, context);
+    loop_timer_set_in_ms(&watchdog_timer, notify_watchdog_interval_ms());
 }
 
 static int32_t on_signal(int32_t number, void *context)
@@ -155,6 +150,8 @@ qb_loop_t *daemon_loop_new(struct daemon_handlers handlers)
     installed = handlers;
     loop = qb_loop_create();
     if (loop == NULL ||
+        loop_timer_open(&tick_timer, loop, QB_LOOP_HIGH, on_second, handlers.context) != Q_OK ||
+        loop_timer_open(&watchdog_timer, loop, QB_LOOP_HIGH, on_watchdog, NULL) != Q_OK ||
         qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGTERM, handlers.context, on_signal, &handle) != 0 ||
         qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGINT, handlers.context, on_signal, &handle) != 0 ||
         qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGHUP, handlers.context, on_signal, &handle) != 0)
@@ -170,5 +167,7 @@ void daemon_loop_run(void)
     if (notify_watchdog_interval_ms() > 0)
         on_watchdog(NULL);
     qb_loop_run(loop);
+    loop_timer_close(&tick_timer);
+    loop_timer_close(&watchdog_timer);
     notify_stopping();
 }

@@ -6,6 +6,8 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include "common/os/clock.h"
+
 static int32_t on_ready(int32_t fd, int32_t revents, void *data)
 {
     struct loop_timer *timer = data;
@@ -22,20 +24,21 @@ static int32_t on_ready(int32_t fd, int32_t revents, void *data)
 enum q_err loop_timer_open(struct loop_timer *timer, qb_loop_t *loop, enum qb_loop_priority priority,
                            void (*on_due)(void *data), void *data)
 {
-    *timer = (struct loop_timer){.loop = loop, .at_ms = LOOP_TIMER_NEVER, .on_due = on_due, .data = data};
+    *timer = (struct loop_timer){.at_ms = LOOP_TIMER_NEVER, .on_due = on_due, .data = data};
     timer->fd = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
     if (timer->fd < 0)
         return Q_ERR_IO;
+    timer->loop = loop;
     return qb_loop_poll_add(loop, priority, timer->fd, POLLIN, timer, on_ready) == 0 ? Q_OK : Q_ERR_IO;
 }
 
 void loop_timer_close(struct loop_timer *timer)
 {
-    if (timer->fd < 0)
+    if (timer->loop == NULL)
         return;
     qb_loop_poll_del(timer->loop, timer->fd);
     close(timer->fd);
-    timer->fd = -1;
+    timer->loop = NULL;
 }
 
 static void set(struct loop_timer *timer, int flags, const struct itimerspec *when)
@@ -60,9 +63,19 @@ void loop_timer_set(struct loop_timer *timer, uint64_t at_ms)
     set(timer, TFD_TIMER_ABSTIME, &when);
 }
 
+void loop_timer_set_in_ms(struct loop_timer *timer, uint64_t ms)
+{
+    loop_timer_set(timer, clock_monotonic_ms() + ms);
+}
+
 void loop_timer_set_in_us(struct loop_timer *timer, uint32_t us)
 {
     assert(us > 0 && us < 1000000);
     timer->at_ms = 0;
     set(timer, 0, &(struct itimerspec){.it_value.tv_nsec = (long)us * 1000});
+}
+
+bool loop_timer_is_set(const struct loop_timer *timer)
+{
+    return timer->at_ms != LOOP_TIMER_NEVER;
 }

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A timer for libqb's loop, based on a timerfd. libqb's own timers busy-wait during their last millisecond,
- * which would be most of an idle node's CPU time.
+ * The daemons' timer, for libqb's loop. libqb's own timers are not used: they busy-wait during their last
+ * millisecond, which would be most of an idle node's CPU time, and setting one can fail.
+ *
+ * A timer is a timerfd. Open it when the daemon starts, so that it still works when descriptors have run out.
+ * A forked process shares the timer with its parent, and must only close() the descriptor, as helper_fork()
+ * does.
  */
 #ifndef QUORATE_COMMON_OS_LOOP_TIMER_H
 #define QUORATE_COMMON_OS_LOOP_TIMER_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include <qb/qbloop.h>
@@ -15,8 +20,8 @@
 #define LOOP_TIMER_NEVER UINT64_MAX
 
 struct loop_timer {
-    qb_loop_t *loop;
-    int fd; /* -1: not open */
+    qb_loop_t *loop; /* NULL: not open */
+    int fd;
     uint64_t at_ms;
     void (*on_due)(void *data);
     void *data;
@@ -25,13 +30,21 @@ struct loop_timer {
 /* Q_ERR_IO: errno says why. */
 enum q_err loop_timer_open(struct loop_timer *timer, qb_loop_t *loop, enum qb_loop_priority priority,
                            void (*on_due)(void *data), void *data);
+
+/* Also allowed on a zeroed struct, and after loop_timer_open() has failed. */
 void loop_timer_close(struct loop_timer *timer);
 
 /* on_due is called once, at at_ms of the monotonic clock or soon after; this replaces the previous
- * deadline. */
+ * deadline. LOOP_TIMER_NEVER stops the timer. */
 void loop_timer_set(struct loop_timer *timer, uint64_t at_ms);
+
+/* The same, so many milliseconds from now. */
+void loop_timer_set_in_ms(struct loop_timer *timer, uint64_t ms);
 
 /* The same, so many microseconds from now: 1 .. 999,999. */
 void loop_timer_set_in_us(struct loop_timer *timer, uint32_t us);
+
+/* Whether a call of on_due is still to come. */
+bool loop_timer_is_set(const struct loop_timer *timer);
 
 #endif

@@ -17,16 +17,17 @@
 #include "common/daemon/notify.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
+#include "common/os/loop_timer.h"
 #include "common/os/qb_listener.h"
 #include "qdevice/core/ring_barrier.h"
 
-#define RETRY_NS UINT64_C(1000000000)
+#define RETRY_MS 1000
 #define ATTEMPTS_UNTIL_READY 5
 
 struct core {
     struct core_params config;
     bool attached;
-    qb_loop_timer_handle retry_timer;
+    struct loop_timer retry_timer;
     unsigned failed_attempts;
     struct q_failure refusal; /* why the core does not accept a device, as last reported; or "" */
 
@@ -46,7 +47,7 @@ struct core {
     bool in_sync;
     bool reload_under_way;
     bool keys_changed;
-    qb_loop_timer_handle reread_timer;
+    struct loop_timer reread_timer;
 };
 
 static bool core_cmap_deliver(struct core *core);
@@ -81,7 +82,6 @@ static const char *const prefixes_tracked[] = {
     "logging.",       "runtime.config.totem."};
 
 #define REREAD_MS 200
-#define NS_PER_MS UINT64_C(1000000)
 
 /*
  * The first active setting that keeps votequorum from accepting a device: "two_node", ...; NULL: there is
@@ -210,9 +210,7 @@ static void on_reread(void *data)
 static void read_again_later(struct core *core)
 {
     log_line(LOG_WARNING, "The configuration cannot be read from cmap now: trying again");
-    if (!qb_loop_timer_is_running(core->config.loop, core->reread_timer))
-        qb_loop_timer_add(core->config.loop, QB_LOOP_LOW, REREAD_MS * NS_PER_MS, core, on_reread,
-                          &core->reread_timer);
+    loop_timer_set_in_ms(&core->reread_timer, REREAD_MS);
 }
 
 /* Our core exits after it has hung for 30 s, or for token + consensus if that is longer. */
@@ -326,7 +324,7 @@ static enum q_err core_cmap_attach(struct core *core, struct q_failure *why)
 
 static void core_cmap_detach(struct core *core)
 {
-    qb_loop_timer_del(core->config.loop, core->reread_timer);
+    loop_timer_set(&core->reread_timer, LOOP_TIMER_NEVER);
     if (core->cmap_fd >= 0)
         qb_loop_poll_del(core->config.loop, core->cmap_fd);
     core->cmap_fd = -1;
@@ -570,15 +568,6 @@ static void core_votequorum_detach(struct core *core, bool unregister)
 
 /* ---- attaching and detaching ---- */
 
-static void try_again_later(struct core *core)
-{
-    qb_loop_t *loop = core->config.loop;
-
-    if (!qb_loop_timer_is_running(loop, core->retry_timer) &&
-        qb_loop_timer_add(loop, QB_LOOP_MED, RETRY_NS, core, try_to_attach, &core->retry_timer) != 0)
-        log_line(LOG_CRIT, "Cannot set a timer: this daemon will not reconnect to corosync");
-}
-
 static void detach(struct core *core, bool unregister)
 {
     core_cmap_detach(core);
@@ -602,7 +591,7 @@ static enum q_err attach(struct core *core, struct q_failure *why)
 
 static void on_not_attached(struct core *core, enum q_err err, const struct q_failure *why)
 {
-    try_again_later(core);
+    loop_timer_set_in_ms(&core->retry_timer, RETRY_MS);
     /* Other units start after ours. We may wait for corosync for ever, but the boot must not. */
     if (++core->failed_attempts == ATTEMPTS_UNTIL_READY)
         notify_ready();
@@ -654,7 +643,7 @@ static void core_lose(struct core *core, const char *why)
     detach(core, false);
     condition_set("corosync_connection", LOG_WARNING, "Lost the connection to corosync: %s", why);
     core->config.on_event(core->config.context, &event);
-    try_again_later(core);
+    loop_timer_set_in_ms(&core->retry_timer, RETRY_MS);
 }
 
 enum q_err core_new(const struct core_params *config, struct core **out)
@@ -667,6 +656,13 @@ enum q_err core_new(const struct core_params *config, struct core **out)
     core->votequorum_fd = -1;
     core->process_fd = -1;
     core->cmap_fd = -1;
+    if (loop_timer_open(&core->retry_timer, config->loop, QB_LOOP_MED, try_to_attach, core) != Q_OK ||
+        loop_timer_open(&core->reread_timer, config->loop, QB_LOOP_LOW, on_reread, core) != Q_OK) {
+        loop_timer_close(&core->retry_timer);
+        loop_timer_close(&core->reread_timer);
+        free(core);
+        return Q_ERR_IO;
+    }
     *out = core;
     try_to_attach(core);
     if (!core->attached && core->refusal.text[0] == '\0')
@@ -678,8 +674,9 @@ void core_free(struct core *core, bool unregister)
 {
     if (core == NULL)
         return;
-    qb_loop_timer_del(core->config.loop, core->retry_timer);
     detach(core, unregister);
+    loop_timer_close(&core->retry_timer);
+    loop_timer_close(&core->reread_timer);
     free(core);
 }
 

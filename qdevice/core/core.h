@@ -39,7 +39,7 @@ struct core_params {
     void *context;
 };
 
-/* Tries to attach at once; later attempts and all handlers come from the loop. */
+/* Tries to attach at once; later attempts and all handlers come from the loop. Fails with errno. */
 enum q_err core_new(const struct core_params *config, struct core **out);
 
 /* Unregisters the device if attached, and disconnects from the core. */

@@ -21,7 +21,7 @@
 #define MESSAGE_SIZE_MAX 128 /* a longer one is cut off, and the agent then rejects it */
 #define TRY_AGAIN_MS 20
 #define NO_CORE_MS 500
-#define RESTART_NS UINT64_C(1000000000)
+#define RESTART_MS 1000
 #define REAP_MS 100 /* a killed process normally ends at once */
 
 /* From the helper to the daemon. In the other direction, a packet is the message to send. */
@@ -123,8 +123,6 @@ static _Noreturn void run_helper(int fd, pid_t daemon)
 
 /* ---- the daemon's side ---- */
 
-static void start_helper(void *data);
-
 static void stop_helper(struct group *group)
 {
     if (group->pid <= 0)
@@ -139,9 +137,7 @@ static void stop_helper(struct group *group)
 static void restart_later(struct group *group)
 {
     stop_helper(group);
-    if (qb_loop_timer_add(group->loop, QB_LOOP_LOW, RESTART_NS, group, start_helper, &group->restart_timer) !=
-        0)
-        log_line(LOG_CRIT, "Cannot set a timer: this device will not talk to the other devices again");
+    loop_timer_set_in_ms(&group->restart_timer, RESTART_MS);
 }
 
 static int32_t on_readable(int32_t fd, int32_t revents, void *data)
@@ -187,10 +183,15 @@ static void start_helper(void *data)
     restart_later(group);
 }
 
-void group_join(struct group *group, qb_loop_t *loop,
-                void (*on_event)(void *context, struct agent_event *event), void *context)
+enum q_err group_init(struct group *group, qb_loop_t *loop,
+                      void (*on_event)(void *context, struct agent_event *event), void *context)
 {
     *group = (struct group){.loop = loop, .on_event = on_event, .context = context};
+    return loop_timer_open(&group->restart_timer, loop, QB_LOOP_LOW, start_helper, group);
+}
+
+void group_join(struct group *group)
+{
     start_helper(group);
 }
 
@@ -203,8 +204,6 @@ void group_send(struct group *group, const uint8_t *bytes, size_t size)
 
 void group_leave(struct group *group)
 {
-    if (group->loop == NULL)
-        return;
-    qb_loop_timer_del(group->loop, group->restart_timer);
+    loop_timer_close(&group->restart_timer);
     stop_helper(group);
 }

@@ -13,6 +13,7 @@
 
 #include <qb/qbloop.h>
 
+#include "common/os/loop_timer.h"
 #include "qdevice/logic/agent.h"
 
 struct group {
@@ -21,12 +22,15 @@ struct group {
     void *context;
     pid_t pid; /* of the helper; 0: none */
     int fd;
-    qb_loop_timer_handle restart_timer;
+    struct loop_timer restart_timer;
 };
 
-/* Carries out AGENT_ACT_JOIN. Events come from the loop, never from within these calls. */
-void group_join(struct group *group, qb_loop_t *loop,
-                void (*on_event)(void *context, struct agent_event *event), void *context);
+/* Events come from the loop, never from within these calls. Q_ERR_IO with errno. */
+enum q_err group_init(struct group *group, qb_loop_t *loop,
+                      void (*on_event)(void *context, struct agent_event *event), void *context);
+
+/* Carries out AGENT_ACT_JOIN. */
+void group_join(struct group *group);
 
 /* Carries out AGENT_ACT_MULTICAST. If the message is lost, AGENT_EV_GROUP follows. */
 void group_send(struct group *group, const uint8_t *bytes, size_t size);

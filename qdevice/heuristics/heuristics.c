@@ -21,9 +21,9 @@
 
 #include "common/log/log.h"
 #include "common/os/clock.h"
+#include "common/os/loop_timer.h"
 #include "qdevice/heuristics/protocol.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define RESTART_MS 1000
 #define ORPHANS_MS 200
 #define ANSWER_MS 1000 /* the worker's own time, beyond the timeout of the run */
@@ -52,10 +52,10 @@ struct heuristics {
     uint64_t sequence; /* the agent's */
     uint64_t number;   /* ours: grows with every run, so that late results are recognised */
     uint32_t run_timeout_ms;
-    qb_loop_timer_handle regular_timer;
-    qb_loop_timer_handle restart_timer;
-    qb_loop_timer_handle answer_timer;
-    qb_loop_timer_handle orphan_timer;
+    struct loop_timer regular_timer;
+    struct loop_timer restart_timer;
+    struct loop_timer answer_timer;
+    struct loop_timer orphan_timer;
     uint64_t started_ms; /* the current worker, or the last one */
     bool is_configured, is_untried;
     uint64_t logged_failure; /* a digest; 0: none since the last pass */
@@ -142,17 +142,7 @@ static void send_commands(struct heuristics *h)
     tell_worker(h);
 }
 
-/* Replaces the timer if it is running. */
-static void start_timer(struct heuristics *h, enum qb_loop_priority priority, uint64_t delay_ms,
-                        qb_loop_timer_dispatch_fn on_time, qb_loop_timer_handle *timer)
-{
-    qb_loop_timer_del(h->loop, *timer);
-    qb_loop_timer_add(h->loop, priority, delay_ms * NS_PER_MS, h, on_time, timer);
-}
-
 /* ---- runs ---- */
-
-static void on_regular_timer(void *data);
 
 /*
  * With "mode: sync", the next run may be months away, and is the one that matters. So commands that a reload
@@ -161,21 +151,19 @@ static void on_regular_timer(void *data);
 static void arm_regular(struct heuristics *h)
 {
     if (h->mode == HEURISTICS_ON && h->commands.size > 0)
-        start_timer(h, QB_LOOP_LOW, h->interval_ms, on_regular_timer, &h->regular_timer);
+        loop_timer_set_in_ms(&h->regular_timer, h->interval_ms);
     else if (h->mode == HEURISTICS_SYNC && h->commands.size > 0 && (h->is_untried || h->logged_failure != 0))
-        start_timer(h, QB_LOOP_LOW, h->is_untried ? 0 : h->interval_ms, on_regular_timer, &h->regular_timer);
+        loop_timer_set_in_ms(&h->regular_timer, h->is_untried ? 0 : h->interval_ms);
     else
-        qb_loop_timer_del(h->loop, h->regular_timer);
+        loop_timer_set(&h->regular_timer, LOOP_TIMER_NEVER);
 }
-
-static void on_no_answer(void *data);
 
 static void send_run(struct heuristics *h)
 {
     h->number++;
     h->run_untold = true;
     tell_worker(h);
-    start_timer(h, QB_LOOP_MED, (uint64_t)h->run_timeout_ms + ANSWER_MS, on_no_answer, &h->answer_timer);
+    loop_timer_set_in_ms(&h->answer_timer, (uint64_t)h->run_timeout_ms + ANSWER_MS);
 }
 
 static void on_regular_timer(void *data)
@@ -196,7 +184,7 @@ static void finish(struct heuristics *h, enum wire_heuristics result)
 {
     h->pending = false;
     h->run_untold = false;
-    qb_loop_timer_del(h->loop, h->answer_timer);
+    loop_timer_set(&h->answer_timer, LOOP_TIMER_NEVER);
     h->is_untried = false;
     if (result == WIRE_HEURISTICS_PASS)
         end_failure(h);
@@ -213,7 +201,7 @@ static void restart_worker(void *data)
 
     if (start_worker(h) != Q_OK) {
         condition_set("heuristics", LOG_ERR, "The heuristics worker cannot be started: %s", strerror(errno));
-        start_timer(h, QB_LOOP_LOW, RESTART_MS, restart_worker, &h->restart_timer);
+        loop_timer_set_in_ms(&h->restart_timer, RESTART_MS);
         return;
     }
     attach_worker(h);
@@ -243,7 +231,7 @@ static void kill_orphans(void *data)
     if (children != NULL)
         fclose(children);
     if (found)
-        start_timer(h, QB_LOOP_LOW, ORPHANS_MS, kill_orphans, &h->orphan_timer);
+        loop_timer_set_in_ms(&h->orphan_timer, ORPHANS_MS);
 }
 
 /* The worker has died or no longer works. One that dies at once is not restarted at once. */
@@ -260,7 +248,7 @@ static void replace_worker(struct heuristics *h)
     if (at_once)
         restart_worker(h);
     else
-        start_timer(h, QB_LOOP_LOW, RESTART_MS, restart_worker, &h->restart_timer);
+        loop_timer_set_in_ms(&h->restart_timer, RESTART_MS);
     if (h->pending)
         finish(h, WIRE_HEURISTICS_FAIL);
 }
@@ -350,13 +338,21 @@ enum q_err heuristics_new(bool use_path, uint32_t processes_max, struct heuristi
     return Q_OK;
 }
 
-void heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
-                       const struct heuristics_handlers *handlers, void *context)
+enum q_err heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
+                             const struct heuristics_handlers *handlers, void *context)
 {
-    heuristics->loop = loop;
-    heuristics->handlers = *handlers;
-    heuristics->context = context;
-    attach_worker(heuristics);
+    struct heuristics *h = heuristics;
+
+    h->loop = loop;
+    h->handlers = *handlers;
+    h->context = context;
+    if (loop_timer_open(&h->regular_timer, loop, QB_LOOP_LOW, on_regular_timer, h) != Q_OK ||
+        loop_timer_open(&h->restart_timer, loop, QB_LOOP_LOW, restart_worker, h) != Q_OK ||
+        loop_timer_open(&h->answer_timer, loop, QB_LOOP_MED, on_no_answer, h) != Q_OK ||
+        loop_timer_open(&h->orphan_timer, loop, QB_LOOP_LOW, kill_orphans, h) != Q_OK)
+        return Q_ERR_IO;
+    attach_worker(h);
+    return Q_OK;
 }
 
 enum q_err heuristics_configure(struct heuristics *heuristics, const struct heuristics_config *config)
@@ -411,12 +407,10 @@ void heuristics_free(struct heuristics *heuristics)
 
     if (h == NULL)
         return;
-    if (h->loop != NULL) {
-        qb_loop_timer_del(h->loop, h->regular_timer);
-        qb_loop_timer_del(h->loop, h->restart_timer);
-        qb_loop_timer_del(h->loop, h->answer_timer);
-        qb_loop_timer_del(h->loop, h->orphan_timer);
-    }
+    loop_timer_close(&h->regular_timer);
+    loop_timer_close(&h->restart_timer);
+    loop_timer_close(&h->answer_timer);
+    loop_timer_close(&h->orphan_timer);
     let_worker_go(h);
     q_buf_fini(&h->commands);
     free(h);

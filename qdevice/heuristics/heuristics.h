@@ -35,9 +35,9 @@ struct heuristics_handlers {
  * threads or using TLS. `use_path`: look programs up in PATH.
  */
 enum q_err heuristics_new(bool use_path, uint32_t processes_max, struct heuristics **out);
-/* Registers with the loop; handlers are called from it. */
-void heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
-                       const struct heuristics_handlers *handlers, void *context);
+/* Registers with the loop; handlers are called from it. Q_ERR_IO with errno. */
+enum q_err heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
+                             const struct heuristics_handlers *handlers, void *context);
 /* New commands, mode, times; takes effect at once: a run under way starts again with the new list. Copies. */
 enum q_err heuristics_configure(struct heuristics *heuristics, const struct heuristics_config *config);
 /* Starts a run; an earlier one becomes void. timeout_ms 0: the configured one for that run. */

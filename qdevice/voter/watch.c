@@ -4,13 +4,12 @@
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "qdevice/helper.h"
-
-#define NS_PER_MS UINT64_C(1000000)
 
 static void step(struct voter_watch *watch, struct supervisor_event event);
 static void send_command(struct voter_watch *watch);
@@ -150,12 +149,8 @@ static void step(struct voter_watch *watch, struct supervisor_event event)
         log_line(LOG_INFO, "The voter has not answered for %u ms: starting another", act.silent_ms);
     if (event.type == SUPERVISOR_EV_SUCCESSOR_ATTACHED)
         log_line(LOG_WARNING, "The voter was stopped or stuck, and has been replaced");
-    qb_loop_timer_del(watch->loop, watch->timer);
     at_ms = supervisor_deadline_ms(&watch->supervisor);
-    if (at_ms != VOTING_NEVER)
-        qb_loop_timer_add(watch->loop, QB_LOOP_HIGH,
-                          ((at_ms > event.now_ms ? at_ms - event.now_ms : 0) + 1) * NS_PER_MS, watch, on_time,
-                          &watch->timer);
+    loop_timer_set(&watch->timer, at_ms == VOTING_NEVER ? LOOP_TIMER_NEVER : MAX(at_ms, event.now_ms) + 1);
     /* Last, because the agent may answer with a new command. */
     if (act.register_again)
         watch->handlers->on_unregistered(watch->context);
@@ -177,13 +172,14 @@ enum q_err voter_watch_start(struct voter_watch *watch, const char *device_name,
     return voter_start(&watch->voter, device_name, lock_file);
 }
 
-void voter_watch_attach(struct voter_watch *watch, qb_loop_t *loop,
-                        const struct voter_watch_handlers *handlers, void *context)
+enum q_err voter_watch_attach(struct voter_watch *watch, qb_loop_t *loop,
+                              const struct voter_watch_handlers *handlers, void *context)
 {
     watch->loop = loop;
     watch->handlers = handlers;
     watch->context = context;
     watch_voter(watch);
+    return loop_timer_open(&watch->timer, loop, QB_LOOP_HIGH, on_time, watch);
 }
 
 bool voter_watch_is_voter(const struct voter_watch *watch, pid_t pid)
@@ -193,8 +189,7 @@ bool voter_watch_is_voter(const struct voter_watch *watch, pid_t pid)
 
 void voter_watch_stop(struct voter_watch *watch, uint32_t timeout_ms)
 {
-    if (watch->loop != NULL)
-        qb_loop_timer_del(watch->loop, watch->timer);
+    loop_timer_close(&watch->timer);
     voter_stop(&watch->successor, 0);
     voter_stop(&watch->voter, timeout_ms);
 }

@@ -12,6 +12,7 @@
 #include <qb/qbloop.h>
 
 #include "common/base/err.h"
+#include "common/os/loop_timer.h"
 #include "qdevice/logic/supervisor.h"
 #include "qdevice/voter/voter.h"
 
@@ -37,13 +38,14 @@ struct voter_watch {
     pid_t former;           /* a killed voter that has not ended yet; 0: none */
     bool unsent;            /* the socket was full */
     bool unsent_poll;       /* and a command that it did not take asked for a poll */
-    qb_loop_timer_handle timer;
+    struct loop_timer timer;
 };
 
 /* Forks the voter; before there are other descriptors. The texts must stay valid. Q_ERR_IO with errno. */
 enum q_err voter_watch_start(struct voter_watch *watch, const char *device_name, const char *lock_file);
-void voter_watch_attach(struct voter_watch *watch, qb_loop_t *loop,
-                        const struct voter_watch_handlers *handlers, void *context);
+/* Q_ERR_IO with errno. */
+enum q_err voter_watch_attach(struct voter_watch *watch, qb_loop_t *loop,
+                              const struct voter_watch_handlers *handlers, void *context);
 /* `number` is filled in here. */
 void voter_watch_tell(struct voter_watch *watch, const struct voting_command *command);
 bool voter_watch_is_voter(const struct voter_watch *watch, pid_t pid);

@@ -321,7 +321,7 @@ enum q_err etcd_client_new(qb_loop_t *loop, const struct settings *settings, str
     *out = client = malloc(sizeof(*client));
     if (client == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
-    *client = (struct etcd_client){.loop = loop, .settings = settings, .timer.fd = -1};
+    *client = (struct etcd_client){.loop = loop, .settings = settings};
     client->multi = curl_multi_init();
     client->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (client->multi == NULL || client->epoll_fd < 0 ||

@@ -442,10 +442,9 @@ static void on_pause_over(void *data)
  */
 static void pause_new_connections(struct server *server, void (*watch)(struct server *server, bool on))
 {
-    if (qb_loop_timer_is_running(server->loop, server->pause_timer) ||
-        qb_loop_timer_add(server->loop, QB_LOOP_LOW, PAUSE_MS * 1000000, server, on_pause_over,
-                          &server->pause_timer) == 0)
-        watch(server, false);
+    if (!loop_timer_is_set(&server->pause_timer))
+        loop_timer_set_in_ms(&server->pause_timer, PAUSE_MS);
+    watch(server, false);
 }
 
 /*
@@ -695,7 +694,7 @@ enum q_err server_init(struct server *server, struct q_failure *why)
     struct connection_table *table = &server->connections;
     struct epoll_event event = {.events = EPOLLIN, .data.u64 = LISTENER_ID};
 
-    server->listener_fd = server->timer.fd = -1;
+    server->listener_fd = -1;
     server->timer_at_ms = ARBITER_NEVER;
     server->connections_max = raise_descriptor_limit();
     server->actions = (struct server_actions){
@@ -712,8 +711,9 @@ enum q_err server_init(struct server *server, struct q_failure *why)
     note_log_init(&server->note_log);
 
     if (connection_table_init(table, &limits) != Q_OK ||
-        loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK)
-        return q_fail(why, Q_ERR_IO, "Cannot create epoll instances and a timer: %s", strerror(errno));
+        loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK ||
+        loop_timer_open(&server->pause_timer, server->loop, QB_LOOP_LOW, on_pause_over, server) != Q_OK)
+        return q_fail(why, Q_ERR_IO, "Cannot create epoll instances and timers: %s", strerror(errno));
     table->on_member_closed = server_actions_on_member_closed;
     table->context = &server->actions;
     if (listener_open(settings, &server->listener_fd, why) != Q_OK)
@@ -770,6 +770,7 @@ void server_fini(struct server *server)
     connection_table_fini(table);
     group_close(server->group);
     loop_timer_close(&server->timer);
+    loop_timer_close(&server->pause_timer);
     if (server->listener_fd >= 0)
         close(server->listener_fd);
     server_actions_fini(&server->actions);

@@ -56,11 +56,11 @@ struct server {
 
     int listener_fd;
     struct connection_table connections;
-    uint32_t connections_max;         /* follows from the limit on open files */
-    qb_loop_timer_handle pause_timer; /* runs while there is no room for new connections or handshakes */
-    uint64_t turn_until_ms;           /* the end of the share of the epoll set that is being served */
-    bool is_behind;                   /* the members used up their last share */
-    uint32_t freed_before;            /* connections.freed_count at the last server_tidy() */
+    uint32_t connections_max;      /* follows from the limit on open files */
+    struct loop_timer pause_timer; /* runs while there is no room for new connections or handshakes */
+    uint64_t turn_until_ms;        /* the end of the share of the epoll set that is being served */
+    bool is_behind;                /* the members used up their last share */
+    uint32_t freed_before;         /* connections.freed_count at the last server_tidy() */
 
     struct actions action_list; /* of the current step */
     struct server_actions actions;

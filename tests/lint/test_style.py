@@ -73,6 +73,12 @@ def check_mutations(path, text):
     return []
 
 
+def check_timers(path, text):
+    if path.endswith((".c", ".h")) and not path.startswith("tests/") and "qb_loop_timer" in text:
+        return ["%s: use common/os/loop_timer.h instead of libqb's timers" % path]
+    return []
+
+
 def check_size(path, _text):
     size = os.path.getsize(os.path.join(tree.SRC, path))
     return ["%s: %d bytes" % (path, size)] if size > SIZE_MAX else []
@@ -88,6 +94,7 @@ def check_size(path, _text):
         check_paths,
         check_finished,
         check_mutations,
+        check_timers,
         check_size,
     ],
 )
@@ -108,6 +115,7 @@ WRONG = {
     "a working directory": (check_paths, "a.md", "cd /wo" "rk/tree"),
     "an unfinished place": (check_finished, "a.c", "/* TO" "DO: later */"),
     "a mutation in the core": (check_mutations, "core/a.c", "if (!MUTATION(rule))"),
+    "a timer of libqb": (check_timers, "core/a.c", "qb_loop_timer_add(loop);"),
 }
 
 

@@ -116,13 +116,6 @@ static enum q_err load(struct knet_crypto *crypto, const struct core_config *con
 
 /* ---- the former key ---- */
 
-static void stop_timer(struct knet_crypto *crypto)
-{
-    if (crypto->is_forgetting)
-        qb_loop_timer_del(crypto->loop, crypto->timer);
-    crypto->is_forgetting = false;
-}
-
 /* From now on, only what this node sends with is accepted. */
 static void erase_other(struct knet_crypto *crypto)
 {
@@ -137,18 +130,12 @@ static void erase_other(struct knet_crypto *crypto)
     crypto->phase = KNET_CRYPTO_IDLE;
 }
 
-static void forget_former(struct knet_crypto *crypto)
-{
-    erase_other(crypto);
-    logging_line(LOGGING_TOTEM, LOG_INFO, "knet: the previous key and cipher are discarded");
-}
-
-static void on_timer(void *data)
+static void forget_former(void *data)
 {
     struct knet_crypto *crypto = data;
 
-    crypto->is_forgetting = false;
-    forget_former(crypto);
+    erase_other(crypto);
+    logging_line(LOGGING_TOTEM, LOG_INFO, "knet: the previous key and cipher are discarded");
 }
 
 /* ---- the phases ---- */
@@ -169,7 +156,7 @@ enum q_err knet_crypto_load(struct knet_crypto *crypto, const struct core_config
     } else if (err == Q_OK && (crypto->phase != KNET_CRYPTO_LOADED ||
                                memcmp(digest, crypto->next_digest, sizeof(digest)) != 0)) {
         /* The new key needs the slot of the previous one. */
-        stop_timer(crypto);
+        loop_timer_set(&crypto->timer, LOOP_TIMER_NEVER);
         if (crypto->phase == KNET_CRYPTO_USED)
             forget_former(crypto);
         err = load(crypto, next, &settings, why);
@@ -204,17 +191,13 @@ void knet_crypto_use(struct knet_crypto *crypto)
 
 void knet_crypto_forget(struct knet_crypto *crypto)
 {
-    if (crypto->phase != KNET_CRYPTO_USED || crypto->is_forgetting)
-        return;
-    crypto->is_forgetting = qb_loop_timer_add(crypto->loop, QB_LOOP_MED, FORGET_MS * QB_TIME_NS_IN_MSEC,
-                                              crypto, on_timer, &crypto->timer) == 0;
-    if (!crypto->is_forgetting)
-        forget_former(crypto);
+    if (crypto->phase == KNET_CRYPTO_USED && !loop_timer_is_set(&crypto->timer))
+        loop_timer_set_in_ms(&crypto->timer, FORGET_MS);
 }
 
 void knet_crypto_fini(struct knet_crypto *crypto)
 {
-    stop_timer(crypto);
+    loop_timer_close(&crypto->timer);
 }
 
 enum q_err knet_crypto_init(struct knet_crypto *crypto, knet_handle_t handle, qb_loop_t *loop,
@@ -223,7 +206,9 @@ enum q_err knet_crypto_init(struct knet_crypto *crypto, knet_handle_t handle, qb
     struct knet_handle_crypto_cfg settings;
     enum q_err err = read_settings(config, &settings, why);
 
-    *crypto = (struct knet_crypto){.handle = handle, .loop = loop};
+    *crypto = (struct knet_crypto){.handle = handle};
+    if (err == Q_OK && loop_timer_open(&crypto->timer, loop, QB_LOOP_MED, forget_former, crypto) != Q_OK)
+        err = q_fail(why, Q_ERR_IO, "cannot create a timer: %s", strerror(errno));
     if (err == Q_OK && !digest_of(&settings, crypto->digest))
         err = q_fail(why, Q_ERR_IO, "the key cannot be hashed");
     if (err == Q_OK)

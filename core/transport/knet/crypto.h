@@ -20,6 +20,7 @@
 #include <qb/qbloop.h>
 
 #include "common/base/err.h"
+#include "common/os/loop_timer.h"
 #include "core/config/core_config.h"
 
 #define KNET_CRYPTO_DIGEST_SIZE 32
@@ -28,10 +29,8 @@ enum knet_crypto_phase { KNET_CRYPTO_IDLE, KNET_CRYPTO_LOADED, KNET_CRYPTO_USED 
 
 struct knet_crypto {
     knet_handle_t handle;
-    qb_loop_t *loop;
     enum knet_crypto_phase phase;
-    bool is_forgetting; /* USED: the timer runs */
-    qb_loop_timer_handle timer;
+    struct loop_timer timer;                      /* USED: until the former key is discarded */
     uint8_t slot;                                 /* of libknet, for sending: 1, 2; 0: clear */
     uint8_t other_slot;                           /* LOADED: the next one; USED: the former one */
     uint8_t digest[KNET_CRYPTO_DIGEST_SIZE];      /* of the settings in `slot` */

@@ -192,14 +192,11 @@ void knet_quirks_start(struct knet_quirks *quirks, qb_loop_t *loop, const struct
                        uint32_t mtu)
 {
     *quirks = (struct knet_quirks){.links = links, .mtu = mtu, .due_tick = FIRST_TICK + 1};
-    quirks->is_ticking = loop_timer_open(&quirks->timer, loop, QB_LOOP_MED, on_tick, quirks) == Q_OK;
-    if (quirks->is_ticking)
+    if (loop_timer_open(&quirks->timer, loop, QB_LOOP_MED, on_tick, quirks) == Q_OK)
         loop_timer_set(&quirks->timer, clock_monotonic_ms() + TICK_MS);
 }
 
 void knet_quirks_stop(struct knet_quirks *quirks)
 {
-    if (quirks->is_ticking)
-        loop_timer_close(&quirks->timer);
-    quirks->is_ticking = false;
+    loop_timer_close(&quirks->timer);
 }

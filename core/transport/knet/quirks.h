@@ -22,7 +22,6 @@ struct knet_quirks {
     const struct knet_links *links;
     uint32_t mtu; /* totem.knet_mtu: asking for it again is what makes libknet measure */
     struct loop_timer timer;
-    bool is_ticking;   /* the timer is open */
     uint32_t ticks;    /* for how many seconds a node has needed it, 0: none does */
     uint32_t due_tick; /* when to ask next */
     struct log_budget drops_budget;

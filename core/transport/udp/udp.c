@@ -20,6 +20,7 @@
 
 #include "common/log/condition.h"
 #include "common/log/log.h"
+#include "common/os/loop_timer.h"
 #include "core/totem/wire.h"
 #include "core/transport/ip_address.h"
 #include "core/transport/transport_internal.h"
@@ -28,7 +29,7 @@
 
 /* The part of netmtu that is reserved for headers (docs/spec/totem-wire.md section 6.2). */
 #define FRAME_HEADERS (2 * TOTEM_MCAST_SIZE)
-#define REOPEN_NS UINT64_C(1000000000)
+#define REOPEN_MS 1000
 
 struct udp_peer {
     uint32_t node_id;
@@ -42,10 +43,10 @@ struct udp {
     bool has_group;         /* udp, not udpu */
     struct udp_place place; /* this node */
     struct interface_watch watch;
-    qb_loop_timer_handle reopen_timer; /* another process may have taken the port for a while */
-    int reopen_error;                  /* of the last attempt */
-    int fd;                            /* bound to `place`; -1 while the interface is down */
-    uint32_t frame_size;               /* size of the ring's frames, which is shown as the link's MTU */
+    struct loop_timer reopen_timer; /* another process may have taken the port for a while */
+    int reopen_error;               /* of the last attempt */
+    int fd;                         /* bound to `place`; -1 while the interface is down */
+    uint32_t frame_size;            /* size of the ring's frames, which is shown as the link's MTU */
     size_t peer_count;
     struct udp_peer peers[CORE_NODES_MAX];      /* the other nodes, ascending by id */
     struct conf_address listed[CORE_NODES_MAX]; /* their addresses, ascending */
@@ -288,9 +289,7 @@ static void on_interface_change(void *context)
         log_state(u, LOG_ERR, "cannot be opened although its interface is up", strerror(error));
     u->reopen_error = error;
     if (error != 0) {
-        if (!qb_loop_timer_is_running(u->transport.loop, u->reopen_timer))
-            (void)qb_loop_timer_add(u->transport.loop, QB_LOOP_MED, REOPEN_NS, u, on_interface_change,
-                                    &u->reopen_timer);
+        loop_timer_set_in_ms(&u->reopen_timer, REOPEN_MS);
         return;
     }
     log_state(u, LOG_NOTICE, "is available", "its interface is up");
@@ -315,6 +314,8 @@ static enum q_err udp_open(struct transport *transport, const struct core_config
     u->group.address = link->multicast;
     u->ttl = link->ttl;
     interface_watch_init(&u->watch, transport->loop, &link->local, on_interface_change, u);
+    if (loop_timer_open(&u->reopen_timer, transport->loop, QB_LOOP_MED, on_interface_change, u) != Q_OK)
+        return q_fail(why, Q_ERR_IO, "cannot create a timer: %s", strerror(errno));
     if (u->has_group && receive_batch_init(&u->tokens) != Q_OK)
         return Q_ERR_NO_MEMORY;
     (void)reconfigure(transport, config, why);
@@ -338,7 +339,7 @@ static void udp_close(struct transport *transport)
                      "udpu: %llu datagrams came from addresses that are not in the node list",
                      (unsigned long long)u->unlisted_count);
     close_sockets(u);
-    (void)qb_loop_timer_del(transport->loop, u->reopen_timer);
+    loop_timer_close(&u->reopen_timer);
     interface_watch_fini(&u->watch);
     receive_batch_fini(&u->tokens);
 }

@@ -13,6 +13,9 @@ tests_unit_common_test_control_client_LDADD = $(SHELL_LIBS) $(CMOCKA_LIBS)
 UNIT_TESTS += tests/unit/common/test_control_request
 tests_unit_common_test_control_request_LDADD = $(SHELL_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/common/test_control_server
+tests_unit_common_test_control_server_LDADD = $(SHELL_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/common/test_deadline_heap
 tests_unit_common_test_deadline_heap_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 

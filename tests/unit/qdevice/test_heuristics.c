@@ -58,8 +58,7 @@ static int setup(void **state)
                                            .interval_ms = 1000,
                                            .execs = f->execs};
     *state = f;
-    heuristics_attach(f->heuristics, f->loop, &handlers, f);
-    return 0;
+    return heuristics_attach(f->heuristics, f->loop, &handlers, f) == Q_OK ? 0 : -1;
 }
 
 static int teardown(void **state)

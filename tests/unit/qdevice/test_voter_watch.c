@@ -113,7 +113,7 @@ static int setup(void **state)
     if (voter_watch_start(&watch, "Test", "/nonexistent/lock") != Q_OK)
         return -1;
     loop = qb_loop_create();
-    voter_watch_attach(&watch, loop, &handlers, NULL);
+    assert_int_equal(voter_watch_attach(&watch, loop, &handlers, NULL), Q_OK);
     return loop != NULL ? 0 : -1;
 }
 

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The deadlines of the control socket's clients, which share one timer. */
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "common/control/server.h"
+#include "common/os/clock.h"
+#include "common/os/loop_timer.h"
+#include "tests/unit/support/unit.h"
+
+#define TIMEOUT_MS 200
+#define CLIENTS 3
+
+static struct sockaddr_un address = {.sun_family = AF_UNIX};
+static struct loop_timer timer;
+static uint64_t connected_ms[CLIENTS];
+static unsigned connected, dropped;
+static qb_loop_t *loop;
+
+static int32_t on_dropped(int32_t fd, int32_t revents, void *data)
+{
+    (void)revents;
+    assert_true(clock_monotonic_ms() >= *(const uint64_t *)data + TIMEOUT_MS);
+    qb_loop_poll_del(loop, fd);
+    close(fd);
+    if (++dropped == CLIENTS)
+        qb_loop_stop(loop);
+    return 0;
+}
+
+static void connect_next(void *data)
+{
+    int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+
+    (void)data;
+    assert_true(connected < CLIENTS); /* otherwise the test's time is up */
+    connected_ms[connected] = clock_monotonic_ms();
+    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
+    assert_int_equal(qb_loop_poll_add(loop, QB_LOOP_MED, fd, POLLIN, &connected_ms[connected], on_dropped),
+                     0);
+    loop_timer_set_in_ms(&timer, ++connected < CLIENTS ? TIMEOUT_MS / 3 : 60000);
+}
+
+static void test_each_silent_client_gets_its_time(void **state)
+{
+    struct daemon_options options = {.local_socket_file = address.sun_path,
+                                     .local_socket_backlog = CLIENTS,
+                                     .local_socket_umask = -1,
+                                     .local_socket_gid = -1,
+                                     .ipc_timeout = TIMEOUT_MS};
+    struct control_server *server;
+
+    (void)state;
+    snprintf(address.sun_path, sizeof(address.sun_path), "test_control_server.%d", (int)getpid());
+    loop = qb_loop_create();
+    assert_int_equal(
+        control_server_new(&(struct control_server_config){.loop = loop, .options = &options}, &server, NULL),
+        Q_OK);
+    assert_int_equal(loop_timer_open(&timer, loop, QB_LOOP_MED, connect_next, NULL), Q_OK);
+    connect_next(NULL);
+    qb_loop_run(loop);
+    loop_timer_close(&timer);
+    control_server_free(server);
+    qb_loop_destroy(loop);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_each_silent_client_gets_its_time)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
