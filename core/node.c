@@ -205,7 +205,7 @@ static void apply_to_transport(struct node *node)
     struct q_failure why;
 
     if (transport_apply(node->transport, stack_ring_settings(node->stack), &why) != Q_OK)
-        logging_line(LOGGING_TOTEM, LOG_ERR, "%s", why.text);
+        log_line_for(LOGGING_TOTEM, LOG_ERR, "%s", why.text);
 }
 
 static void apply_to_logging(struct node *node)
@@ -257,7 +257,7 @@ static void carry_out_ring(struct node *node, const struct totem_action *action)
         transport_drain(node->transport);
         break;
     case TOTEM_ACT_NOTE:
-        logging_line(LOGGING_TOTEM, action->priority, "%s",
+        log_line_for(LOGGING_TOTEM, action->priority, "%s",
                      actions_text(&node->actions.ring.list, action->text));
         break;
     case TOTEM_ACT_DELIVER:
@@ -334,7 +334,7 @@ static void carry_out_task(struct node *node, const struct outbox_item *item, co
 
 /* ---- the services ---- */
 
-static const enum logging_subsystem subsystems[] = {
+static const enum log_subsystem subsystems[] = {
     [SERVICE_CMAP] = LOGGING_CMAP,     [SERVICE_CFG] = LOGGING_CFG,          [SERVICE_CPG] = LOGGING_CPG,
     [SERVICE_QUORUM] = LOGGING_QUORUM, [SERVICE_VOTEQUORUM] = LOGGING_VOTEQ, [SERVICE_TOTEM] = LOGGING_TOTEM,
     [SERVICE_SYNC] = LOGGING_SYNC,     [SERVICE_MAIN] = LOGGING_MAIN};
@@ -353,7 +353,7 @@ static void carry_out_service(struct node *node, const struct outbox_item *item)
         ipc_server_send(node->ipc, item->conn, IPC_EVENT, head, item->head_size, item->body, item->body_size);
         break;
     case OUTBOX_NOTE:
-        logging_line(subsystems[item->service], item->priority, "%s", text);
+        log_line_for(subsystems[item->service], item->priority, "%s", text);
         break;
     case OUTBOX_TASK:
         carry_out_task(node, item, text);
@@ -497,7 +497,7 @@ static enum q_err start_stack(struct node *node, struct q_failure *why)
     if (votequorum.expected_votes_tracking) {
         start.stored_expected_votes = ring_store_load_expected(&node->store, why);
         if (why->text[0] != '\0')
-            logging_line(LOGGING_VOTEQ, LOG_ERR, "%s", why->text);
+            log_line_for(LOGGING_VOTEQ, LOG_ERR, "%s", why->text);
     }
     node->exit_status = NODE_EXIT_SERVICE;
     err = stack_new(&node->stack, &start);
@@ -561,7 +561,7 @@ void node_run(struct node *node)
     if (ring_store_load(&node->store, &event.u.ring_seq, &why) != Q_OK)
         node_die(NODE_EXIT_RING_STORE, why.text);
     if (why.text[0] != '\0')
-        logging_line(LOGGING_TOTEM, LOG_ERR, "%s", why.text);
+        log_line_for(LOGGING_TOTEM, LOG_ERR, "%s", why.text);
     node_step(node, &event);
 }
 

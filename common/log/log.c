@@ -59,7 +59,7 @@ static bool goes_to_stderr(const struct log_route *route, int priority)
            !(state.stderr_is_journal && priority <= route->syslog_priority);
 }
 
-bool logging_wants(enum logging_subsystem subsystem, int priority)
+bool log_enabled_for(enum log_subsystem subsystem, int priority)
 {
     const struct log_route *route = &state.routes.of[subsystem];
 
@@ -88,7 +88,7 @@ static void write_to(int fd, const char *origin, int priority, const char *text)
         log_writer_add(fd, line, strlen(line));
 }
 
-void logging_line(enum logging_subsystem subsystem, int priority, const char *format, ...)
+void log_line_for(enum log_subsystem subsystem, int priority, const char *format, ...)
 {
     const struct log_route *route = &state.routes.of[subsystem];
     const struct log_config *config = &state.config;
@@ -98,7 +98,7 @@ void logging_line(enum logging_subsystem subsystem, int priority, const char *fo
     int at = 0;
     va_list args;
 
-    if (priority < 0 || !logging_wants(subsystem, priority))
+    if (priority < 0 || !log_enabled_for(subsystem, priority))
         return;
     if (config->is_core)
         at = snprintf(text, 16, "  [%-6s] ", log_subsystem_names[subsystem]);
@@ -122,7 +122,7 @@ void logging_line(enum logging_subsystem subsystem, int priority, const char *fo
     }
 }
 
-static void write_limited(struct log_budget *budget, enum logging_subsystem subsystem, int priority,
+static void write_limited(struct log_budget *budget, enum log_subsystem subsystem, int priority,
                           const char *text)
 {
     uint64_t left_out;
@@ -130,12 +130,12 @@ static void write_limited(struct log_budget *budget, enum logging_subsystem subs
     if (!log_budget_take(budget, LIMITED_BURST, LIMITED_REFILL_MS, clock_monotonic_ms(), &left_out))
         return;
     if (left_out == 0)
-        logging_line(subsystem, priority, "%s", text);
+        log_line_for(subsystem, priority, "%s", text);
     else
-        logging_line(subsystem, priority, "%s (%" PRIu64 " similar lines were suppressed)", text, left_out);
+        log_line_for(subsystem, priority, "%s (%" PRIu64 " similar lines were suppressed)", text, left_out);
 }
 
-void logging_refusal(const char *format, ...)
+void log_refusal(const char *format, ...)
 {
     static struct log_budget budget;
     char text[TEXT_SIZE];
@@ -157,7 +157,7 @@ static void on_qb_line(int32_t target, struct qb_log_callsite *callsite, struct 
     if (callsite->priority < LOG_DEBUG)
         write_limited(&budget, LOGGING_QB, callsite->priority, text);
     else
-        logging_line(LOGGING_QB, callsite->priority, "%s", text);
+        log_line_for(LOGGING_QB, callsite->priority, "%s", text);
 }
 
 /* ---- routes, start and end ---- */
@@ -167,7 +167,7 @@ void log_set_routes(const struct log_routes *routes)
     uint8_t qb_priority = LOG_INFO; /* libqb formats only the lines that pass its filter */
 
     state.routes = *routes;
-    while (qb_priority < LOG_PRIORITY_TRACE && logging_wants(LOGGING_QB, qb_priority + 1))
+    while (qb_priority < LOG_PRIORITY_TRACE && log_enabled_for(LOGGING_QB, qb_priority + 1))
         qb_priority++;
     if (state.qb_target >= 0) {
         qb_log_filter_ctl(state.qb_target, QB_LOG_FILTER_CLEAR_ALL, QB_LOG_FILTER_FILE, "*", LOG_DEBUG);

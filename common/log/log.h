@@ -24,7 +24,7 @@
 #define LOG_PRIORITY_TRACE (LOG_DEBUG + 1)
 
 /* The names are the upstream core's, which logger_subsys in corosync.conf uses. */
-enum logging_subsystem {
+enum log_subsystem {
     LOGGING_MAIN,
     LOGGING_SERV,
     LOGGING_CMAP,
@@ -81,14 +81,14 @@ void log_set_debug(bool on);
 void log_set_routes(const struct log_routes *routes);
 
 /* Whether a line of this priority would go anywhere; lets hot paths skip the formatting. */
-bool logging_wants(enum logging_subsystem subsystem, int priority);
-void logging_line(enum logging_subsystem subsystem, int priority, const char *format, ...)
+bool log_enabled_for(enum log_subsystem subsystem, int priority);
+void log_line_for(enum log_subsystem subsystem, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-#define log_enabled(priority) logging_wants(LOGGING_MAIN, priority)
-#define log_line(...) logging_line(LOGGING_MAIN, __VA_ARGS__)
+#define log_enabled(priority) log_enabled_for(LOGGING_MAIN, priority)
+#define log_line(...) log_line_for(LOGGING_MAIN, __VA_ARGS__)
 
 /* Warns that a client was refused. Only a few such lines are written, with a count of those left out. */
-void logging_refusal(const char *format, ...) __attribute__((format(printf, 1, 2)));
+void log_refusal(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 #endif

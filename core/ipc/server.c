@@ -392,13 +392,13 @@ static int32_t on_accept(qb_ipcs_connection_t *qb, uid_t uid, gid_t gid)
     if (admission == STACK_NOT_LOADED)
         return -ENOSYS;
     if (admission == STACK_REFUSE) {
-        logging_refusal("Denied connection of uid %ld, gid %ld to service %s: it is not allowed by uidgid",
-                        (long)uid, (long)gid, service_names[service]);
+        log_refusal("Denied connection of uid %ld, gid %ld to service %s: it is not allowed by uidgid",
+                    (long)uid, (long)gid, service_names[service]);
         return -EACCES;
     }
     if (uid != 0 && qb_ipcs_connection_get_buffer_size(qb) > USER_BUFFER_MAX) {
-        logging_refusal("A client of uid %ld was refused: it asks for buffers of more than %d bytes",
-                        (long)uid, USER_BUFFER_MAX);
+        log_refusal("A client of uid %ld was refused: it asks for buffers of more than %d bytes", (long)uid,
+                    USER_BUFFER_MAX);
         return -EMSGSIZE;
     }
     connection = calloc(1, sizeof(*connection));

@@ -100,13 +100,13 @@ static bool has_descriptors(int fd, uid_t uid)
 static bool may_stay(int fd, uid_t uid)
 {
     if (!has_descriptors(fd, uid)) {
-        logging_refusal("A client of uid %ld was refused: the last descriptors are for %s", (long)uid,
-                        uid == 0 ? "the daemon itself" : "root");
+        log_refusal("A client of uid %ld was refused: the last descriptors are for %s", (long)uid,
+                    uid == 0 ? "the daemon itself" : "root");
         return false;
     }
     if (uid != 0 && connections_of(uid) >= USER_MAX) {
-        logging_refusal("A client of uid %ld was refused: this user has %d connections already", (long)uid,
-                        USER_MAX);
+        log_refusal("A client of uid %ld was refused: this user has %d connections already", (long)uid,
+                    USER_MAX);
         return false;
     }
     return true;

@@ -15,7 +15,7 @@ static void note_error(struct send_batch *batch, int error)
     uint64_t left_out;
 
     if (log_budget_take(&batch->budget, 1, QUIET_MS, clock_monotonic_ms(), &left_out))
-        logging_line(LOGGING_TOTEM, LOG_WARNING,
+        log_line_for(LOGGING_TOTEM, LOG_WARNING,
                      "transport: a datagram could not be sent and was dropped (%" PRIu64 " so far): %s",
                      batch->dropped, strerror(error));
 }

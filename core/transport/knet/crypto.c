@@ -123,9 +123,9 @@ static void erase_other(struct knet_crypto *crypto)
     struct q_failure why;
 
     if (crypto->other_slot != 0 && set_slot(crypto, crypto->other_slot, &none, &why) != Q_OK)
-        logging_line(LOGGING_TOTEM, LOG_ERR, "knet: the unused key cannot be discarded: %s", why.text);
+        log_line_for(LOGGING_TOTEM, LOG_ERR, "knet: the unused key cannot be discarded: %s", why.text);
     if (!allow_clear(crypto, crypto->slot == 0))
-        logging_line(LOGGING_TOTEM, LOG_ERR, "knet: clear traffic cannot be %s: %s",
+        log_line_for(LOGGING_TOTEM, LOG_ERR, "knet: clear traffic cannot be %s: %s",
                      crypto->slot == 0 ? "allowed" : "refused", strerror(errno));
     crypto->phase = KNET_CRYPTO_IDLE;
 }
@@ -135,7 +135,7 @@ static void forget_former(void *data)
     struct knet_crypto *crypto = data;
 
     erase_other(crypto);
-    logging_line(LOGGING_TOTEM, LOG_INFO, "knet: the previous key and cipher are discarded");
+    log_line_for(LOGGING_TOTEM, LOG_INFO, "knet: the previous key and cipher are discarded");
 }
 
 /* ---- the phases ---- */
@@ -151,7 +151,7 @@ enum q_err knet_crypto_load(struct knet_crypto *crypto, const struct core_config
     if (err == Q_OK && memcmp(digest, crypto->digest, sizeof(digest)) == 0) {
         if (crypto->phase == KNET_CRYPTO_LOADED) {
             erase_other(crypto);
-            logging_line(LOGGING_TOTEM, LOG_INFO, "knet: the change of key or cipher is cancelled");
+            log_line_for(LOGGING_TOTEM, LOG_INFO, "knet: the change of key or cipher is cancelled");
         }
     } else if (err == Q_OK && (crypto->phase != KNET_CRYPTO_LOADED ||
                                memcmp(digest, crypto->next_digest, sizeof(digest)) != 0)) {
@@ -162,7 +162,7 @@ enum q_err knet_crypto_load(struct knet_crypto *crypto, const struct core_config
         err = load(crypto, next, &settings, why);
         if (err == Q_OK) {
             memcpy(crypto->next_digest, digest, sizeof(digest));
-            logging_line(LOGGING_TOTEM, LOG_INFO,
+            log_line_for(LOGGING_TOTEM, LOG_INFO,
                          "knet: a new key or cipher is loaded: model %s, cipher %s, hash %s",
                          settings.crypto_model, settings.crypto_cipher_type, settings.crypto_hash_type);
         }
@@ -178,7 +178,7 @@ void knet_crypto_use(struct knet_crypto *crypto)
     if (crypto->phase != KNET_CRYPTO_LOADED)
         return;
     if (knet_handle_crypto_use_config(crypto->handle, crypto->other_slot) != 0) {
-        logging_line(LOGGING_TOTEM, LOG_ERR, "knet: the new key cannot be used, keeping the old one: %s",
+        log_line_for(LOGGING_TOTEM, LOG_ERR, "knet: the new key cannot be used, keeping the old one: %s",
                      strerror(errno));
         return;
     }
@@ -186,7 +186,7 @@ void knet_crypto_use(struct knet_crypto *crypto)
     crypto->other_slot = former;
     memcpy(crypto->digest, crypto->next_digest, sizeof(crypto->digest));
     crypto->phase = KNET_CRYPTO_USED;
-    logging_line(LOGGING_TOTEM, LOG_INFO, "knet: the new key and cipher are used for sending");
+    log_line_for(LOGGING_TOTEM, LOG_INFO, "knet: the new key and cipher are used for sending");
 }
 
 void knet_crypto_forget(struct knet_crypto *crypto)

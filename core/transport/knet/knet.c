@@ -257,7 +257,7 @@ static void set_local(struct knet *k, const struct core_config *config)
 /* Only where it differs: each change waits for all of libknet's threads (docs/spec/observed.md). */
 static void set_log_level(struct knet *k)
 {
-    uint8_t level = logging_wants(LOGGING_KNET, LOG_DEBUG) ? KNET_LOG_DEBUG : KNET_LOG_INFO;
+    uint8_t level = log_enabled_for(LOGGING_KNET, LOG_DEBUG) ? KNET_LOG_DEBUG : KNET_LOG_INFO;
 
     for (uint8_t subsystem = 0, present; subsystem < KNET_MAX_SUBSYSTEMS; subsystem++)
         if (knet_log_get_loglevel(k->handle, subsystem, &present) == 0 && present != level)
@@ -292,7 +292,7 @@ static enum q_err reconfigure(struct transport *transport, const struct core_con
         set_log_level(k);
         set_local(k, next);
     } else if (set_settings(k, &before, &undo_why) != Q_OK) {
-        logging_line(LOGGING_TOTEM, LOG_ERR, "knet: the previous settings could not be restored: %s",
+        log_line_for(LOGGING_TOTEM, LOG_ERR, "knet: the previous settings could not be restored: %s",
                      undo_why.text);
     }
     return err;
@@ -339,7 +339,7 @@ static void knet_close(struct transport *transport)
         if (k->data_fd >= 0)
             knet_handle_remove_datafd(k->handle, k->data_fd);
         if (knet_handle_free(k->handle) != 0)
-            logging_line(LOGGING_TOTEM, LOG_ERR, "knet: libknet failed to shut down: %s", strerror(errno));
+            log_line_for(LOGGING_TOTEM, LOG_ERR, "knet: libknet failed to shut down: %s", strerror(errno));
     }
     if (k->reachable_fd >= 0) {
         qb_loop_poll_del(transport->loop, k->reachable_fd);
@@ -351,11 +351,11 @@ static void knet_close(struct transport *transport)
 static knet_handle_t open_handle(struct knet *k, const struct core_config *config)
 {
     knet_node_id_t id = (knet_node_id_t)k->transport.node_id;
-    uint8_t level = logging_wants(LOGGING_KNET, LOG_DEBUG) ? KNET_LOG_DEBUG : KNET_LOG_INFO;
+    uint8_t level = log_enabled_for(LOGGING_KNET, LOG_DEBUG) ? KNET_LOG_DEBUG : KNET_LOG_INFO;
     knet_handle_t handle = knet_handle_new_ex(id, k->log.pipe[1], level, KNET_HANDLE_FLAG_PRIVILEGED);
 
     if (handle == NULL && errno == ENAMETOOLONG && config->system.allow_knet_handle_fallback) {
-        logging_line(LOGGING_TOTEM, LOG_WARNING,
+        log_line_for(LOGGING_TOTEM, LOG_WARNING,
                      "knet: the system does not allow large socket buffers; using smaller ones");
         handle = knet_handle_new_ex(id, k->log.pipe[1], level, 0);
     }

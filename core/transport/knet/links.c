@@ -219,7 +219,7 @@ static void add_link(struct round *round, struct knet_host *host, size_t link,
     result = knet_link_set_config(handle, id, (uint8_t)link, kind, &source, &destination,
                                   KNET_LINK_FLAG_TRAFFICHIPRIO);
     if (result != 0 && may_leave_out(round, host, link, wanted_host, errno)) {
-        logging_line(LOGGING_TOTEM, LOG_ERR,
+        log_line_for(LOGGING_TOTEM, LOG_ERR,
                      "Link %zu to node %u is not used, because this host cannot open %s port %u on %s: %s. "
                      "Fix that or remove the link, then run corosync-cfgtool -R",
                      link, id, wanted->is_sctp ? "SCTP" : "UDP", wanted->port, wanted->source.text,
@@ -354,7 +354,7 @@ void knet_links_settle(struct knet_links *links, bool accepted)
         reduce(&round, links->former, links->former_count);
     }
     if (round.has_failed)
-        logging_line(LOGGING_TOTEM, LOG_ERR, "knet: %s", why.text);
+        log_line_for(LOGGING_TOTEM, LOG_ERR, "knet: %s", why.text);
     free(links->former);
     free(links->wanted);
     links->former = links->wanted = NULL;

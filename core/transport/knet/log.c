@@ -97,7 +97,7 @@ static void take(struct knet_log *log, struct knet_log_msg *message)
     int priority = priority_of(message->msglevel);
     uint64_t count = 0, left_out = 0;
 
-    if (!logging_wants(LOGGING_KNET, priority))
+    if (!log_enabled_for(LOGGING_KNET, priority))
         return;
     message->msg[sizeof(message->msg) - 1] = '\0';
     message->msg[strcspn(message->msg, "\n")] = '\0';
@@ -108,12 +108,12 @@ static void take(struct knet_log *log, struct knet_log_msg *message)
         return;
     left_out += atomic_exchange(&log->dropped_count, 0);
     if (left_out > 0)
-        logging_line(LOGGING_KNET, LOG_WARNING, "%" PRIu64 " lines were suppressed", left_out);
+        log_line_for(LOGGING_KNET, LOG_WARNING, "%" PRIu64 " lines were suppressed", left_out);
     if (count > 0)
-        logging_line(LOGGING_KNET, priority, "%s: %s (and %" PRIu64 " times since it was last logged)",
+        log_line_for(LOGGING_KNET, priority, "%s: %s (and %" PRIu64 " times since it was last logged)",
                      knet_log_get_subsystem_name(message->subsystem), message->msg, count);
     else
-        logging_line(LOGGING_KNET, priority, "%s: %s", knet_log_get_subsystem_name(message->subsystem),
+        log_line_for(LOGGING_KNET, priority, "%s: %s", knet_log_get_subsystem_name(message->subsystem),
                      message->msg);
 }
 

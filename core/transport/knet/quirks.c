@@ -90,7 +90,7 @@ static void log_drops(struct knet_quirks *quirks)
 
     if (dropped_count > 0 &&
         log_budget_take(&quirks->drops_budget, 1, DROPS_QUIET_MS, clock_monotonic_ms(), &left_out))
-        logging_line(
+        log_line_for(
             LOGGING_TOTEM, LOG_WARNING,
             "knet: the kernel has no room for packets (%u dropped). Check whether the neighbour table is "
             "full, an interface is stalled, or its MTU is too large",
@@ -151,11 +151,11 @@ static void check_hosts(struct knet_quirks *quirks)
     if (++quirks->ticks < quirks->due_tick)
         return;
     quirks->due_tick += quirks->ticks < INTERVAL_TICKS_MAX ? quirks->ticks : INTERVAL_TICKS_MAX;
-    logging_line(LOGGING_TOTEM, LOG_INFO,
+    log_line_for(LOGGING_TOTEM, LOG_INFO,
                  "knet: node %u has a link, but libknet has not measured its MTU yet: asking it to try again",
                  host->node_id);
     if (knet_handle_pmtud_set(quirks->links->handle, quirks->mtu) != 0)
-        logging_line(LOGGING_TOTEM, LOG_WARNING, "knet: libknet cannot measure the MTU again: %s",
+        log_line_for(LOGGING_TOTEM, LOG_WARNING, "knet: libknet cannot measure the MTU again: %s",
                      strerror(errno));
 }
 

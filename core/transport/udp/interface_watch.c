@@ -103,7 +103,7 @@ void interface_watch_init(struct interface_watch *watch, qb_loop_t *loop, const 
         watch->fd = -1;
     }
     if (watch->fd < 0)
-        logging_line(LOGGING_TOTEM, LOG_WARNING,
+        log_line_for(LOGGING_TOTEM, LOG_WARNING,
                      "transport: the kernel does not report when the interface of %s goes down or comes up",
                      address->text);
     read_state(watch);

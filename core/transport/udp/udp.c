@@ -266,7 +266,7 @@ static void log_state(const struct udp *u, int priority, const char *state, cons
     condition_update(priority <= LOG_WARNING, "interface", priority, "%s: %s %s: %s", kind, text, state,
                      detail);
     if (priority > LOG_WARNING)
-        logging_line(LOGGING_TOTEM, priority, "%s: %s %s: %s", kind, text, state, detail);
+        log_line_for(LOGGING_TOTEM, priority, "%s: %s %s: %s", kind, text, state, detail);
 }
 
 static void on_interface_change(void *context)
@@ -335,7 +335,7 @@ static void udp_close(struct transport *transport)
     struct udp *u = (struct udp *)transport;
 
     if (u->unlisted_count > 0 && !u->has_group)
-        logging_line(LOGGING_TOTEM, LOG_DEBUG,
+        log_line_for(LOGGING_TOTEM, LOG_DEBUG,
                      "udpu: %llu datagrams came from addresses that are not in the node list",
                      (unsigned long long)u->unlisted_count);
     close_sockets(u);

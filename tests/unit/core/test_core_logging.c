@@ -141,12 +141,12 @@ static void lines_go_to_the_file_of_their_subsystem(void **state)
 
     (void)state;
     open_log();
-    assert_true(logging_wants(LOGGING_TOTEM, LOG_INFO));
-    assert_false(logging_wants(LOGGING_TOTEM, LOG_DEBUG));
-    assert_true(logging_wants(LOGGING_CPG, LOG_DEBUG));
-    logging_line(LOGGING_TOTEM, LOG_NOTICE, "ring %d", 5);
-    logging_line(LOGGING_TOTEM, LOG_DEBUG, "not wanted");
-    logging_line(LOGGING_CPG, LOG_DEBUG, "a group");
+    assert_true(log_enabled_for(LOGGING_TOTEM, LOG_INFO));
+    assert_false(log_enabled_for(LOGGING_TOTEM, LOG_DEBUG));
+    assert_true(log_enabled_for(LOGGING_CPG, LOG_DEBUG));
+    log_line_for(LOGGING_TOTEM, LOG_NOTICE, "ring %d", 5);
+    log_line_for(LOGGING_TOTEM, LOG_DEBUG, "not wanted");
+    log_line_for(LOGGING_CPG, LOG_DEBUG, "a group");
     logging_close();
     assert_int_equal(gethostname(host, sizeof(host)), 0);
     host[strcspn(host, ".")] = '\0';
@@ -163,7 +163,7 @@ static void a_line_is_one_line_whatever_is_in_it(void **state)
 
     (void)state;
     open_log();
-    logging_line(LOGGING_CFG, LOG_NOTICE, "%s", "killed\nNov 22 false line\x1b[31m");
+    log_line_for(LOGGING_CFG, LOG_NOTICE, "%s", "killed\nNov 22 false line\x1b[31m");
     logging_close();
     text = text_of("a.log");
     assert_non_null(strstr(text, "killed?Nov 22 false line?[31m\n"));
@@ -176,12 +176,12 @@ static void a_file_that_was_renamed_is_opened_again(void **state)
 
     (void)state;
     open_log();
-    logging_line(LOGGING_MAIN, LOG_NOTICE, "before");
+    log_line_for(LOGGING_MAIN, LOG_NOTICE, "before");
     path_of("a.log", from);
     path_of("old.log", to);
     assert_int_equal(rename(from, to), 0);
     assert_int_equal(logging_reopen(), Q_OK);
-    logging_line(LOGGING_MAIN, LOG_NOTICE, "after");
+    log_line_for(LOGGING_MAIN, LOG_NOTICE, "after");
     logging_close();
     assert_non_null(strstr(text_of("old.log"), "before"));
     assert_null(strstr(text_of("old.log"), "after"));
@@ -200,7 +200,7 @@ static void a_file_that_cannot_be_leaves_all_as_it_was(void **state)
     assert_int_equal(logging_configure(&settings, &why), Q_ERR_IO);
     assert_non_null(
         strstr(why.text, "Can't open logfile '/nowhere/x.log' for reason: No such file or directory (2)."));
-    logging_line(LOGGING_MAIN, LOG_NOTICE, "goes on");
+    log_line_for(LOGGING_MAIN, LOG_NOTICE, "goes on");
     logging_close();
     assert_non_null(strstr(text_of("a.log"), "goes on"));
 }
