@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "common/base/text.h"
 #include "common/os/arbiter_paths.h"
 #include "common/os/options.h"
@@ -477,7 +478,7 @@ static const struct command *parse(int argc, char **argv, struct call *call, str
         {0, "wait", .flag = &call->setup.wait},
         {0},
     };
-    int counts[sizeof(rows) / sizeof(rows[0])] = {0};
+    int counts[ARRAY_COUNT(rows)] = {0};
     const struct command *command;
 
     for (size_t i = 0; rows[i].name != NULL; i++)

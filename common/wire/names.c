@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/wire/wire.h"
 
 bool wire_agreement_equal(struct wire_agreement a, struct wire_agreement b)
@@ -77,7 +78,7 @@ static const char *lookup(const char *const *texts, uint32_t count, uint32_t val
     return value < count ? texts[value] : "unknown";
 }
 
-#define LOOKUP(texts, value) lookup(texts, sizeof(texts) / sizeof((texts)[0]), (uint32_t)(value))
+#define LOOKUP(texts, value) lookup(texts, ARRAY_COUNT(texts), (uint32_t)(value))
 
 const char *wire_type_name(enum wire_type type)
 {

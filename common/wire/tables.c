@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/wire/tables.h"
 
+#include "common/base/array.h"
+
 #define EXACT(bytes)                                                                                         \
     {                                                                                                        \
         .length = WIRE_LENGTH_EXACT, .size = (bytes)                                                         \
@@ -139,7 +141,7 @@ const struct wire_required wire_required[] = {
     {WIRE_HEURISTICS_CHANGE, WIRE_ALWAYS, HAS_SEQ | WIRE_HAS(WIRE_TLV_HEURISTICS)},
     {WIRE_HEURISTICS_CHANGE_REPLY, WIRE_ALWAYS, HAS_VOTE | WIRE_HAS(WIRE_TLV_HEURISTICS)},
 };
-const size_t wire_required_count = sizeof(wire_required) / sizeof(wire_required[0]);
+const size_t wire_required_count = ARRAY_COUNT(wire_required);
 
 uint32_t wire_slot(uint16_t tlv)
 {

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/text.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
@@ -198,7 +199,7 @@ enum q_err control_open(qb_loop_t *loop, struct status_source *source, struct co
         .options = &source->settings->daemon,
         .quoting = true,
         .commands = commands,
-        .command_count = sizeof(commands) / sizeof(commands[0]),
+        .command_count = ARRAY_COUNT(commands),
         .context = source,
     };
 

@@ -455,7 +455,7 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
     static int64_t certificate_read;
 
     uint64_t end_ms = clock_monotonic_ms() + timeout_ms;
-    size_t count = sizeof(gatherers) / sizeof(gatherers[0]);
+    size_t count = ARRAY_COUNT(gatherers);
     struct facts *facts = share_facts();
     struct workers workers;
     bool started;

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "tests/bench/device.h"
 #include "tests/bench/priority.h"
 #include "tests/bench/samples.h"
@@ -423,7 +424,7 @@ bool phase_run(struct fleet *fleet, const struct phase_limits *limits, const cha
                   {"rush=", run_rush_from_everywhere},
                   {"flood=", run_rush_from_one_address}};
 
-    for (size_t i = 0; i < sizeof(phases) / sizeof(phases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(phases); i++) {
         size_t length = strlen(phases[i].name);
         unsigned long argument = 0;
         if (strncmp(phase, phases[i].name, length) != 0)

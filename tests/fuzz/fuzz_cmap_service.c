@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "core/services/cmap/service.h"
 #include "core/services/ipc_wire.h"
 #include "tests/fuzz/service_world.h"
@@ -45,7 +46,7 @@ static const char *const names[] = {"totem.version",
                                     "stats.",
                                     "stats.clear.all",
                                     "quorum.cancel_wait_for_all"};
-#define NAMES (sizeof(names) / sizeof(names[0]))
+#define NAMES ARRAY_COUNT(names)
 
 static enum q_err step(void *service, const struct service_event *event, struct outbox *out)
 {

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/printable.h"
 #include "qdevice/logic/agent.h"
 #include "qdevice/settings.h"
@@ -56,7 +57,7 @@ static const struct known_key known[] = {
     {"nodelist.node.0.nodeid", KEY_U32, "1"},
     {"quorum.device.heuristics.exec_x", KEY_TEXT, NULL},
 };
-#define KNOWN_COUNT (sizeof(known) / sizeof(known[0]))
+#define KNOWN_COUNT ARRAY_COUNT(known)
 
 struct input {
     struct qdevice_settings settings;

@@ -11,6 +11,7 @@
 #include "certs/enrol/code.h"
 #include "certs/logic/conf_value.h"
 #include "certs/logic/revocations.h"
+#include "common/base/array.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -63,6 +64,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                               check_configuration};
 
     if (size > 0)
-        checks[data[0] % (sizeof(checks) / sizeof(checks[0]))](data + 1, size - 1);
+        checks[data[0] % ARRAY_COUNT(checks)](data + 1, size - 1);
     return 0;
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/buf.h"
 #include "qdevice/logic/command_line.h"
 #include "qdevice/logic/device_config.h"
@@ -135,7 +136,7 @@ static void check_configured(const char *text)
 
     device_limits_default(&limits);
     keys_init(&keys);
-    for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(needed); i++)
         assert(keys_add_text(&keys, needed[i][0], needed[i][1], strlen(needed[i][1])) == Q_OK);
     assert(keys_add_number(&keys, "nodelist.node.0.nodeid", KEY_U32, 1) == Q_OK);
     assert(keys_add_number(&keys, "runtime.votequorum.this_node_id", KEY_U32, 1) == Q_OK);

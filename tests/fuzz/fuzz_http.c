@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "quorate/http/server.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -39,7 +40,7 @@ static size_t listen_to(int fd, size_t heard)
         if (heard == 0) {
             assert(sscanf(bytes, "HTTP/1.%*c %u", &status) == 1);
             while (known[i] != status)
-                assert(++i < sizeof(known) / sizeof(known[0]));
+                assert(++i < ARRAY_COUNT(known));
         }
         heard += (size_t)got;
     }

@@ -12,6 +12,7 @@
 #include <corosync/cmap.h>
 #include <corosync/corotypes.h>
 
+#include "common/base/array.h"
 #include "core/cmap/store.h"
 
 #define STEPS 6000
@@ -58,7 +59,7 @@ static const char *random_name(void)
                                       "quorum.wait_for_al"};
 
     if (number(8) == 0)
-        return odd[number(sizeof(odd) / sizeof(odd[0]))];
+        return odd[number(ARRAY_COUNT(odd))];
     if (number(40) == 0) {
         memset(name, 'k', CMAP_NAME_MAX);
         name[CMAP_NAME_MAX - number(2)] = '\0';
@@ -226,7 +227,7 @@ static void do_get(void)
 static void do_iterate(void)
 {
     static const char *const prefixes[] = {"own.", "own.a", "own.b.", "own.c1", "kkk", "zzz"};
-    const char *prefix = prefixes[number(sizeof(prefixes) / sizeof(prefixes[0]))];
+    const char *prefix = prefixes[number(ARRAY_COUNT(prefixes))];
     cmap_iter_handle_t their_iterator;
     uint64_t iterator = 0;
     bool deletes = number(4) == 0;
@@ -270,7 +271,7 @@ static void do_track(void)
     static uint64_t next_cookie;
     static const char *const names[] = {"own.", "own.a", "own.a1", "own.b.1", "own", "ab", "totem.token"};
     unsigned i = number(TRACKERS);
-    const char *name = names[number(sizeof(names) / sizeof(names[0]))];
+    const char *name = names[number(ARRAY_COUNT(names))];
     int bits = (int)number(number(10) == 0 ? 32 : 16);
     uint64_t cookie;
     enum cs_error ours;
@@ -327,7 +328,7 @@ int main(void)
         if (number(50) == 0)
             do_iterate();
         else
-            operations[number(sizeof(operations) / sizeof(operations[0]))]();
+            operations[number(ARRAY_COUNT(operations))]();
     }
     cmap_client_fini(&store, &client);
     cmap_changes_fini(&changes);

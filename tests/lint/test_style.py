@@ -21,6 +21,7 @@ PARAGRAPH_MIN = 80
 OPENING = re.compile(r"\A/\*[^\n]*\*/\s*/\*(.*?)\*/", re.DOTALL)
 # Personal directories: they mean nothing on another machine.
 FOREIGN = re.compile(r"(?<![\w.$)}])/(?:home|root|work|Users|tmp/w)/\w[^\s\"']*")
+COUNTED_BY_HAND = re.compile(r"sizeof[ (][\w.>-]+\)?\s*/\s*sizeof[ (]+(?:\*|[\w.>-]+\)?\[0\])")
 # In halves, so that this file does not find itself.
 UNFINISHED = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|XX" r"X)\b")
 
@@ -79,6 +80,12 @@ def check_timers(path, text):
     return []
 
 
+def check_array_count(path, text):
+    if path.endswith((".c", ".h")) and path != "common/base/array.h" and COUNTED_BY_HAND.search(text):
+        return ["%s: use ARRAY_COUNT of common/base/array.h" % path]
+    return []
+
+
 def check_size(path, _text):
     size = os.path.getsize(os.path.join(tree.SRC, path))
     return ["%s: %d bytes" % (path, size)] if size > SIZE_MAX else []
@@ -95,6 +102,7 @@ def check_size(path, _text):
         check_finished,
         check_mutations,
         check_timers,
+        check_array_count,
         check_size,
     ],
 )
@@ -116,6 +124,7 @@ WRONG = {
     "an unfinished place": (check_finished, "a.c", "/* TO" "DO: later */"),
     "a mutation in the core": (check_mutations, "core/a.c", "if (!MUTATION(rule))"),
     "a timer of libqb": (check_timers, "core/a.c", "qb_loop_timer_add(loop);"),
+    "an array counted by hand": (check_array_count, "a.c", "n = sizeof(a) / sizeof(a[0]);"),
 }
 
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/text.h"
 #include "tests/trace/devices.h"
 #include "tests/trace/words.h"
@@ -289,7 +290,7 @@ bool run_command(struct world *world, struct script_line *line)
     if (word[strlen(word) - 1] == ':') {
         return run_device(world, line);
     }
-    for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(commands); i++) {
         if (strcmp(word, commands[i].name) == 0) {
             return commands[i].run(world, line);
         }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/trace/words.h"
 
 #define DEFAULT_RING_SEQ 4
@@ -64,7 +65,7 @@ static bool leave_out(const char *name, uint64_t *present)
         {"heuristics", WIRE_TLV_HEURISTICS},  {"name", WIRE_TLV_CLUSTER_NAME},
     };
 
-    for (size_t i = 0; i < sizeof(tlvs) / sizeof(tlvs[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(tlvs); i++) {
         if (strcmp(name, tlvs[i].name) == 0) {
             *present &= ~WIRE_HAS(tlvs[i].tlv);
             return true;
@@ -369,7 +370,7 @@ bool run_device(struct world *world, struct script_line *line)
     act.conn = world_conn(world, label);
     size = strcspn(line->words[1], "{");
     act.verb_rest = line->words[1] + size;
-    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(verbs); i++) {
         if (strlen(verbs[i].name) == size && strncmp(verbs[i].name, line->words[1], size) == 0) {
             return verbs[i].run(&act);
         }

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "tests/sim/cluster/scenario.h"
 #include "tests/sim/mutations/mutations.h"
 
@@ -75,7 +76,7 @@ static const struct {
 
 bool campaign_mutate(const char *name)
 {
-    for (size_t i = 0; i < sizeof mutations / sizeof mutations[0]; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(mutations); i++) {
         if (strcmp(mutations[i].name, name) == 0) {
             mutation_active = mutations[i].mutation;
             return true;
@@ -86,7 +87,7 @@ bool campaign_mutate(const char *name)
 
 const char *campaign_mutation(void)
 {
-    for (size_t i = 0; i < sizeof mutations / sizeof mutations[0]; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(mutations); i++) {
         if (mutations[i].mutation == mutation_active) {
             return mutations[i].name;
         }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/sim/cluster/arbiter_host.h"
 #include "tests/sim/cluster/campaign.h"
 #include "tests/sim/cluster/check.h"
@@ -386,7 +387,7 @@ static bool next_order(unsigned *order, unsigned count)
 
 size_t canon_count(void)
 {
-    return sizeof families / sizeof families[0];
+    return ARRAY_COUNT(families);
 }
 
 void canon_run_one(size_t index, unsigned stride, struct canon_result *result)

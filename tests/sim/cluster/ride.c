@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/sim/cluster/arbiter_host.h"
 #include "tests/sim/cluster/campaign.h"
 #include "tests/sim/cluster/core.h"
@@ -79,7 +80,7 @@ static const struct {
 
 size_t ride_count(void)
 {
-    return sizeof faults / sizeof faults[0];
+    return ARRAY_COUNT(faults);
 }
 
 static void build(struct world *world, uint64_t seed, bool tracing)

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/sim/mutations/mutations.h"
 #include "tests/sim/ring/repair.h"
 #include "tests/sim/ring/world.h"
@@ -330,7 +331,7 @@ static void plan_life(struct ring_world *world, uint64_t life_us)
     }
     for (uint32_t i = 0; i < fault_count; i++) {
         uint32_t node = any_node(world);
-        uint32_t fault = prng_below(&world->prng, sizeof(faults) / sizeof(faults[0]));
+        uint32_t fault = prng_below(&world->prng, ARRAY_COUNT(faults));
 
         plan_some_time(world, life_us, faults[fault], node);
     }
@@ -568,11 +569,11 @@ static int run_tap(void)
     bool same = true;
     bool found = true;
 
-    printf("1..%zu\n", SCENARIO_COUNT + 1 + sizeof(mutations) / sizeof(mutations[0]));
+    printf("1..%zu\n", SCENARIO_COUNT + 1 + ARRAY_COUNT(mutations));
     for (int scenario = 0; scenario < SCENARIO_COUNT; scenario++) {
         int failed = run_seeds((enum scenario)scenario, 1, scenarios[scenario].tap_seeds / divisor, false);
 
-        for (size_t i = 0; i < sizeof(regressions) / sizeof(regressions[0]); i++) {
+        for (size_t i = 0; i < ARRAY_COUNT(regressions); i++) {
             if (regressions[i].scenario == (enum scenario)scenario)
                 failed |= run_seeds(regressions[i].scenario, regressions[i].seed, regressions[i].seed, false);
         }
@@ -590,14 +591,14 @@ static int run_tap(void)
     }
     printf("%s %d - seeds 1 to 10 give the same trace hash twice\n", same ? "ok" : "not ok",
            SCENARIO_COUNT + 1);
-    for (size_t i = 0; i < sizeof(mutations) / sizeof(mutations[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(mutations); i++)
         found = finds_mutation(i) && found;
     return same && found ? status : 1;
 }
 
 static bool mutate(const char *name)
 {
-    for (size_t i = 0; i < sizeof(mutations) / sizeof(mutations[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(mutations); i++) {
         if (strcmp(mutations[i].name, name) == 0)
             mutation_active = mutations[i].mutation;
     }

@@ -6,6 +6,7 @@
 #include "certs/logic/name.h"
 #include "certs/logic/profile.h"
 #include "certs/logic/serial.h"
+#include "common/base/array.h"
 #include "tests/unit/support/unit.h"
 
 static void names_that_clusters_have_are_accepted(void **state)
@@ -15,7 +16,7 @@ static void names_that_clusters_have_are_accepted(void **state)
     char longest[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(good); i++)
         assert_null(certs_name_problem(good[i]));
     memset(longest, 'x', sizeof(longest) - 1);
     longest[sizeof(longest) - 1] = '\0';
@@ -31,7 +32,7 @@ static void names_that_could_be_taken_for_others_are_refused(void **state)
     char too_long[CERTS_CLUSTER_NAME_LENGTH_MAX + 2];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(bad); i++) {
         if (certs_name_problem(bad[i]) == NULL)
             fail_msg("accepted: %s", bad[i]);
     }
@@ -137,7 +138,7 @@ static void broken_configurations_do_no_harm(void **state)
     char value[CONF_VALUE_SIZE], line[CONF_VALUE_SIZE + 8];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++)
         (void)conf_value(texts[i], strlen(texts[i]), "a.a.a.a.a.a.a.a.a.a.b", value);
     memset(line, 'x', sizeof(line));
     memcpy(line, "a: ", 3);

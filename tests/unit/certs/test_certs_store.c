@@ -14,6 +14,7 @@
 #include "certs/store/ca.h"
 #include "certs/store/directory.h"
 #include "certs/store/node_store.h"
+#include "common/base/array.h"
 #include "common/os/clock.h"
 #include "tests/unit/support/certs.h"
 #include "tests/unit/support/unit.h"
@@ -427,7 +428,7 @@ static void a_lost_ca_that_has_signed_is_not_replaced(void **state)
     certs_ca_close(a);
     X509_free(cert);
     EVP_PKEY_free(key);
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         char *path = test_path(w->arbiter_dir, names[i]), *kept = test_path(w->dir, "kept");
 
         if (rename(path, kept) == 0) {

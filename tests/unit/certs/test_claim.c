@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "certs/logic/claim.h"
+#include "common/base/array.h"
 #include "tests/unit/support/unit.h"
 
 static void a_name_must_mean_this_node_and_no_other(void **state)
@@ -26,7 +27,7 @@ static void a_name_must_mean_this_node_and_no_other(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct claim claim = {0};
 
         strcpy(claim.names, cases[i].own);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "certs/logic/revocations.h"
+#include "common/base/array.h"
 #include "tests/unit/support/unit.h"
 
 /* `identity` 0: of any. */
@@ -158,7 +159,7 @@ static void what_is_not_a_list_is_refused(void **state)
 
     (void)state;
     assert_int_equal(revocations_decode((const uint8_t *)"", 0, &list), Q_ERR_INVALID);
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(lines); i++) {
         snprintf(text, sizeof(text), "quorate-revocations 3\n%send\n", lines[i]);
         if (revocations_decode((const uint8_t *)text, strlen(text), &list) != Q_ERR_INVALID)
             fail_msg("accepted: %s", lines[i]);

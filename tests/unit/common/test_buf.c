@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/buf.h"
 #include "tests/unit/support/unit.h"
 
@@ -146,7 +147,7 @@ static void absurd_sizes_fail(void **state)
     static const size_t sizes[] = {SIZE_MAX, SIZE_MAX - 1, SIZE_MAX - 63, SIZE_MAX / 2 + 2, SIZE_MAX / 2};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(sizes); i++) {
         struct q_buf buf;
 
         q_buf_init(&buf);

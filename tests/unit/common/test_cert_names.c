@@ -2,6 +2,7 @@
 /* Which names of a certificate are a cluster's. */
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/cert_names.h"
 #include "tests/unit/support/unit.h"
 
@@ -9,7 +10,7 @@ static enum cert_names_match match(const char *cluster)
 {
     static const char *const names[] = {"Alpha", "beta.example", "*.gamma", "ALPHA"};
 
-    return cert_names_match(names, sizeof(names) / sizeof(names[0]), cluster, strlen(cluster));
+    return cert_names_match(names, ARRAY_COUNT(names), cluster, strlen(cluster));
 }
 
 static void the_best_match_counts(void **state)

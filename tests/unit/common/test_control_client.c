@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "common/control/client.h"
 #include "common/os/clock.h"
 #include "tests/unit/support/unit.h"
@@ -78,7 +79,7 @@ static void an_answer_is_told_from_a_refusal_and_from_nonsense(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct control_answer answer;
 
         ask(cases[i].reply, &answer);

@@ -11,6 +11,7 @@
 
 #include <openssl/err.h>
 
+#include "common/base/array.h"
 #include "common/tls/channel.h"
 #include "common/tls/credentials.h"
 #include "common/tls/peer_names.h"
@@ -282,7 +283,7 @@ static void plain_text_instead_of_a_handshake_fails_at_the_first_byte(void **sta
     size_t count;
 
     (void)state;
-    for (size_t i = 0; i < sizeof(first) / sizeof(first[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(first); i++) {
         tls_pair_init(&pair, server_creds, NULL);
         assert_int_equal(tls_channel_handshake(&pair.server), Q_ERR_AGAIN);
         assert_int_equal(send(pair.client_fd, first[i], 1, 0), 1);

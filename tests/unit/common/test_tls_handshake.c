@@ -7,6 +7,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include "common/base/array.h"
 #include "common/tls/channel.h"
 #include "common/tls/credentials.h"
 #include "common/tls/peer_names.h"
@@ -470,7 +471,7 @@ static void the_device_checks_the_arbiters_name(void **state)
     char why[256];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct test_cert_params params = cases[i].params;
         struct test_cert own;
 

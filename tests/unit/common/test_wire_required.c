@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Which TLVs a receiver requires (spec section 3), and the names of protocol constants. */
 #include "tests/unit/support/unit.h"
+#include "common/base/array.h"
 #include "tests/unit/support/wire_help.h"
 #include "tests/unit/support/wire_text.h"
 
@@ -36,7 +37,7 @@ static const struct {
     {WIRE_HEURISTICS_CHANGE, ANY, {0, 22}, 2},
     {WIRE_HEURISTICS_CHANGE_REPLY, ANY, {0, 19, 13, 22}, 4},
 };
-#define EXPECTED_COUNT (sizeof(expected) / sizeof(expected[0]))
+#define EXPECTED_COUNT ARRAY_COUNT(expected)
 
 static void set_discriminator(struct wire_message *message, int value)
 {

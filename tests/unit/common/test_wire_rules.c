@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "tests/unit/support/unit.h"
+#include "common/base/array.h"
 #include "tests/unit/support/wire_help.h"
 
 static struct q_buf bytes;
@@ -124,7 +125,7 @@ static void every_first_byte_of_every_limited_value_is_checked_in_every_message(
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(ranges); i++) {
         for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
             for (unsigned byte = 0; byte <= UINT8_MAX; byte++) {
                 uint8_t value[5] = {(uint8_t)byte, 0, 0, 0, 1};

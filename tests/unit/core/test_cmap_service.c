@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "core/services/ipc_wire.h"
 #include "tests/unit/core/support/cmap_driver.h"
 #include "tests/unit/support/unit.h"
@@ -424,7 +425,7 @@ static void statistics_can_only_be_cleared(void **state)
 
     (void)state;
     set_map(A, 1, CS_ERROR_OK);
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         send_set(A, cases[i].name, CMAP_U32, "abcd", 4);
         (void)out_answer(&driver, A, 0, 24, cases[i].set);
         if (cases[i].what != NULL)

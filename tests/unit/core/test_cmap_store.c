@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "core/cmap/store.h"
 #include "tests/unit/support/unit.h"
 
@@ -133,8 +134,8 @@ static void test_adjust_of_every_type(void **state)
     (void)state;
     assert_int_equal(cmap_client_adjust(&store, "key", 1, &changes), CS_ERROR_NOT_EXIST);
     for (int t = CMAP_I8; t <= CMAP_U64; t++)
-        for (size_t s = 0; s < sizeof(starts) / sizeof(starts[0]); s++)
-            for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        for (size_t s = 0; s < ARRAY_COUNT(starts); s++)
+            for (size_t i = 0; i < ARRAY_COUNT(steps); i++) {
                 enum cmap_type type = (enum cmap_type)t;
                 uint64_t after = starts[s] + (uint64_t)(int64_t)steps[i];
                 assert_int_equal(cmap_store_set_number(&store, "key", type, starts[s], NULL), CS_ERROR_OK);
@@ -279,17 +280,17 @@ static void test_read_only(void **state)
     (void)state;
     for (int votequorum = 0; votequorum < 2; votequorum++) {
         store.votequorum_runs = votequorum;
-        for (size_t i = 0; i < sizeof(always) / sizeof(always[0]); i++) {
+        for (size_t i = 0; i < ARRAY_COUNT(always); i++) {
             assert_int_equal(set(always[i], CMAP_U8, "x", 1), CS_ERROR_ACCESS);
             assert_int_equal(set(always[i], CMAP_U8, "x", 99), CS_ERROR_ACCESS);
             assert_int_equal(cmap_client_delete(&store, always[i], &changes), CS_ERROR_ACCESS);
             assert_int_equal(cmap_client_adjust(&store, always[i], 1, &changes), CS_ERROR_ACCESS);
             assert_int_equal(cmap_store_set_text(&store, always[i], "the daemon may", &changes), CS_ERROR_OK);
         }
-        for (size_t i = 0; i < sizeof(with_votequorum) / sizeof(with_votequorum[0]); i++)
+        for (size_t i = 0; i < ARRAY_COUNT(with_votequorum); i++)
             assert_int_equal(set(with_votequorum[i], CMAP_U8, "x", 1),
                              votequorum ? CS_ERROR_ACCESS : CS_ERROR_OK);
-        for (size_t i = 0; i < sizeof(never) / sizeof(never[0]); i++)
+        for (size_t i = 0; i < ARRAY_COUNT(never); i++)
             assert_int_equal(set(never[i], CMAP_U8, "x", 1), CS_ERROR_OK);
     }
 }

@@ -3,6 +3,7 @@
  * Reloading the configuration (docs/spec/corosync-conf.md section 9): which values change, which are kept,
  * which are refused, and the order in which keys are updated.
  */
+#include "common/base/array.h"
 #include "core/config/votequorum_config.h"
 #include "tests/unit/core/support/config_host.h"
 #include "tests/unit/support/unit.h"
@@ -129,7 +130,7 @@ static void test_fixed_keys_keep_their_value(void **state)
                                           "cluster_name: x\n"};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(changed) / sizeof(changed[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(changed); i++) {
         load_good(conf(changed[i], ONE, TWO, ""), 1);
         assert_non_null(strstr(next.report.items[0].text, "in corosync.conf cannot be changed at run-time"));
     }
@@ -279,7 +280,7 @@ static void test_order_and_kind_of_changes(void **state)
                                     "config.reload_status",
                                     "config.totemconfig_reload_in_progress",
                                     "config.reload_in_progress"};
-    assert_int_equal(changes.count, sizeof(expected) / sizeof(expected[0]));
+    assert_int_equal(changes.count, ARRAY_COUNT(expected));
     for (size_t i = 0; i < changes.count; i++)
         assert_string_equal(changes.items[i].name, expected[i]);
     assert_int_equal(changes.items[2].event, CMAP_ON_DELETE);

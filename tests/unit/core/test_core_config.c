@@ -4,6 +4,7 @@
  * defaults, and the derived keys. tests/integration/test_core_config.py shows that the verdicts are those
  * of the upstream daemon.
  */
+#include "common/base/array.h"
 #include "common/base/conf_reader.h"
 #include "core/config/config_start.h"
 #include "tests/unit/core/support/config_host.h"
@@ -82,7 +83,7 @@ static void test_sections_are_always_balanced(void **state)
                                         ""};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         struct conf_reader reader;
         enum conf_event event;
         int depth = 0;
@@ -217,7 +218,7 @@ static void test_which_node_is_this_one(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         char text[1024];
         snprintf(text, sizeof(text), "totem {\nversion: 2\n%s}\nnodelist {\n%s}\n",
                  i == 4 ? "version: 2\n" : "", cases[i].nodes);
@@ -394,7 +395,7 @@ static void test_derived_timers(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct totem_settings s = {0};
         struct cmap_store *keys = &loaded.map.keys;
         cmap_store_set_number(keys, "totem.token", CMAP_U32, cases[i].token, NULL);
@@ -430,7 +431,7 @@ static void test_values_below_their_minimum(void **state)
     char text[512];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         snprintf(text, sizeof(text), "totem {\nversion: 2\n%s\n}\n" NODES, cases[i].lines);
         load_bad(text, cases[i].sentence);
     }
@@ -520,7 +521,7 @@ static void test_dscp(void **state)
                  {"af43", 38}, {"af44", -1}, {"af51", -1}, {"ef", 46}, {"EF", -1},  {"ef1", -1}, {"-1", -1}};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         char text[256];
 
         snprintf(text, sizeof(text), "totem {\nversion: 2\nip_dscp: %s\n}\n" NODES, cases[i].text);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "common/log/writer.h"
 #include "core/host/logging.h"
 #include "tests/unit/support/unit.h"
@@ -47,7 +48,7 @@ static int remove_directory(void **state)
     char path[128];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         path_of(names[i], path);
         unlink(path);
     }

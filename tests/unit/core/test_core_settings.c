@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "core/settings.h"
 #include "tests/unit/support/unit.h"
 
@@ -71,7 +72,7 @@ static void what_the_upstream_daemon_refuses_is_refused(void **state)
     static const char *const lines[] = {"-p", "-r", "-P x", "-c", "--nothing"};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
         assert_int_equal(parse(lines[i]), Q_ERR_INVALID);
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Requests and events of the cpg service while the membership is stable. */
+#include "common/base/array.h"
 #include "tests/unit/core/support/cpg_cluster.h"
 
 #include <stdio.h>
@@ -399,7 +400,7 @@ static void shared_buffers_are_refused_and_their_files_removed(void **state)
     cluster_request(cluster, 1, 0, bytes, sizeof(bytes));
     SAID(cluster, 1, 0, "answer 0: 19\n");
     assert_string_equal(cluster_tasks(cluster, 1), "10 0 /dev/shm/corosync_zerocopy-a1B2c3\n");
-    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(bad); i++) {
         memcpy(bytes + 24, bad[i], strlen(bad[i]) + 1);
         cluster_request(cluster, 1, 0, bytes, sizeof(bytes));
         SAID(cluster, 1, 0, "answer 0: 19\n");
@@ -427,7 +428,7 @@ static void requests_that_are_too_short_are_refused(void **state)
 
     (void)state;
     cluster_connect(cluster, 1, 0, 10);
-    for (size_t i = 0; i < sizeof(short_ones) / sizeof(short_ones[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(short_ones); i++) {
         ipc_put_u32(bytes, 0, short_ones[i].id);
         ipc_put_u32(bytes, 8, short_ones[i].size); /* it says so itself */
         cluster_request(cluster, 1, 0, bytes, sizeof(bytes));

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "core/host/ring_store.h"
 #include "tests/unit/support/unit.h"
 
@@ -64,7 +65,7 @@ static int remove_directory(void **state)
     char path[128];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         path_of(names[i], path);
         unlink(path);
     }

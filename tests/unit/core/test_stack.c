@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "core/services/ipc_wire.h"
 #include "core/services/quorum.h"
 #include "core/services/votequorum/votequorum.h"
@@ -601,7 +602,7 @@ static void guests_change_nothing_that_programs_go_by(void **state)
 
     (void)state;
     start_all(1, "");
-    for (size_t i = 0; i < sizeof(requests) / sizeof(requests[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(requests); i++) {
         uint64_t conn = stack_cluster_connect_guest(&cluster, 1, requests[i].service);
 
         assert_int_equal(stack_cluster_ask(&cluster, 1, conn, requests[i].request, body, sizeof(body)) !=

@@ -2,6 +2,7 @@
 /* How long a node reports the former ring's quorum (core/stack/overdue.c). */
 #include <string.h>
 
+#include "common/base/array.h"
 #include "core/services/ipc_wire.h"
 #include "core/services/votequorum/votequorum.h"
 #include "core/totem/wire.h"
@@ -332,7 +333,7 @@ static void an_interrupted_ring_does_not_let_both_partitions_win_the_tie(void **
     static const uint32_t sides[] = {3, 5, 6, 9, 10, 12};
 
     (void)state;
-    for (size_t side = 0; side < sizeof(sides) / sizeof(sides[0]); side++) {
+    for (size_t side = 0; side < ARRAY_COUNT(sides); side++) {
         deaf_partition = sides[side];
         for (messages_to_pass = 0; messages_to_pass < 30; messages_to_pass++) {
             interrupt_ring(0, 1);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "core/totem/machine.h"
 #include "tests/unit/support/unit.h"
 
@@ -363,7 +364,7 @@ static void pass_a_new_member(size_t first_size, const size_t *sizes, size_t cou
 static void a_message_under_way_reaches_new_members_too(void **state)
 {
     static const size_t followers[] = {100, 2000, 1500, 1400, 50, 3000, 20};
-    const size_t count = sizeof(followers) / sizeof(followers[0]);
+    const size_t count = ARRAY_COUNT(followers);
 
     (void)state;
     for (size_t frames = 1; frames <= 3; frames++)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/core/support/totem_driver.h"
 #include "tests/unit/support/unit.h"
 
@@ -400,7 +401,7 @@ static void a_huge_ring_number_leaves_room_for_the_next_ring(void **state)
     const struct totem_nodes none = {0};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(stray) / sizeof(stray[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(stray); i++) {
         uint64_t stored;
 
         start_again(0);
@@ -422,7 +423,7 @@ static void a_damaged_ring_number_is_reported_and_replaced(void **state)
     static const uint64_t damaged[] = {UINT64_MAX, UINT64_MAX - 1, UINT64_MAX - 4};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(damaged) / sizeof(damaged[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(damaged); i++) {
         start_again(damaged[i]);
         assert_non_null(strstr(warnings, "ringid_1"));
         assert_int_equal(persisted_seq(0), 5);
@@ -598,7 +599,7 @@ static void late_and_random_datagrams_do_not_disturb_a_ring(void **state)
     be_the_captured_node();
     join_node_2();
     synced();
-    for (size_t i = 0; i < sizeof(late) / sizeof(late[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(late); i++) {
         receive(late[i]);
         assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
         assert_string_equal(happened, "");
@@ -679,7 +680,7 @@ static void the_token_number_wraps_around(void **state)
     be_the_captured_node();
     join_node_2();
     synced();
-    for (uint32_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+    for (uint32_t i = 0; i < ARRAY_COUNT(numbers); i++) {
         receive_token(numbers[i], i + 1, 0, 0);
         decode_sent(sent_count - 1, TOTEM_TOKEN);
         assert_int_equal(message.u.token.token_seq, numbers[i] + 1);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "tests/unit/core/support/transport_lab.h"
 #include "tests/unit/support/unit.h"
 
@@ -69,7 +70,7 @@ static void sizes(void)
 {
     const size_t list[] = {17, 100, 1400, 1500, 9000, 65507, 65535, 65536};
 
-    for (uint32_t i = 0; i < sizeof(list) / sizeof(list[0]); i++) {
+    for (uint32_t i = 0; i < ARRAY_COUNT(list); i++) {
         lab_send(1, i % 2 == 0 ? 0 : 2, 100 + i, list[i]);
         assert_true(lab_wait_heard(2, 1, 100 + i));
     }

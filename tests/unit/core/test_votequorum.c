@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/core/support/votequorum_cluster.h"
 #include "tests/unit/support/unit.h"
 
@@ -394,7 +395,7 @@ static void nodes_that_were_given_up_do_not_outvote_the_last_ones(void **state)
     } cases[] = {{5, 0x7, 0x3, last_man}, {3, 0x3, 0x1, last_man_and_tie_breaker}};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         uint32_t all = ALL(cases[i].count);
 
         vq_cluster_fini(&cluster);

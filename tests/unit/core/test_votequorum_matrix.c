@@ -23,6 +23,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/core/support/votequorum_cluster.h"
 #include "tests/unit/support/unit.h"
 
@@ -61,7 +62,7 @@ static uint32_t winner(const struct combination *c, uint32_t together)
         return (uint32_t)__builtin_ctz(together) + 1;
     if (strcmp(c->tie_breaker, "highest") == 0)
         return 32 - (uint32_t)__builtin_clz(together);
-    for (size_t i = 0; i < sizeof(list_order) / sizeof(list_order[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(list_order); i++)
         if ((together >> (list_order[i] - 1) & 1) != 0)
             return list_order[i];
     return 0;

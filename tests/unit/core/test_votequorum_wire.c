@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "core/services/votequorum/wire.h"
 #include "tests/unit/support/unit.h"
 
@@ -153,7 +154,7 @@ static const struct votequorum_message samples[] = {
     {.type = VOTEQUORUM_DEVICE_RENAME, .u.rename = {"old", "new"}},
 };
 
-#define SAMPLE_COUNT (sizeof(samples) / sizeof(samples[0]))
+#define SAMPLE_COUNT ARRAY_COUNT(samples)
 
 static const enum totem_order orders[] = {TOTEM_LITTLE_ENDIAN, TOTEM_BIG_ENDIAN};
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/qdevice/agent_driver.h"
 #include "tests/unit/support/unit.h"
 
@@ -224,7 +225,7 @@ static void only_a_node_that_does_not_depend_on_the_vote_can_wait(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         decided_by_group(cases[i].group, cases[i].members, cases[i].verdict);
         agent_driver_event(&d, AGENT_EV_DISCONNECTED);
         assert_int_equal(strstr(next_attempt(), "can wait") != NULL, cases[i].can_wait);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "qdevice/logic/command_line.h"
 #include "tests/unit/support/unit.h"
 
@@ -70,7 +71,7 @@ static void what_is_left_open_is_refused(void **state)
 
     (void)state;
     snprintf(refused, sizeof(refused), "error %d", (int)Q_ERR_INVALID);
-    for (size_t i = 0; i < sizeof(malformed) / sizeof(malformed[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(malformed); i++)
         assert_string_equal(parsed(malformed[i]), refused);
 }
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "qdevice/logic/device_config.h"
 #include "tests/unit/support/unit.h"
 
@@ -105,7 +106,7 @@ static void what_is_needed_is_missed_by_name(void **state)
                                          "runtime.votequorum.this_node_id"};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(needed); i++) {
         remove_key(needed[i]);
         refuse(needed[i]);
         keys_fini(&keys);
@@ -151,7 +152,7 @@ static void every_text_key_has_its_values(void **state)
     };
 
     (void)state;
-    for (size_t v = 0; v < sizeof(values) / sizeof(values[0]); v++) {
+    for (size_t v = 0; v < ARRAY_COUNT(values); v++) {
         for (int i = 0; i < 6 && values[v].good[i] != NULL; i++) {
             remove_key(NET "host");
             if (strcmp(values[v].key, NET "host") != 0)
@@ -225,7 +226,7 @@ static void the_lease_follows_the_token(void **state)
                                  "quorum.device.timeout", "quorum.device.sync_timeout"};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         const uint32_t values[] = {cases[i].token, cases[i].consensus, cases[i].timeout,
                                    cases[i].sync_timeout};
         const struct timing *timing = &config.agent.timing;
@@ -258,14 +259,14 @@ static void without_arbiter_takes_seconds_or_always(void **state)
     accept();
     assert_int_equal(config.agent.without_arbiter_s, 300);
     device_config_fini(&config);
-    for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(good); i++) {
         text(NET "without_arbiter", good[i].text);
         accept();
         assert_int_equal(config.agent.without_arbiter_s, good[i].seconds);
         device_config_fini(&config);
         remove_key(NET "without_arbiter");
     }
-    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(bad); i++) {
         text(NET "without_arbiter", bad[i]);
         refuse("0 (off), a number of seconds up to 86400, or always");
         remove_key(NET "without_arbiter");
@@ -395,7 +396,7 @@ static void commands_that_cannot_be_run_are_refused(void **state)
     text(HEURISTICS "exec_good", "/bin/true 'a\nb'"); /* a newline is a blank */
     accept();
     device_config_fini(&config);
-    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(bad); i++) {
         text(HEURISTICS "exec_bad", bad[i]);
         refuse("exec_bad");
         remove_key(HEURISTICS "exec_bad");

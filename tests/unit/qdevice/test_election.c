@@ -2,6 +2,7 @@
 /* Pre-election: two agents, wired together. Arrays are indexed by node ID. */
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/qdevice/agent_driver.h"
 #include "tests/unit/support/unit.h"
 
@@ -305,7 +306,7 @@ static void the_tie_breaker_chooses(void **state)
         {{{0}, {WIRE_TIE_BREAKER_HIGHEST, 0}, {WIRE_TIE_BREAKER_LOWEST, 0}}, 1},
     };
 
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         set_up(state);
         for (uint32_t id = 1; id <= 2; id++) {
             d[id].config.tie_breaker = cases[i].of[id];

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/qnetd/arbiter_driver.h"
 #include "tests/unit/support/unit.h"
 
@@ -262,7 +263,7 @@ static void u07_u11_the_order_of_arrival_does_not_matter(void **state)
                                             {"1,2,3", "1,2,3", "1,2,3", "4"}};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(splits) / sizeof(splits[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(splits); i++) {
         check_any_order(FF, false, splits[i]);
         check_any_order(FF, true, splits[i]);
         check_any_order(LMS, true, splits[i]);

@@ -5,6 +5,7 @@
 
 #include <openssl/evp.h>
 
+#include "common/base/array.h"
 #include "qnetd/etcd/txn.h"
 #include "tests/unit/support/unit.h"
 
@@ -81,7 +82,7 @@ static void test_answers_to_writes(void **state)
     struct q_buf value = {0};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         json_t *answer = json(cases[i].text);
         struct owner_event event = etcd_txn_written(answer, 0, &value);
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/qnetd/split.h"
 #include "tests/unit/support/unit.h"
 
@@ -274,7 +275,7 @@ static void table_7_1_by_sizes(void **state)
     };
 
     (void)state;
-    check_lines(lines, sizeof(lines) / sizeof(lines[0]));
+    check_lines(lines, ARRAY_COUNT(lines));
 }
 
 static void table_7_2_exact_halves(void **state)
@@ -297,7 +298,7 @@ static void table_7_2_exact_halves(void **state)
     };
 
     (void)state;
-    check_lines(lines, sizeof(lines) / sizeof(lines[0]));
+    check_lines(lines, ARRAY_COUNT(lines));
 }
 
 /* "UU=2, UD=1, PP=4, PU=3, PF=2, FF=0, PD=2, FD=0, FU=1. So PF ties with UU, PD loses to UU by active
@@ -310,7 +311,7 @@ static void table_7_2_scores(void **state)
         int active;
     } halves[] = {{"UU", 2, 2}, {"UD", 1, 1}, {"PP", 4, 2}, {"PU", 3, 2}, {"PF", 2, 2},
                   {"FF", 0, 2}, {"PD", 2, 1}, {"FD", 0, 1}, {"FU", 1, 2}};
-    const size_t count = sizeof(halves) / sizeof(halves[0]);
+    const size_t count = ARRAY_COUNT(halves);
 
     (void)state;
     for (size_t a = 0; a < count; a++)
@@ -341,7 +342,7 @@ static void u02_u03_scores_count_who_is_there_as_it_is_now(void **state)
     };
 
     (void)state;
-    check_lines(lines, sizeof(lines) / sizeof(lines[0]));
+    check_lines(lines, ARRAY_COUNT(lines));
 }
 
 /* U6: "{1,2,3} (only 1 connected) vs {3,4} (only 4 connected), highest -> n4 wins". */
@@ -390,7 +391,7 @@ static void u18_one_former_holder_among_them_is_enough_to_be_kept(void **state)
     };
 
     (void)state;
-    check_lines(lines, sizeof(lines) / sizeof(lines[0]));
+    check_lines(lines, ARRAY_COUNT(lines));
 }
 
 /* U20: an odd cluster still gets its votes. */
@@ -404,7 +405,7 @@ static void u20_a_bare_majority_of_an_odd_cluster_gets_the_vote(void **state)
     };
 
     (void)state;
-    check_lines(lines, sizeof(lines) / sizeof(lines[0]));
+    check_lines(lines, ARRAY_COUNT(lines));
 }
 
 /* ---- messages ---- */
@@ -433,7 +434,7 @@ static void the_reason_says_who_and_why(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct split split;
 
         split_parse(&split, FF, cases[i].split);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "qnetd/logic/grant_record.h"
 #include "tests/unit/support/unit.h"
 
@@ -249,7 +250,7 @@ static void a_rightly_closed_record_must_still_make_sense(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(bodies) / sizeof(bodies[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(bodies); i++) {
         struct grant_record record;
 
         assert_int_equal(decode_closed(&record, bodies[i]), Q_ERR_INVALID);

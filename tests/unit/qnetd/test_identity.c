@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/qnetd/arbiter_driver.h"
 #include "tests/unit/support/unit.h"
 
@@ -107,7 +108,7 @@ static void text_is_read_back_and_nothing_else_is_one(void **state)
     assert_false(cluster_identity_parse_uri(sample, strlen(sample), &other));
     assert_false(cluster_identity_is_set(&other));
     assert_false(cluster_identity_parse_uri("urn:uuid:", 9, &other));
-    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(wrong); i++)
         assert_false(cluster_identity_parse(wrong[i], strlen(wrong[i]), &other));
     cluster_identity_text(&other, text);
     assert_string_equal(text, "");

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/qnetd/arbiter_driver.h"
 #include "tests/unit/support/unit.h"
 
@@ -352,7 +353,7 @@ static void the_bounds_a_device_states_come_back_as_they_are_honoured(void **sta
                  {{1000, UINT32_MAX}, {0, 270000}}};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         driver_init(&d);
         reset_message();
         m->present |= WIRE_HAS_LEASE;

@@ -3,13 +3,14 @@
  * How long a vote can outlive its holder: the upstream device's bounds (docs/design/safety.md), our device's,
  * and what a hostile one may claim.
  */
+#include "common/base/array.h"
 #include "qnetd/logic/lease.h"
 #include "tests/unit/support/unit.h"
 
 #define NOW UINT64_C(5000000)
 
 static const uint32_t heartbeats[] = {1, 1000, 1001, 3200, 8000, 119999, 120000};
-#define HEARTBEATS (sizeof(heartbeats) / sizeof(heartbeats[0]))
+#define HEARTBEATS ARRAY_COUNT(heartbeats)
 
 static struct arbiter_settings settings;
 
@@ -183,7 +184,7 @@ static void a_hostile_lease_is_cut_to_what_settings_allow(void **state)
 {
     static const uint32_t values[] = {0,      1,          70000,          269999,    270000,
                                       270001, 0x7fffffff, UINT32_MAX - 1, UINT32_MAX};
-    const size_t count = sizeof(values) / sizeof(values[0]);
+    const size_t count = ARRAY_COUNT(values);
 
     (void)state;
     for (size_t i = 0; i < count; i++)

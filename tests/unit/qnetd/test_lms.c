@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/base/array.h"
 #include "qnetd/logic/machine.h"
 #include "tests/unit/qnetd/split.h"
 #include "tests/unit/support/unit.h"
@@ -224,7 +225,7 @@ static void table_7_3_groups_with_known_rings(void **state)
     };
 
     (void)state;
-    check_lines(LMS, lines, sizeof(lines) / sizeof(lines[0]));
+    check_lines(LMS, lines, ARRAY_COUNT(lines));
 }
 
 /* All nine pairs of heuristics with all tie-breakers: pass before undefined before fail, else the
@@ -259,8 +260,8 @@ static void u23_a_tie_breaker_that_is_no_node_falls_to_the_lowest_id(void **stat
     };
 
     (void)state;
-    check_lines(TWO, lines, sizeof(lines) / sizeof(lines[0]));
-    check_lines(LMS, lines, sizeof(lines) / sizeof(lines[0]));
+    check_lines(TWO, lines, ARRAY_COUNT(lines));
+    check_lines(LMS, lines, ARRAY_COUNT(lines));
 }
 
 /* ---- defects of the upstream arbiter ---- */
@@ -275,7 +276,7 @@ static void u09_the_whole_partition_of_the_tie_break_node_wins(void **state)
     struct split split;
 
     (void)state;
-    check_lines(LMS, lines, sizeof(lines) / sizeof(lines[0]));
+    check_lines(LMS, lines, ARRAY_COUNT(lines));
     split_parse(&split, LMS, "U|U");
     split.ids[0] = 0x80000000u;
     split.ids[1] = 0x80000001u;
@@ -296,7 +297,7 @@ static void u10_only_the_groups_that_are_tied_are_compared_further(void **state)
     };
 
     (void)state;
-    check_lines(LMS, lines, sizeof(lines) / sizeof(lines[0]));
+    check_lines(LMS, lines, ARRAY_COUNT(lines));
 }
 
 /* U14 without agreement: three unknown nodes do not make one node of four a majority. */
@@ -352,7 +353,7 @@ static void the_reason_says_who_and_why(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct split split;
 
         split_parse(&split, cases[i].algorithm, cases[i].split);

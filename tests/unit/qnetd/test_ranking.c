@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "common/base/array.h"
 #include "qnetd/logic/ranking.h"
 #include "tests/unit/qnetd/split.h"
 #include "tests/unit/support/unit.h"
@@ -61,7 +62,7 @@ static void each_criterion_decides_where_all_before_it_are_equal(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct ranking_result result = best_of(cases[i].split, cases[i].mode, cases[i].node, cases[i].keep);
 
         assert_int_equal(result.winner, cases[i].winner);
@@ -186,7 +187,7 @@ static void the_text_says_what_decided(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct split split;
         struct split_view view;
         struct ranking_result result;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/qnetd/arbiter_driver.h"
 #include "tests/unit/support/unit.h"
 
@@ -312,7 +313,7 @@ static void messages_without_what_they_need_are_refused(void **state)
     assert_non_null(m);
     driver_init(&d);
     ready(1, FF);
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         memset(m, 0, sizeof(*m));
         m->type = cases[i].type;
         m->present = cases[i].present;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "tests/unit/qnetd/arbiter_driver.h"
 #include "tests/unit/support/unit.h"
 
@@ -382,7 +383,7 @@ static void p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not(vo
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         size_t count = 0;
 
         start(WIRE_TLS_REQUIRED, true);
@@ -499,7 +500,7 @@ static void a_silent_client_is_dropped_after_one_and_a_half_heartbeats(void **st
                  {1000, 1000, 1000},  {120000, 1500, 180000}, {120000, 1000000, 120000000}};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct arbiter_settings settings;
 
         arbiter_settings_default(&settings);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "qnetd/settings.h"
 #include "tests/unit/support/unit.h"
 
@@ -152,12 +153,12 @@ static void advanced_settings_have_the_upstream_ranges(void **state)
     char line[128];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(good); i++) {
         snprintf(line, sizeof(line), "-S %s", good[i]);
         if (parse(line) != Q_OK)
             fail_msg("%s: %s", good[i], why.text);
     }
-    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(bad); i++) {
         snprintf(line, sizeof(line), "-S %s", bad[i]);
         if (parse(line) != Q_ERR_INVALID)
             fail_msg("%s was taken", bad[i]);
@@ -204,7 +205,7 @@ static void etcd_needs_urls_and_strict_settings(void **state)
     assert_string_equal(settings.etcd_members[0], "https://a:2379");
     assert_string_equal(settings.etcd_members[1], "http://[::1]:2379");
     assert_string_equal(settings.etcd_prefix, "/quorate");
-    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(bad); i++)
         if (parse(bad[i]) != Q_ERR_INVALID)
             fail_msg("accepted: %s", bad[i]);
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "qnetd/tool/what_if.h"
 #include "tests/unit/support/unit.h"
 
@@ -281,7 +282,7 @@ static void two_nodes_by_heart(void **state)
 
     (void)state;
     assert_int_equal(what_if_enumerate(&cluster, true, &table), Q_OK);
-    assert_int_equal(table.count, sizeof(expected) / sizeof(expected[0]));
+    assert_int_equal(table.count, ARRAY_COUNT(expected));
     for (uint32_t i = 0; i < table.count; i++) {
         assert_int_equal(table.cases[i].partition_count, expected[i].partition_count);
         for (uint32_t p = 0; p < expected[i].partition_count; p++) {

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "quorate/logic/setup/conf_edit.h"
 #include "tests/unit/support/unit.h"
 
@@ -151,7 +152,7 @@ static void joining_keeps_the_algorithm_and_the_votes(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++)
         assert_string_equal(edited(cases[i], &join, Q_OK), cases[i]);
 }
 
@@ -168,7 +169,7 @@ static void a_text_that_is_in_doubt_is_refused(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++)
         assert_non_null(strstr(edited(cases[i][0], &join, Q_ERR_INVALID), cases[i][1]));
 }
 
@@ -183,7 +184,7 @@ static void a_cluster_that_cannot_have_an_arbiter_is_refused(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++)
         assert_non_null(strstr(edited(cases[i][0], &join, Q_ERR_NOT_FOUND), cases[i][1]));
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/facts/events.h"
 #include "tests/unit/support/unit.h"
@@ -133,7 +134,7 @@ static void nonsense_is_ignored(void **state)
         "5 quorum ", "5 members", "5 members x", "99999999999999999999 quorum 0"};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
         events_read_line(&history, lines[i]);
     expect_no_more();
 }

@@ -8,6 +8,8 @@
 
 #include <stdbool.h>
 
+#include "common/base/array.h"
+
 struct wire_vector {
     const char *hex;
     const char *text;      /* as wire_text renders it */
@@ -101,6 +103,6 @@ static const struct wire_vector wire_vectors[] = {
      "NODE_LIST seq=6 type=quorum quorate=yes nodes=4:member,3:member", false},
     {"000f00000008000000040000002a", "VOTE_INFO_REPLY seq=42", false},
 };
-#define WIRE_VECTOR_COUNT (sizeof(wire_vectors) / sizeof(wire_vectors[0]))
+#define WIRE_VECTOR_COUNT ARRAY_COUNT(wire_vectors)
 
 #endif

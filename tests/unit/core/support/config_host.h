@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "core/config/config_reload.h"
 #include "core/config/core_config.h"
 
@@ -48,7 +49,7 @@ static inline void config_host_begin_at(struct conf_facts *facts, const char *ow
     facts->crypto_models = config_host_crypto;
     facts->compression_models = config_host_compression;
     strcpy(facts->node_name, "n1");
-    for (size_t i = 0; i < sizeof(locals) / sizeof(locals[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(locals); i++) {
         struct conf_address address;
         config_host_address(locals[i], &address);
         conf_facts_add_local(facts, &address);

@@ -7,6 +7,7 @@
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_TOTEM_VECTORS_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_TOTEM_VECTORS_H
 
+#include "common/base/array.h"
 #include "core/totem/wire.h"
 
 struct totem_vector {
@@ -56,6 +57,6 @@ static const struct totem_vector totem_vectors[] = {
      "0102010000000000000001000000d4000000410000000100000042000000000000000000000000000000000000000000"
      "010002006161"},
 };
-#define TOTEM_VECTOR_COUNT (sizeof(totem_vectors) / sizeof(totem_vectors[0]))
+#define TOTEM_VECTOR_COUNT ARRAY_COUNT(totem_vectors)
 
 #endif
