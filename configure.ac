@@ -4,18 +4,6 @@ AC_PREREQ([2.71])
 AC_INIT([quorate], [0.1.0])
 AC_CONFIG_SRCDIR([common/base/err.h])
 
-# configure removes what a crash of a test program could have left, by the name "core"; here that is a directory, about which rm complains.
-rm ()
-{
-    if test "$[1] $[2]" = "-f core" && test -d core; then
-        shift
-        shift
-        command rm -f "$[@]"
-    else
-        command rm "$[@]"
-    fi
-}
-
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])
 AC_CONFIG_HEADERS([config.h])
