@@ -100,7 +100,13 @@ check-build: all-am $(check_PROGRAMS) $(check_DATA)
 # For packagers: lint and the tests in C. Those that need root or a missing tool may be skipped.
 check-local: check-build
 	cd $(top_srcdir) && Q_BUILD='$(abs_builddir)' $(PYTHON3) -B -m pytest -q -m '(quick or sanitized) and not scenario' --allow-skips
-.PHONY: bench-build check-build install-core-tools uninstall-core-tools
+
+# For the build of a package: the protocol and the voting rules. They take seconds, and need neither root nor pytest.
+VOTING_TESTS = $(filter $(addprefix tests/unit/,common/test_wire_% qnetd/test_delivery qnetd/test_extended \
+	qnetd/test_grant_record qnetd/test_lease qnetd/test_lms qdevice/test_agent_% qdevice/test_voting),$(UNIT_TESTS))
+check-voting: $(VOTING_TESTS)
+	for test in $(VOTING_TESTS); do ./$$test || exit; done
+.PHONY: bench-build check-build check-voting install-core-tools uninstall-core-tools
 
 # -- distribution ---------------------------------------------------------------------------------
 # The tarball has every source file, whichever parts are enabled, and nothing that was built.
