@@ -10,6 +10,8 @@
 #define SETTLE_MS 8000     /* longer than a node that starts alone waits for the vote */
 #define UNSETTLED_MS 15000 /* a state that keeps changing is reported after this time */
 #define WARNING_MS 120000
+#define CALM_MS 300000      /* without a change; what happened before is no longer flapping */
+#define FLAPPING_MESSAGES 5 /* more than two reboots cause */
 #define FINDINGS_TOLD 3
 #define CLUSTERS_TOLD 5
 
@@ -89,16 +91,44 @@ static bool can_wait(struct notice_state state, struct notice_state told)
     return state.level == NOTICE_WARNING && told.level != NOTICE_DOWN && state.outage_ms <= told.outage_ms;
 }
 
+static bool is_worse(struct notice_state state, struct notice_state told)
+{
+    return state.level >= NOTICE_DEGRADED && state.level > told.level;
+}
+
+static void note_flapping(struct notice_tracker *tracker, struct notice_state state, uint64_t now_ms)
+{
+    if (now_ms - tracker->changed_ms >= CALM_MS)
+        tracker->worse_ms = tracker->recent_messages = 0;
+    if (differs(state, tracker->seen))
+        tracker->changed_ms = now_ms;
+    if (is_worse(tracker->seen, tracker->told))
+        tracker->worse_ms += now_ms - tracker->looked_ms;
+    tracker->looked_ms = now_ms;
+}
+
+/* While the state flaps, the last message about the problem stands. A different problem is never held. */
+static bool is_held(const struct notice_tracker *tracker, struct notice_state state)
+{
+    return tracker->recent_messages >= FLAPPING_MESSAGES && tracker->told.level >= NOTICE_DEGRADED &&
+           (state.level < tracker->told.level || !differs(state, tracker->told));
+}
+
 bool notice_is_due(struct notice_tracker *tracker, struct notice_state state, uint64_t now_ms)
 {
     bool waits = can_wait(state, tracker->told);
 
+    note_flapping(tracker, state, now_ms);
     if (!tracker->is_pending || waits != can_wait(tracker->seen, tracker->told))
         tracker->pending_ms = now_ms;
     if (!tracker->is_pending || differs(state, tracker->seen))
         tracker->seen_ms = now_ms;
     tracker->seen = state;
     tracker->is_pending = differs(state, tracker->told) || state.outage_ms > tracker->told.outage_ms;
+    if (is_worse(state, tracker->told) && tracker->worse_ms >= UNSETTLED_MS)
+        return true;
+    if (is_held(tracker, state))
+        return tracker->is_pending && now_ms - tracker->changed_ms >= WARNING_MS;
     if (waits)
         return tracker->is_pending && now_ms - tracker->pending_ms >= WARNING_MS;
     return tracker->is_pending &&
@@ -167,5 +197,7 @@ void notice_tell(struct notice_tracker *tracker, const struct facts *facts, cons
         tracker->seen.outage_ms = tracker->told.outage_ms;
     tracker->told = tracker->seen;
     tracker->is_pending = false;
+    tracker->worse_ms = 0;
+    tracker->recent_messages++;
     tracker->first_event = facts->history->count;
 }

@@ -7,6 +7,10 @@
  * steps on the way to it are not. Mere warnings must last for two minutes, because a node that shuts down or
  * boots passes through several. The one exception is an outage that is over by then: services have stopped,
  * so it is reported too.
+ *
+ * A problem that comes and goes must neither be missed nor flood the phone: ntfy.sh, for one, rejects all
+ * messages beyond a daily limit. So brief spells of it add up. And after a few messages in a row, an
+ * improvement is reported only when it has lasted for two minutes.
  */
 #ifndef QUORATE_QUORATE_NOTICE_H
 #define QUORATE_QUORATE_NOTICE_H
@@ -42,6 +46,10 @@ struct notice_tracker {
     uint64_t pending_ms;  /* since when something is untold */
     uint64_t seen_ms;     /* since when `seen` is the same */
     uint64_t first_event; /* the number of the first one after the last message */
+    uint64_t looked_ms, changed_ms;
+    /* Both start again when the state has not changed for a while. */
+    uint64_t worse_ms; /* total time in which it was worse than `told` */
+    unsigned recent_messages;
 };
 
 struct notice_state notice_state_of(const struct facts *facts, const struct findings *findings);

@@ -71,6 +71,37 @@ static void an_outage_is_reported_even_if_it_is_over(void **state)
     assert_int_equal(stay(NOTICE_OK, 0, 600), 0);
 }
 
+static void brief_spells_of_a_problem_add_up(void **state)
+{
+    unsigned count = 0;
+
+    (void)state;
+    for (unsigned i = 0; i < 10; i++)
+        count += stay(NOTICE_DEGRADED, 1, 5) + stay(NOTICE_OK, 0, 600);
+    assert_int_equal(count, 0);
+    for (unsigned i = 0; i < 100; i++)
+        count += stay(NOTICE_DEGRADED, 1, 5) + stay(NOTICE_OK, 0, 5);
+    assert_int_equal(count, 1);
+    assert_int_equal(stay(NOTICE_OK, 0, 10), 1);
+}
+
+static void flapping_does_not_flood(void **state)
+{
+    unsigned count = 0;
+
+    (void)state;
+    for (unsigned i = 0; i < 90; i++)
+        count += stay(NOTICE_OK, 0, 20) + stay(NOTICE_DEGRADED, 1, 20);
+    assert_int_equal(count, 5);
+    assert_int_equal(stay(NOTICE_DEGRADED, 2, 10), 1);
+    assert_int_equal(stay(NOTICE_DOWN, 3, 10), 1);
+    for (count = 0; outage_ms < 90; outage_ms++)
+        count += stay(NOTICE_DOWN, 3, 20) + stay(NOTICE_OK, 0, 20);
+    assert_int_equal(count, 0);
+    assert_int_equal(stay(NOTICE_OK, 0, 600), 1);
+    assert_int_equal(stay(NOTICE_DEGRADED, 1, 10) + stay(NOTICE_OK, 0, 10), 2);
+}
+
 static void labels_have_no_secrets(void **state)
 {
     static const char *const good[][2] = {{"https://ntfy.sh/secret", "ntfy at ntfy.sh"},
@@ -99,6 +130,8 @@ int main(void)
         cmocka_unit_test_setup(a_slow_reboot_is_two_messages, start),
         cmocka_unit_test_setup(a_restless_state_is_reported_too, start),
         cmocka_unit_test_setup(an_outage_is_reported_even_if_it_is_over, start),
+        cmocka_unit_test_setup(brief_spells_of_a_problem_add_up, start),
+        cmocka_unit_test_setup(flapping_does_not_flood, start),
         cmocka_unit_test(labels_have_no_secrets),
     };
 
