@@ -23,17 +23,20 @@
 #define CLUSTERS_PER_MS 5 /* so that thousands of them do not keep an arbiter busy */
 
 static struct notice_tracker tracker;
+static struct notice_state saved;
 static const struct notify_list *list;
 
 /*
- * After a reboot, this says whether "healthy" is worth a message. The digest is left out on purpose: the
- * last message may not have arrived, so a problem that persists is reported again.
+ * Queued messages are lost when the sender stops. So the file has the worst state that a target may still
+ * believe, and the latest outage that all have heard of. After a restart, that says whether "healthy" is
+ * worth a message. The digest is left out on purpose, so a problem that persists is reported again.
  */
-static void save_told(void)
+static void save(struct notice_state state)
 {
     char text[64] = "", new_path[PATH_MAX] = "";
 
-    SAY(text, "%u %" PRId64 "\n", (unsigned)tracker.told.level, tracker.told.outage_ms);
+    saved = state;
+    SAY(text, "%u %" PRId64 "\n", (unsigned)saved.level, saved.outage_ms);
     SAY(new_path, "%s.new", notify_path(NOTIFY_PATH_TOLD));
     (void)file_replace(AT_FDCWD, notify_path(NOTIFY_PATH_TOLD), new_path, text, strlen(text));
 }
@@ -46,10 +49,11 @@ static void load_told(void)
     if (file != NULL && fscanf(file, "%u %" SCNd64, &level, &tracker.told.outage_ms) == 2 &&
         level <= NOTICE_DOWN) {
         tracker.told.level = (enum notice_level)level;
+        saved = tracker.told;
     } else {
         /* Outages from before the first start are no news. A damaged file is a sign of a recent one. */
         tracker.told.outage_ms = file == NULL ? clock_wall_ms() : 0;
-        save_told();
+        save(tracker.told);
     }
     if (file != NULL)
         fclose(file);
@@ -97,6 +101,8 @@ void sender_look(const struct facts *facts, const struct findings *findings)
     const struct history *history = facts->history;
     struct notice notice;
 
+    if ((saved.level != tracker.told.level || saved.outage_ms != tracker.told.outage_ms) && queue_is_done())
+        save(tracker.told);
     for (uint64_t i = history->first_new; i < history->count; i++) {
         if (events_get(history, i) != NULL)
             tell_hooks(events_get(history, i));
@@ -106,7 +112,8 @@ void sender_look(const struct facts *facts, const struct findings *findings)
     notice_tell(&tracker, facts, findings, &notice);
     for (unsigned i = 0; i < list->count; i++)
         queue_add(&list->entries[i].target, &notice);
-    save_told();
+    if (tracker.told.level > saved.level)
+        save((struct notice_state){.level = tracker.told.level, .outage_ms = saved.outage_ms});
 }
 
 void sender_run(uint64_t timeout_ms)

@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -19,7 +20,8 @@
 #define LAST_PAUSE_MS 60000
 #define RETRY_MS 3600000
 
-_Static_assert(sizeof(struct notice) <= PIPE_BUF, "a message is written and read at once");
+/* A byte follows each message, and is read after the delivery. So an empty pipe means that all is done. */
+_Static_assert(sizeof(struct notice) + 1 <= PIPE_BUF, "a message is written at once");
 
 static struct queue {
     struct target target;
@@ -28,11 +30,18 @@ static struct queue {
 } queues[NOTIFY_TARGETS_MAX];
 static unsigned queue_count;
 
+static int unread_bytes(int pipe)
+{
+    int count;
+
+    return ioctl(pipe, FIONREAD, &count) == 0 ? count : 0;
+}
+
 /* ---- the process of one target ---- */
 
 static bool has_newer_message(void)
 {
-    return poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, 0) > 0;
+    return unread_bytes(STDIN_FILENO) > 1;
 }
 
 /* An old message gives way to newer ones, but the latest is still true, so it is never given up. */
@@ -77,6 +86,7 @@ static _Noreturn void work(const struct target *target, int pipe)
             run_hook(target, &notice);
         else
             deliver(target, &notice);
+        (void)!read(STDIN_FILENO, &(char){0}, 1);
     }
     _exit(0);
 }
@@ -117,10 +127,21 @@ static const struct queue *find_or_start(const struct target *target)
 void queue_add(const struct target *target, const struct notice *notice)
 {
     const struct queue *queue = find_or_start(target);
+    char bytes[sizeof(*notice) + 1] = "";
 
-    if (queue == NULL || write(queue->pipe, notice, sizeof(*notice)) < 0)
+    memcpy(bytes, notice, sizeof(*notice));
+    if (queue == NULL || write(queue->pipe, bytes, sizeof(bytes)) < 0)
         fprintf(stderr, "Cannot notify %s of %s: %s.\n", target->label, notice->event,
                 queue != NULL && errno == EAGAIN ? "too many messages are waiting" : strerror(errno));
+}
+
+bool queue_is_done(void)
+{
+    for (unsigned i = 0; i < queue_count; i++) {
+        if (unread_bytes(queues[i].pipe) > 0)
+            return false;
+    }
+    return true;
 }
 
 void queue_prune(const struct notify_list *list)

@@ -13,6 +13,9 @@
 /* Never blocks. */
 void queue_add(const struct target *target, const struct notice *notice);
 
+/* Whether no message is waiting or being delivered. */
+bool queue_is_done(void);
+
 /* Drops the queues of targets that are not in the list, and of processes that were killed. */
 void queue_prune(const struct notify_list *list);
 

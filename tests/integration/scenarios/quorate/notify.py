@@ -86,6 +86,22 @@ def notify_planned_reboots(lab):
 
 
 @scenario()
+def notify_after_restart(lab):
+    """The sender is stopped before it could deliver the all-clear. The next one makes up for it."""
+    arbiter, inbox = lab.arbiter(), _inbox(lab)
+    sender = _start_sender(arbiter, inbox)
+    arbiter.stop()
+    inbox.wait("is not running")
+    inbox.status = 503
+    arbiter.start()
+    wait_for("a failed attempt", lambda: "HTTP status 503" in sender.text(), 90)
+    sender.stop()
+    inbox.status = 200
+    arbiter.host.start(command("notify", "--run"), log="second-sender")
+    inbox.wait("No cluster is connected")
+
+
+@scenario()
 def notify_targets(lab):
     """ntfy over TLS, mail and a hook. What fails or is ignored is a finding, and no output has the URL."""
     arbiter, inbox = lab.arbiter(), _inbox(lab, lab.scratch)
