@@ -83,6 +83,14 @@ static void a_brief_loss_has_its_cause(void **state)
     expect_no_more();
 }
 
+static void a_loss_to_the_services_says_so(void **state)
+{
+    (void)state;
+    log_line(5000, "vote 0 vote=refused rule=services winners=1 losers=2");
+    expect("vote_lost", "n2 lost the arbiter's vote.",
+           "The cluster was split, and the other side ran more of the services.");
+}
+
 static void two_writers_make_one_event(void **state)
 {
     (void)state;
@@ -252,6 +260,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_brief_loss_has_its_cause, start),
+        cmocka_unit_test_setup(a_loss_to_the_services_says_so, start),
         cmocka_unit_test_setup(two_writers_make_one_event, start),
         cmocka_unit_test_setup(an_old_cause_is_not_used_again, start),
         cmocka_unit_test_setup(a_gap_is_admitted, start),
