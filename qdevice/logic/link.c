@@ -42,13 +42,18 @@ static bool works(const struct agent *a)
 __attribute__((format(printf, 3, 4))) static void note_problem(struct agent *a, enum obstacle obstacle,
                                                                const char *format, ...)
 {
+    size_t length = strlen(host_name(a));
     char text[AGENT_TEXT_SIZE];
     va_list arguments;
 
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    agent_act_condition(a, "arbiter_connection", LOG_WARNING, "arbiter %s: %s", host_name(a), text);
+    /* An error of the network starts with the address and port, and the address may be the host's name. */
+    if (strncmp(text, host_name(a), length) == 0 && text[length] == ':')
+        agent_act_condition(a, "arbiter_connection", LOG_WARNING, "arbiter %s", text);
+    else
+        agent_act_condition(a, "arbiter_connection", LOG_WARNING, "arbiter %s: %s", host_name(a), text);
     a->is_failing = true;
     a->obstacle = obstacle;
     remember_problem(a, text);

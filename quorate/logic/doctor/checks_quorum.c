@@ -87,7 +87,11 @@ bool check_core(const struct facts *facts, struct finding *f)
 
 static void say_way_out(const struct facts *facts, struct finding *f)
 {
-    SAY(f->remedy, " Only if you have seen for yourself that they are off, run ");
+    char names[NAMES_SIZE];
+    bool is_one = words_nodes(&facts->core, is_missing, names, sizeof(names)) == 1;
+
+    SAY(f->remedy, " Only if you have seen for yourself that %s %s off, run ", is_one ? names : "they",
+        is_one ? "is" : "are");
     rescue_add_command(facts, f->remedy, sizeof(f->remedy));
     SAY(f->remedy, " on this node.");
 }
@@ -149,9 +153,12 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
 
 static void say_how_to_confirm(const struct facts *facts, struct finding *f)
 {
-    SAY(f->remedy, "The missing nodes can run without the arbiter, so the services may be running there. "
-                   "Switch them on, "
-                   "or fix the network to them.");
+    char names[NAMES_SIZE];
+
+    if (words_nodes(&facts->core, is_missing, names, sizeof(names)) > 0)
+        SAY(f->remedy,
+            "The services may be running on %s, without the arbiter. Switch %s on, or fix the network.",
+            names, names);
     say_way_out(facts, f);
 }
 
@@ -244,8 +251,7 @@ bool check_missing(const struct facts *facts, struct finding *f)
     count = words_nodes(&facts->core, is_missing, names, sizeof(names));
     if (count == 0)
         return false;
-    SAY(f->what, "%s %s missing: this node does not hear %s.", names, count == 1 ? "is" : "are",
-        count == 1 ? "it" : "them");
+    SAY(f->what, "%s %s missing.", names, count == 1 ? "is" : "are");
     if (vote_tells_of_split(&facts->core, facts->device.cause)) {
         SAY(f->remedy,
             "Fix the network between this node and %s, which the arbiter could still reach when the "

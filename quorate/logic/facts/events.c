@@ -547,7 +547,7 @@ void events_compare_arbiter(struct history *history, const struct arbiter_facts 
             words_add(text, sizeof(text), "%s: no node is connected.", cluster->name);
         else
             served_describe(cluster, text, sizeof(text));
-        served_explain(cluster, add(history, now_ms, name, cluster->name, "%s", text)->cause,
-                       EVENTS_CAUSE_SIZE);
+        served_reason(cluster, add(history, now_ms, name, cluster->name, "%s", text)->cause,
+                      EVENTS_CAUSE_SIZE);
     }
 }

@@ -162,7 +162,7 @@ bool served_waits_for_absent(const struct cluster_facts *cluster)
     return fields_find(cluster->cause, "peers") != NULL || fields_is(cluster->cause, "rule", "promised");
 }
 
-void served_explain(const struct cluster_facts *cluster, char *text, size_t size)
+void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
 {
     const char *cause = cluster->cause;
     char names[NAMES_SIZE] = "";
@@ -190,8 +190,13 @@ void served_explain(const struct cluster_facts *cluster, char *text, size_t size
                cluster->voting < cluster->connected) {
         vote_add_winners(cause, names, name_nodes(cluster, is_voting, names), text, size);
     }
-    if (fields_number(cause, "left_s") > 0)
-        words_add_wait(text, size, fields_number(cause, "left_s"));
+}
+
+void served_explain(const struct cluster_facts *cluster, char *text, size_t size)
+{
+    served_reason(cluster, text, size);
+    if (fields_number(cluster->cause, "left_s") > 0)
+        words_add_wait(text, size, fields_number(cluster->cause, "left_s"));
 }
 
 void served_describe_all(const struct arbiter_facts *arbiter, enum cluster_state state, char *text,

@@ -27,7 +27,10 @@ bool served_waits_for_absent(const struct cluster_facts *cluster);
 /* One cluster: "alpha is split: n1 has the arbiter's vote, and n2 does not." */
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size);
 
-/* Why a split was decided as it was, or what the cluster waits for, and how long. Otherwise nothing. */
+/* Why a split was decided as it was, or what the cluster waits for. Otherwise nothing. */
+void served_reason(const struct cluster_facts *cluster, char *text, size_t size);
+
+/* The same, and when the wait ends. */
 void served_explain(const struct cluster_facts *cluster, char *text, size_t size);
 
 /* A decision of the arbiter, with names in place of "node 1" and "nodes 2,3". */

@@ -179,6 +179,20 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
     }
 }
 
+/* The finding about the arbiter says the same, and more exactly why. */
+static void cover_lost_vote(const struct facts *facts, const struct findings *findings,
+                            struct headline *headline)
+{
+    char vote[FACTS_WHY_SIZE];
+
+    vote_describe(facts, vote, sizeof(vote));
+    for (unsigned i = 0; i < findings->problems; i++) {
+        if (strcmp(findings->list[i].name, "arbiter") == 0 &&
+            fields_is(facts->device.cause, "vote", "unreachable"))
+            SAY(headline->said, "%s ", vote);
+    }
+}
+
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline)
 {
     *headline = (struct headline){.countdown_s = outlook_countdown_s(facts)};
@@ -192,6 +206,7 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
     say_first_problem(findings, headline);
     say_fate(facts, headline);
     say_stale(findings, headline);
+    cover_lost_vote(facts, findings, headline);
     SAY(headline->said, "%s ", headline->cause);
     words_add_votes(headline->said, sizeof(headline->said), &facts->core);
 }

@@ -446,6 +446,7 @@ def page_countdown(lab):
         browser.wait("the time to run", f"document.title !== {json.dumps(browser.value('document.title'))}")
         for text in (browser.text(), quorate(one).out):
             check("n1 loses quorum in" in text and "If the arbiter" not in text, text)
+            check("10.2.0.254: 10.2.0.254" not in " ".join(text.split()), text)
         _check_said_once(lab, one)
         browser.value("document.querySelector('#remedy .copy').focus()")
         browser.type("\n")
@@ -464,6 +465,8 @@ def page_countdown(lab):
             browser.wait_text(words)
             _keep_screenshot(browser, f"{name}-desktop-light.png")
             check(not re.search(r"node \d|ffsplit", browser.text()), f"the log's words on the page: {browser.text()}")
+            check_equal(browser.text().count("The wait ends in"), 1, f"the times left in {browser.text()}")
+            browser.wait("the outage on the timeline", "document.querySelector('.track .bad') !== null")
         _check_said_once(lab, two, arbiter)
         browser.check_clean()
 
@@ -540,6 +543,8 @@ def page_states(lab):
             "bad",
             ["good", runs, "n1 bad: no contact", "n2 warn: no vote"],
         )
+        for text in (browser.text(), " ".join(quorate(one).out.split())):
+            check_equal(text.count("lacks the arbiter's vote") + text.count("has no vote"), 1, f"the vote in {text}")
         arbiter.start()
         cluster.wait_all()
 
