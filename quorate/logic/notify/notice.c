@@ -5,6 +5,7 @@
 
 #include "common/base/hash.h"
 #include "quorate/logic/facts/events.h"
+#include "quorate/logic/facts/served.h"
 #include "quorate/logic/status/headline.h"
 
 #define SETTLE_MS 8000     /* longer than a node that starts alone waits for the vote */
@@ -141,13 +142,38 @@ static void add_line(struct notice *notice, const char *text, const char *more)
 {
     char line[sizeof(notice->body)] = "";
 
-    words_add_unsaid(line, sizeof(line), text, notice->body);
+    if (strcmp(text, notice->title) != 0)
+        words_add_unsaid(line, sizeof(line), text, notice->body);
     words_add_unsaid(line, sizeof(line), more, notice->body);
     if (line[0] != '\0')
         SAY(notice->body, "%s%s", notice->body[0] != '\0' ? "\n" : "", line);
 }
 
-/* An arbiter's headline is about its worst clusters, which need not be those that have changed. */
+/*
+ * An arbiter's headline is about its worst clusters, which need not be those that have changed. Returns the
+ * latest change if the headline is no news, or else NULL.
+ */
+static const struct event *change_below_headline(const struct notice_tracker *tracker,
+                                                 const struct facts *facts, const struct findings *findings)
+{
+    const struct history *history = facts->history;
+    const struct event *event, *latest = NULL;
+
+    if (tracker->seen.level != tracker->told.level || findings->problems == 0 ||
+        strncmp(findings->list[0].name, "clusters_", strlen("clusters_")) != 0)
+        return NULL;
+    for (uint64_t i = history->count;
+         i-- > tracker->first_event && (event = events_get(history, i)) != NULL;) {
+        if (strncmp(event->name, "cluster_", strlen("cluster_")) != 0)
+            continue;
+        if (strcmp(event->name + strlen("cluster_"), served_state_names[facts->arbiter.clusters[0].state]) ==
+            0)
+            return NULL;
+        latest = latest != NULL ? latest : event;
+    }
+    return latest;
+}
+
 static void add_changed_clusters(const struct history *history, uint64_t first, struct notice *notice)
 {
     const char *told[CLUSTERS_TOLD];
@@ -171,13 +197,16 @@ void notice_tell(struct notice_tracker *tracker, const struct facts *facts, cons
                  struct notice *notice)
 {
     const struct event *outage = latest_outage(facts->history);
+    const struct event *change = change_below_headline(tracker, facts, findings);
     struct headline headline;
 
     headline_find(facts, findings, &headline);
     *notice =
         (struct notice){.time_ms = facts->now * 1000, .level = tracker->seen.level, .event = NOTICE_EVENT};
     SAY(notice->host, "%s", facts->host);
-    SAY(notice->title, "%s", headline.text);
+    SAY(notice->title, "%s", change != NULL ? change->text : headline.text);
+    if (change != NULL)
+        SAY(notice->body, "As before: %s.", headline.text);
     add_line(notice, headline.cause, "");
     /* Without quorum, the headline has said that it was lost. */
     if (outage != NULL && outage->time_ms > tracker->told.outage_ms &&

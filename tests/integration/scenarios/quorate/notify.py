@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """quorate notify: what is reported and how soon, and targets that fail."""
 
+import types
+
 from lab.admin import FAILED, command, quorate, root
 from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, leave_alone, own_etc, wait_finding, wait_gone
 from lab.inbox import Inbox
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
 from .. import scenario
+from .serve import CrowdedArbiter
 
 _GUEST = 99
 _LIMIT_MS = 30000
@@ -83,6 +86,19 @@ def notify_planned_reboots(lab):
         pause_ms(_QUIET_MS)
         told = [message.title.split()[0] for message in inbox.messages if "Test" not in message.title]
         check_equal(sorted(told), sorted(2 * others), "who has sent messages")
+
+
+@scenario()
+def notify_several_clusters(lab):
+    """While one cluster stays away, the title of a message names the cluster that has changed."""
+    machine = types.SimpleNamespace(host=lab.host("arbiter", {"arb": 254}))
+    arbiter, inbox = CrowdedArbiter(machine.host, 2), _inbox(lab)
+    _start_sender(machine, inbox)
+    arbiter.vanish(0)
+    inbox.wait("Cluster cluster-0000 has vanished")
+    arbiter.lose_node(1)
+    body = inbox.wait("cluster-0001: n2.site1 is not connected").body
+    check("cluster-0000 has vanished" in body, body)
 
 
 @scenario()

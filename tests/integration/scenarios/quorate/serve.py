@@ -283,6 +283,12 @@ class CrowdedArbiter:
         """A node of this cluster is gone."""
         self.clusters[number]["nodes"][1] = _row(number, 2, connected=False, vote=False, partition=0)
 
+    def vanish(self, number):
+        """Both are gone."""
+        self.clusters[number]["nodes"] = [
+            _row(number, node, connected=False, vote=False, partition=0) for node in (1, 2)
+        ]
+
     def _serve(self):
         while True:
             client, _ = self.listener.accept()
