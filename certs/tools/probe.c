@@ -8,6 +8,7 @@
 
 #include "certs/enrol/reach.h"
 #include "certs/logic/name.h"
+#include "common/base/printable.h"
 #include "common/os/clock.h"
 #include "common/tls/credentials.h"
 #include "common/tls/message_stream.h"
@@ -127,6 +128,7 @@ static enum q_err greet(struct probe *p)
     enum q_err err;
 
     hello.u.preinit.cluster_name = (struct wire_bytes){.data = (const uint8_t *)name, .size = strlen(name)};
+    wire_set_fields(&hello, "probe=1");
     p->result->step = PROBE_GREETING;
     err = say(p, &hello);
     if (err != Q_OK)
@@ -141,6 +143,8 @@ static enum q_err greet(struct probe *p)
         return q_fail(p->why, Q_ERR_INVALID,
                       "%s, port %u, does not speak the arbiter's protocol: check host and port.",
                       p->params->host, p->params->port);
+    p->result->has_greeted = true;
+    printable_text(answer.fields.data, answer.fields.size, p->result->arbiter_id, PROBE_ID_SIZE);
     p->result->obstacle = p->params->without_tls ? OBSTACLE_TLS_OFF_HERE : OBSTACLE_TLS_OFF_THERE;
     if (p->params->without_tls && answer.u.preinit_reply.tls_supported == WIRE_TLS_REQUIRED)
         return q_fail(p->why, Q_ERR_INVALID,

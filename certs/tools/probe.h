@@ -15,6 +15,8 @@
 #include "common/base/obstacle.h"
 #include "common/tls/credentials.h"
 
+#define PROBE_ID_SIZE 32
+
 /* How far it came. */
 enum probe_step {
     PROBE_CONNECT,   /* name, address, port */
@@ -27,6 +29,8 @@ struct probe_result {
     enum probe_step step;   /* the last one tried; with Q_OK PROBE_ACCEPTED, unless without TLS */
     enum obstacle obstacle; /* if it has failed */
     time_t arbiter_not_after;
+    bool has_greeted;               /* an arbiter has answered, */
+    char arbiter_id[PROBE_ID_SIZE]; /* with this (FIELDS in wire.h); upstream's has none */
 };
 
 struct probe_params {

@@ -78,7 +78,8 @@ enum wire_tlv {
      *        device that sent LEASE.
      * FIELDS a line of common/base/fields.h, for status only. Beside REASON: the same for programs. In
      *        SET_OPTION: what the device says about its host. In a SET_OPTION_REPLY that answers no request,
-     *        to a device that sent FIELDS: what the arbiter sees of the cluster.
+     *        to a device that sent FIELDS: what the arbiter sees of the cluster. In PREINIT_REPLY, only if
+     *        the PREINIT had FIELDS: "arbiter=ID", which tells independent arbiters apart.
      * INSTANCE u64, in INIT: random, for the life of the device's process. A connection of the same node and
      *        the same instance takes the place of an older one instead of being refused as a duplicate.
      * GROUP  u64, not 0, in INIT_REPLY to a device that sent LEASE: arbiters that send the same number share

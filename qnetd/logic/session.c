@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/base/cert_names.h"
+#include "common/base/hash.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 
@@ -239,10 +240,21 @@ void session_replace(struct arbiter *a, struct session *session, const char *why
 
 /* ---- messages ---- */
 
+/* Differs between arbiters that could each grant a vote. A standby in an etcd group does not know its group. */
+static void identify(const struct arbiter *a, char line[FIELDS_SIZE])
+{
+    if (a->settings.shared)
+        fields_add(line, "arbiter=shared");
+    else
+        fields_add(line, "arbiter=%x",
+                   (uint32_t)hash_bytes(HASH_START, &a->settings.seed, sizeof(a->settings.seed)));
+}
+
 static void on_preinit(struct arbiter *a, struct session *session, const struct wire_message *message)
 {
     struct wire_bytes name = message->u.preinit.cluster_name;
     struct wire_message *reply = &a->reply;
+    char line[FIELDS_SIZE] = "";
 
     if (session->state != SESSION_CONNECTED) {
         emit_error(a, session, WIRE_ERROR_UNEXPECTED_MESSAGE, message);
@@ -271,6 +283,9 @@ static void on_preinit(struct arbiter *a, struct session *session, const struct 
     reply->seq = message->seq;
     reply->u.preinit_reply.tls_supported = a->settings.tls;
     reply->u.preinit_reply.tls_client_cert_required = a->settings.client_cert_required;
+    if ((message->present & WIRE_HAS_FIELDS) != 0)
+        identify(a, line);
+    wire_set_fields(reply, line);
     emit_message(a, session, reply);
 }
 

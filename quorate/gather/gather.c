@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -24,9 +25,11 @@
 #include "common/os/clock.h"
 #include "common/os/options.h"
 #include "quorate/child.h"
+#include "quorate/logic/facts/settings.h"
 #include "quorate/logic/facts/words.h"
 
 #define PROBE_MS 3000
+#define GREETING_MS 1500
 #define LISTEN_MS 2000 /* some pings, with the default token timeout */
 #define COLLECT_MS 100
 #define PORT_DEFAULT 5403
@@ -359,13 +362,73 @@ static bool probe_hosts(struct facts *facts)
     return true;
 }
 
+static size_t candidate_at; /* the one that the next child greets */
+
+static void greet_candidate(struct facts *facts)
+{
+    struct candidate_facts *candidate = &facts->probed.candidates[candidate_at];
+    const struct config_file_facts *conf = facts_conf(facts);
+    int port = atoi(conf->value[CONF_DEVICE_PORT]);
+    struct probe_params params = {.cluster_name = conf->value[CONF_CLUSTER_NAME],
+                                  .host = candidate->address,
+                                  .port = (uint16_t)(port != 0 ? port : PORT_DEFAULT),
+                                  .without_tls = true};
+    struct probe_result result;
+    struct q_failure why;
+
+    (void)probe_arbiter(&params, &result, &why);
+    snprintf(candidate->arbiter_id, sizeof(candidate->arbiter_id), "%s", result.arbiter_id);
+    candidate->has_arbiter = result.has_greeted;
+}
+
+/* All addresses of all configured hosts. Returns how many. */
+static size_t list_candidates(struct facts *facts)
+{
+    int version = atoi(settings_get(&facts->core.settings, "quorum.device.net.force_ip_version"));
+    struct addrinfo hints = {.ai_family = version == 4   ? AF_INET
+                                          : version == 6 ? AF_INET6
+                                                         : AF_UNSPEC,
+                             .ai_socktype = SOCK_STREAM},
+                    *found;
+    struct candidate_facts *list = facts->probed.candidates;
+    char hosts[FACTS_TEXT_SIZE], *rest = hosts;
+    size_t count = 0;
+
+    memcpy(hosts, facts_conf(facts)->value[CONF_DEVICE_HOST], sizeof(hosts));
+    for (const char *host; (host = strtok_r(rest, ", \t", &rest)) != NULL;) {
+        if (getaddrinfo(host, NULL, &hints, &found) != 0)
+            continue;
+        for (const struct addrinfo *at = found; at != NULL && count < FACTS_CANDIDATES_MAX; at = at->ai_next)
+            count += getnameinfo(at->ai_addr, at->ai_addrlen, list[count].address, sizeof(list->address),
+                                 NULL, 0, NI_NUMERICHOST) == 0;
+        freeaddrinfo(found);
+    }
+    return count;
+}
+
+/* The device takes the first address that answers, so only a question to each reveals a second arbiter. */
+static void gather_candidates(struct facts *facts)
+{
+    struct workers workers[FACTS_CANDIDATES_MAX];
+    size_t count = facts->device.connected ? list_candidates(facts) : 0;
+    uint64_t end_ms = clock_monotonic_ms() + GREETING_MS;
+
+    if (count < 2)
+        return;
+    for (candidate_at = 0; candidate_at < count; candidate_at++)
+        (void)start(&workers[candidate_at], (gatherer *const[]){greet_candidate}, 1, facts);
+    for (size_t i = 0; i < count; i++)
+        finish(&workers[i], end_ms);
+}
+
 static bool look_closer(struct facts *facts)
 {
     uint64_t end_ms = clock_monotonic_ms() + MAX(PROBE_MS, facts->timeout_ms);
     struct workers workers;
     bool started;
 
-    if (!start(&workers, (gatherer *const[]){gather_route, gather_stores, gather_boot}, 3, facts))
+    if (!start(&workers, (gatherer *const[]){gather_route, gather_stores, gather_boot, gather_candidates}, 4,
+               facts))
         return false;
     started = probe_hosts(facts);
     listen_again(facts);
@@ -399,7 +462,8 @@ static bool begin_examination(const struct facts *facts)
         return false;
     *examination.running = *facts;
     examination.end_ms = clock_monotonic_ms() + 2 * PROBE_MS + facts->timeout_ms;
-    return start(&examination.workers, (gatherer *const[]){gather_stores, gather_boot, test_connection}, 3,
+    return start(&examination.workers,
+                 (gatherer *const[]){gather_stores, gather_boot, test_connection, gather_candidates}, 4,
                  examination.running);
 }
 
@@ -411,7 +475,8 @@ static void end_examination(void)
 
     found->examination_timed_out = !finish(&examination.workers, examination.end_ms);
     has_problem = found->examination_timed_out || memcmp(&found->boot, &none, sizeof(none)) != 0 ||
-                  found->probed.failures[0] != '\0' || found->store.contents.problem[0] != '\0' ||
+                  found->probed.failures[0] != '\0' || facts_rival_arbiter(found, NULL) != NULL ||
+                  found->store.contents.problem[0] != '\0' ||
                   found->arbiter.store.contents.problem[0] != '\0';
     examination.due_ms = clock_monotonic_ms() + (has_problem ? EXAMINE_AGAIN_MS : EXAMINE_MS);
     if (examination.latest != NULL)

@@ -82,6 +82,20 @@ bool check_other_arbiter(const struct facts *facts, struct finding *f)
     return true;
 }
 
+bool check_second_arbiter(const struct facts *facts, struct finding *f)
+{
+    const struct candidate_facts *first, *second = facts_rival_arbiter(facts, &first);
+
+    if (second == NULL)
+        return false;
+    SAY(f->what, "This node can reach two arbiters that do not share etcd, so a network partition can cause "
+                 "split brain.");
+    SAY(f->evidence, "quorum.device.net.host leads to one at %s, and to another at %s.", first->address,
+        second->address);
+    SAY(f->remedy, "Stop and disable one of them, and remove it from corosync.conf, DNS or /etc/hosts.");
+    return true;
+}
+
 static bool votes_while_absent(const struct facts *facts, const struct node_facts *node)
 {
     return node->has_device_vote && facts_is_absent(facts, node);

@@ -32,6 +32,7 @@ static const struct check {
     {"loopback_address", check_loopback, .severity = SEVERITY_PROBLEM},
     {"no_quorum", check_quorum, {"loopback_address"}, .severity = SEVERITY_PROBLEM},
     {"different_arbiters", check_other_arbiter, .severity = SEVERITY_PROBLEM},
+    {"second_arbiter", check_second_arbiter, {"different_arbiters"}, .severity = SEVERITY_WARNING},
     {"arbiter_on_node", check_arbiter_on_node, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"neighbour_disk", check_neighbour_disk, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"unequal_tokens", check_unequal_tokens, .severity = SEVERITY_WARNING},

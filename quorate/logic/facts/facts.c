@@ -146,6 +146,23 @@ bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts 
            facts->now - device->sees_since > 2 * device->lease_ms / 1000;
 }
 
+const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
+                                                  const struct candidate_facts **first)
+{
+    const struct candidate_facts *list = facts->probed.candidates, *known = NULL;
+
+    for (const struct candidate_facts *one = list; one < list + FACTS_CANDIDATES_MAX; one++) {
+        if (!one->has_arbiter)
+            continue;
+        known = known != NULL ? known : one;
+        if (first != NULL)
+            *first = known;
+        if (strcmp(known->arbiter_id, one->arbiter_id) != 0)
+            return one;
+    }
+    return NULL;
+}
+
 uint32_t facts_count_configured(const struct core_facts *core)
 {
     uint32_t count = 0;

@@ -25,6 +25,7 @@
 #define FACTS_COMMAND_SIZE 320
 #define FACTS_SILENCED_MAX 64
 #define FACTS_CONDITIONS_MAX 32
+#define FACTS_CANDIDATES_MAX 16
 #define FACTS_SETTINGS_SIZE 131072
 
 /* A daemon that is asked over a local socket. */
@@ -193,7 +194,8 @@ struct device_facts {
     char cause[FIELDS_SIZE];  /* the same as fields: base all conclusions on these */
     char sees[FIELDS_SIZE];   /* what our arbiter sees (qnetd/logic/presence.c); "": not known */
     int64_t sees_since;
-    int64_t configured; /* when our device last read the configuration */
+    int64_t configured; /* when our device last read the configuration, */
+    bool has_reloaded;  /* and whether that was after a reload, rather than at its start */
     char address[64];   /* of its connection, with the port */
     bool arbiter_is_local;
 };
@@ -212,11 +214,19 @@ struct probe_facts {
     char why[FACTS_WHY_SIZE]; /* what went wrong, and what to do; "": nothing */
 };
 
+/* One of the addresses to which the device may turn. */
+struct candidate_facts {
+    char address[64];
+    bool has_arbiter;
+    char arbiter_id[32]; /* equal for one arbiter, for all in an etcd group, and for all of upstream's */
+};
+
 /* The worst results of those attempts, over all hosts of the arbiter. */
 struct probed_facts {
     char failures[FACTS_WHY_SIZE];
     int64_t not_after; /* of an arbiter's certificate */
     int64_t ahead_s;   /* an arbiter's clock minus this node's; upstream's arbiter does not say */
+    struct candidate_facts candidates[FACTS_CANDIDATES_MAX]; /* asked only if there are several */
 };
 
 struct store_contents {
@@ -447,6 +457,10 @@ bool facts_is_absent(const struct facts *facts, const struct node_facts *node);
 
 /* Whether the node has kept casting a vote that cannot be from this node's arbiter. */
 bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts *node);
+
+/* An arbiter that the device may turn to, and that is independent of *first (which may be NULL); NULL: none. */
+const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
+                                                  const struct candidate_facts **first);
 
 /* The length of the node list. */
 uint32_t facts_count_configured(const struct core_facts *core);

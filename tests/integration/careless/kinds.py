@@ -46,6 +46,13 @@ def _heuristic(mode, command):
     )
 
 
+def _broken_script(damage):
+    """The heuristic has passed once. With "mode: sync", its next run is the one that decides a tie."""
+    script = rf"""cp /usr/bin/dash sh; printf '#!/etc/corosync/sh\n' >check; chmod +x check
+        {_heuristic("sync", "/etc/corosync/check").script}; {RELOAD}; sleep 3; {damage}"""
+    return Kind(NODE, script, undo=RELOAD)
+
+
 def _options(unit, words):
     variable = unit.upper().replace("-", "_") + "_OPTIONS"
     script = f"echo '{variable}=\"{words}\"' >/etc/default/{unit}"
@@ -69,6 +76,10 @@ def _moved(where, path):
     return Kind(where, f"mv {path} {path}.old", undo=f"test -e {path} || mv {path}.old {path}")
 
 
+def _delete_user(name):
+    return f"grep -v ^{name}: /etc/passwd >/run/passwd; mount --bind /run/passwd /etc/passwd"
+
+
 def _arbiter_at(address):
     return _sed(f"s/^10.2.0.254 /{address} /", "/etc/hosts")
 
@@ -81,6 +92,9 @@ _CLONE = """cp -a $LAB/n2/saved/etc/. .; ip addr add 10.1.0.2/32 dev arb; ip add
 _THIRD_NODE = r"/^nodelist {/a node {\\nring0_addr: n3\\nname: n3\\nnodeid: 3\\n}"
 _DROP_IN = r"""cd /etc/systemd/system; mkdir -p {0}.service.d
     printf '[Service]\nExecStart=\nExecStart=/usr/sbin/{0} -f -x\n' >{0}.service.d/override.conf"""
+_AS_ROOT = r"""(cd /etc/systemd/system; mkdir -p corosync-qnetd.service.d
+    printf '[Service]\nUser=root\n' >corosync-qnetd.service.d/root.conf; chown -R root: /run/corosync-qnetd)"""
+_SECOND_ADDRESS = "echo '{} arbiter4' >>/etc/hosts"
 
 KINDS = {
     # corosync.conf as a file
@@ -98,6 +112,8 @@ KINDS = {
     "config_version": _add("totem", "config_version: 1${SELF#n}", sticks=True),
     "transport_changed": _edit("s/transport: knet/transport: udpu/"),
     "cipher_changed": _edit("s/aes256/aes128/", sticks=True),
+    "cipher_deleted": _edit("/crypto_/d", sticks=True),
+    "ring_over_sctp": _add("totem", "interface {", "knet_transport: sctp", "linknumber: 0", "}", sticks=True),
     "ring_port": _add("totem", "interface {", "mcastport: 5415", "linknumber: 0", "}"),
     "ring_ipv6": _add("totem", "ip_version: ipv6"),
     "node_address": _edit("s/ring0_addr: $PEER/ring0_addr: n9/"),
@@ -108,6 +124,12 @@ KINDS = {
     "log_priority_misspelt": _add("logging", "syslog_priority: warn"),
     "state_dir_elsewhere": Kind(NODE, r"printf 'system {\nstate_dir: /var/lib/x/y\n}\n' >>corosync.conf", RELOAD),
     "uidgid_unknown_user": Kind(NODE, r"printf 'uidgid {\nuid: nobody-here\n}\n' >uidgid.d/app"),
+    "uidgid_user_deleted": Kind(
+        NODE,
+        rf"printf 'uidgid {{\nuid: daemon\n}}\n' >uidgid.d/app; quorate || true; {_delete_user('daemon')}",
+        undo="umount /etc/passwd",
+        at_boot=True,
+    ),
     # quorum
     "provider_deleted": _edit("/provider:/d", sticks=True),
     "two_node": _add("quorum", "two_node: 1", sticks=True),
@@ -121,6 +143,7 @@ KINDS = {
     "device_votes_two": _edit(r"s/^\s*votes: 1/votes: 2/", sticks=True),
     "device_timeout_in_seconds": _add("device", "timeout: 10"),
     "sync_timeout_in_seconds": _add("device", "sync_timeout: 30"),
+    "sync_timeout_short": _add("device", "sync_timeout: 1000"),
     "algorithm_changed": _edit("s/ffsplit/lms/"),
     "tie_breaker_changed": _add("net", "tie_breaker: highest"),
     "tie_breaker_unknown": _add("net", "tie_breaker: 7"),
@@ -135,9 +158,14 @@ KINDS = {
     "heuristic_missing": _heuristic("sync", "/usr/local/bin/no-such-check"),
     "heuristic_without_path": _heuristic("on", "true"),
     "heuristic_hangs": _heuristic("sync", "/usr/bin/sleep 100"),
+    "heuristic_not_executable": _broken_script("chmod -x check"),
+    "heuristic_interpreter_deleted": _broken_script("rm sh"),
     # keys and certificates
     "key_deleted": Kind(NODE, "rm authkey"),
     "key_replaced": Kind(NODE, "head -c 256 /dev/urandom >authkey", RELOAD, sticks=True),
+    "key_replaced_device_restarted": Kind(
+        NODE, f"head -c 256 /dev/urandom >authkey; sleep 2; {_RESTART_DEVICE}", RELOAD, sticks=True
+    ),
     "key_public": Kind(NODE, "chmod 644 authkey"),
     "node_store_deleted": Kind(NODE, "rm -r qdevice", _RESTART_DEVICE),
     "node_key_damaged": Kind(NODE, "truncate -s 100 qdevice/net/nssdb/key4.db", _RESTART_DEVICE),
@@ -159,10 +187,23 @@ KINDS = {
     "device_store_option": _options("corosync-qdevice", "-S net_nss_db_dir=/etc/pki"),
     "device_master_wins": _options("corosync-qdevice", "-S master_wins=on"),
     "corosync_option_unknown": _options("corosync", "-x"),
+    "corosync_option_debug": _options("corosync", "-d"),
     "arbiter_disabled": Kind(ARBITER, "systemctl disable corosync-qnetd"),
     "arbiter_stopped": Kind(ARBITER, "systemctl stop corosync-qnetd"),
     "arbiter_masked": Kind(ARBITER, "ln -s /dev/null /etc/systemd/system/corosync-qnetd.service"),
     "arbiter_drop_in": Kind(ARBITER, _DROP_IN.format("corosync-qnetd")),
+    "arbiter_drop_in_deleted": Kind(
+        ARBITER,
+        rf"""{_AS_ROOT}; chown -R root:root qnetd; {_RESTART_ARBITER}; quorate || true
+        rm -r /etc/systemd/system/corosync-qnetd.service.d""",
+        undo="systemctl stop corosync-qnetd; chown -R coroqnetd: /run/corosync-qnetd /var/lib/corosync-qnetd",
+    ),
+    "arbiter_started_by_hand": Kind(
+        ARBITER,
+        "systemctl stop corosync-qnetd; chown -R root:root qnetd /run/corosync-qnetd; corosync-qnetd",
+        undo="""corosync-qnetd-tool -H || true; sleep 1; systemctl stop corosync-qnetd
+        chown -R coroqnetd: /run/corosync-qnetd /var/lib/corosync-qnetd""",
+    ),
     "device_disabled": Kind(NODES, "systemctl disable corosync-qdevice"),
     "device_stopped": Kind(NODES, "systemctl stop corosync-qdevice"),
     "device_drop_in": Kind(NODE, _DROP_IN.format("corosync-qdevice")),
@@ -175,12 +216,7 @@ KINDS = {
         undo="umount /usr/sbin/corosync-qdevice",
         at_boot=True,
     ),
-    "arbiter_user_deleted": Kind(
-        ARBITER,
-        "grep -v coroqnetd /etc/passwd >/run/passwd; mount --bind /run/passwd /etc/passwd",
-        undo="umount /etc/passwd",
-        at_boot=True,
-    ),
+    "arbiter_user_deleted": Kind(ARBITER, _delete_user("coroqnetd"), undo="umount /etc/passwd", at_boot=True),
     # names, addresses, firewalls
     "arbiter_name_deleted": Kind(NODES, _sed("/arbiter4/d", "/etc/hosts")),
     "arbiter_name_wrong": Kind(NODES, _arbiter_at("10.2.0.245"), _RESTART_DEVICE),
@@ -209,6 +245,7 @@ KINDS = {
     "log_dir_moved": _moved(NODE, "/var/log/corosync"),
     "device_state_damaged": Kind(NODE, "for f in /var/lib/corosync-qdevice/*; do echo x >$f; done", _RESTART_DEVICE),
     "arbiter_records_deleted": Kind(ARBITER, "rm -r /var/lib/corosync-qnetd/*", _RESTART_ARBITER),
+    "arbiter_grants_deleted": Kind(ARBITER, "rm -r /run/corosync-qnetd/state", undo="systemctl stop corosync-qnetd"),
     # commands, and work that is left half done
     "leave_on_one_node": Kind(NODE, "quorate leave --two-node --force || test $? = 4", undo="quorate cancel"),
     "set_on_one_node": Kind(NODE, "quorate set algorithm lms --force || test $? = 4", undo="quorate cancel"),
@@ -219,6 +256,12 @@ KINDS = {
     "expected_votes_raised": Kind(NODE, "corosync-quorumtool -e 4", undo="corosync-quorumtool -e 3"),
     "key_set_at_run_time": Kind(NODE, "corosync-cmapctl -s totem.token u32 9000", undo=RELOAD),
     "arbiter_moved_old_one_on": Kind(NODE, _arbiter_at("10.2.0.253"), _RESTART_DEVICE, on_spare=_COPY_ARBITER),
+    "second_arbiter_listed": _edit("s/arbiter4/arbiter4,10.2.0.253/", on_spare=_COPY_ARBITER),
+    "second_arbiter_by_name": Kind(NODES, _SECOND_ADDRESS.format("10.2.0.253"), on_spare=_COPY_ARBITER),
+    "arbiter_name_with_dead_address": Kind(NODES, _SECOND_ADDRESS.format("10.2.0.245")),
+    "arbiter_on_each_node": Kind(
+        NODES, f"{_COPY_ARBITER}; {_sed('s/arbiter4/127.0.0.1/')}", RELOAD, undo="systemctl stop corosync-qnetd"
+    ),
     "arbiter_moved_to_node": Kind(
         NODES,
         f"if test $SELF = n1; then {_COPY_ARBITER}; fi; {_sed('s/arbiter4/10.2.0.1/')}",

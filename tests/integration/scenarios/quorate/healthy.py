@@ -11,6 +11,8 @@ from .. import OUR_CORE, register, scenario
 _CASES = {
     # kind: where it is made, whether it is applied, who finds what, and who must not be stopped
     "arbiter_moved_old_one_on": ("n2", True, "n1", "different_arbiters", "n1"),
+    "second_arbiter_listed": ("n1 n2", True, "n1 n2", "second_arbiter", None),
+    "second_arbiter_by_name": ("n2", False, "n2", "second_arbiter", None),
     "arbiter_moved_to_node": ("n1 n2", True, "n1 n2", "arbiter_on_node", "n1"),
     "ca_deleted": ("arbiter", False, "arbiter", "arbiter_store", None),
     "arbiter_disabled": ("arbiter", False, "arbiter", "arbiter_boot", None),
