@@ -425,6 +425,7 @@ static void on_keys(void *context, const struct keys *keys)
     struct q_failure why;
 
     device->keys_read_ms = clock_monotonic_ms();
+    device->has_reloaded = device->configured;
     ring_dir_watch(keys_text(keys, "system.state_dir"));
     limits.is_running = device->configured;
     if (device_config_parse(keys, &limits, &config, &why) != Q_OK)

@@ -69,6 +69,7 @@ struct device {
     bool hosts_arbiter;        /* the latest connection was to this very machine */
     uint32_t highest_expected; /* votes, of any member */
     uint64_t keys_read_ms;     /* at the start, or after the latest reload */
+    bool has_reloaded;
     uint64_t instance;
     enum { LOGGED_NOTHING, LOGGED_YES, LOGGED_NO, LOGGED_WHY_NOT } logged_vote; /* in the event log */
     bool stopping;

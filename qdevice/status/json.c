@@ -123,5 +123,6 @@ void status_json(const struct device *device, struct q_buf *out)
     json_object_set_new(root, "weight", q_json_weight(status.weight));
     json_object_set_new(root, "weights", weights(status.weights));
     json_object_set_new(root, "configured", wall_time(device->keys_read_ms));
+    json_object_set_new(root, "reloaded", json_boolean(device->has_reloaded));
     q_json_write(root, JSON_INDENT(2), out);
 }

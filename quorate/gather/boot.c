@@ -30,6 +30,7 @@
 #define DEVICE_PID_FILE Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid"
 #define NOTES Q_RUNDIR "/quorate"
 #define UNITS "/etc/systemd/system/"
+#define OWN_UNITS UNITS "%s.service{,.d/*.conf}"
 #define FILE_SIZE_MAX (16u << 20)
 #define WORDS_SIZE 4096
 #define KEY_SIZE_MIN 128
@@ -56,21 +57,32 @@ static char *read_file(const char *path, size_t *size)
     return bytes.failed ? NULL : (char *)bytes.data + bytes.start;
 }
 
-/* Digests of files that were found to be good, kept until the next reboot. 0: there is none. */
-static uint64_t recall(const char *note)
-{
-    const char *text = read_file(options_keep(NOTES "/%s", note), NULL);
+/* About files that were found to be good, kept until the next reboot. Zeros: there is none. */
+struct note {
+    uint64_t digest;
+    int64_t loaded; /* when their daemon had read them */
+};
 
-    return text != NULL ? strtoull(text, NULL, 16) : 0;
+static struct note recall(const char *name)
+{
+    char *text = read_file(options_keep(NOTES "/%s", name), NULL);
+    struct note note = {0};
+
+    if (text != NULL) {
+        note.digest = strtoull(text, &text, 16);
+        note.loaded = strtoll(text, NULL, 10);
+    }
+    return note;
 }
 
-static void remember(const char *note, uint64_t digest)
+static void remember(const char *name, struct note note)
 {
-    const char *text = options_keep("%llx\n", (unsigned long long)digest),
-               *path = options_keep(NOTES "/%s", note);
+    const char *text = options_keep("%llx %lld\n", (unsigned long long)note.digest, (long long)note.loaded),
+               *path = options_keep(NOTES "/%s", name);
+    struct note former = recall(name);
 
     (void)mkdir(NOTES, 0755);
-    if (recall(note) != digest)
+    if (former.digest != note.digest || former.loaded != note.loaded)
         (void)file_replace(AT_FDCWD, path, options_keep("%s.%d", path, (int)getpid()), text, strlen(text));
 }
 
@@ -98,15 +110,17 @@ static int64_t survey(const char *pattern, uint64_t *digest)
 
 /*
  * Whether files that a daemon has read at `loaded` are different now. It cannot be asked, so this goes by
- * their times. The note excuses a change that has been undone, or was only one of permissions.
+ * their times. The note excuses a change that has been undone, or was only one of permissions. It also
+ * reveals a file that has been deleted, which leaves no time behind.
  */
-static bool has_changed(const char *note, const char *pattern, int64_t loaded)
+static bool has_changed(const char *name, const char *pattern, int64_t loaded)
 {
+    struct note note = recall(name);
     uint64_t digest;
 
-    if (survey(pattern, &digest) > loaded)
-        return recall(note) != digest;
-    remember(note, digest);
+    if (survey(pattern, &digest) > loaded || note.loaded == loaded)
+        return note.digest != digest;
+    remember(name, (struct note){digest, loaded});
     return false;
 }
 
@@ -119,17 +133,20 @@ static const char *in_proc(const char *pid_file, const char *name)
     return options_keep("/proc/%d/%s", pid != NULL ? atoi(pid) : 0, name);
 }
 
-/* Appends a space and each word, without quotes, and without the options that only concern the log. */
-static void add_words(char *text, char words[WORDS_SIZE])
+/*
+ * Appends a space and each word, without quotes, and without the options that only concern the log. `harmless`
+ * has their letters, after a dash.
+ */
+static void add_words(char *text, const char *harmless, char words[WORDS_SIZE])
 {
     for (const char *word; (word = strtok_r(text, " \t\r\"'", &text)) != NULL;) {
-        if (word[0] != '-' || word[strspn(word, "-fd")] != '\0')
+        if (word[0] != '-' || word[strspn(word, harmless)] != '\0')
             words_add(words, WORDS_SIZE, " %s", word);
     }
 }
 
 /* Returns how the program was called; NULL if it does not run. */
-static const char *read_command_line(const char *pid_file, char words[WORDS_SIZE])
+static const char *read_command_line(const char *pid_file, const char *harmless, char words[WORDS_SIZE])
 {
     size_t size = 0;
     char *text = read_file(in_proc(pid_file, "cmdline"), &size);
@@ -138,7 +155,7 @@ static const char *read_command_line(const char *pid_file, char words[WORDS_SIZE
         return NULL;
     for (size_t at = strlen(text) + 1, length; at < size; at += length + 1) {
         length = strlen(text + at);
-        add_words(text + at, words);
+        add_words(text + at, harmless, words);
     }
     return options_keep("%s", text);
 }
@@ -147,12 +164,12 @@ bool gather_device_has_own_store(void)
 {
     char words[WORDS_SIZE] = "";
 
-    return read_command_line(DEVICE_PID_FILE, words) != NULL &&
+    return read_command_line(DEVICE_PID_FILE, "", words) != NULL &&
            (strstr(words, "net_nss_") != NULL || strstr(words, "net_tls_") != NULL);
 }
 
 /* As for systemd, the last assignment counts, and a backslash continues a line. */
-static void read_options(const char *path, const char *variable, char words[WORDS_SIZE])
+static void read_options(const char *path, const char *variable, const char *harmless, char words[WORDS_SIZE])
 {
     char *text = read_file(path, NULL);
 
@@ -164,22 +181,21 @@ static void read_options(const char *path, const char *variable, char words[WORD
 
         if (sscanf(line, " %63[A-Z_] =%n", name, &end) == 1 && end > 0 && strcmp(name, variable) == 0) {
             words[0] = '\0';
-            add_words(line + end, words);
+            add_words(line + end, harmless, words);
         }
     }
 }
 
-/* Whether the administrator's own unit files have a say in the command line. */
-static bool overrides_command(const char *pattern)
+bool gather_unit_overrides(const char *unit, const char *key)
 {
     glob_t found = {0};
     bool does = false;
 
-    (void)glob(pattern, GLOB_BRACE, NULL, &found);
+    (void)glob(options_keep(OWN_UNITS, unit), GLOB_BRACE, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc && !does; i++) {
         const char *text = read_file(found.gl_pathv[i], NULL);
 
-        does = text != NULL && (strstr(text, "ExecStart=") != NULL || strstr(text, "Environment") != NULL);
+        does = text != NULL && strstr(text, options_keep("\n%s", key)) != NULL;
     }
     globfree(&found);
     return does;
@@ -187,10 +203,11 @@ static bool overrides_command(const char *pattern)
 
 static void examine_daemon(struct facts *facts, const char *unit, const char *variable, const char *pid_file)
 {
-    const char *own_units = options_keep(UNITS "%s.service{,.d/*.conf}", unit);
+    const char *own_units = options_keep(OWN_UNITS, unit);
     const char *defaults = options_keep("/etc/{sysconfig,default}/%s", unit);
     char used[WORDS_SIZE] = "", written[WORDS_SIZE] = "";
-    const char *program = read_command_line(pid_file, used);
+    const char *harmless = strcmp(unit, "corosync") == 0 ? "-f" : "-fd"; /* corosync has no -d */
+    const char *program = read_command_line(pid_file, harmless, used);
     struct stat started, st;
 
     if (program == NULL || stat(pid_file, &started) != 0)
@@ -199,13 +216,13 @@ static void examine_daemon(struct facts *facts, const char *unit, const char *va
         FOUND(BOOT_PROGRAM, "%s: %s", program, strerror(errno));
     if (!facts->device_unit.known)
         return;
-    read_options(options_keep("/etc/sysconfig/%s", unit), variable, written);
-    read_options(options_keep("/etc/default/%s", unit), variable, written);
+    read_options(options_keep("/etc/sysconfig/%s", unit), variable, harmless, written);
+    read_options(options_keep("/etc/default/%s", unit), variable, harmless, written);
     if (stat(options_keep(UNITS "%s.service", unit), &st) == 0 && st.st_size == 0)
         FOUND(BOOT_MASKED, "%s.service is masked", unit);
     else if (has_changed(options_keep("%s.unit", unit), own_units, started.st_mtime))
         FOUND(BOOT_OPTIONS, "Its unit has changed; systemctl cat %s shows the files", unit);
-    else if (overrides_command(own_units)
+    else if (gather_unit_overrides(unit, "ExecStart") || gather_unit_overrides(unit, "Environment")
                  ? has_changed(options_keep("%s.options", unit), defaults, started.st_mtime)
                  : strcmp(used, written) != 0)
         FOUND(BOOT_OPTIONS, "%s does not run with the options in /etc/%s/%s", unit,
@@ -223,15 +240,17 @@ static void examine_directory(struct facts *facts, const char *path, bool is_mad
 /* Corosync logs each test as if it had exited, so files that have passed are not tested again. */
 static void test_file(struct facts *facts)
 {
+    static const char files[] = "{" CONF_FILE "," Q_CONFDIR "/uidgid.d/*,/etc/passwd,/etc/group}";
     uint64_t digest;
+    int status;
 
-    if (survey(Q_CONFDIR "/{corosync.conf,uidgid.d/*}", &digest) < facts->corosync_started ||
-        recall("corosync.tested") == digest)
+    if (survey(files, &digest) < facts->corosync_started || recall("corosync.tested").digest == digest)
         return;
-    if (programs_run((const char *[]){in_proc(CORE_PID_FILE, "exe"), "-t", NULL}, PROGRAM_SILENT) > 0)
+    status = programs_run((const char *[]){in_proc(CORE_PID_FILE, "exe"), "-t", NULL}, PROGRAM_SILENT);
+    if (status > 0)
         FOUND(BOOT_FILE_INVALID, "corosync -t fails");
-    else
-        remember("corosync.tested", digest);
+    else if (status == 0)
+        remember("corosync.tested", (struct note){.digest = digest});
 }
 
 static void examine_file(struct facts *facts)
@@ -257,31 +276,35 @@ static void examine_key(struct facts *facts)
     const char *path =
         facts->file.value[CONF_KEYFILE][0] != '\0' ? facts->file.value[CONF_KEYFILE] : Q_CONFDIR "/authkey";
     int64_t loaded = facts->corosync_started;
+    struct note note = recall("corosync.key");
     struct stat st;
 
     if (!facts_is_encrypted(&facts->file) || settings_get(&facts->file_settings, "totem.key")[0] != '\0')
         return;
-    /* A reload reads the key too. Only our device knows when the last one was. */
-    if (facts->core.has_reloaded)
-        loaded = facts->device.configured != 0 ? facts->device.configured : facts->now;
+    /* A reload reads the key too. Only our device knows when the last one was, unless it has restarted since. */
+    if (facts->core.has_reloaded && facts->device.configured == 0)
+        loaded = facts->now;
+    else if (facts->core.has_reloaded)
+        loaded =
+            !facts->device.has_reloaded && note.loaded >= loaded ? note.loaded : facts->device.configured;
     if (stat(path, &st) != 0 || st.st_size < KEY_SIZE_MIN)
         FOUND(BOOT_KEY_MISSING, "%s is missing or too short", path);
-    else if (has_changed("corosync.key", path, loaded) &&
-             (st.st_mtime > loaded || recall("corosync.key") != 0))
+    else if (has_changed("corosync.key", path, loaded) && (st.st_mtime > loaded || note.digest != 0))
         FOUND(BOOT_KEY_CHANGED, "The file is %s", path);
 }
 
-/* Upstream's corosync accepts another port in a reload, and shows it, but keeps using the old one. */
+/* Upstream's corosync accepts another port or SCTP in a reload, and shows it, but keeps its old socket. */
 static void examine_ports(struct facts *facts, const struct node_facts *own)
 {
     const struct settings_facts *file = &facts->file_settings;
 
     for (int link = 0; link < FACTS_LINKS_MAX && facts->core.has_reloaded && file->is_complete; link++) {
         int port = atoi(settings_get(file, options_keep("totem.interface.%d.mcastport", link)));
+        bool is_sctp =
+            strcmp(settings_get(file, options_keep("totem.interface.%d.knet_transport", link)), "sctp") == 0;
         bool is_open = false;
 
-        if (own->links[link].address[0] == '\0' ||
-            strcmp(settings_get(file, options_keep("totem.interface.%d.knet_transport", link)), "sctp") == 0)
+        if (own->links[link].address[0] == '\0')
             continue;
         port = port != 0 ? port : TOTEM_PORT_DEFAULT + link;
         for (int i = 0; i < 2 && !is_open; i++) {
@@ -289,8 +312,8 @@ static void examine_ports(struct facts *facts, const struct node_facts *own)
 
             is_open = sockets != NULL && strstr(sockets, options_keep(":%04X ", (unsigned)port)) != NULL;
         }
-        if (!is_open)
-            FOUND(BOOT_PORT, "Link %d should use UDP port %d", link, port);
+        if (is_open == is_sctp)
+            FOUND(BOOT_PORT, "Link %d should use %s port %d", link, is_sctp ? "SCTP" : "UDP", port);
     }
 }
 
@@ -341,6 +364,20 @@ static void examine_names(struct facts *facts)
         examine_name(facts, without_port(facts->device.arbiter), without_port(facts->device.address), false);
 }
 
+static void examine_program(struct facts *facts, const char *program)
+{
+    FILE *file = access(program, X_OK) == 0 ? fopen(program, "re") : NULL;
+    char interpreter[FACTS_TEXT_SIZE];
+
+    if (file == NULL) {
+        FOUND(BOOT_HEURISTIC, "%s: %s", program, strerror(errno));
+        return;
+    }
+    if (fscanf(file, "#! %255[^ \t\n]", interpreter) == 1 && access(interpreter, X_OK) != 0)
+        FOUND(BOOT_HEURISTIC, "The interpreter in the first line of %s: %s", program, strerror(errno));
+    fclose(file);
+}
+
 /* The device finds out only at the next run, which with "mode: sync" is the one that matters. */
 static void examine_heuristics(struct facts *facts)
 {
@@ -350,7 +387,7 @@ static void examine_heuristics(struct facts *facts)
 
     if (!facts_device_rules(facts).has_heuristics)
         return;
-    (void)read_command_line(DEVICE_PID_FILE, options);
+    (void)read_command_line(DEVICE_PID_FILE, "", options);
     for (const char *key = NULL; (key = settings_next(settings, key)) != NULL;) {
         const char *command, *program;
 
@@ -361,8 +398,8 @@ static void examine_heuristics(struct facts *facts)
                                     : options_keep("%.*s", (int)strcspn(command, " \t"), command);
         if (program[0] != '/' && strstr(options, "heuristics_use_execvp") == NULL)
             FOUND(BOOT_HEURISTIC, "%s needs a full path", key);
-        else if (program[0] == '/' && strpbrk(program, "\\\"") == NULL && access(program, X_OK) != 0)
-            FOUND(BOOT_HEURISTIC, "%s: %s", program, strerror(errno));
+        else if (program[0] == '/' && strpbrk(program, "\\\"") == NULL)
+            examine_program(facts, program);
     }
 }
 

@@ -62,6 +62,9 @@ void gather_keep_recording(uint64_t timeout_ms);
 /* Whether the running device's options name certificates other than the usual ones. */
 bool gather_device_has_own_store(void);
 
+/* Whether the administrator's own files for the unit have a line that begins with `key`. */
+bool gather_unit_overrides(const char *unit, const char *key);
+
 /* Adds the member "conditions" of a daemon's status. */
 void gather_conditions(const json_t *status, struct conditions_facts *conditions);
 

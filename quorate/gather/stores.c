@@ -142,13 +142,13 @@ static void examine(const struct question *question, struct store_facts *store)
     read_contents(question, &store->contents);
 }
 
-/* A running arbiter owns its socket. A stopped one will be started by its unit. */
+/* A running arbiter owns its socket. Its unit starts a stopped one, and at boot also one that root runs by hand. */
 static bool needs_unit_user(const struct arbiter_facts *arbiter, const struct passwd *user)
 {
     struct stat st;
 
-    if (arbiter->state == SOURCE_ABSENT)
-        return arbiter->unit.known;
+    if (arbiter->unit.known && (arbiter->state == SOURCE_ABSENT || arbiter->unit.starts_at_boot))
+        return !gather_unit_overrides("corosync-qnetd", "User=");
     if (stat(arbiter_path(ARBITER_PATH_SOCKET), &st) != 0)
         return false;
     return user != NULL ? st.st_uid == user->pw_uid : arbiter->unit.known && getpwuid(st.st_uid) == NULL;
