@@ -238,6 +238,12 @@ struct cluster {
         uint64_t seen_ms;
         char host[64];
     } duplicate;
+    /* The same for a node whose algorithm or tie-breaker differs from the members'. */
+    struct {
+        uint32_t node_id; /* 0: none */
+        uint64_t seen_ms;
+        enum wire_error error;
+    } dissenter;
     uint64_t namesake_ms; /* when another cluster of this name was last refused; 0: never */
 
     bool warned_odd;         /* said once: an odd number of nodes under ffsplit */

@@ -319,6 +319,11 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
     error = cluster != NULL ? check_cluster(cluster, init) : WIRE_ERROR_NONE;
     if (error == WIRE_ERROR_DUPLICATE_NODE_ID)
         presence_on_duplicate(a, cluster, init->node_id, session->peer);
+    if (error == WIRE_ERROR_TIE_BREAKER_DIFFERS || error == WIRE_ERROR_ALGORITHM_DIFFERS) {
+        cluster->dissenter.node_id = init->node_id;
+        cluster->dissenter.seen_ms = a->now_ms;
+        cluster->dissenter.error = error;
+    }
     if (error != WIRE_ERROR_NONE)
         return error;
     if (cluster == NULL && a->settings.shared)
@@ -341,6 +346,8 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
         cluster->algorithm = (enum wire_algorithm)init->algorithm;
         cluster->tie_breaker = init->tie_breaker;
     }
+    if (cluster->dissenter.node_id == init->node_id)
+        cluster->dissenter.node_id = 0;
     cluster->connected_count++;
     agreement_interrupt(cluster);
     if (!cluster_identity_is_set(&cluster->identity))

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/hash.h"
 #include "common/base/printable.h"
 #include "common/log/log.h"
 #include "qnetd/logic/cluster.h"
@@ -29,17 +30,37 @@ static bool unauthenticated_may(struct note_log *log, uint64_t now_ms)
 
 static bool cluster_may(struct note_log *log, uint64_t name_hash, const char *prefix, uint64_t now_ms)
 {
-    struct note_log_cluster *place = &log->clusters[name_hash % NOTE_LOG_CLUSTERS];
+    struct note_log_source *place = &log->clusters[name_hash % NOTE_LOG_CLUSTERS];
     uint64_t left_out = 0;
     bool may;
 
-    if (place->name_hash != name_hash)
-        *place = (struct note_log_cluster){.name_hash = name_hash};
+    if (place->hash != name_hash)
+        *place = (struct note_log_source){.hash = name_hash};
     may = log_budget_take(&place->budget, NOTE_LOG_CLUSTER_BURST, NOTE_LOG_CLUSTER_REFILL_MS, now_ms,
                           &left_out);
     if (left_out > 0)
         log_line(LOG_WARNING, "%s%" PRIu64 " lines were suppressed by the rate limit", prefix, left_out);
     return may;
+}
+
+/* Each attempt comes from another port, which may be in the text too. */
+static int demote_repeat(struct note_log *log, int priority, const char *peer, const char *text,
+                         uint64_t now_ms)
+{
+    const char *port = strrchr(peer, ':'), *quoted = strstr(text, peer);
+    const char *rest = quoted != NULL ? quoted + strlen(peer) : text;
+    uint64_t hash = hash_bytes(HASH_START, peer, port != NULL ? (size_t)(port - peer) : 0), left_out;
+    struct note_log_source *place;
+
+    hash = hash_bytes(hash, text, quoted != NULL ? (size_t)(quoted - text) : 0);
+    hash = hash_bytes(hash, rest, strlen(rest));
+    place = &log->repeats[hash % NOTE_LOG_REPEATS];
+    if (place->hash != hash)
+        *place = (struct note_log_source){.hash = hash};
+    return log_budget_take(&place->budget, NOTE_LOG_REPEAT_BURST, NOTE_LOG_REPEAT_REFILL_MS, now_ms,
+                           &left_out)
+               ? priority
+               : LOG_DEBUG;
 }
 
 static void write_prefix(const struct arbiter *arbiter, const struct actions *actions,
@@ -75,7 +96,9 @@ bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const s
                     const struct arbiter_action *action, const char *peer, uint64_t now_ms)
 {
     struct wire_bytes name = {actions_bytes(actions, action->name), action->name.size};
-    bool shown = log_enabled(action->priority);
+    const char *text = actions_text(actions, action->data);
+    int priority = action->priority;
+    bool shown = log_enabled(priority);
     char prefix[PREFIX_SIZE];
 
     if (!shown && action->kind != ARBITER_NOTE_DECISION)
@@ -85,15 +108,17 @@ bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const s
         return false;
     if (action->cluster_id == 0 && action->conn != 0 && !unauthenticated_may(log, now_ms))
         return false;
+    if (action->cluster_id == 0 && peer != NULL && priority < LOG_DEBUG)
+        priority = demote_repeat(log, priority, peer, text, now_ms);
     if (shown)
-        log_line(action->priority, "%s%s%s", prefix,
-                 action->type == ARBITER_ACT_CLOSE ? "connection closed: " : "",
-                 actions_text(actions, action->data));
+        log_line(priority, "%s%s%s", prefix, action->type == ARBITER_ACT_CLOSE ? "connection closed: " : "",
+                 text);
     return true;
 }
 
 void note_log_closed(struct note_log *log, const char *peer, const char *why, uint64_t now_ms)
 {
     if (unauthenticated_may(log, now_ms))
-        log_line(LOG_WARNING, "client %s: connection closed: %s", peer, why);
+        log_line(demote_repeat(log, LOG_WARNING, peer, why, now_ms), "client %s: connection closed: %s", peer,
+                 why);
 }

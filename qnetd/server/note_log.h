@@ -2,7 +2,8 @@
 /*
  * Writes the logic's notes to the log, each prefixed with its cluster, node and ring, or with the peer's
  * address. Each cluster has its own rate limit, and all unauthenticated clients share one, so that nobody can
- * flood the log or hide the lines of others.
+ * flood the log or hide the lines of others. A device that is refused retries for ever, so a line that repeats
+ * for one address soon goes to the debug log only.
  */
 #ifndef QUORATE_QNETD_SERVER_NOTE_LOG_H
 #define QUORATE_QNETD_SERVER_NOTE_LOG_H
@@ -22,14 +23,20 @@
 #define NOTE_LOG_CLUSTER_REFILL_MS 500
 #define NOTE_LOG_CLUSTERS 1024
 
-struct note_log_cluster {
-    uint64_t name_hash;
+/* The same line about the same address. */
+#define NOTE_LOG_REPEAT_BURST 2
+#define NOTE_LOG_REPEAT_REFILL_MS 600000
+#define NOTE_LOG_REPEATS 256
+
+struct note_log_source {
+    uint64_t hash;
     struct log_budget budget;
 };
 
 struct note_log {
     struct log_budget unauthenticated;
-    struct note_log_cluster clusters[NOTE_LOG_CLUSTERS]; /* by hash, modulo; the most recent one */
+    struct note_log_source clusters[NOTE_LOG_CLUSTERS]; /* by hash, modulo; the most recent one */
+    struct note_log_source repeats[NOTE_LOG_REPEATS];   /* likewise */
 };
 
 void note_log_init(struct note_log *log);

@@ -95,7 +95,7 @@ static const struct member *find_removed(const struct cluster *cluster)
 /* If several clusters have the same problem, the condition names one at a time. */
 void status_review_clusters(const struct status_source *source)
 {
-    const struct cluster *copied = NULL, *namesake = NULL, *shrunk = NULL, *late = NULL;
+    const struct cluster *copied = NULL, *namesake = NULL, *shrunk = NULL, *late = NULL, *divided = NULL;
     const struct member *removed = NULL;
     const struct cluster *forgotten = NULL;
 
@@ -105,6 +105,8 @@ void status_review_clusters(const struct status_source *source)
             copied = c;
         if (c->namesake_ms != 0 && source->now_ms < c->namesake_ms + RETRY_MS)
             namesake = c;
+        if (c->dissenter.node_id != 0 && source->now_ms < c->dissenter.seen_ms + RETRY_MS)
+            divided = c;
         if (removed == NULL && (removed = find_removed(c)) != NULL)
             shrunk = c;
         if (c->warning[0] != '\0')
@@ -120,6 +122,10 @@ void status_review_clusters(const struct status_source *source)
         namesake != NULL, "name_taken", LOG_WARNING,
         "A second cluster named %s is being refused. Rename one of them, and enrol its nodes again",
         namesake->label);
+    condition_update(divided != NULL, "settings_differ", LOG_WARNING,
+                     "Node %u of cluster %s is being refused: its %s. Give all nodes the same corosync.conf, "
+                     "and run corosync-cfgtool -R",
+                     divided->dissenter.node_id, divided->label, wire_error_text(divided->dissenter.error));
     condition_update(shrunk != NULL, "removed_node", LOG_WARNING,
                      "Node %u of cluster %s is connected from %s, but is not in the others' node list. If it "
                      "was removed, disable corosync and corosync-qdevice there",

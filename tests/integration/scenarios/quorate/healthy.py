@@ -77,6 +77,28 @@ def condition_of_a_silent_arbiter(lab):
     wait_for("the end in the log", lambda: "Resolved after" in node.device.text()[before:], 30)
 
 
+@scenario()
+def condition_of_a_refusing_arbiter(lab):
+    """The arbiter shows why it refuses a node, and neither side logs each attempt."""
+    copy_programs(lab.scratch / "programs")
+    site = Site(lab, lab.scratch / "programs")
+    logs = ((site.arbiter, "qnetd"), (site.nodes[1], "qdevice"))
+    for kind, where, finding in (
+        ("tie_breaker_changed", "n2", "qnetd.settings_differ"),
+        ("node_revoked", "arbiter", "qnetd.clients_refused"),
+    ):
+        for machine, daemon in logs:
+            machine.run(f": >/var/log/units/corosync-{daemon}.log", ok=True)
+        change = rounds.Change(kind, (where,), where == "n2")
+        rounds.make(site, change)
+        pause_ms(20000)
+        for machine, daemon in logs:
+            lines = machine.run(f"grep -E 'refus|revoked' /var/log/units/corosync-{daemon}.log").out.splitlines()
+            check(1 <= len(lines) <= 6, f"a quiet log: {lines}")
+        site.wait_finding(site.arbiter, finding)
+        rounds.undo(site, [change])
+
+
 @scenario(OUR_CORE)
 def condition_of_the_core(lab):
     """A condition of our core reaches the doctor, and ends."""
