@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "core/transport/ip_address.h"
 
@@ -112,6 +113,7 @@ static void remove_link(struct round *round, struct knet_host *host, size_t link
     knet_handle_t handle = round->links->handle;
     knet_node_id_t id = (knet_node_id_t)host->node_id;
 
+    host->links[link].is_left_out = false;
     if (!host->links[link].exists)
         return;
     if (succeeds(round, knet_link_set_enable(handle, id, (uint8_t)link, 0), "disable", id, link) &&
@@ -219,11 +221,11 @@ static void add_link(struct round *round, struct knet_host *host, size_t link,
     result = knet_link_set_config(handle, id, (uint8_t)link, kind, &source, &destination,
                                   KNET_LINK_FLAG_TRAFFICHIPRIO);
     if (result != 0 && may_leave_out(round, host, link, wanted_host, errno)) {
-        log_line_for(LOGGING_TOTEM, LOG_ERR,
-                     "Link %zu to node %u is not used, because this host cannot open %s port %u on %s: %s. "
-                     "Fix that or remove the link, then run corosync-cfgtool -R",
-                     link, id, wanted->is_sctp ? "SCTP" : "UDP", wanted->port, wanted->source.text,
-                     strerror(errno));
+        condition_set("link_left_out", LOG_ERR,
+                      "Link %zu to node %u is not used, because this host cannot open %s port %u on %s: %s. "
+                      "Fix that or remove the link, then run corosync-cfgtool -R",
+                      link, id, wanted->is_sctp ? "SCTP" : "UDP", wanted->port, wanted->source.text,
+                      strerror(errno));
         host->links[link].is_left_out = true;
     } else if (succeeds(round, result, wanted->is_sctp ? "set up, over SCTP," : "set up", id, link) &&
                tune_link(round, id, link, &untuned, wanted) &&
@@ -342,6 +344,14 @@ enum q_err knet_links_extend(struct knet_links *links, const struct core_config 
     return Q_ERR_IO;
 }
 
+static bool has_left_out(const struct knet_links *links)
+{
+    for (size_t i = 0; i < links->host_count * CORE_LINKS_MAX; i++)
+        if (links->hosts[i / CORE_LINKS_MAX].links[i % CORE_LINKS_MAX].is_left_out)
+            return true;
+    return false;
+}
+
 void knet_links_settle(struct knet_links *links, bool accepted)
 {
     struct q_failure why;
@@ -355,6 +365,8 @@ void knet_links_settle(struct knet_links *links, bool accepted)
     }
     if (round.has_failed)
         log_line_for(LOGGING_TOTEM, LOG_ERR, "knet: %s", why.text);
+    if (!has_left_out(links))
+        condition_clear("link_left_out");
     free(links->former);
     free(links->wanted);
     links->former = links->wanted = NULL;

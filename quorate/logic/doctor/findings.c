@@ -276,6 +276,7 @@ static const struct {
     {"qnetd.etcd", "arbiter_etcd"},
     {"qnetd.group", "arbiter_etcd"},
     {"qnetd.group", "arbiter_group"},
+    {"corosync.link_left_out", "link_down"},
     {"corosync.config_rejected", "file_not_read"},
 };
 
