@@ -275,6 +275,9 @@ static void on_failure(struct heuristics *h, int priority, const char *text)
     size_t length = strcspn(text, "\n");
     uint64_t failure = hash_bytes(HASH_START, text, length);
 
+    /* A reload has turned heuristics off during the run, so no later pass would end the condition. */
+    if (h->mode == HEURISTICS_OFF || h->commands.size == 0)
+        return;
     if (text[length] != '\0')
         log_line(failure != h->logged_failure ? priority : LOG_DEBUG, "%.*s: %s", (int)length, text,
                  text + length + 1);
