@@ -11,6 +11,7 @@
  *   long_token  their token timeout is longer than that of another node
  *   connected
  *
+ * "node_lists=differ" says that the nodes disagree about who belongs to the cluster.
  * "duplicate" and "from" are sent once for each refused connection of a node's copy.
  */
 #include <string.h>
@@ -50,6 +51,8 @@ static void describe(const struct cluster *cluster, char line[FIELDS_SIZE])
 {
     const struct member *m;
 
+    if (cluster->config_disputed)
+        fields_add(line, "node_lists=differ");
     for (m = cluster->members; m != NULL; m = m->next)
         if (m->reported.hosts_arbiter)
             fields_add_id(line, "local", m->node_id);

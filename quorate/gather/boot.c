@@ -293,18 +293,17 @@ static void examine_key(struct facts *facts)
         FOUND(BOOT_KEY_CHANGED, "The file is %s", path);
 }
 
-/* Upstream's corosync accepts another port or SCTP in a reload, and shows it, but keeps its old socket. */
+/* Upstream's corosync accepts another port in a reload, and shows it, but keeps using the old one. */
 static void examine_ports(struct facts *facts, const struct node_facts *own)
 {
     const struct settings_facts *file = &facts->file_settings;
 
     for (int link = 0; link < FACTS_LINKS_MAX && facts->core.has_reloaded && file->is_complete; link++) {
         int port = atoi(settings_get(file, options_keep("totem.interface.%d.mcastport", link)));
-        bool is_sctp =
-            strcmp(settings_get(file, options_keep("totem.interface.%d.knet_transport", link)), "sctp") == 0;
         bool is_open = false;
 
-        if (own->links[link].address[0] == '\0')
+        if (own->links[link].address[0] == '\0' ||
+            strcmp(settings_get(file, options_keep("totem.interface.%d.knet_transport", link)), "sctp") == 0)
             continue;
         port = port != 0 ? port : TOTEM_PORT_DEFAULT + link;
         for (int i = 0; i < 2 && !is_open; i++) {
@@ -312,8 +311,8 @@ static void examine_ports(struct facts *facts, const struct node_facts *own)
 
             is_open = sockets != NULL && strstr(sockets, options_keep(":%04X ", (unsigned)port)) != NULL;
         }
-        if (is_open == is_sctp)
-            FOUND(BOOT_PORT, "Link %d should use %s port %d", link, is_sctp ? "SCTP" : "UDP", port);
+        if (!is_open)
+            FOUND(BOOT_PORT, "Link %d should use UDP port %d", link, port);
     }
 }
 

@@ -87,6 +87,10 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
         if (strcmp(facts->device.conditions.list[i].code, "duplicate_node") == 0)
             return "A copy of a node is running, and may take its place at the arbiter.";
     }
+    if (check_node_lists(facts, &(struct finding){0}))
+        return "The nodes have different node lists, so the others may need more votes than this one.";
+    if (node->id == facts->core.own_id && check_unequal_votes(facts, &(struct finding){0}))
+        return "The nodes have unequal votes, so this node would come back without its device.";
     if (settings_find_hasty(facts) != NULL)
         return "A timeout of the device is too short for its vote to count reliably.";
     if (node->id == facts->core.own_id && settings_differ(facts, &difference))

@@ -33,10 +33,10 @@ typedef bool check_function(const struct facts *facts, struct finding *f);
 bool check_condition(const struct facts *facts, const char *daemon, const struct condition_facts *condition,
                      struct finding *f);
 check_function check_arbiter_on_node, check_other_arbiter, check_second_arbiter, check_neighbour_absent,
-    check_neighbour_disk, check_unequal_tokens, check_short_timeout, check_unproven, check_core_boot,
-    check_host_name, check_examination, check_file_invalid, check_key_missing, check_key_changed,
-    check_name_changed, check_port_changed, check_disk, check_heuristic_missing, check_program_missing,
-    check_unit_masked, check_options_changed;
+    check_neighbour_disk, check_unequal_tokens, check_node_lists, check_short_timeout, check_unproven,
+    check_core_boot, check_host_name, check_examination, check_file_invalid, check_key_missing,
+    check_key_changed, check_name_changed, check_port_changed, check_disk, check_heuristic_missing,
+    check_program_missing, check_unit_masked, check_options_changed;
 /* checks_quorum.c */
 check_function check_two_node_with_device, check_core, check_quorum, check_missing, check_removed, check_even,
     check_odd, check_unequal_votes;

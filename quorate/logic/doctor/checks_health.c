@@ -7,6 +7,7 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/facts/settings.h"
+#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
 
 bool check_condition(const struct facts *facts, const char *daemon, const struct condition_facts *condition,
@@ -146,6 +147,17 @@ bool check_unequal_tokens(const struct facts *facts, struct finding *f)
     if (find_members(facts, has_long_token, names))
         SAY(f->evidence, "It is longer on %s.", names);
     SAY(f->remedy, "Give totem.token the same value on all nodes, and run corosync-cfgtool -R.");
+    return true;
+}
+
+bool check_node_lists(const struct facts *facts, struct finding *f)
+{
+    /* A removed node that still runs has its old list, but that does not change how the members count. */
+    if (!fields_is(facts->device.sees, "node_lists", "differ") ||
+        vote_unlisted(&facts->core, facts->device.cause).count > 0)
+        return false;
+    SAY(f->what, "The nodes have different node lists, so one failure can cost all of them quorum.");
+    SAY(f->remedy, "Give all nodes the same corosync.conf, and run corosync-cfgtool -R.");
     return true;
 }
 

@@ -54,6 +54,7 @@ static const struct check {
     {"stale_node", check_stale, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"node_missing", check_missing, {"loopback_address"}, SEVERITY_WARNING, .costs_vote = true},
     {"removed_node", check_removed, .severity = SEVERITY_WARNING, .costs_vote = true},
+    {"node_lists_differ", check_node_lists, {"no_quorum"}, .severity = SEVERITY_WARNING},
     {"neighbour_device", check_neighbours, {"device", "arbiter"}, .severity = SEVERITY_WARNING},
     {"neighbour_absent",
      check_neighbour_absent,

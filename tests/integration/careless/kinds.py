@@ -120,6 +120,7 @@ KINDS = {
     "node_id": _edit("s/nodeid: 2/nodeid: 5/", sticks=True),
     "node_added": _edit(_THIRD_NODE, sticks=True),
     "node_votes": _edit("/name: $SELF/a quorum_votes: 2", sticks=True),
+    "node_votes_with_lms": _edit(r"s/ffsplit/lms/; /^\s*votes:/d; /name: n1/a quorum_votes: 2", sticks=True),
     "log_file_elsewhere": _edit("s|/var/log/corosync/|/var/log/cluster/|"),
     "log_priority_misspelt": _add("logging", "syslog_priority: warn"),
     "state_dir_elsewhere": Kind(NODE, r"printf 'system {\nstate_dir: /var/lib/x/y\n}\n' >>corosync.conf", RELOAD),

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/log/condition.h"
 #include "common/os/clock.h"
 #include "qdevice/heuristics/heuristics.h"
 #include "tests/unit/support/unit.h"
@@ -391,6 +392,20 @@ static void newer_run_voids_the_former(void **state)
     assert_int_equal(f->results, 1);
 }
 
+static void turning_off_during_a_run_leaves_no_condition(void **state)
+{
+    struct fixture *f = *state;
+
+    command(f, "/bin/sleep " MARK);
+    assert_int_equal(heuristics_configure(f->heuristics, &f->config), Q_OK);
+    heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 1, 0);
+    f->config.mode = HEURISTICS_OFF;
+    f->config.exec_count = 0;
+    assert_int_equal(heuristics_configure(f->heuristics, &f->config), Q_OK);
+    assert_true(wait_for(f, one_result, DEADLINE_MS));
+    assert_null(condition_at(0));
+}
+
 static void regular_runs_come_by_themselves(void **state)
 {
     struct fixture *f = *state;
@@ -484,6 +499,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(endless_output_is_no_excuse, setup, teardown),
         cmocka_unit_test_setup_teardown(last_words_are_logged, setup, teardown),
         cmocka_unit_test_setup_teardown(newer_run_voids_the_former, setup, teardown),
+        cmocka_unit_test_setup_teardown(turning_off_during_a_run_leaves_no_condition, setup, teardown),
         cmocka_unit_test_setup_teardown(regular_runs_come_by_themselves, setup, teardown),
         cmocka_unit_test_setup_teardown(killed_worker_is_replaced, setup, teardown),
         cmocka_unit_test_setup_teardown(stopped_worker_is_replaced, setup, teardown),

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/facts/settings.h"
 #include "tests/unit/support/unit.h"
@@ -228,6 +229,7 @@ static void what_the_arbiter_sees_counts(void **state)
         {"local=1", 0, 1, "arbiter_on_node"},
         {"local=1,2", 0, 0, NULL},
         {"long_token=2", 0, 1, "unequal_tokens"},
+        {"node_lists=differ connected=1,2", 0, 1, "node_lists_differ"},
         {"read_only=2", 0, 1, "neighbour_disk"},
     };
 
@@ -241,6 +243,38 @@ static void what_the_arbiter_sees_counts(void **state)
         if (rows[i].finding != NULL)
             assert_string_equal(findings.list[0].name, rows[i].finding);
     }
+}
+
+static enum can_stop can_stop_here(void)
+{
+    struct stop_advice advice;
+
+    can_stop_node(&facts, &facts.core.nodes[0], &advice);
+    return advice.answer;
+}
+
+static void no_yes_if_the_nodes_count_differently(void **state)
+{
+    (void)state;
+    cluster(2, 2, VOTES);
+    assert_int_equal(can_stop_here(), CAN_STOP_YES);
+    strcpy(facts.device.sees, "node_lists=differ");
+    assert_int_equal(can_stop_here(), CAN_STOP_UNKNOWN);
+    cluster(2, 2, VOTES);
+    facts.core.nodes[0].votes = facts.core.nodes[1].votes = 2;
+    assert_int_equal(can_stop_here(), CAN_STOP_UNKNOWN);
+}
+
+static void a_second_arbiter_is_found(void **state)
+{
+    (void)state;
+    cluster(2, 2, VOTES);
+    facts.probed.candidates[0] = (struct candidate_facts){"10.0.0.7", false, ""};
+    facts.probed.candidates[1] = (struct candidate_facts){"10.0.0.8", true, "arbiter=1"};
+    facts.probed.candidates[2] = (struct candidate_facts){"fd00::8", true, "arbiter=1"};
+    assert_int_equal(exit_status(), 0);
+    facts.probed.candidates[3] = (struct candidate_facts){"10.0.0.9", true, ""};
+    assert_says(found("second_arbiter")->evidence, "one at 10.0.0.8, and to another at 10.0.0.9", true);
 }
 
 static void two_node_needs_fencing(void **state)
@@ -314,6 +348,8 @@ int main(void)
         cmocka_unit_test(no_vote_is_promised),
         cmocka_unit_test(an_unknown_condition_is_shown),
         cmocka_unit_test(what_the_arbiter_sees_counts),
+        cmocka_unit_test(no_yes_if_the_nodes_count_differently),
+        cmocka_unit_test(a_second_arbiter_is_found),
         cmocka_unit_test(two_node_needs_fencing),
         cmocka_unit_test(every_key_is_compared),
         cmocka_unit_test(no_count_is_zero),

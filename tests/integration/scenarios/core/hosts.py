@@ -136,8 +136,8 @@ def core_unusable_link(lab):
     cluster.wait_all(15)
     ours.reload("ours")
     check(
-        "link_down" in [finding["name"] for finding in findings(ours)],
-        "quorate doctor misses the link that is left out",
+        any(one["name"] == "link_down" and "cannot open UDP port" in one["evidence"] for one in findings(ours)),
+        "quorate doctor misses the link that is left out, or its cause",
     )
     _stop(cluster)
 
