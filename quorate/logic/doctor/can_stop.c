@@ -102,6 +102,27 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
     return NULL;
 }
 
+/*
+ * An arbiter that is new, or has lost its records, assumes that a node which it has not seen holds an extended
+ * lease. Once that node stops, a remaining half waits for minutes. Only a connected device is told of this.
+ */
+static bool may_be_awaited(const struct facts *facts, const struct node_facts *node)
+{
+    const struct device_facts *device = &facts->device;
+    bool is_upstream = device->state == SOURCE_ANSWERS && device->why[0] == '\0';
+    uint32_t others = 0, voters = 0;
+
+    if (node == NULL || node->id != facts->core.own_id || !facts_device_is_configured(facts) ||
+        device->connected || device->promised || is_upstream)
+        return false;
+    for (const struct node_facts *one = facts->core.nodes; one < facts->core.nodes + facts->core.node_count;
+         one++) {
+        others += one != node && one->is_member;
+        voters += one != node && one->has_device_vote;
+    }
+    return voters > 0 && 2 * others <= facts_count_configured(&facts->core);
+}
+
 void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice)
 {
     const char *risk = node != NULL ? find_risk(facts, node) : NULL;
@@ -110,6 +131,12 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
     if (risk != NULL && advice->answer == CAN_STOP_YES) {
         *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate doctor"};
         SAY(advice->text, "Unknown. %s Run quorate doctor.", risk);
+    } else if (advice->answer == CAN_STOP_YES && may_be_awaited(facts, node)) {
+        *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate can-stop"};
+        SAY(advice->text,
+            "Unknown. This node is not connected to the arbiter, which may make the others wait for it. To "
+            "find out, run quorate can-stop %s on another node.",
+            node->name);
     }
     if (node != NULL && node->is_member)
         consider_services(facts, node, advice);

@@ -265,6 +265,17 @@ static void no_yes_if_the_nodes_count_differently(void **state)
     assert_int_equal(can_stop_here(), CAN_STOP_UNKNOWN);
 }
 
+static void no_yes_from_a_node_that_the_arbiter_may_wait_for(void **state)
+{
+    (void)state;
+    cluster(2, 2, GONE);
+    strcpy(facts.device.why, "No");
+    facts.core.nodes[1].has_device_vote = true;
+    assert_int_equal(can_stop_here(), CAN_STOP_UNKNOWN);
+    facts.device.why[0] = '\0'; /* upstream's device has no extended leases */
+    assert_int_equal(can_stop_here(), CAN_STOP_YES);
+}
+
 static void a_second_arbiter_is_found(void **state)
 {
     (void)state;
@@ -349,6 +360,7 @@ int main(void)
         cmocka_unit_test(an_unknown_condition_is_shown),
         cmocka_unit_test(what_the_arbiter_sees_counts),
         cmocka_unit_test(no_yes_if_the_nodes_count_differently),
+        cmocka_unit_test(no_yes_from_a_node_that_the_arbiter_may_wait_for),
         cmocka_unit_test(a_second_arbiter_is_found),
         cmocka_unit_test(two_node_needs_fencing),
         cmocka_unit_test(every_key_is_compared),

@@ -203,9 +203,9 @@ ROWS = (
     Row("heuristics_against_tie_breaker", (_UP, _UP, _OURS), _heuristics(2), unknown=("*: cut n2",)),
     Row("2nodelms_upstream", _ALL_UP, {"algorithm": "2nodelms"}, unknown=("*: crash n1", "n1: stop n1", "n2: * n2")),
     # Degraded.
-    Row("one_without_vote", _ALL_OURS, {}, _without_arbiter(2), voters=(1,)),
+    Row("one_without_vote", _ALL_OURS, {}, _without_arbiter(2), voters=(1,), unknown=("n2: stop n2",)),
     Row("favourite_without_vote", (_UP, _UP, _OURS), {}, _without_arbiter(1), voters=(2,)),
-    Row("device_killed", (_UP, _OURS, _OURS), {}, _device_killed, voters=(1,)),
+    Row("device_killed", (_UP, _OURS, _OURS), {}, _device_killed, voters=(1,), unknown=("n2: stop n2",)),
     Row("arbiter_gone", (_OURS, _UP, _OURS), {}, _without_arbiter(1, 2), voters=()),
     Row("lms_one_without_vote", _ALL_OURS, {"nodes": 3, "algorithm": "lms"}, _without_arbiter(3), voters=(1, 2)),
     Row(
