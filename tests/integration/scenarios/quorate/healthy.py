@@ -61,6 +61,26 @@ for _kind, _row in _CASES.items():
 
 
 @scenario()
+def healthy_with_variations(lab):
+    """One arbiter at two addresses, options with quotes and comments, a drop-in and a new user are all healthy."""
+    copy_programs(lab.scratch / "programs")
+    site = Site(lab, lab.scratch / "programs")
+    site.arbiter.run(
+        r"""ip addr add 10.2.0.252/24 dev arb; cd /etc/systemd/system; mkdir corosync-qnetd.service.d
+        printf '[Service]\nRestartSec=2\n' >corosync-qnetd.service.d/restart.conf
+        printf '# Options\nCOROSYNC_QNETD_OPTIONS="-p 5403 -4"\n' >/etc/default/corosync-qnetd
+        sleep 1; systemctl restart corosync-qnetd""",
+        ok=True,
+    )
+    for machine in site.nodes:
+        machine.run("printf '10.2.0.252 arbiter4\\n10.2.0.245 arbiter4\\n' >>/etc/hosts", ok=True)
+        machine.run(
+            "sed '$a app:x:4711:4711::/:' /etc/passwd >/run/passwd; mount --bind /run/passwd /etc/passwd", ok=True
+        )
+    site.wait_healthy("with these variations")
+
+
+@scenario()
 def condition_of_a_silent_arbiter(lab):
     """The device logs the beginning and the end, not each attempt. The doctor quotes it."""
     lab.arbiter()
