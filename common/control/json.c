@@ -168,7 +168,7 @@ json_t *q_json_lease(uint32_t seconds)
     return seconds == WIRE_FOREVER_S ? json_string("always") : json_integer(seconds);
 }
 
-int64_t q_json_read_time_s(const json_t *object, const char *key)
+int64_t q_json_read_time_ms(const json_t *object, const char *key)
 {
     struct tm time = {0};
     const char *rest = strptime(q_json_string(object, key), "%Y-%m-%dT%H:%M:%S", &time);
@@ -177,7 +177,12 @@ int64_t q_json_read_time_s(const json_t *object, const char *key)
     if (rest == NULL || strptime(rest + strspn(rest, ".0123456789"), "%z", &time) == NULL)
         return 0;
     offset_s = time.tm_gmtoff; /* which timegm() ignores, and clears */
-    return timegm(&time) - offset_s;
+    return (timegm(&time) - offset_s) * 1000 + (rest[0] == '.' ? atoi(rest + 1) : 0);
+}
+
+int64_t q_json_read_time_s(const json_t *object, const char *key)
+{
+    return q_json_read_time_ms(object, key) / 1000;
 }
 
 json_t *q_json_conditions(void)

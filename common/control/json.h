@@ -40,6 +40,7 @@ bool q_json_print(json_t *json, size_t flags); /* to stdout, flushed */
 
 /* The time that q_json_time() has written, in seconds since 1970; 0 if there is no such member. */
 int64_t q_json_read_time_s(const json_t *object, const char *key);
+int64_t q_json_read_time_ms(const json_t *object, const char *key);
 
 /* The conditions of this process (common/log/condition.h), as an array. */
 json_t *q_json_conditions(void);

@@ -60,7 +60,7 @@ static char *read_file(const char *path, size_t *size)
 /* About files that were found to be good, kept until the next reboot. Zeros: there is none. */
 struct note {
     uint64_t digest;
-    int64_t loaded; /* when their daemon had read them */
+    int64_t loaded_ms; /* when their daemon had read them */
 };
 
 static struct note recall(const char *name)
@@ -70,20 +70,27 @@ static struct note recall(const char *name)
 
     if (text != NULL) {
         note.digest = strtoull(text, &text, 16);
-        note.loaded = strtoll(text, NULL, 10);
+        note.loaded_ms = strtoll(text, NULL, 10);
     }
     return note;
 }
 
 static void remember(const char *name, struct note note)
 {
-    const char *text = options_keep("%llx %lld\n", (unsigned long long)note.digest, (long long)note.loaded),
+    const char *text =
+                   options_keep("%llx %lld\n", (unsigned long long)note.digest, (long long)note.loaded_ms),
                *path = options_keep(NOTES "/%s", name);
     struct note former = recall(name);
 
     (void)mkdir(NOTES, 0755);
-    if (former.digest != note.digest || former.loaded != note.loaded)
+    if (former.digest != note.digest || former.loaded_ms != note.loaded_ms)
         (void)file_replace(AT_FDCWD, path, options_keep("%s.%d", path, (int)getpid()), text, strlen(text));
+}
+
+/* Seconds would not do: a script restarts a daemon and changes its files within one. */
+static int64_t in_ms(struct timespec time)
+{
+    return (int64_t)time.tv_sec * 1000 + time.tv_nsec / 1000000;
 }
 
 /* Of the files that match: when the latest was changed, or 0 if there is none, and a digest of all. */
@@ -102,25 +109,25 @@ static int64_t survey(const char *pattern, uint64_t *digest)
         if (text == NULL || stat(found.gl_pathv[i], &st) != 0)
             continue;
         *digest = hash_bytes(*digest, text, size);
-        changed = MAX(changed, st.st_ctime);
+        changed = MAX(changed, in_ms(st.st_ctim));
     }
     globfree(&found);
     return changed;
 }
 
 /*
- * Whether files that a daemon has read at `loaded` are different now. It cannot be asked, so this goes by
+ * Whether files that a daemon has read at `loaded_ms` are different now. It cannot be asked, so this goes by
  * their times. The note excuses a change that has been undone, or was only one of permissions. It also
  * reveals a file that has been deleted, which leaves no time behind.
  */
-static bool has_changed(const char *name, const char *pattern, int64_t loaded)
+static bool has_changed(const char *name, const char *pattern, int64_t loaded_ms)
 {
     struct note note = recall(name);
     uint64_t digest;
 
-    if (survey(pattern, &digest) > loaded || note.loaded == loaded)
+    if (survey(pattern, &digest) > loaded_ms || note.loaded_ms == loaded_ms)
         return note.digest != digest;
-    remember(name, (struct note){digest, loaded});
+    remember(name, (struct note){digest, loaded_ms});
     return false;
 }
 
@@ -220,10 +227,10 @@ static void examine_daemon(struct facts *facts, const char *unit, const char *va
     read_options(options_keep("/etc/default/%s", unit), variable, harmless, written);
     if (stat(options_keep(UNITS "%s.service", unit), &st) == 0 && st.st_size == 0)
         FOUND(BOOT_MASKED, "%s.service is masked", unit);
-    else if (has_changed(options_keep("%s.unit", unit), own_units, started.st_mtime))
+    else if (has_changed(options_keep("%s.unit", unit), own_units, in_ms(started.st_mtim)))
         FOUND(BOOT_OPTIONS, "Its unit has changed; systemctl cat %s shows the files", unit);
     else if (gather_unit_overrides(unit, "ExecStart") || gather_unit_overrides(unit, "Environment")
-                 ? has_changed(options_keep("%s.options", unit), defaults, started.st_mtime)
+                 ? has_changed(options_keep("%s.options", unit), defaults, in_ms(started.st_mtim))
                  : strcmp(used, written) != 0)
         FOUND(BOOT_OPTIONS, "%s does not run with the options in /etc/%s/%s", unit,
               access(options_keep("/etc/sysconfig/%s", unit), F_OK) == 0 ? "sysconfig" : "default", unit);
@@ -244,7 +251,7 @@ static void test_file(struct facts *facts)
     uint64_t digest;
     int status;
 
-    if (survey(files, &digest) < facts->corosync_started || recall("corosync.tested").digest == digest)
+    if (survey(files, &digest) < facts->corosync_started * 1000 || recall("corosync.tested").digest == digest)
         return;
     status = programs_run((const char *[]){in_proc(CORE_PID_FILE, "exe"), "-t", NULL}, PROGRAM_SILENT);
     if (status > 0)
@@ -275,21 +282,22 @@ static void examine_key(struct facts *facts)
 {
     const char *path =
         facts->file.value[CONF_KEYFILE][0] != '\0' ? facts->file.value[CONF_KEYFILE] : Q_CONFDIR "/authkey";
-    int64_t loaded = facts->corosync_started;
-    struct note note = recall("corosync.key");
     struct stat st;
+    int64_t loaded_ms = stat(CORE_PID_FILE, &st) == 0 ? in_ms(st.st_mtim) : 0;
+    struct note note = recall("corosync.key");
 
     if (!facts_is_encrypted(&facts->file) || settings_get(&facts->file_settings, "totem.key")[0] != '\0')
         return;
     /* A reload reads the key too. Only our device knows when the last one was, unless it has restarted since. */
-    if (facts->core.has_reloaded && facts->device.configured == 0)
-        loaded = facts->now;
+    if (facts->core.has_reloaded && facts->device.configured_ms == 0)
+        loaded_ms = (facts->now + 1) * 1000;
     else if (facts->core.has_reloaded)
-        loaded =
-            !facts->device.has_reloaded && note.loaded >= loaded ? note.loaded : facts->device.configured;
+        loaded_ms = !facts->device.has_reloaded && note.loaded_ms >= loaded_ms ? note.loaded_ms
+                                                                               : facts->device.configured_ms;
     if (stat(path, &st) != 0 || st.st_size < KEY_SIZE_MIN)
         FOUND(BOOT_KEY_MISSING, "%s is missing or too short", path);
-    else if (has_changed("corosync.key", path, loaded) && (st.st_mtime > loaded || note.digest != 0))
+    else if (has_changed("corosync.key", path, loaded_ms) &&
+             (in_ms(st.st_mtim) > loaded_ms || note.digest != 0))
         FOUND(BOOT_KEY_CHANGED, "The file is %s", path);
 }
 

@@ -39,7 +39,7 @@ static void read_json(const json_t *status, struct device_facts *device)
     snprintf(device->sees, sizeof(device->sees), "%s", q_json_string(arbiter, "sees"));
     snprintf(device->address, sizeof(device->address), "%s", q_json_string(arbiter, "address"));
     device->sees_since = q_json_read_time_s(arbiter, "sees_since");
-    device->configured = q_json_read_time_s(status, "configured");
+    device->configured_ms = q_json_read_time_ms(status, "configured");
     device->has_reloaded = json_is_true(json_object_get(status, "reloaded"));
     device->arbiter_is_local = device->connected && json_is_true(json_object_get(arbiter, "is_local"));
     gather_conditions(status, &device->conditions);

@@ -194,9 +194,9 @@ struct device_facts {
     char cause[FIELDS_SIZE];  /* the same as fields: base all conclusions on these */
     char sees[FIELDS_SIZE];   /* what our arbiter sees (qnetd/logic/presence.c); "": not known */
     int64_t sees_since;
-    int64_t configured; /* when our device last read the configuration, */
-    bool has_reloaded;  /* and whether that was after a reload, rather than at its start */
-    char address[64];   /* of its connection, with the port */
+    int64_t configured_ms; /* when our device last read the configuration, */
+    bool has_reloaded;     /* and whether that was after a reload, rather than at its start */
+    char address[64];      /* of its connection, with the port */
     bool arbiter_is_local;
 };
 

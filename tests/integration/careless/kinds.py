@@ -199,6 +199,7 @@ KINDS = {
     "arbiter_stopped": Kind(ARBITER, "systemctl stop corosync-qnetd"),
     "arbiter_masked": Kind(ARBITER, "ln -s /dev/null /etc/systemd/system/corosync-qnetd.service"),
     "arbiter_drop_in": Kind(ARBITER, _DROP_IN.format("corosync-qnetd")),
+    "arbiter_drop_in_after_restart": Kind(ARBITER, f"{_RESTART_ARBITER}; {_DROP_IN.format('corosync-qnetd')}"),
     "arbiter_drop_in_deleted": Kind(
         ARBITER,
         rf"""{_AS_ROOT}; chown -R root:root qnetd; {_RESTART_ARBITER}; quorate || true

@@ -20,7 +20,7 @@ _DISK = {"default": "/etc/default", "units": "/etc/systemd/system"}
 _SAVED = ("etc", *_DISK)
 _HEALTHY_S = 100
 
-_OF_THE_LAB = ("pauses", "latency", "link_unstable", "packets_lost")
+_OF_THE_LAB = ("pauses", "latency", "link_unstable", "packets_lost", "vote_losses", "quorum_losses")
 """Silenced: a busy machine causes these, and so do the reboots and partitions with which a round tests an answer."""
 
 

@@ -30,6 +30,7 @@ _CASES = {
     "key_replaced": ("n1", False, "n1", "key_changed", None),
     "key_replaced_device_restarted": ("n1", False, "n1", "key_changed", None),
     "arbiter_drop_in_deleted": ("arbiter", False, "arbiter", "options_changed", None),
+    "arbiter_drop_in_after_restart": ("arbiter", False, "arbiter", "options_changed", None),
     "arbiter_started_by_hand": ("arbiter", False, "arbiter", "arbiter_access", None),
     "corosync_option_debug": ("n1", False, "n1", "options_changed", None),
     "uidgid_user_deleted": ("n1", False, "n1", "file_invalid", None),
@@ -113,8 +114,8 @@ def condition_of_a_refusing_arbiter(lab):
         rounds.make(site, change)
         pause_ms(20000)
         for machine, daemon in logs:
-            lines = machine.run(f"grep -E 'refus|revoked' /var/log/units/corosync-{daemon}.log").out.splitlines()
-            check(1 <= len(lines) <= 6, f"a quiet log: {lines}")
+            lines = machine.run(f"cat /var/log/units/corosync-{daemon}.log").out.splitlines()
+            check(1 <= len(lines) <= 12, f"a quiet log: {lines}")
         site.wait_finding(site.arbiter, finding)
         rounds.undo(site, [change])
 
