@@ -384,7 +384,10 @@ static void check_node_votes(void *context)
             votes, id, wire_algorithm_name(config->algorithm));
         return;
     }
-    condition_clear("unequal_votes");
+    condition_update(device->config.unequal_node != 0, "unequal_votes", LOG_ERR,
+                     "corosync.conf does not give node %u exactly 1 vote, so the device will not start "
+                     "again. Remove quorum_votes, and run corosync-cfgtool -R",
+                     device->config.unequal_node);
 }
 
 static void take_config(struct device *device, struct device_config *config)

@@ -308,6 +308,7 @@ static void check_votes(struct device_reading *r)
              "a network partition could stop all nodes. Remove quorum_votes from the nodelist",
              node.node_id, node.name != NULL ? node.name : "no name", (unsigned long long)node.votes,
              algorithm);
+    r->config->unequal_node = node.node_id;
     /* A running device has to follow the node list that corosync has accepted. */
     if (r->limits->is_running)
         warn(r, "%s", text);

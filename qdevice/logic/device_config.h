@@ -49,6 +49,7 @@ struct device_config {
     struct wire_node_info *node_list;
     char warning[DEVICE_CONFIG_ERR_SIZE]; /* a warning, "" if there is none */
     char mistake[DEVICE_CONFIG_ERR_SIZE]; /* a setting that has no effect, "" if there is none */
+    uint32_t unequal_node;                /* its quorum_votes would keep the device from starting; 0: none */
 };
 
 /* Limits set by -S, against which the configuration is checked. */

@@ -62,6 +62,15 @@ static void consider_services(const struct facts *facts, const struct node_facts
     }
 }
 
+static bool has_condition(const struct device_facts *device, const char *code)
+{
+    for (uint32_t i = 0; i < device->conditions.count; i++) {
+        if (strcmp(device->conditions.list[i].code, code) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* Why it is a risk to stop the node although the others would keep quorum; NULL: it is none. */
 static const char *find_risk(const struct facts *facts, const struct node_facts *node)
 {
@@ -83,14 +92,15 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
             return "A node that has lost the arbiter may still hold its vote, and the others may have to "
                    "wait.";
     }
-    for (uint32_t i = 0; i < facts->device.conditions.count; i++) {
-        if (strcmp(facts->device.conditions.list[i].code, "duplicate_node") == 0)
-            return "A copy of a node is running, and may take its place at the arbiter.";
-    }
+    if (has_condition(&facts->device, "duplicate_node"))
+        return "A copy of a node is running, and may take its place at the arbiter.";
     if (check_node_lists(facts, &(struct finding){0}))
         return "The nodes have different node lists, so the others may need more votes than this one.";
-    if (node->id == facts->core.own_id && check_unequal_votes(facts, &(struct finding){0}))
-        return "The nodes have unequal votes, so this node would come back without its device.";
+    if (node->id == facts->core.own_id &&
+        (check_unequal_votes(facts, &(struct finding){0}) || has_condition(&facts->device, "unequal_votes") ||
+         has_condition(&facts->device, "config_rejected")))
+        return "The others would keep quorum, but this node's device would not start with this "
+               "configuration.";
     if (settings_find_hasty(facts) != NULL)
         return "A timeout of the device is too short for its vote to count reliably.";
     if (node->id == facts->core.own_id && settings_differ(facts, &difference))
