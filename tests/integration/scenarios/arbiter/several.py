@@ -39,6 +39,8 @@ def several_failover(lab):
     leader. Each time the other arbiter takes over, the node keeps its quorum, and its rival never gets it."""
     group = Group(lab).start()
     cluster = group.cluster(host=group.host_list)
+    names = [one["name"] for one in doctor.findings(cluster.nodes[1])]
+    check("second_arbiter" not in names, "the doctor takes a group for one arbiter")
     start = split(cluster, 1, 2)
     lost = now_ns()
     votes = {1: "ACK", 2: "NACK"}
