@@ -240,7 +240,7 @@ void session_replace(struct arbiter *a, struct session *session, const char *why
 
 /* ---- messages ---- */
 
-/* Differs between arbiters that could each grant a vote. A standby in an etcd group does not know its group. */
+/* Differs between arbiters that could each grant a vote. A standby does not know the ID of its group. */
 static void identify(const struct arbiter *a, char line[FIELDS_SIZE])
 {
     if (a->settings.shared)

@@ -2,8 +2,8 @@
 /*
  * Writes the logic's notes to the log, each prefixed with its cluster, node and ring, or with the peer's
  * address. Each cluster has its own rate limit, and all unauthenticated clients share one, so that nobody can
- * flood the log or hide the lines of others. A device that is refused retries for ever, so a line that repeats
- * for one address soon goes to the debug log only.
+ * flood the log or hide the lines of others. A device that is refused retries for ever, so a line that
+ * repeats for one address soon goes to the debug log only.
  */
 #ifndef QUORATE_QNETD_SERVER_NOTE_LOG_H
 #define QUORATE_QNETD_SERVER_NOTE_LOG_H

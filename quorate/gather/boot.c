@@ -141,8 +141,8 @@ static const char *in_proc(const char *pid_file, const char *name)
 }
 
 /*
- * Appends a space and each word, without quotes, and without the options that only concern the log. `harmless`
- * has their letters, after a dash.
+ * Appends a space and each word, without quotes, and without the options that only concern the log.
+ * `harmless` has their letters, after a dash.
  */
 static void add_words(char *text, const char *harmless, char words[WORDS_SIZE])
 {
@@ -288,7 +288,7 @@ static void examine_key(struct facts *facts)
 
     if (!facts_is_encrypted(&facts->file) || settings_get(&facts->file_settings, "totem.key")[0] != '\0')
         return;
-    /* A reload reads the key too. Only our device knows when the last one was, unless it has restarted since. */
+    /* A reload reads the key too. Only our device knows when that was, unless it has restarted since. */
     if (facts->core.has_reloaded && facts->device.configured_ms == 0)
         loaded_ms = (facts->now + 1) * 1000;
     else if (facts->core.has_reloaded)

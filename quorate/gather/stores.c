@@ -142,7 +142,10 @@ static void examine(const struct question *question, struct store_facts *store)
     read_contents(question, &store->contents);
 }
 
-/* A running arbiter owns its socket. Its unit starts a stopped one, and at boot also one that root runs by hand. */
+/*
+ * An enabled unit starts the arbiter as its user, even if root runs it by hand now. Without one, the owner of
+ * the socket tells who runs the arbiter.
+ */
 static bool needs_unit_user(const struct arbiter_facts *arbiter, const struct passwd *user)
 {
     struct stat st;

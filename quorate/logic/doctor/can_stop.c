@@ -113,8 +113,9 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
 }
 
 /*
- * An arbiter that is new, or has lost its records, assumes that a node which it has not seen holds an extended
- * lease. Once that node stops, a remaining half waits for minutes. Only a connected device is told of this.
+ * An arbiter that is new, or has lost its records, assumes that a node which it has not seen holds an
+ * extended lease. Once that node stops, the remaining half waits for minutes. Only a connected device is told
+ * of this.
  */
 static bool may_be_awaited(const struct facts *facts, const struct node_facts *node)
 {

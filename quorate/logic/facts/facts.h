@@ -458,7 +458,7 @@ bool facts_is_absent(const struct facts *facts, const struct node_facts *node);
 /* Whether the node has kept casting a vote that cannot be from this node's arbiter. */
 bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts *node);
 
-/* An arbiter that the device may turn to, and that is independent of *first (which may be NULL); NULL: none. */
+/* A candidate that is independent of the one put in *first; NULL: none. `first` may be NULL. */
 const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
                                                   const struct candidate_facts **first);
 
