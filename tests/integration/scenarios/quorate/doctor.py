@@ -103,7 +103,7 @@ def doctor_three_nodes(lab):
     wait_names(three, ["odd_with_ffsplit", "one_link", "not_encrypted"])
     cluster.partition([1, 2], [3])
     cluster.wait_quorate([1, 2], not_quorate=[3])
-    wait_first(three, "no_quorum", "Only if you have seen for yourself that they are off")
+    wait_first(three, "no_quorum", "Do not force quorum on this node")
     wait_first(cluster.nodes[1], "node_missing", "n3 is missing")
 
     three.stop()
