@@ -96,9 +96,9 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
         return "A copy of a node is running, and may take its place at the arbiter.";
     if (check_node_lists(facts, &(struct finding){0}))
         return "The nodes have different node lists, so the others may need more votes than this one.";
-    if (node->id == facts->core.own_id &&
-        (check_unequal_votes(facts, &(struct finding){0}) || has_condition(&facts->device, "unequal_votes") ||
-         has_condition(&facts->device, "config_rejected")))
+    if (check_unequal_votes(facts, &(struct finding){0}) || has_condition(&facts->device, "unequal_votes"))
+        return "The nodes have unequal votes, so one that starts has no device, and may have quorum alone.";
+    if (node->id == facts->core.own_id && has_condition(&facts->device, "config_rejected"))
         return "The others would keep quorum, but this node's device would not start with this "
                "configuration.";
     if (settings_find_hasty(facts) != NULL)

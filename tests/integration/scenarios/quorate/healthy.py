@@ -21,7 +21,7 @@ _CASES = {
     "without_arbiter_misspelt": ("n1 n2", True, "n1 n2", "qdevice.config_rejected", None),
     "heuristic_missing": ("n1", True, "n1", "heuristic_missing", None),
     "node_added": ("n1", True, "n1 n2", "node_lists_differ", "n2"),
-    "node_without_vote": ("n1 n2", True, "n1 n2", "qdevice.unequal_votes", None),
+    "node_without_vote": ("n1 n2", True, "n1 n2", "qdevice.unequal_votes", "n1"),
     "provider_deleted": ("n1", True, "n1", "file_not_read", None),
     "device_timeout_in_seconds": ("n1 n2", True, "n1 n2", "short_timeout", "n1"),
     "heuristic_hangs": ("n1", True, "n1", "qdevice.heuristics", None),
