@@ -68,7 +68,7 @@ soak-careless: test-build ## a careless administrator tests "healthy" (MINUTES=,
 soak-without-arbiter: test-build ## two nodes through long outages of their arbiter: 8 minutes
 	@$(PYTEST) -n 24 --dist loadgroup -m soak --mix all -k device_outage_soak
 
-soak-recovery: test-build ## a service under Pacemaker through power losses and partitions, beside upstream: 9 minutes
+soak-recovery: test-build ## a service under Pacemaker through power losses and partitions, beside upstream: 12 minutes
 	@.ci/packages daemons
 	@$(SCRIPT_ENV) tests/bench/recovery.py
 

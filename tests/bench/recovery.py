@@ -3,7 +3,7 @@
 """What a failure costs a service under a real Pacemaker, with upstream's daemons and ours. Needs root and Q_BUILD.
 
 Prints two Markdown tables: the time from a power loss until the service runs on the other node, and how many network
-partitions interrupt it. Corosync is upstream's. Clusters run side by side, each in its own sandbox, for nine minutes.
+partitions interrupt it. Corosync is upstream's. Clusters run side by side, each in its own sandbox, for twelve minutes.
 """
 
 import argparse
@@ -32,6 +32,8 @@ PARTITIONS_PER_CLUSTER = 5
 RUNS_BEFORE_MS = 30000
 START_INTERVAL_S = 1
 """Starting Pacemaker is the only step that needs much processor time."""
+PARTITIONS_INTERVAL_S = 10
+"""These clusters have up to four nodes, and go on at once instead of waiting for the others."""
 TURN_MS = 2500
 """Between power losses. Upstream's corosync keeps a processor busy while it waits for a vote."""
 _LAB_S = 900
@@ -101,7 +103,7 @@ def in_lab(lab, function):
         return function(lab)
 
 
-def measure(cases, scratch):
+def measure(cases, scratch, interval_s=START_INTERVAL_S):
     """`cases` are (row, mix, function). Returns {(row, mix): [results]}, and raises `Failure` if one has failed."""
     results, active = {}, {}
     try:
@@ -115,7 +117,7 @@ def measure(cases, scratch):
                 print(f"{name}, {row}, {mix.name}:", end=" ", file=sys.stderr)
                 results.setdefault((row, mix), []).append(job.result())
                 print(results[row, mix][-1], file=sys.stderr)
-            time.sleep(START_INTERVAL_S)
+            time.sleep(interval_s)
     finally:
         for job in active:
             job.kill()
@@ -152,7 +154,7 @@ def partition_table(scratch):
                 (nodes, mix, functools.partial(partitions, nodes=nodes, resource=resource, places=places))
                 for mix in MIXES
             ]
-    results = measure(cases, scratch)
+    results = measure(cases, scratch, PARTITIONS_INTERVAL_S)
     print("| partitions that interrupt the service | upstream | Quorate |\n|---|---|---|")
     for nodes in (2, 4):
         cells = [f"{sum(results[nodes, mix])} of {len(resources) * PARTITIONS_PER_CLUSTER}" for mix in MIXES]
