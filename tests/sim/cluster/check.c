@@ -732,12 +732,21 @@ static int rank_of(const struct sim_cluster *cluster, const struct side *side)
     return 64 * score_of(cluster, side) + (int)mask_count(side->reach);
 }
 
-/* A side wins whatever its rank if one of its nodes is out of reach and may hold an extended lease. */
+/*
+ * A side wins whatever its rank if one of its nodes is out of reach and may hold an extended lease. An
+ * arbiter without records has to assume that if leases were agreed, or if a node has a damaged file.
+ */
 static bool lease_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
 {
+    bool any_is_damaged = false;
+
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        any_is_damaged = any_is_damaged || cluster->nodes[i].disk.damaged;
+    }
     for (unsigned i = 0; i < count; i++) {
         if (sides[i].all != sides[i].reach &&
-            cluster->nodes[__builtin_ctz(sides[i].reach)].disk.stored.agreement.seconds > 0) {
+            (any_is_damaged ||
+             cluster->nodes[__builtin_ctz(sides[i].reach)].disk.stored.agreement.seconds > 0)) {
             return true;
         }
     }
