@@ -443,8 +443,9 @@ void election_update(struct agent *a)
         e->reached_ms = a->now_ms;
     if (is_served(a) || peer_is(a, SERVED))
         e->was_holder = false;
+    /* One of two nodes joins whatever its setting, because the other may still have a promise to it. */
     if (!e->has_joined && a->has_ring &&
-        (is_eligible(a) || election_has_promised(a) || a->stored.agreement.seconds > 0)) {
+        (a->config.node_count == 2 || election_has_promised(a) || a->stored.agreement.seconds > 0)) {
         e->has_joined = true;
         agent_act_join(a);
     }
@@ -486,8 +487,7 @@ const char *election_obstacle(const struct agent *a)
     if (!node_set_has(&e->group, a->config.node_id))
         return "this device has not joined its CPG group yet";
     if (!e->knows_peer)
-        return "the other node's device is not running, is upstream's, or does not have without_arbiter: "
-               "always";
+        return "the other node's device is not running, or is upstream's";
     if (!peer_is(a, ELIGIBLE))
         return "the other node has a different without_arbiter setting or node list";
     if (election_has_promised(a) && a->store_failed && a->stored.promise != a->to_store.promise)

@@ -483,9 +483,18 @@ static void another_setting_means_no_election(void **state)
     (void)state;
     start(2, 300, false);
     wait_for_election();
-    assert_false(d[2].joined);
     assert_no_election();
-    assert_non_null(strstr(status(1).without_arbiter, "No pre-election: the other node's device"));
+    assert_non_null(strstr(status(1).without_arbiter, "No pre-election: the other node has a different"));
+}
+
+static void a_node_that_restarts_with_another_setting_releases_the_promise(void **state)
+{
+    (void)state;
+    wait_for_election();
+    assert_elected(1);
+    start(1, 0, false);
+    settle();
+    assert_no_election();
 }
 
 static void a_reload_on_either_node_ends_it(void **state)
@@ -755,6 +764,7 @@ int main(void)
         TEST(nobody_waits_if_there_is_nothing_to_hand_over),
         TEST(the_hand_over_is_bounded),
         TEST(another_setting_means_no_election),
+        TEST(a_node_that_restarts_with_another_setting_releases_the_promise),
         TEST(a_reload_on_either_node_ends_it),
         TEST(a_reload_in_a_partition_does_not_end_the_promise),
         TEST(it_ends_if_the_other_node_votes_without_taking_part),
