@@ -31,11 +31,16 @@ def _tls_connects(server, device, active):
 
 def _tls_refuses(server, device):
     def run(lab):
-        lab.arbiter(options=["-s", server])
+        arbiter = lab.arbiter(options=["-s", server])
         cluster = lab.cluster(wait=False, tls=device)
         for node in cluster.nodes.values():
             _device_refuses(lab, node)
         cluster.wait_quorate([1, 2])
+        if lab.device_flavour == "ours":
+            arbiter.stop()
+            arbiter.options = ["-s", "on"]
+            arbiter.start()
+            cluster.wait_connected([1, 2])
 
     return run
 
@@ -51,12 +56,7 @@ def _device_refuses(lab, node):
     if lab.device_flavour == "upstream":
         check_equal(node.device.wait(_ENDS_AT_ONCE_S), 1, f"exit status of the device of node {node.id}")
         return
-    wait_for(
-        "a second attempt",
-        lambda: len(re.findall("quorum.device.net.tls(?: is|: off)", node.device.text())) > 1,
-        _ENDS_AT_ONCE_S,
-    )
-    check(node.device.running, f"the device of node {node.id} goes on trying")
+    wait_for("the reason", lambda: re.search("quorum.device.net.tls(?: is|: off)", node.device.text()), _ENDS_AT_ONCE_S)
 
 
 for _server in ("off", "on", "req"):
