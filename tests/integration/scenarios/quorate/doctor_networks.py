@@ -149,11 +149,6 @@ def doctor_machines(lab):
     one.reload()
     wait_names(one, [])
 
-    one.corosync.signal(signal.SIGSTOP)
-    pause_ms(2600)
-    one.corosync.signal(signal.SIGCONT)
-    _set_token(cluster, wait_first(one, "pauses", "set token: "))
-
     defaults = two.host.path("etc", "default")
     defaults.mkdir()
     defaults.joinpath("sbd").write_text(
@@ -171,6 +166,12 @@ def doctor_machines(lab):
         wait_first(two, "sbd_fence_wait", "It waits 62 s for that reset, and should wait 68 s.")
     cib.write_text(pacemaker.cib([1, 2], options={"stonith-watchdog-timeout": 68}), encoding="ascii")
     check("sbd_fence_wait" not in [found["name"] for found in findings(two)], "the advised value is accepted")
+
+    # After SBD, whose values depend on the token timeout: a busy machine makes the pause, and so that timeout, longer.
+    one.corosync.signal(signal.SIGSTOP)
+    pause_ms(2600)
+    one.corosync.signal(signal.SIGCONT)
+    _set_token(cluster, wait_first(one, "pauses", "set token: "))
 
     one.host.run(["/usr/bin/mkdir", "-p", "/run/systemd/system"], ok=True)
     own_etc(one)
