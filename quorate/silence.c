@@ -44,13 +44,10 @@ void silence_read(struct facts *facts)
 
 static bool refuse_name(const char *name)
 {
-    char names[FACTS_WHY_SIZE] = "";
-
-    findings_name_checks(names, sizeof(names));
-    if (name == NULL)
-        fprintf(stderr, "quorate: Name one of these checks: %s.\n", names);
-    else
-        fprintf(stderr, "quorate: \"%s\" is not a check that can be silenced. These are: %s.\n", name, names);
+    if (name != NULL)
+        fprintf(stderr, "quorate: \"%s\" is not a check that can be silenced.\n", name);
+    fputs("quorate: Name a warning or a piece of advice. quorate doctor shows the name under each.\n",
+          stderr);
     return false;
 }
 

@@ -177,18 +177,6 @@ bool findings_can_silence(const char *name)
     return is_condition(name);
 }
 
-void findings_name_checks(char *text, size_t size)
-{
-    const char *comma = "";
-
-    for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
-        if (!findings_can_silence(checks[i].name))
-            continue;
-        words_add(text, size, "%s%s", comma, checks[i].name);
-        comma = ", ";
-    }
-}
-
 static bool check_silenced_names(const struct facts *facts, struct finding *f)
 {
     for (uint32_t i = 0; i < facts->silenced_count; i++) {
@@ -196,9 +184,6 @@ static bool check_silenced_names(const struct facts *facts, struct finding *f)
             continue;
         SAY(f->what, "\"%s\" is listed as silenced, but it is not a check that can be silenced.",
             facts->silenced[i]);
-        SAY(f->evidence, "These checks can be silenced: ");
-        findings_name_checks(f->evidence, sizeof(f->evidence));
-        SAY(f->evidence, ".");
         SAY(f->remedy, "Run quorate unsilence %s.", facts->silenced[i]);
         return true;
     }

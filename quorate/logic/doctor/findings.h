@@ -32,9 +32,6 @@ int findings_exit_status(const struct findings *findings);
 /* Whether there is a check of this name that is not always trouble. */
 bool findings_can_silence(const char *name);
 
-/* Appends the names of those checks, separated by commas. */
-void findings_name_checks(char *text, size_t size);
-
 /* One finding as a paragraph; with colour if it is for a terminal. */
 void findings_put(const struct finding *finding, bool colour, struct q_buf *out);
 

@@ -138,7 +138,7 @@ static void a_problem_is_never_silenced(void **state)
     cluster(3, 3, NONE);
     silence("no_quorum");
     assert_int_equal(exit_status(), 1);
-    assert_says(found("silenced_unknown")->evidence, "one_link", true);
+    assert_says(found("silenced_unknown")->remedy, "quorate unsilence", true);
 }
 
 static void each_obstacle_has_its_remedy(void **state)

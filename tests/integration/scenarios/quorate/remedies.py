@@ -243,9 +243,9 @@ def silenced_checks(lab):
 
     for name in ("one_lnk", "no_quorum", "../x"):
         result = quorate(one, "silence", name)
-        check(result.status == 3 and "one_link" in result.err, f"silencing {name}: {result}")
+        check(result.status == 3 and "quorate doctor" in result.err, f"silencing {name}: {result}")
     one.host.run(["/usr/bin/touch", "/etc/quorate/silenced/one_lnk"], ok=True)
-    follow(one, wait_first(one, "silenced_unknown", "one_link"), "quorate")
+    follow(one, wait_first(one, "silenced_unknown", "one_lnk"), "quorate")
     expect(0, 200)
 
     quorate(one, "silence", "node_missing")
