@@ -342,6 +342,7 @@ def _start_crowded(lab):
     files = "/etc/corosync/bench"
     arbiter.host.path("etc", "bench").mkdir()
     arbiter.host.run([program("tests/bench/bench-credentials", "ours"), files, _RUSH // 2], timeout_s=600, ok=True)
+    arbiter.host.path("etc", "bench", "server-key.pem").chmod(0o600)
     arbiter.wrapper = ["/usr/bin/prlimit", f"--nofile={_RUSH + 1000}"]
     certificates = f"tls_cert_file={files}/server.pem,tls_key_file={files}/server-key.pem,tls_ca_file={files}/ca.pem"
     # Nothing may depend on the clock: neither the arbiter's timeouts, nor TCP's retransmission of a SYN that found the backlog full.

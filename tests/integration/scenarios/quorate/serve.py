@@ -464,11 +464,12 @@ def page_countdown(lab):
         two.start()
         browser.resize(_SCREENS["desktop"])
         for serve, name, words in (
-            (second, "node-wait", "confirm-off"),
+            (second, "node-wait", "extended lease. The wait ends in"),
             (third, "arbiter-wait", "withholds its vote. The wait ends in"),
         ):
             browser.visit(serve.url)
             browser.wait_text(words)
+            browser.wait_text("quorate confirm-off")
             _keep_screenshot(browser, f"{name}-desktop-light.png")
             check(not re.search(r"node \d|ffsplit", browser.text()), f"the log's words on the page: {browser.text()}")
             check_equal(browser.text().count("The wait ends in"), 1, f"the times left in {browser.text()}")
