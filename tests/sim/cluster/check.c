@@ -734,19 +734,18 @@ static int rank_of(const struct sim_cluster *cluster, const struct side *side)
 
 /*
  * A side wins whatever its rank if one of its nodes is out of reach and may hold an extended lease. An
- * arbiter without records has to assume that if leases were agreed, or if a node has a damaged file.
+ * arbiter without records has to assume that if any node has agreed to leases, or has a damaged file.
  */
 static bool lease_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
 {
-    bool any_is_damaged = false;
+    bool may_be_assumed = false;
 
     for (unsigned i = 0; i < cluster->node_count; i++) {
-        any_is_damaged = any_is_damaged || cluster->nodes[i].disk.damaged;
+        may_be_assumed |=
+            cluster->nodes[i].disk.stored.agreement.seconds > 0 || cluster->nodes[i].disk.damaged;
     }
     for (unsigned i = 0; i < count; i++) {
-        if (sides[i].all != sides[i].reach &&
-            (any_is_damaged ||
-             cluster->nodes[__builtin_ctz(sides[i].reach)].disk.stored.agreement.seconds > 0)) {
+        if (sides[i].all != sides[i].reach && may_be_assumed) {
             return true;
         }
     }

@@ -259,8 +259,8 @@ uint32_t device_run_heuristics(struct node *node, uint32_t timeout_ms)
     enum wire_heuristics result = settings->heuristics_used ? node->heuristics : WIRE_HEURISTICS_UNDEFINED;
     uint32_t takes_ms = settings->heuristics_used ? prng_between(&node->world->prng, 0, 250) : 0;
 
-    if (settings->heuristics_used && prng_chance(&node->world->prng, 10)) {
-        takes_ms = timeout_ms; /* a command that hangs */
+    if (settings->heuristics_used && prng_chance(&node->world->prng, 10) && node->world->healed_ms == 0) {
+        takes_ms = timeout_ms; /* a command that hangs, which is a fault */
         result = WIRE_HEURISTICS_FAIL;
     }
     node->heuristics_run++;
