@@ -367,8 +367,20 @@ void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name)
 
 void state_dir_touch(struct state_dir *state)
 {
-    if (state->marker_fd >= 0)
+    struct stat status;
+
+    if (state->marker_fd < 0)
+        return;
+    if (fstat(state->marker_fd, &status) != 0 || status.st_nlink > 0) {
         (void)write_marker(state, records_are_complete(state), NULL);
+        return;
+    }
+    condition_set("state_dir", LOG_WARNING,
+                  "The records in %s have been deleted, so the next restart will make clusters wait. Restart "
+                  "the arbiter while all nodes are up",
+                  state->path);
+    close(state->marker_fd);
+    state->marker_fd = -1;
 }
 
 void state_dir_close(struct state_dir *state, const struct pid_lock_trace *lock_directory)

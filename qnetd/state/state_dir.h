@@ -74,7 +74,7 @@ enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wi
                                               const uint8_t *bytes, size_t size);
 void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name);
 
-/* Notes in the marker that this arbiter is alive. */
+/* Notes in the marker that this arbiter is alive, and notices if the marker has been deleted. */
 void state_dir_touch(struct state_dir *state);
 
 /* Orderly end, after the lock file was removed: `lock_directory` is what its directory looks like now. */

@@ -281,6 +281,22 @@ static void a_record_that_cannot_be_written_is_never_trusted(void **state)
     end_life();
 }
 
+static void a_deleted_directory_is_noticed_before_the_next_grant(void **state)
+{
+    char command[160];
+
+    (void)state;
+    begin_knowing_life();
+    snprintf(command, sizeof(command), "rm -r %s", state_path);
+    assert_int_equal(system(command), 0);
+    state_dir_touch(&state_dir);
+    assert_int_equal(state_dir_status(&state_dir), STATE_DIR_FAILING);
+    assert_int_equal(persist(name_a), ARBITER_PERSIST_VOLATILE);
+    end_life();
+    assert_false(begin_life());
+    end_life();
+}
+
 static void a_later_success_restores_trust(void **state)
 {
     char path[160];
@@ -362,6 +378,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_later_success_restores_trust, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_directory_that_vanished_is_not_trusted, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_directory_that_cannot_be_used_is_no_obstacle, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_deleted_directory_is_noticed_before_the_next_grant, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(the_lock_keeps_a_second_instance_out, set_up, tear_down),
     };
 
