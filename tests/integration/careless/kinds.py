@@ -169,7 +169,7 @@ KINDS = {
     "key_deleted": Kind(NODE, "rm authkey"),
     "key_replaced": Kind(NODE, "head -c 256 /dev/urandom >authkey", RELOAD, sticks=True),
     "key_replaced_device_restarted": Kind(
-        NODE, f"head -c 256 /dev/urandom >authkey; sleep 2; {_RESTART_DEVICE}", RELOAD, sticks=True
+        NODE, f"head -c 256 /dev/urandom >authkey; {_RESTART_DEVICE}", RELOAD, sticks=True
     ),
     "key_public": Kind(NODE, "chmod 644 authkey"),
     "node_store_deleted": Kind(NODE, "rm -r qdevice", _RESTART_DEVICE),
@@ -209,7 +209,8 @@ KINDS = {
     "arbiter_started_by_hand": Kind(
         ARBITER,
         "systemctl stop corosync-qnetd; chown -R root:root qnetd /run/corosync-qnetd; corosync-qnetd",
-        undo="""corosync-qnetd-tool -H || true; sleep 1; systemctl stop corosync-qnetd
+        undo="""systemctl stop corosync-qnetd; corosync-qnetd-tool -H || true
+        ! test -e /run/corosync-qnetd/state || flock /run/corosync-qnetd/state true  # locked until the daemon exits
         chown -R coroqnetd: /run/corosync-qnetd /var/lib/corosync-qnetd""",
     ),
     "device_disabled": Kind(NODES, "systemctl disable corosync-qdevice"),

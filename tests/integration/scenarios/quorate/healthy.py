@@ -71,7 +71,7 @@ def healthy_with_variations(lab):
         r"""ip addr add 10.2.0.252/24 dev arb; cd /etc/systemd/system; mkdir corosync-qnetd.service.d
         printf '[Service]\nRestartSec=2\n' >corosync-qnetd.service.d/restart.conf
         printf '# Options\nCOROSYNC_QNETD_OPTIONS="-p 5403 -4"\n' >/etc/default/corosync-qnetd
-        sleep 1; systemctl restart corosync-qnetd""",
+        systemctl restart corosync-qnetd""",
         ok=True,
     )
     for machine in site.nodes:
