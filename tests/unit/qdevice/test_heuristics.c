@@ -53,10 +53,11 @@ static int setup(void **state)
     if (f == NULL || heuristics_new(false, 64, &f->heuristics) != Q_OK)
         return -1;
     f->loop = qb_loop_create();
+    /* Failed commands are tried again after the interval, and would then be taken for leftovers. */
     f->config = (struct heuristics_config){.mode = HEURISTICS_SYNC,
                                            .timeout_ms = 10000,
                                            .sync_timeout_ms = 10000,
-                                           .interval_ms = 1000,
+                                           .interval_ms = 100 * DEADLINE_MS,
                                            .execs = f->execs};
     *state = f;
     return heuristics_attach(f->heuristics, f->loop, &handlers, f) == Q_OK ? 0 : -1;
