@@ -218,6 +218,7 @@ static void reload(struct stack_host *host)
     struct config_host_loaded *next;
 
     host->reloads--;
+    host->owes_reload = false;
     next = stack_config_load(node, stack_keys(host->stack));
     if (config_reload_check(&host->loaded->config, &next->config, &next->map, &next->report) != Q_OK) {
         world_fail(node->world, "CONTRACT", "%s node %u: the configuration cannot be changed: %s",
@@ -384,9 +385,30 @@ static void boot(struct node *node)
     stack_groups_begin(host);
 }
 
+static void ask_reload(struct node *node);
+
+/*
+ * A core that died before its reload may have spread its old expected votes, which only a reload lowers. So
+ * the administrator repeats the failed command when the cluster is whole again.
+ */
+static void on_repeat_reload(const struct occurrence *occurrence)
+{
+    struct node *node = occurrence->who;
+
+    if (stack_host_runs(node) && node->members == node->config) {
+        ask_reload(node);
+    } else {
+        schedule_add(&node->world->schedule, node->world->now_ms + RELOAD_RETRY_MS, on_repeat_reload, node, 0,
+                     0, 0);
+    }
+}
+
 static void stop(struct node *node)
 {
     if (node->host != NULL) {
+        if (node->host->owes_reload) {
+            schedule_add(&node->world->schedule, node->world->now_ms, on_repeat_reload, node, 0, 0, 0);
+        }
         end(node->host);
     }
     node->ring_state = RING_DOWN;
@@ -448,8 +470,6 @@ static void burst(struct node *node)
     }
 }
 
-static void ask_reload(struct node *node);
-
 /* a: boot. The client that asks also waits for a machine that is paused. */
 static void on_ask_reload(const struct occurrence *occurrence)
 {
@@ -482,6 +502,7 @@ static void ask_reload(struct node *node)
 static void on_config(struct node *node)
 {
     if (stack_host_runs(node)) {
+        node->host->owes_reload = true;
         ask_reload(node);
     }
 }

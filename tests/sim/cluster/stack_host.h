@@ -46,6 +46,7 @@ struct stack_host {
     bool wants_info;
     uint64_t admin;   /* who asks for reloads */
     unsigned reloads; /* of this node, asked for and not begun */
+    bool owes_reload; /* the file has changed while the core ran, and no reload has followed */
 
     bool polled; /* since the device registered: what was taken last, for which ring and when */
     bool polled_yes;
