@@ -99,7 +99,7 @@ ifneq ($(Q_RELEASE),)
 	@Q_TAKE=build/packages-$(Q_RELEASE) .ci/debian $(Q_RELEASE) sh -c 'make packages && mv build/packages build/packages-$(Q_RELEASE)'
 endif
 	@.ci/packages machine repository ansible
-	@$(PYTEST) tests/vm --ignore tests/vm/test_units.py
+	@$(PYTEST) tests/vm --ignore tests/vm/test_units.py -k 'not test_release'
 
 soak-kernels: test-build ## GFS2 and SBD on two emulated machines (ONLY=...): 45 minutes
 	@.ci/packages kernels

@@ -4,6 +4,7 @@ import functools
 import http.server
 import json
 import re
+import shutil
 import socketserver
 import subprocess
 import threading
@@ -19,6 +20,7 @@ from vm.trees import PACKAGES, RELEASE, blocks, call, need
 
 ADDRESS = "10.75.0.254"
 URL = f"http://{ADDRESS}"
+RELEASED = SRC / "build/release/apt"
 
 
 def publish(directory, packages):
@@ -73,13 +75,25 @@ def notify(machines):
     rebooted.wait_says("quorate --format=json", "node_rebooted")
 
 
-def test_repository(machines, tmp_path):
+def quick_start(machines):
+    """The README's, with the repository in place of copied packages."""
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     readme = {key: re.sub(r"\./quorate\{,(-\w+)\}_\*\.deb", r"quorate\1", text) for key, text in read_pages().items()}
     for machine in machines.values():
         machine.must(f"URL={URL}\n" + blocks("docs/howto/install.md")["sh", "repository"])
     join(readme, nodes, re.findall(r"code (\S+)$", follow(arbiter, readme["sh", "arbiter"]), re.M))
 
+
+@pytest.mark.skipif(not RELEASED.exists(), reason="needs the result of make release")
+def test_release(machines, tmp_path):
+    shutil.rmtree(tmp_path / "apt")
+    shutil.copytree(RELEASED, tmp_path / "apt")
+    quick_start(machines)
+
+
+def test_repository(machines, tmp_path):
+    quick_start(machines)
+    nodes = [machines[name] for name in NODES]
     publish(tmp_path, newer())
     for machine in machines.values():
         machine.says("apt-get update && apt-get upgrade -y", "^2 upgraded")
