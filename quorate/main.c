@@ -353,7 +353,7 @@ static const struct command commands[] = {
                  {"--public", "allow access from other hosts"},
                  {"--user=NAME", "the user of the HTTP process (default: " SERVE_USER ")"},
                  DATA}},
-    {"report", "", "write a support archive, without keys or passwords", run_report, 0, 0,
+    {"report", "", "write a support archive, without keys", run_report, 0, 0,
      .notes = "The archive goes into the current directory."},
     {"help", "[COMMAND]", "list the commands, or the options of one", run_help, 0, 1,
      .notes = "The manual page is quorate(8)."},
