@@ -54,7 +54,7 @@ NETWORK = "[Match]\nName=host0\n[Network]\nAddress=%s/24\n"
 
 def debian_trees():
     """{host: tree}. The nodes have Debian's corosync and Pacemaker; apt can install Debian's device and arbiter without a network."""
-    common = BOOT + SSH + ["curl", "python3-apt"] + ours_depend()
+    common = BOOT + SSH + ["ca-certificates", "curl", "python3-apt"] + ours_depend()
     node = base(
         "node",
         common + ["corosync", "pacemaker", "pacemaker-cli-utils", "psmisc"],

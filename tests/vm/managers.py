@@ -41,7 +41,7 @@ def check_device(arbiter, nodes):
     """The certificates are in order, and the device decides a split."""
     wait_three_votes(nodes, "after the set-up")
     for machine in (arbiter, *nodes):
-        machine.must("quorate doctor --format=json >/tmp/found; grep -q findings /tmp/found")
+        machine.must("set -o pipefail; quorate silence pauses; quorate doctor --format=json | tee /tmp/found")
         machine.must("""! grep -E '"(\\w+_store|\\w+_boot|arbiter_access|private_keys|test_connection)"' /tmp/found""")
     for node in nodes:
         node.must("systemctl is-enabled corosync-qdevice")

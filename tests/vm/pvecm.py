@@ -72,6 +72,8 @@ def set_up(nodes):
     on_each(
         nodes, "corosync-qdevice-net-certutil -m -c /etc/pve/qdevice-net-node.p12", "rm /etc/pve/qdevice-net-node.p12"
     )
+    for node in nodes:
+        (node.tree / "etc/pve").rmdir()  # an empty one means that pmxcfs has stopped
     configure(nodes, DEVICE)
     on_each(nodes, "systemctl start corosync-qdevice", "systemctl enable corosync-qdevice")
     first.must("corosync-cfgtool -R")

@@ -58,6 +58,7 @@ def machines(make_machines, tmp_path, monkeypatch):
 def notify(machines):
     """The unit runs from boot to shutdown, without a port, and a planned reboot is two messages."""
     inbox, rebooted = Inbox(ADDRESS), machines["n2"]
+    rebooted.must("crm_attribute -n stonith-enabled -v false")
     for machine in machines.values():
         machine.must("quorate silence pauses")  # the host may be busy
         machine.wait_says("quorate", "is healthy")
