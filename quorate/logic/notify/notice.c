@@ -76,6 +76,7 @@ struct notice_state notice_state_of(const struct facts *facts, const struct find
     else if (warnings != 0)
         state.level = NOTICE_WARNING;
     state.digest = urgent != 0 ? urgent : warnings;
+    state.warnings = warnings;
     return state;
 }
 
@@ -86,10 +87,16 @@ static bool differs(struct notice_state a, struct notice_state b)
     return a.level != b.level || a.digest != b.digest;
 }
 
-/* The end of an emergency must not wait because a warning remains. */
+/*
+ * The end of an emergency must not wait because a warning remains. Nor must the return of a machine, unless
+ * it brings new warnings, which usually end when it has finished booting.
+ */
 static bool can_wait(struct notice_state state, struct notice_state told)
 {
-    return state.level == NOTICE_WARNING && told.level != NOTICE_DOWN && state.outage_ms <= told.outage_ms;
+    bool is_all_clear =
+        told.level == NOTICE_DOWN || (told.level == NOTICE_DEGRADED && state.warnings == told.warnings);
+
+    return state.level == NOTICE_WARNING && !is_all_clear && state.outage_ms <= told.outage_ms;
 }
 
 static bool is_worse(struct notice_state state, struct notice_state told)

@@ -37,6 +37,7 @@ struct notice_state {
     enum notice_level level;
     uint64_t digest;   /* of what is wrong, without texts, which have times and counts; 0: nothing is */
     int64_t outage_ms; /* time of the latest unplanned loss of quorum, or reset; 0: none */
+    uint64_t warnings; /* a digest of the mere warnings alone */
 };
 
 /* All 0 at first, except for the level and the outage that were last told. */

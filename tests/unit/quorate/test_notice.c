@@ -8,12 +8,14 @@
 
 static struct notice_tracker tracker;
 static int64_t outage_ms;
+static uint64_t standing; /* the warnings beside anything worse */
 
 static int start(void **state)
 {
     (void)state;
     tracker = (struct notice_tracker){0};
     outage_ms = 0;
+    standing = 0;
     return 0;
 }
 
@@ -24,12 +26,13 @@ static unsigned stay(enum notice_level level, uint64_t digest, unsigned seconds)
     static struct findings findings;
     static struct facts facts;
     static uint64_t now_ms;
+    struct notice_state state = {level, digest, outage_ms, level == NOTICE_WARNING ? digest : standing};
     struct notice notice;
     unsigned count = 0;
 
     facts.history = &history;
     while (seconds-- > 0) {
-        if (!notice_is_due(&tracker, (struct notice_state){level, digest, outage_ms}, now_ms += 1000))
+        if (!notice_is_due(&tracker, state, now_ms += 1000))
             continue;
         notice_tell(&tracker, &facts, &findings, &notice);
         count++;
@@ -47,6 +50,16 @@ static void a_slow_reboot_is_two_messages(void **state)
     assert_int_equal(stay(NOTICE_DOWN, 4, 2), 0);
     assert_int_equal(stay(NOTICE_WARNING, 1, 90), 0);
     assert_int_equal(stay(NOTICE_OK, 0, 600), 1);
+}
+
+static void an_old_warning_does_not_delay_the_all_clear(void **state)
+{
+    (void)state;
+    standing = 1;
+    assert_int_equal(stay(NOTICE_DEGRADED, 2, 60), 1);
+    assert_int_equal(stay(NOTICE_WARNING, 3, 30), 0); /* the node is still booting */
+    assert_int_equal(stay(NOTICE_WARNING, 1, 10), 1);
+    assert_int_equal(stay(NOTICE_WARNING, 1, 600), 0);
 }
 
 static void a_restless_state_is_reported_too(void **state)
@@ -128,6 +141,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_slow_reboot_is_two_messages, start),
+        cmocka_unit_test_setup(an_old_warning_does_not_delay_the_all_clear, start),
         cmocka_unit_test_setup(a_restless_state_is_reported_too, start),
         cmocka_unit_test_setup(an_outage_is_reported_even_if_it_is_over, start),
         cmocka_unit_test_setup(brief_spells_of_a_problem_add_up, start),
