@@ -231,11 +231,13 @@ static void log_vote(void *context)
         (voter->report.accepted == AGENT_CAST_NOTHING && !voter->report.refused))
         return;
     if (voter->report.accepted == AGENT_CAST_YES && !voter->report.has_no_votes) {
-        if (device->logged_vote != LOGGED_YES)
-            event_log_vote(true, "");
-        device->logged_vote = LOGGED_YES;
+        enum logged_vote vote = agent_is_forced(device->agent) ? LOGGED_FORCED : LOGGED_YES;
+
+        if (device->logged_vote != vote)
+            event_log_vote(true, vote == LOGGED_FORCED ? EVENT_LOG_FORCED : EVENT_LOG_GRANTED);
+        device->logged_vote = vote;
     } else if (voter->report.accepted == AGENT_CAST_NO && voter->command.cast != AGENT_CAST_NO) {
-        if (device->logged_vote == LOGGED_YES) {
+        if (device->logged_vote == LOGGED_YES || device->logged_vote == LOGGED_FORCED) {
             event_log_vote(false, "");
             device->logged_vote = LOGGED_NO;
         }

@@ -71,7 +71,8 @@ struct device {
     uint64_t keys_read_ms;     /* at the start, or after the latest reload */
     bool has_reloaded;
     uint64_t instance;
-    enum { LOGGED_NOTHING, LOGGED_YES, LOGGED_NO, LOGGED_WHY_NOT } logged_vote; /* in the event log */
+    /* In the event log. */
+    enum logged_vote { LOGGED_NOTHING, LOGGED_YES, LOGGED_FORCED, LOGGED_NO, LOGGED_WHY_NOT } logged_vote;
     bool stopping;
     bool failed; /* end with status 1 */
 };

@@ -39,7 +39,10 @@
 #define EVENT_LOG_SAVED EVENT_LOG_SAVED_DIRECTORY "/events"
 #define EVENT_LOG_SAVED_OLD EVENT_LOG_SAVED ".old"
 
-#define EVENT_LOG_DEVICE_STOPPED "vote=stopped" /* as WHY */
+/* As WHY. The recorder cannot tell a granted vote from a forced one, and logs neither word. */
+#define EVENT_LOG_DEVICE_STOPPED "vote=stopped"
+#define EVENT_LOG_GRANTED "vote=granted"
+#define EVENT_LOG_FORCED "vote=forced"
 
 enum event_log_role { EVENT_LOG_DEVICE, EVENT_LOG_RECORDER };
 

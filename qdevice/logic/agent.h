@@ -284,6 +284,9 @@ uint64_t agent_deadline_ms(const struct agent *agent);
  */
 const char *agent_check_confirm_off(const struct agent *agent, const struct agent_confirm_off *request);
 
+/* Whether an administrator has forced the vote without the arbiter. */
+bool agent_is_forced(const struct agent *agent);
+
 /*
  * The node about whose device the shell must ask votequorum once a second, for AGENT_EV_PEER_VOTES; 0: none.
  */

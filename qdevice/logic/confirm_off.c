@@ -82,6 +82,11 @@ void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *req
         "Keep the other nodes off until they can reach this one, and bring the arbiter back");
 }
 
+bool agent_is_forced(const struct agent *a)
+{
+    return a->override.is_forced;
+}
+
 bool confirm_off_is_due(const struct agent *a)
 {
     return (a->override.outcome == AGENT_OFF_PENDING || a->override.is_forced) && a->override.seq == 0;

@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/control/client.h"
 #include "common/os/clock.h"
@@ -85,7 +86,7 @@ static enum q_err ask_user(const struct setup_options *options, const struct res
                            struct q_failure *why)
 {
     char text[sizeof(rescue->text)] = "";
-    enum q_err err;
+    enum q_err err = Q_OK;
 
     words_add(
         text, sizeof(text),
@@ -93,7 +94,9 @@ static enum q_err ask_user(const struct setup_options *options, const struct res
         "before its present one is gone for good. Otherwise this causes split brain and can destroy data.",
         rescue->names, rescue->count == 1 ? "is" : "are");
     print_wrapped(text);
-    err = setup_confirm(options, false, why);
+    /* Without a terminal, do not ask for --yes where only --force will do. */
+    if (rescue->way != RESCUE_FORCE || isatty(STDIN_FILENO) == 1)
+        err = setup_confirm(options, false, why);
     if (err != Q_OK || rescue->way != RESCUE_FORCE)
         return err;
     putchar('\n');

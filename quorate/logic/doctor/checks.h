@@ -12,6 +12,11 @@
 #include "quorate/logic/facts/facts.h"
 #include "quorate/logic/facts/words.h"
 
+/* The remedy of each finding that says that the node has its vote without the arbiter. */
+#define DO_NOT_RESTART                                                                                       \
+    "While the arbiter is away, do not reboot this node, or restart corosync or corosync-qdevice on it: it " \
+    "would lose the vote."
+
 /* Advice changes neither the status nor the exit status. SEVERITY_PROBLEM is "trouble" in quorate(8). */
 enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };
 

@@ -245,8 +245,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     if (device->elected || device->promised || device->extended_left_s > 0)
         SAY(f->what, " %s", vote);
     if (device->elected || device->extended_left_s > 0)
-        SAY(f->remedy, " Until then, do not restart corosync or corosync-qdevice here: the node would lose "
-                       "the vote.");
+        SAY(f->remedy, " " DO_NOT_RESTART);
     if (facts->probe.why[0] != '\0')
         SAY(f->evidence, "%s", facts->probe.why);
     else if (!device->elected && !device->promised && device->extended_left_s == 0)

@@ -32,7 +32,9 @@ bool check_condition(const struct facts *facts, const char *daemon, const struct
         SAY(f->evidence, "This began %lld minutes ago.", minutes);
     else
         SAY(f->evidence, "This began within the last two minutes.");
-    if (facts->arbiter.has_data_dir)
+    if (strcmp(f->name, "qdevice.vote_forced") == 0)
+        SAY(f->remedy, DO_NOT_RESTART);
+    else if (facts->arbiter.has_data_dir)
         SAY(f->remedy, "For details, see the output of quorate arbiter.");
     else
         SAY(f->remedy, "For details, run journalctl -u %s%s -n 30.", prefix, daemon);

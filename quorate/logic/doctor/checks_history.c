@@ -12,6 +12,7 @@
 
 struct tally {
     unsigned day, hour;
+    int64_t latest_ms[REPEATED]; /* a ring: the oldest of them is at day % REPEATED */
 };
 
 static struct tally count_events(const struct facts *facts, const char *name)
@@ -24,7 +25,7 @@ static struct tally count_events(const struct facts *facts, const char *name)
 
         if (strcmp(event->name, name) != 0 || event->is_planned)
             continue;
-        tally.day++;
+        tally.latest_ms[tally.day++ % REPEATED] = event->time_ms;
         tally.hour += event->time_ms / 1000 > facts->now - HOUR_S;
     }
     return tally;
@@ -55,7 +56,10 @@ static void list_losses(const struct facts *facts, const char *lost, const char 
             SAY(f->evidence, "%sAt %.8s %s %s", f->evidence[0] != '\0' ? " " : "",
                 time + strlen("2026-12-31T"), event->text,
                 event->cause[0] != '\0' ? event->cause : "The cause is unknown.");
-        } else if (is_shown && strcmp(event->name, back) == 0) {
+        } else if (is_shown && strcmp(event->name, "vote_forced") == 0) {
+            SAY(f->evidence, " %s", event->text);
+        } else if (is_shown && (strcmp(event->name, back) == 0 || strcmp(event->name, "node_rebooted") == 0 ||
+                                strcmp(event->name, "node_reset") == 0)) {
             SAY(f->evidence, " %s", event->text);
             is_shown = false;
         }
@@ -78,6 +82,12 @@ static bool check_losses(const struct facts *facts, const char *lost, const char
     list_losses(facts, lost, back, tally.day, f);
     SAY(f->remedy, "If you did not expect this, look at those times in journalctl -u corosync -u "
                    "corosync-qdevice, here and on the other nodes.");
+    if (is_repeated) {
+        char time[EVENTS_TIME_SIZE];
+
+        facts->history->time_text(tally.latest_ms[tally.day % REPEATED] + HOUR_S * 1000, time);
+        SAY(f->remedy, " Without another loss, this warning ends at %.8s.", time + strlen("2026-12-31T"));
+    }
     return true;
 }
 

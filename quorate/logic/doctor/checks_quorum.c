@@ -252,6 +252,10 @@ bool check_missing(const struct facts *facts, struct finding *f)
     if (count == 0)
         return false;
     SAY(f->what, "%s %s missing.", names, count == 1 ? "is" : "are");
+    if (facts_vote_is_forced(facts)) {
+        SAY(f->remedy, "Switch %s on only when the network to this node works.", names);
+        return true;
+    }
     if (vote_tells_of_split(&facts->core, facts->device.cause)) {
         SAY(f->remedy,
             "Fix the network between this node and %s, which the arbiter could still reach when the "

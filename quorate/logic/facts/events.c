@@ -17,6 +17,7 @@
 #define CERTIFICATE_DAYS 30
 #define TIME_MAX_MS INT64_C(253402300799000) /* the end of the year 9999 */
 #define NAMED_MAX 3
+#define FORCED_TEXT "An administrator forced quorum on %s."
 
 /* The vote and quorum are logged by different processes, so one change can appear in either order. */
 #define SAME_CHANGE_MS 1000
@@ -301,6 +302,7 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
     if (history->vote.state != POSSESSION_LACKING)
         history->vote_cause[0] = '\0';
     history->vote.state = POSSESSION_LACKING;
+    history->vote_is_forced = false;
     if (why[0] != '\0') {
         explain_vote(why, history->vote_cause);
         history->device_was_stopped = fields_is(why, "vote", "stopped");
@@ -318,16 +320,44 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
         explain_quorum(history, quorum_loss);
 }
 
-static void read_vote_granted(struct history *history, int64_t time_ms)
+/* A forced vote is not the arbiter's, so its end is not another loss. */
+static void read_vote_forced(struct history *history, int64_t time_ms)
+{
+    const char *name = own_name(history);
+
+    /* The recorder may have logged the vote first, and taken it for the arbiter's. */
+    for (uint64_t i = history->count - 1; is_same_change(events_get(history, i), time_ms); i--) {
+        struct event *event = &history->ring[i % EVENTS_MAX];
+
+        if (!history->vote_is_forced && strcmp(event->name, "vote_granted") == 0) {
+            snprintf(event->name, sizeof(event->name), "vote_forced");
+            snprintf(event->text, sizeof(event->text), FORCED_TEXT, name);
+            history->vote_is_forced = true;
+        }
+    }
+    if (!history->vote_is_forced)
+        add(history, time_ms, "vote_forced", name, FORCED_TEXT, name);
+    history->vote_is_forced = true;
+    history->vote.state = POSSESSION_LACKING;
+}
+
+static void read_vote_granted(struct history *history, int64_t time_ms, const char *why)
 {
     const char *name = own_name(history);
     char after[48];
 
+    if (fields_is(why, "vote", "forced")) {
+        read_vote_forced(history, time_ms);
+        return;
+    }
+    if (history->vote_is_forced && why[0] == '\0')
+        return;
     if (history->vote.state == POSSESSION_LACKING) {
         say_how_long(latest_loss(history, &history->vote), time_ms, after);
         add(history, time_ms, "vote_granted", name, "%s got the arbiter's vote%s%s.", name,
             history->vote.loss != 0 ? " back" : "", after);
     }
+    history->vote_is_forced = false;
     history->vote.state = POSSESSION_HELD;
     history->device_was_stopped = false;
     history->closed_ms = 0;
@@ -365,6 +395,7 @@ static void read_stopped(struct history *history, int64_t time_ms)
     history->lost_with_corosync = loss != NULL;
     excuse_shutdown(history);
     history->vote.state = POSSESSION_UNKNOWN;
+    history->vote_is_forced = false;
     history->member_count = 0;
 }
 
@@ -403,8 +434,8 @@ void events_read_line(struct history *history, const char *line)
         read_members(history, time_ms, rest);
     } else if ((rest = after_words(text, "vote 0")) != NULL) {
         read_vote_lost(history, time_ms, rest);
-    } else if (after_words(text, "vote 1") != NULL) {
-        read_vote_granted(history, time_ms);
+    } else if ((rest = after_words(text, "vote 1")) != NULL) {
+        read_vote_granted(history, time_ms, rest);
     }
 }
 
@@ -425,8 +456,10 @@ static void explain_reset(struct history *history, char cause[EVENTS_CAUSE_SIZE]
               history->quorum.state == POSSESSION_HELD ? "still had" : "had no");
     say_who_was_missing(history, missing);
     words_add_unsaid(cause, EVENTS_CAUSE_SIZE, missing, "");
-    if (history->vote.state == POSSESSION_LACKING)
+    if (history->vote.state == POSSESSION_LACKING) {
+        words_add(cause, EVENTS_CAUSE_SIZE, " It lacked the arbiter's vote at that time.");
         words_add_unsaid(cause, EVENTS_CAUSE_SIZE, history->vote_cause, "");
+    }
 }
 
 static void note_boot(struct history *history, int64_t time_ms)
@@ -443,7 +476,7 @@ static void note_boot(struct history *history, int64_t time_ms)
     }
     history->quorum = history->vote = (struct possession){0};
     history->member_count = 0;
-    history->device_was_stopped = false;
+    history->device_was_stopped = history->vote_is_forced = false;
 }
 
 void events_read_saved(struct history *history, const char *text, size_t size, int64_t boot_ms,

@@ -47,6 +47,7 @@ struct history {
     struct core_facts core; /* as last known */
     struct possession quorum, vote;
     char vote_cause[EVENTS_CAUSE_SIZE]; /* why the vote was last lost */
+    bool vote_is_forced;                /* by an administrator; the arbiter's is lacking meanwhile */
     bool device_was_stopped;            /* cleanly, and it has not voted since */
     bool has_ended;                     /* the latest line says that the last writer was stopped cleanly */
     bool lost_with_corosync;            /* quorum lasted until corosync last ended */

@@ -163,6 +163,20 @@ const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
     return NULL;
 }
 
+uint32_t facts_all_votes(const struct core_facts *core)
+{
+    uint32_t votes = core->device_votes;
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        votes += core->nodes[i].is_configured ? core->nodes[i].votes : 0;
+    return core->device_votes > 0 && votes > core->expected_votes ? votes : core->expected_votes;
+}
+
+bool facts_vote_is_forced(const struct facts *facts)
+{
+    return fields_is(facts->device.cause, "vote", "forced");
+}
+
 uint32_t facts_count_configured(const struct core_facts *core)
 {
     uint32_t count = 0;

@@ -465,6 +465,15 @@ const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
 /* The length of the node list. */
 uint32_t facts_count_configured(const struct core_facts *core);
 
+/*
+ * The votes that the cluster has when nothing is missing. Corosync's expected votes can be fewer: on a node
+ * that has started alone, they lack the device's until the others join.
+ */
+uint32_t facts_all_votes(const struct core_facts *core);
+
+/* By quorate confirm-off, without the arbiter. */
+bool facts_vote_is_forced(const struct facts *facts);
+
 /* NULL: no such node. */
 const struct node_facts *facts_node(const struct core_facts *core, uint32_t id);
 

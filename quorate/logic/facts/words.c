@@ -89,7 +89,7 @@ void words_add_time_left(char *text, size_t size, uint32_t seconds)
 void words_add_votes(char *text, size_t size, const struct core_facts *core)
 {
     words_add(text, size, "This node counts %" PRIu32 " of %" PRIu32 " votes, and needs %" PRIu32 ".",
-              core->total_votes, core->expected_votes, core->quorum);
+              core->total_votes, facts_all_votes(core), core->quorum);
 }
 
 void words_add_wait(char *text, size_t size, uint32_t seconds)

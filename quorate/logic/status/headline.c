@@ -101,7 +101,9 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     } else {
         headline->state = findings->problems > 0 || missing > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
         SAY(headline->text, "%s%s %s", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster,
-            headline->state == HEADLINE_OK ? "is healthy" : "has quorum, but needs attention");
+            headline->state == HEADLINE_OK ? "is healthy"
+            : facts_vote_is_forced(facts)  ? "has quorum only because it was forced"
+                                           : "has quorum, but needs attention");
         if (vote_tells_of_split(core, facts->device.cause))
             vote_describe(facts, headline->cause, sizeof(headline->cause));
         else if (missing > 0 && findings->problems == 0)

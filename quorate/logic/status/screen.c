@@ -50,8 +50,10 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
     }
     words_add(text, size, "%s: %s%s %s %" PRIu32 " of %" PRIu32 " votes; %" PRIu32 " %s needed.",
               core->quorate ? "is quorate" : "is NOT QUORATE on this node", members,
-              facts->device.votes_yes ? ", with the arbiter," : "",
-              strchr(members, ' ') != NULL ? "have" : "has", core->total_votes, core->expected_votes,
+              facts_vote_is_forced(facts) ? ", with a forced vote,"
+              : facts->device.votes_yes   ? ", with the arbiter,"
+                                          : "",
+              strchr(members, ' ') != NULL ? "have" : "has", core->total_votes, facts_all_votes(core),
               core->quorum, core->quorum == 1 ? "is" : "are");
 }
 
@@ -204,10 +206,11 @@ static void put_findings(const struct findings *findings, const struct headline 
     }
     for (unsigned i = shown; i < findings->count; i++)
         more += !findings->list[i].silenced;
-    if (more > 0 && shown == 0)
-        SAY(hint, "quorate doctor has advice on %u point%s.", more, words_plural(more));
+    if (shown < findings->problems)
+        SAY(hint, "quorate doctor shows %u more problem%s.", findings->problems - shown,
+            words_plural(findings->problems - shown));
     else if (more > 0)
-        SAY(hint, "quorate doctor shows %u more finding%s.", more, words_plural(more));
+        SAY(hint, "quorate doctor has advice on %u point%s.", more, words_plural(more));
     put_paragraph(hint, out);
 }
 

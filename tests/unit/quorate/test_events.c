@@ -113,6 +113,24 @@ static void an_old_cause_is_not_used_again(void **state)
     expect("vote_lost", "n2 lost the arbiter's vote.", "");
 }
 
+/* Device and recorder log a forced vote in either order. It ends with a new ring, or with a real grant. */
+static void a_forced_vote_is_not_the_arbiters(void **state)
+{
+    (void)state;
+    log_line(5000, "vote 0 vote=unreachable obstacle=network");
+    log_line(5000, "vote 1 ");
+    log_line(1, "vote 1 vote=forced");
+    log_line(5000, "vote 0 vote=unreachable obstacle=network");
+    log_line(5000, "vote 1 vote=forced");
+    log_line(200, "vote 1 ");
+    log_line(5000, "vote 1 vote=granted");
+    expect("vote_lost", "n2 lost the arbiter's vote.", "The arbiter did not answer.");
+    expect("vote_forced", "An administrator forced quorum on n2.", "");
+    expect("vote_forced", "An administrator forced quorum on n2.", "");
+    expect("vote_granted", "n2 got the arbiter's vote back after 20 s.", "");
+    expect_no_more();
+}
+
 static void a_gap_is_admitted(void **state)
 {
     (void)state;
@@ -205,6 +223,7 @@ static void the_doctor_remembers_for_a_day(void **state)
     lose_quorum(3);
     assert_int_equal(losses()->severity, SEVERITY_WARNING);
     assert_string_equal(losses()->what, "This node lost quorum 4 times in the last hour.");
+    assert_non_null(strstr(losses()->remedy, "this warning ends at 08:00:20.")); /* minutes are not shown */
     facts.now += 3600;
     assert_int_equal(losses()->severity, SEVERITY_ADVICE);
     facts.now += DAY_S;
@@ -263,6 +282,7 @@ int main(void)
         cmocka_unit_test_setup(a_loss_to_the_services_says_so, start),
         cmocka_unit_test_setup(two_writers_make_one_event, start),
         cmocka_unit_test_setup(an_old_cause_is_not_used_again, start),
+        cmocka_unit_test_setup(a_forced_vote_is_not_the_arbiters, start),
         cmocka_unit_test_setup(a_gap_is_admitted, start),
         cmocka_unit_test_setup(quorum_ends_with_corosync, start),
         cmocka_unit_test_setup(nonsense_is_ignored, start),

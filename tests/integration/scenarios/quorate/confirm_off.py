@@ -93,6 +93,7 @@ def confirm_off_without_arbiter(lab):
     one, two = cluster.nodes.values()
 
     def force():
+        _says(two, 3, "add --force", "confirm-off", "1")
         _says(two, 3, "add --force", "confirm-off", "1", "--yes")
         cluster.hold("one confirmation is not enough", [], 1)
         _says(two, 0, "off until it can reach this node", "confirm-off", "1", "--force")
@@ -107,7 +108,10 @@ def confirm_off_without_arbiter(lab):
     wait_finding(two, "no_quorum", "quorate confirm-off")
     wait_cast(two, "no")
     force()
-    _says(two, 2, "has forced quorum")
+    for words in ("only because it was forced", "has forced quorum", "do not reboot", "counts 2 of 3 votes"):
+        _says(two, 2, words)
+    _says(two, 2, "with a forced vote", "doctor")
+    _says(two, 2, "An administrator forced quorum on", "--format=json")
     two.device.stop()
     two.start_device()
     wait_cast(two, "no")
