@@ -298,12 +298,15 @@ def split_brain(record):
 
 
 def _outdated(record, pair, at_ns):
-    """Which of two contradicting nodes has the outdated answer: one that still counts the other as a member, one in a relapse, or else
-    the one whose answer is older. Only this node's circumstances can explain the split brain."""
+    """Which of two contradicting nodes has the outdated answer: one that a member of its ring has since dropped, one that still counts
+    the other as a member, one in a relapse, or else the one whose answer is older. Only this node's circumstances can explain the
+    split brain."""
 
     def rank(node):
-        belief = record.belief(node, at_ns)
-        return not belief.members.issuperset(pair), not belief.relapse, belief.since_ns
+        belief, (formed_ns, members) = record.belief(node, at_ns), record.ring(node, at_ns)
+        rings = [record.ring(member, at_ns) for member in members]
+        is_dropped = any(since_ns > formed_ns and node not in ring for since_ns, ring in rings)
+        return not is_dropped, not belief.members.issuperset(pair), not belief.relapse, belief.since_ns
 
     return min(pair, key=rank)
 

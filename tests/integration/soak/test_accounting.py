@@ -105,6 +105,21 @@ def examples():
         False,
         {"an upstream core that wakes from a pause": 11.2, "split_brain_s": 2.4},
     )
+    whole, without_2, healed = (
+        ring(at, members) + answer(at, members, True) for at, members in ((2, "1,2,3"), (16.6, "1,3"), (53, "1,2,3"))
+    )
+    yield (
+        "a node that its own ring has dropped is the outdated one, even if the other's answer is older",
+        record(
+            outage("paused", (2, "core"), 10, 45) + outage("paused", (1, "core"), 42, 50),
+            whole + without_2 + healed,
+            whole + ring(49, "2,3") + healed,
+            whole + without_2 + ring(49, "2,3") + healed,
+            core=UPSTREAM,
+        ),
+        True,
+        {"an upstream core that wakes from a pause": 7},
+    )
     yield "a short pause delays detection", record(
         partition + outage("paused", (2, "core"), 12, 14), winner, alone(2, 18.6, False)
     ), True, {}
