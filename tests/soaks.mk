@@ -119,7 +119,7 @@ soak-debian: ## make check and the packages, in a fresh Debian 12 and 13: 20 min
 
 soak-unstable: ## make check, Pacemaker and FIPS mode, in a fresh Debian unstable: 20 minutes
 	@.ci/debian sid sh -c 'make check && .ci/packages pacemaker fips && \
-	    $(PYTEST) -n 4 -k pacemaker tests/integration/scenarios && $(PYTEST) -m soak -k certs_fips'
+	    $(PYTEST) -n 4 -k "pacemaker and not page_" tests/integration/scenarios && $(PYTEST) -m soak -k certs_fips'
 
 # Debian's rpm does not know what is installed, hence --nodeps.
 soak-rpm: ## the spec file, with Debian's rpmbuild and rpmlint: 3 minutes

@@ -36,6 +36,11 @@ def _programs():
     return sorted(found, key=lambda program: [*_SLOW, program.id].index(program.id))
 
 
+def _skipped_case(line):
+    """Its name comes after the directive in cmocka 1, and before it in cmocka 2."""
+    return re.sub(r"^(not )?ok \d+( -)?|# SKIP", "", line).strip()
+
+
 def check_tap(output, status):
     """Fail unless a program has run all the cases that it planned, and none has failed. Skip if it has skipped any."""
     results = re.findall(r"^(?:not )?ok\b.*", output, re.MULTILINE)
@@ -46,7 +51,7 @@ def check_tap(output, status):
         summary = f"{len(results)} of {planned} cases ran, and the exit status is {status}"
         pytest.fail("\n".join([*failed, summary]), pytrace=False)
     if skipped:
-        pytest.skip("skips " + ", ".join(line.partition("# SKIP")[2].strip() for line in skipped))
+        pytest.skip("skips " + ", ".join(_skipped_case(line) for line in skipped))
 
 
 def _run(argv, **environment):

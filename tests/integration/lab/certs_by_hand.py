@@ -92,9 +92,9 @@ class Hands:
             self.device(node, node_tool, "-m", "-c", answer, *options)
 
     def nicknames(self, host, database):
-        """{nickname: trust} as certutil lists them."""
+        """{nickname: trust for TLS} as certutil lists them. What it shows for other uses depends on its version."""
         text = run(host, "/usr/bin/certutil", "-L", "-d", database).out
-        return dict(re.findall(r"^(\S.*?) +([A-Za-z]*,[A-Za-z]*,[A-Za-z]*)\s*$", text, re.M))
+        return dict(re.findall(r"^(\S.*?) +([A-Za-z]*),[A-Za-z]*,[A-Za-z]*\s*$", text, re.M))
 
     def keys(self, host, database):
         """The number of private keys."""

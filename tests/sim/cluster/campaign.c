@@ -148,7 +148,7 @@ void campaign_guard(const struct world *world, uint64_t seed)
 /* Whether a line is about another cluster: "c2 n3 ..." or "[c2 n3] ..." after the time. */
 static bool is_about_other(const char *line, int cluster)
 {
-    char own[8];
+    char own[16];
     const char *text = line + 12;
 
     (void)snprintf(own, sizeof own, "c%d ", cluster);

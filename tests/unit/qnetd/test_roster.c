@@ -46,7 +46,7 @@ static void start(void)
     writes = 0;
 }
 
-static void stop(void)
+static void stop_arbiter(void)
 {
     roster_fini(&roster);
     durable_dir_close(&durable);
@@ -54,7 +54,7 @@ static void stop(void)
 
 static void restart(void)
 {
-    stop();
+    stop_arbiter();
     start();
 }
 
@@ -80,7 +80,7 @@ static int remove_one(const char *name, const struct stat *status, int type, str
 static int tear_down(void **state)
 {
     (void)state;
-    stop();
+    stop_arbiter();
     driver_fini(&driver);
     qb_loop_destroy(loop);
     return nftw(path, remove_one, 4, FTW_DEPTH);

@@ -14,8 +14,8 @@ from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import scenario
 
-ARBITER_NICKNAMES = {"QNet CA": "CTu,u,u", "QNetd Cert": "u,u,u"}
-NODE_NICKNAMES = {"QNet CA": "CT,c,c", "Cluster Cert": "u,u,u"}
+ARBITER_NICKNAMES = {"QNet CA": "CTu", "QNetd Cert": "u"}
+NODE_NICKNAMES = {"QNet CA": "CT", "Cluster Cert": "u"}
 
 
 def _mode(host, path):
@@ -338,7 +338,7 @@ def certs_issuing_ca_stays_trusted(lab):
     hands.device(node, "ours", "-i", "-c", f"{directory}/issuing.crt")
     hands.device(node, "ours", "-m", "-c", f"{directory}/node.p12")
     listed = run(node, "/usr/bin/certutil", "-L", "-d", NODE_DB).out
-    check("CT,c,c" in listed, f"no CA is trusted: {listed}")
+    check("CT," in listed, f"no CA is trusted: {listed}")
     check("Cluster Cert" in listed, f"the node has no certificate: {listed}")
 
 

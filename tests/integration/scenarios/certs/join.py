@@ -44,7 +44,7 @@ def certs_join_from_nothing(lab):
     for host in enrolment.nodes:
         check_equal(
             enrolment.hands.nicknames(host, NODE_DB),
-            {"QNet CA": "CT,c,c", "Cluster Cert": "u,u,u"},
+            {"QNet CA": "CT", "Cluster Cert": "u"},
             "nicknames and trust",
         )
         shown = run(host, "/usr/bin/certutil", "-d", NODE_DB, "-L", "-n", "Cluster Cert").out

@@ -104,7 +104,7 @@ def _pacemaker(lab):
     first.run(["/usr/sbin/crm_attribute", "-n", "no-quorum-policy", "-v", "stop"], ok=True)
     first.run(["/usr/sbin/cibadmin", "-C", "-o", "resources", "-X", RESOURCES], ok=True)
     holder = _wait_running(nodes, [1, 2, 3])
-    wait_finding(nodes[1], "no_fencing", "stonith-enabled=true")
+    wait_finding(nodes[1], "no_fencing", "-enabled=true")  # the name depends on Pacemaker's version
     lab.note(f"the service runs on node {holder}")
 
     # A host loses its network: the others have quorum and take over; it has none and stops its service.
