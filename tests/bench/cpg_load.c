@@ -119,6 +119,8 @@ static void flood(cpg_handle_t handle, const char *bytes, size_t size, uint64_t 
         sent += (uint64_t)count;
         dispatch(handle, count == 0 ? 1 : 0);
     }
+    if (at_ns == began_ns) /* the daemon has held this client up for the whole measurement */
+        at_ns++;
     printf("{\"delivered_per_s\": %.1f, \"bytes_per_s\": %.1f, \"sent_per_s\": %.1f}\n",
            (double)(now.delivered - delivered) * 1e9 / (double)(at_ns - began_ns),
            (double)(now.delivered_bytes - delivered_bytes) * 1e9 / (double)(at_ns - began_ns),
