@@ -233,6 +233,8 @@ static void log_vote(void *context)
     if (voter->report.accepted == AGENT_CAST_YES && !voter->report.has_no_votes) {
         enum logged_vote vote = agent_is_forced(device->agent) ? LOGGED_FORCED : LOGGED_YES;
 
+        if (device->logged_vote == LOGGED_FORCED && voter->command.cast != AGENT_CAST_YES)
+            return; /* the forced vote has ended, and this report is from before */
         if (device->logged_vote != vote)
             event_log_vote(true, vote == LOGGED_FORCED ? EVENT_LOG_FORCED : EVENT_LOG_GRANTED);
         device->logged_vote = vote;

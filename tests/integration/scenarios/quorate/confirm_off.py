@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """quorate confirm-off: the way out of a wait for an absent node, and out of the loss of a node and the arbiter."""
 
+import json
 import re
 import shutil
 
@@ -129,6 +130,10 @@ def confirm_off_without_arbiter(lab):
     cluster.wait_quorate([1, 2])
     cluster.partition([1], [2])
     cluster.wait_quorate([], not_quorate=[1, 2])
+    events = [event["name"] for event in json.loads(quorate(two, "--format=json").out)["events"]]
+    check(
+        [name for name in events if "vote" in name][-1] == "vote_forced", f"the arbiter seems to have voted: {events}"
+    )
     check_no_overlap(lab)
 
 
