@@ -83,10 +83,10 @@ packages:
 static:
 	@.ci/packages static $(ARCHS:%=static-%)
 	+@$(SUB) --silent configure
-	@for architecture in $(ARCHS); do JOBS=$(JOBS) static/build $$architecture || exit; done
+	@for architecture in $(ARCHS); do JOBS=$(JOBS) packaging/static/build $$architecture || exit; done
 
 image: static
-	@for architecture in $(ARCHS); do static/image $$architecture || exit; done
+	@for architecture in $(ARCHS); do packaging/static/image $$architecture || exit; done
 
 # All that is published, in build/release. The packages have the plain version number if HEAD has the tag vVERSION.
 release:

@@ -68,10 +68,10 @@ include certs/tools/local.mk
 include certs/enrol/local.mk
 include quorate/local.mk
 if BUILD_NODE
-include services/local.mk
+include probe/local.mk
 endif
 if STATIC
-include static/local.mk
+include packaging/static/local.mk
 endif
 include init/local.mk
 include docs/local.mk

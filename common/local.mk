@@ -60,8 +60,8 @@ libshell_a_SOURCES = \
 	common/os/terminal.c \
 	common/os/thread.c \
 	common/os/version.c \
-	common/services/decode.c \
-	common/services/probe.c \
+	common/probe/decode.c \
+	common/probe/probe.c \
 	common/tls/channel.c \
 	common/tls/channel_bio.c \
 	common/tls/credentials.c \

@@ -14,7 +14,7 @@
 
 #include "common/log/condition.h"
 #include "common/os/clock.h"
-#include "common/services/probe.h"
+#include "common/probe/probe.h"
 #include "qdevice/helper.h"
 
 #define RESTART_MS 2000

@@ -9,7 +9,7 @@
 #include "common/os/arbiter_paths.h"
 
 #ifdef Q_STATIC
-#define ENROL_PROGRAM "/proc/self/exe" /* static/main.c chooses the program by argv[0] */
+#define ENROL_PROGRAM "/proc/self/exe" /* the static file chooses the program by argv[0] */
 #else
 #define ENROL_PROGRAM Q_LIBEXECDIR "/corosync-qnetd-enrol"
 #endif

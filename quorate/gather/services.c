@@ -10,7 +10,7 @@
 
 #include "common/base/conf_reader.h"
 #include "common/os/file.h"
-#include "common/services/probe.h"
+#include "common/probe/probe.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/facts/words.h"
 

@@ -21,7 +21,7 @@ from lint import tree
 
 pytestmark = pytest.mark.quick
 
-COMPONENTS = ("qnetd", "qdevice", "core", "certs", "quorate", "services")
+COMPONENTS = ("qnetd", "qdevice", "core", "certs", "quorate", "probe")
 LOGIC = (
     "qnetd/logic",
     "qdevice/logic",

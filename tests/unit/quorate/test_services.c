@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "common/services/probe.h"
+#include "common/probe/probe.h"
 #include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/facts/events.h"

@@ -138,7 +138,7 @@ def _probe(host, resources="", ids=(1,), then=(), **more):
     environment = {"CIB_file": "/run/cib.xml", "QUORATE_NODE_ID": "1"}
     for command in then:
         host.run(f"/usr/sbin/{command}".split(), env=environment, ok=True)
-    return json.loads(host.run([program("services/quorate-services", "ours")], env=environment, ok=True).out)
+    return json.loads(host.run([program("probe/quorate-services", "ours")], env=environment, ok=True).out)
 
 
 @scenario()

@@ -8,7 +8,7 @@
 #include <sys/prctl.h>
 
 #include "common/base/array.h"
-#include "static/programs.h"
+#include "packaging/static/programs.h"
 
 static const struct program {
     const char *name;

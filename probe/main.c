@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "services/managers.h"
+#include "probe/managers.h"
 
 int main(int argc, char **argv)
 {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The programs in the static executable. static/local.mk compiles the main function of each under one of
- * these names, and static/main.c calls exactly one of them.
+ * The programs in the static executable. local.mk compiles the main function of each under one of
+ * these names, and main.c calls exactly one of them.
  */
-#ifndef QUORATE_STATIC_PROGRAMS_H
-#define QUORATE_STATIC_PROGRAMS_H
+#ifndef QUORATE_PACKAGING_STATIC_PROGRAMS_H
+#define QUORATE_PACKAGING_STATIC_PROGRAMS_H
 
 int quorate_main(int argc, char **argv);
 int quorate_http_main(int argc, char **argv);

@@ -3,8 +3,8 @@
  * Runs the services probe for the device and for quorate. That is the administrator's executable if there
  * is one, and otherwise quorate-services. Whatever goes wrong ends up in report->problem.
  */
-#ifndef QUORATE_COMMON_SERVICES_PROBE_H
-#define QUORATE_COMMON_SERVICES_PROBE_H
+#ifndef QUORATE_COMMON_PROBE_PROBE_H
+#define QUORATE_COMMON_PROBE_PROBE_H
 
 #include <stddef.h>
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "services/managers.h"
+#include "probe/managers.h"
 
 #define TIMEOUT_DEFAULT_S 5
 

@@ -6,7 +6,7 @@
 
 #include "common/base/printable.h"
 #include "common/base/text.h"
-#include "common/services/probe.h"
+#include "common/probe/probe.h"
 #include "common/wire/wire.h"
 
 #define COPY(to, from) printable_text(from, strlen(from), to, sizeof(to))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "common/services/probe.h"
+#include "common/probe/probe.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -27,7 +27,7 @@
 /* A program that runs from the build directory, or one below it, uses the probe that was built with it. */
 static const char *find_probe(char built[PATH_MAX])
 {
-    static const char name[] = "/services/quorate-services";
+    static const char name[] = "/probe/quorate-services";
     ssize_t length = readlink("/proc/self/exe", built, PATH_MAX - sizeof(name));
     struct stat st;
     char *slash;

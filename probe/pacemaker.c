@@ -19,7 +19,7 @@
 #include "common/base/text.h"
 #include "common/os/capture.h"
 #include "common/wire/wire.h"
-#include "services/managers.h"
+#include "probe/managers.h"
 
 #define CIB_DIRECTORY Q_STATEDIR "/pacemaker/cib"
 #define OPTIONS "/cib/configuration/crm_config/*[not(rule)]/nvpair"

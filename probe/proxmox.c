@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "services/managers.h"
+#include "probe/managers.h"
 
 #define PVE "/etc/pve"
 #define QEMU_PIDS "/run/qemu-server/"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The parts of quorate-services. Each one adds members to the answer (docs/reference/services-probe.md). */
-#ifndef QUORATE_SERVICES_MANAGERS_H
-#define QUORATE_SERVICES_MANAGERS_H
+#ifndef QUORATE_PROBE_MANAGERS_H
+#define QUORATE_PROBE_MANAGERS_H
 
 #include <jansson.h>
 #include <stdbool.h>

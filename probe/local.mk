@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# The services probe. It is a program of its own, so that the device and quorate do without libxml2.
+
+libexec_PROGRAMS += probe/quorate-services
+probe_quorate_services_SOURCES = \
+	probe/main.c \
+	probe/pacemaker.c \
+	probe/proxmox.c \
+	probe/sbd.c
+probe_quorate_services_LDADD = libshell.a $(PURE_LIBS) $(JANSSON_LIBS) $(LIBXML_LIBS)
+probe/pacemaker.o: CPPFLAGS += $(LIBXML_CFLAGS)
