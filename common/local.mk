@@ -39,9 +39,9 @@ libshell_a_SOURCES = \
 	common/control/tool.c \
 	common/daemon/daemon.c \
 	common/daemon/daemonize.c \
-	common/daemon/notify.c \
 	common/daemon/pid_lock.c \
 	common/daemon/real_time.c \
+	common/daemon/systemd.c \
 	common/log/condition.c \
 	common/log/log.c \
 	common/log/syslog_socket.c \

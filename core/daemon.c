@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/node_set.h"
-#include "common/daemon/notify.h"
+#include "common/daemon/systemd.h"
 #include "common/log/log.h"
 #include "core/config/config_start.h"
 #include "core/host/logging.h"
@@ -40,11 +40,11 @@ static void on_tick(void *data)
     const struct totem_settings *ring = stack_ring_settings(daemon->node.stack);
     /* Until then the other nodes have not formed a ring without this one, so it must not be killed. */
     uint64_t tolerated_ms = (uint64_t)ring->token_ms + ring->consensus_ms;
-    uint64_t unit_limit_ms = 2 * notify_watchdog_interval_ms();
+    uint64_t unit_limit_ms = 2 * systemd_watchdog_interval_ms();
 
     watchdog_feed(MAX(unit_limit_ms > 0 ? unit_limit_ms : WATCHDOG_LIMIT_MS, tolerated_ms + TICK_MS));
-    notify_watchdog_tolerate(tolerated_ms + TICK_MS);
-    notify_watchdog();
+    systemd_watchdog_tolerate(tolerated_ms + TICK_MS);
+    systemd_watchdog();
     log_flush();
     loop_timer_set_in_ms(&daemon->tick, TICK_MS);
 }
@@ -54,7 +54,7 @@ static int32_t on_stop_signal(int32_t signal_number, void *data)
     struct core_daemon *daemon = data;
 
     log_line(LOG_NOTICE, "Node was shut down by a signal (%s)", strsignal(signal_number));
-    notify_stopping();
+    systemd_stopping();
     node_shut_down(&daemon->node);
     return 0;
 }
@@ -127,7 +127,7 @@ static enum q_err load_when_names_resolve(const struct core_settings *settings, 
             node_log_findings(&loaded->report);
             log_line(LOG_WARNING, "Waiting for the name service: startup continues when it answers");
         }
-        notify_extend(NAMES_TIMEOUT_S);
+        systemd_extend(NAMES_TIMEOUT_S);
         poll(NULL, 0, ATTEMPT_INTERVAL_MS);
         config_loaded_fini(loaded);
         err = config_load(loaded, settings->config_file, node_plugins(), NULL, NULL);

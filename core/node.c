@@ -10,7 +10,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "common/daemon/notify.h"
+#include "common/daemon/systemd.h"
 #include "common/log/condition.h"
 #include "common/os/clock.h"
 #include "core/config/config_reload.h"
@@ -325,7 +325,7 @@ static void carry_out_task(struct node *node, const struct outbox_item *item, co
         (void)unlink(text);
         break;
     case OUTBOX_READY:
-        notify_ready();
+        systemd_ready();
         break;
     case OUTBOX_LEAVE:
         break; /* the stack has handled it */

@@ -10,8 +10,8 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "common/daemon/notify.h"
 #include "common/daemon/real_time.h"
+#include "common/daemon/systemd.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
@@ -421,7 +421,7 @@ static void take_config(struct device *device, struct device_config *config)
     device_config_fini(&former);
     check_node_votes(device);
     if (is_first)
-        notify_ready();
+        systemd_ready();
 }
 
 static void on_keys(void *context, const struct keys *keys)

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "common/daemon/notify.h"
+#include "common/daemon/systemd.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/wire/protocol_text.h"
@@ -230,7 +230,7 @@ static int run(void)
 
     if (started) {
         log_line(LOG_NOTICE, "Arbiter %s started", PACKAGE_VERSION);
-        notify_ready();
+        systemd_ready();
         daemon_loop_run();
     } else {
         log_line(LOG_CRIT, "%s", why.text);

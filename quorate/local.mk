@@ -71,7 +71,7 @@ quorate_on_nodes = \
 	quorate/setup/node.c \
 	quorate/setup/peers.c
 quorate_anywhere = \
-	certs/tools/probe.c \
+	certs/tools/connect_test.c \
 	quorate/child.c \
 	quorate/command.c \
 	quorate/data/areas.c \

@@ -15,7 +15,7 @@ if BUILD_DEVICE
 sbin_PROGRAMS += corosync-qdevice-net-certutil
 corosync_qdevice_net_certutil_SOURCES = \
 	certs/tools/device_main.c \
-	certs/tools/probe.c \
+	certs/tools/connect_test.c \
 	$(certs_tool)
 nodist_corosync_qdevice_net_certutil_SOURCES = certs/tools/quick_start_script.c
 CLEANFILES += certs/tools/quick_start_script.c

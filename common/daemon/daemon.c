@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "common/daemon/daemonize.h"
-#include "common/daemon/notify.h"
+#include "common/daemon/systemd.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/loop_timer.h"
@@ -123,16 +123,16 @@ static void on_second(void *context)
 static void on_watchdog(void *context)
 {
     (void)context;
-    notify_watchdog();
-    loop_timer_set_in_ms(&watchdog_timer, notify_watchdog_interval_ms());
+    systemd_watchdog();
+    loop_timer_set_in_ms(&watchdog_timer, systemd_watchdog_interval_ms());
 }
 
 static int32_t on_signal(int32_t number, void *context)
 {
     if (number == SIGHUP) {
-        notify_reloading();
+        systemd_reloading();
         installed.reload(context);
-        notify_ready();
+        systemd_ready();
         return 0;
     }
     log_line(LOG_NOTICE, "Stopping: received signal %d (%s)", (int)number, strsignal(number));
@@ -164,10 +164,10 @@ void daemon_loop_run(void)
     daemonize_completed();
     log_start_completed();
     on_second(installed.context);
-    if (notify_watchdog_interval_ms() > 0)
+    if (systemd_watchdog_interval_ms() > 0)
         on_watchdog(NULL);
     qb_loop_run(loop);
     loop_timer_close(&tick_timer);
     loop_timer_close(&watchdog_timer);
-    notify_stopping();
+    systemd_stopping();
 }

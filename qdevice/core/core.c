@@ -14,7 +14,7 @@
 #include <qb/qbipcc.h>
 
 #include "common/base/array.h"
-#include "common/daemon/notify.h"
+#include "common/daemon/systemd.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/loop_timer.h"
@@ -227,7 +227,7 @@ static void adapt_watchdog(struct core *core)
 
     if (cmap_get_uint32(core->cmap, "runtime.config.totem.token", &token_ms) == CS_OK &&
         cmap_get_uint32(core->cmap, "runtime.config.totem.consensus", &consensus_ms) == CS_OK)
-        notify_watchdog_tolerate(MAX((uint64_t)token_ms + consensus_ms, CORE_HANG_MS) + CORE_HANG_MARGIN_MS);
+        systemd_watchdog_tolerate(MAX((uint64_t)token_ms + consensus_ms, CORE_HANG_MS) + CORE_HANG_MARGIN_MS);
 }
 
 /*
@@ -594,7 +594,7 @@ static void on_not_attached(struct core *core, enum q_err err, const struct q_fa
     loop_timer_set_in_ms(&core->retry_timer, RETRY_MS);
     /* Other units start after ours. We may wait for corosync for ever, but the boot must not. */
     if (++core->failed_attempts == ATTEMPTS_UNTIL_READY)
-        notify_ready();
+        systemd_ready();
     if (err != Q_ERR_ACCESS)
         core->refusal.text[0] = '\0';
     if (err == Q_ERR_BUSY) { /* an impostor, whose configuration would name commands that we run as root */

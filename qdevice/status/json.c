@@ -78,7 +78,7 @@ static json_t *arbiter(const struct device *device, const struct agent_status *s
                      "address", arbiter_link_peer(&device->link), "state", states[status->link], "tls_active",
                      status->secured, "honours_leases", status->arbiter_is_ours, "connected_since",
                      wall_time(status->connected_ms), "echo_answered", wall_time(status->answered_ms),
-                     "is_local", device->hosts_arbiter, "sees", status->presence, "sees_since",
+                     "is_local", device->hosts_arbiter, "presence", status->presence, "presence_since",
                      wall_time(status->presence_ms));
 }
 

@@ -125,7 +125,7 @@ static json_t *group_value(const struct group_view *group)
                                 number(one->clients), "differs", text_or_null(one->differs)));
     }
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, group->id),
-                     "etcd_member", text_value(group->member), "pulse_ms", number(group->keepalive_ms),
+                     "etcd_member", text_value(group->member), "keepalive_ms", number(group->keepalive_ms),
                      "rejoined", number(group->rejoined), "trouble", text_or_null(group->problem), "warning",
                      text_or_null(group->warning), "arbiters", arbiters);
 }
@@ -233,7 +233,7 @@ static json_t *member_value(const struct status_source *source, const struct clu
         json_pack("{s:o, s:b, s:b, s:s, s:s, s:o, s:b}", "node_id", number(member->node_id), "connected",
                   member->conn != 0, "reporting", member_is_reporting(cluster, member), "effective_vote",
                   member->grant.state == GRANT_NONE ? "NACK" : "ACK", "grant",
-                  status_grant_text((int)member->grant.state), "ghost_until",
+                  status_grant_text((int)member->grant.state), "expiring_until",
                   is_expiring ? moment_value(source, grant_end_ms(&member->grant)) : json_null(),
                   "from_before_restart", member->grant.restored);
 

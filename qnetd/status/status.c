@@ -21,7 +21,7 @@ const char *status_grant_text(int grant_state)
     case GRANT_HELD:
         return "held";
     case GRANT_EXPIRING:
-        return "ghost";
+        return "expiring";
     }
     return "unknown";
 }

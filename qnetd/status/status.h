@@ -83,7 +83,7 @@ const char *status_without_arbiter(const struct status_source *source, const str
 /* The wall clock time of a moment of the arbiter's clock. */
 int64_t status_wall_ms(const struct status_source *source, uint64_t at_ms);
 
-/* ACK or NACK: what the node may be casting. "held" and "ghost" mean ACK. */
+/* ACK or NACK: what the node may be casting. "held" and "expiring" mean ACK. */
 const char *status_grant_text(int grant_state);
 const char *status_phase_text(int phase);
 

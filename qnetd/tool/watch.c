@@ -28,7 +28,7 @@ static void put_node(struct q_buf *out, json_t *node)
     text_append(out, "    node %" JSON_INTEGER_FORMAT, json_integer_value(json_object_get(node, "node_id")));
     text_append(out, "  %-4s", q_json_string(node, "effective_vote"));
     if (!json_is_true(json_object_get(node, "connected"))) {
-        text_append(out, "  gone, its vote may last until %s\n", q_json_string(node, "ghost_until"));
+        text_append(out, "  gone, its vote may last until %s\n", q_json_string(node, "expiring_until"));
         return;
     }
     text_append(out, "  sees ");

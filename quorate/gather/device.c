@@ -36,9 +36,9 @@ static void read_json(const json_t *status, struct device_facts *device)
     device->has_agreement = (json_is_string(available) || json_integer_value(available) > 0) &&
                             device->extended_left_s == 0 && !device->elected && !device->promised;
     read_weights(status, device);
-    snprintf(device->sees, sizeof(device->sees), "%s", q_json_string(arbiter, "sees"));
+    snprintf(device->presence, sizeof(device->presence), "%s", q_json_string(arbiter, "presence"));
     snprintf(device->address, sizeof(device->address), "%s", q_json_string(arbiter, "address"));
-    device->sees_since = q_json_read_time_s(arbiter, "sees_since");
+    device->presence_since = q_json_read_time_s(arbiter, "presence_since");
     device->configured_ms = q_json_read_time_ms(status, "configured");
     device->has_reloaded = json_is_true(json_object_get(status, "reloaded"));
     device->arbiter_is_local = device->connected && json_is_true(json_object_get(arbiter, "is_local"));

@@ -19,7 +19,7 @@
 #include "certs/enrol/ask.h"
 #include "certs/enrol/reach.h"
 #include "certs/store/node_store.h"
-#include "certs/tools/probe.h"
+#include "certs/tools/connect_test.h"
 #include "common/base/array.h"
 #include "common/base/text.h"
 #include "common/os/clock.h"
@@ -28,7 +28,7 @@
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/facts/words.h"
 
-#define PROBE_MS 3000
+#define CONNECT_TEST_MS 3000
 #define GREETING_MS 1500
 #define LISTEN_MS 2000 /* some pings, with the default token timeout */
 #define COLLECT_MS 100
@@ -42,9 +42,9 @@ typedef void gatherer(struct facts *facts);
 /* ---- the way to the arbiter ---- */
 
 /* Our arbiter tells its time, and why it refuses a certificate. The answer's pointers are useless. */
-static enum q_err ask_opinion(const void *context, struct q_buf *out, struct q_failure *why)
+static enum q_err ask_time_and_refusal(const void *context, struct q_buf *out, struct q_failure *why)
 {
-    const struct probe_params *params = context;
+    const struct connect_test_params *params = context;
     struct certs_identity identity;
     const struct exchange_side side = {.own = &identity, .any_time = true};
     struct ask_answer answer;
@@ -57,66 +57,66 @@ static enum q_err ask_opinion(const void *context, struct q_buf *out, struct q_f
     return err;
 }
 
-static void note_opinion(const struct probe_params *params, struct facts *facts)
+static void note_time_and_refusal(const struct connect_test_params *params, struct facts *facts)
 {
     struct ask_answer answer;
     struct q_buf out = {0};
 
-    if (child_call(ask_opinion, params, &out, NULL) == Q_OK && out.size == sizeof(answer)) {
+    if (child_call(ask_time_and_refusal, params, &out, NULL) == Q_OK && out.size == sizeof(answer)) {
         int64_t ahead_s;
 
         memcpy(&answer, q_buf_bytes(&out), sizeof(answer));
         ahead_s = (answer.arbiter_ms - answer.after_ms) / 1000;
-        if (llabs(ahead_s) > llabs(facts->probed.ahead_s))
-            facts->probed.ahead_s = ahead_s;
+        if (llabs(ahead_s) > llabs(facts->tested.ahead_s))
+            facts->tested.ahead_s = ahead_s;
         if (answer.outcome == ASK_REFUSED) {
-            facts->probe.has_passed = false;
-            words_add(facts->probe.why, sizeof(facts->probe.why), "%sThe arbiter says: %.512s.",
-                      facts->probe.why[0] != '\0' ? " " : "", answer.reason);
+            facts->connect_test.has_passed = false;
+            words_add(facts->connect_test.why, sizeof(facts->connect_test.why), "%sThe arbiter says: %.512s.",
+                      facts->connect_test.why[0] != '\0' ? " " : "", answer.reason);
         }
     }
     q_buf_fini(&out);
 }
 
-static void gather_probe(struct facts *facts)
+static void test_one_host(struct facts *facts)
 {
     const struct config_file_facts *conf = facts_conf(facts);
-    const char *host = options_keep("%s", facts->probe.host); /* a child does not inherit the facts */
+    const char *host = options_keep("%s", facts->connect_test.host); /* a child does not inherit the facts */
     const char *port_text = conf->value[CONF_DEVICE_PORT];
     struct certs_place place;
-    struct probe_params params = {.place = &place,
-                                  .cluster_name = conf->value[CONF_CLUSTER_NAME],
-                                  .host = host,
-                                  .is_brief = !facts->is_thorough,
-                                  .without_tls = facts_tls_is_off(facts)};
-    struct probe_result result;
+    struct connect_test_params params = {.place = &place,
+                                         .cluster_name = conf->value[CONF_CLUSTER_NAME],
+                                         .host = host,
+                                         .is_brief = !facts->is_thorough,
+                                         .without_tls = facts_tls_is_off(facts)};
+    struct connect_test_result result;
     struct q_failure why;
     enum q_err err;
     uint64_t port = PORT_DEFAULT;
 
     if (port_text[0] != '\0' && !text_parse_number(port_text, 1, UINT16_MAX, &port)) {
-        words_add(facts->probe.why, sizeof(facts->probe.why), "\"%s\" is not a port (1 to 65535).",
-                  port_text);
+        words_add(facts->connect_test.why, sizeof(facts->connect_test.why),
+                  "\"%s\" is not a port (1 to 65535).", port_text);
         return;
     }
     params.port = (uint16_t)port;
-    snprintf(facts->probe.why, sizeof(facts->probe.why),
+    snprintf(facts->connect_test.why, sizeof(facts->connect_test.why),
              "%s, port %u, does not answer at all: a firewall or the network drops what is sent there.", host,
              (unsigned)params.port);
-    facts->probe.obstacle = OBSTACLE_NETWORK;
+    facts->connect_test.obstacle = OBSTACLE_NETWORK;
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
-    err = probe_arbiter(&params, &result, &why);
+    err = connect_test_run(&params, &result, &why);
     if (err == Q_OK)
         why.text[0] = '\0';
-    facts->probe.has_passed = err == Q_OK;
-    facts->probe.obstacle = result.obstacle;
-    facts->probe.why[0] = '\0';
-    words_add(facts->probe.why, sizeof(facts->probe.why), "%s", why.text);
+    facts->connect_test.has_passed = err == Q_OK;
+    facts->connect_test.obstacle = result.obstacle;
+    facts->connect_test.why[0] = '\0';
+    words_add(facts->connect_test.why, sizeof(facts->connect_test.why), "%s", why.text);
     if (result.arbiter_not_after != 0 &&
-        (facts->probed.not_after == 0 || result.arbiter_not_after < facts->probed.not_after))
-        facts->probed.not_after = result.arbiter_not_after;
-    if (result.step >= PROBE_HANDSHAKE && facts->is_thorough)
-        note_opinion(&params, facts);
+        (facts->tested.not_after == 0 || result.arbiter_not_after < facts->tested.not_after))
+        facts->tested.not_after = result.arbiter_not_after;
+    if (result.step >= CONNECT_TEST_HANDSHAKE && facts->is_thorough)
+        note_time_and_refusal(&params, facts);
 }
 
 /* ---- processes that cannot be killed ---- */
@@ -336,29 +336,30 @@ static void listen_again(struct facts *facts)
 /* ---- all ---- */
 
 /* Each host gets its own process and time, so that one that is silent does not hide the others. */
-static bool probe_hosts(struct facts *facts)
+static bool test_each_host(struct facts *facts)
 {
-    char hosts[FACTS_TEXT_SIZE], *rest = hosts, *failures = facts->probed.failures;
-    struct probe_facts first = {0};
+    char hosts[FACTS_TEXT_SIZE], *rest = hosts, *failures = facts->tested.failures;
+    struct connect_test_facts first = {0};
     struct workers workers;
 
     if ((geteuid() != 0 && !facts->certificate.known) || gather_device_has_own_store())
         return true;
     memcpy(hosts, facts_conf(facts)->value[CONF_DEVICE_HOST], sizeof(hosts));
     for (const char *host; (host = strtok_r(rest, ", \t", &rest)) != NULL;) {
-        facts->probe = (struct probe_facts){0};
-        words_add(facts->probe.host, sizeof(facts->probe.host), "%s", host);
-        if (!start(&workers, (gatherer *const[]){gather_probe}, 1, facts))
+        facts->connect_test = (struct connect_test_facts){0};
+        words_add(facts->connect_test.host, sizeof(facts->connect_test.host), "%s", host);
+        if (!start(&workers, (gatherer *const[]){test_one_host}, 1, facts))
             return false;
         /* While the device is connected, a busy machine is the likelier cause of silence. */
-        finish(&workers, clock_monotonic_ms() + PROBE_MS + (facts->device.connected ? facts->timeout_ms : 0));
-        if (facts->probe.why[0] != '\0')
+        finish(&workers,
+               clock_monotonic_ms() + CONNECT_TEST_MS + (facts->device.connected ? facts->timeout_ms : 0));
+        if (facts->connect_test.why[0] != '\0')
             words_add(failures, FACTS_WHY_SIZE, "%s%s: %s", failures[0] != '\0' ? " " : "", host,
-                      facts->probe.why);
+                      facts->connect_test.why);
         if (first.host[0] == '\0')
-            first = facts->probe;
+            first = facts->connect_test;
     }
-    facts->probe = first;
+    facts->connect_test = first;
     return true;
 }
 
@@ -366,17 +367,17 @@ static size_t candidate_at; /* the one that the next child greets */
 
 static void greet_candidate(struct facts *facts)
 {
-    struct candidate_facts *candidate = &facts->probed.candidates[candidate_at];
+    struct candidate_facts *candidate = &facts->tested.candidates[candidate_at];
     const struct config_file_facts *conf = facts_conf(facts);
     int port = atoi(conf->value[CONF_DEVICE_PORT]);
-    struct probe_params params = {.cluster_name = conf->value[CONF_CLUSTER_NAME],
-                                  .host = candidate->address,
-                                  .port = (uint16_t)(port != 0 ? port : PORT_DEFAULT),
-                                  .without_tls = true};
-    struct probe_result result;
+    struct connect_test_params params = {.cluster_name = conf->value[CONF_CLUSTER_NAME],
+                                         .host = candidate->address,
+                                         .port = (uint16_t)(port != 0 ? port : PORT_DEFAULT),
+                                         .without_tls = true};
+    struct connect_test_result result;
     struct q_failure why;
 
-    (void)probe_arbiter(&params, &result, &why);
+    (void)connect_test_run(&params, &result, &why);
     snprintf(candidate->arbiter_id, sizeof(candidate->arbiter_id), "%s", result.arbiter_id);
     candidate->has_arbiter = result.has_greeted;
 }
@@ -390,7 +391,7 @@ static size_t list_candidates(struct facts *facts)
                                                          : AF_UNSPEC,
                              .ai_socktype = SOCK_STREAM},
                     *found;
-    struct candidate_facts *list = facts->probed.candidates;
+    struct candidate_facts *list = facts->tested.candidates;
     char hosts[FACTS_TEXT_SIZE], *rest = hosts;
     size_t count = 0;
 
@@ -421,16 +422,16 @@ static void gather_candidates(struct facts *facts)
         finish(&workers[i], end_ms);
 }
 
-static bool look_closer(struct facts *facts)
+static bool examine_thoroughly(struct facts *facts)
 {
-    uint64_t end_ms = clock_monotonic_ms() + MAX(PROBE_MS, facts->timeout_ms);
+    uint64_t end_ms = clock_monotonic_ms() + MAX(CONNECT_TEST_MS, facts->timeout_ms);
     struct workers workers;
     bool started;
 
     if (!start(&workers, (gatherer *const[]){gather_route, gather_stores, gather_boot, gather_candidates}, 4,
                facts))
         return false;
-    started = probe_hosts(facts);
+    started = test_each_host(facts);
     listen_again(facts);
     facts->examination_timed_out = !finish(&workers, end_ms);
     return started;
@@ -452,7 +453,7 @@ static struct {
 static void test_connection(struct facts *facts)
 {
     if (facts->device.connected)
-        (void)probe_hosts(facts);
+        (void)test_each_host(facts);
 }
 
 static bool begin_examination(const struct facts *facts)
@@ -461,7 +462,7 @@ static bool begin_examination(const struct facts *facts)
     if (examination.running == NULL)
         return false;
     *examination.running = *facts;
-    examination.end_ms = clock_monotonic_ms() + 2 * PROBE_MS + facts->timeout_ms;
+    examination.end_ms = clock_monotonic_ms() + 2 * CONNECT_TEST_MS + facts->timeout_ms;
     return start(&examination.workers,
                  (gatherer *const[]){gather_stores, gather_boot, test_connection, gather_candidates}, 4,
                  examination.running);
@@ -475,7 +476,7 @@ static void end_examination(void)
 
     found->examination_timed_out = !finish(&examination.workers, examination.end_ms);
     has_problem = found->examination_timed_out || memcmp(&found->boot, &none, sizeof(none)) != 0 ||
-                  found->probed.failures[0] != '\0' || facts_rival_arbiter(found, NULL) != NULL ||
+                  found->tested.failures[0] != '\0' || facts_rival_arbiter(found, NULL) != NULL ||
                   found->store.contents.problem[0] != '\0' ||
                   found->arbiter.store.contents.problem[0] != '\0';
     examination.due_ms = clock_monotonic_ms() + (has_problem ? EXAMINE_AGAIN_MS : EXAMINE_MS);
@@ -498,10 +499,10 @@ static bool examine(struct facts *facts)
         end_examination();
     latest = examination.latest;
     if (!facts->device.connected) /* the test has only seen the beginning of this outage */
-        latest->probed.failures[0] = '\0';
+        latest->tested.failures[0] = '\0';
     facts->examination_timed_out = latest->examination_timed_out;
     facts->boot = latest->boot;
-    facts->probed = latest->probed;
+    facts->tested = latest->tested;
     facts->store = latest->store;
     facts->arbiter.store = latest->arbiter.store;
     facts->arbiter.lacks_user = latest->arbiter.lacks_user;
@@ -558,7 +559,7 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
     if (started && depth == GATHER_HOST)
         started = examine(facts);
     if (started && depth == GATHER_THOROUGH)
-        started = look_closer(facts);
+        started = examine_thoroughly(facts);
     if (!started) {
         gather_free(facts);
         return NULL;

@@ -10,7 +10,7 @@
 #include "certs/store/node_store.h"
 #include "certs/store/revoked.h"
 #include "certs/store/roll_over.h"
-#include "certs/tools/probe.h"
+#include "certs/tools/connect_test.h"
 #include "certs/x509/chain.h"
 #include "common/base/array.h"
 #include "common/base/printable.h"
@@ -220,7 +220,7 @@ static void gather_node_certificate(struct facts *facts)
     struct certs_place place;
 
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
-    if (probe_credentials(&place, &credentials, &why) != Q_OK)
+    if (connect_test_credentials(&place, &credentials, &why) != Q_OK)
         return;
     facts->certificate.not_before = tls_credentials_facts(credentials)->own.not_before;
     facts->certificate.not_after = tls_credentials_facts(credentials)->own.not_after;

@@ -8,18 +8,19 @@
 #include <unistd.h>
 
 #include "certs/enrol/join.h"
-#include "certs/tools/probe.h"
+#include "certs/tools/connect_test.h"
 #include "quorate/gather/gather.h"
 #include "quorate/setup/describe.h"
 
 #define TYPED_SIZE 256
 
-static enum q_err probe(const struct join_params *params, struct probe_result *result, struct q_failure *why)
+static enum q_err test_connection(const struct join_params *params, struct connect_test_result *result,
+                                  struct q_failure *why)
 {
-    const struct probe_params probe = {
+    const struct connect_test_params test = {
         .place = params->place, .cluster_name = params->cluster, .host = params->host, .port = params->port};
 
-    return probe_arbiter(&probe, result, why);
+    return connect_test_run(&test, result, why);
 }
 
 /*
@@ -61,22 +62,22 @@ enum q_err enrol_node(const struct facts *facts, const struct enrol_request *req
                                        .port = request->port,
                                        .cluster = facts->core.running.value[CONF_CLUSTER_NAME],
                                        .replace = request->replace || request->staging != NULL};
-    struct probe_result result = {.step = PROBE_HANDSHAKE};
+    struct connect_test_result result = {.step = CONNECT_TEST_HANDSHAKE};
     enum q_err err;
 
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
-    *is_new = !facts->certificate.known || probe(&params, &result, why) != Q_OK;
+    *is_new = !facts->certificate.known || test_connection(&params, &result, why) != Q_OK;
     if (!*is_new)
         return Q_OK;
     if (request->staging != NULL) {
         place = *request->staging;
-        if (certs_place_exists(&place) && probe(&params, &result, why) == Q_OK)
+        if (certs_place_exists(&place) && test_connection(&params, &result, why) == Q_OK)
             return Q_OK;
     }
-    if (result.step < PROBE_HANDSHAKE) /* a new certificate would not help */
+    if (result.step < CONNECT_TEST_HANDSHAKE) /* a new certificate would not help */
         return Q_ERR_IO;
     err = redeem_code(facts, params, false, certified, why);
-    return err == Q_OK ? probe(&params, &result, why) : err;
+    return err == Q_OK ? test_connection(&params, &result, why) : err;
 }
 
 /* The device loads a new certificate at once, and its present arbiter may not accept that. */
@@ -102,7 +103,7 @@ enum q_err setup_enrol(const struct setup_options *options, const struct enrol_o
     struct certs_place place;
     struct join_params params = {
         .place = &place, .host = host, .node = enrol->node, .replace = options->replace};
-    struct probe_result result;
+    struct connect_test_result result;
     const struct facts *facts;
     enum q_err err;
 
@@ -125,8 +126,8 @@ enum q_err setup_enrol(const struct setup_options *options, const struct enrol_o
         params.port = JOIN_PORT_DEFAULT;
     err = confirm_replacement(options, facts, &params, why);
     if (err == Q_OK) {
-        bool is_accepted =
-            facts->certificate.known && params.cluster[0] != '\0' && probe(&params, &result, why) == Q_OK;
+        bool is_accepted = facts->certificate.known && params.cluster[0] != '\0' &&
+                           test_connection(&params, &result, why) == Q_OK;
 
         err = redeem_code(facts, params, is_accepted, certified, why);
     }

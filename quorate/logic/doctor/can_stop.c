@@ -75,7 +75,7 @@ static bool has_condition(const struct device_facts *device, const char *code)
 static const char *find_risk(const struct facts *facts, const struct node_facts *node)
 {
     /* The ordinary lease of a device that has died ends while votequorum still waits for the vote. */
-    bool outlasts_lease = facts->now - facts->device.sees_since > 2 * facts->device.lease_ms / 1000;
+    bool outlasts_lease = facts->now - facts->device.presence_since > 2 * facts->device.lease_ms / 1000;
     struct setting_difference difference;
 
     /* While votequorum waits for the vote, it still shows its answer for the previous ring. */
@@ -87,7 +87,7 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
 
         if (facts_has_other_arbiter(facts, one))
             return "The nodes seem to use different arbiters.";
-        if (one->is_member && fields_has_id(facts->device.sees, "leased", one->id) &&
+        if (one->is_member && fields_has_id(facts->device.presence, "leased", one->id) &&
             (one->has_device_vote || outlasts_lease))
             return "A node that has lost the arbiter may still hold its vote, and the others may have to "
                    "wait.";
@@ -101,7 +101,7 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
     if (node->id == facts->core.own_id && has_condition(&facts->device, "config_rejected"))
         return "The others would keep quorum, but this node's device would not start with this "
                "configuration.";
-    if (settings_find_hasty(facts) != NULL)
+    if (settings_find_short_timeout(facts) != NULL)
         return "A timeout of the device is too short for its vote to count reliably.";
     if (node->id == facts->core.own_id && settings_differ(facts, &difference))
         return "The others would keep quorum, but this node would come back with other settings.";

@@ -88,7 +88,7 @@ bool check_arbiter_expiry(const struct facts *facts, struct finding *f)
            say_expiry(facts, "A CA that this node trusts", facts->store.contents.ca_not_after,
                       "--roll-over begin", f) ||
            say_expiry(facts, "The arbiter's certificate", own->not_after, "--renew", f) ||
-           say_expiry(facts, "The arbiter's certificate", facts->probed.not_after, "--renew", f);
+           say_expiry(facts, "The arbiter's certificate", facts->tested.not_after, "--renew", f);
 }
 
 bool check_rollover(const struct facts *facts, struct finding *f)
@@ -125,18 +125,18 @@ bool check_tls_off(const struct facts *facts, struct finding *f)
 
 bool check_test_connection(const struct facts *facts, struct finding *f)
 {
-    if (facts->probed.failures[0] == '\0')
+    if (facts->tested.failures[0] == '\0')
         return false;
     SAY(f->what,
         "A test connection to the arbiter fails, so corosync-qdevice may not be able to connect next time.");
-    SAY(f->evidence, "%s", facts->probed.failures);
+    SAY(f->evidence, "%s", facts->tested.failures);
     SAY(f->remedy, "Check host and port in corosync.conf, and run quorate doctor on the arbiter's host.");
     return true;
 }
 
 bool check_clock_offset(const struct facts *facts, struct finding *f)
 {
-    long long offset_s = llabs(facts->probed.ahead_s);
+    long long offset_s = llabs(facts->tested.ahead_s);
     int unit_s = offset_s >= 36 * 3600 ? DAY_S : offset_s >= 7200 ? 3600 : 1;
 
     if (offset_s <= CLOCK_OFFSET_MAX_S)
@@ -146,7 +146,7 @@ bool check_clock_offset(const struct facts *facts, struct finding *f)
         unit_s == DAY_S ? "days"
         : unit_s == 1   ? "seconds"
                         : "hours",
-        facts->probed.ahead_s > 0 ? "behind" : "ahead of");
+        facts->tested.ahead_s > 0 ? "behind" : "ahead of");
     SAY(f->remedy, "Set the wrong clock, and run a time service such as chrony on both hosts.");
     return true;
 }

@@ -154,7 +154,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_UNKNOWN:
         SAY(f->what, "This node is not connected to its arbiter, %s.", arbiter);
-        if (facts->probe.why[0] == '\0')
+        if (facts->connect_test.why[0] == '\0')
             SAY(f->remedy, "Run quorate doctor, which tests each step of the connection.");
         else
             SAY(f->remedy, "Run journalctl -u corosync-qdevice -n 30 to see why.");
@@ -198,7 +198,7 @@ bool check_device(const struct facts *facts, struct finding *f)
     if (is_fatal(facts, facts_obstacle(facts))) {
         say_obstacle(facts, facts_obstacle(facts), f);
         SAY(f->what, " corosync-qdevice is not running.");
-        SAY(f->evidence, "%s", facts->probe.why);
+        SAY(f->evidence, "%s", facts->connect_test.why);
         SAY(f->remedy, " Then run systemctl enable --now corosync-qdevice here.");
         return true;
     }
@@ -246,8 +246,8 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
         SAY(f->what, " %s", vote);
     if (device->elected || device->extended_left_s > 0)
         SAY(f->remedy, " " DO_NOT_RESTART);
-    if (facts->probe.why[0] != '\0')
-        SAY(f->evidence, "%s", facts->probe.why);
+    if (facts->connect_test.why[0] != '\0')
+        SAY(f->evidence, "%s", facts->connect_test.why);
     else if (!device->elected && !device->promised && device->extended_left_s == 0)
         SAY(f->evidence, "%s", vote);
     return true;

@@ -118,7 +118,7 @@ bool check_neighbour_absent(const struct facts *facts, struct finding *f)
 
 static bool is_read_only(const struct facts *facts, const struct node_facts *node)
 {
-    return fields_has_id(facts->device.sees, "read_only", node->id);
+    return fields_has_id(facts->device.presence, "read_only", node->id);
 }
 
 bool check_neighbour_disk(const struct facts *facts, struct finding *f)
@@ -135,14 +135,14 @@ bool check_neighbour_disk(const struct facts *facts, struct finding *f)
 
 static bool has_long_token(const struct facts *facts, const struct node_facts *node)
 {
-    return fields_has_id(facts->device.sees, "long_token", node->id);
+    return fields_has_id(facts->device.presence, "long_token", node->id);
 }
 
 bool check_unequal_tokens(const struct facts *facts, struct finding *f)
 {
     char names[FACTS_TEXT_SIZE];
 
-    if (fields_find(facts->device.sees, "long_token") == NULL)
+    if (fields_find(facts->device.presence, "long_token") == NULL)
         return false;
     SAY(f->what, "The nodes have different token timeouts, so a network partition can interrupt quorum on "
                  "both sides.");
@@ -155,7 +155,7 @@ bool check_unequal_tokens(const struct facts *facts, struct finding *f)
 bool check_node_lists(const struct facts *facts, struct finding *f)
 {
     /* A removed node that still runs has its old list, but that does not change how the members count. */
-    if (!fields_is(facts->device.sees, "node_lists", "differ") ||
+    if (!fields_is(facts->device.presence, "node_lists", "differ") ||
         vote_unlisted(&facts->core, facts->device.cause).count > 0)
         return false;
     SAY(f->what, "The nodes have different node lists, so one failure can cost all of them quorum.");
@@ -165,7 +165,7 @@ bool check_node_lists(const struct facts *facts, struct finding *f)
 
 bool check_short_timeout(const struct facts *facts, struct finding *f)
 {
-    const char *key = settings_find_hasty(facts);
+    const char *key = settings_find_short_timeout(facts);
 
     if (key == NULL)
         return false;

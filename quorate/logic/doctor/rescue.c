@@ -58,7 +58,7 @@ static bool add_node(const struct facts *facts, const char *word, bool is_last, 
         SAY(rescue->text, "%s is not off: it is a member of the ring.", node->name);
     else if (node != NULL && is_heard(node))
         SAY(rescue->text, "%s is not off: its packets still reach this node.", node->name);
-    else if (facts->device.connected && fields_has_id(facts->device.sees, "connected", (uint32_t)id))
+    else if (facts->device.connected && fields_has_id(facts->device.presence, "connected", (uint32_t)id))
         SAY(rescue->text, "%s is not off: the arbiter is in contact with it.",
             node != NULL ? node->name : word);
     if (rescue->text[0] != '\0')

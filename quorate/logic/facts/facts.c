@@ -72,9 +72,9 @@ enum obstacle facts_obstacle(const struct facts *facts)
     enum obstacle reported = obstacle_in_fields(facts->device.cause);
 
     /* A test connection ends before it would name a node. */
-    if (facts->probe.has_passed)
+    if (facts->connect_test.has_passed)
         return reported == OBSTACLE_DUPLICATE ? reported : OBSTACLE_SETTINGS;
-    return facts->probe.obstacle != OBSTACLE_UNKNOWN ? facts->probe.obstacle : reported;
+    return facts->connect_test.obstacle != OBSTACLE_UNKNOWN ? facts->connect_test.obstacle : reported;
 }
 
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE])
@@ -113,7 +113,7 @@ const struct node_facts *facts_arbiter_node(const struct facts *facts)
 {
     const struct core_facts *core = &facts->core;
     const char *host = core->running.value[CONF_DEVICE_HOST],
-               *list = fields_find(facts->device.sees, "local");
+               *list = fields_find(facts->device.presence, "local");
     uint32_t id = fields_next_id(&list);
 
     /* If several nodes find one arbiter at an address of their own, they use tunnels or proxies. */
@@ -133,7 +133,7 @@ const struct node_facts *facts_arbiter_node(const struct facts *facts)
 
 bool facts_is_absent(const struct facts *facts, const struct node_facts *node)
 {
-    return fields_has_id(facts->device.sees, "absent", node->id);
+    return fields_has_id(facts->device.presence, "absent", node->id);
 }
 
 bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts *node)
@@ -142,14 +142,14 @@ bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts 
 
     /* An arbiter that has just rebooted does not know of the lease on which the node may still be voting. */
     return node->has_device_vote && facts_is_absent(facts, node) && !device->promised &&
-           !fields_has_id(device->sees, "leased", node->id) &&
-           facts->now - device->sees_since > 2 * device->lease_ms / 1000;
+           !fields_has_id(device->presence, "leased", node->id) &&
+           facts->now - device->presence_since > 2 * device->lease_ms / 1000;
 }
 
 const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
                                                   const struct candidate_facts **first)
 {
-    const struct candidate_facts *list = facts->probed.candidates, *known = NULL;
+    const struct candidate_facts *list = facts->tested.candidates, *known = NULL;
 
     for (const struct candidate_facts *one = list; one < list + FACTS_CANDIDATES_MAX; one++) {
         if (!one->has_arbiter)

@@ -190,10 +190,10 @@ struct device_facts {
     char arbiter[FACTS_TEXT_SIZE];        /* host:port */
     char algorithm[FACTS_TEXT_SIZE];      /* in the upstream tool's words, docs/spec/tools.md section 4 */
     char tie_breaker[FACTS_TEXT_SIZE];
-    char why[FACTS_WHY_SIZE]; /* "No: the arbiter refused it (...)"; an upstream device says nothing */
-    char cause[FIELDS_SIZE];  /* the same as fields: base all conclusions on these */
-    char sees[FIELDS_SIZE];   /* what our arbiter sees (qnetd/logic/presence.c); "": not known */
-    int64_t sees_since;
+    char why[FACTS_WHY_SIZE];   /* "No: the arbiter refused it (...)"; an upstream device says nothing */
+    char cause[FIELDS_SIZE];    /* the same as fields: base all conclusions on these */
+    char presence[FIELDS_SIZE]; /* what our arbiter sees (qnetd/logic/presence.c); "": not known */
+    int64_t presence_since;
     int64_t configured_ms; /* when our device last read the configuration, */
     bool has_reloaded;     /* and whether that was after a reload, rather than at its start */
     char address[64];      /* of its connection, with the port */
@@ -207,7 +207,7 @@ struct unit_facts {
 };
 
 /* An attempt to reach the arbiter as a device would. */
-struct probe_facts {
+struct connect_test_facts {
     char host[FACTS_TEXT_SIZE];
     bool has_passed; /* nothing was wrong */
     enum obstacle obstacle;
@@ -222,7 +222,7 @@ struct candidate_facts {
 };
 
 /* The worst results of those attempts, over all hosts of the arbiter. */
-struct probed_facts {
+struct tested_facts {
     char failures[FACTS_WHY_SIZE];
     int64_t not_after; /* of an arbiter's certificate */
     int64_t ahead_s;   /* an arbiter's clock minus this node's; upstream's arbiter does not say */
@@ -385,8 +385,8 @@ struct facts {
     struct notify_facts notify;
     struct services_report services;
     struct proxmox_facts proxmox;
-    struct probe_facts probe; /* of the first host */
-    struct probed_facts probed;
+    struct connect_test_facts connect_test; /* of the first host */
+    struct tested_facts tested;
     struct store_facts store;
     struct certificate_facts certificate;
     struct certificate_facts arbiter_certificate;
@@ -440,7 +440,7 @@ bool facts_tls_is_off(const struct facts *facts);
 /* Whether the ring uses a key. */
 bool facts_is_encrypted(const struct config_file_facts *conf);
 
-/* What keeps a device that is not connected from its arbiter: by a probe, or as our device says. */
+/* What keeps a device that is not connected from its arbiter: by a test, or as our device says. */
 enum obstacle facts_obstacle(const struct facts *facts);
 
 /* Name or address of the first arbiter in facts_conf(); "": none. */

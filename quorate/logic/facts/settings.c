@@ -188,7 +188,7 @@ bool settings_differ(const struct facts *facts, struct setting_difference *diffe
     return find_ineffective(facts, difference) || find_deleted(facts, difference);
 }
 
-const char *settings_find_hasty(const struct facts *facts)
+const char *settings_find_short_timeout(const struct facts *facts)
 {
     static const char *const keys[] = {"quorum.device.timeout", "quorum.device.sync_timeout"};
 

@@ -32,6 +32,6 @@ struct setting_difference {
 bool settings_differ(const struct facts *facts, struct setting_difference *difference);
 
 /* The key of a running timeout of the device that was probably meant as seconds; NULL: none. */
-const char *settings_find_hasty(const struct facts *facts);
+const char *settings_find_short_timeout(const struct facts *facts);
 
 #endif

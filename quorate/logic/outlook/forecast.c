@@ -191,7 +191,7 @@ static enum side side_of(const struct trial *trial, const struct node_facts *nod
         return node->is_configured && assumes(trial, ASSUME_MISSING_RUN) ? SIDE_MISSING : SIDE_DOWN;
     /* Corosync exits if it cannot store the ID of the new ring. */
     if (trial->failure.kind != FAILURE_ARBITER &&
-        fields_has_id(trial->facts->device.sees, "read_only", node->id))
+        fields_has_id(trial->facts->device.presence, "read_only", node->id))
         return SIDE_DOWN;
     if (!forecast_is_hit(&trial->facts->core, trial->failure, node))
         return SIDE_REST;

@@ -218,7 +218,7 @@ static void an_unknown_condition_is_shown(void **state)
 static void what_the_arbiter_sees_counts(void **state)
 {
     static const struct {
-        const char *sees;
+        const char *presence;
         int for_s, status;
         const char *finding;
     } rows[] = {
@@ -236,8 +236,8 @@ static void what_the_arbiter_sees_counts(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         cluster(2, 2, VOTES);
-        strcpy(facts.device.sees, rows[i].sees);
-        facts.device.sees_since = NOW - rows[i].for_s;
+        strcpy(facts.device.presence, rows[i].presence);
+        facts.device.presence_since = NOW - rows[i].for_s;
         facts.device.lease_ms = 5500;
         assert_int_equal(exit_status(), rows[i].status);
         if (rows[i].finding != NULL)
@@ -258,7 +258,7 @@ static void no_yes_if_the_nodes_count_differently(void **state)
     (void)state;
     cluster(2, 2, VOTES);
     assert_int_equal(can_stop_here(), CAN_STOP_YES);
-    strcpy(facts.device.sees, "node_lists=differ");
+    strcpy(facts.device.presence, "node_lists=differ");
     assert_int_equal(can_stop_here(), CAN_STOP_UNKNOWN);
     cluster(2, 2, VOTES);
     facts.core.nodes[0].votes = facts.core.nodes[1].votes = 2;
@@ -280,11 +280,11 @@ static void a_second_arbiter_is_found(void **state)
 {
     (void)state;
     cluster(2, 2, VOTES);
-    facts.probed.candidates[0] = (struct candidate_facts){"10.0.0.7", false, ""};
-    facts.probed.candidates[1] = (struct candidate_facts){"10.0.0.8", true, "arbiter=1"};
-    facts.probed.candidates[2] = (struct candidate_facts){"fd00::8", true, "arbiter=1"};
+    facts.tested.candidates[0] = (struct candidate_facts){"10.0.0.7", false, ""};
+    facts.tested.candidates[1] = (struct candidate_facts){"10.0.0.8", true, "arbiter=1"};
+    facts.tested.candidates[2] = (struct candidate_facts){"fd00::8", true, "arbiter=1"};
     assert_int_equal(exit_status(), 0);
-    facts.probed.candidates[3] = (struct candidate_facts){"10.0.0.9", true, ""};
+    facts.tested.candidates[3] = (struct candidate_facts){"10.0.0.9", true, ""};
     assert_says(found("second_arbiter")->evidence, "one at 10.0.0.8, and to another at 10.0.0.9", true);
 }
 

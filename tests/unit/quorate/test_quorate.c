@@ -224,7 +224,7 @@ static void arbiter_unreachable(void)
 static void arbiter_refuses(void)
 {
     arbiter_unreachable();
-    facts.probe.obstacle = OBSTACLE_REFUSED;
+    facts.connect_test.obstacle = OBSTACLE_REFUSED;
 }
 
 static void device_says_refused(void)

@@ -218,7 +218,7 @@ static void remedies_name_the_shared_file(void **state)
         assert_null(strstr(finding(names[i])->remedy, "cfgtool"));
     }
     assert_contains(finding("unequal_votes")->remedy, "Set quorum_votes: 1");
-    SAY(facts.device.sees, "long_token=2");
+    SAY(facts.device.presence, "long_token=2");
     assert_contains(finding("unequal_tokens")->remedy, "Edit only /etc/pve/corosync.conf");
     facts.device.conditions.count = 1;
     SAY(facts.device.conditions.list[0].code, "config");

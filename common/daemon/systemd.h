@@ -3,26 +3,26 @@
  * Notifications to the service manager: ready, reloading, stopping, still alive. Without libsystemd, or when
  * not started by systemd, all of it does nothing.
  */
-#ifndef QUORATE_COMMON_DAEMON_NOTIFY_H
-#define QUORATE_COMMON_DAEMON_NOTIFY_H
+#ifndef QUORATE_COMMON_DAEMON_SYSTEMD_H
+#define QUORATE_COMMON_DAEMON_SYSTEMD_H
 
 #include <stdint.h>
 
-void notify_ready(void);
-void notify_reloading(void); /* to be followed by notify_ready */
-void notify_stopping(void);
+void systemd_ready(void);
+void systemd_reloading(void); /* to be followed by systemd_ready */
+void systemd_stopping(void);
 /* Asks for more time to start or stop: `s` seconds from now, unless this is called again. */
-void notify_extend(unsigned s);
-void notify_watchdog(void);
+void systemd_extend(unsigned s);
+void systemd_watchdog(void);
 
 /*
  * Tells the manager that the loop may be blocked for `stall_ms`. This raises the limit of the unit's
  * WatchdogSec where necessary, but never lowers it. The latest call counts.
  */
-void notify_watchdog_tolerate(uint64_t stall_ms);
+void systemd_watchdog_tolerate(uint64_t stall_ms);
 
-/* How often notify_watchdog must be called, in milliseconds (half of what the manager allows); 0: not
+/* How often systemd_watchdog must be called, in milliseconds (half of what the manager allows); 0: not
  * wanted. */
-uint64_t notify_watchdog_interval_ms(void);
+uint64_t systemd_watchdog_interval_ms(void);
 
 #endif

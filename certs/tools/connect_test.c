@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "certs/tools/probe.h"
+#include "certs/tools/connect_test.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -19,9 +19,9 @@
 #define OBJECTION_MS 700
 #define BRIEF_OBJECTION_MS 100
 
-struct probe {
-    const struct probe_params *params;
-    struct probe_result *result;
+struct connect_test {
+    const struct connect_test_params *params;
+    struct connect_test_result *result;
     struct q_failure *why;
     struct message_stream stream;
 };
@@ -29,8 +29,8 @@ struct probe {
 static const struct message_stream_limits limits = {
     .receive_size = WIRE_SIZE_DEFAULT, .queued_messages = 1, .queued_bytes = WIRE_SIZE_DEFAULT};
 
-enum q_err probe_credentials(const struct certs_place *place, struct tls_credentials **out,
-                             struct q_failure *why)
+enum q_err connect_test_credentials(const struct certs_place *place, struct tls_credentials **out,
+                                    struct q_failure *why)
 {
     struct tls_credentials_source source = {.peer_name = CERTS_SERVER_NAME, .allow_expired = true};
     char own[4096], ca[4096];
@@ -51,13 +51,13 @@ enum q_err probe_credentials(const struct certs_place *place, struct tls_credent
     return *out != NULL ? Q_OK : err;
 }
 
-static bool wait_for_channel(struct probe *p, uint64_t until_ms)
+static bool wait_for_channel(struct connect_test *p, uint64_t until_ms)
 {
     return certs_wait(p->stream.fd, tls_channel_want(&p->stream.channel) == TLS_WANT_WRITE ? POLLOUT : POLLIN,
                       until_ms);
 }
 
-static enum q_err silent(struct probe *p)
+static enum q_err silent(struct connect_test *p)
 {
     p->result->obstacle = OBSTACLE_PORT;
     return q_fail(
@@ -66,7 +66,7 @@ static enum q_err silent(struct probe *p)
         p->params->host, p->params->port);
 }
 
-static enum q_err say(struct probe *p, const struct wire_message *message)
+static enum q_err say(struct connect_test *p, const struct wire_message *message)
 {
     struct q_buf bytes = {0};
     enum q_err err;
@@ -89,7 +89,7 @@ static enum q_err say(struct probe *p, const struct wire_message *message)
 }
 
 /* The next message, or Q_ERR_AGAIN by then, Q_ERR_CLOSED, Q_ERR_INVALID: nothing that this protocol knows. */
-static enum q_err hear(struct probe *p, uint64_t until_ms, struct wire_message *message)
+static enum q_err hear(struct connect_test *p, uint64_t until_ms, struct wire_message *message)
 {
     struct wire_frame_message frame;
     enum wire_frame kind;
@@ -106,7 +106,7 @@ static enum q_err hear(struct probe *p, uint64_t until_ms, struct wire_message *
 }
 
 /* Explains a SERVER_ERROR to the user. */
-static enum q_err objected(struct probe *p, const struct wire_message *message)
+static enum q_err objected(struct connect_test *p, const struct wire_message *message)
 {
     p->result->obstacle = OBSTACLE_REFUSED;
     return q_fail(p->why, Q_ERR_ACCESS,
@@ -115,7 +115,7 @@ static enum q_err objected(struct probe *p, const struct wire_message *message)
                   wire_error_text(message->u.server_error.error));
 }
 
-static enum q_err greet(struct probe *p)
+static enum q_err greet(struct connect_test *p)
 {
     const char *name = p->params->cluster_name;
     struct wire_message hello = {.type = WIRE_PREINIT,
@@ -129,7 +129,7 @@ static enum q_err greet(struct probe *p)
 
     hello.u.preinit.cluster_name = (struct wire_bytes){.data = (const uint8_t *)name, .size = strlen(name)};
     wire_set_fields(&hello, "probe=1");
-    p->result->step = PROBE_GREETING;
+    p->result->step = CONNECT_TEST_GREETING;
     err = say(p, &hello);
     if (err != Q_OK)
         return err;
@@ -144,7 +144,7 @@ static enum q_err greet(struct probe *p)
                       "%s, port %u, does not speak the arbiter's protocol: check host and port.",
                       p->params->host, p->params->port);
     p->result->has_greeted = true;
-    printable_text(answer.fields.data, answer.fields.size, p->result->arbiter_id, PROBE_ID_SIZE);
+    printable_text(answer.fields.data, answer.fields.size, p->result->arbiter_id, CONNECT_TEST_ID_SIZE);
     p->result->obstacle = p->params->without_tls ? OBSTACLE_TLS_OFF_HERE : OBSTACLE_TLS_OFF_THERE;
     if (p->params->without_tls && answer.u.preinit_reply.tls_supported == WIRE_TLS_REQUIRED)
         return q_fail(p->why, Q_ERR_INVALID,
@@ -160,12 +160,12 @@ static enum q_err greet(struct probe *p)
     return say(p, &start);
 }
 
-static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentials)
+static enum q_err shake_hands(struct connect_test *p, struct tls_credentials *credentials)
 {
     uint64_t until_ms = clock_monotonic_ms() + ANSWER_MS;
     enum q_err err;
 
-    p->result->step = PROBE_HANDSHAKE;
+    p->result->step = CONNECT_TEST_HANDSHAKE;
     if (tls_channel_start(&p->stream.channel, credentials) != Q_OK)
         return certs_fail_memory(p->why);
     while ((err = tls_channel_handshake(&p->stream.channel)) == Q_ERR_AGAIN) {
@@ -189,12 +189,12 @@ static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentia
     return Q_OK;
 }
 
-static enum q_err await_objection(struct probe *p, struct tls_credentials *credentials)
+static enum q_err await_objection(struct connect_test *p, struct tls_credentials *credentials)
 {
     struct wire_message answer;
     enum q_err err;
 
-    p->result->step = PROBE_ACCEPTED;
+    p->result->step = CONNECT_TEST_ACCEPTED;
     err = hear(p, clock_monotonic_ms() + (p->params->is_brief ? BRIEF_OBJECTION_MS : OBJECTION_MS), &answer);
     if (err == Q_ERR_AGAIN)
         return Q_OK;
@@ -208,15 +208,15 @@ static enum q_err await_objection(struct probe *p, struct tls_credentials *crede
                   p->params->cluster_name);
 }
 
-enum q_err probe_arbiter(const struct probe_params *params, struct probe_result *result,
-                         struct q_failure *why)
+enum q_err connect_test_run(const struct connect_test_params *params, struct connect_test_result *result,
+                            struct q_failure *why)
 {
-    struct probe p = {.params = params, .result = result, .why = why};
+    struct connect_test p = {.params = params, .result = result, .why = why};
     struct tls_credentials *credentials = NULL;
     enum q_err err;
     int fd;
 
-    *result = (struct probe_result){.step = PROBE_CONNECT};
+    *result = (struct connect_test_result){.step = CONNECT_TEST_CONNECT};
     err = certs_reach(params->host, params->port, &fd, why);
     if (err != Q_OK) {
         result->obstacle = err == Q_ERR_NOT_FOUND ? OBSTACLE_NAME : obstacle_of_errno(errno);
@@ -225,7 +225,7 @@ enum q_err probe_arbiter(const struct probe_params *params, struct probe_result 
     message_stream_init(&p.stream, fd, &limits);
     err = greet(&p);
     if (err == Q_OK && !params->without_tls) {
-        err = probe_credentials(params->place, &credentials, why);
+        err = connect_test_credentials(params->place, &credentials, why);
         result->obstacle = err == Q_OK ? OBSTACLE_REFUSED : OBSTACLE_NO_CERTIFICATE;
         if (err == Q_OK)
             err = shake_hands(&p, credentials);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "common/daemon/notify.h"
+#include "common/daemon/systemd.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
@@ -14,35 +14,35 @@
 #define sd_watchdog_enabled(unset, interval_us) 0
 #endif
 
-void notify_ready(void)
+void systemd_ready(void)
 {
     sd_notify(0, "READY=1");
 }
 
-void notify_reloading(void)
+void systemd_reloading(void)
 {
     sd_notifyf(0, "RELOADING=1\nMONOTONIC_USEC=%" PRIu64, clock_monotonic_ms() * 1000);
 }
 
-void notify_stopping(void)
+void systemd_stopping(void)
 {
     sd_notify(0, "STOPPING=1");
 }
 
-void notify_extend(unsigned s)
+void systemd_extend(unsigned s)
 {
     sd_notifyf(0, "EXTEND_TIMEOUT_USEC=%u000000", s);
 }
 
-void notify_watchdog(void)
+void systemd_watchdog(void)
 {
     sd_notify(0, "WATCHDOG=1");
 }
 
-void notify_watchdog_tolerate(uint64_t stall_ms)
+void systemd_watchdog_tolerate(uint64_t stall_ms)
 {
     static uint64_t told_ms;
-    uint64_t interval_ms = notify_watchdog_interval_ms();
+    uint64_t interval_ms = systemd_watchdog_interval_ms();
     /* A stall can begin just before the next notification is due. */
     uint64_t limit_ms = interval_ms + MAX(interval_ms, stall_ms);
 
@@ -52,7 +52,7 @@ void notify_watchdog_tolerate(uint64_t stall_ms)
     sd_notifyf(0, "WATCHDOG_USEC=%" PRIu64, limit_ms * 1000);
 }
 
-uint64_t notify_watchdog_interval_ms(void)
+uint64_t systemd_watchdog_interval_ms(void)
 {
     uint64_t interval_us = 0;
 

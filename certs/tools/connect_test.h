@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Tests whether the arbiter accepts this node's certificate. It connects, sends PREINIT, starts TLS, and
+ * waits briefly for a refusal. It never sends INIT, so it does not disturb a device that is running on the
+ * node. Blocks for a few seconds at most.
+ */
+#ifndef QUORATE_CERTS_CONNECT_TEST_H
+#define QUORATE_CERTS_CONNECT_TEST_H
+
+#include <stdint.h>
+#include <time.h>
+
+#include "certs/failure.h"
+#include "certs/store/place.h"
+#include "common/base/obstacle.h"
+#include "common/tls/credentials.h"
+
+#define CONNECT_TEST_ID_SIZE 32
+
+/* How far it came. */
+enum connect_test_step {
+    CONNECT_TEST_CONNECT,   /* name, address, port */
+    CONNECT_TEST_GREETING,  /* the arbiter's answer to PREINIT */
+    CONNECT_TEST_HANDSHAKE, /* TLS, and the arbiter's certificate */
+    CONNECT_TEST_ACCEPTED   /* nothing was objected to our certificate */
+};
+
+struct connect_test_result {
+    enum connect_test_step step; /* the last one tried; with Q_OK CONNECT_TEST_ACCEPTED, unless without TLS */
+    enum obstacle obstacle;      /* if it has failed */
+    time_t arbiter_not_after;
+    bool has_greeted;                      /* an arbiter has answered, */
+    char arbiter_id[CONNECT_TEST_ID_SIZE]; /* with this (FIELDS in wire.h); upstream's has none */
+};
+
+struct connect_test_params {
+    const struct certs_place *place; /* a node's store */
+    const char *cluster_name;
+    const char *host;
+    uint16_t port;
+    bool is_brief;    /* hardly wait for a refusal, at the risk of missing it */
+    bool without_tls; /* quorum.device.net.tls is off: the test ends with the greeting */
+};
+
+/* Anything but Q_OK: why says what went wrong in result->step, and what to do. */
+enum q_err connect_test_run(const struct connect_test_params *params, struct connect_test_result *result,
+                            struct q_failure *why);
+
+/* A node's certificate, also one that has ended, as its device loads it. Released with
+ * tls_credentials_unref. */
+enum q_err connect_test_credentials(const struct certs_place *place, struct tls_credentials **out,
+                                    struct q_failure *why);
+
+#endif
