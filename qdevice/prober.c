@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -94,7 +95,7 @@ static void start_helper(struct prober *prober)
 
     if (pid == 0)
         probe_for_ever(prober->fd, prober->node_id);
-    prober->pid = pid > 0 ? pid : 0;
+    prober->pid = MAX(pid, 0);
     if (pid > 0 &&
         qb_loop_poll_add(prober->timer.loop, QB_LOOP_LOW, prober->fd, POLLIN, prober, on_readable) != 0)
         hang_up(prober);

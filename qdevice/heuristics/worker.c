@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -105,7 +106,7 @@ static void take_output(struct command *command)
         size = read(command->output_fd, chunk, sizeof(chunk));
         if (size <= 0)
             break;
-        keep = (size_t)size < OUTPUT_SIZE ? (size_t)size : OUTPUT_SIZE;
+        keep = MIN((size_t)size, OUTPUT_SIZE);
         old = command->output_size + keep > OUTPUT_SIZE ? OUTPUT_SIZE - keep : command->output_size;
 
         memmove(command->output, command->output + command->output_size - old, old);

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/mutation.h"
 #include "qdevice/logic/agent_machine.h"
@@ -412,12 +413,12 @@ uint64_t agent_deadline_ms(const struct agent *agent)
     uint64_t vote = vote_deadline_ms(agent);
     uint64_t store = store_deadline_ms(agent);
     uint64_t election = election_deadline_ms(agent);
-    uint64_t first = link < vote ? link : vote;
+    uint64_t first = MIN(link, vote);
 
     if (agent->stopped)
         return AGENT_NEVER;
-    first = first < store ? first : store;
-    return first < election ? first : election;
+    first = MIN(first, store);
+    return MIN(first, election);
 }
 
 void agent_get_status(const struct agent *agent, struct agent_status *status)

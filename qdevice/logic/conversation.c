@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/mutation.h"
 #include "common/base/printable.h"
@@ -592,5 +593,5 @@ uint64_t conversation_deadline_ms(const struct agent *a)
 {
     uint64_t at_ms = a->echo_due_ms < a->heard_until_ms ? a->echo_due_ms : a->heard_until_ms;
 
-    return at_ms < detour_ms(a) ? at_ms : detour_ms(a);
+    return MIN(at_ms, detour_ms(a));
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "common/base/array.h"
 #include "common/base/printable.h"
@@ -390,11 +391,6 @@ static void read_debug(struct device_reading *r)
 
 /* ---- quorum.device.heuristics ---- */
 
-static uint32_t at_least(uint32_t minimum, uint32_t value)
-{
-    return value > minimum ? value : minimum;
-}
-
 static void read_mode(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, HEURISTICS "mode");
@@ -485,9 +481,9 @@ static void derive_heuristics_times(struct device_reading *r)
     uint32_t device_timeout_ms = r->config->agent.timing.device_timeout_ms;
     uint32_t interval_ms = device_timeout_ms < UINT32_MAX / 3 ? 3 * device_timeout_ms : UINT32_MAX;
 
-    heuristics->timeout_ms = at_least(1, device_timeout_ms / 2);
-    heuristics->sync_timeout_ms = at_least(1, r->config->sync_timeout_ms / 2);
-    heuristics->interval_ms = at_least(r->limits->heuristics_interval_ms_min, interval_ms);
+    heuristics->timeout_ms = MAX(1, device_timeout_ms / 2);
+    heuristics->sync_timeout_ms = MAX(1, r->config->sync_timeout_ms / 2);
+    heuristics->interval_ms = MAX(r->limits->heuristics_interval_ms_min, interval_ms);
 }
 
 static void read_heuristics(struct device_reading *r)

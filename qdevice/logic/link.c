@@ -6,16 +6,12 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "qdevice/logic/agent_machine.h"
 
 /* TCP, PREINIT, TLS and INIT. */
 #define HANDSHAKE_ROUND_TRIPS 5
-
-static uint64_t earliest(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static const char *host_name(const struct agent *a)
 {
@@ -370,7 +366,7 @@ void link_on_time(struct agent *a)
             resolve(a);
         return;
     case AGENT_CONNECTING:
-        if (a->now_ms >= earliest(a->attempt_until_ms, a->connect_until_ms))
+        if (a->now_ms >= MIN(a->attempt_until_ms, a->connect_until_ms))
             give_address_up(a);
         return;
     case AGENT_RESOLVING:
@@ -399,7 +395,7 @@ uint64_t link_deadline_ms(const struct agent *a)
     case AGENT_IDLE:
         return a->idle_until_ms;
     case AGENT_CONNECTING:
-        return earliest(a->attempt_until_ms, a->connect_until_ms);
+        return MIN(a->attempt_until_ms, a->connect_until_ms);
     case AGENT_RESOLVING:
         return a->lookup_until_ms;
     case AGENT_PREINIT:

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qdevice/logic/supervisor.h"
 
+#include <sys/param.h>
+
 #include "qdevice/logic/timing.h"
 
 /* While a NO is due: half of what the arbiter allows for; the other half is for the successor. */
@@ -17,21 +19,16 @@ void supervisor_init(struct supervisor *s)
     *s = (struct supervisor){0};
 }
 
-static uint32_t shortest(uint32_t a, uint32_t b)
-{
-    return a < b ? a : b;
-}
-
 /* How long the voter may be silent from owes_since_ms on, before a successor, or the next one, is started. */
 static uint32_t voter_timeout_ms(const struct supervisor *s)
 {
     /* The successor has to repeat the vote before votequorum drops it. */
-    uint32_t calm_ms = shortest(CALM_TIMEOUT_MS, s->command.device_timeout_ms / 4);
+    uint32_t calm_ms = MIN(CALM_TIMEOUT_MS, s->command.device_timeout_ms / 4);
 
     if (s->waited_ms >= HUNG_MS)
         return HUNG_MS;
     if (s->waited_ms > 0) /* it doubles while successors do not help */
-        return shortest(s->waited_ms + URGENT_TIMEOUT_MS, HUNG_MS - s->waited_ms);
+        return MIN(s->waited_ms + URGENT_TIMEOUT_MS, HUNG_MS - s->waited_ms);
     if (s->report.sequence < s->withdrawal || calm_ms < URGENT_TIMEOUT_MS)
         return URGENT_TIMEOUT_MS;
     return calm_ms;
@@ -95,7 +92,7 @@ static void on_report(struct supervisor *s, const struct voting_report *report, 
 /* If the voter was stopped, its successor connects; if no successor does, the core is to blame. */
 static void on_voter_timeout(struct supervisor *s, uint64_t now_ms, struct supervisor_actions *out)
 {
-    s->waited_ms = shortest(s->waited_ms + voter_timeout_ms(s), HUNG_MS);
+    s->waited_ms = MIN(s->waited_ms + voter_timeout_ms(s), HUNG_MS);
     out->silent_ms = s->core_hung ? 0 : s->waited_ms;
     s->owes_since_ms = now_ms;
     end_successor(s, out);

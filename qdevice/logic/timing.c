@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qdevice/logic/timing.h"
 
+#include <sys/param.h>
+
 #define HEARTBEAT_MS_MIN 2000
 #define HEARTBEAT_MS_MAX 8000
 /* Between the end of the lease and the moment at which an upstream arbiter gives the vote away. */
@@ -21,20 +23,15 @@ static uint32_t clamp(uint64_t value, uint32_t minimum, uint32_t maximum)
     return value > maximum ? maximum : (uint32_t)value;
 }
 
-static uint64_t shorter(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static uint32_t derive_heartbeat_ms(const struct timing_input *input)
 {
     /* An idle ring holds the token for up to a fifth of its timeout, which may have passed already. */
     uint64_t detection_ms = (uint64_t)input->token_ms * 4 / 5 + input->consensus_ms;
     /* A survivor's votequorum waits for the dead node's lease. That wait must not run out first. */
-    uint64_t heartbeat_ms = shorter(detection_ms * 2 / 3, (uint64_t)input->sync_timeout_ms * 3 / 5);
+    uint64_t heartbeat_ms = MIN(detection_ms * 2 / 3, (uint64_t)input->sync_timeout_ms * 3 / 5);
 
     heartbeat_ms = clamp(heartbeat_ms, HEARTBEAT_MS_MIN, HEARTBEAT_MS_MAX);
-    heartbeat_ms = shorter(heartbeat_ms, (uint64_t)input->device_timeout_ms * 4 / 5);
+    heartbeat_ms = MIN(heartbeat_ms, (uint64_t)input->device_timeout_ms * 4 / 5);
     return clamp(heartbeat_ms, input->heartbeat_ms_min, input->heartbeat_ms_max);
 }
 
@@ -45,7 +42,7 @@ static uint32_t derive_heartbeat_ms(const struct timing_input *input)
 static uint32_t derive_lease_ms(uint32_t heartbeat_ms, uint32_t device_timeout_ms)
 {
     uint64_t limit_ms = (uint64_t)heartbeat_ms * 3 / 2;
-    uint64_t lease_ms = shorter(limit_ms - shorter(limit_ms, LEASE_MARGIN_MS), device_timeout_ms);
+    uint64_t lease_ms = MIN(limit_ms - MIN(limit_ms, LEASE_MARGIN_MS), device_timeout_ms);
 
     return clamp(lease_ms, (uint32_t)((uint64_t)heartbeat_ms * 5 / 4), UINT32_MAX);
 }

@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/mutation.h"
 #include "common/base/printable.h"
@@ -14,16 +15,6 @@
 #define STOP_TIMEOUT_MS 2000
 /* For four messages and a write to disk. With the rest of the exit, this fits into TimeoutStopSec=10. */
 #define HAND_OVER_MS 4000
-
-static uint64_t earliest(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t latest(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 static bool verdict_is_current(const struct agent *a)
 {
@@ -40,8 +31,8 @@ uint64_t vote_lease_until_ms(const struct agent *a)
 {
     uint64_t until = a->verdict_session == a->session ? AGENT_NEVER : a->ride_until_ms;
 
-    until = earliest(until, a->link == AGENT_READY ? a->heard_until_ms : a->ride_until_ms);
-    return earliest(until, a->undecided_until_ms);
+    until = MIN(until, a->link == AGENT_READY ? a->heard_until_ms : a->ride_until_ms);
+    return MIN(until, a->undecided_until_ms);
 }
 
 static bool lease_holds(const struct agent *a)
@@ -88,12 +79,12 @@ static uint64_t wait_until_ms(const struct agent *a)
     uint64_t until = a->verdict_deadline_ms;
 
     if (a->verdict == WIRE_VOTE_ACK)
-        until = earliest(until, vote_lease_until_ms(a));
+        until = MIN(until, vote_lease_until_ms(a));
     if (a->link == AGENT_READY)
-        return earliest(until, a->heard_until_ms);
+        return MIN(until, a->heard_until_ms);
     if (a->session == 0)
         return a->failures == 0 ? until : 0;
-    return earliest(until, a->ride_until_ms);
+    return MIN(until, a->ride_until_ms);
 }
 
 static enum agent_cast decide(const struct agent *a)
@@ -126,8 +117,8 @@ static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
     case AGENT_CAST_YES:
         if (!without_arbiter_may_vote(a))
             return vote_lease_until_ms(a);
-        return latest(without_arbiter_valid_until_ms(a),
-                      verdict_is_current(a) && a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0);
+        return MAX(without_arbiter_valid_until_ms(a),
+                   verdict_is_current(a) && a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0);
     case AGENT_CAST_NOTHING:
         return without_arbiter_may_vote(a) ? without_arbiter_valid_until_ms(a) : wait_until_ms(a);
     case AGENT_CAST_NO:
@@ -146,7 +137,7 @@ static uint64_t next_ring_until_ms(const struct agent *a)
 {
     if (a->extended_s == 0 || a->members.count == 1)
         return 0;
-    return latest(a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0, 1);
+    return MAX(a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0, 1);
 }
 
 static void forget_ended_verdict(struct agent *a)
@@ -260,7 +251,7 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
 static void end_wait(struct agent *a)
 {
     if (!verdict_is_current(a))
-        a->verdict_deadline_ms = earliest(a->verdict_deadline_ms, a->now_ms);
+        a->verdict_deadline_ms = MIN(a->verdict_deadline_ms, a->now_ms);
 }
 
 void vote_on_info(struct agent *a, const struct wire_message *message)
@@ -386,10 +377,10 @@ void vote_on_session_end(struct agent *a)
     a->confirm_pending = false;
     if (a->verdict_session != a->session) {
         /* the verdict is from an earlier session: it is not extended */
-        a->ride_until_ms = earliest(a->ride_until_ms, a->heard_until_ms);
+        a->ride_until_ms = MIN(a->ride_until_ms, a->heard_until_ms);
         return;
     }
-    a->ride_until_ms = a->ours ? earliest(a->heard_until_ms, a->undecided_until_ms) : 0;
+    a->ride_until_ms = a->ours ? MIN(a->heard_until_ms, a->undecided_until_ms) : 0;
     if (!a->ours && a->verdict == WIRE_VOTE_ACK)
         a->verdict = WIRE_VOTE_UNDEFINED;
 }
@@ -419,10 +410,10 @@ uint64_t vote_deadline_ms(const struct agent *a)
     uint64_t at = a->stop_pending ? a->stop_until_ms : AGENT_NEVER;
 
     if (a->verdict == WIRE_VOTE_ACK)
-        at = earliest(at, vote_lease_until_ms(a));
+        at = MIN(at, vote_lease_until_ms(a));
     if (a->cast == AGENT_CAST_NOTHING && a->has_ring && !without_arbiter_may_vote(a))
-        at = earliest(at, wait_until_ms(a));
-    return earliest(at, without_arbiter_deadline_ms(a));
+        at = MIN(at, wait_until_ms(a));
+    return MIN(at, without_arbiter_deadline_ms(a));
 }
 
 static void explain_absence(const struct agent *a, char *text, size_t size)

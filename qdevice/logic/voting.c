@@ -2,6 +2,7 @@
 #include "qdevice/logic/voting.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/mutation.h"
 
@@ -10,11 +11,6 @@
 #define WITHDRAWAL_RETRY_MS 200
 #define REFUSED_RETRY_MS 100 /* the daemon is registering the device again */
 #define POLL_MS_UNTIL_TOLD 1000
-
-static uint64_t earliest(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 void voting_init(struct voting *voting)
 {
@@ -30,7 +26,7 @@ static uint64_t void_from_ms(const struct voting *voting)
 
     if (command->next_ring_until_ms == 0 || voting->newest_ring.seq <= command->ring_id.seq)
         return command->until_ms;
-    return earliest(command->until_ms, command->next_ring_until_ms);
+    return MIN(command->until_ms, command->next_ring_until_ms);
 }
 
 /* The voter is on its own. */
@@ -76,7 +72,7 @@ void voting_on_command(struct voting *voting, const struct voting_command *comma
     if (command->poll)
         voting->poll_now = command->cast != AGENT_CAST_NOTHING;
     if (voting->poll_at_ms != VOTING_NEVER)
-        voting->poll_at_ms = earliest(voting->poll_at_ms, now_ms + command->poll_ms);
+        voting->poll_at_ms = MIN(voting->poll_at_ms, now_ms + command->poll_ms);
 }
 
 void voting_on_ring(struct voting *voting, struct wire_ring_id ring_id)
@@ -140,7 +136,7 @@ uint64_t voting_deadline_ms(const struct voting *voting, uint64_t now_ms)
     if (wants(voting, now_ms, &poll))
         at_ms = voting->poll_now || is_update(voting, &poll) ? now_ms : voting->poll_at_ms;
     if (voting->told && !is_void(voting, now_ms))
-        at_ms = earliest(at_ms, void_from_ms(voting));
+        at_ms = MIN(at_ms, void_from_ms(voting));
     return at_ms;
 }
 

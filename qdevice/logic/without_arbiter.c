@@ -14,16 +14,12 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "qdevice/logic/agent_machine.h"
 
 /* A hung core is noticed this long after it has stopped, at the latest (supervisor.h). */
 #define HUNG_NOTICED_MS 5000
-
-static uint64_t earliest(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* ---- the extended lease ---- */
 
@@ -42,7 +38,7 @@ void extended_limit(struct agent *a, uint32_t seconds, const char *why)
     if (a->extended_s <= seconds)
         return;
     a->extended_s = seconds;
-    a->extended_until_ms = earliest(a->extended_until_ms, a->now_ms + (uint64_t)seconds * 1000);
+    a->extended_until_ms = MIN(a->extended_until_ms, a->now_ms + (uint64_t)seconds * 1000);
     if (seconds > 0)
         return;
     a->extended_until_ms = 0;
@@ -50,7 +46,7 @@ void extended_limit(struct agent *a, uint32_t seconds, const char *why)
     /*
      * The YES for this ring may rest on nothing else, and votequorum would go on counting it during a wait.
      */
-    a->verdict_deadline_ms = earliest(a->verdict_deadline_ms, a->now_ms);
+    a->verdict_deadline_ms = MIN(a->verdict_deadline_ms, a->now_ms);
     agent_act_note(a, LOG_NOTICE, "the extended lease has ended: %s", why);
 }
 
@@ -78,7 +74,7 @@ void extended_on_info(struct agent *a, const struct wire_message *message)
 {
     const struct wire_vote_message *info = &message->u.vote;
     bool is_offer = info->vote == WIRE_VOTE_ACK && info->extended.node_id == a->config.node_id;
-    uint32_t seconds = is_offer ? (uint32_t)earliest(info->extended.seconds, a->config.without_arbiter_s) : 0;
+    uint32_t seconds = is_offer ? MIN(info->extended.seconds, a->config.without_arbiter_s) : 0;
     bool has_ended = a->extended_s == 0 && info->extended.number == a->to_store.lease_number;
 
     if (seconds > 0 && wire_ring_id_equal(info->ring_id, a->ring) && without_arbiter_is_half(a) &&
@@ -141,7 +137,7 @@ bool without_arbiter_must_wait(const struct agent *a)
 
 void without_arbiter_on_hung(struct agent *a)
 {
-    a->renewed_ms = earliest(a->renewed_ms, a->now_ms - earliest(a->now_ms, HUNG_NOTICED_MS));
+    a->renewed_ms = MIN(a->renewed_ms, a->now_ms - MIN(a->now_ms, HUNG_NOTICED_MS));
 }
 
 /*
@@ -175,7 +171,7 @@ uint64_t without_arbiter_valid_until_ms(const struct agent *a)
 {
     uint64_t until_ms = a->renewed_ms + a->config.timing.device_timeout_ms;
 
-    return a->elected || a->override.is_forced ? until_ms : earliest(until_ms, a->extended_until_ms);
+    return a->elected || a->override.is_forced ? until_ms : MIN(until_ms, a->extended_until_ms);
 }
 
 uint64_t without_arbiter_deadline_ms(const struct agent *a)
@@ -185,8 +181,8 @@ uint64_t without_arbiter_deadline_ms(const struct agent *a)
     if (!without_arbiter_may_vote(a) || a->cast == AGENT_CAST_NO)
         return at_ms;
     if (without_arbiter_must_wait(a))
-        at_ms = earliest(at_ms, a->peer_notices_ms);
-    return earliest(at_ms, a->hung ? a->cast_until_ms : a->renewed_ms + a->config.timing.poll_ms);
+        at_ms = MIN(at_ms, a->peer_notices_ms);
+    return MIN(at_ms, a->hung ? a->cast_until_ms : a->renewed_ms + a->config.timing.poll_ms);
 }
 
 /* ---- status ---- */

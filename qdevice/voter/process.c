@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -267,7 +268,7 @@ static void outlive_agent(struct process *process)
         struct pollfd core = {.fd = core_fd(process), .events = POLLIN};
         int left_ms = time_left_ms(process);
 
-        poll(&core, 1, left_ms < ORPHAN_LOOK_MS ? left_ms : ORPHAN_LOOK_MS);
+        poll(&core, 1, MIN(left_ms, ORPHAN_LOOK_MS));
         if (vote(process))
             until_ms = clock_monotonic_ms() + alive_ms;
         if (voting_is_withdrawn(&process->voting) && another_daemon_runs(process))

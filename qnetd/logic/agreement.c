@@ -21,6 +21,7 @@
  * proposal covers both the old length and the new one. The nodes learn the exact length afterwards.
  */
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/array.h"
 #include "common/base/hash.h"
@@ -29,16 +30,6 @@
 
 /* How long ACKs wait for a longer ordinary lease to reach the disk. A broken disk must not stop the vote. */
 #define SAVE_TIMEOUT_MS 1000
-
-static uint32_t shorter(uint32_t a, uint32_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint32_t longer(uint32_t a, uint32_t b)
-{
-    return a > b ? a : b;
-}
 
 static bool has_stored(const struct member *member, uint64_t id)
 {
@@ -208,16 +199,16 @@ static void add_to_survey(const struct arbiter *a, const struct cluster *cluster
 {
     const struct wire_agreement *stored = &member->state.stored;
 
-    survey->wanted_s = shorter(survey->wanted_s, setting_s(cluster, member));
+    survey->wanted_s = MIN(survey->wanted_s, setting_s(cluster, member));
     /* If the disk is lost again, a node that is off waits only for as long as it has stored. */
     if (survey->is_partial)
         survey->wanted_s =
-            shorter(survey->wanted_s,
-                    stored->id == with_node_list(stored->id, &cluster->config) ? stored->common_s : 0);
-    survey->longest_stored_s = longer(survey->longest_stored_s, stored->seconds);
-    survey->shortest_stored_s = shorter(survey->shortest_stored_s, stored->seconds);
-    survey->longest_lease_ms = longer(survey->longest_lease_ms, lease_bound_ms(member, &a->settings));
-    survey->longest_extended_s = longer(survey->longest_extended_s, member->grant.extended_s);
+            MIN(survey->wanted_s,
+                stored->id == with_node_list(stored->id, &cluster->config) ? stored->common_s : 0);
+    survey->longest_stored_s = MAX(survey->longest_stored_s, stored->seconds);
+    survey->shortest_stored_s = MIN(survey->shortest_stored_s, stored->seconds);
+    survey->longest_lease_ms = MAX(survey->longest_lease_ms, lease_bound_ms(member, &a->settings));
+    survey->longest_extended_s = MAX(survey->longest_extended_s, member->grant.extended_s);
     survey->all_have_certificates &= member->tls_cert_verified;
     survey->all_have_agreement &= member_has_agreement(cluster, member);
     survey->all_have_proposal &= has_stored(member, cluster->proposal.terms.id);
@@ -277,12 +268,12 @@ static void prepare(struct arbiter *a, struct cluster *cluster, const struct sur
 {
     bool is_resumed = cluster->agreement.next_id != 0 && !survey->any_is_foreign;
     struct wire_agreement terms = {.id = cluster->agreement.next_id,
-                                   .seconds = longer(survey->wanted_s, survey->longest_stored_s)};
+                                   .seconds = MAX(survey->wanted_s, survey->longest_stored_s)};
 
     if (!is_resumed)
         terms.id = with_node_list(cluster_new_number(a, cluster), &cluster->config);
     if (terms.id == with_node_list(terms.id, &cluster->config))
-        terms.common_s = shorter(survey->wanted_s, survey->shortest_stored_s);
+        terms.common_s = MIN(survey->wanted_s, survey->shortest_stored_s);
     if (!survey->any_is_foreign)
         cluster->agreement.next_id = terms.id;
     cluster->proposal =

@@ -13,6 +13,8 @@
  * held the vote, and otherwise waits before it is granted the vote. None of this affects safety, and the wait
  * runs concurrently with the waits for leases.
  */
+#include <sys/param.h>
+
 #include "qnetd/logic/machine.h"
 
 #define NEW_MS_MAX 10000
@@ -25,7 +27,7 @@ static uint64_t new_for_ms(const struct member *member)
 {
     uint64_t ms = member->has_state ? (uint64_t)member->heartbeat_ms * 5 / 4 : member->heartbeat_ms / 2;
 
-    return ms < NEW_MS_MAX ? ms : NEW_MS_MAX;
+    return MIN(ms, NEW_MS_MAX);
 }
 
 /*

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/mutation.h"
 #include "qnetd/logic/lease.h"
@@ -30,16 +31,6 @@
 
 /* How long to wait for contradicting reports to agree, in longest heartbeat intervals. */
 #define UNSTABLE_HEARTBEATS 2
-
-static uint64_t earliest(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t latest(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 static uint32_t longest_heartbeat_ms(const struct cluster *cluster)
 {
@@ -147,22 +138,22 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
 {
     uint64_t at = arrival_deadline_ms(cluster, a->now_ms);
 
-    at = earliest(at, extended_deadline_ms(cluster, a->now_ms));
-    at = earliest(at, durable_deadline_ms(cluster, a->now_ms));
+    at = MIN(at, extended_deadline_ms(cluster, a->now_ms));
+    at = MIN(at, durable_deadline_ms(cluster, a->now_ms));
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         if (m->grant.state == GRANT_EXPIRING)
-            at = earliest(at, m->grant.until_ms > a->now_ms ? m->grant.until_ms : grant_end_ms(&m->grant));
+            at = MIN(at, m->grant.until_ms > a->now_ms ? m->grant.until_ms : grant_end_ms(&m->grant));
         if (m->vote.withdrawing)
-            at = earliest(at, m->vote.withdrawing_until_ms);
+            at = MIN(at, m->vote.withdrawing_until_ms);
     }
     if (cluster->phase == CLUSTER_UNSTABLE)
-        at = earliest(at, cluster->unstable_until_ms);
+        at = MIN(at, cluster->unstable_until_ms);
     if (cluster->phase == CLUSTER_WAITING && grace_end_ms(a, cluster) > a->now_ms)
-        at = earliest(at, grace_end_ms(a, cluster));
+        at = MIN(at, grace_end_ms(a, cluster));
     if (cluster->phase == CLUSTER_PERSISTING)
-        at = earliest(at, cluster->record.retry_ms);
+        at = MIN(at, cluster->record.retry_ms);
     if (cluster->record.incomplete && grace_is_early(a, cluster)) /* then it can be completed */
-        at = earliest(at, grace_end_ms(a, cluster));
+        at = MIN(at, grace_end_ms(a, cluster));
     deadline_set(&a->deadlines, &cluster->deadline, at);
 }
 
@@ -324,7 +315,7 @@ static void add_obstacle(const struct arbiter *a, const struct cluster *cluster,
         obstacles->until_ms = ARBITER_NEVER;
     } else if (member->grant.state == GRANT_EXPIRING) {
         snprintf(text, room, "%snode %u (disconnected, may hold a vote for another %.1f s)", comma,
-                 member->node_id, (double)(end_ms - earliest(a->now_ms, end_ms)) / 1000.0);
+                 member->node_id, (double)(end_ms - MIN(a->now_ms, end_ms)) / 1000.0);
         if (obstacles->code == NULL || end_ms > obstacles->until_ms)
             obstacles->until_ms = end_ms;
     } else {
@@ -707,15 +698,15 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
         until = lease_expiry_ms(member, &a->settings, cluster->algorithm, how, a->now_ms);
     if (member->grant.state ==
         GRANT_EXPIRING) /* reconnected and left without a report: the older bound applies too */
-        until = latest(until, member->grant.until_ms);
+        until = MAX(until, member->grant.until_ms);
     if (member->grant.state == GRANT_HELD &&
         member->vote.withdrawing) /* whatever its device said, its votequorum keeps running */
-        until = latest(until, member->vote.withdrawing_until_ms);
+        until = MAX(until, member->vote.withdrawing_until_ms);
     member->conn = 0;
     if (--cluster->connected_count == 0) /* the nodes may now be with a spare host */
         node_set_fini(&cluster->confirmed_off);
-    until = latest(until, a->now_ms);
-    if (latest(until, member->grant.extended_until_ms) <= a->now_ms) {
+    until = MAX(until, a->now_ms);
+    if (MAX(until, member->grant.extended_until_ms) <= a->now_ms) {
         cluster->expiring_count -= member->grant.state == GRANT_EXPIRING;
         cluster_remove_member(cluster, member);
         return;

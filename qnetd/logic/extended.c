@@ -14,15 +14,12 @@
  *  - its time has passed since the holder was last heard;
  *  - the holder has been removed from the cluster, or an administrator says that it is off.
  */
+#include <sys/param.h>
+
 #include "qnetd/logic/machine.h"
 
 /* For the voter's hold time and for scheduling delays. Clock drift adds 1 %. */
 #define MARGIN_MS 1000
-
-static uint32_t shorter(uint32_t a, uint32_t b)
-{
-    return a < b ? a : b;
-}
 
 static void copy_set(struct arbiter *a, struct node_set *set, const struct node_set *from)
 {
@@ -284,12 +281,12 @@ static uint32_t wanted_s(const struct arbiter *a, const struct cluster *cluster,
      * arbiter with the agreement recorded it, and that arbiter will count it again when it returns.
      */
     if (!member_has_agreement(cluster, member))
-        return shorter(running_s(member), member->state.setting_s);
+        return MIN(running_s(member), member->state.setting_s);
     /* The record has room for one lease of each node, so a new one begins only after the old one's end. */
     if (running_s(member) == 0 && (member->grant.extended_s > 0 || a->now_ms < cluster->extend_from_ms ||
                                    delivery_is_due(cluster, member)))
         return 0;
-    return shorter(cluster->agreement.seconds, member->state.stored.seconds);
+    return MIN(cluster->agreement.seconds, member->state.stored.seconds);
 }
 
 void extended_plan(struct arbiter *a, struct cluster *cluster)
@@ -313,7 +310,7 @@ uint32_t extended_offer_s(const struct member *member)
 {
     uint32_t saved_s = member->grant.saved_s;
 
-    return shorter(member->grant.planned_s, saved_s > running_s(member) ? saved_s : running_s(member));
+    return MIN(member->grant.planned_s, MAX(saved_s, running_s(member)));
 }
 
 void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct member *member,

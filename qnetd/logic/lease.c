@@ -2,6 +2,7 @@
 #include "qnetd/logic/lease.h"
 
 #include <stdbool.h>
+#include <sys/param.h>
 
 /* Clock drift and scheduling delays on both sides; a device of ours has already allowed for its own. */
 #define OWN_MARGIN_FIXED_MS 50
@@ -57,7 +58,7 @@ uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbite
     if (member->has_state && upstream_heartbeat_ms(member, settings) > heartbeat_ms)
         heartbeat_ms = upstream_heartbeat_ms(member, settings);
     upstream = upstream_bound_ms(heartbeat_ms, settings);
-    return own > upstream ? own : upstream;
+    return MAX(own, upstream);
 }
 
 uint64_t lease_expiry_ms(const struct member *member, const struct arbiter_settings *settings,
@@ -73,5 +74,5 @@ uint64_t lease_expiry_ms(const struct member *member, const struct arbiter_setti
         return 0;
     if (member->has_lease || how == ARBITER_GONE_SEND_FAILED)
         return silent_end;
-    return silent_end > killed_end ? silent_end : killed_end;
+    return MAX(silent_end, killed_end);
 }

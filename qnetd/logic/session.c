@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/cert_names.h"
 #include "common/base/hash.h"
@@ -54,7 +55,7 @@ static uint64_t deadline_of(const struct arbiter *a, const struct session *sessi
     if (a->settings.dpd_enabled)
         at = member->heard_ms + silence_limit_ms(a, member);
     confirmation = delivery_confirmation_deadline_ms(member);
-    return confirmation < at ? confirmation : at;
+    return MIN(confirmation, at);
 }
 
 /*

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* Records without any lease are still good for a quick restart. */
 #define AWAY_MS_MIN 60000
@@ -54,7 +55,7 @@ bool state_marker_decode(const char *text, size_t size, struct state_marker *mar
 const char *state_marker_doubt(const struct state_marker *marker, const char *boot_id, uint64_t now_boot_ms,
                                uint64_t longest_lease_ms, const struct pid_lock *lock)
 {
-    uint64_t away_ms_max = longest_lease_ms > AWAY_MS_MIN ? longest_lease_ms : AWAY_MS_MIN;
+    uint64_t away_ms_max = MAX(longest_lease_ms, AWAY_MS_MIN);
 
     if (boot_id[0] == '\0')
         return "the boot id of the machine cannot be read";

@@ -49,6 +49,7 @@ C_HEADERS = {
     "stdlib.h",
     "string.h",
     "strings.h",
+    "sys/param.h",  # for MIN and MAX
     "sys/queue.h",  # only macros
     "syslog.h",
 }  # for its priorities; test_symbols.py finds the calls

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/array.h"
 #include "common/base/conf_reader.h"
@@ -17,11 +18,6 @@
 #define NAMES_SIZE 512
 
 /* ---- counting votes (docs/spec/votequorum.md, sections 1.2 and 3.2) ---- */
-
-static uint32_t smaller(uint32_t one, uint32_t other)
-{
-    return one < other ? one : other;
-}
 
 static uint32_t number(const struct config_file_facts *conf, enum conf_key key, uint32_t otherwise)
 {
@@ -202,7 +198,7 @@ static void predict(const struct facts *facts, enum conf_action action, const st
     after->file = after->core.running = *conf;
     after->device.algorithm[0] = '\0'; /* so that facts_device_rules() reads the configuration */
     after->device.extended_left_s =
-        smaller(after->device.extended_left_s, number(conf, CONF_DEVICE_WITHOUT_ARBITER, WIRE_FOREVER_S));
+        MIN(after->device.extended_left_s, number(conf, CONF_DEVICE_WITHOUT_ARBITER, WIRE_FOREVER_S));
     plan->changes_config = !plan_is_loaded(&facts->core, conf) || facts->change.state == CHANGE_UNFINISHED;
     plan->stops_device = device_must_stop(facts, action, after);
     if (plan->stops_device && action != CONF_SET)
@@ -308,7 +304,7 @@ static bool find_worse_outcome(const struct facts *facts, const struct facts *af
 /* The votes that the members can lose, of `total`, while one of them remains quorate. */
 static uint32_t spare_votes(const struct core_facts *core, uint32_t total)
 {
-    return total < core->quorum ? 0 : smaller(total - core->quorum, votes_of(core, is_member) - 1);
+    return total < core->quorum ? 0 : MIN(total - core->quorum, votes_of(core, is_member) - 1);
 }
 
 /* The outlook covers single failures. Counting the spare votes covers several at once. */
