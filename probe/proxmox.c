@@ -12,9 +12,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/base/well_known.h"
+#include "common/os/file.h"
 #include "probe/managers.h"
 
-#define PVE "/etc/pve"
 #define QEMU_PIDS "/run/qemu-server/"
 #define WATCHDOG_ARMED "/run/watchdog-mux.active"
 #define WATCHDOG_S 60
@@ -139,7 +140,7 @@ static json_t *read_lrm_status(const char *name)
 {
     char path[PATH_MAX];
 
-    snprintf(path, sizeof(path), PVE "/nodes/%s/lrm_status", name);
+    snprintf(path, sizeof(path), PROXMOX "/nodes/%s/lrm_status", name);
     return json_load_file(path, 0, NULL);
 }
 
@@ -215,7 +216,7 @@ static void describe_state(const struct state *state, json_t *answer)
         json_object_set_new(answer, "watchdog",
                             json_pack("{s:s, s:i}", "kind", "proxmox", "timeout_s", WATCHDOG_S));
     if (state->members == NULL || state->guests == NULL) {
-        answer_set(answer, "problem", PVE " cannot be read: pve-cluster is not running on this node.");
+        answer_set(answer, "problem", PROXMOX " cannot be read: pve-cluster is not running on this node.");
         json_object_set_new(answer, "stopped", json_true());
         return;
     }
@@ -231,13 +232,13 @@ bool proxmox_describe(json_t *answer)
     struct state state;
 
     /* The directory is empty while pve-cluster is stopped, and gives ENOTCONN after it has crashed. */
-    if (access(PVE, F_OK) != 0 && errno == ENOENT)
+    if (!file_may_exist(PROXMOX))
         return false;
-    state = (struct state){.members = json_load_file(PVE "/.members", 0, NULL),
-                           .guests = json_load_file(PVE "/.vmlist", 0, NULL),
-                           .ha = json_load_file(PVE "/ha/manager_status", 0, NULL),
+    state = (struct state){.members = json_load_file(PROXMOX "/.members", 0, NULL),
+                           .guests = json_load_file(PROXMOX "/.vmlist", 0, NULL),
+                           .ha = json_load_file(PROXMOX "/ha/manager_status", 0, NULL),
                            .running_here = find_running_here(),
-                           .reported_running = scan(PVE "/.rrd", is_guest_with_uptime)};
+                           .reported_running = scan(PROXMOX "/.rrd", is_guest_with_uptime)};
     describe_state(&state, answer);
     json_decref(state.members);
     json_decref(state.guests);

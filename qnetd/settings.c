@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/well_known.h"
 #include "common/os/arbiter_paths.h"
 
 #ifdef Q_STATIC
@@ -20,7 +21,7 @@ static void set_defaults(struct settings *settings)
         .daemon = {.lock_file = arbiter_path(ARBITER_PATH_LOCK),
                    .local_socket_file = arbiter_path(ARBITER_PATH_SOCKET),
                    .ipc_max_send_size = 10485760},
-        .listen_port = 5403,
+        .listen_port = ARBITER_PORT_DEFAULT,
         .listen_backlog = 4096, /* enough for a whole site that reconnects at once */
         .max_client_send_buffers = 32,
         .max_handshakes = 1000,

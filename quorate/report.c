@@ -9,6 +9,7 @@
 
 #include "certs/logic/conf_value.h"
 #include "certs/store/directory.h"
+#include "common/base/well_known.h"
 #include "quorate/logic/facts/redact.h"
 
 #define SCRIPT_SUFFIX "-report"
@@ -33,7 +34,7 @@ enum q_err report_run(struct q_failure *why)
     enum q_err err;
     size_t size;
 
-    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, why) == Q_OK) {
+    if (certs_file_read(COROSYNC_CONF, &text, &size, why) == Q_OK) {
         redact_conf(text, size, &conf);
         (void)conf_value(text, size, "logging.logfile", log_file);
         free(text);

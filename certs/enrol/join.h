@@ -15,8 +15,6 @@
 #include "certs/logic/name.h"
 #include "certs/store/place.h"
 
-#define JOIN_PORT_DEFAULT 5403
-
 struct join_params {
     const struct certs_place *place;
     const char *code; /* as typed; NULL: renew the certificate that the node has */

@@ -21,6 +21,7 @@
 #include "certs/x509/issue.h"
 #include "common/base/array.h"
 #include "common/base/text.h"
+#include "common/base/well_known.h"
 
 #define REQUEST_FILE "qdevice-net-node.crq"
 #define PKCS12_FILE "qdevice-net-node.p12"
@@ -168,7 +169,7 @@ static void read_setting(const char *key, char value[CONF_VALUE_SIZE])
     size_t size;
 
     value[0] = '\0';
-    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, NULL) == Q_OK)
+    if (certs_file_read(COROSYNC_CONF, &text, &size, NULL) == Q_OK)
         (void)conf_value(text, size, key, value);
     free(text);
 }
@@ -243,7 +244,7 @@ static int renew(const struct node_certutil *call)
     char arbiter[CONF_VALUE_SIZE], cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1] = "";
     struct join_params params = {.place = &call->place,
                                  .host = call->host,
-                                 .port = call->port != 0 ? (uint16_t)call->port : JOIN_PORT_DEFAULT,
+                                 .port = call->port != 0 ? (uint16_t)call->port : ARBITER_PORT_DEFAULT,
                                  .cluster = ""};
     const char *problem = call->host == NULL ? use_configured_arbiter(call, arbiter, &params) : NULL;
     struct q_failure why;

@@ -84,3 +84,8 @@ bool file_has_room(const char *directory)
     errno = ENOSPC;
     return (disk.f_blocks == 0 || disk.f_bfree > 0) && (disk.f_files == 0 || disk.f_ffree > 0);
 }
+
+bool file_may_exist(const char *path)
+{
+    return access(path, F_OK) == 0 || errno != ENOENT;
+}

@@ -24,4 +24,7 @@ bool file_replace_durably(int directory_fd, const char *name, const char *name_n
 /* Whether root could make a file in this directory. Writes nothing. ENOSPC: the disk is full. */
 bool file_has_room(const char *directory);
 
+/* Whether anything is at this path. A mount point counts even if its file system has stopped answering. */
+bool file_may_exist(const char *path);
+
 #endif

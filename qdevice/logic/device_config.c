@@ -11,12 +11,12 @@
 #include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
+#include "common/base/well_known.h"
 #include "qdevice/logic/command_line.h"
 #include "qdevice/logic/node_keys.h"
 
 #define NET "quorum.device.net."
 #define HEURISTICS "quorum.device.heuristics."
-#define PORT_DEFAULT 5403
 #define WITHOUT_ARBITER_MAX_S 86400u
 #define HOST_SIZE_MAX 255 /* a name of the DNS, or an address */
 #define CLUSTER_NAME_SIZE_MAX                                                                                \
@@ -276,7 +276,7 @@ static void read_hosts(struct device_reading *r)
 
 static void read_port(struct device_reading *r)
 {
-    uint32_t port = PORT_DEFAULT;
+    uint32_t port = ARBITER_PORT_DEFAULT;
 
     read_ranged(r, NET "port", 1, UINT16_MAX, &port);
     r->config->port = (uint16_t)port;

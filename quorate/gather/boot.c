@@ -18,6 +18,7 @@
 
 #include "certs/logic/conf_value.h"
 #include "common/base/hash.h"
+#include "common/base/well_known.h"
 #include "common/os/file.h"
 #include "common/os/options.h"
 #include "quorate/gather/gather.h"
@@ -25,7 +26,6 @@
 #include "quorate/logic/facts/words.h"
 #include "quorate/programs.h"
 
-#define CONF_FILE Q_CONFDIR "/corosync.conf"
 #define CORE_PID_FILE Q_RUNDIR "/corosync.pid"
 #define DEVICE_PID_FILE Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid"
 #define NOTES Q_RUNDIR "/quorate"
@@ -247,7 +247,7 @@ static void examine_directory(struct facts *facts, const char *path, bool is_mad
 /* Corosync logs each test as if it had exited, so files that have passed are not tested again. */
 static void test_file(struct facts *facts)
 {
-    static const char files[] = "{" CONF_FILE "," Q_CONFDIR "/uidgid.d/*,/etc/passwd,/etc/group}";
+    static const char files[] = "{" COROSYNC_CONF "," Q_CONFDIR "/uidgid.d/*,/etc/passwd,/etc/group}";
     uint64_t digest;
     int status;
 
@@ -264,10 +264,10 @@ static void examine_file(struct facts *facts)
 {
     char value[CONF_VALUE_SIZE];
     size_t size;
-    const char *text = read_file(CONF_FILE, &size);
+    const char *text = read_file(COROSYNC_CONF, &size);
 
     if (text == NULL) {
-        FOUND(BOOT_FILE_INVALID, CONF_FILE ": %s", strerror(errno));
+        FOUND(BOOT_FILE_INVALID, COROSYNC_CONF ": %s", strerror(errno));
         return;
     }
     examine_directory(

@@ -11,6 +11,7 @@
 
 #include "certs/logic/conf_value.h"
 #include "certs/store/directory.h"
+#include "common/base/well_known.h"
 #include "quorate/gather/gather.h"
 #include "quorate/job.h"
 #include "quorate/notify/store.h"
@@ -38,7 +39,7 @@ static void gather_configuration(struct facts *facts)
     char *text = NULL;
     size_t size;
 
-    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, &why) == Q_OK) {
+    if (certs_file_read(COROSYNC_CONF, &text, &size, &why) == Q_OK) {
         gather_conf_values(text, size, &facts->file);
         settings_read_file(text, size, &facts->file_settings);
     }

@@ -22,6 +22,7 @@
 #include "certs/tools/connect_test.h"
 #include "common/base/array.h"
 #include "common/base/text.h"
+#include "common/base/well_known.h"
 #include "common/os/clock.h"
 #include "common/os/options.h"
 #include "quorate/child.h"
@@ -32,7 +33,6 @@
 #define GREETING_MS 1500
 #define LISTEN_MS 2000 /* some pings, with the default token timeout */
 #define COLLECT_MS 100
-#define PORT_DEFAULT 5403
 #define CERTIFICATE_S 60
 #define EXAMINE_MS 60000
 #define EXAMINE_AGAIN_MS 10000 /* after a problem, so that its end shows soon */
@@ -92,7 +92,7 @@ static void test_one_host(struct facts *facts)
     struct connect_test_result result;
     struct q_failure why;
     enum q_err err;
-    uint64_t port = PORT_DEFAULT;
+    uint64_t port = ARBITER_PORT_DEFAULT;
 
     if (port_text[0] != '\0' && !text_parse_number(port_text, 1, UINT16_MAX, &port)) {
         words_add(facts->connect_test.why, sizeof(facts->connect_test.why),
@@ -372,7 +372,7 @@ static void greet_candidate(struct facts *facts)
     int port = atoi(conf->value[CONF_DEVICE_PORT]);
     struct connect_test_params params = {.cluster_name = conf->value[CONF_CLUSTER_NAME],
                                          .host = candidate->address,
-                                         .port = (uint16_t)(port != 0 ? port : PORT_DEFAULT),
+                                         .port = (uint16_t)(port != 0 ? port : ARBITER_PORT_DEFAULT),
                                          .without_tls = true};
     struct connect_test_result result;
     struct q_failure why;

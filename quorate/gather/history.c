@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/well_known.h"
 #include "common/os/clock.h"
 #include "common/os/event_log.h"
 #include "common/os/file.h"
@@ -86,7 +87,7 @@ static enum q_err read_files(const void *context, struct q_buf *out, struct q_fa
 static void read_earlier_boots(struct history *history, const struct facts *facts)
 {
     unsigned timeout_s = (unsigned)((facts->timeout_ms + 999) / 1000);
-    const struct disk_request conf = {{Q_CONFDIR "/corosync.conf"}, timeout_s};
+    const struct disk_request conf = {{COROSYNC_CONF}, timeout_s};
     const struct disk_request log = {{EVENT_LOG_SAVED_OLD, EVENT_LOG_SAVED}, timeout_s};
     struct q_buf text = {0};
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/base/conf_reader.h"
+#include "common/base/well_known.h"
 #include "common/os/file.h"
 #include "common/probe/probe.h"
 #include "quorate/gather/gather.h"
@@ -72,12 +73,12 @@ static void gather_proxmox(struct facts *facts)
 
     proxmox->is_here = true; /* in case the next line hangs */
     /* The directory is empty while pve-cluster is stopped, and gives ENOTCONN after it has crashed. */
-    proxmox->is_here = access(PROXMOX, F_OK) == 0 || errno != ENOENT;
+    proxmox->is_here = file_may_exist(PROXMOX);
     if (!proxmox->is_here)
         return;
     proxmox->device_stops_early = device_stops_early();
     proxmox->locked_s = age_s(PROXMOX_LOCK, facts->now);
-    if (append_file(PROXMOX_FILE, &shared) && append_file(Q_CONFDIR "/corosync.conf", &own)) {
+    if (append_file(PROXMOX_FILE, &shared) && append_file(COROSYNC_CONF, &own)) {
         read_shared(&shared, proxmox);
         proxmox->files_differ =
             age_s(PROXMOX_FILE, facts->now) >= COPY_S &&
@@ -91,7 +92,7 @@ static void ask(struct facts *facts, bool may_recall)
 {
     struct services_report *report = &facts->services;
 
-    if (!gather_wants_node() || access(Q_CONFDIR "/corosync.conf", F_OK) != 0)
+    if (!gather_wants_node() || access(COROSYNC_CONF, F_OK) != 0)
         return;
     /* This stays if the process is killed. The probe's time ends earlier, so that none of it is left. */
     words_add(report->problem, sizeof(report->problem), SERVICES_PROBE_LATE);

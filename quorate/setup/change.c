@@ -7,6 +7,7 @@
 #include <corosync/votequorum.h>
 
 #include "certs/store/node_store.h"
+#include "common/base/well_known.h"
 #include "common/os/qb_listener.h"
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/setup/plan.h"
@@ -222,7 +223,7 @@ static enum q_err reload(struct change *change, const struct rollout *rollout, c
         (void)programs_run((const char *[]){"corosync-cfgtool", "-R", NULL}, PROGRAM_SHOW_ERRORS);
     }
     return q_fail(why, is_refused ? Q_ERR_INVALID : Q_ERR_AGAIN,
-                  "corosync has not accepted " CONF_FILE_OWN "; journalctl -u corosync shows why.");
+                  "corosync has not accepted " COROSYNC_CONF "; journalctl -u corosync shows why.");
 }
 
 static enum q_err verify_device(struct device_state wanted, const struct facts *facts, struct q_failure *why)
@@ -249,7 +250,7 @@ enum q_err change_follow_up(struct change *change, struct rollout *rollout, cons
         if (!change->file.is_shared || plan_same_quorum(&facts->file, wanted))
             return Q_OK;
         return q_fail(why, Q_ERR_AGAIN,
-                      "Proxmox has not updated " CONF_FILE_OWN "; journalctl -u pve-cluster shows why.");
+                      "Proxmox has not updated " COROSYNC_CONF "; journalctl -u pve-cluster shows why.");
     case ROLLOUT_LOADED:
         if (!plan_is_loaded(&facts->core, is_undoing ? &facts->file : wanted))
             return reload(change, rollout, &facts->core, why);

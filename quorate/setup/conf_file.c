@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include <utime.h>
 
+#include "common/base/well_known.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "quorate/gather/gather.h"
@@ -48,7 +49,7 @@ static bool is_same(const struct q_buf *one, const struct q_buf *other)
 /* The directory is empty while pve-cluster is stopped, and gives ENOTCONN after it has crashed. */
 bool conf_file_is_proxmox(void)
 {
-    return access(PROXMOX, F_OK) == 0 || errno != ENOENT;
+    return file_may_exist(PROXMOX);
 }
 
 enum q_err conf_file_plan(struct conf_file *file, const struct conf_request *request, struct q_failure *why)
@@ -57,7 +58,7 @@ enum q_err conf_file_plan(struct conf_file *file, const struct conf_request *req
     enum q_err err;
 
     *file = (struct conf_file){.is_shared = conf_file_is_proxmox()};
-    file->path = file->is_shared ? PROXMOX_FILE : CONF_FILE_OWN;
+    file->path = file->is_shared ? PROXMOX_FILE : COROSYNC_CONF;
     if (file->is_shared && access(file->path, F_OK) != 0)
         return q_fail(why, Q_ERR_IO,
                       "This node has " PROXMOX
@@ -190,12 +191,12 @@ enum q_err conf_file_stage(const struct conf_file *file, struct q_failure *why)
     if (file->edit.changes.size == 0)
         return Q_OK;
     if (programs_run((const char *[]){"corosync", "-t", NULL}, PROGRAM_SILENT) > 0)
-        return q_fail(why, Q_ERR_INVALID, CONF_FILE_OWN " has an error, which corosync -t shows.");
+        return q_fail(why, Q_ERR_INVALID, COROSYNC_CONF " has an error, which corosync -t shows.");
     err = lock(file, LOCK_EXPIRY_MS, why);
     if (err != Q_OK)
         return err;
     unlock(file);
-    return write_text(CONF_FILE_OWN, CONF_FILE_OWN, &file->edit.text, REHEARSE, why);
+    return write_text(COROSYNC_CONF, COROSYNC_CONF, &file->edit.text, REHEARSE, why);
 }
 
 static enum q_err replace(const struct conf_file *file, const struct q_buf *text, struct q_failure *why)
@@ -225,7 +226,7 @@ enum q_err conf_file_commit(struct conf_file *file, struct q_failure *why)
     if (file->edit.changes.size == 0)
         return Q_OK;
     do {
-        strftime(file->backup, sizeof(file->backup), CONF_FILE_OWN ".%Y%m%d-%H%M%S", localtime(&when));
+        strftime(file->backup, sizeof(file->backup), COROSYNC_CONF ".%Y%m%d-%H%M%S", localtime(&when));
         when++;
     } while (access(file->backup, F_OK) == 0);
     err = write_text(file->backup, file->path, &file->old, REPLACE, why);

@@ -3,19 +3,18 @@
 #ifndef QUORATE_QUORATE_SETUP_CONF_FILE_H
 #define QUORATE_QUORATE_SETUP_CONF_FILE_H
 
+#include "common/base/well_known.h"
 #include "quorate/logic/facts/facts.h"
 #include "quorate/logic/setup/conf_edit.h"
-
-#define CONF_FILE_OWN Q_CONFDIR "/corosync.conf"
 
 /* One change to the file. */
 struct conf_file {
     const char *path;
-    bool is_shared; /* Proxmox copies `path` to CONF_FILE_OWN on every node */
+    bool is_shared; /* Proxmox copies `path` to COROSYNC_CONF on every node */
     struct q_buf old;
     struct conf_edit edit;
     struct config_file_facts old_values, new_values;
-    char backup[sizeof(CONF_FILE_OWN) + 32]; /* "" until conf_file_commit has changed the file */
+    char backup[sizeof(COROSYNC_CONF) + 32]; /* "" until conf_file_commit has changed the file */
 };
 
 bool conf_file_is_proxmox(void);
@@ -34,7 +33,7 @@ enum q_err conf_file_stage(const struct conf_file *file, struct q_failure *why);
 enum q_err conf_file_check(const struct conf_file *file, struct q_failure *why);
 
 /*
- * Writes the new text, unless it equals the old. The old text is first saved beside CONF_FILE_OWN, under a
+ * Writes the new text, unless it equals the old. The old text is first saved beside COROSYNC_CONF, under a
  * name with the time. After a crash the file has one text or the other.
  */
 enum q_err conf_file_commit(struct conf_file *file, struct q_failure *why);

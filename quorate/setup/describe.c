@@ -14,6 +14,7 @@
 #include "certs/store/directory.h"
 #include "common/base/conf_reader.h"
 #include "common/base/text.h"
+#include "common/base/well_known.h"
 
 /* ---- addresses ---- */
 
@@ -172,7 +173,7 @@ uint16_t describe_arbiter_port(const struct facts *facts, const char *host)
 {
     const struct config_file_facts *config = describe_config(facts);
     char hosts[FACTS_TEXT_SIZE], *rest = hosts, configured[CLAIM_LIST_SIZE] = "", given[CLAIM_LIST_SIZE] = "";
-    uint64_t port = JOIN_PORT_DEFAULT;
+    uint64_t port = ARBITER_PORT_DEFAULT;
 
     memcpy(hosts, config->value[CONF_DEVICE_HOST], sizeof(hosts));
     for (const char *one; (one = strsep(&rest, ", \t")) != NULL;) {
@@ -196,7 +197,7 @@ void describe_node(const struct facts *facts, const char *host, uint16_t port, s
     claim_list_add(claim->host_name, facts->host);
     if (facts->core.state == SOURCE_ANSWERS)
         add_running_nodes(&facts->core, claim, name);
-    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, NULL) != Q_OK)
+    if (certs_file_read(COROSYNC_CONF, &text, &size, NULL) != Q_OK)
         return;
     if (facts->core.state != SOURCE_ANSWERS)
         add_nodes_of_file(text, size, claim, name);

@@ -9,6 +9,7 @@
 
 #include "certs/enrol/join.h"
 #include "certs/tools/connect_test.h"
+#include "common/base/well_known.h"
 #include "quorate/gather/gather.h"
 #include "quorate/setup/describe.h"
 
@@ -123,7 +124,7 @@ enum q_err setup_enrol(const struct setup_options *options, const struct enrol_o
         enrol->cluster != NULL ? enrol->cluster : describe_config(facts)->value[CONF_CLUSTER_NAME];
     params.port = options->port != 0 ? (uint16_t)options->port : describe_arbiter_port(facts, host);
     if (params.port == 0)
-        params.port = JOIN_PORT_DEFAULT;
+        params.port = ARBITER_PORT_DEFAULT;
     err = confirm_replacement(options, facts, &params, why);
     if (err == Q_OK) {
         bool is_accepted = facts->certificate.known && params.cluster[0] != '\0' &&

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "certs/enrol/invite.h"
+#include "common/base/well_known.h"
 #include "common/control/json.h"
 #include "quorate/logic/setup/conf_edit.h"
 #include "quorate/setup/arbiter.h"
@@ -81,7 +82,7 @@ static enum q_err choose_address(const struct setup_options *options, const json
                                        : guess_host(line->guessed);
     if (!conf_edit_is_host(line->host))
         return q_fail(why, Q_ERR_INVALID, "Use --host to give the name or address of this arbiter.");
-    if (port != 0 && port != CONF_EDIT_PORT_DEFAULT)
+    if (port != 0 && port != ARBITER_PORT_DEFAULT)
         snprintf(line->port, sizeof(line->port), " --port=%u", port);
     if (status != NULL && (port != own_port || (scope != SCOPE_ANY && strcmp(line->host, address) != 0)))
         fprintf(stderr,

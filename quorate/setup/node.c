@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/base/text.h"
+#include "common/base/well_known.h"
 #include "common/os/terminal.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/setup/plan.h"
@@ -80,7 +81,7 @@ static enum q_err check_other_edits(const struct conf_file *file, const struct f
                       file->path);
     if (strtoull(own_version, NULL, 10) > strtoull(file->old_values.value[CONF_VERSION], NULL, 10))
         return q_fail(why, Q_ERR_INVALID,
-                      CONF_FILE_OWN " is newer than %s, so Proxmox does not update it. Raise config_version "
+                      COROSYNC_CONF " is newer than %s, so Proxmox does not update it. Raise config_version "
                                     "in %s above %s, then run this command again.",
                       file->path, file->path, own_version);
     return Q_OK;
@@ -126,7 +127,7 @@ static void name_command(const struct change *change, char command[FACTS_COMMAND
         snprintf(command, FACTS_COMMAND_SIZE, "quorate leave%s", has_two_node ? " --two-node" : "");
     else if (request->action == CONF_SET)
         snprintf(command, FACTS_COMMAND_SIZE, "quorate set %s %s", request->key, request->value);
-    else if (request->port == CONF_EDIT_PORT_DEFAULT)
+    else if (request->port == ARBITER_PORT_DEFAULT)
         snprintf(command, FACTS_COMMAND_SIZE, "quorate join %s", request->host);
     else
         snprintf(command, FACTS_COMMAND_SIZE, "quorate join %s --port=%u", request->host,
@@ -155,7 +156,7 @@ enum q_err setup_join(const struct setup_options *options, const char *host, str
     const struct conf_request request = {.action = CONF_JOIN,
                                          .host = host,
                                          .port = options->port != 0 ? (uint16_t)options->port
-                                                                    : CONF_EDIT_PORT_DEFAULT,
+                                                                    : ARBITER_PORT_DEFAULT,
                                          .replace = options->replace};
     const struct facts *facts;
 

@@ -11,6 +11,7 @@
 #include "common/base/array.h"
 #include "common/base/conf_reader.h"
 #include "common/base/text.h"
+#include "common/base/well_known.h"
 #include "quorate/logic/setup/conf_edit.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -103,7 +104,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct conf_request leave = {.action = CONF_LEAVE};
     static const struct conf_request others[] = {
-        {CONF_JOIN, .host = "arbiter.example", .port = CONF_EDIT_PORT_DEFAULT},
+        {CONF_JOIN, .host = "arbiter.example", .port = ARBITER_PORT_DEFAULT},
         {CONF_JOIN, .host = "fd00::1", .port = 1, .replace = true, .raise_version = true},
         {CONF_LEAVE, .two_node = true},
         {CONF_SET, .key = "algorithm", .value = "ffsplit"},

@@ -16,6 +16,7 @@
 #include "common/base/fields.h"
 #include "common/base/obstacle.h"
 #include "common/base/services_report.h"
+#include "common/base/well_known.h"
 #include "common/wire/wire.h"
 
 #define FACTS_NODES_MAX 384 /* as many as a ring can have */
@@ -336,9 +337,6 @@ struct notify_facts {
     char failing[FACTS_WHY_SIZE]; /* the same for those that keep failing */
 };
 
-#define PROXMOX "/etc/pve"
-#define PROXMOX_FILE PROXMOX "/corosync.conf"
-#define PROXMOX_LOCKS PROXMOX "/priv/lock"
 #define PROXMOX_LOCK PROXMOX_LOCKS "/file-corosync_conf"
 
 /* Proxmox VE's shared corosync.conf, and what else differs on that platform. */

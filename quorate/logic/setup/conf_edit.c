@@ -8,6 +8,7 @@
 #include "common/base/array.h"
 #include "common/base/conf_reader.h"
 #include "common/base/text.h"
+#include "common/base/well_known.h"
 
 #define HOST_LENGTH_MAX 253
 #define PATH_SIZE 128
@@ -268,7 +269,7 @@ static void put_address(const struct layout *layout, const struct conf_request *
 
     snprintf(port, sizeof(port), "%u", (unsigned)request->port);
     put_line(layout, 3, "host: ", request->host, out);
-    if (request->port != CONF_EDIT_PORT_DEFAULT)
+    if (request->port != ARBITER_PORT_DEFAULT)
         put_line(layout, 3, "port: ", port, out);
 }
 
@@ -354,7 +355,7 @@ static enum q_err add_device(const struct layout *layout, const struct conf_requ
 static enum q_err update_device(const struct layout *layout, const struct conf_request *request,
                                 struct splices *splices, struct q_failure *why)
 {
-    uint64_t port = CONF_EDIT_PORT_DEFAULT;
+    uint64_t port = ARBITER_PORT_DEFAULT;
 
     if (!has(layout, MODEL) ||
         (has(layout, PORT) && !text_parse_number(layout->items[PORT].value, 1, 65535, &port)))

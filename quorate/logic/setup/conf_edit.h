@@ -9,8 +9,6 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 
-#define CONF_EDIT_PORT_DEFAULT 5403
-
 enum conf_action {
     CONF_LEAVE,
     CONF_JOIN,

@@ -11,6 +11,7 @@
 #include "common/base/conf_reader.h"
 #include "common/base/hash.h"
 #include "common/base/text.h"
+#include "common/base/well_known.h"
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/facts/services.h"
 #include "quorate/logic/outlook/outlook.h"
@@ -129,7 +130,7 @@ bool plan_same_arbiter(const struct device_facts *device, const struct config_fi
     char arbiter[2 * FACTS_TEXT_SIZE];
 
     snprintf(arbiter, sizeof(arbiter), "%s:%" PRIu32, conf->value[CONF_DEVICE_HOST],
-             number(conf, CONF_DEVICE_PORT, CONF_EDIT_PORT_DEFAULT));
+             number(conf, CONF_DEVICE_PORT, ARBITER_PORT_DEFAULT));
     return strcmp(device->arbiter, arbiter) == 0;
 }
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/base/array.h"
+#include "common/base/well_known.h"
 #include "core/settings.h"
 #include "tests/unit/support/unit.h"
 
@@ -34,7 +35,7 @@ static void defaults(void **state)
     assert_int_equal(parse(""), Q_OK);
     assert_int_equal(settings.command, CORE_RUN);
     assert_false(settings.foreground);
-    assert_string_equal(settings.config_file, Q_CONFDIR "/corosync.conf");
+    assert_string_equal(settings.config_file, COROSYNC_CONF);
     assert_string_equal(settings.lock_file, Q_RUNDIR "/corosync.pid");
 }
 

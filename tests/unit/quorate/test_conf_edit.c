@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "common/base/well_known.h"
 #include "quorate/logic/setup/conf_edit.h"
 #include "tests/unit/support/unit.h"
 
@@ -15,7 +16,7 @@
     "      tls: required\n      algorithm: ffsplit\n    }\n  }\n"
 #define AT_ARB "      host: arb\n"
 
-static const struct conf_request join = {CONF_JOIN, .host = "arb", .port = CONF_EDIT_PORT_DEFAULT};
+static const struct conf_request join = {CONF_JOIN, .host = "arb", .port = ARBITER_PORT_DEFAULT};
 static const struct conf_request leave = {.action = CONF_LEAVE};
 
 /* The new text, or the reason for a refusal. */
@@ -86,7 +87,7 @@ static void tabs_line_ends_and_an_open_last_line_are_kept(void **state)
 static void the_version_is_raised_only_with_a_change(void **state)
 {
     static const char after[] = TWO_NODES QUORUM(DEVICE("", AT_ARB)) "totem {\n  config_version: 10\n}\n";
-    const struct conf_request shared = {CONF_JOIN, .host = "arb", .port = CONF_EDIT_PORT_DEFAULT,
+    const struct conf_request shared = {CONF_JOIN, .host = "arb", .port = ARBITER_PORT_DEFAULT,
                                         .raise_version = true};
 
     (void)state;
@@ -99,7 +100,7 @@ static void the_version_is_raised_only_with_a_change(void **state)
 static void another_arbiter_is_replaced_only_on_request(void **state)
 {
     static const char old[] = TWO_NODES QUORUM(DEVICE("", "      port: 99\n      host: old\n"));
-    const struct conf_request replace = {CONF_JOIN, .host = "arb", .port = CONF_EDIT_PORT_DEFAULT,
+    const struct conf_request replace = {CONF_JOIN, .host = "arb", .port = ARBITER_PORT_DEFAULT,
                                          .replace = true};
 
     (void)state;

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The port and the paths that upstream and Proxmox VE have chosen, and that our programs must use too. */
+#ifndef QUORATE_COMMON_BASE_WELL_KNOWN_H
+#define QUORATE_COMMON_BASE_WELL_KNOWN_H
+
+#define ARBITER_PORT_DEFAULT 5403 /* TCP */
+
+#define COROSYNC_CONF Q_CONFDIR "/corosync.conf"
+
+#define PROXMOX "/etc/pve"                    /* the mount point of the cluster's file system */
+#define PROXMOX_FILE PROXMOX "/corosync.conf" /* Proxmox copies it to COROSYNC_CONF on every node */
+#define PROXMOX_LOCKS PROXMOX "/priv/lock"
+
+#endif
