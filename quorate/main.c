@@ -319,7 +319,7 @@ static int run_help(const struct call *call);
                 {"--yes", "do not ask for confirmation"}, \
                 {"--force", "like --yes, and go ahead despite a warning"}
 #define ON_EVERY_NODE "Run it on every node. Exit status: 0 done, 3 failed, 4 waiting."
-#define EXIT_BY_FINDINGS "Exit status: 0 all is well, 1 warnings, 2 trouble, 3 wrong usage or error."
+#define EXIT_BY_FINDINGS "Exit status: 0 all is well, 1 warnings, 2 problems, 3 wrong usage or error."
 
 static const struct command commands[] = {
     {"status", "", "the state, its cause, and what happens next (default)", run_status, 0, 0,

@@ -56,7 +56,7 @@ void condition_set(const char *code, int priority, const char *format, ...)
                                 .began_ms = clock_monotonic_ms()};
     }
     entry->expires_ms = UINT64_MAX;
-    entry->condition.severity = priority <= LOG_CRIT      ? "trouble"
+    entry->condition.severity = priority <= LOG_CRIT      ? "problem"
                                 : priority <= LOG_WARNING ? "warning"
                                                           : "advice";
     va_start(arguments, format);

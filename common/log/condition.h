@@ -23,7 +23,7 @@
 
 struct condition {
     const char *code;     /* "config_rejected": for programs, never changed */
-    const char *severity; /* "trouble", "warning" or "advice" */
+    const char *severity; /* "problem", "warning" or "advice" */
     int64_t since_ms;     /* since 1970 */
     char text[CONDITION_TEXT_SIZE];
 };
@@ -31,7 +31,7 @@ struct condition {
 /*
  * Begins a condition, or updates its sentence, which says what is wrong and what to do. The first few
  * different sentences are logged. `code` must be a literal. `priority` is that of syslog(3): LOG_CRIT is
- * trouble, LOG_ERR and LOG_WARNING are warnings, and the rest is advice.
+ * a problem, LOG_ERR and LOG_WARNING are warnings, and the rest is advice.
  */
 void condition_set(const char *code, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

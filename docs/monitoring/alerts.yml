@@ -18,7 +18,7 @@ groups:
         annotations:
           summary: "corosync is not running on {{ $labels.instance }}, or does not answer"
       - alert: NoVoteToSpare
-        expr: quorate_finding{name=~"node_missing|no_reserve",severity="trouble"}
+        expr: quorate_finding{name=~"node_missing|no_reserve",severity="problem"}
         for: 2m
         labels: {severity: critical}
         annotations:

@@ -126,7 +126,7 @@ static json_t *group_value(const struct group_view *group)
     }
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, group->id),
                      "etcd_member", text_value(group->member), "keepalive_ms", number(group->keepalive_ms),
-                     "rejoined", number(group->rejoined), "trouble", text_or_null(group->problem), "warning",
+                     "rejoined", number(group->rejoined), "problem", text_or_null(group->problem), "warning",
                      text_or_null(group->warning), "arbiters", arbiters);
 }
 

@@ -336,7 +336,7 @@ void gather_arbiter(struct facts *facts)
                       sizeof(arbiter->certificate_directory));
         gather_conditions(status, &arbiter->conditions);
         arbiter->decisions = (uint64_t)json_integer_value(json_object_get(status, "newest_decision"));
-        take_text(json_object_get(status, "group"), "trouble", arbiter->etcd_problem,
+        take_text(json_object_get(status, "group"), "problem", arbiter->etcd_problem,
                   sizeof(arbiter->etcd_problem));
         take_text(json_object_get(status, "group"), "warning", arbiter->group_warning,
                   sizeof(arbiter->group_warning));

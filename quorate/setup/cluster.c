@@ -298,7 +298,7 @@ static enum q_err report_votes(struct run *run, struct q_failure *why)
         printf("The cluster has %" PRIu32 " of %" PRIu32 " votes.\n", core->total_votes,
                core->expected_votes);
         if (run->change->request.action == CONF_JOIN)
-            puts("To hear of trouble, run quorate notify URL on each machine.\n"
+            puts("To hear of problems, run quorate notify URL on each machine.\n"
                  "For a live page at http://127.0.0.1:5480/, run systemctl enable --now quorate.");
         return Q_OK;
     }

@@ -17,7 +17,7 @@
     "While the arbiter is away, do not reboot this node, or restart corosync or corosync-qdevice on it: it " \
     "would lose the vote."
 
-/* Advice changes neither the status nor the exit status. SEVERITY_PROBLEM is "trouble" in quorate(8). */
+/* Advice changes neither the status nor the exit status. */
 enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };
 
 struct finding {

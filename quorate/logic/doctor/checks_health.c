@@ -21,7 +21,7 @@ bool check_condition(const struct facts *facts, const char *daemon, const struct
     /* To keep its log short, the device ends this one only when a connection has lasted for a moment. */
     if (strcmp(f->name, "qdevice.arbiter_connection") == 0 && facts->device.connected)
         return false;
-    f->severity = strcmp(condition->severity, "trouble") == 0  ? SEVERITY_PROBLEM
+    f->severity = strcmp(condition->severity, "problem") == 0  ? SEVERITY_PROBLEM
                   : strcmp(condition->severity, "advice") == 0 ? SEVERITY_ADVICE
                                                                : SEVERITY_WARNING;
     SAY(f->what, "%s%s reports: %s%s", prefix, daemon, condition->text,

@@ -11,7 +11,7 @@
 #define CAUSES_MAX 4
 #define DAY_S 86400
 
-const char *const severity_names[] = {"good", "advice", "warning", "trouble"};
+const char *const severity_names[] = {"good", "advice", "warning", "problem"};
 
 static check_function check_no_reserve, check_silenced_names;
 
@@ -22,7 +22,7 @@ static const struct check {
     /* If one of these earlier checks has found something, this one would only repeat it, and is skipped. */
     const char *follows[CAUSES_MAX];
     enum severity severity;
-    /* It means that a vote is missing, which is trouble if this node has none to spare. */
+    /* It means that a vote is missing, which is a problem if this node has none to spare. */
     bool costs_vote;
 } checks[] = {
     {"two_node_with_device", check_two_node_with_device, .severity = SEVERITY_PROBLEM},
@@ -167,7 +167,7 @@ static bool is_condition(const char *name)
             strcmp(daemon, "qnetd") == 0);
 }
 
-/* Trouble cannot be silenced: a status of "all is well" must never hide it. */
+/* A problem cannot be silenced: a status of "all is well" must never hide it. */
 bool findings_can_silence(const char *name)
 {
     for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {

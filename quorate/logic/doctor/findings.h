@@ -16,8 +16,8 @@ extern const char *const severity_names[]; /* for programs: "warning" */
 
 struct findings {
     unsigned count;
-    unsigned problems; /* how many are trouble or a warning, and not silenced; they come first */
-    /* Trouble, warnings, advice, then whatever is silenced. Within each group, causes precede effects. */
+    unsigned problems; /* how many are problems or warnings, and not silenced; they come first */
+    /* Problems, warnings, advice, then whatever is silenced. Within each group, causes precede effects. */
     struct finding list[FINDINGS_MAX];
 };
 
@@ -29,7 +29,7 @@ enum severity findings_worst(const struct findings *findings);
 /* 0, 1 or 2, as in quorate(8). */
 int findings_exit_status(const struct findings *findings);
 
-/* Whether there is a check of this name that is not always trouble. */
+/* Whether there is a check of this name that is not always a problem. */
 bool findings_can_silence(const char *name);
 
 /* One finding as a paragraph; with colour if it is for a terminal. */

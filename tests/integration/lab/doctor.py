@@ -15,7 +15,7 @@ _NOTICED_S = 30
 OF_THE_MACHINE = {"pauses": "was not scheduled", "memory_not_locked": "memory is not locked"}
 """Found wherever tests run on a busy machine, or in a container; with words of the finding."""
 _OF_THE_PAST = ("quorum_losses", "vote_losses", "reset")
-_STATUS = {"advice": 0, "warning": 1, "trouble": 2}
+_STATUS = {"advice": 0, "warning": 1, "problem": 2}
 
 _OWN_ETC = """
 mkdir /run/upper /run/work /run/corosync-etc

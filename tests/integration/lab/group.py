@@ -121,7 +121,7 @@ class Group:
         def complete():
             views = [one.view() for one in self.arbiters]
             return all(
-                not view["trouble"] and {one["id"] for one in view["arbiters"]} == {one["id"] for one in views}
+                not view["problem"] and {one["id"] for one in view["arbiters"]} == {one["id"] for one in views}
                 for view in views
             )
 

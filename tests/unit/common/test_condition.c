@@ -43,7 +43,7 @@ static void one_expires_unless_it_is_set_again(void **state)
     condition_set("second", LOG_CRIT, "new");
     conditions_tick();
     assert_string_equal(condition_at(0)->text, "new");
-    assert_string_equal(condition_at(0)->severity, "trouble");
+    assert_string_equal(condition_at(0)->severity, "problem");
     assert_null(condition_at(1));
 }
 

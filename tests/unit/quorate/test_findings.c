@@ -211,7 +211,7 @@ static void an_unknown_condition_is_shown(void **state)
     assert_int_equal(exit_status(), 1);
     silence("qdevice.novel");
     assert_int_equal(exit_status(), 0);
-    strcpy(facts.device.conditions.list[0].severity, "trouble");
+    strcpy(facts.device.conditions.list[0].severity, "problem");
     assert_int_equal(exit_status(), 2);
 }
 

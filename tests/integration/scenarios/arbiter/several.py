@@ -98,7 +98,7 @@ def several_etcd_problems(lab):
     member.ctl("put", "/quorate/arbiters/stray", "key")
     modest, greedy = (_probe(lab, arbiter).join("alpha", node, heartbeat_ms=60000) for node in (1, 2))
     member.process.signal(signal.SIGSTOP)
-    wait_for("the problem in its status", lambda: arbiter.view()["trouble"], 10)
+    wait_for("the problem in its status", lambda: arbiter.view()["problem"], 10)
     modest.send(qnet.echo(1), qnet.echo(2))
     greedy.send(*map(qnet.echo, range(33)))
     greedy.expect_closed("33 echoes without etcd")
@@ -112,7 +112,7 @@ def several_etcd_problems(lab):
     beta = _probe(lab, arbiter, "beta")
     beta.secure("beta")
     beta.send(qnet.init(1))
-    wait_for("the key to be named", lambda: "unknown format: beta" in (arbiter.view()["trouble"] or ""), 10)
+    wait_for("the key to be named", lambda: "unknown format: beta" in (arbiter.view()["problem"] or ""), 10)
     modest.echo()
     check("before this start are not known" not in arbiter.tool("-s", "-v").out, "a cluster on record is trusted")
 
@@ -206,7 +206,7 @@ def several_secured(lab):
     member.ctl("del", "--prefix", "/quorate/")
     wait_for(
         "it to register again",
-        lambda: member.ctl("get", "--prefix", "/quorate/arbiters/").out and not good.view()["trouble"],
+        lambda: member.ctl("get", "--prefix", "/quorate/arbiters/").out and not good.view()["problem"],
         10,
     )
     lab.wires.attach("arb", 200)

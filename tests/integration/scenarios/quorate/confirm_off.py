@@ -88,7 +88,7 @@ def confirm_off_refusals(lab):
 
 @scenario(ANY_CORE)
 def confirm_off_without_arbiter(lab):
-    """The holder of a lease and the arbiter are dead. A second confirmation forces quorum, which shows as trouble, and ends with the
+    """The holder of a lease and the arbiter are dead. A second confirmation forces quorum, which shows as a problem, and ends with the
     device or a larger ring. When the arbiter returns with its record of the lease, quorum stays."""
     arbiter, cluster = our_cluster(lab)
     one, two = cluster.nodes.values()

@@ -212,7 +212,7 @@ def remedy_reload(lab):
 
 @scenario(ANY_MIX)
 def silenced_checks(lab):
-    """Advice does not count, a silenced warning does not either, and trouble always does: in the exit status, /health and metrics."""
+    """Advice does not count, a silenced warning does not either, and a problem always does: in the exit status, /health and metrics."""
     lab.arbiter()
     cluster = lab.cluster()
     one, two = cluster.nodes.values()

@@ -31,7 +31,7 @@ def setup_two_nodes(lab):
     before, old_file = site.states(), conf(first)
     site.join()
     check(
-        "3 of 3 votes.\nTo hear of trouble, run quorate notify" in admin.background_log(first),
+        "3 of 3 votes.\nTo hear of problems, run quorate notify" in admin.background_log(first),
         admin.background_log(first),
     )
     for node in site.nodes:
