@@ -22,7 +22,7 @@ static void on_status(void *context, const struct control_request *request, stru
 
     if (!device->configured)
         reply->error = NO_CORE;
-    else if (control_request_is(request, 1, "json"))
+    else if (control_request_is(request, 1, "json") || control_request_is(request, 2, "json"))
         status_json(device, &reply->body);
     else
         status_text(device, control_request_is(request, 1, "verbose"), &reply->body);

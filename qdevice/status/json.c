@@ -53,14 +53,24 @@ static json_t *vote(const struct device *device, const struct agent_status *stat
                      "lease_left_ms", left, "why", status->why, "cause", status->cause);
 }
 
+static uint32_t extended_left_s(const struct agent_status *status)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+
+    if (status->extended_until_ms == AGENT_NEVER)
+        return WIRE_FOREVER_S;
+    return status->extended_until_ms > now_ms ? (uint32_t)((status->extended_until_ms - now_ms) / 1000) : 0;
+}
+
 static json_t *without_arbiter(const struct agent_config *config, const struct agent_status *status)
 {
     bool is_limited = status->extended_until_ms != AGENT_NEVER;
     bool waits = status->waits_for != 0;
 
-    return json_pack("{s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:b, s:s}", "setting",
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:b, s:s}", "setting",
                      q_json_lease(config->without_arbiter_s), "available", q_json_lease(status->available_s),
-                     "extended_lease", q_json_lease(status->extended_s), "extended_until",
+                     "extended_lease", q_json_lease(status->extended_s), "extended_left",
+                     q_json_lease(extended_left_s(status)), "extended_until",
                      wall_time(is_limited ? status->extended_until_ms : 0), "elected", status->elected,
                      "promised", status->promised, "waits_for_node",
                      waits ? json_integer(status->waits_for) : json_null(), "waits_until",
@@ -103,6 +113,20 @@ static json_t *weights(const struct wire_weights *all)
     return array;
 }
 
+/* As in corosync.conf. */
+static json_t *tie_breaker(struct wire_tie_breaker rule)
+{
+    if (rule.mode == WIRE_TIE_BREAKER_NODE_ID)
+        return json_sprintf("%u", (unsigned)rule.node_id);
+    return json_string(rule.mode == WIRE_TIE_BREAKER_HIGHEST ? "highest" : "lowest");
+}
+
+static bool keeps_active(const struct agent_config *config, const struct agent_status *status)
+{
+    return config->keep_active_partition && config->algorithm == WIRE_ALGORITHM_FFSPLIT &&
+           (status->link != AGENT_READY || status->arbiter_knows_kap);
+}
+
 void status_json(const struct device *device, struct q_buf *out)
 {
     const struct agent_config *config = &device->config.agent;
@@ -119,6 +143,8 @@ void status_json(const struct device *device, struct q_buf *out)
                      "timing", timing(&config->timing), "vote", vote(device, &status), "arbiter",
                      arbiter(device, &status), "heuristics", heuristics(device, &status), "without_arbiter",
                      without_arbiter(config, &status));
+    json_object_set_new(root, "tie_breaker", tie_breaker(config->tie_breaker));
+    json_object_set_new(root, "keeps_active_partition", json_boolean(keeps_active(config, &status)));
     json_object_set_new(root, "conditions", q_json_conditions());
     json_object_set_new(root, "weight", q_json_weight(status.weight));
     json_object_set_new(root, "weights", weights(status.weights));

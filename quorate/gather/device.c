@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Queries the device on this node. Upstream's answers only in text. Ours adds its causes in JSON. */
+/* Queries the device on this node. Ours answers in JSON, and upstream's only in text. */
 #include <stdio.h>
 #include <string.h>
 
@@ -19,23 +19,65 @@ static void read_weights(const json_t *status, struct device_facts *device)
     }
 }
 
-static void read_json(const json_t *status, struct device_facts *device)
+static uint32_t number(const json_t *object, const char *key)
 {
-    const json_t *vote = json_object_get(status, "vote"), *arbiter = json_object_get(status, "arbiter");
-    const json_t *without = json_object_get(status, "without_arbiter");
-    const json_t *available = json_object_get(without, "available");
+    return (uint32_t)json_integer_value(json_object_get(object, key));
+}
 
-    /* The text has these too, but they must be of the same moment as the cause. */
-    device->connected = strcmp(q_json_string(arbiter, "state"), "connected") == 0;
+/* The inverse of q_json_lease(). */
+static uint32_t lease_s(const json_t *object, const char *key)
+{
+    return json_is_string(json_object_get(object, key)) ? WIRE_FOREVER_S : number(object, key);
+}
+
+static void read_rules(const json_t *status, struct device_facts *device)
+{
+    const json_t *heuristics = json_object_get(status, "heuristics");
+    const char *result = q_json_string(heuristics, "result");
+
+    device->has_rules = true;
+    device->rules = facts_read_rules(q_json_string(status, "algorithm"), q_json_string(status, "tie_breaker"),
+                                     q_json_string(heuristics, "mode"));
+    device->keeps_active = json_is_true(json_object_get(status, "keeps_active_partition"));
+    if (strcmp(result, wire_heuristics_name(WIRE_HEURISTICS_PASS)) == 0)
+        device->heuristics = WIRE_HEURISTICS_PASS;
+    if (strcmp(result, wire_heuristics_name(WIRE_HEURISTICS_FAIL)) == 0)
+        device->heuristics = WIRE_HEURISTICS_FAIL;
+}
+
+static void read_vote(const json_t *status, struct device_facts *device)
+{
+    const json_t *vote = json_object_get(status, "vote"),
+                 *without = json_object_get(status, "without_arbiter");
+
     device->votes_yes = strcmp(q_json_string(vote, "cast"), "yes") == 0;
+    snprintf(device->why, sizeof(device->why), "%s", q_json_string(vote, "why"));
     snprintf(device->cause, sizeof(device->cause), "%s", q_json_string(vote, "cause"));
+    snprintf(device->without_arbiter, sizeof(device->without_arbiter), "%s", q_json_string(without, "text"));
+    device->lease_ms = number(json_object_get(status, "timing"), "lease_ms");
+    device->lease_left_ms = number(vote, "lease_left_ms");
+    device->extended_left_s = lease_s(without, "extended_left");
     if (fields_is(device->cause, "vote", "forced")) /* it outlasts the arbiter, and ends with the ring */
         device->extended_left_s = WIRE_FOREVER_S;
-    device->arbiter_is_ours = device->connected && json_is_true(json_object_get(arbiter, "honours_leases"));
+    device->elected = json_is_true(json_object_get(without, "elected"));
+    device->promised = !device->elected && json_is_true(json_object_get(without, "promised"));
     device->election_is_blocked = json_is_true(json_object_get(without, "election_blocked"));
-    device->has_agreement = (json_is_string(available) || json_integer_value(available) > 0) &&
-                            device->extended_left_s == 0 && !device->elected && !device->promised;
+    device->has_agreement = lease_s(without, "available") > 0 && device->extended_left_s == 0 &&
+                            !device->elected && !device->promised;
+}
+
+static void read_json(const json_t *status, struct device_facts *device)
+{
+    const json_t *arbiter = json_object_get(status, "arbiter");
+
+    device->is_ours = true;
+    read_rules(status, device);
+    read_vote(status, device);
     read_weights(status, device);
+    device->connected = strcmp(q_json_string(arbiter, "state"), "connected") == 0;
+    device->arbiter_is_ours = device->connected && json_is_true(json_object_get(arbiter, "honours_leases"));
+    snprintf(device->arbiter, sizeof(device->arbiter), "%s:%u", q_json_string(arbiter, "host"),
+             (unsigned)number(arbiter, "port"));
     snprintf(device->presence, sizeof(device->presence), "%s", q_json_string(arbiter, "presence"));
     snprintf(device->address, sizeof(device->address), "%s", q_json_string(arbiter, "address"));
     device->presence_since = q_json_read_time_s(arbiter, "presence_since");
@@ -45,26 +87,27 @@ static void read_json(const json_t *status, struct device_facts *device)
     gather_conditions(status, &device->conditions);
 }
 
-static bool ask_for_json(struct facts *facts)
+/* False: the answer is damaged, or there is no memory. */
+static bool read_answer(struct control_answer *answer, struct device_facts *device)
 {
-    static const char request[] = "status json\n";
     size_t budget = CONTROL_JSON_BUDGET;
-    struct control_answer answer;
-    json_t *status;
+    json_t *status = control_json(answer, &budget);
 
-    control_ask(DEVICE_SOCKET, request, sizeof(request) - 1, 2 * facts->timeout_ms, &answer);
-    status = answer.outcome == CONTROL_OK ? control_json(&answer, &budget) : NULL;
-    control_answer_fini(&answer);
-    if (status == NULL)
-        return false;
-    read_json(status, &facts->device);
-    json_decref(status);
-    return true;
+    if (status != NULL) {
+        read_json(status, device);
+        json_decref(status);
+        return true;
+    }
+    q_buf_append_u8(&answer->body, '\0');
+    if (!answer->body.failed)
+        facts_read_upstream_device((const char *)q_buf_bytes(&answer->body), device);
+    return device->has_rules;
 }
 
 void gather_device(struct facts *facts)
 {
-    static const char request[] = "status verbose \n";
+    /* Upstream's device ignores the last word. */
+    static const char request[] = "status verbose json\n";
     struct control_answer answer;
 
     if (!gather_wants_node()) {
@@ -72,11 +115,8 @@ void gather_device(struct facts *facts)
         return;
     }
     control_ask(DEVICE_SOCKET, request, sizeof(request) - 1, 2 * facts->timeout_ms, &answer);
-    q_buf_append_u8(&answer.body, '\0');
-    if (answer.outcome == CONTROL_OK && !answer.body.failed) {
-        facts_read_device((const char *)q_buf_bytes(&answer.body), &facts->device);
-        if (facts->device.why[0] == '\0' || ask_for_json(facts))
-            facts->device.state = SOURCE_ANSWERS;
+    if (answer.outcome == CONTROL_OK && read_answer(&answer, &facts->device)) {
+        facts->device.state = SOURCE_ANSWERS;
     } else if (answer.outcome == CONTROL_CANNOT_CONNECT) {
         facts->device.state = answer.is_denied ? SOURCE_DENIED : SOURCE_ABSENT;
     } else if (answer.outcome == CONTROL_REFUSED) {

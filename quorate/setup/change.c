@@ -234,7 +234,7 @@ static enum q_err verify_device(struct device_state wanted, const struct facts *
         return Q_OK;
     vote_sentence(&facts->core, facts->device.cause, reason, sizeof(reason));
     return q_fail(why, Q_ERR_AGAIN, UNIT " has not connected to the arbiter. %s",
-                  facts->device.why[0] != '\0' ? reason : "journalctl -u " UNIT " shows why.");
+                  facts->device.is_ours ? reason : "journalctl -u " UNIT " shows why.");
 }
 
 enum q_err change_follow_up(struct change *change, struct rollout *rollout, const struct facts *facts,

@@ -246,8 +246,7 @@ enum q_err setup_set(const struct setup_options *options, const char *key, const
 
     if (facts == NULL || read_setting(&facts->core, key, word, value, why) != Q_OK)
         return Q_ERR_INVALID;
-    if (strcmp(key, "without_arbiter") == 0 && facts->device.algorithm[0] != '\0' &&
-        facts->device.why[0] == '\0')
+    if (strcmp(key, "without_arbiter") == 0 && facts->device.has_rules && !facts->device.is_ours)
         return q_fail(why, Q_ERR_INVALID,
                       "Upstream's corosync-qdevice ignores without_arbiter. Install quorate-device first.");
     return change_node(options, &request, facts, why);

@@ -120,7 +120,7 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
 static bool may_be_awaited(const struct facts *facts, const struct node_facts *node)
 {
     const struct device_facts *device = &facts->device;
-    bool is_upstream = device->state == SOURCE_ANSWERS && device->why[0] == '\0';
+    bool is_upstream = device->state == SOURCE_ANSWERS && !device->is_ours;
     uint32_t others = 0, voters = 0;
 
     if (node == NULL || node->id != facts->core.own_id || !facts_device_is_configured(facts) ||

@@ -73,12 +73,6 @@ bool check_certificate_ends(const struct facts *facts, struct finding *f)
 
 /* ---- why the device is not connected ---- */
 
-/* Only our device says why it has no vote. */
-static bool device_is_ours(const struct facts *facts)
-{
-    return facts->device.why[0] != '\0';
-}
-
 /* The cause is the first sentence, and decides the remedy. */
 static void say_obstacle(const struct facts *facts, enum obstacle obstacle, struct finding *f)
 {
@@ -114,7 +108,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         SAY(f->what, "TLS is off on this node, but its arbiter, %s, requires it.", arbiter);
         SAY(f->remedy, "Set tls: on in quorum.device.net in corosync.conf on all nodes, and run "
                        "corosync-cfgtool -R.");
-        if (facts->device.state == SOURCE_ANSWERS && !device_is_ours(facts))
+        if (facts->device.state == SOURCE_ANSWERS && !facts->device.is_ours)
             SAY(f->remedy, " Then run systemctl restart corosync-qdevice.");
         break;
     case OBSTACLE_TLS_OFF_THERE:
@@ -233,7 +227,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     if (device->state != SOURCE_ANSWERS || device->connected)
         return false;
     /* check_certificate_ended names the cause. So does check_clock_behind, for upstream's device. */
-    if (may_be_certificate && (has_expired(facts) || (!device_is_ours(facts) && uses_certificate(facts) &&
+    if (may_be_certificate && (has_expired(facts) || (!facts->device.is_ours && uses_certificate(facts) &&
                                                       facts->now < facts->certificate.not_before)))
         return false;
     say_obstacle(facts, obstacle, f);

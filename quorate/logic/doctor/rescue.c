@@ -114,7 +114,7 @@ static void plan_emergency(const struct facts *facts, uint32_t member_votes, str
             "Even with the arbiter's vote, this node would have only %" PRIu32 " of the %" PRIu32
             " votes that it needs.",
             member_votes + core->device_votes, core->quorum);
-    } else if (facts->device.cause[0] == '\0') {
+    } else if (!facts->device.is_ours) {
         SAY(rescue->text,
             "Quorate's corosync-qdevice does not run on this node. If you can, start it and try again.");
     } else {
@@ -147,7 +147,7 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
     for (uint32_t i = 0; i < core->node_count; i++)
         member_votes += core->nodes[i].is_member ? core->nodes[i].votes : 0;
     can_suffice = member_votes + core->device_votes >= core->quorum;
-    if (device->connected && can_suffice && device->cause[0] != '\0') {
+    if (device->connected && can_suffice && device->is_ours) {
         rescue->way = RESCUE_CONFIRM;
     } else if (device->connected && can_suffice) {
         SAY(rescue->text,

@@ -202,7 +202,6 @@ const struct node_facts *facts_peer(const struct core_facts *core)
     return peer;
 }
 
-/* Reads the words of the device's status as well as those of corosync.conf. */
 static struct wire_tie_breaker read_tie_breaker(const char *words)
 {
     uint32_t id = (uint32_t)strtoul(words + strcspn(words, "0123456789"), NULL, 10);
@@ -213,23 +212,28 @@ static struct wire_tie_breaker read_tie_breaker(const char *words)
                                                                               : WIRE_TIE_BREAKER_LOWEST};
 }
 
-struct device_rules facts_device_rules(const struct facts *facts)
+struct device_rules facts_read_rules(const char *algorithm, const char *tie_breaker,
+                                     const char *heuristics_mode)
 {
-    const struct device_facts *device = &facts->device;
-    const struct config_file_facts *conf = &facts->core.running;
-    const char *mode = conf->value[CONF_DEVICE_HEURISTICS];
-    bool is_told = device->algorithm[0] != '\0';
-    struct device_rules rules = {
-        .algorithm = WIRE_ALGORITHM_FFSPLIT,
-        .tie_breaker = read_tie_breaker(is_told ? device->tie_breaker : conf->value[CONF_DEVICE_TIE_BREAKER]),
-        .has_heuristics = is_told ? device->has_heuristics : mode[0] != '\0' && strcmp(mode, "off") != 0};
+    struct device_rules rules = {.algorithm = WIRE_ALGORITHM_FFSPLIT,
+                                 .tie_breaker = read_tie_breaker(tie_breaker)};
 
+    rules.has_heuristics = heuristics_mode[0] != '\0' && strcmp(heuristics_mode, "off") != 0;
     for (uint32_t i = 0; i < WIRE_ALGORITHM_COUNT; i++) {
-        if (is_told ? strcmp(device->algorithm, algorithm_text(i)) == 0
-                    : strcmp(conf->value[CONF_DEVICE_ALGORITHM], wire_algorithm_name(i)) == 0)
+        if (strcmp(algorithm, wire_algorithm_name(i)) == 0 || strcmp(algorithm, algorithm_text(i)) == 0)
             rules.algorithm = (enum wire_algorithm)i;
     }
     return rules;
+}
+
+struct device_rules facts_device_rules(const struct facts *facts)
+{
+    const struct config_file_facts *conf = &facts->core.running;
+
+    if (facts->device.has_rules)
+        return facts->device.rules;
+    return facts_read_rules(conf->value[CONF_DEVICE_ALGORITHM], conf->value[CONF_DEVICE_TIE_BREAKER],
+                            conf->value[CONF_DEVICE_HEURISTICS]);
 }
 
 uint32_t facts_vote_lasts_s(const struct device_facts *device)
@@ -266,33 +270,20 @@ static bool read_line(const char *text, const char *name, char *value, size_t si
     return false;
 }
 
-void facts_read_device(const char *text, struct device_facts *device)
+void facts_read_upstream_device(const char *text, struct device_facts *device)
 {
-    char value[FACTS_TEXT_SIZE];
+    char value[FACTS_TEXT_SIZE] = "", tie_breaker[FACTS_TEXT_SIZE] = "";
 
     (void)read_line(text, "QNetd host", device->arbiter, sizeof(device->arbiter));
-    (void)read_line(text, "Algorithm", device->algorithm, sizeof(device->algorithm));
-    (void)read_line(text, "Tie-breaker", device->tie_breaker, sizeof(device->tie_breaker));
-    (void)read_line(text, "Vote", device->why, sizeof(device->why));
+    (void)read_line(text, "Tie-breaker", tie_breaker, sizeof(tie_breaker));
+    device->has_rules = read_line(text, "Algorithm", value, sizeof(value));
+    device->rules = facts_read_rules(value, tie_breaker, "");
     if (read_line(text, "State", value, sizeof(value)))
         device->connected = strcmp(value, "Connected") == 0;
-    device->has_lease = read_line(text, "Vote lease left", value, sizeof(value));
-    if (device->has_lease)
-        device->lease_left_ms = (uint32_t)strtoul(value, NULL, 10);
-    if (read_line(text, "Extended lease left", value, sizeof(value)))
-        device->extended_left_s =
-            strcmp(value, "always") == 0 ? WIRE_FOREVER_S : (uint32_t)strtoul(value, NULL, 10);
-    if (read_line(text, "Pre-election", value, sizeof(value))) {
-        device->elected = strcmp(value, "Elected") == 0;
-        device->promised = !device->elected;
-    }
-    (void)read_line(text, "Without arbiter", device->without_arbiter, sizeof(device->without_arbiter));
-    if (read_line(text, "Vote lease", value, sizeof(value)))
-        device->lease_ms = (uint32_t)strtoul(value, NULL, 10);
     if (read_line(text, "KAP Tie-breaker", value, sizeof(value)))
         device->keeps_active = strcmp(value, "Enabled") == 0;
-    device->has_heuristics = read_line(text, "Heuristics result", value, sizeof(value));
-    if (device->has_heuristics && strncmp(value, "Undefined", strlen("Undefined")) != 0)
+    device->rules.has_heuristics = read_line(text, "Heuristics result", value, sizeof(value));
+    if (device->rules.has_heuristics && strncmp(value, "Undefined", strlen("Undefined")) != 0)
         device->heuristics = value[0] == 'P' ? WIRE_HEURISTICS_PASS : WIRE_HEURISTICS_FAIL;
     if (read_line(text, "Poll timer running", value, sizeof(value)))
         device->votes_yes = strcmp(value, "Yes (cast vote)") == 0;

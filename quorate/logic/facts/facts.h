@@ -167,30 +167,36 @@ struct core_facts {
     struct node_facts nodes[FACTS_NODES_MAX]; /* ascending by id */
 };
 
+/* What the arbiter goes by. */
+struct device_rules {
+    enum wire_algorithm algorithm;
+    struct wire_tie_breaker tie_breaker;
+    bool has_heuristics;
+};
+
 /* The quorum device on this node. */
 struct device_facts {
     enum source state;
     struct conditions_facts conditions;
+    bool is_ours;   /* false: it is upstream's, or has given no status */
+    bool has_rules; /* it has given its status; see facts_device_rules() */
+    struct device_rules rules;
     bool connected; /* to the arbiter */
     bool votes_yes;
-    bool has_lease; /* its vote ends unless the arbiter renews it */
-    uint32_t lease_left_ms;
-    uint32_t lease_ms;           /* its whole length */
-    uint32_t extended_left_s;    /* of its extended lease; 0: it has none; WIRE_FOREVER_S: without end */
-    bool elected;                /* pre-election: this node keeps the vote without the arbiter, */
-    bool promised;               /* or the other node does */
-    bool election_is_blocked;    /* without_arbiter is "always", but the nodes cannot elect */
-    bool has_agreement;          /* a node that is left alone will get an extended lease */
-    bool arbiter_is_ours;        /* only our device knows that, and only while it is connected */
-    bool keeps_active;           /* keep_active_partition_tie_breaker is in force */
-    struct wire_weight weight;   /* of this node's services */
-    struct wire_weights weights; /* of all nodes, as far as the arbiter has told the device */
-    bool has_heuristics;
-    enum wire_heuristics heuristics;      /* their latest result */
+    uint32_t lease_left_ms;          /* unless the arbiter renews it; 0: it has no lease */
+    uint32_t lease_ms;               /* its whole length */
+    uint32_t extended_left_s;        /* of its extended lease; 0: it has none; WIRE_FOREVER_S: without end */
+    bool elected;                    /* pre-election: this node keeps the vote without the arbiter, */
+    bool promised;                   /* or the other node does */
+    bool election_is_blocked;        /* without_arbiter is "always", but the nodes cannot elect */
+    bool has_agreement;              /* a node that is left alone will get an extended lease */
+    bool arbiter_is_ours;            /* only our device knows that, and only while it is connected */
+    bool keeps_active;               /* keep_active_partition_tie_breaker is in force */
+    struct wire_weight weight;       /* of this node's services */
+    struct wire_weights weights;     /* of all nodes, as far as the arbiter has told the device */
+    enum wire_heuristics heuristics; /* the latest result */
     char without_arbiter[FACTS_WHY_SIZE]; /* all that in a sentence; an upstream device says nothing */
     char arbiter[FACTS_TEXT_SIZE];        /* host:port */
-    char algorithm[FACTS_TEXT_SIZE];      /* in the upstream tool's words, docs/spec/tools.md section 4 */
-    char tie_breaker[FACTS_TEXT_SIZE];
     char why[FACTS_WHY_SIZE];   /* "No: the arbiter refused it (...)"; an upstream device says nothing */
     char cause[FIELDS_SIZE];    /* the same as fields: base all conclusions on these */
     char presence[FIELDS_SIZE]; /* what our arbiter sees (qnetd/logic/presence.c); "": not known */
@@ -406,19 +412,14 @@ struct facts {
     char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* names of checks, as the administrator gave them */
 };
 
-/*
- * Reads the text with which a device, ours or an upstream one, answers "status verbose" (docs/spec/tools.md
- * section 4). Lines that are not there leave their facts as they are.
- */
-void facts_read_device(const char *text, struct device_facts *device);
+/* Reads the answer of upstream's device to "status verbose" (docs/spec/tools.md section 4). */
+void facts_read_upstream_device(const char *text, struct device_facts *device);
 
-/* What the arbiter goes by: as this node's device has told it, or as configured if the device is silent. */
-struct device_rules {
-    enum wire_algorithm algorithm;
-    struct wire_tie_breaker tie_breaker;
-    bool has_heuristics;
-};
+/* Takes the values of corosync.conf, or the words of upstream's status. "" is the default. */
+struct device_rules facts_read_rules(const char *algorithm, const char *tie_breaker,
+                                     const char *heuristics_mode);
 
+/* As this node's device has told the arbiter, or as configured if the device is silent. */
 struct device_rules facts_device_rules(const struct facts *facts);
 
 /*

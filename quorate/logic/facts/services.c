@@ -293,7 +293,7 @@ void services_rule(const struct facts *facts, char *text, size_t size)
         words_add(text, size, NOT_FOLLOWED "tie_breaker names a side.");
     else if (!device->arbiter_is_ours)
         words_add(text, size, NOT_FOLLOWED "%s is upstream's.",
-                  device->cause[0] != '\0' ? "the arbiter" : "this node's device");
+                  device->is_ours ? "the arbiter" : "this node's device");
     else if (!device->weight.is_known)
         words_add(text, size, NOT_FOLLOWED "this node's services probe gives no weight.");
     else if (words_chosen(core, unweighed, "and", names, sizeof(names)) > 0)

@@ -234,7 +234,7 @@ void vote_describe(const struct facts *facts, char *text, size_t size)
     const struct device_facts *device = &facts->device;
 
     vote_sentence(&facts->core, device->cause, text, size);
-    if (device->state != SOURCE_ANSWERS || device->cause[0] != '\0')
+    if (device->state != SOURCE_ANSWERS || device->is_ours)
         return;
     if (device->votes_yes)
         words_add(text, size, "%s",

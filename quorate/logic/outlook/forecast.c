@@ -58,15 +58,10 @@ static bool is_own(const struct facts *facts, const struct node_facts *node)
     return node->id == facts->core.own_id;
 }
 
-static bool own_device_is_ours(const struct facts *facts)
-{
-    return facts->device.why[0] != '\0';
-}
-
 /* Our device says whose arbiter it is connected to. */
 static bool arbiter_is_known(const struct facts *facts)
 {
-    return own_device_is_ours(facts) && facts->device.connected;
+    return facts->device.is_ours && facts->device.connected;
 }
 
 /* This node's device is connected, but no member has the vote, and no promise explains that. */
@@ -220,7 +215,7 @@ static bool reports(const struct trial *trial, const struct node_facts *node)
     if (!is_own(facts, node) || device->state != SOURCE_ANSWERS)
         return node->has_device_vote && !assumes(trial, ASSUME_VOTES_LEFT_OVER);
     /* With lms and wait_for_all, an upstream device says "Connected" even if the arbiter is silent. */
-    if (assumes(trial, ASSUME_VOTES_LEFT_OVER) && !own_device_is_ours(facts) &&
+    if (assumes(trial, ASSUME_VOTES_LEFT_OVER) && !facts->device.is_ours &&
         trial->rules.algorithm == WIRE_ALGORITHM_LMS)
         return false;
     return device->connected && node->has_device_vote;
@@ -392,7 +387,7 @@ static const struct node_facts *sole_voter(const struct trial *trial)
     bool is_always = strcmp(facts->core.running.value[CONF_DEVICE_WITHOUT_ARBITER], "always") == 0;
 
     /* A node that is shut down hands over first, even if there has been no election yet. */
-    if (trial->failure.kind == FAILURE_SHUTDOWN && is_always && own_device_is_ours(facts) &&
+    if (trial->failure.kind == FAILURE_SHUTDOWN && is_always && facts->device.is_ours &&
         !facts->device.election_is_blocked && peer != NULL && peer->has_device)
         return trial->failure.node == own ? peer : own;
     if (facts->device.elected)
@@ -432,7 +427,7 @@ static void cast_votes(struct trial *trial)
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         const struct node_facts *node = &facts->core.nodes[i];
         bool is_upstream = is_own(facts, node) && facts->device.state == SOURCE_ANSWERS
-                               ? !own_device_is_ours(facts)
+                               ? !facts->device.is_ours
                                : assumes(trial, ASSUME_UPSTREAM_DEVICES);
 
         trial->has_vote[i] =

@@ -146,12 +146,11 @@ static bool device_must_stop(const struct facts *facts, enum conf_action action,
 {
     const struct device_rules old = facts_device_rules(facts), new = facts_device_rules(after);
     const struct device_facts *device = &facts->device;
-    bool follows_reload = device->why[0] != '\0'; /* ours does */
 
     if (action == CONF_LEAVE || old.algorithm != new.algorithm)
         return true;
-    if (action == CONF_SET)
-        return !follows_reload && !wire_tie_breaker_equal(old.tie_breaker, new.tie_breaker);
+    if (action == CONF_SET) /* our device follows a reload */
+        return !device->is_ours && !wire_tie_breaker_equal(old.tie_breaker, new.tie_breaker);
     /* An extended lease lasts through the move, and a new arbiter honours it. A restart would end it. */
     if (device->extended_left_s > 0 && plan_needs_vote(&facts->core))
         return false;
@@ -165,7 +164,7 @@ static void assume_devices(struct facts *after, bool run)
                                                 .votes_yes = true,
                                                 .arbiter_is_ours = true,
                                                 .keeps_active = true,
-                                                .why = "Yes"};
+                                                .is_ours = true};
 
     for (struct node_facts *node = after->core.nodes; node < after->core.nodes + after->core.node_count;
          node++)
@@ -197,7 +196,7 @@ static void predict(const struct facts *facts, enum conf_action action, const st
 
     *after = *facts;
     after->file = after->core.running = *conf;
-    after->device.algorithm[0] = '\0'; /* so that facts_device_rules() reads the configuration */
+    after->device.has_rules = false; /* so that facts_device_rules() reads the configuration */
     after->device.extended_left_s =
         MIN(after->device.extended_left_s, number(conf, CONF_DEVICE_WITHOUT_ARBITER, WIRE_FOREVER_S));
     plan->changes_config = !plan_is_loaded(&facts->core, conf) || facts->change.state == CHANGE_UNFINISHED;

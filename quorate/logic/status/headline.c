@@ -43,7 +43,7 @@ static void say_why_no_quorum(const struct facts *facts, const struct findings *
 
     if (findings->problems > 0 && strcmp(findings->list[0].name, "no_quorum") != 0)
         return;
-    if (device->promised || (device->connected && !device->votes_yes && device->why[0] != '\0')) {
+    if (device->promised || (device->connected && !device->votes_yes && device->is_ours)) {
         vote_describe(facts, headline->cause, sizeof(headline->cause));
         return;
     }

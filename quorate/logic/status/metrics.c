@@ -199,13 +199,13 @@ static void put_device(const struct facts *facts, struct q_buf *out)
                 facts->device.connected);
         put_one(out, "quorate_device_vote", "Whether this node has the arbiter's vote",
                 facts->device.votes_yes);
-        if (facts->device.has_lease) {
+        if (facts->device.lease_left_ms > 0) {
             head(out, "quorate_device_lease_left_seconds", "gauge",
                  "How long the vote lasts unless the arbiter renews it");
             text_append(out, "quorate_device_lease_left_seconds ");
             put_seconds(out, (uint64_t)facts->device.lease_left_ms * 1000);
         }
-        if (facts->device.without_arbiter[0] != '\0')
+        if (facts->device.is_ours)
             put_without_arbiter(&facts->device, out);
     }
 }

@@ -58,12 +58,8 @@ static void cluster(uint32_t nodes, uint32_t online, enum arbiter arbiter)
     if (!has_device)
         return;
     set(CONF_DEVICE_MODEL, "net");
-    facts.device = (struct device_facts){.state = SOURCE_ANSWERS,
-                                         .connected = yes,
-                                         .votes_yes = yes,
-                                         .arbiter = "arbiter:5403",
-                                         .algorithm = "Fifty-Fifty split",
-                                         .tie_breaker = "Node with lowest node ID"};
+    facts.device = (struct device_facts){
+        .state = SOURCE_ANSWERS, .connected = yes, .votes_yes = yes, .arbiter = "arbiter:5403"};
     facts.certificate = (struct certificate_facts){true, NOW - DAY_S, NOW + 400 * DAY_S};
 }
 
@@ -269,10 +265,10 @@ static void no_yes_from_a_node_that_the_arbiter_may_wait_for(void **state)
 {
     (void)state;
     cluster(2, 2, GONE);
-    strcpy(facts.device.why, "No");
+    facts.device.is_ours = true;
     facts.core.nodes[1].has_device_vote = true;
     assert_int_equal(can_stop_here(), CAN_STOP_UNKNOWN);
-    facts.device.why[0] = '\0'; /* upstream's device has no extended leases */
+    facts.device.is_ours = false; /* upstream's device has no extended leases */
     assert_int_equal(can_stop_here(), CAN_STOP_YES);
 }
 

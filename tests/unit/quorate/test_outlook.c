@@ -43,8 +43,8 @@ static void without_device(uint32_t count)
     set(CONF_CLUSTER_NAME, "alpha");
 }
 
-/* Our device and our arbiter, with ffsplit. `status` has further lines of the device. */
-static void with_device(uint32_t count, const char *status)
+/* Our device and our arbiter, with ffsplit. */
+static void with_device(uint32_t count)
 {
     without_device(count);
     set(CONF_DEVICE_MODEL, "net");
@@ -54,14 +54,9 @@ static void with_device(uint32_t count, const char *status)
     for (struct node_facts *node = facts.core.nodes; node < facts.core.nodes + count; node++)
         node->has_device = node->has_registered_device = node->has_device_vote = true;
     facts.device.state = SOURCE_ANSWERS;
-    facts_read_device(
-        "Algorithm:\tFifty-Fifty split\nTie-breaker:\tNode with lowest node ID\nState:\tConnected\n"
-        "Poll timer running:\tYes (cast vote)\n"
-        "Vote:\tYes: the arbiter granted it (no reason given)\n",
-        &facts.device);
+    facts.device.is_ours = facts.device.connected = facts.device.votes_yes = true;
     facts.device.arbiter_is_ours = true;
     strcpy(facts.device.cause, "vote=granted");
-    facts_read_device(status, &facts.device);
 }
 
 static void lose(uint32_t id)
@@ -109,7 +104,7 @@ static void assert_contains(const char *whole, const char *part)
 static void all_failures_in_short(void **state)
 {
     (void)state;
-    with_device(2, "");
+    with_device(2);
     assert_string_equal(summary(),
                         "If any one node or the arbiter fails, the others keep quorum. If n1 and n2 "
                         "lose contact with each other, only n1 keeps quorum.");
@@ -146,14 +141,16 @@ static void the_doctor_agrees_with_the_outlook(void **state)
 static void a_lease_that_ends_is_said_to_end(void **state)
 {
     (void)state;
-    with_device(2, "Extended lease left:\t299s\n");
+    with_device(2);
+    facts.device.extended_left_s = 299;
     lose(2);
     assert_string_equal(if_fails(FAILURE_ARBITER, 0),
                         "If the arbiter fails, n1 keeps quorum for 5 minutes, and then services stop.");
     assert_true(outlook_is_fragile(&facts));
-    facts_read_device("State:\tConnect failed\nExtended lease left:\t200s\n", &facts.device);
+    facts.device.connected = false;
+    facts.device.extended_left_s = 200;
     assert_contains(if_fails(FAILURE_ARBITER, 0), "for 200 seconds");
-    facts_read_device("Extended lease left:\talways\n", &facts.device);
+    facts.device.extended_left_s = WIRE_FOREVER_S;
     assert_string_equal(if_fails(FAILURE_ARBITER, 0), "Without the arbiter, n1 keeps quorum.");
     assert_int_equal(outlook_countdown_s(&facts), 0);
     assert_false(outlook_is_fragile(&facts));
@@ -169,12 +166,13 @@ static void what_cannot_be_known_is_unknown(void **state)
     struct stop_advice advice;
 
     (void)state;
-    with_device(2, "");
+    with_device(2);
     lose(2);
     set(CONF_DEVICE_HOST, "a1 a2");
     assert_contains(if_fails(FAILURE_ARBITER, 0), "unknown. That depends on whether another arbiter");
 
-    with_device(2, "Poll timer running:\tYes\n");
+    with_device(2);
+    facts.device.votes_yes = false;
     facts.core.nodes[0].has_device_vote = facts.core.nodes[1].has_device_vote = false;
     assert_contains(if_fails(FAILURE_NODE, 1), "unknown. The arbiter is connected, but withholds its vote.");
 
@@ -186,7 +184,8 @@ static void what_cannot_be_known_is_unknown(void **state)
     assert_contains(if_fails(FAILURE_NODE, 1), "unknown. With allow_downscale");
 
     /* Both nodes are in the last seconds of their lease, or only this one is. */
-    with_device(2, "State:\tConnect failed\n");
+    with_device(2);
+    facts.device.connected = false;
     outlook_can_stop(&facts, &facts.core.nodes[0], &advice);
     assert_int_equal(advice.answer, CAN_STOP_UNKNOWN);
     assert_string_equal(advice.command, "corosync-qnetd-tool -l -v");
@@ -194,10 +193,11 @@ static void what_cannot_be_known_is_unknown(void **state)
     assert_int_equal(advice.answer, CAN_STOP_NO);
 
     /* The removed node's list has nodes that this host has never heard of. */
-    with_device(4, "");
+    with_device(4);
     strcpy(facts.device.cause, "vote=granted rule=majority nodes=7 winners=1,2,3,4 losers=7");
     assert_int_equal(vote_unlisted(&facts.core, facts.device.cause).count, 3);
-    with_device(2, "Algorithm:\tLMS\n");
+    with_device(2);
+    set(CONF_DEVICE_ALGORITHM, "lms");
     strcpy(facts.device.cause, "vote=granted rule=held_before winners=1,2 losers=3,4");
     assert_contains(if_fails(FAILURE_NODE, 2), "unknown. A node that was removed");
     assert_contains(finding("removed_node"), "Node 4 is not in the node list");
@@ -249,7 +249,7 @@ static void a_decision_becomes_sentences(void **state)
     };
 
     (void)state;
-    with_device(2, "");
+    with_device(2);
     for (size_t i = 0; i < 2 * ARRAY_COUNT(samples); i++) {
         struct view view = {.algorithm = i % 2 == 0 ? WIRE_ALGORITHM_FFSPLIT : WIRE_ALGORITHM_LMS,
                             .tie_breaker = samples[i / 2].tie_breaker,
@@ -285,7 +285,7 @@ static void other_reasons_become_sentences(void **state)
     };
 
     (void)state;
-    with_device(4, "");
+    with_device(4);
     for (size_t i = 0; i < ARRAY_COUNT(samples); i++) {
         vote_sentence(&facts.core, samples[i][0], text, sizeof(text));
         assert_string_equal(text, samples[i][1]);
@@ -300,7 +300,8 @@ static void the_losing_side_of_a_split(void **state)
     struct headline headline;
 
     (void)state;
-    with_device(2, "Poll timer running:\tYes\n");
+    with_device(2);
+    facts.device.votes_yes = false;
     lose(2);
     facts.core.quorate = facts.core.nodes[0].has_device_vote = false;
     facts.core.total_votes = 1;

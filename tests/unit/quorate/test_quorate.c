@@ -76,8 +76,6 @@ static void healthy(uint32_t nodes, const char *algorithm)
         facts.core.device_votes = lms ? nodes - 1 : 1;
         facts.device =
             (struct device_facts){.state = SOURCE_ANSWERS, .connected = true, .arbiter = "arbiter:5403"};
-        snprintf(facts.device.algorithm, sizeof(facts.device.algorithm), "%s",
-                 lms ? "LMS" : "Fifty-Fifty split");
         facts.certificate = (struct certificate_facts){true, NOW - DAY_S, NOW + 400 * DAY_S};
         facts.device_unit.known = facts.device_unit.starts_at_boot = true;
     }
@@ -604,7 +602,7 @@ static void an_upstream_answer(void **state)
     struct device_facts device = {0};
 
     (void)state;
-    facts_read_device(
+    facts_read_upstream_device(
         "Qdevice information\n-------------------\nModel:\t\t\tNet\nNode ID:\t\t1\n\nQdevice-net "
         "information\n"
         "QNetd host:\t\t10.77.0.100:5403\nAlgorithm:\t\tFifty-Fifty split\nTie-breaker:\t\tNode with node ID "
@@ -612,18 +610,11 @@ static void an_upstream_answer(void **state)
         "KAP Tie-breaker:\tEnabled\nPoll timer running:\tYes (cast vote)\nState:\t\t\tConnected\n",
         &device);
     assert_string_equal(device.arbiter, "10.77.0.100:5403");
-    assert_string_equal(device.tie_breaker, "Node with node ID 2");
+    assert_int_equal(device.rules.tie_breaker.node_id, 2);
     assert_true(device.connected && device.votes_yes);
-    assert_string_equal(device.why, "");
-    facts_read_device("Poll timer running:\tYes\nState:\t\t\tConnect failed\nVote:\t\t\tNo: nobody home",
-                      &device);
+    assert_false(device.is_ours);
+    facts_read_upstream_device("Poll timer running:\tYes\nState:\t\t\tConnect failed\n", &device);
     assert_false(device.connected || device.votes_yes);
-    assert_string_equal(device.why, "No: nobody home");
-    assert_false(device.has_lease);
-    facts_read_device(
-        "Vote lease:\t\t8000ms, vote withdrawn within 200ms of its end\nVote lease left:\t7250ms\n", &device);
-    assert_true(device.has_lease);
-    assert_int_equal(device.lease_left_ms, 7250);
 }
 
 int main(void)
