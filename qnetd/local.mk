@@ -74,8 +74,5 @@ corosync_qnetd_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS) $(CURL_LIBS)
 bin_PROGRAMS += corosync-qnetd-tool
 corosync_qnetd_tool_SOURCES = \
 	qnetd/tool/json.c \
-	qnetd/tool/tool.c \
-	qnetd/tool/watch.c \
-	qnetd/tool/what_if.c \
-	qnetd/tool/what_if_main.c
-corosync_qnetd_tool_LDADD = libqnetd_logic.a $(SHELL_LIBS)
+	qnetd/tool/tool.c
+corosync_qnetd_tool_LDADD = $(SHELL_LIBS)

@@ -12,8 +12,6 @@ void control_tool_init(struct control_tool *tool, const struct option_row *own, 
     const struct option_row rows[] = {
         {TOOL_STATUS, "status", .select = &tool->operation},
         {TOOL_SHUTDOWN, "shutdown", .select = &tool->operation},
-        {TOOL_WATCH, "watch", .select = &tool->operation, .is_optional = true,
-         OPTION_SECONDS(&tool->watch_interval_ms)},
         {'h', .select = &tool->operation, .ends = true},
         {'v', "verbose", .flag = &tool->verbose},
         {'p', "socket", .text = &tool->socket_path},
@@ -24,7 +22,6 @@ void control_tool_init(struct control_tool *tool, const struct option_row *own, 
 
     tool->operation = 'h';
     tool->timeout_ms = 10000;
-    tool->watch_interval_ms = 1000;
     options_read(&tool->program, rows, argc, argv);
     if (tool->operation == 'h') {
         fputs(tool->program.usage, stdout);

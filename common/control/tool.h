@@ -17,8 +17,8 @@ enum tool_exit {
     TOOL_EXIT_REFUSED = 4
 };
 
-/* Operations of both tools. Each tool's own are letters, or begin at TOOL_OPERATION_END. */
-enum { TOOL_STATUS = 's', TOOL_SHUTDOWN = 'H', TOOL_WATCH = OPTION_LONG, TOOL_OPERATION_END };
+/* Operations of both tools. Each tool's own are letters, or begin at OPTION_LONG. */
+enum { TOOL_STATUS = 's', TOOL_SHUTDOWN = 'H' };
 
 struct control_tool {
     /* Preset by the tool. */
@@ -31,7 +31,6 @@ struct control_tool {
     bool json;
     const char *cluster; /* NULL: all */
     uint32_t timeout_ms;
-    uint32_t watch_interval_ms;
 };
 
 /* Reads the shared options and the tool's own (may be NULL); may exit, like options_read. */

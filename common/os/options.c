@@ -183,8 +183,7 @@ static enum q_err parse(const struct option_row *rows, bool like_script, int arg
         if (has_letter(row))
             end += snprintf(end, 3, "%c%s", key, has_argument(row) ? ":" : "");
         if (row->name != NULL)
-            *next_long++ = (struct option){
-                row->name, row->is_optional ? optional_argument : has_argument(row), NULL, key};
+            *next_long++ = (struct option){row->name, has_argument(row), NULL, key};
     }
     while (kept_count > 0)
         free(kept[--kept_count]);

@@ -45,7 +45,6 @@ struct option_row {
     const char *const *choices; /* ends with NULL */
     void *context;
     const char *expected; /* the error message is "'ARGUMENT' EXPECTED"; not for `json` or within -S */
-    bool is_optional;     /* --name or --name=argument */
     bool is_obsolete;     /* within -S: ignored with a warning */
 
     /* A table ends with {0}, or with {.more = table} to continue there. At most 64 options in all. */

@@ -2,27 +2,22 @@
 /*
  * corosync-qdevice-tool, which queries and controls the running device (docs/spec/tools.md sections 1, 2.1).
  */
-#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/control/tool.h"
-#include "common/os/clock.h"
-#include "common/os/terminal.h"
 
 #define PROGRAM "corosync-qdevice-tool"
 #define USAGE "usage: " PROGRAM " [-Hhsv] [-p qdevice_ipc_socket_path]\n"
 
 static const char help[] =
-    USAGE "       " PROGRAM " --watch[=SECONDS] [-v] [-p qdevice_ipc_socket_path]\n"
-          "\n"
+    USAGE "\n"
           "Shows and controls the running device, corosync-qdevice.\n"
           "\n"
           "  -s, --status            status of the device\n"
           "  -H, --shutdown          shut the device down\n"
-          "      --watch[=SECONDS]   refresh the status on the screen (default: every second)\n"
           "\n"
           "  -v, --verbose           more detail, and why the node does or does not have the vote\n"
           "  -p, --socket=PATH       control socket (default: " Q_RUNDIR
@@ -44,7 +39,7 @@ static bool is_json(const struct control_answer *answer)
     return answer->body.size > 0 && q_buf_bytes(&answer->body)[0] == '{';
 }
 
-static enum tool_exit run_once(const struct control_tool *options)
+static enum tool_exit run(const struct control_tool *options)
 {
     const char *word = options->operation == TOOL_SHUTDOWN ? "shutdown" : "status";
     struct control_answer answer;
@@ -65,27 +60,6 @@ static enum tool_exit run_once(const struct control_tool *options)
     return status;
 }
 
-/* Until interrupted, or until the device stops answering. */
-static enum tool_exit run_watch(const struct control_tool *options)
-{
-    bool terminal = terminal_can_draw();
-    enum tool_exit status;
-
-    for (;;) {
-        char now[CLOCK_TEXT_SIZE];
-
-        clock_text(clock_wall_ms(), now);
-        if (terminal)
-            printf("\033[H\033[2J");
-        printf("%s\n\n", now);
-        status = run_once(options);
-        printf("\n");
-        if (status != TOOL_EXIT_OK || fflush(stdout) != 0)
-            return status;
-        poll(NULL, 0, (int)options->watch_interval_ms);
-    }
-}
-
 /* ---- command line ---- */
 
 int main(int argc, char **argv)
@@ -95,5 +69,5 @@ int main(int argc, char **argv)
                                    .socket_path = Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"};
 
     control_tool_init(&options, NULL, argc, argv);
-    return (int)(options.operation == TOOL_WATCH ? run_watch(&options) : run_once(&options));
+    return (int)run(&options);
 }

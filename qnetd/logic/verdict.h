@@ -4,8 +4,8 @@
  *
  * The input is a view: the disjoint partitions that a cluster's clients report, sorted by their lowest
  * reporting node, with the data needed to rank them. The output is a verdict. An algorithm sends nothing and
- * has no state, so the same reports give the same verdict in whatever order they arrived. The what-if table
- * and quorate's predictions call the same functions.
+ * has no state, so the same reports give the same verdict in whatever order they arrived. The predictions
+ * of quorate call the same functions.
  */
 #ifndef QUORATE_QNETD_LOGIC_VERDICT_H
 #define QUORATE_QNETD_LOGIC_VERDICT_H

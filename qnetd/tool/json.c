@@ -10,7 +10,7 @@
 
 #define PAGE_SIZE 200 /* clusters per answer */
 
-static json_t *parse(const struct control_answer *answer, size_t *budget, bool quiet, enum tool_exit *status)
+static json_t *parse(const struct control_answer *answer, size_t *budget, enum tool_exit *status)
 {
     json_t *value = control_json(answer, budget);
 
@@ -18,20 +18,17 @@ static json_t *parse(const struct control_answer *answer, size_t *budget, bool q
         return value;
     json_decref(value);
     if (*budget == 0) {
-        if (!quiet)
-            fprintf(stderr, TOOL_PROGRAM ": The answer is too large: ask for one cluster at a time\n");
+        fprintf(stderr, TOOL_PROGRAM ": The answer is too large: ask for one cluster at a time\n");
         *status = TOOL_EXIT_UNREACHABLE;
         return NULL;
     }
-    if (!quiet)
-        fprintf(stderr,
-                TOOL_PROGRAM ": This arbiter cannot answer in JSON (the upstream corosync-qnetd cannot); "
-                             "use --format=text with -s or -l\n");
+    fprintf(stderr, TOOL_PROGRAM ": This arbiter cannot answer in JSON (the upstream corosync-qnetd cannot); "
+                                 "use --format=text with -s or -l\n");
     *status = TOOL_EXIT_REFUSED;
     return NULL;
 }
 
-static json_t *ask(const struct control_tool *options, const char *words, size_t *budget, bool quiet,
+static json_t *ask(const struct control_tool *options, const char *words, size_t *budget,
                    enum tool_exit *status)
 {
     struct control_answer answer;
@@ -41,9 +38,7 @@ static json_t *ask(const struct control_tool *options, const char *words, size_t
     *status = TOOL_EXIT_OK;
     if (answer.outcome == CONTROL_OK || (answer.outcome == CONTROL_REFUSED && answer.body.size > 15 &&
                                          memcmp(q_buf_bytes(&answer.body), "Unknown command", 15) == 0)) {
-        value = parse(&answer, budget, quiet, status);
-    } else if (quiet) {
-        *status = TOOL_EXIT_UNREACHABLE;
+        value = parse(&answer, budget, status);
     } else {
         *status = control_tool_explain(options, &answer);
     }
@@ -51,15 +46,16 @@ static json_t *ask(const struct control_tool *options, const char *words, size_t
     return value;
 }
 
-json_t *tool_ask_json(const struct control_tool *options, const char *words, bool quiet,
-                      enum tool_exit *status)
+/* NULL after an explanation on stderr, with the exit status in *status. */
+static json_t *ask_json(const struct control_tool *options, const char *words, enum tool_exit *status)
 {
     size_t budget = CONTROL_JSON_BUDGET;
 
-    return ask(options, words, &budget, quiet, status);
+    return ask(options, words, &budget, status);
 }
 
-json_t *tool_ask_list(const struct control_tool *options, bool quiet, enum tool_exit *status)
+/* Collects the clusters page by page, so that no single answer holds the arbiter up. */
+static json_t *ask_list(const struct control_tool *options, enum tool_exit *status)
 {
     size_t budget = CONTROL_JSON_BUDGET;
     json_t *whole = NULL;
@@ -71,7 +67,7 @@ json_t *tool_ask_list(const struct control_tool *options, bool quiet, enum tool_
 
         snprintf(words, sizeof(words), "list json offset %" JSON_INTEGER_FORMAT " limit %d", offset,
                  PAGE_SIZE);
-        page = ask(options, words, &budget, quiet, status);
+        page = ask(options, words, &budget, status);
         if (page == NULL) {
             json_decref(whole);
             return NULL;
@@ -101,13 +97,13 @@ static enum tool_exit print_value(json_t *value, enum tool_exit status)
 enum tool_exit tool_run_json(const struct control_tool *options)
 {
     enum tool_exit status;
-    json_t *value = options->operation == TOOL_LIST ? tool_ask_list(options, false, &status)
-                                                    : tool_ask_json(options, "status json", false, &status);
+    json_t *value = options->operation == TOOL_LIST ? ask_list(options, &status)
+                                                    : ask_json(options, "status json", &status);
 
     return print_value(value, status);
 }
 
-void tool_print_decisions(const struct control_tool *options, json_t *answer, json_int_t *since)
+static void print_decisions(json_t *answer)
 {
     json_t *decision;
     size_t index;
@@ -116,28 +112,21 @@ void tool_print_decisions(const struct control_tool *options, json_t *answer, js
     {
         json_t *node = json_object_get(decision, "node_id");
 
-        if (options->json) {
-            (void)q_json_print(json_incref(decision), JSON_COMPACT);
-            continue;
-        }
         printf("%s cluster \"%s\"", q_json_string(decision, "time"), q_json_string(decision, "cluster"));
         if (json_is_integer(node))
             printf(" node %" JSON_INTEGER_FORMAT, json_integer_value(node));
         printf(": %s\n", q_json_string(decision, "text"));
     }
-    *since = json_integer_value(json_object_get(answer, "newest"));
-    fflush(stdout);
 }
 
 enum tool_exit tool_run_decisions(const struct control_tool *options)
 {
-    json_int_t since = 0;
     enum tool_exit status;
-    json_t *answer = tool_ask_json(options, "decisions since 0 json", false, &status);
+    json_t *answer = ask_json(options, "decisions json", &status);
 
     if (answer == NULL || options->json)
         return print_value(answer, status);
-    tool_print_decisions(options, answer, &since);
+    print_decisions(answer);
     json_decref(answer);
     return TOOL_EXIT_OK;
 }

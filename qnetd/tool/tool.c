@@ -14,15 +14,12 @@
 #include "common/base/printable.h"
 #include "common/os/arbiter_paths.h"
 #include "common/os/terminal.h"
-#include "qnetd/tool/what_if.h"
 
 #define USAGE "usage: " TOOL_PROGRAM " [-Hhlsv] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
 
 static const char help[] = USAGE
-    "       " TOOL_PROGRAM " --decisions | --history | --watch[=SECONDS] [-c cluster_name]\n"
+    "       " TOOL_PROGRAM " --decisions | --history [-c cluster_name]\n"
     "       " TOOL_PROGRAM " -c cluster_name --confirm-off NODE_ID [--yes]\n"
-    "       " TOOL_PROGRAM " -c cluster_name --forget\n"
-    "       " TOOL_PROGRAM " --what-if --nodes N [...]     (no daemon needed; --what-if --help)\n"
     "\n"
     "Shows and controls the running arbiter, corosync-qnetd.\n"
     "\n"
@@ -31,10 +28,7 @@ static const char help[] = USAGE
     "  -H, --shutdown          shut the arbiter down\n"
     "      --decisions         recent decisions, and why\n"
     "      --history           what the nodes reported recently, as a trace for debugging\n"
-    "      --watch[=SECONDS]   refresh the screen and print decisions as they are made (default: 1)\n"
     "      --confirm-off=ID    this node is switched off: stop waiting for its vote to expire\n"
-    "      --forget            stop reporting that this cluster has vanished\n"
-    "      --what-if           print a table of which partition survives each split\n"
     "\n"
     "  -v, --verbose           more detail\n"
     "  -c, --cluster=NAME      only this cluster\n"
@@ -57,8 +51,6 @@ static const char *operation_word(int operation)
         return "status";
     if (operation == TOOL_HISTORY)
         return "history";
-    if (operation == TOOL_FORGET)
-        return "forget";
     return operation == TOOL_LIST ? "list" : "shutdown";
 }
 
@@ -133,33 +125,19 @@ int main(int argc, char **argv)
         {TOOL_LIST, "list", .select = &options.operation},
         {TOOL_DECISIONS, "decisions", .select = &options.operation},
         {TOOL_HISTORY, "history", .select = &options.operation},
-        {TOOL_FORGET, "forget", .select = &options.operation},
-        {TOOL_WHAT_IF, "what-if", .select = &options.operation, .ends = true},
         {'c', "cluster", .text = &options.cluster},
         {0},
     };
 
-    if (argc > 1 && strcmp(argv[1], "--what-if") == 0)
-        return what_if_main(argc, argv);
     control_tool_init(&options, rows, argc, argv);
     switch (options.operation) {
-    case TOOL_WHAT_IF:
-        fprintf(stderr, TOOL_PROGRAM ": --what-if must be the first option\n");
-        return TOOL_EXIT_USAGE;
     case TOOL_CONFIRM_OFF:
         if (options.cluster != NULL)
             return (int)run_confirm_off(&options, off_node_id, yes);
         fprintf(stderr, TOOL_PROGRAM ": --confirm-off needs the cluster's name: add -c NAME\n");
         return TOOL_EXIT_USAGE;
-    case TOOL_FORGET:
-        if (options.cluster != NULL)
-            return (int)run_text(&options);
-        fprintf(stderr, TOOL_PROGRAM ": --forget needs the cluster's name: add -c NAME\n");
-        return TOOL_EXIT_USAGE;
     case TOOL_DECISIONS:
         return (int)tool_run_decisions(&options);
-    case TOOL_WATCH:
-        return (int)tool_run_watch(&options);
     case TOOL_SHUTDOWN:
     case TOOL_HISTORY:
         return (int)run_text(&options);

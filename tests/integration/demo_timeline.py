@@ -274,12 +274,6 @@ class Demo:
             self.narrator.tell()
         self.arbiter.stop()
         self.narrator.tell()
-        if self.arbiter.flavour == "ours":
-            self.screen.line()
-            self.screen.line("What would happen can be asked beforehand, without a cluster:")
-            self.show(
-                "arbiter", "corosync-qnetd-tool --what-if --nodes 2", self.arbiter.tool("--what-if", "--nodes", "2").out
-            )
 
 
 def perform(lab, screen, flavour):

@@ -19,19 +19,6 @@ PROGRAMS = {
     "corosync-qnetd-tool": "corosync-qnetd-tool",
     "corosync-qdevice-tool": "corosync-qdevice-tool",
 }
-# These have a help text of their own.
-WHAT_IF = {
-    "--nodes",
-    "--algorithm",
-    "--all",
-    "--device-votes",
-    "--heuristics-fail",
-    "--heuristics-pass",
-    "--partitions",
-    "--tie-breaker",
-    "--votes",
-    "--weights",
-}
 PRESS_TAB = r'''source "$1"; shift; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
     complete -p "${1##*/}" >/dev/null && _quorate "$1" "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"; echo "${COMPREPLY[@]}"'''
 
@@ -76,4 +63,4 @@ def test_options_are_those_of_the_manual_page(program):
     options = {"-" + name for line in lines for name in re.findall(r" (-[a-z][a-z-]+)", line)}
     commands = tree.quorate_commands() if program == "quorate" else []
     found = offered(program, "--").union(*(offered(program, command, "--") for command in commands))
-    assert found - WHAT_IF == options - WHAT_IF
+    assert found == options

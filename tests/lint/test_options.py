@@ -20,11 +20,7 @@ PROGRAMS = {
     "corosync-qnetd": (("qnetd/settings.c",) + DAEMON, ["-h"]),
     "corosync-qdevice": (("qdevice/settings.c",) + DAEMON, ["-h"]),
     "corosync-core": (("core/settings.c", "core/settings.h"), ["-h"]),
-    "corosync-qnetd-tool": (
-        ("qnetd/tool/tool.c", "qnetd/tool/tool.h", "qnetd/tool/what_if_main.c") + TOOL,
-        ["--help"],
-        ["--what-if", "--help"],
-    ),
+    "corosync-qnetd-tool": (("qnetd/tool/tool.c", "qnetd/tool/tool.h") + TOOL, ["--help"]),
     "corosync-qdevice-tool": (("qdevice/tool/main.c",) + TOOL, ["--help"]),
     "corosync-blackbox": (("core/tools/blackbox.c",) + CORE_TOOL, ["--help"]),
     "corosync-cfgtool": (("core/tools/cfgtool.c",) + CORE_TOOL, ["--help"]),

@@ -146,10 +146,6 @@ class Arbiter:
         """Run corosync-qnetd-tool beside it (default: of the same flavour); returns a `Result`."""
         return self.host.run([program("corosync-qnetd-tool", flavour or self.flavour), *options], env={"LC_ALL": "C"})
 
-    def start_tool(self, *options):
-        """Run our corosync-qnetd-tool beside it without waiting for its end; returns the `Process`."""
-        return self.host.start([program("corosync-qnetd-tool", "ours"), *options])
-
     def know_all(self):
         """Make it an arbiter that has been running for long: it knows that no votes from before its start are outstanding, and
         need not wait for their end (19 s). Only before any cluster has been served."""

@@ -45,7 +45,8 @@ def leases_ended(node):
 
 def watch_lease(node):
     """Have the device's tool note ten times a second how much of the lease is left; `leases_left_ms` reads it."""
-    return node.host.start([program("corosync-qdevice-tool", "ours"), "--watch=0.1", "--format=json"], log="lease")
+    sample = 'while "$0" -s --format=json; do /bin/sleep 0.1; done'
+    return node.host.start(["/bin/sh", "-c", sample, program("corosync-qdevice-tool", "ours")], log="lease")
 
 
 def leases_left_ms(watching):

@@ -54,8 +54,6 @@ static const struct option_row rows[] = {
     {'k', .take = take, .context = &sample.text},
     {'e', .number = &sample.number, .min = 1, .max = 60, .expected = "is not a time"},
     {0, "format", .json = &sample.json},
-    {OPTION_LONG, "every", .select = &sample.operation, .is_optional = true,
-     OPTION_SECONDS(&sample.fraction)},
     {'S', .settings = advanced},
     {.more = shared},
 };
@@ -219,16 +217,6 @@ static void a_row_says_what_its_option_sets(void **state)
     assert_int_equal(sample.debug_count, 0);
 }
 
-static void an_optional_argument_may_be_missing(void **state)
-{
-    (void)state;
-    assert_int_equal(parse("--every"), Q_OK);
-    assert_int_equal(sample.operation, OPTION_LONG);
-    assert_int_equal(sample.fraction, 0);
-    assert_int_equal(parse("--every=9"), Q_OK);
-    assert_int_equal(sample.fraction, 9000);
-}
-
 static void an_error_names_its_option(void **state)
 {
     (void)state;
@@ -264,7 +252,6 @@ int main(void)
         cmocka_unit_test(masks_are_octal),
         cmocka_unit_test(groups_are_names_or_numbers),
         cmocka_unit_test(a_row_says_what_its_option_sets),
-        cmocka_unit_test(an_optional_argument_may_be_missing),
         cmocka_unit_test(an_error_names_its_option),
         cmocka_unit_test(help_comes_before_what_follows),
     };

@@ -89,7 +89,3 @@ tests_unit_qnetd_test_state_marker_LDADD = libqnetd.a libqnetd_logic.a $(SHELL_L
 UNIT_TESTS += tests/unit/qnetd/test_status_text
 tests_unit_qnetd_test_status_text_SOURCES = tests/unit/qnetd/test_status_text.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_status_text_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS) $(CMOCKA_LIBS)
-
-UNIT_TESTS += tests/unit/qnetd/test_what_if
-tests_unit_qnetd_test_what_if_SOURCES = tests/unit/qnetd/test_what_if.c qnetd/tool/what_if.c
-tests_unit_qnetd_test_what_if_LDADD = libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -156,11 +156,9 @@ def crossed_shutdown(lab):
 
 @scenario(ANY_NODES)
 def json_and_decisions(lab):
-    """What the text leaves out: reasons, effective votes, partitions and certificates as JSON, and the decisions, both
-    afterwards and live."""
+    """What the text leaves out: reasons, effective votes, partitions and certificates as JSON, and the decisions."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(tie_breaker="highest")
-    watching = arbiter.start_tool("--watch")
     cluster.partition([1], [2])
     cluster.wait_quorate([2], not_quorate=[1])
     cluster.wait_votes({1: "NACK", 2: "ACK"})
@@ -175,7 +173,6 @@ def json_and_decisions(lab):
     check_equal((status["clients"], status["clusters"], status["tls"]["mode"]), (2, 1, "required"), "status")
     check(status["tls"]["certificate"]["days_left"] > 30000, "expiry of the certificate")
     check(reason in arbiter.tool("--decisions").out, "the decision is told afterwards")
-    wait_for("the decision on the watching screen", lambda: reason in watching.text(), 10)
 
 
 @scenario(ANY_MIX)

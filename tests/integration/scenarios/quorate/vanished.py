@@ -11,7 +11,7 @@ from lab.wait import Failure, check, check_equal, wait_for
 from .. import ANY_MIX, ANY_NODES, scenario
 
 _NOTICED_S = 15
-_REFUSED = 4
+_REFUSED = 3
 
 
 def _served(arbiter):
@@ -39,7 +39,7 @@ def _words(arbiter):
 
 
 def _forget(arbiter):
-    return arbiter.tool("-c", "alpha", "--forget")
+    return quorate(arbiter, "forget", "alpha")
 
 
 def _wait_written(arbiter, what, condition):
@@ -119,12 +119,12 @@ def arbiter_misses_cluster(lab):
     arbiter.start()
     check("alpha: last seen before the arbiter restarted" in _words(arbiter), _words(arbiter))
 
-    check_equal(_forget(arbiter).status, 0, "exit status of --forget")
-    check_equal(_served(arbiter), [], "clusters after --forget")
+    check_equal(_forget(arbiter).status, 0, "exit status of quorate forget")
+    check_equal(_served(arbiter), [], "clusters after quorate forget")
     check_equal(_forget(arbiter).status, _REFUSED, "forgetting it twice")
     arbiter.stop()
     arbiter.start()
-    check_equal(_served(arbiter), [], "clusters after --forget and a restart")
+    check_equal(_served(arbiter), [], "clusters after quorate forget and a restart")
 
 
 @scenario()
@@ -136,7 +136,7 @@ def arbiter_forget_keeps_lease(lab):
     wait_extended(cluster.nodes[2])
     cluster.block_arbiter(2)
     _wait_state(arbiter, "vanished")
-    check("stays in force" in _forget(arbiter).out, "what --forget says about the lease")
+    check("stays in force" in _forget(arbiter).out, "what quorate forget says about the lease")
     _wait_written(arbiter, "forget the cluster", lambda text: not text)
     arbiter.power_off()
     arbiter.boot()
