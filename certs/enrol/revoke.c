@@ -109,12 +109,6 @@ static enum q_err add_revocation(const struct revoke_params *params, struct arbi
         return err;
     *count = count_covered(&revocation, issued, &until_ms);
     err = invite_withdraw(&stores->invitations, &revocation, why);
-    if (err == Q_OK && params->node != NULL && !params->is_known && *count == 0)
-        return q_fail(
-            why, Q_ERR_NOT_FOUND,
-            "No certificate names the node \"%s\" of the cluster \"%s\" (see --list). Certificates of the "
-            "upstream flow belong to the whole cluster: revoke it, and let its nodes join again.",
-            params->node, params->cluster);
     revocation.until_ms = until_ms;
     return err == Q_OK ? add_entry(params, &revocation, stores->ca, why) : err;
 }

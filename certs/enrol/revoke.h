@@ -22,7 +22,6 @@ struct revoke_params {
     const char *node;    /* checked: certs_node_name_problem; NULL: the whole cluster */
     /* of several of that name: how its identity begins, IDENTITY_ALL or IDENTITY_NONE; NULL: the only one */
     const char *identity;
-    bool is_known; /* the caller has checked the node's name; the node may have only a code */
 };
 
 /* Whether the text has the form of `identity` above. Q_ERR_INVALID. */
@@ -31,7 +30,7 @@ enum q_err revoke_check_identity(const char *text, struct q_failure *why);
 /*
  * Revokes all certificates of a cluster, or of a node of it, and withdraws invitations that have not been
  * used. On disk when it returns. *count: how many certificates of the record these are. Q_ERR_NOT_FOUND: the
- * record has none of that node, or the certificates are of someone else's CA. Q_ERR_INVALID: no
+ * certificates are of someone else's CA. Q_ERR_INVALID: no
  * cluster of that name has that identity, or there are several.
  */
 enum q_err revoke_certificates(const struct revoke_params *params, size_t *count, struct q_failure *why);

@@ -81,7 +81,7 @@ const struct certs_identity *certs_ca_identity(const struct certs_ca *ca);
 bool certs_ca_trusts(const struct certs_ca *ca, X509 *cert);
 
 /* The time to note in what is made now, so that no revocation covers it (revocations_next_ms). The caller
- * must hold a lock that excludes --revoke. */
+ * must hold a lock that excludes a revocation. */
 enum q_err certs_ca_now_ms(const struct certs_ca *ca, int64_t *now_ms, struct q_failure *why);
 
 /*

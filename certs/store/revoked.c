@@ -23,7 +23,7 @@ enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failu
         if (err != Q_OK)
             q_fail(why, err,
                    "The list of revoked certificates, %s, cannot be read: %s. Restore it from a backup, or "
-                   "remove it: in that case, repeat every --revoke.",
+                   "remove it: in that case, repeat every quorate revoke.",
                    certs_path(dir, CERTS_REVOKED, path), q_err_text(err));
     }
     free(bytes);

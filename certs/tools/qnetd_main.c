@@ -11,7 +11,6 @@
 
 #include "certs/enrol/invitations.h"
 #include "certs/enrol/invite.h"
-#include "certs/enrol/revoke.h"
 #include "certs/logic/name.h"
 #include "certs/store/ca.h"
 #include "certs/store/revoked.h"
@@ -28,7 +27,7 @@
 #define SERVER_NAMES_MAX 16
 #define SERVER_NAME_SIZE 300
 
-enum { OPTION_REVOKE = COMMON_END, OPTION_RENEW, OPTION_ROLL_OVER };
+enum { OPTION_RENEW = COMMON_END, OPTION_ROLL_OVER };
 
 struct qnetd_certutil {
     struct certutil_options common;
@@ -39,8 +38,6 @@ struct qnetd_certutil {
     char server_names[SERVER_NAMES_MAX][SERVER_NAME_SIZE];
     const char *alternatives[SERVER_NAMES_MAX + 1];
     size_t alternative_count;
-    const char *node;
-    const char *identity;
     const char *step; /* of --roll-over */
     bool force;
 };
@@ -49,15 +46,13 @@ static void usage(const char *program)
 {
     printf("Usage: %s [-i|-s] [-c certificate] [-G] [-n cluster_name] [--pem]\n"
            "\n"
-           "Manages the arbiter's CA and certificates. To add a node, run quorate invite.\n"
+           "Manages the arbiter's CA and certificates. To add or remove a node, run\n"
+           "quorate invite or quorate revoke.\n"
            "\n"
            "  -i                      create the CA and the arbiter's certificate\n"
            "    --server-name NAME      add a host name or address; may be repeated\n"
            "    --days N                validity (default: 100 years)\n"
            "  -s -c FILE -n CLUSTER   sign the request in FILE; accepts --days\n"
-           "  --revoke CLUSTER        revoke its certificates and unused codes\n"
-           "    --node NAME             only those of this node\n"
-           "    --identity ID|none|all  select among clusters with the same name\n"
            "  --renew                 replace the arbiter's certificate and key;\n"
            "                          accepts --server-name and --days\n"
            "  --roll-over begin       add a new CA; then renew each node\n"
@@ -339,31 +334,6 @@ static int list(const struct qnetd_certutil *call)
     return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_FAILED);
 }
 
-/* --- --revoke -------------------------------------------------------------------------------------- */
-
-static int revoke_all(const struct qnetd_certutil *call)
-{
-    const struct revoke_params params = {
-        .place = &call->place, .cluster = call->name, .node = call->node, .identity = call->identity};
-    struct q_failure why;
-    size_t count;
-
-    if (!tool_check_name(call->name))
-        return TOOL_ARGUMENT;
-    if (revoke_certificates(&params, &count, &why) != Q_OK)
-        return tool_fail(&why, TOOL_FAILED);
-    if (params.node != NULL)
-        printf("Revoked: %zu certificates of the node \"%s\" of the cluster \"%s\"\n", count, params.node,
-               params.cluster);
-    else
-        printf("Revoked: all certificates of the cluster \"%s\" issued so far (%zu on record)\n",
-               params.cluster, count);
-    if (count == 0)
-        fprintf(stderr, "No certificate of a cluster \"%s\" is on record: compare the name with --list.\n",
-                params.cluster);
-    return TOOL_OK;
-}
-
 /* --- --renew and --roll-over ------------------------------------------------------------------------- */
 
 static int roll_over(const struct qnetd_certutil *call)
@@ -395,27 +365,6 @@ static void take_server_name(void *call, const char *argument)
                             "\"%s\" is not a host name or address, or there are too many names", argument));
 }
 
-static void take_node(void *context, const char *argument)
-{
-    const char *problem = certs_node_name_problem(argument);
-    struct qnetd_certutil *call = context;
-
-    if (problem != NULL)
-        exit(tool_fail_text(TOOL_ARGUMENT, "The node name %s.", problem));
-    if (call->node != NULL)
-        exit(tool_fail_text(TOOL_ARGUMENT, "Only one node can be revoked at a time."));
-    call->node = argument;
-}
-
-static void take_identity(void *call, const char *argument)
-{
-    struct q_failure why;
-
-    if (revoke_check_identity(argument, &why) != Q_OK)
-        exit(tool_fail(&why, TOOL_ARGUMENT));
-    ((struct qnetd_certutil *)call)->identity = argument;
-}
-
 /* Only the operations that create a store may start a data directory. */
 static void check_data_dir(int operation)
 {
@@ -438,9 +387,6 @@ int main(int argc, char **argv)
         {'n', .text = &call.name},
         {0, "days", .take = take_days, .context = &call},
         {0, "server-name", .take = take_server_name, .context = &call},
-        {OPTION_REVOKE, "revoke", .select = &call.common.operation, .text = &call.name},
-        {0, "node", .take = take_node, .context = &call},
-        {0, "identity", .take = take_identity, .context = &call},
         {OPTION_RENEW, "renew", .select = &call.common.operation},
         {OPTION_ROLL_OVER, "roll-over", .select = &call.common.operation, .text = &call.step},
         {0, "force", .flag = &call.force},
@@ -455,8 +401,6 @@ int main(int argc, char **argv)
         return initialize(&call);
     case 's':
         return sign_request(&call);
-    case OPTION_REVOKE:
-        return revoke_all(&call);
     case OPTION_RENEW:
     case OPTION_ROLL_OVER:
         return roll_over(&call);

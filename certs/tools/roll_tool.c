@@ -104,8 +104,8 @@ static enum q_err check_ready(const struct certs_ca *ca, const struct certs_plac
     if (err == Q_OK && count > 0 && !force)
         err = q_fail(why, Q_ERR_BUSY,
                      "These nodes have no certificate from the new CA yet and would be locked out, so "
-                     "nothing was changed. Run --renew on them. If a node no longer exists, run --revoke "
-                     "CLUSTER --node NAME. To continue anyway, add --force.");
+                     "nothing was changed. Run --renew on them. If a node no longer exists, run quorate "
+                     "revoke CLUSTER NODE. To continue anyway, add --force.");
     return err;
 }
 

@@ -46,8 +46,8 @@ static void watch_directory(struct revocation_watch *watch)
 
     if (inotify_add_watch(watch->fd, dir, IN_MOVED_TO | IN_MOVED_FROM | IN_CLOSE_WRITE | IN_DELETE) < 0)
         condition_set("revocations_unwatched", LOG_NOTICE,
-                      "TLS: %s cannot be watched (%s): after corosync-qnetd-certutil --revoke send SIGHUP",
-                      dir, strerror(errno));
+                      "TLS: %s cannot be watched (%s): after quorate revoke send SIGHUP", dir,
+                      strerror(errno));
     else
         condition_clear("revocations_unwatched");
 }
@@ -95,8 +95,7 @@ static void start_watching(struct revocation_watch *watch)
     }
     condition_set(
         "revocations_unwatched", LOG_NOTICE,
-        "TLS: the list of revoked certificates cannot be watched (%s): after corosync-qnetd-certutil "
-        "--revoke send SIGHUP",
+        "TLS: the list of revoked certificates cannot be watched (%s): after quorate revoke send SIGHUP",
         strerror(errno));
     if (watch->fd >= 0)
         close(watch->fd);

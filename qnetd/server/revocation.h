@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The arbiter's copy of the list of revoked certificates (certs/store/revoked.h). The file is read at startup
- * and whenever it is replaced, so corosync-qnetd-certutil --revoke does not have to talk to the daemon.
+ * and whenever it is replaced, so quorate revoke does not have to talk to the daemon.
  *
  * A missing file is an empty list. If the file is unreadable, the previous list stays in force. At startup
  * there is no previous list, so all certificates are refused until the file is repaired.

@@ -114,6 +114,11 @@ static enum q_err choose_node(struct plan *plan, const char *typed, struct q_fai
                   plan->cluster);
 }
 
+static bool is_known(const struct plan *plan)
+{
+    return json_object_size(plan->names) > 0 || json_array_size(json_object_get(plan->roster, "nodes")) > 0;
+}
+
 static enum q_err make_plan(const struct setup_options *options, struct plan *plan, const char *node,
                             struct q_failure *why)
 {
@@ -131,10 +136,12 @@ static enum q_err make_plan(const struct setup_options *options, struct plan *pl
         return err;
     if (plan->status != NULL)
         (void)daemon_ask_json(&request, &plan->roster, NULL);
-    if (json_object_size(plan->names) == 0 && json_array_size(json_object_get(plan->roster, "nodes")) == 0)
+    /* After a restore, there may be certificates that the record does not have. */
+    if (!is_known(plan) && plan->params.identity == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND,
-                      "The arbiter knows no cluster \"%s\"%s. corosync-qnetd-certutil --list shows them all.",
-                      plan->cluster, plan->params.identity != NULL ? " with that identity" : "");
+                      "The arbiter knows no cluster \"%s\". corosync-qnetd-certutil --list shows them all. "
+                      "To revoke certificates that it has no record of, add --identity=all.",
+                      plan->cluster);
     return node != NULL ? choose_node(plan, node, why) : Q_OK;
 }
 
@@ -148,6 +155,10 @@ static bool warn(const struct plan *plan)
     bool is_served = false, is_risky = false;
     size_t index;
 
+    if (!is_known(plan)) {
+        puts("Warning: no such certificate is on record. Check the name and the identity.");
+        return true;
+    }
     json_array_foreach(nodes, index, node)
     {
         const char *name = q_json_string(node, "name"), *certified = q_json_string(node, "certified");
@@ -198,9 +209,8 @@ enum q_err setup_revoke(const struct setup_options *options, const struct enrol_
                         const char *const *names, struct q_failure *why)
 {
     struct certs_place place;
-    struct plan plan = {
-        .params = {.place = &place, .cluster = plan.cluster, .identity = enrol->identity, .is_known = true},
-        .names = json_object()};
+    struct plan plan = {.params = {.place = &place, .cluster = plan.cluster, .identity = enrol->identity},
+                        .names = json_object()};
     enum q_err err = setup_check_names(enrol, names, why);
 
     snprintf(plan.cluster, sizeof(plan.cluster), "%s", names[0]);

@@ -120,7 +120,7 @@ class Layout:
             f"/CN={cluster}",
         )
         self.certutil("-s", "-c", WORK / "request", "-n", cluster)
-        self.certutil("--revoke", cluster)
+        self.quorate("revoke", "--force", cluster)
         invitations = self.durable / "invitations"
         (invitations / f"{cluster.encode().hex():0<32}.cluster").write_text(cluster + "\n")
         return self

@@ -40,7 +40,7 @@ STEPS = (
     "-r",
     "-s",
     "invite",
-    "--revoke",
+    "revoke",
     "-M",
     "-m, replacing another",
     "-M --pem, replacing another",
@@ -379,7 +379,7 @@ def prepare(states):
     step("-r", [DEVICE, "-r", "-n", "c"], NODE, TRUST)
     step("-s", [QNETD, "-s", "-c", NODE / "qdevice-net-node.crq", "-n", "c"], ARBITER, CA)
     step("invite", [QUORATE, "invite", "--force", "c", "n1", "n2"], ARBITER, CA)
-    step("--revoke", [QNETD, "--revoke", "c"], ARBITER, CA)
+    step("revoke", [QUORATE, "revoke", "--force", "c"], ARBITER, CA)
     step("-M", [DEVICE, "-M", "-c", ARBITER / "cluster-c.crt"], NODE, CLUSTER)
     # Another node, whose certificate is replaced.
     shutil.copy(NODE / "qdevice-net-node.p12", PLACE / "qnetd/packed")
@@ -396,7 +396,7 @@ def prepare(states):
     step("-M --pem, replacing another", [DEVICE, "-M", "--pem", "-c", PLACE / "qnetd/signed"], NODE_PEM, frozenset())
     shutil.rmtree(PLACE / "qdevice")
     (PLACE / "qdevice/net").mkdir(parents=True)
-    must([QNETD, "--revoke", "c"])  # or the certificates above would keep the name reserved
+    must([QUORATE, "revoke", "--force", "c"])  # or the certificates above would keep the name reserved
     codes = must([QUORATE, "invite", "--force", "c", "n1", "n2"]).split()
     codes = [word for word in codes if re.fullmatch(r"[0-9A-Z]{5}(-[0-9A-Z]{5}){3}", word)]
     with Arbiter(states):

@@ -10,7 +10,7 @@ from lab import doctor
 from lab.attackers import Relay
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
 from lab.doctor import follow, shifted, wait_certificates_fine, wait_finding, wait_gone
-from lab.enrolment import Enrolment
+from lab.enrolment import Enrolment, quorate
 from lab.programs import program
 from lab.wait import check, check_equal, wait_for
 
@@ -59,7 +59,7 @@ def certs_check(lab):
     wait_certificates_fine(node)
     arbiter.stop()
     arbiter.start(flavour="ours")
-    hands.qnetd("ours", "--revoke", hands.name)
+    quorate(hands.arbiter.host, "revoke", "--force", hands.name)
     wait_finding(node, "arbiter", "is revoked")
 
     arbiter.stop()
@@ -87,7 +87,7 @@ def certs_check_of_the_arbiter(lab):
     wait_finding(machine, "arbiter_boot", "systemctl enable corosync-qnetd")
     machine.stop()
 
-    hands.qnetd("ours", "--revoke", hands.name)
+    quorate(hands.arbiter.host, "revoke", "--force", hands.name)
     for name in ("revoked", "key4.db", ""):
         run(arbiter, "/bin/chmod", "-R", "go=", f"{ARBITER_DB}/{name}")
         remedy = wait_finding(machine, "arbiter_access", f"{ARBITER_DB}/{name}")["remedy"]

@@ -161,7 +161,7 @@ def certs_requests_refused(lab):
         'codes for the cluster "beta"',
         "quorate revoke beta",
     )
-    hands.qnetd("ours", "--revoke", "beta")
+    quorate(hands.arbiter.host, "revoke", "--force", "beta")
     quorate(hands.arbiter.host, "invite", "--force", "Beta")
 
     ca = f"{ARBITER_DB}/qnetd-cacert.crt"
@@ -199,7 +199,7 @@ def certs_identity_lost(lab):
     hands.qnetd("ours", "-i")
     quorate(hands.arbiter.host, "invite", "--force", "alpha")
     identity = identities().pop()
-    hands.qnetd("ours", "--revoke", "alpha")
+    quorate(hands.arbiter.host, "revoke", "--force", "alpha")
     next(register.glob("*.cluster")).unlink()
     _refused(
         quorate(hands.arbiter.host, "invite", "--force", "alpha", "--identity", identity[:8], status=None),
@@ -221,14 +221,15 @@ def certs_identity_lost(lab):
         'belongs to the cluster "alpha"',
     )
     _refused(
-        hands.qnetd("ours", "--revoke", "beta", "--identity", identity, status=None),
-        1,
+        quorate(hands.arbiter.host, "revoke", "--force", "beta", "--identity", identity, status=None),
+        3,
         'belongs to the cluster "alpha"',
     )
     lost = "5" * 8 + identity[8:]
-    said = hands.qnetd("ours", "--revoke", "alpha", "--identity", lost)
+    said = quorate(hands.arbiter.host, "revoke", "--force", "alpha", "--identity", lost)
     check(
-        f'knows no cluster "alpha" with the identity {lost}' in said.err and "(0 on record)" in said.out,
+        f'knows no cluster "alpha" with the identity {lost}' in said.err
+        and "with 0 certificates on record" in said.out,
         f"what it cannot know: {said}",
     )
     check(
@@ -444,11 +445,12 @@ def certs_links(lab):
         for command in (
             ["-s", "-c", "/etc/corosync/request", "-n", "alpha"],
             ["--renew"],
-            ["--revoke", "alpha"],
             ["--list"],
         ):
             hands.qnetd("ours", *command, status=None)
             check_victim(f"{name} after {command[0]}")
+        quorate(hands.arbiter.host, "revoke", "--force", "alpha", "--identity=all", status=None)
+        check_victim(f"{name} after revoke")
         (parent / name).unlink(missing_ok=True)
     attack("nssdb", directory=True)
     hands.qnetd("ours", "-i", status=None)
@@ -545,7 +547,7 @@ def certs_database_of_another_user(lab):
         prepare(layout)
         for options in ("invite --force alpha", "revoke --force alpha"):
             check_unprivileged(layout, "quorate/quorate", options)
-        for options in ("-s -c /etc/corosync/request -n beta", "--revoke beta", "--renew"):
+        for options in ("-s -c /etc/corosync/request -n beta", "--renew"):
             check_unprivileged(layout, tool, options)
     check_unprivileged("the RPM layout", tool, "--convert pem")
     run(host, "/bin/sh", "-c", "rm -r /etc/corosync/qnetd/* /var/lib/corosync-qnetd")
@@ -607,7 +609,7 @@ def certs_revoked_until_the_end_of_time(lab):
         f"mkdir -p {ARBITER_DB}/issued && cd /etc/corosync && openssl req -new -nodes -newkey rsa:2048 -subj /CN=old -keyout key "
         f"-out request && openssl x509 -req -in request -key key -set_serial {2**63 - 1} -outform DER -out {ARBITER_DB}/issued/{2**63 - 1}.crt",
     )
-    hands.qnetd("ours", "--revoke", "old")
+    quorate(hands.arbiter.host, "revoke", "--force", "old")
     _refused(
         hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", "beta", status=None), 1, "after the year 2248"
     )

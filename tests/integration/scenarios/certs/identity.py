@@ -52,7 +52,7 @@ def certs_identity_two_of_one_name(lab):
     ambiguous = quorate(enrolment.arbiter.host, "invite", enrolment.name, status=3)
     check(all(identity in ambiguous.err for identity in identities), f"which there are: {ambiguous}")
     check(
-        "--identity" in enrolment.hands.qnetd("ours", "--revoke", enrolment.name, status=1).err,
+        "--identity" in quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, status=3).err,
         "nobody is thrown out by a guess",
     )
 
@@ -76,8 +76,8 @@ def certs_identity_two_of_one_name(lab):
     enrolment.hands.device(hosts[served], "ours", "--renew", "--host", enrolment.arbiter.address)
     check_equal([_identity(host) for host in hosts], [before, before], "identities in the end")
     other = identities[1 - served]
-    said = enrolment.hands.qnetd("ours", "--revoke", enrolment.name, "--identity", other[:6]).out
-    check("(1 on record)" in said, f"the other cluster's only certificate: {said}")
+    said = quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, "--identity", other[:6]).out
+    check("with 1 certificate on record" in said, f"the other cluster's only certificate: {said}")
     listed = [
         (one["role"], one.get("node"), one["state"], one["identity"])
         for one in json.loads(enrolment.hands.qnetd("ours", "--list", "--format=json").out)

@@ -11,7 +11,7 @@ import time
 from lab import attackers, certs, costly
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, run, seen_from_outside
 from lab.programs import program
-from lab.enrolment import Enrolment
+from lab.enrolment import Enrolment, quorate
 from lab.our_device import leases_ended, processes
 from lab.qnet import PORT
 from lab.attackers import Flood, Middle, Relay, attach, forge, guess, say
@@ -85,7 +85,7 @@ def certs_join_as_upstream_user(lab):
     owners = {path.stat().st_uid for path in _invitations(enrolment)}
     check_equal(owners, {int(user)}, "owners of invitations")
     check_equal({path.stat().st_mode & 0o777 for path in _invitations(enrolment)}, {0o600}, "modes of invitations")
-    enrolment.hands.qnetd("ours", "--revoke", enrolment.name, "--node", "n1")
+    quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, "n1")
     wait_for("the list in force", lambda: "revocations in force: 1" in arbiter.log, 10)
     check(
         "is revoked" in enrolment.hands.device(host, "ours", "--renew", "--host", arbiter.address, status=None).err,
@@ -281,7 +281,7 @@ def certs_join_renewed_and_revoked(lab):
 
     older, elsewhere = enrolment.invite()[0], enrolment.invite("elsewhere")[0]
     revoked = time.monotonic()
-    said = enrolment.hands.qnetd("ours", "--revoke", enrolment.name, "--node", "n1")
+    said = quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, "n1")
     check("were withdrawn (1)" in said.err, f"what became of the older code: {said}")
     wait_for("n1 to be gone", lambda: connected() == [2], 1 + time.monotonic() - revoked)
     wait_for("the reason in the log", lambda: enrolment.arbiter.log.count("its certificate has been revoked") >= 2, 20)
@@ -293,7 +293,7 @@ def certs_join_renewed_and_revoked(lab):
     enrolment.hands.cluster.check_quorate_since([1, 2], start)
     check_equal(leases_ended(enrolment.hands.cluster.nodes[2]), 0, "leases of n2 that ended meanwhile")
 
-    enrolment.hands.qnetd("ours", "--revoke", enrolment.name)
+    quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name)
     wait_for("both to be gone", lambda: connected() == [], 10)
     listed = seen_from_outside(enrolment.arbiter.host, f"{ARBITER_DB}/revoked").read_text().splitlines()[1:-1]
     check(len(listed) == 1 and listed[0].startswith("until "), f"one entry for all: {listed}")
@@ -396,7 +396,7 @@ def certs_arbiter_made_anew(lab):
         [("cluster", "n1"), ("cluster", "n2"), ("dropped", "n1")],
         "certificates on record",
     )
-    enrolment.hands.qnetd("ours", "--revoke", enrolment.name, "--node", "n1")
+    quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, "n1")
     wait_for("the node to be gone", lambda: enrolment.arbiter.nodes_connected(enrolment.name) == [2], 10)
 
 
