@@ -53,6 +53,7 @@ libshell_a_SOURCES = \
 	common/os/event_log.c \
 	common/os/file.c \
 	common/os/file_writer.c \
+	common/os/kept_text.c \
 	common/os/loop_timer.c \
 	common/os/options.c \
 	common/os/qb_listener.c \

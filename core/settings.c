@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <unistd.h>
 
+#include "common/os/kept_text.h"
 #include "common/os/options.h"
 
 /* The daemon leaves the directory that it is started in. */
@@ -13,7 +14,7 @@ static const char *absolute_path(const char *path)
 
     return path[0] == '/' || getcwd(directory, sizeof(directory)) == NULL
                ? path
-               : options_keep("%s/%s", directory, path);
+               : kept_text("%s/%s", directory, path);
 }
 
 enum q_err core_settings_parse(struct core_settings *settings, int argc, char **argv)

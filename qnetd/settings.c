@@ -8,6 +8,7 @@
 
 #include "common/base/well_known.h"
 #include "common/os/arbiter_paths.h"
+#include "common/os/kept_text.h"
 
 #ifdef Q_STATIC
 #define ENROL_PROGRAM "/proc/self/exe" /* the static file chooses the program by argv[0] */
@@ -153,8 +154,7 @@ enum q_err settings_parse(struct settings *settings, int argc, char **argv, stru
         return err;
     /* Next to the lock file, which tells whether another arbiter has run in the meantime. */
     if (settings->state_dir == NULL)
-        settings->state_dir =
-            options_keep("%s/state", dirname(options_keep("%s", settings->daemon.lock_file)));
+        settings->state_dir = kept_text("%s/state", dirname(kept_text("%s", settings->daemon.lock_file)));
     if (daemon_check_pem("", settings->pem.cert_file, settings->pem.key_file, settings->pem.ca_file, why) !=
         Q_OK)
         return Q_ERR_INVALID;

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/os/kept_text.h"
+
 #define SEE_HELP " Run quorate help %s for the usage."
 
 static const struct command_option common[COMMAND_OPTIONS_MAX] = {
@@ -72,7 +74,7 @@ void command_print_list(const struct command *table)
     for (const struct command *command = table; command->name != NULL; command++) {
         if (command->heading != NULL)
             printf("\n%s\n", command->heading);
-        print_entry(options_keep("%s %s", command->name, command->arguments), command->summary);
+        print_entry(kept_text("%s %s", command->name, command->arguments), command->summary);
     }
     puts("\nFor the options of a command, run quorate COMMAND --help.");
 }

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/os/options.h"
+#include "common/os/kept_text.h"
 
 #ifdef Q_STATIC
 const char *programs_find(enum program which)
@@ -33,7 +33,7 @@ const char *programs_find(enum program which)
     ssize_t top_length = readlink("/proc/self/exe", own, sizeof(own) - 1) - (ssize_t)strlen(own_built);
 
     if (top_length >= 0 && strcmp(own + top_length, own_built) == 0) {
-        const char *built = options_keep("%.*s/%s", (int)top_length, own, paths[which].built);
+        const char *built = kept_text("%.*s/%s", (int)top_length, own, paths[which].built);
 
         if (access(built, F_OK) == 0)
             return built;

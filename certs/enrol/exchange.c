@@ -139,9 +139,9 @@ static bool again(const struct exchange *x, int result)
 {
     switch (SSL_get_error(x->ssl, result)) {
     case SSL_ERROR_WANT_READ:
-        return certs_wait(x->fd, POLLIN, x->until_ms);
+        return clock_poll_until(x->fd, POLLIN, x->until_ms);
     case SSL_ERROR_WANT_WRITE:
-        return certs_wait(x->fd, POLLOUT, x->until_ms);
+        return clock_poll_until(x->fd, POLLOUT, x->until_ms);
     default:
         return false;
     }

@@ -13,14 +13,6 @@
 
 #define CONNECT_MS 5000
 
-bool certs_wait(int fd, short events, uint64_t until_ms)
-{
-    struct pollfd interest = {.fd = fd, .events = events};
-    uint64_t now_ms = clock_monotonic_ms();
-
-    return now_ms < until_ms && poll(&interest, 1, (int)(until_ms - now_ms)) > 0;
-}
-
 /* Returns the descriptor, or -1 with errno. */
 static int connect_to(const struct addrinfo *address)
 {
@@ -33,7 +25,7 @@ static int connect_to(const struct addrinfo *address)
         error = errno;
         if (error == EINPROGRESS) {
             error = ETIMEDOUT;
-            if (certs_wait(fd, POLLOUT, clock_monotonic_ms() + CONNECT_MS))
+            if (clock_poll_until(fd, POLLOUT, clock_monotonic_ms() + CONNECT_MS))
                 getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size);
         }
     }

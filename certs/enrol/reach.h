@@ -15,7 +15,4 @@
  * answers. */
 enum q_err certs_reach(const char *host, uint16_t port, int *fd, struct q_failure *why);
 
-/* Until poll(2) reports one of the events; false: not by then (of clock_monotonic_ms). */
-bool certs_wait(int fd, short events, uint64_t until_ms);
-
 #endif

@@ -53,8 +53,8 @@ enum q_err connect_test_credentials(const struct certs_place *place, struct tls_
 
 static bool wait_for_channel(struct connect_test *p, uint64_t until_ms)
 {
-    return certs_wait(p->stream.fd, tls_channel_want(&p->stream.channel) == TLS_WANT_WRITE ? POLLOUT : POLLIN,
-                      until_ms);
+    return clock_poll_until(
+        p->stream.fd, tls_channel_want(&p->stream.channel) == TLS_WANT_WRITE ? POLLOUT : POLLIN, until_ms);
 }
 
 static enum q_err silent(struct connect_test *p)

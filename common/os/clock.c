@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/os/clock.h"
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -48,4 +49,12 @@ void clock_text(int64_t wall_ms, char text[CLOCK_TEXT_SIZE])
 void clock_text_s(time_t wall_s, char text[CLOCK_TEXT_SIZE])
 {
     write_text(wall_s, -1, text);
+}
+
+bool clock_poll_until(int fd, short events, uint64_t until_ms)
+{
+    struct pollfd interest = {.fd = fd, .events = events};
+    uint64_t now_ms = clock_monotonic_ms();
+
+    return now_ms < until_ms && poll(&interest, 1, (int)(until_ms - now_ms)) > 0;
 }

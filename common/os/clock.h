@@ -5,6 +5,7 @@
 #ifndef QUORATE_COMMON_OS_CLOCK_H
 #define QUORATE_COMMON_OS_CLOCK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 
@@ -21,5 +22,8 @@ int64_t clock_wall_ms(void);
 #define CLOCK_TEXT_SIZE 40
 void clock_text(int64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
 void clock_text_s(time_t wall_s, char text[CLOCK_TEXT_SIZE]);
+
+/* Waits for one of these events of poll(2). False: the monotonic time has come, or a signal. */
+bool clock_poll_until(int fd, short events, uint64_t until_ms);
 
 #endif

@@ -2,34 +2,17 @@
 #include "common/os/options.h"
 
 #include <assert.h>
-#include <err.h>
 #include <getopt.h>
 #include <grp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/array.h"
 #include "common/base/text.h"
+#include "common/os/kept_text.h"
 #include "common/os/version.h"
 
 #define OPTIONS_MAX 64
-
-static char **kept;
-static size_t kept_count, kept_capacity;
-
-char *options_keep(const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    if (!ARRAY_HAS_ROOM(kept, kept_count, kept_capacity) ||
-        vasprintf(&kept[kept_count], format, arguments) < 0)
-        errx(EXIT_FAILURE, "Out of memory");
-    va_end(arguments);
-    return kept[kept_count++];
-}
 
 /* ---- values ---- */
 
@@ -38,7 +21,7 @@ static bool parse_permille(const char *text, uint64_t minimum, uint64_t maximum,
 {
     int whole = (int)strcspn(text, ".");
     const char *fraction = text[whole] == '.' ? text + whole + 1 : "0";
-    char *digits = options_keep("%.*s%s00", whole, text, fraction);
+    char *digits = kept_text("%.*s%s00", whole, text, fraction);
 
     if (whole == 0 || fraction[0] == '\0' || digits[strspn(digits, "0123456789")] != '\0')
         return false;
@@ -157,7 +140,7 @@ static enum q_err apply(const struct option_row *row, const char *argument, stru
     if (row->count != NULL)
         ++*row->count;
     if (row->settings != NULL)
-        return apply_settings(row->settings, options_keep("%s", argument), why);
+        return apply_settings(row->settings, kept_text("%s", argument), why);
     if (argument == NULL || store(row, argument))
         return Q_OK;
     if (has_letter(row))
@@ -185,8 +168,7 @@ static enum q_err parse(const struct option_row *rows, bool like_script, int arg
         if (row->name != NULL)
             *next_long++ = (struct option){row->name, has_argument(row), NULL, key};
     }
-    while (kept_count > 0)
-        free(kept[--kept_count]);
+    kept_text_free_all();
     why->text[0] = '\0';
     optind = 0; /* glibc: start again, even if the last run ended early */
     while ((key = getopt_long(argc, argv, letters, longs, NULL)) != -1 && by_key[key] != NULL) {
@@ -197,7 +179,7 @@ static enum q_err parse(const struct option_row *rows, bool like_script, int arg
     }
     if (key != -1 && like_script)
         fprintf(stderr, key == ':' ? "Option %s requires an argument.\n" : "Invalid option: %s\n",
-                optopt > 0 && optopt < 128 ? options_keep("-%c", optopt) : argv[optind - 1]);
+                optopt > 0 && optopt < 128 ? kept_text("-%c", optopt) : argv[optind - 1]);
     return key == -1 ? Q_OK : q_fail(why, Q_ERR_INVALID, "%s", "");
 }
 
@@ -229,8 +211,7 @@ void options_read(const struct option_program *program, const struct option_row 
         exit(program->usage_status);
     }
     if (help || version) {
-        fputs(help ? program->help
-                   : options_keep("%s %s (%s)\n", program->name, PACKAGE_VERSION, version_build),
+        fputs(help ? program->help : kept_text("%s %s (%s)\n", program->name, PACKAGE_VERSION, version_build),
               stdout);
         exit(EXIT_SUCCESS);
     }

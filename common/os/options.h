@@ -29,7 +29,7 @@ struct option_row {
     bool ends;   /* like --help: the rest of the line is ignored */
 
     /* An option with any of these takes an argument. */
-    const char **text;                 /* min..max bytes; lives as long as argv and options_keep's texts */
+    const char **text;                 /* min..max bytes; lives as long as argv and any kept_text() */
     uint64_t *number;                  /* decimal, min..max */
     uint32_t *number32;                /* the same */
     uint32_t *permille;                /* a decimal fraction times 1000; min..max applies to the result */
@@ -71,8 +71,5 @@ struct option_program {
 
 /* options_parse for a tool: prints the help, the version or the error and exits, or else returns. */
 void options_read(const struct option_program *program, const struct option_row *rows, int argc, char **argv);
-
-/* Formats a text that lives until the next command line is parsed. Exits without memory. */
-char *options_keep(const char *format, ...) __attribute__((format(printf, 1, 2), returns_nonnull));
 
 #endif

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "common/base/array.h"
-#include "common/os/options.h"
+#include "common/os/kept_text.h"
 
 #define STORE_RECORDS "@(" CERTS_REVOKED "|" CERTS_UPSTREAM_COUNT "|cluster-*.crt|cluster-*.pem)"
 #define PEM_FILES "@(" CERTS_PEM_CA "|" CERTS_PEM_CA_KEY "|" CERTS_PEM_SERVER ")"
@@ -16,7 +16,7 @@
 static const char *options_directory(void)
 {
     if (arbiter_data_dir() != NULL)
-        return options_keep("%s/options", arbiter_data_dir());
+        return kept_text("%s/options", arbiter_data_dir());
     if (access(Q_SYSCONFDIR "/default/" AREA_OPTIONS_FILE, F_OK) != 0 &&
         access(Q_SYSCONFDIR "/sysconfig/" AREA_OPTIONS_FILE, F_OK) == 0)
         return Q_SYSCONFDIR "/sysconfig";
@@ -37,9 +37,9 @@ const struct area *area_get(enum area_id id)
 
     if (areas[id].path == NULL) {
         areas[AREA_PEM].path = CERTS_ARBITER_PEM;
-        areas[AREA_PEM_ISSUED].path = options_keep("%s/issued", CERTS_ARBITER_PEM);
+        areas[AREA_PEM_ISSUED].path = kept_text("%s/issued", CERTS_ARBITER_PEM);
         areas[AREA_NSS].path = CERTS_ARBITER_NSS;
-        areas[AREA_NSS_ISSUED].path = options_keep("%s/issued", CERTS_ARBITER_NSS);
+        areas[AREA_NSS_ISSUED].path = kept_text("%s/issued", CERTS_ARBITER_NSS);
         areas[AREA_DURABLE].path = arbiter_path(ARBITER_PATH_DURABLE);
         areas[AREA_INVITATIONS].path = arbiter_path(ARBITER_PATH_INVITATIONS);
         areas[AREA_OPTIONS].path = options_directory();

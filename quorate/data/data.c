@@ -20,7 +20,7 @@
 #include "common/os/arbiter_paths.h"
 #include "common/os/data_dir.h"
 #include "common/os/file.h"
-#include "common/os/options.h"
+#include "common/os/kept_text.h"
 #include "quorate/data/areas.h"
 #include "quorate/logic/setup/restore_plan.h"
 #include "quorate/programs.h"
@@ -32,7 +32,7 @@ enum q_err data_select(const char *directory, bool may_be_new, struct q_failure 
     char current[PATH_MAX];
 
     if (directory[0] != '/' && getcwd(current, sizeof(current)) != NULL)
-        directory = options_keep("%s/%s", current, directory);
+        directory = kept_text("%s/%s", current, directory);
     if (setenv(ARBITER_DATA_VARIABLE, directory, 1) != 0)
         return certs_fail_memory(why);
     return data_dir_check(may_be_new, why);
@@ -111,14 +111,14 @@ static enum q_err ensure_ca(struct q_failure *why)
 static void note_options(uint32_t port, const char *const *options)
 {
     const char *directory = area_get(AREA_OPTIONS)->path;
-    const char *path = options_keep("%s/" AREA_OPTIONS_FILE, directory);
-    const char *text = port != 0 ? options_keep("-p %u", (unsigned)port) : "";
+    const char *path = kept_text("%s/" AREA_OPTIONS_FILE, directory);
+    const char *text = port != 0 ? kept_text("-p %u", (unsigned)port) : "";
 
     for (; *options != NULL; options++)
-        text = options_keep("%s%s%s", text, text[0] != '\0' ? " " : "", *options);
-    text = options_keep(RESTORE_OPTIONS_VARIABLE "=\"%s\"\n", text);
+        text = kept_text("%s%s%s", text, text[0] != '\0' ? " " : "", *options);
+    text = kept_text(RESTORE_OPTIONS_VARIABLE "=\"%s\"\n", text);
     (void)mkdir(directory, 0700);
-    if (!file_replace(AT_FDCWD, path, options_keep("%s.new", path), text, strlen(text)))
+    if (!file_replace(AT_FDCWD, path, kept_text("%s.new", path), text, strlen(text)))
         fprintf(stderr, "Cannot write %s: %s. Backups will not have the present options.\n", path,
                 strerror(errno));
 }
@@ -129,7 +129,7 @@ static void print_how_to_invite(uint32_t port)
             "To add a cluster, run this on this host (in Docker, after \"docker exec CONTAINER\"):\n"
             "    %s --data %s invite CLUSTER NODE... --host=THIS_HOST%s\n",
             program_invocation_name, arbiter_data_dir(),
-            port != 0 ? options_keep(" --port=%u", (unsigned)port) : "");
+            port != 0 ? kept_text(" --port=%u", (unsigned)port) : "");
 }
 
 static enum q_err execute(const char *enrol, uint32_t port, const char *const *options, struct q_failure *why)
@@ -145,9 +145,9 @@ static enum q_err execute(const char *enrol, uint32_t port, const char *const *o
     argv[count++] = "corosync-qnetd";
     argv[count++] = "-f";
     argv[count++] = "-S";
-    argv[count++] = options_keep("enrol_program=%s", enrol);
+    argv[count++] = kept_text("enrol_program=%s", enrol);
     if (port != 0)
-        argv[count++] = options_keep("-p%u", (unsigned)port);
+        argv[count++] = kept_text("-p%u", (unsigned)port);
     memcpy(argv + count, options, option_count * sizeof(*argv));
     execv(daemon, (char *const *)(uintptr_t)argv);
     (void)q_fail(why, Q_ERR_IO, "Cannot run %s: %s.", daemon, strerror(errno));

@@ -16,7 +16,7 @@
 #include "common/control/json.h"
 #include "common/os/clock.h"
 #include "common/os/data_dir.h"
-#include "common/os/options.h"
+#include "common/os/kept_text.h"
 #include "quorate/data/data.h"
 #include "quorate/data/swap.h"
 #include "quorate/gather/gather.h"
@@ -194,8 +194,8 @@ static enum q_err stage(struct restore *restore, struct q_failure *why)
         err = swap_stage(swap, why);
     if (err != Q_OK || !restore->is_present_whole)
         return err;
-    saved = options_keep("%s/%s.backup", arbiter_data_dir() != NULL ? arbiter_data_dir() : INVITATIONS_PARENT,
-                         swap->old_name);
+    saved = kept_text("%s/%s.backup", arbiter_data_dir() != NULL ? arbiter_data_dir() : INVITATIONS_PARENT,
+                      swap->old_name);
     err = backup_save(&restore->present, saved, why);
     if (err == Q_OK)
         restore->saved = saved;

@@ -13,7 +13,7 @@
 #include "certs/enrol/invitations.h"
 #include "common/control/json.h"
 #include "common/os/file.h"
-#include "common/os/options.h"
+#include "common/os/kept_text.h"
 #include "quorate/child.h"
 #include "quorate/data/data.h"
 
@@ -30,7 +30,7 @@ struct swap_step {
 /* The result lives as long as the process. */
 static const char *join(const char *directory, const char *name)
 {
-    return options_keep("%s/%s", directory, name);
+    return kept_text("%s/%s", directory, name);
 }
 
 static const char *stage_of(enum area_id id)
@@ -135,7 +135,7 @@ static bool set_access(const char *path, const char *parent, mode_t mode)
 /* The directory gets its name last, because an existing directory is never changed. */
 static enum q_err make_directory(struct swap *swap, const char *path, mode_t mode, struct q_failure *why)
 {
-    const char *early = options_keep("%s" STAGE, path);
+    const char *early = kept_text("%s" STAGE, path);
     enum q_err err;
 
     if (access(path, F_OK) == 0)
@@ -316,8 +316,7 @@ enum q_err swap_commit(struct swap *swap, struct q_failure *why)
     for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++) {
         if (id == AREA_OPTIONS && !swap->has_options)
             continue;
-        err =
-            move_out(swap, id, options_keep("@(%s|%s)", area_get(id)->copied, area_get(id)->converted), why);
+        err = move_out(swap, id, kept_text("@(%s|%s)", area_get(id)->copied, area_get(id)->converted), why);
         if (err == Q_OK)
             err = move_in(swap, id, "!(.|..|" CERTS_STAGE "|" CERTS_PEM_CA "|cert9.db)", why);
     }

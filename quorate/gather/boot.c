@@ -20,7 +20,7 @@
 #include "common/base/hash.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
-#include "common/os/options.h"
+#include "common/os/kept_text.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/facts/words.h"
@@ -65,7 +65,7 @@ struct note {
 
 static struct note recall(const char *name)
 {
-    char *text = read_file(options_keep(NOTES "/%s", name), NULL);
+    char *text = read_file(kept_text(NOTES "/%s", name), NULL);
     struct note note = {0};
 
     if (text != NULL) {
@@ -77,14 +77,13 @@ static struct note recall(const char *name)
 
 static void remember(const char *name, struct note note)
 {
-    const char *text =
-                   options_keep("%llx %lld\n", (unsigned long long)note.digest, (long long)note.loaded_ms),
-               *path = options_keep(NOTES "/%s", name);
+    const char *text = kept_text("%llx %lld\n", (unsigned long long)note.digest, (long long)note.loaded_ms),
+               *path = kept_text(NOTES "/%s", name);
     struct note former = recall(name);
 
     (void)mkdir(NOTES, 0755);
     if (former.digest != note.digest || former.loaded_ms != note.loaded_ms)
-        (void)file_replace(AT_FDCWD, path, options_keep("%s.%d", path, (int)getpid()), text, strlen(text));
+        (void)file_replace(AT_FDCWD, path, kept_text("%s.%d", path, (int)getpid()), text, strlen(text));
 }
 
 /* Seconds would not do: a script restarts a daemon and changes its files within one. */
@@ -137,7 +136,7 @@ static const char *in_proc(const char *pid_file, const char *name)
 {
     const char *pid = read_file(pid_file, NULL);
 
-    return options_keep("/proc/%d/%s", pid != NULL ? atoi(pid) : 0, name);
+    return kept_text("/proc/%d/%s", pid != NULL ? atoi(pid) : 0, name);
 }
 
 /*
@@ -164,7 +163,7 @@ static const char *read_command_line(const char *pid_file, const char *harmless,
         length = strlen(text + at);
         add_words(text + at, harmless, words);
     }
-    return options_keep("%s", text);
+    return kept_text("%s", text);
 }
 
 bool gather_device_has_own_store(void)
@@ -198,11 +197,11 @@ bool gather_unit_overrides(const char *unit, const char *key)
     glob_t found = {0};
     bool does = false;
 
-    (void)glob(options_keep(OWN_UNITS, unit), GLOB_BRACE, NULL, &found);
+    (void)glob(kept_text(OWN_UNITS, unit), GLOB_BRACE, NULL, &found);
     for (size_t i = 0; i < found.gl_pathc && !does; i++) {
         const char *text = read_file(found.gl_pathv[i], NULL);
 
-        does = text != NULL && strstr(text, options_keep("\n%s", key)) != NULL;
+        does = text != NULL && strstr(text, kept_text("\n%s", key)) != NULL;
     }
     globfree(&found);
     return does;
@@ -210,8 +209,8 @@ bool gather_unit_overrides(const char *unit, const char *key)
 
 static void examine_daemon(struct facts *facts, const char *unit, const char *variable, const char *pid_file)
 {
-    const char *own_units = options_keep(OWN_UNITS, unit);
-    const char *defaults = options_keep("/etc/{sysconfig,default}/%s", unit);
+    const char *own_units = kept_text(OWN_UNITS, unit);
+    const char *defaults = kept_text("/etc/{sysconfig,default}/%s", unit);
     char used[WORDS_SIZE] = "", written[WORDS_SIZE] = "";
     const char *harmless = strcmp(unit, "corosync") == 0 ? "-f" : "-fd"; /* corosync has no -d */
     const char *program = read_command_line(pid_file, harmless, used);
@@ -223,17 +222,17 @@ static void examine_daemon(struct facts *facts, const char *unit, const char *va
         FOUND(BOOT_PROGRAM, "%s: %s", program, strerror(errno));
     if (!facts->device_unit.known)
         return;
-    read_options(options_keep("/etc/sysconfig/%s", unit), variable, harmless, written);
-    read_options(options_keep("/etc/default/%s", unit), variable, harmless, written);
-    if (stat(options_keep(UNITS "%s.service", unit), &st) == 0 && st.st_size == 0)
+    read_options(kept_text("/etc/sysconfig/%s", unit), variable, harmless, written);
+    read_options(kept_text("/etc/default/%s", unit), variable, harmless, written);
+    if (stat(kept_text(UNITS "%s.service", unit), &st) == 0 && st.st_size == 0)
         FOUND(BOOT_MASKED, "%s.service is masked", unit);
-    else if (has_changed(options_keep("%s.unit", unit), own_units, in_ms(started.st_mtim)))
+    else if (has_changed(kept_text("%s.unit", unit), own_units, in_ms(started.st_mtim)))
         FOUND(BOOT_OPTIONS, "Its unit has changed; systemctl cat %s shows the files", unit);
     else if (gather_unit_overrides(unit, "ExecStart") || gather_unit_overrides(unit, "Environment")
-                 ? has_changed(options_keep("%s.options", unit), defaults, in_ms(started.st_mtim))
+                 ? has_changed(kept_text("%s.options", unit), defaults, in_ms(started.st_mtim))
                  : strcmp(used, written) != 0)
         FOUND(BOOT_OPTIONS, "%s does not run with the options in /etc/%s/%s", unit,
-              access(options_keep("/etc/sysconfig/%s", unit), F_OK) == 0 ? "sysconfig" : "default", unit);
+              access(kept_text("/etc/sysconfig/%s", unit), F_OK) == 0 ? "sysconfig" : "default", unit);
 }
 
 static void examine_directory(struct facts *facts, const char *path, bool is_made_at_start)
@@ -307,17 +306,17 @@ static void examine_ports(struct facts *facts, const struct node_facts *own)
     const struct settings_facts *file = &facts->file_settings;
 
     for (int link = 0; link < FACTS_LINKS_MAX && facts->core.has_reloaded && file->is_complete; link++) {
-        int port = atoi(settings_get(file, options_keep("totem.interface.%d.mcastport", link)));
+        int port = atoi(settings_get(file, kept_text("totem.interface.%d.mcastport", link)));
         bool is_open = false;
 
         if (own->links[link].address[0] == '\0' ||
-            strcmp(settings_get(file, options_keep("totem.interface.%d.knet_transport", link)), "sctp") == 0)
+            strcmp(settings_get(file, kept_text("totem.interface.%d.knet_transport", link)), "sctp") == 0)
             continue;
         port = port != 0 ? port : TOTEM_PORT_DEFAULT + link;
         for (int i = 0; i < 2 && !is_open; i++) {
             const char *sockets = read_file(i == 0 ? "/proc/net/udp" : "/proc/net/udp6", NULL);
 
-            is_open = sockets != NULL && strstr(sockets, options_keep(":%04X ", (unsigned)port)) != NULL;
+            is_open = sockets != NULL && strstr(sockets, kept_text(":%04X ", (unsigned)port)) != NULL;
         }
         if (!is_open)
             FOUND(BOOT_PORT, "Link %d should use UDP port %d", link, port);
@@ -352,7 +351,7 @@ static const char *without_port(const char *text)
     const char *colon = strrchr(text, ':');
     int bracket = text[0] == '[';
 
-    return colon == NULL ? text : options_keep("%.*s", (int)(colon - text) - 2 * bracket, text + bracket);
+    return colon == NULL ? text : kept_text("%.*s", (int)(colon - text) - 2 * bracket, text + bracket);
 }
 
 static void examine_names(struct facts *facts)
@@ -401,8 +400,8 @@ static void examine_heuristics(struct facts *facts)
         if (strncmp(key, prefix, strlen(prefix)) != 0)
             continue;
         command = settings_get(settings, key);
-        program = command[0] == '"' ? options_keep("%.*s", (int)strcspn(command + 1, "\""), command + 1)
-                                    : options_keep("%.*s", (int)strcspn(command, " \t"), command);
+        program = command[0] == '"' ? kept_text("%.*s", (int)strcspn(command + 1, "\""), command + 1)
+                                    : kept_text("%.*s", (int)strcspn(command, " \t"), command);
         if (program[0] != '/' && strstr(options, "heuristics_use_execvp") == NULL)
             FOUND(BOOT_HEURISTIC, "%s needs a full path", key);
         else if (program[0] == '/' && strpbrk(program, "\\\"") == NULL)

@@ -17,14 +17,13 @@
 #include <unistd.h>
 
 #include "certs/enrol/ask.h"
-#include "certs/enrol/reach.h"
 #include "certs/store/node_store.h"
 #include "certs/tools/connect_test.h"
 #include "common/base/array.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "common/os/clock.h"
-#include "common/os/options.h"
+#include "common/os/kept_text.h"
 #include "quorate/child.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/facts/words.h"
@@ -81,7 +80,7 @@ static void note_time_and_refusal(const struct connect_test_params *params, stru
 static void test_one_host(struct facts *facts)
 {
     const struct config_file_facts *conf = facts_conf(facts);
-    const char *host = options_keep("%s", facts->connect_test.host); /* a child does not inherit the facts */
+    const char *host = kept_text("%s", facts->connect_test.host); /* a child does not inherit the facts */
     const char *port_text = conf->value[CONF_DEVICE_PORT];
     struct certs_place place;
     struct connect_test_params params = {.place = &place,
@@ -226,7 +225,7 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
 /* Kills the processes that have not finished by then; their facts stay unknown. False if any was. */
 static bool finish(struct workers *workers, uint64_t end_ms)
 {
-    bool has_ended = certs_wait(workers->all_ended, POLLIN, MAX(end_ms, clock_monotonic_ms() + 2));
+    bool has_ended = clock_poll_until(workers->all_ended, POLLIN, MAX(end_ms, clock_monotonic_ms() + 2));
 
     close(workers->all_ended);
     for (size_t i = 0; i < workers->count; i++)
@@ -300,7 +299,7 @@ static void hear_core(struct core_facts *core, uint64_t end_ms)
 {
     uint8_t byte;
 
-    if (certs_wait(core_caller.channel, POLLIN, end_ms) && read(core_caller.channel, &byte, 1) == 1)
+    if (clock_poll_until(core_caller.channel, POLLIN, end_ms) && read(core_caller.channel, &byte, 1) == 1)
         *core = core_caller.facts->core;
     else
         stop_core_caller();

@@ -16,7 +16,7 @@
 #include "common/daemon/pid_lock.h"
 #include "common/os/arbiter_paths.h"
 #include "common/os/file.h"
-#include "common/os/options.h"
+#include "common/os/kept_text.h"
 #include "quorate/logic/doctor/checks.h"
 
 /* What editors and package managers leave behind, and the usual ways to switch a file off. */
@@ -37,7 +37,7 @@ const char *notify_path(enum notify_path which)
     if (arbiter_data_dir() == NULL)
         return paths[which].system;
     if (paths[which].made == NULL)
-        paths[which].made = options_keep("%s/%s", arbiter_data_dir(), paths[which].in_data);
+        paths[which].made = kept_text("%s/%s", arbiter_data_dir(), paths[which].in_data);
     return paths[which].made;
 }
 

@@ -14,7 +14,7 @@
 #include "common/os/arbiter_paths.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
-#include "common/os/options.h"
+#include "common/os/kept_text.h"
 #include "quorate/notify/send.h"
 #include "quorate/notify/store.h"
 #include "quorate/setup/unit.h"
@@ -73,8 +73,8 @@ static const struct notify_entry *find(const struct notify_list *list, const cha
 
 static enum q_err save(const char *url, struct q_failure *why)
 {
-    const char *directory = notify_path(NOTIFY_PATH_TARGETS), *line = options_keep("%s\n", url);
-    const char *name = options_keep("%08" PRIx32, hash_bytes_32(url, strlen(url)));
+    const char *directory = notify_path(NOTIFY_PATH_TARGETS), *line = kept_text("%s\n", url);
+    const char *name = kept_text("%08" PRIx32, hash_bytes_32(url, strlen(url)));
     enum q_err err = Q_OK;
     int fd;
 
@@ -82,7 +82,7 @@ static enum q_err save(const char *url, struct q_failure *why)
         (void)mkdir(Q_SYSCONFDIR "/quorate", 0755);
     fd = mkdir(directory, 0700) == 0 || errno == EEXIST ? open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
                                                         : -1;
-    if (fd < 0 || !file_replace_durably(fd, name, options_keep(".%s", name), line, strlen(line)))
+    if (fd < 0 || !file_replace_durably(fd, name, kept_text(".%s", name), line, strlen(line)))
         err = q_fail(why, Q_ERR_IO, "Cannot save the URL in %s: %s.", directory, strerror(errno));
     if (fd >= 0)
         close(fd);
@@ -117,7 +117,7 @@ static enum q_err remove_target(const struct notify_entry *entry, struct q_failu
     if (entry == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND,
                       "Give the URL or the name of a target. Run quorate notify to list them.");
-    if (unlink(options_keep("%s/%s", notify_path(NOTIFY_PATH_TARGETS), entry->name)) != 0)
+    if (unlink(kept_text("%s/%s", notify_path(NOTIFY_PATH_TARGETS), entry->name)) != 0)
         return q_fail(why, Q_ERR_IO, "Cannot remove %s: %s.", entry->name, strerror(errno));
     printf("This host no longer notifies %s.\n", entry->target.label);
     return Q_OK;
