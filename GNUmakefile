@@ -42,7 +42,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all help deps format demo quick check check-ci check-sanitized check-packages check-all soak coverage bench \
+.PHONY: all help deps format cases demo quick check check-ci check-sanitized check-packages check-all soak coverage bench \
     packages packages-arm64 static image release clean distclean test-build sanitized-build FORCE
 
 all: build/Makefile
@@ -59,7 +59,8 @@ sudo make release       build everything that is published into build/release/ (
 sudo make demo          a real cluster loses its link, a node and its arbiter
                         (TIMELINE=ours or upstream: what those daemons do meanwhile)
 make format             format the C and Python files
-make quick              lint, unit tests, traces and fuzz corpora (a minute)
+make cases              write what quorate says now into tests/cases
+make quick              lint, unit tests, cases, traces and fuzz corpora (a minute)
 sudo make check         also the simulator and real clusters (under four minutes)
 sudo make check-all     all scenarios, and the sanitizers (an hour)
 sudo make soak NAME=... one of the long tests; without NAME, list them
@@ -159,6 +160,10 @@ sanitized-build:
 	@.ci/packages build test sanitizers
 	+@.ci/progress 'Building with sanitizers' sh -c '$(SUB) build-asan/Makefile && $(SUB) -C build-asan check-build'
 	@Q_BUILD=build-asan $(PYTEST) --collect-only >/dev/null
+
+cases: build/Makefile
+	+@$(SUB) -C build tests/cases/run_case
+	@PYTHONPATH=tests /usr/bin/python3 -B tests/cases/test_cases.py
 
 quick: test-build
 	@$(PYTEST) -n $$(($(JOBS) + 1)) -m quick

@@ -24,7 +24,7 @@ clean-local:
 	find . -name '*.d' -type f ! -path './upstream/*' ! -path './guest/*' -delete
 
 # Optimising the tests' own code takes far longer than running it.
-tests/unit/%.o tests/trace/%.o tests/fuzz/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
+tests/unit/%.o tests/trace/%.o tests/cases/%.o tests/fuzz/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
 # Exhaustive tests call this millions of times.
 tests/unit/qnetd/split.o: CFLAGS += -O1
 # UBSan is for our programs' code; in the simulators' own it doubles the time to compile and to run.
@@ -77,6 +77,7 @@ include init/local.mk
 include docs/local.mk
 include tests/unit/local.mk
 include tests/trace/local.mk
+include tests/cases/local.mk
 include tests/fuzz/local.mk
 # These run whole clusters.
 if BUILD_EVERYTHING

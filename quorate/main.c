@@ -71,6 +71,14 @@ static int print(struct q_buf *out, int status)
     return written ? status : EXIT_NOT_DONE;
 }
 
+static int conclude(enum q_err err, const struct q_failure *why)
+{
+    if (err == Q_OK)
+        return fflush(stdout) == 0 ? 0 : EXIT_NOT_DONE;
+    fprintf(stderr, PROGRAM ": %s\n", why->text);
+    return EXIT_NOT_DONE;
+}
+
 typedef void put_function(const struct facts *facts, const struct findings *findings, bool colour,
                           struct q_buf *out);
 
@@ -96,42 +104,21 @@ static int show(const struct call *call, enum gather_depth depth, put_function *
 static int run_can_stop(const struct call *call)
 {
     const struct facts *facts = ask(call, GATHER_HOST);
-    const char *word = call->words[1];
-    bool means_arbiter = word != NULL && strcmp(word, "arbiter") == 0;
-    const struct node_facts *node, *own;
+    const struct node_facts *node;
+    struct q_failure why;
     struct stop_advice advice;
     struct q_buf out;
 
     if (facts == NULL)
         return EXIT_NOT_DONE;
-    own = facts_node(&facts->core, facts->core.own_id);
-    node = word != NULL ? facts_find_node(&facts->core, word) : own;
-    if (node == NULL && word != NULL && facts->core.state == SOURCE_ANSWERS &&
-        !(means_arbiter && facts_device_is_configured(facts))) {
-        fprintf(stderr, PROGRAM ": This cluster has no node \"%s\". Run " PROGRAM " to list its nodes.\n",
-                word);
-        return EXIT_NOT_DONE;
-    }
-    if (word == NULL || (node != NULL && node == own) || (means_arbiter && !facts_is_node(facts)))
-        can_stop_host(facts, &advice);
-    else
-        can_stop_node(facts, node, &advice);
+    if (can_stop_answer(facts, call->words[1], &node, &advice, &why) != Q_OK)
+        return conclude(Q_ERR_NOT_FOUND, &why);
     q_buf_init(&out);
     if (call->json)
         json_put_stop_advice(node, &advice, &out);
     else
         text_append(&out, "%s\n", advice.text);
     return print(&out, (int)advice.answer);
-}
-
-static void put_doctor(const struct facts *facts, const struct findings *findings, bool colour,
-                       struct q_buf *out)
-{
-    char summary[1024];
-
-    screen_summary(facts, summary, sizeof(summary));
-    words_wrap(out, "", summary);
-    findings_put_all(facts, findings, colour, out);
 }
 
 static int run_status(const struct call *call)
@@ -141,7 +128,7 @@ static int run_status(const struct call *call)
 
 static int run_doctor(const struct call *call)
 {
-    return show(call, GATHER_THOROUGH, put_doctor);
+    return show(call, GATHER_THOROUGH, screen_put_doctor);
 }
 
 static int run_metrics(const struct call *call)
@@ -167,14 +154,6 @@ static int run_watch(const struct call *call)
 static int run_serve(const struct call *call)
 {
     return serve_run(&call->serve, call->timeout_ms);
-}
-
-static int conclude(enum q_err err, const struct q_failure *why)
-{
-    if (err == Q_OK)
-        return fflush(stdout) == 0 ? 0 : EXIT_NOT_DONE;
-    fprintf(stderr, PROGRAM ": %s\n", why->text);
-    return EXIT_NOT_DONE;
 }
 
 static int run_notify(const struct call *call)

@@ -190,7 +190,8 @@ static void consider_clusters(const struct arbiter_facts *arbiter, struct stop_a
     }
 }
 
-void can_stop_host(const struct facts *facts, struct stop_advice *advice)
+/* This host may be a node, an arbiter, or both. */
+static void can_stop_host(const struct facts *facts, struct stop_advice *advice)
 {
     const struct arbiter_facts *arbiter = &facts->arbiter;
 
@@ -207,4 +208,22 @@ void can_stop_host(const struct facts *facts, struct stop_advice *advice)
         object(advice, CAN_STOP_UNKNOWN,
                arbiter->state == SOURCE_DENIED ? "Only root may ask the arbiter on this host."
                                                : "The arbiter on this host does not answer.");
+}
+
+enum q_err can_stop_answer(const struct facts *facts, const char *word, const struct node_facts **node,
+                           struct stop_advice *advice, struct q_failure *why)
+{
+    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
+    bool means_arbiter = word != NULL && strcmp(word, "arbiter") == 0;
+
+    *node = word != NULL ? facts_find_node(&facts->core, word) : own;
+    if (*node == NULL && word != NULL && facts->core.state == SOURCE_ANSWERS &&
+        !(means_arbiter && facts_device_is_configured(facts)))
+        return q_fail(why, Q_ERR_NOT_FOUND, "This cluster has no node \"%s\". Run quorate to list its nodes.",
+                      word);
+    if (word == NULL || (*node != NULL && *node == own) || (means_arbiter && !facts_is_node(facts)))
+        can_stop_host(facts, advice);
+    else
+        can_stop_node(facts, *node, advice);
+    return Q_OK;
 }

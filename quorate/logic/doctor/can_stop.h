@@ -6,12 +6,17 @@
 #ifndef QUORATE_QUORATE_LOGIC_CAN_STOP_H
 #define QUORATE_QUORATE_LOGIC_CAN_STOP_H
 
+#include "common/base/err.h"
 #include "quorate/logic/outlook/outlook.h"
 
 /* For a node of this host's cluster. NULL means its arbiter. */
 void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice);
 
-/* For this host, which may be a node, an arbiter, or both. */
-void can_stop_host(const struct facts *facts, struct stop_advice *advice);
+/*
+ * `word` is a node, "arbiter", or NULL for this host. *node becomes the node that is meant, or NULL.
+ * Q_ERR_NOT_FOUND: the cluster has no such node.
+ */
+enum q_err can_stop_answer(const struct facts *facts, const char *word, const struct node_facts **node,
+                           struct stop_advice *advice, struct q_failure *why);
 
 #endif

@@ -260,3 +260,13 @@ void screen_put(const struct facts *facts, const struct findings *findings, bool
         put_clusters(&facts->arbiter, out);
     put_findings(findings, &headline, out);
 }
+
+void screen_put_doctor(const struct facts *facts, const struct findings *findings, bool colour,
+                       struct q_buf *out)
+{
+    char summary[1024];
+
+    screen_summary(facts, summary, sizeof(summary));
+    words_wrap(out, "", summary);
+    findings_put_all(facts, findings, colour, out);
+}

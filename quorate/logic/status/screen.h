@@ -15,5 +15,7 @@ void screen_summary(const struct facts *facts, char *text, size_t size);
 
 /* With `colour` for a terminal; nothing that is said needs it. */
 void screen_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out);
+void screen_put_doctor(const struct facts *facts, const struct findings *findings, bool colour,
+                       struct q_buf *out);
 
 #endif

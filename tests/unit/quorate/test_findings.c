@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* quorate: the exit status follows quorate(8); causes hide their effects; remedies fit the cause. */
+/* quorate: the exit status follows quorate(8); causes hide their effects. */
 #include <stdio.h>
 #include <string.h>
 
 #include "common/base/array.h"
-#include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/facts/settings.h"
 #include "tests/unit/support/unit.h"
@@ -85,11 +84,6 @@ static void assert_says(const char *text, const char *words, bool wanted)
         fail_msg("\"%s\" is %s in: %s", words, wanted ? "missing" : "wrong", text);
 }
 
-static void silence(const char *name)
-{
-    snprintf(facts.silenced[facts.silenced_count++], FACTS_TEXT_SIZE, "%s", name);
-}
-
 /* /health is 503 exactly if the status is 2. */
 static void the_exit_status_follows_the_manual(void **state)
 {
@@ -121,46 +115,6 @@ static void the_exit_status_follows_the_manual(void **state)
     }
 }
 
-static void a_problem_is_never_silenced(void **state)
-{
-    (void)state;
-    cluster(5, 4, NONE);
-    silence("node_missing");
-    assert_int_equal(exit_status(), 0);
-    assert_true(found("node_missing")->silenced);
-    cluster(5, 3, NONE);
-    silence("node_missing");
-    assert_int_equal(exit_status(), 2);
-    cluster(3, 3, NONE);
-    silence("no_quorum");
-    assert_int_equal(exit_status(), 1);
-    assert_says(found("silenced_unknown")->remedy, "quorate unsilence", true);
-}
-
-static void each_obstacle_has_its_remedy(void **state)
-{
-    static const struct {
-        const char *why, *right, *wrong;
-    } rows[] = {
-        {"obstacle=network", "firewall", "quorate invite"},
-        {"obstacle=no_certificate", "quorate invite alpha", "port"},
-        {"obstacle=tls_off_here", "tls: on", "port"},
-        {"obstacle=tls_off_there", "-s off", "port"},
-        {"obstacle=expired_there", "clock", "quorate invite"},
-        {"obstacle=expired_here", "clock", "quorate invite"},
-        {"obstacle=settings", "same algorithm", "port"},
-        {"", "quorate doctor", "port"},
-    };
-
-    (void)state;
-    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
-        cluster(2, 2, GONE);
-        snprintf(facts.device.cause, FIELDS_SIZE, "%s", rows[i].why);
-        assert_says(found("arbiter")->remedy, rows[i].right, true);
-        assert_says(found("arbiter")->remedy, rows[i].wrong, false);
-    }
-}
-
 static void effects_are_left_out(void **state)
 {
     (void)state;
@@ -184,31 +138,6 @@ static void effects_are_left_out(void **state)
     /* A node that was removed while it was off still has three nodes in its list. */
     cluster(3, 1, GONE);
     assert_null(found("odd_with_ffsplit"));
-}
-
-static void no_vote_is_promised(void **state)
-{
-    (void)state;
-    cluster(2, 1, GONE);
-    facts.device.connected = true;
-    assert_says(found("no_quorum")->remedy, "gets the vote", false);
-    snprintf(facts.device.cause, FIELDS_SIZE, "%s", "vote=refused rule=highest_id winners=2 losers=1");
-    assert_says(found("no_quorum")->remedy, "went to n2", true);
-}
-
-static void an_unknown_condition_is_shown(void **state)
-{
-    (void)state;
-    cluster(2, 2, VOTES);
-    facts.device.conditions.count = 1;
-    facts.device.conditions.list[0] = (struct condition_facts){"novel", "grave", NOW - 600, "It is on fire"};
-    assert_says(found("qdevice.novel")->what, "It is on fire.", true);
-    assert_says(found("qdevice.novel")->evidence, "10 minutes", true);
-    assert_int_equal(exit_status(), 1);
-    silence("qdevice.novel");
-    assert_int_equal(exit_status(), 0);
-    strcpy(facts.device.conditions.list[0].severity, "problem");
-    assert_int_equal(exit_status(), 2);
 }
 
 static void what_the_arbiter_sees_counts(void **state)
@@ -241,58 +170,6 @@ static void what_the_arbiter_sees_counts(void **state)
     }
 }
 
-static enum can_stop can_stop_here(void)
-{
-    struct stop_advice advice;
-
-    can_stop_node(&facts, &facts.core.nodes[0], &advice);
-    return advice.answer;
-}
-
-static void no_yes_if_the_nodes_count_differently(void **state)
-{
-    (void)state;
-    cluster(2, 2, VOTES);
-    assert_int_equal(can_stop_here(), CAN_STOP_YES);
-    strcpy(facts.device.presence, "node_lists=differ");
-    assert_int_equal(can_stop_here(), CAN_STOP_UNKNOWN);
-    cluster(2, 2, VOTES);
-    facts.core.nodes[0].votes = facts.core.nodes[1].votes = 2;
-    assert_int_equal(can_stop_here(), CAN_STOP_UNKNOWN);
-}
-
-static void no_yes_from_a_node_that_the_arbiter_may_wait_for(void **state)
-{
-    (void)state;
-    cluster(2, 2, GONE);
-    facts.device.is_ours = true;
-    facts.core.nodes[1].has_device_vote = true;
-    assert_int_equal(can_stop_here(), CAN_STOP_UNKNOWN);
-    facts.device.is_ours = false; /* upstream's device has no extended leases */
-    assert_int_equal(can_stop_here(), CAN_STOP_YES);
-}
-
-static void a_second_arbiter_is_found(void **state)
-{
-    (void)state;
-    cluster(2, 2, VOTES);
-    facts.tested.candidates[0] = (struct candidate_facts){"10.0.0.7", false, ""};
-    facts.tested.candidates[1] = (struct candidate_facts){"10.0.0.8", true, "arbiter=1"};
-    facts.tested.candidates[2] = (struct candidate_facts){"fd00::8", true, "arbiter=1"};
-    assert_int_equal(exit_status(), 0);
-    facts.tested.candidates[3] = (struct candidate_facts){"10.0.0.9", true, ""};
-    assert_says(found("second_arbiter")->evidence, "one at 10.0.0.8, and to another at 10.0.0.9", true);
-}
-
-static void two_node_needs_fencing(void **state)
-{
-    (void)state;
-    cluster(2, 2, TWO_NODE);
-    assert_int_equal(exit_status(), 1);
-    facts.services.has_fencing = true;
-    assert_int_equal(exit_status(), 0);
-}
-
 static void every_key_is_compared(void **state)
 {
     static const char text[] = "totem {\ntoken: 1\ntoken: 03000\ninterface {\nttl: 2\nlinknumber: 1\n}\n}\n"
@@ -320,17 +197,6 @@ static void every_key_is_compared(void **state)
     }
 }
 
-static void no_count_is_zero(void **state)
-{
-    (void)state;
-    for (uint32_t online = 2; online <= 3; online++) {
-        cluster(3, online, NONE);
-        facts.core.quorate = false; /* as with auto_tie_breaker, although there are enough votes */
-        assert_says(found("no_quorum")->remedy, " 0 ", false);
-        assert_says(found("no_quorum")->remedy, "missing nodes", online < 3);
-    }
-}
-
 static void the_last_node_is_not_told_to_restart(void **state)
 {
     (void)state;
@@ -348,19 +214,8 @@ static void the_last_node_is_not_told_to_restart(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_exit_status_follows_the_manual),
-        cmocka_unit_test(a_problem_is_never_silenced),
-        cmocka_unit_test(each_obstacle_has_its_remedy),
-        cmocka_unit_test(effects_are_left_out),
-        cmocka_unit_test(no_vote_is_promised),
-        cmocka_unit_test(an_unknown_condition_is_shown),
-        cmocka_unit_test(what_the_arbiter_sees_counts),
-        cmocka_unit_test(no_yes_if_the_nodes_count_differently),
-        cmocka_unit_test(no_yes_from_a_node_that_the_arbiter_may_wait_for),
-        cmocka_unit_test(a_second_arbiter_is_found),
-        cmocka_unit_test(two_node_needs_fencing),
-        cmocka_unit_test(every_key_is_compared),
-        cmocka_unit_test(no_count_is_zero),
+        cmocka_unit_test(the_exit_status_follows_the_manual),   cmocka_unit_test(effects_are_left_out),
+        cmocka_unit_test(what_the_arbiter_sees_counts),         cmocka_unit_test(every_key_is_compared),
         cmocka_unit_test(the_last_node_is_not_told_to_restart),
     };
 

@@ -174,63 +174,6 @@ static void the_time_until_a_reset_counts_down(void **state)
     }
 }
 
-static void advice_about_the_token_fits_the_watchdog(void **state)
-{
-    (void)state;
-    given(HA);
-    SAY(facts.core.running.value[CONF_DEVICE_MODEL], "net");
-    assert_string_equal(finding("ha_watchdog")->what, "");
-    facts.core.ring.pause_ms = 14000;
-    assert_contains(finding("pauses")->remedy, "Do not raise the token timeout above 13000 ms");
-    facts.core.ring.pause_ms = 4000;
-    assert_contains(finding("pauses")->remedy, "set token: 9000");
-    assert_contains(finding("pauses")->remedy, "set sync_timeout: 15000");
-    facts.core.ring = (struct ring_facts){.token_ms = 29000, .consensus_ms = 34800};
-    assert_contains(finding("ha_watchdog")->remedy, "Set token: 13000");
-    facts.core.ring = (struct ring_facts){.token_ms = 13000, .consensus_ms = 15600};
-    assert_contains(finding("ha_watchdog")->remedy, "Set sync_timeout: 16000");
-    SAY(facts.core.running.value[CONF_DEVICE_SYNC_TIMEOUT], "16000");
-    assert_string_equal(finding("ha_watchdog")->what, "");
-
-    given("{'watchdog': {'kind': 'sbd', 'timeout_s': 5}}");
-    facts.core.ring.pause_ms = 4000;
-    assert_contains(finding("pauses")->remedy, "SBD_WATCHDOG_TIMEOUT=10");
-    given("{'watchdog': {'kind': 'sbd', 'timeout_s': 0}}");
-    facts.core.ring.pause_ms = 4000;
-    assert_null(strstr(finding("pauses")->remedy, "watchdog-timeout"));
-}
-
-static void remedies_name_the_shared_file(void **state)
-{
-    static const char *const names[] = {"pauses", "unequal_votes", "files_differ", "not_encrypted",
-                                        "file_not_read"};
-
-    (void)state;
-    given("{}");
-    facts.proxmox.is_here = true;
-    facts.core.ring.pause_ms = 4000;
-    facts.core.nodes[0].config_version = facts.core.nodes[0].votes = 2;
-    facts.core.nodes[1].config_version = 3;
-    SAY(facts.core.running.value[CONF_DEVICE_MODEL], "net");
-    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
-        facts.core.reload_refused = strcmp(names[i], "file_not_read") == 0;
-        assert_contains(finding(names[i])->remedy, "Edit only /etc/pve/corosync.conf");
-        assert_null(strstr(finding(names[i])->remedy, "cfgtool"));
-    }
-    assert_contains(finding("unequal_votes")->remedy, "Set quorum_votes: 1");
-    SAY(facts.device.presence, "long_token=2");
-    assert_contains(finding("unequal_tokens")->remedy, "Edit only /etc/pve/corosync.conf");
-    facts.device.conditions.count = 1;
-    SAY(facts.device.conditions.list[0].code, "config");
-    SAY(facts.device.conditions.list[0].text, "Correct corosync.conf and run corosync-cfgtool -R");
-    assert_contains(finding("qdevice.config")->remedy, "Edit only /etc/pve/corosync.conf");
-    facts.core.quorate = false;
-    assert_contains(finding("unequal_votes")->remedy, "you can edit only /etc/corosync/corosync.conf");
-    assert_contains(finding("not_encrypted")->remedy, "Edit only /etc/pve/corosync.conf");
-    facts.services.watchdog = WATCHDOG_PROXMOX;
-    assert_contains(finding("not_encrypted")->remedy, "stop pve-ha-lrm");
-}
-
 static void nothing_outlives_the_last_node(void **state)
 {
     struct stop_advice advice;
@@ -276,8 +219,6 @@ int main(void)
         cmocka_unit_test(can_stop_does_not_guess),
         cmocka_unit_test(fencing_needs_a_device),
         cmocka_unit_test(the_time_until_a_reset_counts_down),
-        cmocka_unit_test(advice_about_the_token_fits_the_watchdog),
-        cmocka_unit_test(remedies_name_the_shared_file),
         cmocka_unit_test(nothing_outlives_the_last_node),
         cmocka_unit_test(no_service_is_said_to_stop_while_it_runs),
     };

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * quorate without its shell: run_case COMMAND [ARGUMENT...] <FACTS. It prints what the logic writes, and in
+ * brackets what the logic tells the shell to do.
+ */
+#include <err.h>
+#include <string.h>
+
+#include "common/base/array.h"
+#include "common/base/text.h"
+#include "quorate/json.h"
+#include "quorate/logic/doctor/can_stop.h"
+#include "quorate/logic/doctor/rescue.h"
+#include "quorate/logic/facts/settings.h"
+#include "quorate/logic/notify/notice.h"
+#include "quorate/logic/setup/plan.h"
+#include "quorate/logic/status/metrics.h"
+#include "quorate/logic/status/screen.h"
+#include "tests/cases/given.h"
+
+static struct findings findings;
+static struct q_buf out;
+
+static void put_refusal(const struct q_failure *why)
+{
+    words_wrap(&out, "", why->text);
+    text_append(&out, "[refused]\n");
+}
+
+static void run_status(char **words)
+{
+    (void)words;
+    screen_put(&facts, &findings, false, &out);
+    text_append(&out, "[exit %d]\n", findings_exit_status(&findings));
+}
+
+static void run_doctor(char **words)
+{
+    (void)words;
+    screen_put_doctor(&facts, &findings, false, &out);
+    text_append(&out, "[exit %d]\n", findings_exit_status(&findings));
+}
+
+static void run_metrics(char **words)
+{
+    (void)words;
+    metrics_put(&facts, &findings, false, &out);
+}
+
+static void run_json(char **words)
+{
+    json_t *all = json_from(&facts, &findings);
+
+    q_json_write(json_incref(json_object_get(all, words[0])), JSON_INDENT(2), &out);
+    json_decref(all);
+}
+
+/* The sender has been told that all is well, and now sees these facts for ten minutes. */
+static void run_notify(char **words)
+{
+    struct notice_tracker tracker = {0};
+    struct notice notice;
+
+    (void)words;
+    for (unsigned s = 0; s < 600; s++) {
+        if (!notice_is_due(&tracker, notice_state_of(&facts, &findings), s * 1000))
+            continue;
+        notice_tell(&tracker, &facts, &findings, &notice);
+        text_append(&out, "[after %u s: %s] %s\n", s, notice_level_names[notice.level], notice.title);
+        words_wrap(&out, "", notice.body);
+    }
+    if (out.size == 0)
+        text_append(&out, "[no message]\n");
+}
+
+static void run_can_stop(char **words)
+{
+    const struct node_facts *node;
+    struct stop_advice advice;
+    struct q_failure why;
+
+    if (can_stop_answer(&facts, words[0], &node, &advice, &why) != Q_OK) {
+        put_refusal(&why);
+        return;
+    }
+    words_wrap(&out, "", advice.text);
+    text_append(&out, "[exit %d]\n", (int)advice.answer);
+}
+
+static void run_confirm_off(char **words)
+{
+    static const char *const ways[] = {[RESCUE_REFUSED] = "refused",
+                                       [RESCUE_BY_HAND] = "by hand",
+                                       [RESCUE_CONFIRM] = "confirm",
+                                       [RESCUE_FORCE] = "force"};
+    struct rescue rescue;
+
+    rescue_plan(&facts, (const char *const *)words, &rescue);
+    if (rescue.text[0] != '\0')
+        words_wrap(&out, "", rescue.text);
+    text_append(&out, "[%s%s]\n", ways[rescue.way], rescue.way != RESCUE_REFUSED ? rescue.ids : "");
+}
+
+static enum q_err put_plan(enum conf_action action, const struct q_buf *text, struct q_failure *why)
+{
+    static struct settings_facts settings;
+    static struct plan plan;
+    struct config_file_facts conf = {.known = true};
+
+    settings_read_file((const char *)q_buf_bytes(text), text->size, &settings);
+    for (int key = 0; key < CONF_KEY_COUNT; key++)
+        SAY(conf.value[key], "%s", settings_get(&settings, conf_key_names[key]));
+    if (plan_make(&facts, action, &conf, &plan, &out, why) != Q_OK)
+        return Q_ERR_INVALID;
+    text_append(&out, "[%s%s%s]\n", plan.changes_config ? "reload" : "no reload",
+                plan.stops_device ? ", stop the device" : "", plan.is_risky ? ", needs --force" : "");
+    return Q_OK;
+}
+
+static void change(struct conf_request request)
+{
+    char text[GIVEN_TEXT_SIZE];
+    struct conf_edit edit;
+    struct q_failure why;
+
+    given_conf(text);
+    request.port = ARBITER_PORT_DEFAULT;
+    request.raise_version = facts.proxmox.is_here;
+    if (conf_edit(text, strlen(text), &request, &edit, &why) != Q_OK ||
+        put_plan(request.action, &edit.text, &why) != Q_OK)
+        put_refusal(&why);
+    conf_edit_fini(&edit);
+}
+
+static void run_join(char **words)
+{
+    change((struct conf_request){.action = CONF_JOIN, .host = words[0], .replace = words[1] != NULL});
+}
+
+static void run_leave(char **words)
+{
+    change((struct conf_request){.action = CONF_LEAVE, .two_node = words[0] != NULL});
+}
+
+static void run_set(char **words)
+{
+    change((struct conf_request){.action = CONF_SET, .key = words[0], .value = words[1]});
+}
+
+static void run_restore(char **words)
+{
+    (void)words;
+    if (restore_plan_put(&restore, &out))
+        text_append(&out, "[needs --force]\n");
+}
+
+int main(int argc, char **argv)
+{
+    static const struct {
+        const char *name;
+        void (*run)(char **words);
+    } commands[] = {{"status", run_status},
+                    {"doctor", run_doctor},
+                    {"metrics", run_metrics},
+                    {"json", run_json},
+                    {"notify", run_notify},
+                    {"can-stop", run_can_stop},
+                    {"confirm-off", run_confirm_off},
+                    {"join", run_join},
+                    {"leave", run_leave},
+                    {"set", run_set},
+                    {"restore", run_restore}};
+
+    given_read(stdin);
+    findings_find(&facts, &findings);
+    for (size_t i = 0; argc > 1 && i < ARRAY_COUNT(commands); i++) {
+        if (strcmp(argv[1], commands[i].name) != 0)
+            continue;
+        commands[i].run(argv + 2);
+        return out.failed || fwrite(q_buf_bytes(&out), 1, out.size, stdout) != out.size;
+    }
+    errx(1, "no such command");
+}

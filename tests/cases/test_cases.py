@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Compares what quorate says with the files *.cases (README.md). As a program, it writes the present output into them."""
+
+import difflib
+import json
+import os
+import re
+import shlex
+import subprocess
+
+import pytest
+
+from build_info import BUILD, SRC
+
+pytestmark = pytest.mark.quick
+
+_FILES = sorted((SRC / "tests/cases").glob("*.cases"))
+
+
+def _run(facts, command):
+    argv = [*os.environ.get("Q_EMULATOR", "").split(), BUILD / "tests/cases/run_case", *shlex.split(command)]
+    done = subprocess.run(argv, input=facts, capture_output=True, encoding="utf-8", timeout=60, check=False)
+    assert done.returncode == 0, f"{facts}$ {command}\n{done.stderr}"
+    return re.sub(r"(?m) +$", "", done.stdout)
+
+
+def _read(path):
+    """The opening comment, and (title, facts, commands) for each case."""
+    head, *cases = re.split(r"(?m)^=== ", path.read_text(encoding="utf-8"))
+    parts = [re.match(r"(?ms)(.*?)\n(.*?)(^\$ .*)", case).groups() for case in cases]
+    return head, [(title, facts, re.findall(r"(?m)^\$ (.*)", rest)) for title, facts, rest in parts]
+
+
+def _regenerate(path):
+    text, cases = _read(path)
+    for title, facts, commands in cases:
+        text += f"=== {title}\n{facts}"
+        for command in commands:
+            plain, proxmox = _run(facts, command), _run("proxmox.is_here = yes\n" + facts, command)
+            text += f"$ {command}\n{plain}"
+            if proxmox != plain:
+                text += f"--- on Proxmox VE\n{proxmox}"
+        text += "\n"
+    return text[:-1]
+
+
+def _all_cases():
+    return "".join(path.read_text(encoding="utf-8") for path in _FILES)
+
+
+def _checks():
+    """{name: usual severity} from the table of checks."""
+    source = (SRC / "quorate/logic/doctor/findings.c").read_text(encoding="utf-8")
+    table = re.search(r"(?s)\bchecks\[\] = \{(.*?)\n\};", source)[1]
+    rows = re.findall(r'(?s)\n    \{"(\w+)",.*?SEVERITY_(\w+)', table)
+    assert len(rows) == table.count("\n    {") > 0
+    return {name: severity.lower() for name, severity in rows}
+
+
+@pytest.mark.parametrize("path", _FILES, ids=lambda path: path.stem)
+def test_output(path):
+    expected, found = path.read_text(encoding="utf-8"), _regenerate(path)
+    if found != expected:
+        lines = difflib.unified_diff(expected.split("\n"), found.split("\n"), path.name, "now", n=6, lineterm="")
+        pytest.fail("\n".join([*lines, "If this is what you want, run make cases."]), pytrace=False)
+
+
+def test_every_check_has_a_case():
+    assert set(_checks()) - set(re.findall(r"(?m)^  check  (\S+)", _all_cases())) == set()
+
+
+def test_every_refusal_has_a_case():
+    """Each q_fail() of the logic, except for a lack of memory."""
+    said = " ".join(_all_cases().split())
+    sources = "".join(path.read_text(encoding="utf-8") for path in (SRC / "quorate/logic").rglob("*.c"))
+    sources = re.sub(r'"\s+"', "", re.sub(r'"\s+PRI\w+\s+"', "u", sources))
+    formats = re.findall(r'q_fail\(\s*why,\s*Q_ERR_(?!NO_MEMORY)\w+,\s*("(?:[^"\\]|\\.)*")', sources)
+    assert formats
+    for text in map(json.loads, formats):
+        pieces = re.split(r"%[.*\d]*[sdu]", " ".join(text.split()))
+        assert re.search(".{0,200}".join(map(re.escape, pieces)), said), text
+
+
+def test_screens_fit_the_terminal():
+    screens = re.findall(r"(?ms)^\$ (?:status|doctor)$(.*?)(?=^\$ |^=== |\Z)", _all_cases())
+    assert max(len(line) for screen in screens for line in screen.split("\n")) <= 80
+
+
+if __name__ == "__main__":
+    for file in _FILES:
+        file.write_text(_regenerate(file), encoding="utf-8")
