@@ -33,6 +33,27 @@ void text_append(struct q_buf *buf, const char *format, ...)
     }
 }
 
+struct duration_text text_duration(uint64_t seconds)
+{
+    static const char *const names[] = {"second", "minute", "hour", "day"};
+    static const unsigned lengths_s[] = {1, 60, 3600, 86400};
+    struct duration_text result;
+    unsigned unit = 3, smaller, count, rest;
+    int used;
+
+    while (unit > 0 && seconds + lengths_s[unit - 1] / 2 < 2 * lengths_s[unit])
+        unit--;
+    smaller = unit > 0 ? unit - 1 : 0;
+    seconds += lengths_s[smaller] / 2;
+    count = (unsigned)(seconds / lengths_s[unit]);
+    rest = (unsigned)(seconds % lengths_s[unit] / lengths_s[smaller]);
+    used = snprintf(result.text, sizeof(result.text), "%u %s%s", count, names[unit], count == 1 ? "" : "s");
+    if (rest > 0)
+        snprintf(result.text + used, sizeof(result.text) - (size_t)used, " %u %s%s", rest, names[smaller],
+                 rest == 1 ? "" : "s");
+    return result;
+}
+
 bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value)
 {
     uint64_t number = 0;

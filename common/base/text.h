@@ -11,6 +11,13 @@
 /* Appends, without a terminator. Without memory the buffer is marked as failed: check once at the end. */
 void text_append(struct q_buf *buf, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+struct duration_text {
+    char text[40];
+};
+
+/* "90 seconds", "4 minutes 40 seconds", "3 hours" or "2 days 1 hour": rounded to two units at most. */
+struct duration_text text_duration(uint64_t seconds);
+
 /* These parse the whole text, ignoring case. False: it is not valid, and *value is unchanged. */
 bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value); /* digits */
 bool text_parse_bool(const char *text, bool *value); /* on, yes, 1; off, no, 0 */

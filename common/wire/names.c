@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "common/base/text.h"
 #include "common/wire/wire.h"
 
 bool wire_agreement_equal(struct wire_agreement a, struct wire_agreement b)
@@ -175,12 +176,9 @@ const char *wire_error_text(uint32_t error)
 
 const char *wire_duration_text(uint32_t seconds, char text[WIRE_DURATION_TEXT_SIZE])
 {
-    if (seconds == WIRE_FOREVER_S) {
+    if (seconds == WIRE_FOREVER_S)
         snprintf(text, WIRE_DURATION_TEXT_SIZE, "indefinitely");
-    } else if (seconds >= 120 && seconds % 60 == 0) {
-        snprintf(text, WIRE_DURATION_TEXT_SIZE, "for %u minutes", seconds / 60);
-    } else {
-        snprintf(text, WIRE_DURATION_TEXT_SIZE, "for %u second%s", seconds, seconds == 1 ? "" : "s");
-    }
+    else
+        snprintf(text, WIRE_DURATION_TEXT_SIZE, "for %s", text_duration(seconds).text);
     return text;
 }

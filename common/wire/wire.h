@@ -427,7 +427,7 @@ const char *wire_heuristics_name(enum wire_heuristics heuristics); /* "undefined
 const char *wire_error_text(uint32_t error);
 
 /* The length of an extended lease: "for 90 seconds", "for 5 minutes" or "indefinitely". Returns `text`. */
-#define WIRE_DURATION_TEXT_SIZE 32
+#define WIRE_DURATION_TEXT_SIZE 48
 const char *wire_duration_text(uint32_t seconds, char text[WIRE_DURATION_TEXT_SIZE]);
 
 #endif

@@ -31,9 +31,6 @@ struct finding {
 
 typedef bool check_function(const struct facts *facts, struct finding *f);
 
-/* One of the finding's texts: SAY(f->what, "format", ...) */
-#define SAY(text, ...) words_add(text, sizeof(text), __VA_ARGS__)
-
 /* checks_health.c. A condition of "corosync", "qdevice" or "qnetd" also sets the name and the severity. */
 bool check_condition(const struct facts *facts, const char *daemon, const struct condition_facts *condition,
                      struct finding *f);

@@ -66,14 +66,9 @@ bool check_private_keys(const struct facts *facts, struct finding *f)
 static bool say_expiry(const struct facts *facts, const char *what, int64_t not_after, const char *remedy,
                        struct finding *f)
 {
-    long long days = (not_after - facts->now + DAY_S - 1) / DAY_S;
-
-    if (not_after == 0 || days > WARN_DAYS)
+    if (not_after == 0 || not_after - facts->now > WARN_DAYS * DAY_S)
         return false;
-    if (not_after <= facts->now)
-        SAY(f->what, "%s has expired.", what);
-    else
-        SAY(f->what, "%s expires within %lld day%s.", what, days, words_plural((uint64_t)days));
+    SAY(f->what, "%s %s.", what, words_expiry(not_after - facts->now).text);
     SAY(f->evidence, "By this machine's clock, today is %s.", facts->today);
     SAY(f->remedy, "If that date is right, run corosync-qnetd-certutil %s on the arbiter's host.", remedy);
     return true;
@@ -137,16 +132,11 @@ bool check_test_connection(const struct facts *facts, struct finding *f)
 bool check_clock_offset(const struct facts *facts, struct finding *f)
 {
     long long offset_s = llabs(facts->tested.ahead_s);
-    int unit_s = offset_s >= 36 * 3600 ? DAY_S : offset_s >= 7200 ? 3600 : 1;
 
     if (offset_s <= CLOCK_OFFSET_MAX_S)
         return false;
-    SAY(f->what, "This node's clock is %lld %s %s the arbiter's, so certificates expire at the wrong time.",
-        (offset_s + unit_s / 2) / unit_s,
-        unit_s == DAY_S ? "days"
-        : unit_s == 1   ? "seconds"
-                        : "hours",
-        facts->tested.ahead_s > 0 ? "behind" : "ahead of");
+    SAY(f->what, "This node's clock is %s %s the arbiter's, so certificates expire at the wrong time.",
+        text_duration((uint64_t)offset_s).text, facts->tested.ahead_s > 0 ? "behind" : "ahead of");
     SAY(f->remedy, "Set the wrong clock, and run a time service such as chrony on both hosts.");
     return true;
 }

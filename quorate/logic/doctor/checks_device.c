@@ -35,17 +35,11 @@ void say_how_to_enrol(const struct facts *facts, struct finding *f)
 /* A clock that is ahead looks just like an expired certificate, so the administrator is shown the date. */
 bool check_certificate_ended(const struct facts *facts, struct finding *f)
 {
-    long long days = (facts->now - facts->certificate.not_after) / DAY_S;
-
     if (!has_expired(facts))
         return false;
     SAY(f->what,
-        "By this machine's clock, which says that today is %s, this node's certificate for the arbiter ",
-        facts->today);
-    if (days == 0)
-        SAY(f->what, "has just expired.");
-    else
-        SAY(f->what, "expired %lld day%s ago.", days, words_plural((uint64_t)days));
+        "By this machine's clock, which says that today is %s, this node's certificate for the arbiter %s.",
+        facts->today, words_expiry(facts->certificate.not_after - facts->now).text);
     SAY(f->evidence, facts->device.connected
                          ? "The node is still connected to the arbiter, but cannot connect again."
                          : "The node is not connected to the arbiter.");
@@ -57,15 +51,11 @@ bool check_certificate_ended(const struct facts *facts, struct finding *f)
 
 bool check_certificate_ends(const struct facts *facts, struct finding *f)
 {
-    long long days = (facts->certificate.not_after - facts->now) / DAY_S;
+    int64_t left_s = facts->certificate.not_after - facts->now;
 
-    if (!uses_certificate(facts) || has_expired(facts) || days > WARN_DAYS)
+    if (!uses_certificate(facts) || has_expired(facts) || left_s / DAY_S > WARN_DAYS)
         return false;
-    if (days == 0)
-        SAY(f->what, "This node's certificate for the arbiter expires within a day.");
-    else
-        SAY(f->what, "This node's certificate for the arbiter expires in %lld day%s.", days,
-            words_plural((uint64_t)days));
+    SAY(f->what, "This node's certificate for the arbiter %s.", words_expiry(left_s).text);
     SAY(f->evidence, "By this machine's clock, today is %s.", facts->today);
     SAY(f->remedy, "Run corosync-qdevice-net-certutil --renew, or the node will lose the arbiter's vote.");
     return true;

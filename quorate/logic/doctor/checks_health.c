@@ -26,12 +26,8 @@ bool check_condition(const struct facts *facts, const char *daemon, const struct
                                                                : SEVERITY_WARNING;
     SAY(f->what, "%s%s reports: %s%s", prefix, daemon, condition->text,
         length > 0 && condition->text[length - 1] == '.' ? "" : ".");
-    if (minutes >= 120)
-        SAY(f->evidence, "This began %lld hours ago.", minutes / 60);
-    else if (minutes >= 2)
-        SAY(f->evidence, "This began %lld minutes ago.", minutes);
-    else
-        SAY(f->evidence, "This began within the last two minutes.");
+    if (minutes >= 2)
+        SAY(f->evidence, "This began %s ago.", text_duration((uint64_t)minutes * 60).text);
     if (strcmp(f->name, "qdevice.vote_forced") == 0)
         SAY(f->remedy, DO_NOT_RESTART);
     else if (facts->arbiter.has_data_dir)

@@ -125,12 +125,11 @@ static bool reaches_nobody(const struct facts *facts)
 static void say_what_helps(const struct facts *facts, uint32_t lacking, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
-    char names[NAMES_SIZE] = "";
-    uint32_t helpful = 0;
+    struct word_list helpful = {0};
 
     for (uint32_t i = 0; i < core->node_count; i++) {
-        if (is_missing(&core->nodes[i]) && core->nodes[i].votes >= lacking && helpful++ < 8)
-            words_add(names, sizeof(names), "%s%s", helpful == 1 ? "" : " or ", core->nodes[i].name);
+        if (is_missing(&core->nodes[i]) && core->nodes[i].votes >= lacking)
+            words_list_add(&helpful, core->nodes[i].name);
     }
     if (reaches_nobody(facts))
         SAY(f->remedy,
@@ -140,8 +139,8 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
         "network to this node needs repair. If they are off, switch ");
     if (lacking == 0)
         SAY(f->remedy, "them on");
-    else if (helpful > 0)
-        SAY(f->remedy, "%s on", names);
+    else if (helpful.count > 0)
+        SAY(f->remedy, "%s on", words_list(&helpful, "or").text);
     else
         SAY(f->remedy, "them on until %" PRIu32 " more vote%s here", lacking, lacking == 1 ? " is" : "s are");
     SAY(f->remedy, "%s.",

@@ -43,11 +43,12 @@ static bool is_heard(const struct node_facts *node)
 }
 
 /* False after a refusal. */
-static bool add_node(const struct facts *facts, const char *word, bool is_last, bool *named,
+static bool add_node(const struct facts *facts, const char *word, struct word_list *names, bool *named,
                      struct rescue *rescue)
 {
     const struct node_facts *node = facts_find_node(&facts->core, word);
     uint64_t id = node != NULL ? node->id : 0;
+    char unlisted[32] = "";
 
     if (node == NULL && !(text_parse_number(word, 1, UINT32_MAX, &id) &&
                           fields_has_id(facts->device.cause, "peers", (uint32_t)id)))
@@ -66,12 +67,8 @@ static bool add_node(const struct facts *facts, const char *word, bool is_last, 
     if (node != NULL)
         named[node - facts->core.nodes] = true;
     SAY(rescue->ids, " %" PRIu64, id);
-    SAY(rescue->names, "%s%s%s",
-        rescue->count == 0 ? ""
-        : is_last          ? " and "
-                           : ", ",
-        node != NULL ? "" : "node ", node != NULL ? node->name : word);
-    rescue->count++;
+    SAY(unlisted, "node %" PRIu64, id);
+    words_list_add(names, node != NULL ? node->name : unlisted);
     return true;
 }
 
@@ -138,12 +135,15 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
     const struct device_facts *device = &facts->device;
     bool named[FACTS_NODES_MAX] = {false};
     uint32_t member_votes = 0;
+    struct word_list names = {0};
     bool can_suffice;
 
     *rescue = (struct rescue){.way = RESCUE_REFUSED};
     for (; *words != NULL; words++)
-        if (!add_node(facts, *words, words[1] == NULL, named, rescue))
+        if (!add_node(facts, *words, &names, named, rescue))
             return;
+    SAY(rescue->names, "%s", words_list(&names, "and").text);
+    rescue->count = names.count;
     for (uint32_t i = 0; i < core->node_count; i++)
         member_votes += core->nodes[i].is_member ? core->nodes[i].votes : 0;
     can_suffice = member_votes + core->device_votes >= core->quorum;

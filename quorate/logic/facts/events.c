@@ -16,7 +16,6 @@
 #define DAY_S 86400
 #define CERTIFICATE_DAYS 30
 #define TIME_MAX_MS INT64_C(253402300799000) /* the end of the year 9999 */
-#define NAMED_MAX 3
 #define FORCED_TEXT "An administrator forced quorum on %s."
 
 /* The vote and quorum are logged by different processes, so one change can appear in either order. */
@@ -174,24 +173,17 @@ static void explain_vote(const char *why, char cause[EVENTS_CAUSE_SIZE])
 
 static void say_who_was_missing(const struct history *history, char cause[EVENTS_CAUSE_SIZE])
 {
-    const char *names[NAMED_MAX];
-    uint32_t count = 0;
+    struct word_list missing = {0};
 
     for (uint32_t i = 0; history->member_count > 0 && i < history->core.node_count; i++) {
         const struct node_facts *node = &history->core.nodes[i];
 
-        if (node->is_configured && !contains(history->members, history->member_count, node->id) &&
-            count++ < NAMED_MAX)
-            names[count - 1] = node->name;
+        if (node->is_configured && !contains(history->members, history->member_count, node->id))
+            words_list_add(&missing, node->name);
     }
-    if (count > NAMED_MAX) {
-        words_add(cause, EVENTS_CAUSE_SIZE, "%" PRIu32 " nodes were missing.", count);
-        return;
-    }
-    for (uint32_t i = 0; i < count; i++)
-        words_add(cause, EVENTS_CAUSE_SIZE, "%s%s", i == 0 ? "" : i + 1 == count ? " and " : ", ", names[i]);
-    if (count > 0)
-        words_add(cause, EVENTS_CAUSE_SIZE, count == 1 ? " was missing." : " were missing.");
+    if (missing.count > 0)
+        words_add(cause, EVENTS_CAUSE_SIZE, "%s %s missing.", words_list(&missing, "and").text,
+                  missing.count == 1 ? "was" : "were");
 }
 
 /* Names the votes that were lacking. */
@@ -219,10 +211,8 @@ static void say_how_long(const struct event *loss, int64_t time_ms, char text[48
         text[0] = '\0';
     else if (ms < 2000)
         snprintf(text, 48, " after %" PRId64 " ms", ms);
-    else if (ms < 120000)
-        snprintf(text, 48, " after %" PRId64 " s", ms / 1000);
     else
-        snprintf(text, 48, " after %" PRId64 " minutes", ms / 60000);
+        snprintf(text, 48, " after %s", text_duration((uint64_t)ms / 1000).text);
 }
 
 static void add_member_event(struct history *history, int64_t time_ms, uint32_t id, bool joined)
@@ -530,20 +520,15 @@ static void compare_links(struct history *history, const struct node_facts *node
 static void look_at_certificate(struct history *history, const struct facts *facts, int64_t now_ms)
 {
     const struct certificate_facts *certificate = &facts->certificate;
-    int64_t days = (certificate->not_after - facts->now) / DAY_S;
-    char when[48] = "has expired";
 
     if (!certificate->known || !facts_device_is_configured(facts) ||
         certificate->not_after == history->certificate_told ||
         certificate->not_after - facts->now > CERTIFICATE_DAYS * DAY_S)
         return;
     history->certificate_told = certificate->not_after;
-    if (days > 0)
-        snprintf(when, sizeof(when), "expires in %" PRId64 " day%s", days, words_plural((uint64_t)days));
-    else if (certificate->not_after > facts->now)
-        snprintf(when, sizeof(when), "expires within a day");
     add(history, now_ms, "certificate_expires", own_name(history),
-        "This node's certificate for the arbiter %s. Run quorate doctor.", when);
+        "This node's certificate for the arbiter %s. Run quorate doctor.",
+        words_expiry(certificate->not_after - facts->now).text);
 }
 
 void events_compare(struct history *history, const struct facts *facts, int64_t now_ms)

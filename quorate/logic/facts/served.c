@@ -10,7 +10,6 @@
 #include "quorate/logic/facts/words.h"
 
 #define CLUSTERS_NAMED_MAX 3
-#define NODES_NAMED_MAX 4
 #define NAMES_SIZE 512
 #define DIGEST_FACTOR 1000003
 
@@ -109,21 +108,15 @@ static bool is_refused(const struct served_node *node)
 static uint32_t name_nodes(const struct cluster_facts *cluster, bool (*wanted)(const struct served_node *),
                            char names[NAMES_SIZE])
 {
-    uint32_t count = 0, said = 0;
+    struct word_list list = {0};
 
-    names[0] = '\0';
-    for (uint32_t i = 0; i < cluster->node_count; i++)
-        count += wanted(&cluster->nodes[i]);
-    for (uint32_t i = 0; i < cluster->node_count && said < NODES_NAMED_MAX; i++) {
-        if (!wanted(&cluster->nodes[i]))
-            continue;
-        if (said++ > 0)
-            words_add(names, NAMES_SIZE, said == count ? " and " : ", ");
-        words_add(names, NAMES_SIZE, "%.64s", cluster->nodes[i].name);
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        if (wanted(&cluster->nodes[i]))
+            words_list_add(&list, cluster->nodes[i].name);
     }
-    if (count > said)
-        words_add(names, NAMES_SIZE, " and %" PRIu32 " more", count - said);
-    return count;
+    names[0] = '\0';
+    words_add(names, NAMES_SIZE, "%s", words_list(&list, "and").text);
+    return list.count;
 }
 
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size)

@@ -23,50 +23,39 @@ const struct services_node *services_node(const struct facts *facts, const struc
     return NULL;
 }
 
-struct list {
-    uint32_t count;
-    const struct service *first[NAMED_MAX];
-};
+static struct words name_service(const struct service *service)
+{
+    struct words name = {0};
+
+    SAY(name.text, "%s", service->name);
+    if (service->has_failed)
+        SAY(name.text, " (failed)");
+    else if (service->is_promoted)
+        SAY(name.text, " (promoted)");
+    return name;
+}
 
 typedef bool service_filter(const struct facts *facts, const struct service *service);
 
 /* `wanted` may be NULL. */
-static struct list list_on(const struct facts *facts, const struct node_facts *node, service_filter *wanted)
+static struct words list_on(const struct facts *facts, const struct node_facts *node, service_filter *wanted)
 {
     const struct services_report *report = &facts->services;
     const struct services_node *place = services_node(facts, node);
-    struct list list = {0};
+    struct word_list list = {0};
 
     for (const struct service *one = report->services; one < report->services + report->service_count;
          one++) {
-        if (&report->nodes[one->node] != place || (wanted != NULL && !wanted(facts, one)))
-            continue;
-        if (list.count < NAMED_MAX)
-            list.first[list.count] = one;
-        list.count++;
+        if (&report->nodes[one->node] == place && (wanted == NULL || wanted(facts, one)))
+            words_list_add(&list, name_service(one).text);
     }
-    return list;
-}
-
-static void add_list(const struct list *list, char *text, size_t size)
-{
-    for (uint32_t i = 0; i < list->count && i < NAMED_MAX; i++)
-        words_add(text, size, "%s%s%s",
-                  i == 0                 ? ""
-                  : i + 1 == list->count ? " and "
-                                         : ", ",
-                  list->first[i]->name,
-                  list->first[i]->has_failed    ? " (failed)"
-                  : list->first[i]->is_promoted ? " (promoted)"
-                                                : "");
-    if (list->count > NAMED_MAX)
-        words_add(text, size, " and %" PRIu32 " more", list->count - NAMED_MAX);
+    return words_list(&list, "and");
 }
 
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text, size_t size)
 {
     const struct services_node *place = services_node(facts, node);
-    struct list list = list_on(facts, node, NULL);
+    struct words list = list_on(facts, node, NULL);
 
     if (place == NULL)
         return;
@@ -74,8 +63,8 @@ void services_describe_node(const struct facts *facts, const struct node_facts *
         words_add(text, size, "%s", place->unavailable[0] != '\0' ? place->unavailable : "runs no services");
         return;
     }
-    words_add(text, size, "%s%sruns ", place->unavailable, place->unavailable[0] != '\0' ? ", and " : "");
-    add_list(&list, text, size);
+    words_add(text, size, "%s%sruns %s", place->unavailable, place->unavailable[0] != '\0' ? ", and " : "",
+              list.text);
 }
 
 /* ---- takeover ---- */
@@ -105,9 +94,9 @@ static bool is_unmanaged(const struct facts *facts, const struct service *servic
 uint32_t services_name(const struct facts *facts, const struct node_facts *node, bool unmanaged, char *text,
                        size_t size)
 {
-    struct list list = list_on(facts, node, unmanaged ? is_unmanaged : is_managed);
+    struct words list = list_on(facts, node, unmanaged ? is_unmanaged : is_managed);
 
-    add_list(&list, text, size);
+    words_add(text, size, "%s", list.text);
     return list.count;
 }
 
@@ -141,29 +130,40 @@ static bool is_stranded(const struct facts *facts, const struct service *service
     return must_move(&facts->services, service);
 }
 
+/* "NAMES would have nowhere to run", and what keeps `service` from each of the other nodes. */
+static void add_obstacles(const struct facts *facts, const char *names, const struct service *service,
+                          char *text, size_t size)
+{
+    uint32_t said = 0;
+
+    words_add(text, size, "%s would have nowhere to run", names);
+    for (uint32_t i = 0; i < facts->core.node_count && said < NAMED_MAX; i++) {
+        const struct node_facts *other = &facts->core.nodes[i];
+
+        if (services_node(facts, other) != &facts->services.nodes[service->node])
+            words_add(text, size, "%s %s %s", said++ == 0 ? ":" : ";", other->name,
+                      obstacle(facts, service, other));
+    }
+    words_add(text, size, ".");
+}
+
 enum takeover services_takeover(const struct facts *facts, const struct node_facts *node, char *text,
                                 size_t size)
 {
-    struct list stranded = list_on(facts, node, is_stranded);
-    uint32_t said = 0;
+    const struct services_report *report = &facts->services;
 
-    if (facts->services.problem[0] != '\0') {
-        words_add(text, size, "%s", facts->services.problem);
+    if (report->problem[0] != '\0') {
+        words_add(text, size, "%s", report->problem);
         return TAKEOVER_UNKNOWN;
     }
-    if (stranded.count == 0)
-        return TAKEOVER_YES;
-    add_list(&stranded, text, size);
-    words_add(text, size, " would have nowhere to run");
-    for (uint32_t i = 0; i < facts->core.node_count && said < NAMED_MAX; i++) {
-        const struct node_facts *other = &facts->core.nodes[i];
-        const char *why = obstacle(facts, stranded.first[0], other);
-
-        if (other != node && why != NULL)
-            words_add(text, size, "%s %s %s", said++ == 0 ? ":" : ";", other->name, why);
+    for (const struct service *one = report->services; one < report->services + report->service_count;
+         one++) {
+        if (&report->nodes[one->node] == services_node(facts, node) && is_stranded(facts, one)) {
+            add_obstacles(facts, list_on(facts, node, is_stranded).text, one, text, size);
+            return TAKEOVER_NO;
+        }
     }
-    words_add(text, size, ".");
-    return TAKEOVER_NO;
+    return TAKEOVER_YES;
 }
 
 /* ---- without quorum ---- */
@@ -245,17 +245,15 @@ void services_without_quorum(const struct facts *facts, char *text, size_t size)
 {
     const struct services_report *report = &facts->services;
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
-    struct list running = own != NULL ? list_on(facts, own, defies_policy) : (struct list){0};
+    struct words running = own != NULL ? list_on(facts, own, defies_policy) : (struct words){0};
 
     if (report->without_quorum == POLICY_RESET) {
         add_reset(facts, text, size);
     } else if (report->problem[0] != '\0' && !facts->proxmox.is_here) {
         words_add(text, size, "%s", policies[POLICY_UNKNOWN].does);
     } else if (running.count > 0) {
-        words_add(text, size, "This node should %s its services, but still runs ",
-                  report->without_quorum == POLICY_STOP ? "stop" : "stop or demote");
-        add_list(&running, text, size);
-        words_add(text, size, ".");
+        words_add(text, size, "This node should %s its services, but still runs %s.",
+                  report->without_quorum == POLICY_STOP ? "stop" : "stop or demote", running.text);
     } else {
         words_add(text, size, "%s", policies[report->without_quorum].does);
     }

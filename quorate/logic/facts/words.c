@@ -6,9 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/base/text.h"
-
-#define NAMES_MAX 6
+#define DAY_S 86400
 /* Longer lines are hard to read, and shorter ones have no room for a word. */
 #define COLUMNS_MIN 20
 #define COLUMNS_MAX 120
@@ -30,29 +28,52 @@ void words_add(char *text, size_t size, const char *format, ...)
     va_end(args);
 }
 
+void words_list_add(struct word_list *list, const char *item)
+{
+    if (list->count <= WORDS_LISTED_MAX)
+        words_add(list->items[list->count], sizeof(list->items[0]), "%s", item);
+    list->count++;
+}
+
+struct words words_list(const struct word_list *list, const char *conjunction)
+{
+    struct words words = {.count = list->count};
+
+    for (uint32_t i = 0; i < list->count && i <= WORDS_LISTED_MAX; i++) {
+        if (i == 0)
+            SAY(words.text, "%s", list->items[i]);
+        else if (i + 1 == list->count)
+            SAY(words.text, " %s %s", conjunction, list->items[i]);
+        else if (i == WORDS_LISTED_MAX)
+            SAY(words.text, " %s %" PRIu32 " more", conjunction, list->count - i);
+        else
+            SAY(words.text, ", %s", list->items[i]);
+    }
+    return words;
+}
+
+struct words words_missing(const struct core_facts *core)
+{
+    struct word_list list = {0};
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        if (core->nodes[i].is_configured && !core->nodes[i].is_member)
+            words_list_add(&list, core->nodes[i].name);
+    }
+    return words_list(&list, "and");
+}
+
 uint32_t words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction, char *text,
                       size_t size)
 {
-    uint32_t count = 0, said = 0;
+    struct word_list list = {0};
 
-    text[0] = '\0';
-    for (uint32_t i = 0; i < core->node_count; i++)
-        count += chosen[i];
-    for (uint32_t i = 0; i < core->node_count && said < count; i++) {
-        if (!chosen[i])
-            continue;
-        if (said == NAMES_MAX && count > NAMES_MAX + 1) {
-            words_add(text, size, " %s %" PRIu32 " more", conjunction, count - said);
-            break;
-        }
-        if (said > 0 && said + 1 == count)
-            words_add(text, size, " %s ", conjunction);
-        else if (said > 0)
-            words_add(text, size, ", ");
-        words_add(text, size, "%s", core->nodes[i].name);
-        said++;
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        if (chosen[i])
+            words_list_add(&list, core->nodes[i].name);
     }
-    return count;
+    snprintf(text, size, "%s", words_list(&list, conjunction).text);
+    return list.count;
 }
 
 uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *), char *text,
@@ -79,11 +100,18 @@ void words_add_unsaid(char *text, size_t size, const char *sentences, const char
     }
 }
 
-void words_add_time_left(char *text, size_t size, uint32_t seconds)
+struct words words_expiry(int64_t left_s)
 {
-    if (seconds >= 60)
-        words_add(text, size, "%" PRIu32 " min ", seconds / 60);
-    words_add(text, size, "%" PRIu32 " s", seconds % 60);
+    uint64_t days = (uint64_t)(left_s < 0 ? -left_s : left_s) / DAY_S;
+    struct words words = {0};
+
+    if (days == 0)
+        SAY(words.text, left_s > 0 ? "expires within a day" : "has expired");
+    else if (left_s > 0)
+        SAY(words.text, "expires in %" PRIu64 " day%s", days, words_plural(days));
+    else
+        SAY(words.text, "expired %" PRIu64 " day%s ago", days, words_plural(days));
+    return words;
 }
 
 void words_add_votes(char *text, size_t size, const struct core_facts *core)
@@ -94,13 +122,10 @@ void words_add_votes(char *text, size_t size, const struct core_facts *core)
 
 void words_add_wait(char *text, size_t size, uint32_t seconds)
 {
-    if (seconds == WIRE_FOREVER_S) {
+    if (seconds == WIRE_FOREVER_S)
         words_add(text, size, " The wait does not end by itself.");
-        return;
-    }
-    words_add(text, size, " The wait ends in ");
-    words_add_time_left(text, size, seconds);
-    words_add(text, size, ".");
+    else
+        words_add(text, size, " The wait ends in %s.", text_duration(seconds).text);
 }
 
 const char *words_plural(uint64_t count)

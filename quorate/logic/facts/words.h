@@ -8,14 +8,36 @@
 
 #include <stddef.h>
 
-#include "common/base/buf.h"
+#include "common/base/text.h"
 #include "quorate/logic/facts/facts.h"
 
 /* Appends to a terminated text in a buffer of `size` bytes. */
 void words_add(char *text, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
+#define SAY(array, ...) words_add(array, sizeof(array), __VA_ARGS__)
 
-/* "n1", "n1 and n2", "n1, n2 and n3", "n1, n2, n3 and 12 more" of the nodes that `wanted` accepts; their
- * number. */
+/* A few words. They are returned by value, so that words_missing(core).text can be an argument. */
+struct words {
+    char text[FACTS_WHY_SIZE];
+    uint32_t count; /* of the items, if the words are a list */
+};
+
+#define WORDS_LISTED_MAX 6
+
+/* Zeroed, it is empty. It counts all items, but keeps only those that may be shown. */
+struct word_list {
+    uint32_t count;
+    char items[WORDS_LISTED_MAX + 1][FACTS_TEXT_SIZE];
+};
+
+void words_list_add(struct word_list *list, const char *item);
+
+/* "n1", "n1 and n2", "n1, n2 and n3" or "n1, ..., n6 and 12 more". The conjunction may also be "or". */
+struct words words_list(const struct word_list *list, const char *conjunction);
+
+/* Such a list of the configured nodes that are not in this node's ring. */
+struct words words_missing(const struct core_facts *core);
+
+/* Writes such a list of the nodes that `wanted` accepts, and returns their number. */
 uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *), char *text,
                      size_t size);
 
@@ -26,13 +48,13 @@ uint32_t words_chosen(const struct core_facts *core, const bool *chosen, const c
 /* Appends those of `sentences` that are neither in `said` nor in `text`, each after a blank if need be. */
 void words_add_unsaid(char *text, size_t size, const char *sentences, const char *said);
 
-/* Appends "4 min 40 s", or "9 s". */
-void words_add_time_left(char *text, size_t size, uint32_t seconds);
+/* "expires in 9 days", "expires within a day", "has expired" or "expired 3 days ago". */
+struct words words_expiry(int64_t left_s);
 
 /* Appends "This node counts 1 of 3 votes, and needs 2." */
 void words_add_votes(char *text, size_t size, const struct core_facts *core);
 
-/* Appends " The wait ends in 4 min 5 s.", or that it has no end if `seconds` is WIRE_FOREVER_S. */
+/* Appends " The wait ends in 4 minutes.", or that it has no end if `seconds` is WIRE_FOREVER_S. */
 void words_add_wait(char *text, size_t size, uint32_t seconds);
 
 /* "1 vote", "2 votes" and the like: the ending of a plural. */

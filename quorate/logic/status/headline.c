@@ -61,8 +61,7 @@ static void say_countdown(const struct facts *facts, const char *own_name, struc
     uint32_t missing = words_nodes(&facts->core, is_missing, names, sizeof(names));
 
     headline->state = HEADLINE_DOWN;
-    SAY(headline->text, "%s loses quorum in ", own_name);
-    words_add_time_left(headline->text, sizeof(headline->text), headline->countdown_s);
+    SAY(headline->text, "%s loses quorum in %s", own_name, text_duration(headline->countdown_s).text);
     if (missing == 0)
         SAY(headline->cause, "It has lost the arbiter. Bring it back before then.");
     else

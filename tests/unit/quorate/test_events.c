@@ -127,7 +127,7 @@ static void a_forced_vote_is_not_the_arbiters(void **state)
     expect("vote_lost", "n2 lost the arbiter's vote.", "The arbiter did not answer.");
     expect("vote_forced", "An administrator forced quorum on n2.", "");
     expect("vote_forced", "An administrator forced quorum on n2.", "");
-    expect("vote_granted", "n2 got the arbiter's vote back after 20 s.", "");
+    expect("vote_granted", "n2 got the arbiter's vote back after 20 seconds.", "");
     expect_no_more();
 }
 

@@ -149,7 +149,7 @@ static void a_lease_that_ends_is_said_to_end(void **state)
     assert_true(outlook_is_fragile(&facts));
     facts.device.connected = false;
     facts.device.extended_left_s = 200;
-    assert_contains(if_fails(FAILURE_ARBITER, 0), "for 200 seconds");
+    assert_contains(if_fails(FAILURE_ARBITER, 0), "for 3 minutes 20 seconds");
     facts.device.extended_left_s = WIRE_FOREVER_S;
     assert_string_equal(if_fails(FAILURE_ARBITER, 0), "Without the arbiter, n1 keeps quorum.");
     assert_int_equal(outlook_countdown_s(&facts), 0);

@@ -5,6 +5,16 @@
 #include "quorate/logic/facts/words.h"
 #include "tests/unit/support/unit.h"
 
+static void durations(void **state)
+{
+    (void)state;
+    assert_string_equal(text_duration(1).text, "1 second");
+    assert_string_equal(text_duration(119).text, "119 seconds");
+    assert_string_equal(text_duration(121).text, "2 minutes 1 second");
+    assert_string_equal(text_duration(9000).text, "2 hours 30 minutes");
+    assert_string_equal(text_duration(2 * 86400 - 1).text, "2 days");
+}
+
 static void paragraphs(void **state)
 {
     struct q_buf out;
@@ -44,6 +54,7 @@ static void an_upstream_answer(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(durations),
         cmocka_unit_test(paragraphs),
         cmocka_unit_test(an_upstream_answer),
     };

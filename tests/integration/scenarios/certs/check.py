@@ -50,8 +50,8 @@ def certs_check(lab):
     _edit(node, "host: ", "host: another.example, ")
     wait_finding(node, "file_not_read", "corosync-cfgtool -R")
     hands.qnetd("ours", "--renew", "--days", "9")
-    wait_finding(node, "arbiter_expiry", "certificate expires within 9 days")
-    follow(arbiter, wait_finding(arbiter, "arbiter_expiry", "9 days"), "corosync-qnetd-certutil")
+    wait_finding(node, "arbiter_expiry", "certificate expires in 8 days")
+    follow(arbiter, wait_finding(arbiter, "arbiter_expiry", "8 days"), "corosync-qnetd-certutil")
     check_equal(arbiter.client_addresses(hands.name), before, "the cluster's connections")
 
     arbiter.stop()
