@@ -105,7 +105,7 @@ quorate_anywhere = \
 	quorate/setup/revoke.c \
 	quorate/setup/unit.c \
 	quorate/watch.c
-# quorate runs this, from the same directory.
+# `quorate report` runs this.
 bin_SCRIPTS += quorate/quorate-report
 CLEANFILES += quorate/quorate-report
 quorate/quorate-report: quorate/report.sh

@@ -1,21 +1,23 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Finds the other programs that quorate runs. They are where `make install` has put them, or in the build
- * directory if quorate is run from there. The static executable is all of them, and chooses by argv[0].
+ * The other programs that quorate runs. Their paths are compiled in: root may run quorate from anywhere, and
+ * another user may be able to write there. The static executable is all of them, and chooses by argv[0].
  */
 #ifndef QUORATE_QUORATE_PROGRAMS_H
 #define QUORATE_QUORATE_PROGRAMS_H
 
-enum program { PROGRAM_ARBITER, PROGRAM_ENROL, PROGRAM_HTTP };
-
 #ifdef Q_STATIC
+#define PROGRAM_ARBITER "/proc/self/exe"
+#define PROGRAM_ENROL "/proc/self/exe"
+#define PROGRAM_HTTP "/proc/self/exe"
 #define PROGRAMS_ARBITER_HINT "The arbiter needs /proc to be mounted."
 #else
+#define PROGRAM_ARBITER Q_BINDIR "/corosync-qnetd"
+#define PROGRAM_ENROL Q_LIBEXECDIR "/corosync-qnetd-enrol"
+#define PROGRAM_HTTP Q_LIBEXECDIR "/quorate-http"
 #define PROGRAMS_ARBITER_HINT "Install the package quorate-arbiter."
 #endif
-
-/* The path to execute, which may not exist. It lives as long as the process. */
-const char *programs_find(enum program which);
+#define PROGRAM_REPORT Q_BINDIR "/quorate-report" /* the static executable has no such command */
 
 enum program_output { PROGRAM_SILENT, PROGRAM_SHOW_ERRORS };
 

@@ -2,7 +2,6 @@
 #include "quorate/report.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,20 +10,12 @@
 #include "certs/store/directory.h"
 #include "common/base/well_known.h"
 #include "quorate/logic/facts/redact.h"
+#include "quorate/programs.h"
 
-#define SCRIPT_SUFFIX "-report"
-
-/* The script is beside this program. */
 static enum q_err run_script(const char *conf, const char *log_file, struct q_failure *why)
 {
-    char path[PATH_MAX];
-    ssize_t size = readlink("/proc/self/exe", path, sizeof(path) - sizeof(SCRIPT_SUFFIX));
-
-    if (size > 0) {
-        memcpy(path + size, SCRIPT_SUFFIX, sizeof(SCRIPT_SUFFIX));
-        execl(path, path, conf, log_file, NULL);
-    }
-    return q_fail(why, Q_ERR_IO, "Cannot run quorate" SCRIPT_SUFFIX ": %s", strerror(errno));
+    execl(PROGRAM_REPORT, PROGRAM_REPORT, conf, log_file, NULL);
+    return q_fail(why, Q_ERR_IO, "Cannot run " PROGRAM_REPORT ": %s", strerror(errno));
 }
 
 enum q_err report_run(struct q_failure *why)

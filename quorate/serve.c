@@ -152,7 +152,6 @@ static int end_http(pid_t http)
 int serve_run(const struct serve_options *options, uint64_t timeout_ms)
 {
     static struct collector collector;
-    const char *program = programs_find(PROGRAM_HTTP);
     struct q_buf out;
     pid_t http;
     int pipe;
@@ -160,9 +159,9 @@ int serve_run(const struct serve_options *options, uint64_t timeout_ms)
     /* As our daemons do. The HTTP process inherits this. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGUSR2, SIG_IGN);
-    pipe = start_http(program, options, &http);
+    pipe = start_http(PROGRAM_HTTP, options, &http);
     if (pipe < 0) {
-        fprintf(stderr, "quorate: Cannot start %s: %s\n", program, strerror(errno));
+        fprintf(stderr, "quorate: Cannot start %s: %s\n", PROGRAM_HTTP, strerror(errno));
         return FAILED;
     }
     gather_follow_events();

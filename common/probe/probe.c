@@ -24,24 +24,11 @@
 #define RECENT_DIRECTORY Q_RUNDIR "/quorate"
 #define RECENT RECENT_DIRECTORY "/services"
 
-/* A program that runs from the build directory, or one below it, uses the probe that was built with it. */
-static const char *find_probe(char built[PATH_MAX])
+static const char *find_probe(void)
 {
-    static const char name[] = "/probe/quorate-services";
-    ssize_t length = readlink("/proc/self/exe", built, PATH_MAX - sizeof(name));
     struct stat st;
-    char *slash;
 
-    if (lstat(SERVICES_PROBE_CUSTOM, &st) == 0)
-        return SERVICES_PROBE_CUSTOM;
-    built[MAX(length, 0)] = '\0';
-    for (int level = 0; level < 2 && (slash = strrchr(built, '/')) != NULL; level++) {
-        memcpy(slash, name, sizeof(name));
-        if (access(built, X_OK) == 0)
-            return built;
-        *slash = '\0';
-    }
-    return SERVICES_PROBE_BUILT_IN;
+    return lstat(SERVICES_PROBE_CUSTOM, &st) == 0 ? SERVICES_PROBE_CUSTOM : SERVICES_PROBE_BUILT_IN;
 }
 
 /* Replaces the output with an answer that says what went wrong. */
@@ -97,8 +84,7 @@ bool services_probe_recall(struct services_report *report)
 
 uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_report *report)
 {
-    char built[PATH_MAX];
-    const char *argv[] = {find_probe(built), NULL};
+    const char *argv[] = {find_probe(), NULL};
     struct capture run = {.argv = argv, .timeout_ms = timeout_ms, .cancel_fd = cancel_fd};
     uint64_t start_ms = clock_monotonic_ms();
     enum q_err err = capture_run(&run);

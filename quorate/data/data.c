@@ -132,37 +132,34 @@ static void print_how_to_invite(uint32_t port)
             port != 0 ? kept_text(" --port=%u", (unsigned)port) : "");
 }
 
-static enum q_err execute(const char *enrol, uint32_t port, const char *const *options, struct q_failure *why)
+static enum q_err execute(uint32_t port, const char *const *options, struct q_failure *why)
 {
-    const char *daemon = programs_find(PROGRAM_ARBITER), **argv;
+    const char **argv;
     size_t count = 0, option_count = 0;
 
     while (options[option_count] != NULL)
         option_count++;
-    argv = calloc(option_count + 6, sizeof(*argv));
+    argv = calloc(option_count + 4, sizeof(*argv));
     if (argv == NULL)
         return certs_fail_memory(why);
     argv[count++] = "corosync-qnetd";
     argv[count++] = "-f";
-    argv[count++] = "-S";
-    argv[count++] = kept_text("enrol_program=%s", enrol);
     if (port != 0)
         argv[count++] = kept_text("-p%u", (unsigned)port);
     memcpy(argv + count, options, option_count * sizeof(*argv));
-    execv(daemon, (char *const *)(uintptr_t)argv);
-    (void)q_fail(why, Q_ERR_IO, "Cannot run %s: %s.", daemon, strerror(errno));
+    execv(PROGRAM_ARBITER, (char *const *)(uintptr_t)argv);
+    (void)q_fail(why, Q_ERR_IO, "Cannot run %s: %s.", PROGRAM_ARBITER, strerror(errno));
     free(argv);
     return Q_ERR_IO;
 }
 
 enum q_err data_run_arbiter(uint32_t port, const char *const *options, struct q_failure *why)
 {
-    const char *enrol = programs_find(PROGRAM_ENROL);
     enum q_err err;
 
     /* Upstream's corosync-qnetd has no such helper, and would ignore the data directory. */
-    if (access(enrol, X_OK) != 0)
-        return q_fail(why, Q_ERR_NOT_FOUND, "Cannot run %s: %s. " PROGRAMS_ARBITER_HINT, enrol,
+    if (access(PROGRAM_ENROL, X_OK) != 0)
+        return q_fail(why, Q_ERR_NOT_FOUND, "Cannot run %s: %s. " PROGRAMS_ARBITER_HINT, PROGRAM_ENROL,
                       strerror(errno));
     umask(077);
     err = data_dir_claim(why);
@@ -175,5 +172,5 @@ enum q_err data_run_arbiter(uint32_t port, const char *const *options, struct q_
     if (data_check_stopped(NULL) == Q_OK)
         note_options(port, options);
     print_how_to_invite(port);
-    return execute(enrol, port, options, why);
+    return execute(port, options, why);
 }

@@ -8,7 +8,8 @@ up. The caller itself stays outside and only passes on the exit status.
 Inside, process 1 only reaps children, so that daemons that detach do not remain as zombies.
 
 Upstream's daemons are not installed on the machine: .ci/packages unpacks them below build/. Inside, overlay mounts show
-them at their usual paths, and hide the machine's own cluster software and its configuration.
+them at their usual paths, and hide the machine's own cluster software and its configuration. They also show the build's
+helpers where `make` would install them, because our programs look nowhere else.
 """
 
 import ctypes
@@ -16,6 +17,7 @@ import os
 import pathlib
 import pickle
 import select
+import shutil
 import signal
 import stat
 import subprocess
@@ -24,7 +26,7 @@ import tempfile
 import time
 import traceback
 
-from build_info import UPSTREAM
+from build_info import BUILD, UPSTREAM
 
 from .wait import check
 
@@ -50,6 +52,14 @@ _ACCOUNTS = (("coroqnetd", "coroqnetd", 64998), ("hacluster", "haclient", 64999)
 """The users that the packages' maintainer scripts would create: name, group, and the ID of both."""
 _LAYERS = pathlib.Path("/sys")
 """A tmpfs for the overlays' upper layers is mounted here for a moment. This directory exists, and holds no clone."""
+
+HELPERS = {
+    "corosync-qnetd-enrol": "usr/libexec",
+    "probe/quorate-services": "usr/libexec",
+    "quorate/quorate-http": "usr/libexec",
+    "quorate/quorate-report": "usr/bin",
+}
+"""The programs that our other programs run: the path in the build, and the directory that is compiled in."""
 
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -91,6 +101,16 @@ def _hide_cluster_software(upper):
                 os.mknod(upper / directory / name, stat.S_IFCHR, 0)  # a whiteout
 
 
+def _install_helpers(upper):
+    """These are copies, because an unprivileged user may not be able to reach the build directory."""
+    for name, directory in HELPERS.items():
+        if (BUILD / name).exists():
+            target = upper / directory / os.path.basename(name)
+            target.unlink(missing_ok=True)  # a whiteout
+            shutil.copyfile(BUILD / name, target)
+            target.chmod(0o755)
+
+
 def _names(directory):
     return set(os.listdir(directory)) if os.path.isdir(directory) else set()
 
@@ -124,6 +144,7 @@ def overlay_upstream():
     unpacked, upper, work = _LAYERS / "unpacked", _LAYERS / "upper", _LAYERS / "work"
     unpacked.symlink_to(UPSTREAM)
     _hide_cluster_software(upper)
+    _install_helpers(upper)
     _add_accounts(upper)
     for directory in _OVERLAID:
         if not os.path.isdir(f"/{directory}"):

@@ -39,7 +39,7 @@ _CI = """
 
     hostile_silent_crowd hostile_socket_memory hostile_init_overtakes_hangup hostile_no_descriptors_for_new_connections
     hostile_fairness_queue hostile_fairness_new_connections hostile_costly_hellos hostile_costly_certificates
-    hostile_line hostile_key_updates hostile_arbiter_beside_quorate
+    hostile_line hostile_key_updates hostile_arbiter_beside_quorate hostile_helpers_beside_quorate
 
     services_win_ffsplit_2 services_pacemaker proxmox_ha_guest_wins
 

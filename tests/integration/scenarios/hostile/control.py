@@ -5,11 +5,13 @@ import contextlib
 import json
 import pathlib
 import random
+import shutil
 import socket
 import struct
 import threading
 import time
 
+from lab import isolate
 from lab.programs import program
 from lab.flood import FloodTarget
 from lab.wait import check, check_equal, wait_for
@@ -192,3 +194,21 @@ def hostile_arbiter_steers_no_terminal(lab):
             wait_for(f"the output of {command}", lambda process=process: "the-end" in process.text(), 30)
             process.kill()
         check(not set(process.text()) & set("\033\a\u009b"), f"{command} steers the terminal: {process.text()!r}")
+
+
+@scenario()
+def hostile_helpers_beside_quorate(lab):
+    """Root runs a copy of quorate below a directory that anybody can write. It runs nothing that was planted there."""
+    host, top = lab.host("n1", {"arb": 1}), lab.scratch / "public"
+    host.path("etc", "corosync.conf").touch()
+    ran = top / "ran"
+    for name in ("corosync-qnetd", *isolate.HELPERS):
+        (top / name).parent.mkdir(parents=True, exist_ok=True)
+        (top / name).write_text(f"#!/bin/sh\necho {name} >>{ran}\n")
+        (top / name).chmod(0o755)
+    ran.touch()
+    copy = shutil.copy(program("quorate/quorate", "ours"), top / "quorate")
+    for words in ("status", "report", "serve --user=no-such-user", "arbiter --data=/var/lib/data -- -v"):
+        host.run(["/bin/sh", "-c", f"cd /var/log && exec {copy} {words}"], timeout_s=60)
+    check_equal(sorted(set(ran.read_text().split())), [], "the planted programs that have run")
+    check(list(host.path("log").glob("quorate-report-*")), "the installed helper has written a report")

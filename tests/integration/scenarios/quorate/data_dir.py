@@ -69,6 +69,7 @@ class _OrdinaryArbiter(_DataArbiter):
         self.host.run(
             ["/usr/bin/mount", "--bind", os.path.dirname(program("corosync-qnetd", "ours")), "/run/build"], ok=True
         )
+        self.host.run(["/usr/bin/mount", "--bind", "/run/build/corosync-qnetd", "/usr/bin/corosync-qnetd"], ok=True)
 
     @staticmethod
     def command(*words, user=_USER):

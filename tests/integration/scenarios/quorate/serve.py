@@ -77,12 +77,7 @@ def _http_pid(serve):
 
 
 def start(host, *options):
-    """Start it; returns the `Process`. This host's /usr/libexec is the directory in which our HTTP process was built."""
-    if host.run(["/usr/bin/mountpoint", "-q", "/usr/libexec"]).status != 0:
-        host.run(
-            ["/usr/bin/mount", "--bind", os.path.dirname(program("quorate/quorate-http", "ours")), "/usr/libexec"],
-            ok=True,
-        )
+    """Start it; returns the `Process`."""
     return host.start([program("quorate/quorate", "ours"), "serve", "--user=nobody", *options])
 
 
