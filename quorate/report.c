@@ -2,13 +2,13 @@
 #include "quorate/report.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "certs/failure.h"
 #include "certs/logic/conf_value.h"
-#include "certs/store/directory.h"
 #include "common/base/well_known.h"
+#include "common/os/file.h"
 #include "quorate/logic/facts/redact.h"
 #include "quorate/programs.h"
 
@@ -20,16 +20,15 @@ static enum q_err run_script(const char *conf, const char *log_file, struct q_fa
 
 enum q_err report_run(struct q_failure *why)
 {
-    char log_file[CONF_VALUE_SIZE] = "", *text;
-    struct q_buf conf = {0};
+    char log_file[CONF_VALUE_SIZE] = "";
+    struct q_buf text = {0}, conf = {0};
     enum q_err err;
-    size_t size;
 
-    if (certs_file_read(COROSYNC_CONF, &text, &size, why) == Q_OK) {
-        redact_conf(text, size, &conf);
-        (void)conf_value(text, size, "logging.logfile", log_file);
-        free(text);
+    if (file_read_path(COROSYNC_CONF, &text)) {
+        redact_conf((const char *)q_buf_bytes(&text), text.size, &conf);
+        (void)conf_value(q_buf_bytes(&text), text.size, "logging.logfile", log_file);
     }
+    q_buf_fini(&text);
     q_buf_append_u8(&conf, 0);
     err = conf.failed ? certs_fail_memory(why) : run_script((const char *)q_buf_bytes(&conf), log_file, why);
     q_buf_fini(&conf);

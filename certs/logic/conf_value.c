@@ -32,7 +32,7 @@ static bool is_wanted(const struct position *w, const char *path, const char *na
            strcmp(path + length, name) == 0;
 }
 
-bool conf_value(const char *text, size_t size, const char *path, char *value)
+bool conf_value(const void *text, size_t size, const char *path, char *value)
 {
     struct conf_reader reader;
     struct position w = {.depth = 0};

@@ -16,6 +16,6 @@
  * The value of the last line of that path, terminated, into value (of CONF_VALUE_SIZE bytes). False: there is
  * none, or it is too long. Text of any kind is fine; sections deeper than CONF_DEPTH_MAX are skipped.
  */
-bool conf_value(const char *text, size_t size, const char *path, char *value);
+bool conf_value(const void *text, size_t size, const char *path, char *value);
 
 #endif

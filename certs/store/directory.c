@@ -369,16 +369,6 @@ enum q_err certs_directory_read_pem(const struct certs_directory *directory, con
     return err;
 }
 
-enum q_err certs_file_read(const char *path, char **bytes, size_t *size, struct q_failure *why)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-
-    *bytes = NULL;
-    if (fd >= 0 && read_all(fd, CERTS_FILE_SIZE_MAX, bytes, size))
-        return Q_OK;
-    return certs_fail_errno(why, "Can't open certificate file", path);
-}
-
 /* --- Writing ---------------------------------------------------------------------------------------- */
 
 /* The directory that a file of that name is in, not through a link; -1 with errno. */

@@ -88,9 +88,6 @@ bool certs_directory_has(const struct certs_directory *directory, const char *na
 enum q_err certs_directory_read(const struct certs_directory *directory, const char *name, char **bytes,
                                 size_t *size, struct q_failure *why);
 
-/* The same for any file, with messages of the upstream scripts' kind; not for files of a directory. */
-enum q_err certs_file_read(const char *path, char **bytes, size_t *size, struct q_failure *why);
-
 /* Decodes a file's certificates and key (NULL: not wanted). Leaves both untouched if there is no file. */
 enum q_err certs_directory_read_pem(const struct certs_directory *directory, const char *name,
                                     STACK_OF(X509) * *certs, EVP_PKEY **key, struct q_failure *why);

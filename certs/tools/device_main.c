@@ -22,6 +22,7 @@
 #include "common/base/array.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
+#include "common/os/file.h"
 
 #define REQUEST_FILE "qdevice-net-node.crq"
 #define PKCS12_FILE "qdevice-net-node.p12"
@@ -165,13 +166,12 @@ static int accept_certificate(const struct node_certutil *call)
 /* Reads a key of corosync.conf. The value is "" if the key is not set or the file cannot be read. */
 static void read_setting(const char *key, char value[CONF_VALUE_SIZE])
 {
-    char *text;
-    size_t size;
+    struct q_buf text = {0};
 
     value[0] = '\0';
-    if (certs_file_read(COROSYNC_CONF, &text, &size, NULL) == Q_OK)
-        (void)conf_value(text, size, key, value);
-    free(text);
+    if (file_read_path(COROSYNC_CONF, &text))
+        (void)conf_value(q_buf_bytes(&text), text.size, key, value);
+    q_buf_fini(&text);
 }
 
 /* Not an error: when a cluster is renamed, its certificate may change before corosync.conf does. */

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "certs/logic/name.h"
-#include "certs/store/directory.h"
+#include "common/os/file.h"
 
 void tool_init(struct certutil_options *call, const struct option_row *own, int argc, char **argv)
 {
@@ -61,6 +61,7 @@ void tool_stored(const char *label, const char *path)
 bool tool_read_file(const char *path, char **bytes, size_t *size)
 {
     struct q_failure why;
+    struct q_buf file = {0};
     struct stat st;
 
     *bytes = NULL;
@@ -70,8 +71,15 @@ bool tool_read_file(const char *path, char **bytes, size_t *size)
             fputs("Name the file with option -c.\n", stderr);
         return false;
     }
-    if (certs_file_read(path, bytes, size, &why) == Q_OK)
+    if (st.st_size > (off_t)CERTS_FILE_SIZE_MAX) {
+        errno = EFBIG;
+    } else if (file_read_path(path, &file)) {
+        *bytes = (char *)file.data;
+        *size = file.size;
         return true;
+    }
+    (void)certs_fail_errno(&why, "Can't open certificate file", path);
+    q_buf_fini(&file);
     fprintf(stderr, "%s\n", why.text);
     return false;
 }

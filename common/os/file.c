@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #define CHUNK_SIZE 16384
+#define FILE_SIZE_MAX ((size_t)16 << 20)
 
 static bool close_with(int fd, bool good)
 {
@@ -36,6 +37,19 @@ bool file_read(int fd, size_t limit, struct q_buf *bytes)
         }
     } while (got > 0 || (got < 0 && errno == EINTR));
     return close_with(fd, got == 0);
+}
+
+bool file_read_path(const char *path, struct q_buf *bytes)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    uint8_t *end;
+
+    if (fd < 0 || !file_read(fd, FILE_SIZE_MAX, bytes))
+        return false;
+    end = q_buf_reserve(bytes, 1);
+    if (end != NULL)
+        *end = '\0';
+    return end != NULL;
 }
 
 bool file_write(int directory_fd, const char *name, const void *bytes, size_t size)

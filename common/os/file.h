@@ -11,6 +11,12 @@
 /* Appends what an open file holds, and closes it. EFBIG: more than `limit` bytes. */
 bool file_read(int fd, size_t limit, struct q_buf *bytes);
 
+/*
+ * The same for a path, up to 16 MiB. On success, the bytes are followed by a terminator, which their size
+ * does not count.
+ */
+bool file_read_path(const char *path, struct q_buf *bytes);
+
 /* Makes a new file of mode 0600. It never writes to an existing one, which another user may own. */
 bool file_write(int directory_fd, const char *name, const void *bytes, size_t size);
 

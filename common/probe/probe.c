@@ -2,7 +2,6 @@
 #include "common/probe/probe.h"
 
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -66,12 +65,11 @@ static void remember(const struct q_buf *answer, uint64_t until_ms)
 
 bool services_probe_recall(struct services_report *report)
 {
-    int fd = open(RECENT, O_RDONLY | O_CLOEXEC);
     struct q_buf file = {0};
     uint64_t until_ms = 0;
     bool is_recent;
 
-    if (fd >= 0 && file_read(fd, INT_MAX, &file) && file.size >= sizeof(until_ms))
+    if (file_read_path(RECENT, &file) && file.size >= sizeof(until_ms))
         memcpy(&until_ms, q_buf_bytes(&file), sizeof(until_ms));
     is_recent = clock_monotonic_ms() < until_ms;
     if (is_recent) {

@@ -31,7 +31,6 @@
 #define NOTES Q_RUNDIR "/quorate"
 #define UNITS "/etc/systemd/system/"
 #define OWN_UNITS UNITS "%s.service{,.d/*.conf}"
-#define FILE_SIZE_MAX (16u << 20)
 #define WORDS_SIZE 4096
 #define KEY_SIZE_MIN 128
 #define TOTEM_PORT_DEFAULT 5405
@@ -45,16 +44,13 @@
 static char *read_file(const char *path, size_t *size)
 {
     static struct q_buf bytes;
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-    q_buf_fini(&bytes);
-    q_buf_init(&bytes);
-    if (fd < 0 || !file_read(fd, FILE_SIZE_MAX, &bytes))
+    q_buf_reset(&bytes);
+    if (!file_read_path(path, &bytes))
         return NULL;
     if (size != NULL)
         *size = bytes.size;
-    q_buf_append_u8(&bytes, '\0');
-    return bytes.failed ? NULL : (char *)bytes.data + bytes.start;
+    return (char *)bytes.data + bytes.start;
 }
 
 /* About files that were found to be good, kept until the next reboot. Zeros: there is none. */

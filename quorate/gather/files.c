@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "certs/logic/conf_value.h"
-#include "certs/store/directory.h"
 #include "common/base/well_known.h"
+#include "common/os/file.h"
 #include "quorate/gather/gather.h"
 #include "quorate/job.h"
 #include "quorate/notify/store.h"
@@ -22,7 +22,7 @@
 
 _Static_assert(CONF_VALUE_SIZE >= FACTS_TEXT_SIZE, "a value is cut off, if at all");
 
-void gather_conf_values(const char *text, size_t size, struct config_file_facts *file)
+void gather_conf_values(const void *text, size_t size, struct config_file_facts *file)
 {
     char value[CONF_VALUE_SIZE];
 
@@ -35,15 +35,13 @@ void gather_conf_values(const char *text, size_t size, struct config_file_facts 
 
 static void gather_configuration(struct facts *facts)
 {
-    struct q_failure why;
-    char *text = NULL;
-    size_t size;
+    struct q_buf text = {0};
 
-    if (certs_file_read(COROSYNC_CONF, &text, &size, &why) == Q_OK) {
-        gather_conf_values(text, size, &facts->file);
-        settings_read_file(text, size, &facts->file_settings);
+    if (file_read_path(COROSYNC_CONF, &text)) {
+        gather_conf_values(q_buf_bytes(&text), text.size, &facts->file);
+        settings_read_file(q_buf_bytes(&text), text.size, &facts->file_settings);
     }
-    free(text);
+    q_buf_fini(&text);
 }
 
 /*

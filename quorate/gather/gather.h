@@ -69,7 +69,7 @@ bool gather_unit_overrides(const char *unit, const char *key);
 void gather_conditions(const json_t *status, struct conditions_facts *conditions);
 
 /* Reads the values from the text of a corosync.conf into `file`, which starts out zeroed. */
-void gather_conf_values(const char *text, size_t size, struct config_file_facts *file);
+void gather_conf_values(const void *text, size_t size, struct config_file_facts *file);
 
 /* The interfaces that have these addresses: "r(0) ip(10.1.0.1) r(1) ip(10.2.0.1) ". */
 void gather_interfaces(const char *addresses, struct core_facts *core);

@@ -14,8 +14,6 @@
 #include "quorate/gather/gather.h"
 #include "quorate/logic/facts/events.h"
 
-#define FILE_SIZE_MAX (1024 * 1024)
-
 /* ---- reading ---- */
 
 /* Reads the complete lines that have not been read yet. */
@@ -74,12 +72,8 @@ static enum q_err read_files(const void *context, struct q_buf *out, struct q_fa
 
     (void)why;
     alarm(request->timeout_s);
-    for (const char *const *path = request->paths; *path != NULL; path++) {
-        int fd = open(*path, O_RDONLY | O_CLOEXEC);
-
-        if (fd >= 0)
-            (void)file_read(fd, FILE_SIZE_MAX, out);
-    }
+    for (const char *const *path = request->paths; *path != NULL; path++)
+        (void)file_read_path(*path, out);
     q_buf_append_u8(out, '\n');
     return Q_OK;
 }

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Runs the services probe, and looks at the configuration that Proxmox VE shares. */
-#include <errno.h>
-#include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,16 +13,8 @@
 #include "quorate/gather/gather.h"
 #include "quorate/logic/facts/words.h"
 
-#define FILE_SIZE_MAX (1 << 20)
 #define COPY_S 3 /* Proxmox has copied a new shared file by then */
 #define DEVICE_UNIT_FILES "{/etc,/run,/lib,/usr/lib}/systemd/system/corosync-qdevice.service{,.d/*.conf}"
-
-static bool append_file(const char *path, struct q_buf *text)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-    return fd >= 0 && file_read(fd, FILE_SIZE_MAX, text);
-}
 
 /* 0 if there is no such file. */
 static uint32_t age_s(const char *path, int64_t now)
@@ -59,7 +49,7 @@ static bool device_stops_early(void)
 
     (void)glob(DEVICE_UNIT_FILES, GLOB_BRACE, NULL, &files);
     for (size_t i = 0; i < files.gl_pathc; i++)
-        (void)append_file(files.gl_pathv[i], &text);
+        (void)file_read_path(files.gl_pathv[i], &text);
     is_early = text.size > 0 && memmem(q_buf_bytes(&text), text.size, wanted, strlen(wanted)) == NULL;
     globfree(&files);
     q_buf_fini(&text);
@@ -78,7 +68,7 @@ static void gather_proxmox(struct facts *facts)
         return;
     proxmox->device_stops_early = device_stops_early();
     proxmox->locked_s = age_s(PROXMOX_LOCK, facts->now);
-    if (append_file(PROXMOX_FILE, &shared) && append_file(COROSYNC_CONF, &own)) {
+    if (file_read_path(PROXMOX_FILE, &shared) && file_read_path(COROSYNC_CONF, &own)) {
         read_shared(&shared, proxmox);
         proxmox->files_differ =
             age_s(PROXMOX_FILE, facts->now) >= COPY_S &&

@@ -20,8 +20,6 @@
 #include "quorate/gather/gather.h"
 #include "quorate/programs.h"
 
-#define SIZE_MAX_BYTES (1 << 20)
-
 #define LOCK_EXPIRY_MS 150000 /* Proxmox breaks a lock after two minutes, if asked to */
 #define LOCK_COMMIT_MS 10000  /* the devices may be stopped by now */
 #define LOCK_POLL_MS 500
@@ -35,9 +33,7 @@ static enum q_err fail(struct q_failure *why, const char *verb, const char *path
 
 static enum q_err read_text(const char *path, struct q_buf *text, struct q_failure *why)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-    return fd >= 0 && file_read(fd, SIZE_MAX_BYTES, text) ? Q_OK : fail(why, "read", path);
+    return file_read_path(path, text) ? Q_OK : fail(why, "read", path);
 }
 
 static bool is_same(const struct q_buf *one, const struct q_buf *other)
@@ -70,8 +66,8 @@ enum q_err conf_file_plan(struct conf_file *file, const struct conf_request *req
         err = conf_edit(q_buf_bytes(&file->old), file->old.size, &for_file, &file->edit, why);
     if (err != Q_OK)
         return err;
-    gather_conf_values((const char *)q_buf_bytes(&file->old), file->old.size, &file->old_values);
-    gather_conf_values((const char *)q_buf_bytes(&file->edit.text), file->edit.text.size, &file->new_values);
+    gather_conf_values(q_buf_bytes(&file->old), file->old.size, &file->old_values);
+    gather_conf_values(q_buf_bytes(&file->edit.text), file->edit.text.size, &file->new_values);
     return Q_OK;
 }
 

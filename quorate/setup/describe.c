@@ -11,10 +11,11 @@
 
 #include "certs/enrol/join.h"
 #include "certs/logic/conf_value.h"
-#include "certs/store/directory.h"
+#include "certs/x509/encode.h"
 #include "common/base/conf_reader.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
+#include "common/os/file.h"
 
 /* ---- addresses ---- */
 
@@ -97,13 +98,13 @@ static bool read_node(struct conf_reader *reader, struct node_facts *node)
 }
 
 /* This node is the one with a local address or, while its network is not up, with the host's name. */
-static void add_nodes_of_file(const char *text, size_t size, struct claim *claim, char name[FACTS_TEXT_SIZE])
+static void add_nodes_of_file(const struct q_buf *text, struct claim *claim, char name[FACTS_TEXT_SIZE])
 {
     struct conf_reader reader;
     struct node_facts node;
     int own = -1, best = CERTS_MATCH_NONE;
 
-    conf_reader_init(&reader, text, size);
+    conf_reader_init(&reader, q_buf_bytes(text), text->size);
     for (int i = 0; read_node(&reader, &node); i++) {
         const char *address = node.links[0].address;
         int score = (int)certs_node_match(node.name[0] != '\0' ? node.name : address, name) +
@@ -114,7 +115,7 @@ static void add_nodes_of_file(const char *text, size_t size, struct claim *claim
             own = i;
         }
     }
-    conf_reader_init(&reader, text, size);
+    conf_reader_init(&reader, q_buf_bytes(text), text->size);
     for (int i = 0; read_node(&reader, &node); i++) {
         add_node(&node, i == own, claim);
         if (i == own)
@@ -134,32 +135,29 @@ static void add_running_nodes(const struct core_facts *core, struct claim *claim
 
 /* ---- the ring's key ---- */
 
-static void digest(const char *key, size_t size, char text[CLAIM_KEY_SIZE])
+static void digest(const void *key, size_t size, char text[CLAIM_KEY_SIZE])
 {
     unsigned char bytes[SHA256_DIGEST_LENGTH] = {0};
 
-    SHA256((const unsigned char *)key, size, bytes);
+    SHA256(key, size, bytes);
     for (size_t i = 0; i < CLAIM_KEY_SIZE / 2; i++)
         snprintf(text + 2 * i, 3, "%02x", bytes[i]);
 }
 
 /* A key that the ring does not use may differ between its nodes. */
-static void add_key(const struct config_file_facts *file, const char *text, size_t size, struct claim *claim)
+static void add_key(const struct config_file_facts *file, const struct q_buf *text, struct claim *claim)
 {
     const char *hash = file->value[CONF_HASH], *path = file->value[CONF_KEYFILE];
-    char value[CONF_VALUE_SIZE], *key;
-    size_t key_size;
+    char value[CONF_VALUE_SIZE];
+    struct q_buf key = {0};
 
     if (hash[0] != '\0' ? strcmp(hash, "none") == 0 : strcmp(file->value[CONF_SECAUTH], "on") != 0)
         return;
-    if (path[0] == '\0' && conf_value(text, size, "totem.key", value)) {
+    if (path[0] == '\0' && conf_value(q_buf_bytes(text), text->size, "totem.key", value))
         digest(value, strlen(value), claim->ring.key);
-    } else if (certs_file_read(path[0] != '\0' ? path : Q_CONFDIR "/authkey", &key, &key_size, NULL) ==
-               Q_OK) {
-        digest(key, key_size, claim->ring.key);
-        explicit_bzero(key, key_size);
-        free(key);
-    }
+    else if (file_read_path(path[0] != '\0' ? path : Q_CONFDIR "/authkey", &key))
+        digest(q_buf_bytes(&key), key.size, claim->ring.key);
+    certs_buf_clean(&key);
 }
 
 /* ---- all of it ---- */
@@ -189,18 +187,16 @@ uint16_t describe_arbiter_port(const struct facts *facts, const char *host)
 void describe_node(const struct facts *facts, const char *host, uint16_t port, struct claim *claim,
                    char name[FACTS_TEXT_SIZE])
 {
-    char *text;
-    size_t size;
+    struct q_buf text = {0};
 
     *claim = (struct claim){.has_device = describe_arbiter_port(facts, host) == port};
     memcpy(name, facts->host, FACTS_TEXT_SIZE);
     claim_list_add(claim->host_name, facts->host);
+    (void)file_read_path(COROSYNC_CONF, &text);
     if (facts->core.state == SOURCE_ANSWERS)
         add_running_nodes(&facts->core, claim, name);
-    if (certs_file_read(COROSYNC_CONF, &text, &size, NULL) != Q_OK)
-        return;
-    if (facts->core.state != SOURCE_ANSWERS)
-        add_nodes_of_file(text, size, claim, name);
-    add_key(&facts->file, text, size, claim);
-    free(text);
+    else
+        add_nodes_of_file(&text, claim, name);
+    add_key(&facts->file, &text, claim);
+    q_buf_fini(&text);
 }

@@ -79,7 +79,7 @@ static unsigned find_link_number(struct conf_reader reader)
     return number;
 }
 
-void settings_read_file(const char *text, size_t size, struct settings_facts *settings)
+void settings_read_file(const void *text, size_t size, struct settings_facts *settings)
 {
     size_t ends[DEPTH_MAX + 1] = {0}, depth = 0;
     char path[FACTS_TEXT_SIZE];

@@ -14,7 +14,7 @@
 void settings_add(struct settings_facts *settings, const char *key, const char *value);
 
 /* `settings` starts out zeroed, and is complete afterwards unless the text has a syntax error. */
-void settings_read_file(const char *text, size_t size, struct settings_facts *settings);
+void settings_read_file(const void *text, size_t size, struct settings_facts *settings);
 
 /* The key after `key`, or with NULL the first; NULL at the end. */
 const char *settings_next(const struct settings_facts *settings, const char *key);

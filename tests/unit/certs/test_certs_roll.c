@@ -16,6 +16,7 @@
 #include "certs/store/revoked.h"
 #include "certs/store/roll_over.h"
 #include "certs/x509/decode.h"
+#include "common/os/file.h"
 #include "tests/unit/support/certs.h"
 #include "tests/unit/support/tls_pair.h"
 #include "tests/unit/support/unit.h"
@@ -229,17 +230,17 @@ static void check_ca_certs(const struct world *w, int count)
 {
     const char *name = w->arbiter.form == CERTS_PEM ? CERTS_PEM_CA : CERTS_EXPORTED_CA;
     struct certs_ca *a = arbiter_of(w);
-    char *path = test_path(w->arbiter_dir, name), *bytes;
+    char *path = test_path(w->arbiter_dir, name);
+    struct q_buf file = {0};
     STACK_OF(X509) * list;
-    size_t size;
 
-    good(certs_file_read(path, &bytes, &size, &why));
-    good(certs_decode_certificates(name, bytes, size, &list, &why));
+    assert_true(file_read_path(path, &file));
+    good(certs_decode_certificates(name, q_buf_bytes(&file), file.size, &list, &why));
     assert_int_equal(sk_X509_num(list), count);
     assert_int_equal(sk_X509_num(certs_ca_identity(a)->ca_certs), count);
     assert_int_equal(X509_verify(certs_ca_identity(a)->cert, X509_get0_pubkey(sk_X509_value(list, 0))), 1);
     sk_X509_pop_free(list, X509_free);
-    free(bytes);
+    q_buf_fini(&file);
     free(path);
     certs_ca_close(a);
 }
