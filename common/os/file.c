@@ -52,24 +52,57 @@ bool file_read_path(const char *path, struct q_buf *bytes)
     return end != NULL;
 }
 
-bool file_write(int directory_fd, const char *name, const void *bytes, size_t size)
+/* The owner of the directory could replace the name with a link at any time, so it is opened only once. */
+static int create(int directory_fd, const char *name)
 {
-    const char *next = bytes;
-    int fd;
-
     (void)unlinkat(directory_fd, name, 0);
-    fd = openat(directory_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return false;
+    return openat(directory_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+}
+
+static bool write_all(int fd, const char *next, size_t size)
+{
     while (size > 0) {
         ssize_t done = write(fd, next, size);
 
         if (done < 0 && errno != EINTR)
-            return close_with(fd, false);
+            return false;
         next += done > 0 ? done : 0;
         size -= done > 0 ? (size_t)done : 0;
     }
-    return close_with(fd, true);
+    return true;
+}
+
+bool file_write(int directory_fd, const char *name, const void *bytes, size_t size)
+{
+    int fd = create(directory_fd, name);
+
+    return fd >= 0 && close_with(fd, write_all(fd, bytes, size));
+}
+
+/* Changes only what differs. Proxmox's file system sets owner and mode by itself, and refuses these calls. */
+bool file_set_access(int fd, const struct stat *like)
+{
+    struct stat has;
+
+    if (fstat(fd, &has) != 0)
+        return false;
+    if ((has.st_uid != like->st_uid || has.st_gid != like->st_gid) &&
+        fchown(fd, like->st_uid, like->st_gid) != 0)
+        return false;
+    return (has.st_mode & ALLPERMS) == (like->st_mode & ALLPERMS) ||
+           fchmod(fd, like->st_mode & ALLPERMS) == 0;
+}
+
+bool file_write_durably(int directory_fd, const char *name, const void *bytes, size_t size,
+                        const struct stat *like)
+{
+    int fd = create(directory_fd, name);
+
+    if (fd < 0)
+        return false;
+    if (like != NULL && !file_set_access(fd, like))
+        return close_with(fd, false);
+    return close_with(fd, write_all(fd, bytes, size) && fsync(fd) == 0);
 }
 
 bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size)
@@ -81,11 +114,7 @@ bool file_replace(int directory_fd, const char *name, const char *name_new, cons
 bool file_replace_durably(int directory_fd, const char *name, const char *name_new, const void *bytes,
                           size_t size)
 {
-    int fd = file_write(directory_fd, name_new, bytes, size)
-                 ? openat(directory_fd, name_new, O_RDONLY | O_CLOEXEC)
-                 : -1;
-
-    return fd >= 0 && close_with(fd, fsync(fd) == 0) &&
+    return file_write_durably(directory_fd, name_new, bytes, size, NULL) &&
            renameat(directory_fd, name_new, directory_fd, name) == 0 && fsync(directory_fd) == 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/stat.h>
 
 #include "common/base/buf.h"
 
@@ -20,7 +21,14 @@ bool file_read_path(const char *path, struct q_buf *bytes);
 /* Makes a new file of mode 0600. It never writes to an existing one, which another user may own. */
 bool file_write(int directory_fd, const char *name, const void *bytes, size_t size);
 
-/* The same by way of another name in that directory and rename(2): readers never see a partial file. */
+/* The same, with the owner, group and mode of `like` unless that is NULL, and flushed to the disk. */
+bool file_write_durably(int directory_fd, const char *name, const void *bytes, size_t size,
+                        const struct stat *like);
+
+/* Gives an open file or directory the owner, group and mode of `like`. */
+bool file_set_access(int fd, const struct stat *like);
+
+/* file_write by way of another name in that directory and rename(2): readers never see a partial file. */
 bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size);
 
 /* The same, and flushed to the disk: after a power failure the file is either the old or the new one. */

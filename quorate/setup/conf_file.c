@@ -123,31 +123,16 @@ static void unlock(const struct conf_file *file)
 
 /* ---- writing ---- */
 
-/* Proxmox's file system sets owner and mode by itself, and refuses to change them. */
-static bool copy_permissions(int fd, const struct stat *like)
-{
-    struct stat has;
-
-    return fstat(fd, &has) == 0 &&
-           ((has.st_uid == like->st_uid && has.st_gid == like->st_gid) ||
-            fchown(fd, like->st_uid, like->st_gid) == 0) &&
-           (has.st_mode == like->st_mode || fchmod(fd, like->st_mode & ALLPERMS) == 0);
-}
-
 /* Without a name, this is a rehearsal: the text is written and removed again. */
 static bool replace_at(int directory, const char *name, const struct q_buf *text, const struct stat *like)
 {
     const char *temporary = name != NULL ? "corosync.conf.quorate-new" : "corosync.conf.quorate-test";
-    int fd = -1, error;
-    bool is_done;
+    bool is_done = file_write_durably(directory, temporary, q_buf_bytes(text), text->size, like);
+    int error;
 
-    (void)unlinkat(directory, temporary, 0);
-    is_done = file_write(directory, temporary, q_buf_bytes(text), text->size) &&
-              (fd = openat(directory, temporary, O_RDONLY | O_CLOEXEC)) >= 0 && copy_permissions(fd, like) &&
-              fsync(fd) == 0 && (name == NULL || renameat(directory, temporary, directory, name) == 0);
+    if (is_done && name != NULL)
+        is_done = renameat(directory, temporary, directory, name) == 0;
     error = errno;
-    if (fd >= 0)
-        close(fd);
     (void)unlinkat(directory, temporary, 0);
     (void)fsync(directory);
     errno = error;
