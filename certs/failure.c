@@ -17,6 +17,8 @@ static const char *remedy(int reason)
             return " Another user can change the certificate database, so this tool runs as that user. Give "
                    "that user access, or let only root change the database.";
         return " Run this as root, or as the owner of that directory.";
+    case ELOOP:
+        return " Root follows no link that another user could have made. Remove it, or use a bind mount.";
     case EROFS:
         return " The file system is mounted read-only.";
     case ENOSPC:

@@ -71,6 +71,42 @@ static int flag_for_links(const struct stat *st)
     return st->st_uid != 0 || (st->st_mode & others) != 0 ? O_NOFOLLOW : 0;
 }
 
+/* Opens a subdirectory, and closes `parent`. -1 with errno. */
+static int descend(int parent, const char *name, int flags)
+{
+    struct stat st;
+    int no_follow = fstat(parent, &st) == 0 ? flag_for_links(&st) : O_NOFOLLOW;
+    int fd = openat(parent, name, flags | O_DIRECTORY | O_CLOEXEC | no_follow);
+    int error = errno;
+
+    if (fd < 0 && no_follow != 0 && fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+        S_ISLNK(st.st_mode))
+        error = ELOOP; /* the kernel says ENOTDIR */
+    close(parent);
+    errno = error;
+    return fd;
+}
+
+int certs_directory_reach(const char *path)
+{
+    const char *start = path[0] == '/' ? "/" : ".", *data = arbiter_data_dir();
+    char names[CERTS_PATH_SIZE], *rest = names;
+    int fd;
+
+    if (geteuid() != 0)
+        return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    /* The administrator has named the data directory, so the way there may have any links. */
+    if (data != NULL && strncmp(path, data, strlen(data)) == 0 && strcspn(path + strlen(data), "/") == 0) {
+        start = data;
+        path += strlen(data);
+    }
+    snprintf(names, sizeof(names), "%s", path);
+    fd = open(start, O_PATH | O_CLOEXEC);
+    for (const char *name; fd >= 0 && (name = strtok_r(rest, "/", &rest)) != NULL;)
+        fd = descend(fd, name, O_PATH);
+    return fd >= 0 ? descend(fd, ".", O_RDONLY) : -1;
+}
+
 static void choose_owner(struct certs_directory *directory, int parent, const char *reader_group)
 {
     struct stat st;
@@ -217,7 +253,7 @@ static enum q_err make_directory(const struct certs_directory *directory, int at
 static enum q_err prepare_change(struct certs_directory *directory, const char *parent,
                                  enum certs_access access, const char *reader_group, struct q_failure *why)
 {
-    int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = certs_directory_reach(parent);
     enum q_err err;
 
     if (fd < 0)
@@ -242,7 +278,7 @@ static enum q_err open_parts(struct certs_directory *directory, const char *pare
         directory->no_follow = flag_for_links(&st);
     if (err != Q_OK)
         return err;
-    directory->fd = open(directory->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | directory->no_follow);
+    directory->fd = certs_directory_reach(directory->path);
     if (directory->fd < 0)
         return certs_fail_errno(why, "Cannot open the directory", directory->path);
     if (geteuid() == 0 && fstat(directory->fd, &st) == 0)

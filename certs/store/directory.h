@@ -63,6 +63,12 @@ enum certs_access {
 enum q_err certs_directory_open(struct certs_directory *directory, const char *path, enum certs_access access,
                                 const char *reader_group, struct q_failure *why);
 
+/*
+ * Opens a directory for the *at() calls; -1 with errno. Root follows a link in the path only where nobody
+ * else could have put it, and otherwise gets ELOOP. All functions here open their directories in this way.
+ */
+int certs_directory_reach(const char *path);
+
 /* Takes only the writers' lock, for all directories in `parent`. Q_ERR_NOT_FOUND, Q_ERR_BUSY. */
 enum q_err certs_directory_lock(struct certs_directory *directory, const char *parent, struct q_failure *why);
 

@@ -25,7 +25,7 @@ bool file_write(int directory_fd, const char *name, const void *bytes, size_t si
 bool file_write_durably(int directory_fd, const char *name, const void *bytes, size_t size,
                         const struct stat *like);
 
-/* Gives an open file or directory the owner, group and mode of `like`. */
+/* Gives an open file or directory the owner, group and mode of `like`. An ID of -1 stays as it is. */
 bool file_set_access(int fd, const struct stat *like);
 
 /* file_write by way of another name in that directory and rename(2): readers never see a partial file. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The directories that hold an arbiter's files, and the names in them that are the arbiter's. Backup and
- * restore touch no other file. Each directory may be a link or a mount point.
+ * restore touch no other file. Each directory may be a mount point, or a link that only root can change.
  */
 #ifndef QUORATE_QUORATE_DATA_AREAS_H
 #define QUORATE_QUORATE_DATA_AREAS_H

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #include "certs/enrol/invitations.h"
+#include "certs/store/form.h"
 #include "common/control/json.h"
 #include "common/os/file.h"
 #include "common/os/kept_text.h"
@@ -48,26 +50,63 @@ bool swap_was_interrupted(void)
     return access(stage_of(AREA_PEM), F_OK) == 0 || access(stage_of(AREA_NSS), F_OK) == 0;
 }
 
+/* ---- system calls that follow no planted link; they fail with errno ---- */
+
+static int open_parent(const char *path)
+{
+    return certs_directory_reach(dirname(kept_text("%s", path)));
+}
+
+static const char *leaf(const char *path)
+{
+    return strrchr(path, '/') + 1;
+}
+
+static void release(int fd)
+{
+    if (fd >= 0)
+        close(fd);
+}
+
+static bool rename_path(const char *from, const char *to)
+{
+    int source = open_parent(from);
+    int target = source >= 0 ? open_parent(to) : -1;
+    bool is_done = target >= 0 && renameat(source, leaf(from), target, leaf(to)) == 0;
+
+    release(source);
+    release(target);
+    return is_done;
+}
+
+static bool remove_directory(const char *path)
+{
+    int parent = open_parent(path);
+    bool is_done = parent >= 0 && unlinkat(parent, leaf(path), AT_REMOVEDIR) == 0;
+
+    release(parent);
+    return is_done;
+}
+
 /* ---- steps that can be undone ---- */
 
 /* Some file systems cannot sync a directory. */
-static enum q_err sync_path(const char *path, struct q_failure *why)
+static enum q_err sync_directory(const char *path, struct q_failure *why)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    int fd = certs_directory_reach(path);
     bool is_synced = fd >= 0 ? fsync(fd) == 0 || errno == EINVAL : errno == ENOENT;
     enum q_err err = is_synced ? Q_OK : certs_fail_errno(why, "Cannot write", path);
 
-    if (fd >= 0)
-        close(fd);
+    release(fd);
     return err;
 }
 
 static enum q_err sync_areas(struct q_failure *why)
 {
-    enum q_err err = sync_path(arbiter_path(ARBITER_PATH_CERTIFICATES), why);
+    enum q_err err = sync_directory(arbiter_path(ARBITER_PATH_CERTIFICATES), why);
 
     for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++)
-        err = sync_path(area_get(id)->path, why);
+        err = sync_directory(area_get(id)->path, why);
     return err;
 }
 
@@ -111,7 +150,7 @@ static enum q_err move_file(const struct certs_directory *directory, const char 
     const char *from = join(directory->path, name), *to = join(move->target, name);
     enum q_err err = record(move->swap, from, to, why);
 
-    if (err != Q_OK || rename(from, to) == 0)
+    if (err != Q_OK || rename_path(from, to))
         return err;
     err = certs_fail_errno(why, "Cannot move", from);
     forget_last(move->swap);
@@ -119,17 +158,38 @@ static enum q_err move_file(const struct certs_directory *directory, const char 
 }
 
 /* Like the certificate tools, root passes on the parent's owner, and lets the daemon's group read. */
-static bool set_access(const char *path, const char *parent, mode_t mode)
+static bool choose_access(int parent, mode_t mode, struct stat *like)
 {
-    const struct group *group;
-    struct stat st;
+    const struct group *group = NULL;
 
-    if (chmod(path, mode) != 0 || stat(parent, &st) != 0)
+    if (fstat(parent, like) != 0)
         return false;
-    if (geteuid() != 0 || arbiter_data_dir() != NULL || (mode & S_IROTH) != 0)
-        return true;
-    group = st.st_gid == 0 && (mode & S_IWGRP) == 0 ? getgrnam(INVITATIONS_USER) : NULL;
-    return lchown(path, st.st_uid, group != NULL ? group->gr_gid : st.st_gid) == 0;
+    like->st_mode = mode;
+    if (geteuid() != 0 || arbiter_data_dir() != NULL || (mode & S_IROTH) != 0) {
+        like->st_uid = (uid_t)-1;
+        like->st_gid = (gid_t)-1;
+    }
+    if (like->st_gid == 0 && (mode & S_IWGRP) == 0)
+        group = getgrnam(INVITATIONS_USER);
+    if (group != NULL)
+        like->st_gid = group->gr_gid;
+    return true;
+}
+
+/* An interrupted run may have left an empty directory of this name. */
+static bool create_directory(const char *path, mode_t mode)
+{
+    int parent = open_parent(path), fd = -1;
+    struct stat like;
+    bool is_done;
+
+    (void)remove_directory(path);
+    if (parent >= 0 && mkdirat(parent, leaf(path), 0700) == 0)
+        fd = openat(parent, leaf(path), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    is_done = fd >= 0 && choose_access(parent, mode, &like) && file_set_access(fd, &like);
+    release(fd);
+    release(parent);
+    return is_done;
 }
 
 /* The directory gets its name last, because an existing directory is never changed. */
@@ -141,10 +201,9 @@ static enum q_err make_directory(struct swap *swap, const char *path, mode_t mod
     if (access(path, F_OK) == 0)
         return Q_OK;
     err = record(swap, NULL, path, why);
-    if (err == Q_OK && ((mkdir(early, 0700) != 0 && errno != EEXIST) ||
-                        !set_access(early, join(early, ".."), mode) || rename(early, path) != 0)) {
-        err = certs_fail_errno(why, "Cannot create", path);
-        (void)rmdir(early);
+    if (err == Q_OK && (!create_directory(early, mode) || !rename_path(early, path))) {
+        err = certs_fail_errno(why, "Cannot create", early);
+        (void)remove_directory(early);
     }
     return err;
 }
@@ -165,7 +224,7 @@ static enum q_err delete_directory(const char *path, struct q_failure *why)
 {
     enum q_err err = area_visit(path, ANY_FILE, delete_file, NULL, why);
 
-    if (err == Q_OK && access(path, F_OK) == 0 && rmdir(path) != 0)
+    if (err == Q_OK && access(path, F_OK) == 0 && !remove_directory(path))
         err = certs_fail_errno(why, "Cannot remove", path);
     return err;
 }
@@ -200,12 +259,16 @@ static enum q_err delete_grants(struct q_failure *why)
 static enum q_err stage_file(enum area_id id, const char *name, const void *bytes, size_t size,
                              struct q_failure *why)
 {
-    const char *path = join(stage_of(id), name);
+    mode_t mode = id == AREA_OPTIONS ? CERTS_MODE_PUBLIC : CERTS_MODE_SHARED;
+    int stage = certs_directory_reach(stage_of(id));
+    enum q_err err = Q_OK;
+    struct stat like;
 
-    if (!file_write(AT_FDCWD, path, bytes, size) ||
-        !set_access(path, area_get(id)->path, id == AREA_OPTIONS ? CERTS_MODE_PUBLIC : CERTS_MODE_SHARED))
-        return certs_fail_errno(why, "Cannot write", path);
-    return sync_path(path, why);
+    if (stage < 0 || !choose_access(stage, mode, &like) ||
+        !file_write_durably(stage, name, bytes, size, &like))
+        err = certs_fail_errno(why, "Cannot write", join(stage_of(id), name));
+    release(stage);
+    return err;
 }
 
 static enum q_err stage_area(struct swap *swap, enum area_id id, struct q_failure *why)
@@ -241,6 +304,12 @@ static enum q_err stage_keys(const void *context, struct q_buf *out, struct q_fa
     const struct certs_place place = {swap->form, stage_of(area_of_store(swap->form))};
 
     (void)out;
+    /*
+     * NSS opens its files by their paths. So become any user who could replace the store, and the stage with
+     * it.
+     */
+    if (swap->form == CERTS_NSS && store_form_nss.prepare(CERTS_ARBITER_NSS, CERTS_CREATE, why) != Q_OK)
+        return Q_ERR_ACCESS;
     return certs_ca_restore(&place, &swap->backup->server, swap->backup->ca_key, why);
 }
 
@@ -339,14 +408,14 @@ enum q_err swap_undo(struct swap *swap, struct q_failure *why)
     for (const struct swap_step *step = swap->last; step != NULL && err == Q_OK; step = step->previous) {
         if (step->to == NULL)
             (void)sync_areas(NULL);
-        else if (step->from != NULL && rename(step->to, step->from) != 0)
+        else if (step->from != NULL && !rename_path(step->to, step->from))
             err = certs_fail_errno(why, "Cannot move", step->to);
     }
     if (err == Q_OK && swap->last != NULL)
         (void)delete_stages(NULL);
     for (; swap->last != NULL; forget_last(swap)) {
         if (err == Q_OK && swap->last->from == NULL && swap->last->to != NULL)
-            (void)rmdir(swap->last->to);
+            (void)remove_directory(swap->last->to);
     }
     (void)sync_areas(NULL);
     return err;
@@ -359,7 +428,7 @@ void swap_finish(struct swap *swap, const struct backup *saved)
 
         if (saved != NULL && area_is_used(id, saved->form) && id != area_of_store(saved->form))
             (void)delete_directory(old, NULL);
-        if (access(old, F_OK) == 0 && rmdir(old) != 0)
+        if (access(old, F_OK) == 0 && !remove_directory(old))
             printf("Replaced files are kept in %s.\n", old);
     }
     (void)delete_stages(NULL);

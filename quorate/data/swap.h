@@ -9,6 +9,9 @@
  * A store exists only while its list of CAs does (certs_place_exists), and the arbiter does not start without
  * a store. That file leaves first and arrives last. So whenever the process is killed, the arbiter finds all
  * of the old state, or all of the new state, or does not start until the restore is repeated.
+ *
+ * Root works here in directories that the arbiter's user owns, and that user may put a link in the place of
+ * any name at any time. So each change is made relative to a descriptor from certs_directory_reach().
  */
 #ifndef QUORATE_QUORATE_DATA_SWAP_H
 #define QUORATE_QUORATE_DATA_SWAP_H

@@ -25,7 +25,7 @@ BACKUP = WORK / "a-14:30.backup"
 UNIT = "corosync-qnetd"
 PRELOAD = {}
 """For each library of the lab, what to put before a command."""
-CALLS = "rename renameat renameat2 mkdir mkdirat rmdir unlinkat chmod fchmodat lchown fchownat write fsync".split()
+CALLS = "rename renameat renameat2 mkdir mkdirat rmdir unlinkat fchmod fchown write fsync".split()
 
 
 def run(*argv, status=0, **options):
@@ -223,6 +223,55 @@ def test_linked_directory(linked):
     layout.restore("--replace", "--yes")
     assert link.is_symlink() and layout.listed() == listed
     assert list(layout.durable.glob("invitations/*.cluster"))
+
+
+VICTIM = Path("/var/lib/victim")
+
+
+def plant_victim():
+    """A directory of root's, with the names that a restore looks for. Returns a function that takes its state."""
+    plant(VICTIM / ".new/file", VICTIM / ".quorate-restore/file", VICTIM / "issued/1.crt")
+    return lambda: {
+        path: (entry, path.stat().st_ctime_ns) for path, entry in tree().items() if path.is_relative_to(VICTIM)
+    }
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize(
+    "link",
+    [
+        "/var/lib/corosync-qnetd/invitations",
+        "/var/lib/corosync-qnetd/invitations.quorate-restore",
+        "/var/lib/corosync-qnetd/.quorate-restore",
+        "/var/lib/corosync-qnetd/.quorate-restore.quorate-restore",
+        "/etc/corosync/qnetd/pem",
+        "/etc/corosync/qnetd/nssdb/issued",
+    ],
+)
+@sandboxed
+def test_planted_link_is_not_followed(link):
+    lost_arbiter()
+    layout, victim = Layout("owned").install(), plant_victim()
+    before = victim()
+    run("ln", "-sT", VICTIM, link, user="coroqnetd")
+    status = layout.restore("--replace", "--force", status=None)
+    assert victim() == before and status == 3
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("directory", ["invitations/before-restore-*", ".quorate-restore"])
+@sandboxed
+def test_link_planted_during_the_restore_is_not_followed(directory):
+    """The arbiter still runs while the new files are staged. It plants the link when it is told to stop."""
+    lost_arbiter()
+    layout, victim = Layout("nss").install().use("beta"), plant_victim()
+    before = victim()
+    add_unit()
+    attack = f"cd {layout.durable}; set -- {directory}; mv $1 $1.moved; ln -s {VICTIM} $1"
+    (WORK / "systemctl").write_text(f'#!/bin/sh\n[ $1 != stop ] || ({attack})\nexec /usr/bin/systemctl "$@"\n')
+    (WORK / "systemctl").chmod(0o755)
+    status = layout.restore("--replace", "--force", status=None, wrapper=["env", f"PATH={WORK}:/usr/bin"])
+    assert victim() == before and status == 3
 
 
 @pytest.mark.parametrize(
