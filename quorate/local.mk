@@ -35,6 +35,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/outlook/forecast.c \
 	quorate/logic/outlook/outlook.c \
 	quorate/logic/setup/conf_edit.c \
+	quorate/logic/setup/pending.c \
 	quorate/logic/setup/plan.c \
 	quorate/logic/setup/restore_plan.c \
 	quorate/logic/setup/rollout.c \

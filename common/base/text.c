@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 #include <strings.h>
 
 #define GUESS 128 /* most pieces fit, and need formatting only once */
@@ -52,6 +53,11 @@ struct duration_text text_duration(uint64_t seconds)
         snprintf(result.text + used, sizeof(result.text) - (size_t)used, " %u %s%s", rest, names[smaller],
                  rest == 1 ? "" : "s");
     return result;
+}
+
+bool text_starts_with(const char *text, const char *start)
+{
+    return strncmp(text, start, strlen(start)) == 0;
 }
 
 bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value)

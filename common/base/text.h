@@ -18,6 +18,8 @@ struct duration_text {
 /* "90 seconds", "4 minutes 40 seconds", "3 hours" or "2 days 1 hour": rounded to two units at most. */
 struct duration_text text_duration(uint64_t seconds);
 
+bool text_starts_with(const char *text, const char *start);
+
 /* These parse the whole text, ignoring case. False: it is not valid, and *value is unchanged. */
 bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value); /* digits */
 bool text_parse_bool(const char *text, bool *value); /* on, yes, 1; off, no, 0 */

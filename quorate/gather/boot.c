@@ -273,26 +273,45 @@ static void examine_file(struct facts *facts)
     test_file(facts);
 }
 
-static void examine_key(struct facts *facts)
+/* NULL: the ring uses no key file. */
+static const char *key_path(const struct facts *facts)
 {
-    const char *path =
-        facts->file.value[CONF_KEYFILE][0] != '\0' ? facts->file.value[CONF_KEYFILE] : Q_CONFDIR "/authkey";
+    const char *path = facts->file.value[CONF_KEYFILE];
+
+    if (!facts_is_encrypted(&facts->file) || settings_get(&facts->file_settings, "totem.key")[0] != '\0')
+        return NULL;
+    return path[0] != '\0' ? path : Q_CONFDIR "/authkey";
+}
+
+bool gather_key_has_changed(const struct facts *facts)
+{
+    const char *path = key_path(facts);
     struct stat st;
     int64_t loaded_ms = stat(CORE_PID_FILE, &st) == 0 ? in_ms(st.st_mtim) : 0;
     struct note note = recall("corosync.key");
 
-    if (!facts_is_encrypted(&facts->file) || settings_get(&facts->file_settings, "totem.key")[0] != '\0')
-        return;
+    if (path == NULL || stat(path, &st) != 0)
+        return false;
     /* A reload reads the key too. Only our device knows when that was, unless it has restarted since. */
     if (facts->core.has_reloaded && facts->device.configured_ms == 0)
         loaded_ms = (facts->now + 1) * 1000;
     else if (facts->core.has_reloaded)
         loaded_ms = !facts->device.has_reloaded && note.loaded_ms >= loaded_ms ? note.loaded_ms
                                                                                : facts->device.configured_ms;
+    return has_changed("corosync.key", path, loaded_ms) &&
+           (in_ms(st.st_mtim) > loaded_ms || note.digest != 0);
+}
+
+static void examine_key(struct facts *facts)
+{
+    const char *path = key_path(facts);
+    struct stat st;
+
+    if (path == NULL)
+        return;
     if (stat(path, &st) != 0 || st.st_size < KEY_SIZE_MIN)
         FOUND(BOOT_KEY_MISSING, "%s is missing or too short", path);
-    else if (has_changed("corosync.key", path, loaded_ms) &&
-             (in_ms(st.st_mtim) > loaded_ms || note.digest != 0))
+    else if (gather_key_has_changed(facts))
         FOUND(BOOT_KEY_CHANGED, "The file is %s", path);
 }
 

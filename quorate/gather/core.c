@@ -77,7 +77,7 @@ static void read_reload_error(cmap_handle_t cmap, char error[FACTS_TEXT_SIZE])
 
 static void read_settings(cmap_handle_t cmap, struct settings_facts *settings)
 {
-    static const char *const sections[] = {"totem.", "nodelist.", "quorum."};
+    static const char *const sections[] = {"totem.", "nodelist.", "quorum.", "logging."};
     char key[CMAP_KEYNAME_MAXLEN + 1], value[FACTS_TEXT_SIZE];
     cmap_iter_handle_t iteration;
 

@@ -59,6 +59,12 @@ void gather_arbiter(struct facts *facts); /* in the process itself, since its cl
 /* Starts the process that records events, unless it is running. Waits so long for it to be ready. */
 void gather_keep_recording(uint64_t timeout_ms);
 
+/*
+ * Whether the ring's key file has changed since corosync read it. Once corosync has reloaded, this is
+ * known only while our device runs; otherwise it is false.
+ */
+bool gather_key_has_changed(const struct facts *facts);
+
 /* Whether the running device's options name certificates other than the usual ones. */
 bool gather_device_has_own_store(void);
 

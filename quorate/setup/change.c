@@ -2,6 +2,7 @@
 #include "quorate/setup/change.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include <corosync/votequorum.h>
@@ -10,8 +11,10 @@
 #include "common/base/well_known.h"
 #include "common/os/qb_listener.h"
 #include "quorate/logic/facts/vote.h"
+#include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
 #include "quorate/programs.h"
+#include "quorate/setup/describe.h"
 #include "quorate/setup/enrol.h"
 #include "quorate/setup/unit.h"
 
@@ -145,6 +148,18 @@ static struct device_state wanted_device(const struct change *change, bool was_i
 
 /* ---- the stages ---- */
 
+enum q_err change_check_pending(const struct change *change, const struct rollout *rollout,
+                                const struct facts *facts, struct q_failure *why)
+{
+    const struct conf_file *file = &change->file;
+    char key[CLAIM_KEY_SIZE];
+
+    if (!rollout->own.needs_all)
+        return Q_OK;
+    describe_key(&file->new_values, &file->edit.text, key);
+    return pending_check(facts, &file->edit, change->key_has_changed || strcmp(key, change->key) != 0, why);
+}
+
 static enum q_err begin(struct change *change, const struct rollout *rollout, const struct facts *facts,
                         struct q_failure *why)
 {
@@ -153,6 +168,7 @@ static enum q_err begin(struct change *change, const struct rollout *rollout, co
     change->old_device =
         (struct device_state){unit_is_enabled(UNIT), unit_is_active(UNIT), facts->device.connected};
     change->new_device = wanted_device(change, rollout->own.cannot_undo);
+    change->old_running = facts->core.running;
     change->needs_vote = plan_needs_vote(&facts->core);
     if (own == NULL || !facts->core.counts_votes)
         return q_fail(why, Q_ERR_IO, "corosync does not answer.");
@@ -252,6 +268,11 @@ enum q_err change_follow_up(struct change *change, struct rollout *rollout, cons
         return q_fail(why, Q_ERR_AGAIN,
                       "Proxmox has not updated " COROSYNC_CONF "; journalctl -u pve-cluster shows why.");
     case ROLLOUT_LOADED:
+        /*
+         * Reload only if there is something to take back. The undo may be due to another node's pending edit.
+         */
+        if (is_undoing && plan_is_loaded(&facts->core, &change->old_running))
+            return Q_OK;
         if (!plan_is_loaded(&facts->core, is_undoing ? &facts->file : wanted))
             return reload(change, rollout, &facts->core, why);
         if (is_undoing || !change->needs_vote || !change->stops_device)

@@ -6,6 +6,7 @@
 #ifndef QUORATE_QUORATE_SETUP_CHANGE_H
 #define QUORATE_QUORATE_SETUP_CHANGE_H
 
+#include "certs/logic/claim.h"
 #include "certs/x509/identity.h"
 #include "quorate/logic/setup/rollout.h"
 #include "quorate/setup/conf_file.h"
@@ -19,9 +20,12 @@ struct change {
     struct conf_request request;
     struct conf_file file;
     bool stops_device;
+    char key[CLAIM_KEY_SIZE]; /* describe_key() at the time of the check */
+    bool key_has_changed;     /* gather_key_has_changed() at that time */
 
     struct certs_identity old_identity, new_identity; /* without a new certificate, both are empty */
     struct device_state old_device, new_device;
+    struct config_file_facts old_running;
     bool needs_vote; /* for quorum; then the device keeps running until corosync has reloaded */
     bool has_set_master_wins, has_installed_identity, has_started_device;
     unsigned reloads;
@@ -29,6 +33,13 @@ struct change {
 
 /* Gets a certificate if the arbiter does not accept the present one. It is kept aside until the commit. */
 enum q_err change_stage_certificate(struct change *change, const struct facts *facts, struct q_failure *why);
+
+/*
+ * Repeats the check for pending edits, if the rollout will reload. Another node may need a reload although
+ * this one does not, and the files may change while the command waits. Errors: see pending_check.
+ */
+enum q_err change_check_pending(const struct change *change, const struct rollout *rollout,
+                                const struct facts *facts, struct q_failure *why);
 
 /* Does what leads to the stage after rollout->own.stage. */
 enum q_err change_act(struct change *change, const struct rollout *rollout, const struct facts *facts,

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/hash.h"
 #include "common/os/clock.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/facts/vote.h"
@@ -65,10 +66,10 @@ static void describe_peers(const struct run *run, char text[FACTS_WHY_SIZE])
     for (const struct rollout_peer *peer = rollout->peers; peer < rollout->peers + rollout->peer_count;
          peer++) {
         if (strcmp(peer->other_command, rollout->own.command) == 0 && !peer->other_is_over)
-            words_add(
-                text, FACTS_WHY_SIZE,
-                "corosync.conf on %s has another arbiter, algorithm or tie-breaker; the files must agree. ",
-                name_of(run, peer));
+            words_add(text, FACTS_WHY_SIZE,
+                      "%s has another arbiter, algorithm or tie-breaker in corosync.conf, or another key for "
+                      "the ring; the files must agree. ",
+                      name_of(run, peer));
         else if (peer->other_command[0] != '\0' && !peer->other_is_over)
             words_add(text, FACTS_WHY_SIZE, "The command on %s was \"%s\", but here it is \"%s\". ",
                       name_of(run, peer), peer->other_command, rollout->own.command);
@@ -127,6 +128,8 @@ static void observe(struct run *run)
         require_members(rollout, &run->facts.core);
         if (conf_file_check(&run->change->file, &run->problem) == Q_ERR_BUSY)
             fail(run);
+        if (change_check_pending(run->change, rollout, &run->facts, &run->problem) == Q_ERR_BUSY)
+            fail(run);
     }
     if (!rollout->has_acted || rollout->has_arrived || has_failed)
         return;
@@ -148,13 +151,23 @@ static enum q_err record(struct run *run, enum change_state state, const char *d
     return job_record(run->is_unfinished ? CHANGE_UNFINISHED : state, command, detail, why);
 }
 
+/* Makes the last check before the first action, and records that the change is unfinished. */
+static bool prepare(struct run *run)
+{
+    const struct rollout *rollout = &run->rollout;
+
+    if (!rollout->own.is_undoing &&
+        change_check_pending(run->change, rollout, &run->facts, &run->problem) != Q_OK)
+        return false;
+    return job_record(CHANGE_UNFINISHED, rollout->own.command, "", &run->problem) == Q_OK ||
+           run->is_unfinished;
+}
+
 static void act(struct run *run)
 {
     struct rollout *rollout = &run->rollout;
 
-    if (rollout->own.stage == ROLLOUT_STAGED &&
-        job_record(CHANGE_UNFINISHED, rollout->own.command, "", &run->problem) != Q_OK &&
-        !run->is_unfinished) {
+    if (rollout->own.stage == ROLLOUT_STAGED && !prepare(run)) {
         rollout->has_acted = false;
         fail(run);
         return;
@@ -401,7 +414,8 @@ enum q_err cluster_change(struct change *change, const char *command, const stru
     /* Reloading the old file leads back only if that is what corosync was running with. */
     own->cannot_undo =
         run.is_unfinished || plan_digest(&change->file.old_values) != plan_digest(&checked->core.running);
-    SAY(own->digest, "%" PRIx64, plan_digest(&change->file.new_values));
+    SAY(own->digest, "%" PRIx64,
+        hash_bytes(plan_digest(&change->file.new_values), change->key, strlen(change->key)));
     own->needs_all = run.is_unfinished || change->file.edit.changes.size > 0 ||
                      !plan_is_loaded(run.checked, &change->file.new_values);
     SAY(own->command, "%s", command);

@@ -145,18 +145,19 @@ static void digest(const void *key, size_t size, char text[CLAIM_KEY_SIZE])
 }
 
 /* A key that the ring does not use may differ between its nodes. */
-static void add_key(const struct config_file_facts *file, const struct q_buf *text, struct claim *claim)
+void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[CLAIM_KEY_SIZE])
 {
     const char *hash = file->value[CONF_HASH], *path = file->value[CONF_KEYFILE];
     char value[CONF_VALUE_SIZE];
     struct q_buf key = {0};
 
+    out[0] = '\0';
     if (hash[0] != '\0' ? strcmp(hash, "none") == 0 : strcmp(file->value[CONF_SECAUTH], "on") != 0)
         return;
     if (path[0] == '\0' && conf_value(q_buf_bytes(text), text->size, "totem.key", value))
-        digest(value, strlen(value), claim->ring.key);
+        digest(value, strlen(value), out);
     else if (file_read_path(path[0] != '\0' ? path : Q_CONFDIR "/authkey", &key))
-        digest(q_buf_bytes(&key), key.size, claim->ring.key);
+        digest(q_buf_bytes(&key), key.size, out);
     certs_buf_clean(&key);
 }
 
@@ -197,6 +198,6 @@ void describe_node(const struct facts *facts, const char *host, uint16_t port, s
         add_running_nodes(&facts->core, claim, name);
     else
         add_nodes_of_file(&text, claim, name);
-    add_key(&facts->file, &text, claim);
+    describe_key(&facts->file, &text, claim->ring.key);
     q_buf_fini(&text);
 }

@@ -7,11 +7,18 @@
 #define QUORATE_QUORATE_SETUP_DESCRIBE_H
 
 #include "certs/logic/claim.h"
+#include "common/base/buf.h"
 #include "quorate/logic/facts/facts.h"
 
 /* `host` and `port` are the arbiter's. `name` becomes what the node calls itself. */
 void describe_node(const struct facts *facts, const char *host, uint16_t port, struct claim *claim,
                    char name[FACTS_TEXT_SIZE]);
+
+/*
+ * A digest of the ring's key as it is on disk, for the values and the text of a corosync.conf. "": the ring
+ * uses no key, or the key cannot be read.
+ */
+void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[CLAIM_KEY_SIZE]);
 
 /* The running configuration, or else the file's. */
 const struct config_file_facts *describe_config(const struct facts *facts);

@@ -10,9 +10,11 @@
 #include "common/base/well_known.h"
 #include "common/os/terminal.h"
 #include "quorate/gather/gather.h"
+#include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
 #include "quorate/setup/cluster.h"
 #include "quorate/job.h"
+#include "quorate/setup/describe.h"
 
 #define WITHOUT_ARBITER_MAX_S 86400 /* corosync-qdevice(8) */
 
@@ -68,22 +70,32 @@ static enum q_err explain_refusal(const struct change *change, const struct fact
     return q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
 }
 
-/* Our reload would also apply whatever else has been edited, at a time when no device may be voting. */
-static enum q_err check_other_edits(const struct conf_file *file, const struct facts *facts,
-                                    struct q_failure *why)
+static enum q_err check_version(const struct conf_file *file, const struct facts *facts,
+                                struct q_failure *why)
 {
     const char *own_version = facts->file.value[CONF_VERSION];
 
-    if (!plan_same_nodes(&facts->core, &file->old))
-        return q_fail(why, Q_ERR_INVALID,
-                      "The node list in %s is not the one that corosync runs with. Make the lists equal on "
-                      "all nodes, run corosync-cfgtool -R, then run this command again.",
-                      file->path);
     if (strtoull(own_version, NULL, 10) > strtoull(file->old_values.value[CONF_VERSION], NULL, 10))
         return q_fail(why, Q_ERR_INVALID,
                       COROSYNC_CONF " is newer than %s, so Proxmox does not update it. Raise config_version "
                                     "in %s above %s, then run this command again.",
                       file->path, file->path, own_version);
+    return Q_OK;
+}
+
+/* Without a reload, for example if only the certificate is new, pending edits stay on disk. */
+static enum q_err check_pending(struct change *change, const struct facts *facts, bool *is_risky,
+                                struct q_buf *out, struct q_failure *why)
+{
+    const struct conf_file *file = &change->file;
+
+    describe_key(&file->new_values, &file->edit.text, change->key);
+    change->key_has_changed = gather_key_has_changed(facts);
+    if (file->edit.changes.size == 0 && !plan_changes_config(facts, &file->new_values))
+        return Q_OK;
+    if (pending_check(facts, &file->edit, change->key_has_changed, why) != Q_OK)
+        return Q_ERR_INVALID;
+    *is_risky = pending_put(facts, &file->old, &file->edit, out);
     return Q_OK;
 }
 
@@ -94,13 +106,16 @@ static enum q_err propose(const struct setup_options *options, struct change *ch
     static struct plan plan;
     const struct conf_file *file = &change->file;
     struct q_buf out = {0};
+    bool is_risky = false;
     enum q_err err = conf_file_plan(&change->file, &change->request, why);
 
     if (err == Q_ERR_INVALID)
         return explain_refusal(change, facts, why);
     if (err == Q_ERR_BUSY)
         SAY(why->text, " To move to the new one, add --replace.");
-    if (err != Q_OK || check_other_edits(file, facts, why) != Q_OK)
+    if (err != Q_OK || check_version(file, facts, why) != Q_OK)
+        return Q_ERR_INVALID;
+    if (check_pending(change, facts, &is_risky, &out, why) != Q_OK)
         return Q_ERR_INVALID;
     if (file->edit.changes.size == 0) {
         printf("%s needs no change.\n", file->path);
@@ -111,10 +126,11 @@ static enum q_err propose(const struct setup_options *options, struct change *ch
     err = plan_make(facts, change->request.action, &file->new_values, &plan, &out, why);
     print_and_free(stdout, &out);
     change->stops_device = plan.stops_device;
-    if (err != Q_OK || options->dry_run || (file->edit.changes.size == 0 && !plan.is_risky))
+    is_risky = is_risky || plan.is_risky;
+    if (err != Q_OK || options->dry_run || (file->edit.changes.size == 0 && !is_risky))
         return err;
     putchar('\n');
-    return setup_confirm(options, plan.is_risky, why);
+    return setup_confirm(options, is_risky, why);
 }
 
 /* The same words for all ways of asking for one result. */

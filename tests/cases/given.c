@@ -121,6 +121,7 @@ static const struct field fields[] = {
     FACT(arbiter.group_warning), FACT(arbiter.store.contents.problem), FACT(arbiter.store.contents.not_after),
     FACT(arbiter.store.contents.ca_not_after), FACT(arbiter.store.contents.is_in_rollover),
 
+    FACT(core.settings.is_complete),
     FACT(change.state), FACT(change.is_running), FACT(change.command), FACT(change.detail),
     FACT(notify.count), FACT(notify.ignored), FACT(notify.failing), FACT(services.is_cached),
 

@@ -13,6 +13,7 @@
 #include "quorate/logic/doctor/rescue.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/notify/notice.h"
+#include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
@@ -101,35 +102,46 @@ static void run_confirm_off(char **words)
     text_append(&out, "[%s%s]\n", ways[rescue.way], rescue.way != RESCUE_REFUSED ? rescue.ids : "");
 }
 
-static enum q_err put_plan(enum conf_action action, const struct q_buf *text, struct q_failure *why)
+static enum q_err put_plan(enum conf_action action, const struct q_buf *old, const struct conf_edit *edit,
+                           struct q_failure *why)
 {
     static struct settings_facts settings;
     static struct plan plan;
     struct config_file_facts conf = {.known = true};
+    bool is_risky = false;
 
-    settings_read_file((const char *)q_buf_bytes(text), text->size, &settings);
+    settings_read_file(q_buf_bytes(&edit->text), edit->text.size, &settings);
     for (int key = 0; key < CONF_KEY_COUNT; key++)
         SAY(conf.value[key], "%s", settings_get(&settings, conf_key_names[key]));
+    if (edit->changes.size > 0 || plan_changes_config(&facts, &conf)) {
+        if (pending_check(&facts, edit, facts.boot.evidence[BOOT_KEY_CHANGED][0] != '\0', why) != Q_OK)
+            return Q_ERR_INVALID;
+        is_risky = pending_put(&facts, old, edit, &out);
+    }
     if (plan_make(&facts, action, &conf, &plan, &out, why) != Q_OK)
         return Q_ERR_INVALID;
     text_append(&out, "[%s%s%s]\n", plan.changes_config ? "reload" : "no reload",
-                plan.stops_device ? ", stop the device" : "", plan.is_risky ? ", needs --force" : "");
+                plan.stops_device ? ", stop the device" : "",
+                is_risky || plan.is_risky ? ", needs --force" : "");
     return Q_OK;
 }
 
 static void change(struct conf_request request)
 {
     char text[GIVEN_TEXT_SIZE];
+    struct q_buf old = {0};
     struct conf_edit edit;
     struct q_failure why;
 
     given_conf(text);
+    text_append(&old, "%s", text);
     request.port = ARBITER_PORT_DEFAULT;
     request.raise_version = facts.proxmox.is_here;
     if (conf_edit(text, strlen(text), &request, &edit, &why) != Q_OK ||
-        put_plan(request.action, &edit.text, &why) != Q_OK)
+        put_plan(request.action, &old, &edit, &why) != Q_OK)
         put_refusal(&why);
     conf_edit_fini(&edit);
+    q_buf_fini(&old);
 }
 
 static void run_join(char **words)

@@ -8,18 +8,15 @@
 #include "common/base/array.h"
 #include "common/base/conf_reader.h"
 #include "common/base/printable.h"
+#include "common/base/text.h"
 #include "quorate/logic/facts/words.h"
 
 #define DEPTH_MAX 16
 
-static bool begins(const char *text, const char *start)
-{
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
 void settings_add(struct settings_facts *settings, const char *key, const char *value)
 {
-    if (!begins(key, "totem.") && !begins(key, "nodelist.") && !begins(key, "quorum."))
+    if (!text_starts_with(key, "totem.") && !text_starts_with(key, "nodelist.") &&
+        !text_starts_with(key, "quorum.") && !text_starts_with(key, "logging."))
         return;
     if (settings->size > FACTS_SETTINGS_SIZE - 2 * FACTS_TEXT_SIZE) {
         settings->is_complete = false;
@@ -63,26 +60,32 @@ static bool is_link_number(const char *name)
     return strcmp(name, "linknumber") == 0 || strcmp(name, "ringnumber") == 0;
 }
 
-/* It may be anywhere in the interface section that the reader has just entered. */
-static unsigned find_link_number(struct conf_reader reader)
+static bool is_subsystem(const char *name)
 {
-    unsigned number = 0;
+    return strcmp(name, "subsys") == 0;
+}
 
+/*
+ * Finds the key that names the section which the reader has just entered. It may be anywhere in the section.
+ */
+static void find_label(struct conf_reader reader, bool (*is_label)(const char *),
+                       char label[CONF_LINE_MAX + 1])
+{
+    label[0] = '\0';
     for (uint32_t depth = reader.depth; reader.depth >= depth;) {
         enum conf_event event = conf_reader_next(&reader);
 
         if (event == CONF_EVENT_END_OF_TEXT)
             break;
-        if (event == CONF_EVENT_KEY && is_link_number(reader.name))
-            number = (unsigned)strtoul(reader.value, NULL, 10);
+        if (event == CONF_EVENT_KEY && is_label(reader.name))
+            memcpy(label, reader.value, sizeof(reader.value));
     }
-    return number;
 }
 
 void settings_read_file(const void *text, size_t size, struct settings_facts *settings)
 {
     size_t ends[DEPTH_MAX + 1] = {0}, depth = 0;
-    char path[FACTS_TEXT_SIZE];
+    char path[FACTS_TEXT_SIZE], label[CONF_LINE_MAX + 1];
     struct conf_reader reader;
     unsigned nodes = 0;
 
@@ -98,10 +101,15 @@ void settings_read_file(const void *text, size_t size, struct settings_facts *se
         if (event == CONF_EVENT_END) {
             depth--;
         } else if (event == CONF_EVENT_SECTION) {
-            if (strcmp(path, "nodelist.node") == 0)
-                words_add(path, sizeof(path), ".%u", nodes++);
-            else if (strcmp(path, "totem.interface") == 0)
-                words_add(path, sizeof(path), ".%u", find_link_number(reader));
+            if (strcmp(path, "nodelist.node") == 0) {
+                SAY(path, ".%u", nodes++);
+            } else if (strcmp(path, "totem.interface") == 0) {
+                find_label(reader, is_link_number, label);
+                SAY(path, ".%lu", strtoul(label, NULL, 10));
+            } else if (strcmp(path, "logging.logger_subsys") == 0) {
+                find_label(reader, is_subsystem, label);
+                SAY(path, ".%s", label);
+            }
             words_add(path, sizeof(path), ".");
             ends[++depth] = strlen(path);
         } else if (!is_link_number(reader.name) && strcmp(reader.name, "memberaddr") != 0) {
@@ -124,9 +132,11 @@ static bool is_same(const char *written, const char *used)
 /* Keys that corosync or its clients make although the file does not have them. */
 static bool is_generated(const struct facts *facts, const char *key)
 {
-    return begins(key, "totem.interface.") || strcmp(key, "nodelist.local_node_pos") == 0 ||
-           strcmp(key, "quorum.cancel_wait_for_all") == 0 ||
-           (strcmp(strrchr(key, '.'), ".nodeid") == 0 && begins(facts->file.value[CONF_TRANSPORT], "udp"));
+    if (text_starts_with(key, "totem.interface."))
+        return strstr(key, ".knet_") == NULL;
+    return strcmp(key, "nodelist.local_node_pos") == 0 || strcmp(key, "quorum.cancel_wait_for_all") == 0 ||
+           (strcmp(strrchr(key, '.'), ".nodeid") == 0 &&
+            text_starts_with(facts->file.value[CONF_TRANSPORT], "udp"));
 }
 
 /* After a reload upstream's corosync shows these in cmap, but it reads them only when it starts. */
@@ -142,7 +152,7 @@ static bool find_ineffective(const struct facts *facts, struct setting_differenc
                    {"quorum.allow_downscale", core->allow_downscale}};
 
     for (size_t i = 0; core->counts_votes && core->has_reloaded && i < ARRAY_COUNT(options); i++) {
-        *difference = (struct setting_difference){options[i].key, "1", "0", true};
+        *difference = (struct setting_difference){options[i].key, "1", "0", .needs_restart = true};
         if (!options[i].is_in_force && is_same(settings_get(&facts->file_settings, options[i].key), "1"))
             return true;
     }
@@ -158,32 +168,53 @@ static bool find_deleted(const struct facts *facts, struct setting_difference *d
     for (uint32_t i = 0; i < core->node_count * FACTS_LINKS_MAX; i++)
         uses_udp = uses_udp && !core->nodes[i / FACTS_LINKS_MAX].links[i % FACTS_LINKS_MAX].known;
     if (core->counts_votes && settings_get(&facts->file_settings, "quorum.provider")[0] == '\0')
-        *difference = (struct setting_difference){"quorum.provider", "", "corosync_votequorum", true};
+        *difference =
+            (struct setting_difference){"quorum.provider", "", "corosync_votequorum", .needs_restart = true};
     else if (uses_udp && facts->file.value[CONF_TRANSPORT][0] == '\0')
-        *difference = (struct setting_difference){"totem.transport", "", "udp or udpu", true};
+        *difference =
+            (struct setting_difference){"totem.transport", "", "udp or udpu", .needs_restart = true};
     else
         return false;
     return core->has_reloaded;
 }
 
+/* Corosync replaces bindnetaddr with the node's address, and may hide the key. */
+static bool is_comparable(const char *key)
+{
+    return strcmp(strrchr(key, '.'), ".bindnetaddr") != 0 && strcmp(key, "totem.key") != 0;
+}
+
+bool settings_next_difference(const struct facts *facts, const struct settings_facts *file,
+                              struct setting_difference *one)
+{
+    const struct settings_facts *running = &facts->core.settings;
+
+    while (!one->is_deleted && (one->key = settings_next(file, one->key)) != NULL) {
+        one->written = settings_get(file, one->key);
+        one->used = settings_get(running, one->key);
+        if (is_comparable(one->key) && !is_same(one->written, one->used))
+            return true;
+    }
+    one->is_deleted = true;
+    while ((one->key = settings_next(running, one->key)) != NULL) {
+        one->written = settings_get(file, one->key);
+        one->used = settings_get(running, one->key);
+        if (!is_comparable(one->key) || is_generated(facts, one->key))
+            continue;
+        if (one->written[0] == '\0' && one->used[0] != '\0')
+            return true;
+    }
+    return false;
+}
+
 bool settings_differ(const struct facts *facts, struct setting_difference *difference)
 {
-    const struct settings_facts *file = &facts->file_settings, *running = &facts->core.settings;
-    const struct settings_facts *sides[] = {file, running};
-
-    if (!file->is_complete || !running->is_complete)
+    if (!facts->file_settings.is_complete || !facts->core.settings.is_complete)
         return false;
-    for (size_t i = 0; i < ARRAY_COUNT(sides); i++) {
-        for (const char *key = NULL; (key = settings_next(sides[i], key)) != NULL;) {
-            *difference =
-                (struct setting_difference){key, settings_get(file, key), settings_get(running, key), false};
-            /* Corosync replaces bindnetaddr with the node's address, and may hide the key. */
-            if (strcmp(strrchr(key, '.'), ".bindnetaddr") == 0 || strcmp(key, "totem.key") == 0)
-                continue;
-            if (!is_same(difference->written, difference->used) &&
-                (sides[i] == file || !is_generated(facts, key)))
-                return true;
-        }
+    *difference = (struct setting_difference){0};
+    while (settings_next_difference(facts, &facts->file_settings, difference)) {
+        if (!text_starts_with(difference->key, "logging."))
+            return true;
     }
     return find_ineffective(facts, difference) || find_deleted(facts, difference);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Compares corosync.conf with the running corosync, key by key, in the sections that decide whether a node
- * can join and has quorum: totem, nodelist and quorum. Keys are named as in cmap. Pure.
+ * Compares corosync.conf with the running corosync, key by key, in the sections totem, nodelist, quorum and
+ * logging. Keys are named as in cmap. Pure.
  */
 #ifndef QUORATE_QUORATE_LOGIC_SETTINGS_H
 #define QUORATE_QUORATE_LOGIC_SETTINGS_H
@@ -26,9 +26,17 @@ const char *settings_get(const struct settings_facts *settings, const char *key)
 struct setting_difference {
     const char *key, *written, *used;
     bool needs_restart; /* a reload has been tried, and has had no effect */
+    bool is_deleted;    /* only corosync has the key */
 };
 
-/* Finds one difference. False: there is none, or one side is not known. */
+/*
+ * Lists the differences between `file` and the running corosync, whose settings must both be complete. Zero
+ * `one` before the first call. False: there are no more.
+ */
+bool settings_next_difference(const struct facts *facts, const struct settings_facts *file,
+                              struct setting_difference *one);
+
+/* Finds one difference, except in logging. False: there is none, or one side is not known. */
 bool settings_differ(const struct facts *facts, struct setting_difference *difference);
 
 /* The key of a running timeout of the device that was probably meant as seconds; NULL: none. */

@@ -8,7 +8,6 @@
 #include <sys/param.h>
 
 #include "common/base/array.h"
-#include "common/base/conf_reader.h"
 #include "common/base/hash.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
@@ -69,42 +68,6 @@ bool plan_needs_vote(const struct core_facts *core)
 
 /* ---- comparing a file with the running corosync ---- */
 
-static bool is_listed(const struct core_facts *core, const struct node_facts *written)
-{
-    const struct node_facts *node = facts_node(core, written->id);
-
-    for (int link = 0; node != NULL && link < FACTS_LINKS_MAX; link++)
-        if (written->links[link].address[0] != '\0' &&
-            strcmp(node->links[link].address, written->links[link].address) != 0)
-            return false;
-    return node != NULL && node->is_configured;
-}
-
-bool plan_same_nodes(const struct core_facts *core, const struct q_buf *text)
-{
-    struct node_facts node = {0};
-    struct conf_reader reader;
-    enum conf_event event;
-    uint32_t count = 0;
-    unsigned link;
-
-    conf_reader_init(&reader, q_buf_bytes(text), text->size);
-    while ((event = conf_reader_next(&reader)) != CONF_EVENT_END_OF_TEXT) {
-        if (event == CONF_EVENT_KEY && reader.depth == 2 && strcmp(reader.name, "nodeid") == 0)
-            node.id = (uint32_t)strtoul(reader.value, NULL, 10);
-        if (event == CONF_EVENT_KEY && sscanf(reader.name, "ring%1u_addr", &link) == 1 &&
-            link < FACTS_LINKS_MAX)
-            SAY(node.links[link].address, "%s", reader.value);
-        if (event != CONF_EVENT_END)
-            continue;
-        if (node.id != 0 && !is_listed(core, &node))
-            return false;
-        count += node.id != 0;
-        node = (struct node_facts){0};
-    }
-    return count == facts_count_configured(core);
-}
-
 bool plan_same_quorum(const struct config_file_facts *one, const struct config_file_facts *other)
 {
     for (int key = 0; key < CONF_KEY_COUNT; key++)
@@ -138,6 +101,11 @@ bool plan_is_loaded(const struct core_facts *core, const struct config_file_fact
 {
     return plan_same_quorum(&core->running, conf) && core->counts_votes &&
            core->device_votes == device_votes(core, conf) && (has_device(conf) || !plan_needs_vote(core));
+}
+
+bool plan_changes_config(const struct facts *facts, const struct config_file_facts *conf)
+{
+    return !plan_is_loaded(&facts->core, conf) || facts->change.state == CHANGE_UNFINISHED;
 }
 
 /* ---- the facts afterwards ---- */
@@ -199,7 +167,7 @@ static void predict(const struct facts *facts, enum conf_action action, const st
     after->device.has_rules = false; /* so that facts_device_rules() reads the configuration */
     after->device.extended_left_s =
         MIN(after->device.extended_left_s, number(conf, CONF_DEVICE_WITHOUT_ARBITER, WIRE_FOREVER_S));
-    plan->changes_config = !plan_is_loaded(&facts->core, conf) || facts->change.state == CHANGE_UNFINISHED;
+    plan->changes_config = plan_changes_config(facts, conf);
     plan->stops_device = device_must_stop(facts, action, after);
     if (plan->stops_device && action != CONF_SET)
         assume_devices(after, action == CONF_JOIN);

@@ -29,9 +29,6 @@ enum q_err plan_make(const struct facts *facts, enum conf_action action, const s
 /* Whether this node would lose quorum if its device stopped. */
 bool plan_needs_vote(const struct core_facts *core);
 
-/* Whether this text of corosync.conf has the node IDs and addresses that corosync runs with. */
-bool plan_same_nodes(const struct core_facts *core, const struct q_buf *text);
-
 /* Whether the two agree on all values of the quorum section. */
 bool plan_same_quorum(const struct config_file_facts *one, const struct config_file_facts *other);
 
@@ -43,5 +40,8 @@ bool plan_same_arbiter(const struct device_facts *device, const struct config_fi
 
 /* Whether corosync has these values of the quorum section, and counts votes by them. */
 bool plan_is_loaded(const struct core_facts *core, const struct config_file_facts *conf);
+
+/* Whether corosync has yet to load these values, here or, after an interrupted run, on another node. */
+bool plan_changes_config(const struct facts *facts, const struct config_file_facts *conf);
 
 #endif

@@ -36,7 +36,7 @@ struct rollout_report {
     uint8_t is_undoing;  /* `stage` then counts towards the old state */
     uint8_t cannot_undo; /* it does not know the old state, or would lose quorum on the way back */
     char command[FACTS_COMMAND_SIZE];
-    char digest[17]; /* of the result, which must be the same on all nodes: plan_digest() in hexadecimal */
+    char digest[17]; /* of plan_digest() and the ring's key, in hexadecimal; all nodes must agree */
     char failure[FACTS_WHY_SIZE]; /* on that node itself; "": none */
 };
 

@@ -66,6 +66,13 @@ def write_conf(nodes, text):
         node.host.path("etc", "new").replace(node.host.path("etc", "corosync.conf"))
 
 
+def write_key(node, word):
+    """The ring's key, made of this word."""
+    key = node.host.path("etc", "authkey")
+    key.write_text(word * 128)
+    key.chmod(0o600)
+
+
 def state(node):
     """The file without its version, the running quorum section, and whether the device is enabled and active."""
     running = node.host.run(["/usr/sbin/corosync-cmapctl", "quorum."], ok=True).out
@@ -150,6 +157,7 @@ class Site:
         self.cluster = lab.cluster(device=False, real_time=True, start=False, nodes=nodes, **config)
         for node in self.cluster.nodes.values():
             _add_units(node, lab.device_flavour)
+            write_key(node, "first")
         self.nodes = list(self.cluster.nodes.values())[:listed]
         write_conf(self.nodes, self.with_nodes(conf(self.nodes[0]), len(self.nodes)))
         for node in self.nodes:

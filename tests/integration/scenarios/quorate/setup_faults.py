@@ -164,23 +164,28 @@ def setup_read_only(lab):
 
 @scenario(ANY_NODES)
 def setup_reload_refused(lab):
-    """n2's file has a mistake that nobody has reloaded yet. A typo is found beforehand. A change of the link's protocol
-    shows only in the reload. Upstream's corosync then drops the old keys anyway, so that there is no way back. Quorum
-    is kept, and the command succeeds when the mistake is fixed."""
+    """n2's file has a mistake that nobody has reloaded yet. An unknown user is found beforehand. A change of the link's
+    protocol shows only in the reload, if cmap has it too. Upstream's corosync then drops the old keys anyway, so that
+    there is no way back. Quorum is kept, and the command succeeds when the mistake is fixed."""
     site = Site(lab).join()
     first, second = site.nodes
     text = conf(second)
-    for mistake, phrases in (
-        ("token: soon", ["corosync -t", "Nothing has changed"]),
-        ("interface {\nlinknumber: 0\nknet_transport: sctp\n}", ["corosync"]),
+    sctp = text.replace("version: 2", "version: 2\ninterface {\nlinknumber: 0\nknet_transport: sctp\n}")
+    key = "totem.interface.0.knet_transport"
+    for mistaken, phrases in (
+        (text + "uidgid {\nuid: no-such-user\n}\n", ["corosync -t", "Nothing has changed"]),
+        (sctp, ["corosync has not accepted"]),
     ):
-        admin.write_conf([second], text.replace("version: 2", f"version: 2\n{mistake}"))
+        admin.write_conf([second], mistaken)
+        if mistaken == sctp:
+            run(second.host, "/usr/sbin/corosync-cmapctl", "-s", key, "str", "sctp")
         before = [conf(node) for node in site.nodes]
         quorate(first, *_LEAVE, status=WAITING)
         quorate(second, *_LEAVE, status=FAILED, says=phrases)
         wait_idle(site.nodes)
         check_equal([conf(node) for node in site.nodes], before, "the files")
     admin.write_conf([second], text)
+    run(second.host, "/usr/sbin/corosync-cmapctl", "-d", key)
     admin.in_turn(site.nodes, *_LEAVE, votes=2)
     site.check_kept_quorum()
 

@@ -1,0 +1,66 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""`quorate join`, `leave` and `set` reload corosync on all nodes. That must apply nothing that they have not shown."""
+
+from lab import admin
+from lab.admin import FAILED, WAITING, Site, conf, quorate, wait_idle
+from lab.wait import check_equal
+
+from .. import ANY_CORE, scenario
+
+_CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
+_SET = ["set", "tie_breaker", "n2"]
+
+
+@scenario(ANY_CORE)
+def setup_pending_edits(lab):
+    """n2's file has an edit that nobody has loaded. n2 refuses until it is undone, and n1 waits."""
+    site = Site(lab, totem=_CRYPTO).join()
+    first, second = site.nodes
+    before, text = site.states(), conf(second)
+    quorate(first, *_SET, "--yes", status=WAITING)
+    for old, new, phrase in (
+        ("aes256", "aes128", "totem.crypto_cipher"),
+        ("crypto_cipher: aes256", "", "totem.crypto_cipher"),
+        ("version: 2", "version: 2\nmax_messages: 9", "totem.max_messages"),
+        ("nodeid: 2", "nodeid: 2\nquorum_votes: 3", "node list"),
+    ):
+        admin.write_conf([second], text.replace(old, new))
+        for words in (_SET, ["leave"], ["join", "arbiter4", "--replace"]):
+            quorate(second, *words, "--force", status=FAILED, says=[phrase])
+    admin.write_conf([second], text.replace("tls:", "without_arbiter: 0\ntls:"))
+    quorate(second, *_SET, "--yes", status=FAILED, says=["quorum.device.net.without_arbiter: 0", "--force"])
+    admin.write_conf([second], text)
+    check_equal(site.states(), before, "the state")
+    admin.write_conf([second], text.replace("logging {", "logging {\nlogger_subsys {\ndebug: on\nsubsys: CFG\n}"))
+    quorate(second, *_SET, "--dry-run", says=["+ logging.logger_subsys.CFG.debug: on"])
+    second.reload()
+    shown = quorate(second, *_SET, "--yes").out
+    check_equal(shown.count("also applies"), 0, f"lists of other edits in {shown}")
+    site.check_kept_quorum()
+
+
+@scenario(ANY_CORE)
+def setup_pending_key(lab):
+    """A node has a new key for the ring: before the command, while it waits, or when no daemon can tell since when."""
+    site = Site(lab, totem=_CRYPTO)
+    first, second = site.nodes
+    site.stage_certificates()
+    before, words = site.states(), [*site.joining, "--force"]
+    waiting = admin.start_waiting(first, *words)
+    admin.write_key(second, "second")
+    quorate(second, *words, status=FAILED, says=["key has changed"])
+    admin.write_key(first, "third")
+    check_equal(waiting.wait(60), FAILED, f"the status on n1: {waiting.text()}")
+    quorate(first, "cancel")  # it stays to tell n2 why
+    wait_idle(site.nodes)
+
+    for node in site.nodes:
+        admin.write_key(node, "first")
+    first.reload()
+    quorate(first, *words, status=WAITING)
+    admin.write_key(second, "second")
+    quorate(second, *words, status=FAILED, says=["key for the ring"])
+    check_equal(site.states(), before, "the state")
+    admin.write_key(second, "first")
+    quorate(second, *words)
+    site.check_kept_quorum()
