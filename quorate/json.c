@@ -182,8 +182,9 @@ static json_t *what_if(const struct facts *facts)
 
 static json_t *headline(const struct headline *found)
 {
-    return json_pack("{s:s, s:o, s:o, s:o}", "state", headline_state_names[found->state], "text",
-                     text(found->text), "cause", text(found->cause), "countdown_s",
+    return json_pack("{s:s, s:o, s:o, s:o, s:o}", "state", headline_state_names[found->state], "text",
+                     text(found->text), "cause", text(found->cause), "explains",
+                     text(found->explained != NULL ? found->explained->name : ""), "countdown_s",
                      found->countdown_s > 0 ? json_integer(found->countdown_s) : json_null());
 }
 
@@ -202,8 +203,9 @@ static json_t *served_nodes(const struct cluster_facts *cluster)
         json_array_append_new(
             array,
             json_pack("{s:I, s:o, s:o, s:b, s:b, s:o, s:o, s:o, s:b, s:o}", "node_id", (json_int_t)node->id,
-                      "name", text(node->name), "address", text(node->address), "connected", node->connected,
-                      "vote", node->has_vote, "extended_lease", q_json_lease(node->extended_s), "partition",
+                      "name", text(node->name[0] != '\0' ? node->name : served_name(cluster, node->id).text),
+                      "address", text(node->address), "connected", node->connected, "vote", node->has_vote,
+                      "extended_lease", q_json_lease(node->extended_s), "partition",
                       node->partition != 0 ? json_integer(node->partition) : json_null(), "last_contact",
                       time_or_null(node->last_contact), "before_restart", node->before_restart,
                       "certificate_expires", time_or_null(node->certificate_expires)));
@@ -236,20 +238,48 @@ static json_t *served_clusters(const struct arbiter_facts *arbiter)
     return array;
 }
 
+static json_t *part(const struct remedy *remedy, size_t start, size_t end)
+{
+    char plain[4 * sizeof(remedy->text)];
+
+    printable_text(remedy->text + start, end - start, plain, sizeof(plain));
+    return json_string(plain);
+}
+
+/* Prose and commands take turns. */
+static json_t *remedy_parts(const struct remedy *remedy)
+{
+    json_t *array = json_array();
+    size_t at = 0;
+
+    for (unsigned i = 0; i < remedy->command_count; i++) {
+        json_array_append_new(array, part(remedy, at, remedy->commands[i].start));
+        at = remedy->commands[i].end;
+        json_array_append_new(array, part(remedy, remedy->commands[i].start, at));
+    }
+    json_array_append_new(array, part(remedy, at, strlen(remedy->text)));
+    return array;
+}
+
 static json_t *all_findings(const struct findings *findings, const struct headline *top)
 {
+    static const char *const kinds[] = {"", "node", "service", "cluster", "file"};
+    static const char *const actions[] = {"", "edit", "reload", "edit_and_reload", "stop_cluster"};
     json_t *array = json_array();
 
     for (unsigned i = 0; i < findings->count; i++) {
         const struct finding *f = &findings->list[i];
         char details[sizeof(f->what) + sizeof(f->evidence)];
 
-        headline_details(top, f, details, sizeof(details));
+        headline_details(top, findings, i, details, sizeof(details));
         json_array_append_new(array,
-                              json_pack("{s:s, s:s, s:b, s:o, s:o, s:o, s:o}", "name", f->name, "severity",
-                                        severity_names[f->severity], "silenced", f->silenced, "what",
-                                        text(f->what), "evidence", text(f->evidence), "details",
-                                        text(details), "remedy", text(f->remedy)));
+                              json_pack("{s:o, s:s, s:o, s:o, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "id",
+                                        text(finding_id(f).text), "name", f->name, "subject",
+                                        text(f->subject.name), "subject_kind", text(kinds[f->subject.kind]),
+                                        "severity", severity_names[f->severity], "silenced", f->silenced,
+                                        "what", text(f->what), "evidence", text(f->evidence), "details",
+                                        text(details), "remedy", text(f->remedy.text), "remedy_parts",
+                                        remedy_parts(&f->remedy), "action", text(actions[f->remedy.action])));
     }
     return array;
 }

@@ -17,6 +17,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/doctor/checks_proxmox.c \
 	quorate/logic/doctor/checks_quorum.c \
 	quorate/logic/doctor/checks_services.c \
+	quorate/logic/doctor/finding.c \
 	quorate/logic/doctor/findings.c \
 	quorate/logic/doctor/rescue.c \
 	quorate/logic/facts/events.c \

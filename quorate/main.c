@@ -138,12 +138,16 @@ static int run_metrics(const struct call *call)
 
 static int run_silence(const struct call *call)
 {
-    return silence_add(call->words[1]) ? 0 : EXIT_NOT_DONE;
+    struct q_failure why;
+
+    return conclude(silence_add(call->words[1], call->words[2], &why), &why);
 }
 
 static int run_unsilence(const struct call *call)
 {
-    return silence_remove(call->words[1]) ? 0 : EXIT_NOT_DONE;
+    struct q_failure why;
+
+    return conclude(silence_remove(call->words[1], call->words[2], &why), &why);
 }
 
 static int run_watch(const struct call *call)
@@ -308,9 +312,10 @@ static const struct command commands[] = {
     {"doctor", "", "problems, recent losses of quorum, and what to do", run_doctor, 0, 0,
      .options = {FORMAT, DATA},
      .notes = EXIT_BY_FINDINGS},
-    {"silence", "CHECK", "stop counting this advice or warning on this host", run_silence, 0, 1,
-     .options = {DATA}},
-    {"unsilence", "CHECK", "count a silenced check again", run_unsilence, 0, 1,
+    {"silence", "CHECK [SUBJECT]", "stop counting this advice or warning here", run_silence, 1, 2,
+     .options = {DATA},
+     .notes = "SUBJECT is a node, service, cluster or file. quorate doctor shows both words."},
+    {"unsilence", "CHECK [SUBJECT]", "count a silenced check again", run_unsilence, 1, 2,
      .options = {DATA}},
     {"metrics", "", "the state for Prometheus", run_metrics, 0, 0,
      .options = {DATA},

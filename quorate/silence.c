@@ -42,53 +42,42 @@ void silence_read(struct facts *facts)
     closedir(directory);
 }
 
-static bool refuse_name(const char *name)
+enum q_err silence_add(const char *name, const char *subject, struct q_failure *why)
 {
-    if (name != NULL)
-        fprintf(stderr, "quorate: \"%s\" is not a check that can be silenced.\n", name);
-    fputs("quorate: Name a warning or a piece of advice. quorate doctor shows the name under each.\n",
-          stderr);
-    return false;
-}
+    char path[PATH_MAX], id[FACTS_WHY_SIZE] = "";
+    int fd = -1;
 
-bool silence_add(const char *name)
-{
-    char path[PATH_MAX];
-    int fd;
-
-    if (name == NULL || !findings_can_silence(name))
-        return refuse_name(name);
-    snprintf(path, sizeof(path), "%s/%s", silence_directory(), name);
+    if (findings_can_silence(name, subject, why) != Q_OK)
+        return Q_ERR_INVALID;
+    snprintf(path, sizeof(path), "%s/%s", silence_directory(), findings_silence_key(name, subject).text);
     if (arbiter_data_dir() == NULL)
         (void)mkdir(Q_SYSCONFDIR "/quorate", 0755);
-    fd = mkdir(silence_directory(), 0755) == 0 || errno == EEXIST
-             ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644)
-             : -1;
-    if (fd < 0) {
-        fprintf(stderr, "quorate: Cannot create %s: %s.\n", path, strerror(errno));
-        return false;
-    }
+    if (mkdir(silence_directory(), 0755) == 0 || errno == EEXIST)
+        fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+    if (fd < 0)
+        return q_fail(why, Q_ERR_IO, "Cannot create %s: %s.", path, strerror(errno));
     close(fd);
-    printf("The check %s is silenced on this host. To undo this, run quorate unsilence %s.\n", name, name);
-    return true;
+    SAY(id, "%s", name);
+    if (subject != NULL)
+        SAY(id, " %s", words_shell(subject).text);
+    printf("The check %s is silenced on this host. To undo this, run quorate unsilence %s.\n", id, id);
+    return Q_OK;
 }
 
 /* It also removes a name that is not a check's, which somebody may have created by hand. */
-bool silence_remove(const char *name)
+enum q_err silence_remove(const char *name, const char *subject, struct q_failure *why)
 {
     char path[PATH_MAX];
 
-    if (name == NULL || strchr(name, '/') != NULL)
-        return refuse_name(name);
-    snprintf(path, sizeof(path), "%s/%s", silence_directory(), name);
-    if (unlink(path) != 0) {
-        if (errno != ENOENT) {
-            fprintf(stderr, "quorate: Cannot remove %s: %s.\n", path, strerror(errno));
-            return false;
-        }
-        if (!findings_can_silence(name))
-            return refuse_name(name);
+    snprintf(path, sizeof(path), "%s/%s", silence_directory(), findings_silence_key(name, subject).text);
+    if (unlink(path) == 0) {
+        printf("Removed %s.\n", path);
+        return Q_OK;
     }
-    printf("%s is not silenced on this host.\n", name);
-    return true;
+    if (errno != ENOENT)
+        return q_fail(why, Q_ERR_IO, "Cannot remove %s: %s.", path, strerror(errno));
+    if (findings_can_silence(name, subject, why) != Q_OK)
+        return Q_ERR_INVALID;
+    printf("Nothing was silenced with exactly these arguments. %s lists what is.\n", silence_directory());
+    return Q_OK;
 }

@@ -33,7 +33,8 @@ groups:
       - alert: ClusterLinkDown
         expr: >-
           (quorate_link_up == 0 and on (job, instance, node_id) ha_cluster_corosync_member_votes)
-          unless on (job, instance) quorate_finding{name=~"link_down|half_deaf",silenced="true"}
+          unless on (job, instance, node)
+          label_replace(quorate_finding{name=~"link_down|half_deaf",silenced="true"}, "node", "$1", "subject", "(.*)")
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -41,7 +42,8 @@ groups:
       - alert: ClusterLinkUnstable
         expr: >-
           (increase(quorate_link_down_total[1h]) > 3)
-          unless on (job, instance) quorate_finding{name="link_unstable",silenced="true"}
+          unless on (job, instance, node)
+          label_replace(quorate_finding{name="link_unstable",silenced="true"}, "node", "$1", "subject", "(.*)")
         labels: {severity: warning}
         annotations:
           summary: "Link {{ $labels.link }} from {{ $labels.instance }} to {{ $labels.node }} keeps going down"

@@ -116,25 +116,28 @@ void status_review_clusters(const struct status_source *source)
     }
     condition_update(
         copied != NULL, "duplicate_node", LOG_CRIT,
-        "A second machine, at %s, claims to be node %u of cluster %s. Switch off the one that is a copy",
+        "A second machine, at %s, claims to be node %u of cluster \"%s\". Switch off the one that is a copy",
         copied->duplicate.host, copied->duplicate.node_id, copied->label);
     condition_update(
         namesake != NULL, "name_taken", LOG_WARNING,
         "A second cluster named %s is being refused. Rename one of them, and enrol its nodes again",
         namesake->label);
-    condition_update(divided != NULL, "settings_differ", LOG_WARNING,
-                     "Node %u of cluster %s is being refused: its %s. Give all nodes the same corosync.conf, "
-                     "and run corosync-cfgtool -R",
-                     divided->dissenter.node_id, divided->label, wire_error_text(divided->dissenter.error));
-    condition_update(shrunk != NULL, "removed_node", LOG_WARNING,
-                     "Node %u of cluster %s is connected from %s, but is not in the others' node list. If it "
-                     "was removed, disable corosync and corosync-qdevice there",
-                     removed->node_id, shrunk->label, removed->peer);
-    condition_update(late != NULL, "vote_too_late", LOG_NOTICE, "In cluster %s, %s", late->label,
+    condition_update(
+        divided != NULL, "settings_differ", LOG_WARNING,
+        "Node %u of cluster \"%s\" is being refused: its %s. Give all nodes the same corosync.conf, "
+        "and run corosync-cfgtool -R",
+        divided->dissenter.node_id, divided->label, wire_error_text(divided->dissenter.error));
+    condition_update(
+        shrunk != NULL, "removed_node", LOG_WARNING,
+        "Node %u of cluster \"%s\" is connected from %s, but is not in the others' node list. If it "
+        "was removed, disable corosync and corosync-qdevice there",
+        removed->node_id, shrunk->label, removed->peer);
+    condition_update(late != NULL, "vote_too_late", LOG_NOTICE, "In cluster \"%s\", %s", late->label,
                      late->warning);
-    condition_update(forgotten != NULL, "records_lost", LOG_NOTICE,
-                     "This arbiter had no record of cluster %s. Unless it is new, it has lost its records: "
-                     "%s must survive reboots, and needs a volume in a container",
-                     forgotten->label,
-                     source->settings->etcd != NULL ? "the data of etcd" : source->settings->durable_dir);
+    condition_update(
+        forgotten != NULL, "records_lost", LOG_NOTICE,
+        "This arbiter had no record of cluster \"%s\". Unless it is new, it has lost its records: "
+        "%s must survive reboots, and needs a volume in a container",
+        forgotten->label,
+        source->settings->etcd != NULL ? "the data of etcd" : source->settings->durable_dir);
 }

@@ -4,7 +4,6 @@
  * listing thousands of clusters never delays a vote. Upstream's answers in text (docs/spec/tools.md section
  * 5.2).
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,7 +61,6 @@ static struct served_node *get_node(struct arbiter_facts *arbiter, struct cluste
         return NULL;
     memmove(&nodes[index + 1], &nodes[index], (cluster->node_count - index) * sizeof(*nodes));
     nodes[index] = (struct served_node){.id = id};
-    snprintf(nodes[index].name, sizeof(nodes[index].name), "node %" PRIu32, id);
     cluster->nodes = nodes;
     cluster->node_count++;
     arbiter->node_count++;
@@ -120,8 +118,7 @@ static void read_node(json_t *row, struct cluster_facts *cluster, struct arbiter
     node = get_node(arbiter, cluster, (uint32_t)id);
     if (node == NULL)
         return;
-    if (name[0] != '\0')
-        copy_text(name, node->name, sizeof(node->name));
+    copy_text(name, node->name, sizeof(node->name));
     copy_text(address, node->address, sizeof(node->address));
     node->partition = (uint32_t)partition;
     node->extended_s = (uint32_t)extended_s;

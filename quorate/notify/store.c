@@ -162,6 +162,6 @@ void notify_read_facts(struct notify_facts *facts)
 
         failure_path(&list->entries[i].target, path);
         if (read_first_line(path, sentence, sizeof(sentence)))
-            words_add_unsaid(facts->failing, sizeof(facts->failing), sentence, "");
+            words_continue(facts->failing, sizeof(facts->failing), sentence);
     }
 }

@@ -44,7 +44,7 @@ enum q_err setup_forget(const struct setup_options *options, const char *cluster
         printable_disarm(answer.body.data + answer.body.start, answer.body.size, true);
         fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
         printf("Its certificates stay valid, and keep its name reserved, unless you run quorate revoke %s.\n",
-               cluster);
+               words_shell(cluster).text);
     }
     control_answer_fini(&answer);
     return err;
@@ -79,7 +79,8 @@ static void print_decision(const struct arbiter_facts *arbiter, json_t *decision
         json_object_set_new(decision, "text", json_string(text));
         (void)q_json_print(json_incref(decision), JSON_COMPACT);
     } else {
-        printf("%s  %s%s%s: %s\n", q_json_string(decision, "time"), name, id != 0 ? ", " : "", node, text);
+        printf("%s  %s%s%s: %s\n", q_json_string(decision, "time"), words_name(name).text,
+               id != 0 ? ", " : "", node, text);
     }
 }
 

@@ -8,7 +8,7 @@
 
 #include "common/base/array.h"
 #include "common/probe/probe.h"
-#include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/facts/events.h"
 #include "quorate/logic/facts/served.h"
 #include "quorate/logic/facts/settings.h"
@@ -502,7 +502,10 @@ static void on_condition(char *rest)
 
 static void on_silence(char *rest)
 {
-    SAY(facts.silenced[facts.silenced_count++], "%s", rest);
+    const char *name = word(&rest);
+
+    SAY(facts.silenced[facts.silenced_count++], "%s",
+        findings_silence_key(name, rest[0] != '\0' ? rest : NULL).text);
 }
 
 static void read_line(char *rest)

@@ -35,9 +35,27 @@ static void run_status(char **words)
     text_append(&out, "[exit %d]\n", findings_exit_status(&findings));
 }
 
+/* So that the cases show what gets a Copy button on the page. */
+static void mark_commands(struct remedy *remedy)
+{
+    const struct remedy plain = *remedy;
+    unsigned at = 0;
+
+    remedy->text[0] = '\0';
+    for (unsigned i = 0; i < plain.command_count; at = plain.commands[i++].end) {
+        unsigned start = plain.commands[i].start;
+
+        SAY(remedy->text, "%.*s", (int)(start - at), plain.text + at);
+        SAY(remedy->text, "`%.*s`", (int)(plain.commands[i].end - start), plain.text + start);
+    }
+    SAY(remedy->text, "%s", plain.text + at);
+}
+
 static void run_doctor(char **words)
 {
     (void)words;
+    for (unsigned i = 0; i < findings.count; i++)
+        mark_commands(&findings.list[i].remedy);
     screen_put_doctor(&facts, &findings, false, &out);
     text_append(&out, "[exit %d]\n", findings_exit_status(&findings));
 }
@@ -72,6 +90,16 @@ static void run_notify(char **words)
     }
     if (out.size == 0)
         text_append(&out, "[no message]\n");
+}
+
+static void run_silence(char **words)
+{
+    struct q_failure why;
+
+    if (findings_can_silence(words[0], words[1], &why) == Q_OK)
+        text_append(&out, "[create %s]\n", findings_silence_key(words[0], words[1]).text);
+    else
+        put_refusal(&why);
 }
 
 static void run_can_stop(char **words)
@@ -171,17 +199,12 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(char **words);
-    } commands[] = {{"status", run_status},
-                    {"doctor", run_doctor},
-                    {"metrics", run_metrics},
-                    {"json", run_json},
-                    {"notify", run_notify},
-                    {"can-stop", run_can_stop},
-                    {"confirm-off", run_confirm_off},
-                    {"join", run_join},
-                    {"leave", run_leave},
-                    {"set", run_set},
-                    {"restore", run_restore}};
+    } commands[] = {{"status", run_status},     {"doctor", run_doctor},
+                    {"metrics", run_metrics},   {"json", run_json},
+                    {"notify", run_notify},     {"silence", run_silence},
+                    {"can-stop", run_can_stop}, {"confirm-off", run_confirm_off},
+                    {"join", run_join},         {"leave", run_leave},
+                    {"set", run_set},           {"restore", run_restore}};
 
     given_read(stdin);
     findings_find(&facts, &findings);

@@ -49,12 +49,14 @@ def _all_cases():
 
 
 def _checks():
-    """{name: usual severity} from the table of checks."""
+    """{name: (severity, subject)} from the table of checks, in the words of the reference page."""
     source = (SRC / "quorate/logic/doctor/findings.c").read_text(encoding="utf-8")
     table = re.search(r"(?s)\bchecks\[\] = \{(.*?)\n\};", source)[1]
-    rows = re.findall(r'(?s)\n    \{"(\w+)",.*?SEVERITY_(\w+)', table)
-    assert len(rows) == table.count("\n    {") > 0
-    return {name: severity.lower() for name, severity in rows}
+    checks = {}
+    for row in table.split("\n    {")[1:]:
+        severity = re.search(r"SEVERITY_(\w+)", row)[1].lower() + (" (vote)" if "costs_vote" in row else "")
+        checks[row.split('"')[1]] = severity, "".join(re.findall(r"SUBJECT_(\w+)", row)).lower()
+    return checks
 
 
 @pytest.mark.parametrize("path", _FILES, ids=lambda path: path.stem)
@@ -67,6 +69,12 @@ def test_output(path):
 
 def test_every_check_has_a_case():
     assert set(_checks()) - set(re.findall(r"(?m)^  check  (\S+)", _all_cases())) == set()
+
+
+def test_reference_lists_every_check():
+    page = (SRC / "docs/reference/checks.md").read_text(encoding="utf-8")
+    rows = re.findall(r"(?m)^\| `(\w+)` \| (.+?) \| (\w*) ?\| \S", page)
+    assert rows == sorted((name, *rest) for name, rest in _checks().items())
 
 
 def test_every_refusal_has_a_case():

@@ -158,7 +158,7 @@ def check_scenarios(path, text, names):
     """Names in code in a table of faults or promises, and names device_... and hostile_... in docs/, with or without wildcards."""
     table = "".join(re.findall(r"\| (?:fault|promise) \|.*?(?:\n\n|\Z)", text, re.DOTALL))
     named = re.findall(r"`([a-z0-9_]*[*a-z0-9_]*_[*a-z0-9_]*)`", table)
-    if path.startswith("docs/"):
+    if path.startswith("docs/") and path != "docs/reference/checks.md":  # device_boot is a check
         named += re.findall(r"`((?:device|hostile)_[a-z0-9_]*\*?)`", text)
     return [
         "%s: there is no scenario %s" % (path, name) for name in sorted(set(named)) if not fnmatch.filter(names, name)

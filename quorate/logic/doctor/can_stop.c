@@ -147,7 +147,7 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
         SAY(advice->text,
             "Unknown. This node is not connected to the arbiter, which may make the others wait for it. To "
             "find out, run quorate can-stop %s on another node.",
-            node->name);
+            words_shell(node->name).text);
     }
     if (node != NULL && node->is_member)
         consider_services(facts, node, advice);

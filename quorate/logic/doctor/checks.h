@@ -2,32 +2,20 @@
 /*
  * The doctor's checks. Each one returns true if it has found something, and then fills in the texts of the
  * finding, which start empty. The name and severity come from the table in findings.c, though a check may
- * raise the severity.
+ * raise the severity. A check of nodes, services or clusters is called once for each, with f->subject set.
+ * A check of a file names its subject itself.
  */
 #ifndef QUORATE_QUORATE_CHECKS_H
 #define QUORATE_QUORATE_CHECKS_H
 
 #include <stdio.h>
 
-#include "quorate/logic/facts/facts.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/doctor/finding.h"
 
 /* The remedy of each finding that says that the node has its vote without the arbiter. */
 #define DO_NOT_RESTART                                                                                       \
     "While the arbiter is away, do not reboot this node, or restart corosync or corosync-qdevice on it: it " \
     "would lose the vote."
-
-/* Advice changes neither the status nor the exit status. */
-enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };
-
-struct finding {
-    char name[64]; /* "no_quorum": for programs, never changed */
-    enum severity severity;
-    bool silenced; /* by the administrator: it is listed, but does not count */
-    char what[FACTS_WHY_SIZE];
-    char evidence[FACTS_WHY_SIZE + 512]; /* "": `what` says all */
-    char remedy[FACTS_WHY_SIZE];
-};
 
 typedef bool check_function(const struct facts *facts, struct finding *f);
 
@@ -36,9 +24,8 @@ bool check_condition(const struct facts *facts, const char *daemon, const struct
                      struct finding *f);
 check_function check_arbiter_on_node, check_other_arbiter, check_second_arbiter, check_neighbour_absent,
     check_neighbour_disk, check_unequal_tokens, check_node_lists, check_short_timeout, check_unproven,
-    check_core_boot, check_host_name, check_examination, check_file_invalid, check_key_missing,
-    check_key_changed, check_name_changed, check_port_changed, check_disk, check_heuristic_missing,
-    check_program_missing, check_unit_masked, check_options_changed;
+    check_core_boot, check_host_name, check_examination;
+bool check_boot(const struct facts *facts, enum boot_problem problem, struct finding *f);
 /* checks_quorum.c */
 check_function check_two_node_with_device, check_core, check_quorum, check_missing, check_removed, check_even,
     check_odd, check_unequal_votes;
@@ -64,8 +51,6 @@ check_function check_quorum_losses, check_vote_losses, check_reset;
 check_function check_pauses, check_clock_behind, check_clock;
 /* checks_proxmox.c */
 check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, check_proxmox_order;
-/* On Proxmox VE, rewrites the remedy of any finding so that it works there. */
-void proxmox_adapt(const struct facts *facts, struct finding *f);
 /* checks_services.c */
 check_function check_services_known, check_stale, check_takeover, check_fencing, check_fence_device,
     check_sbd, check_sbd_fence_wait, check_sbd_disk, check_ha_watchdog;

@@ -13,6 +13,7 @@ bool check_node_store(const struct facts *facts, struct finding *f)
 {
     if (facts->store.contents.problem[0] == '\0')
         return false;
+    SAY(f->subject.name, "%s", facts->store.directory);
     SAY(f->what, "This node has no usable certificate in %s.", facts->store.directory);
     SAY(f->evidence, "%s", facts->store.contents.problem);
     say_how_to_enrol(facts, f);
@@ -25,10 +26,11 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
 
     if (store->contents.problem[0] == '\0')
         return false;
+    SAY(f->subject.name, "%s", store->directory);
     SAY(f->what, "The arbiter's certificates in %s are missing or damaged.", store->directory);
     SAY(f->evidence, "%s", store->contents.problem);
-    SAY(f->remedy,
-        "If you have a backup, run quorate restore FILE --replace. A new CA would lock out every node.");
+    remedy_add(
+        f, "If you have a backup, run `quorate restore FILE --replace`. A new CA would lock out every node.");
     return true;
 }
 
@@ -36,6 +38,7 @@ bool check_arbiter_access(const struct facts *facts, struct finding *f)
 {
     const struct arbiter_facts *arbiter = &facts->arbiter;
     size_t first_length = strcspn(arbiter->unreadable + 1, " ");
+    char above[FACTS_TEXT_SIZE] = "";
 
     if (arbiter->lacks_user)
         SAY(f->what, "The arbiter's user, coroqnetd, does not exist.");
@@ -43,13 +46,12 @@ bool check_arbiter_access(const struct facts *facts, struct finding *f)
         SAY(f->what, "The arbiter's user, coroqnetd, cannot read%s.", arbiter->unreadable);
     else
         return false;
-    SAY(f->remedy, "Run %schgrp -R coroqnetd %s && chmod -R g+rX %s",
-        arbiter->lacks_user ? "systemd-sysusers && " : "", arbiter->store.directory,
-        arbiter->store.directory);
     /* Directories above the store come first in the list. */
     if (!arbiter->lacks_user && first_length < strlen(arbiter->store.directory))
-        SAY(f->remedy, " && chmod a+x %.*s", (int)first_length, arbiter->unreadable + 1);
-    SAY(f->remedy, ".");
+        SAY(above, " && chmod a+x %.*s", (int)first_length, arbiter->unreadable + 1);
+    remedy_add(f, "Run `%schgrp -R coroqnetd %s && chmod -R g+rX %s%s`.",
+               arbiter->lacks_user ? "systemd-sysusers && " : "", arbiter->store.directory,
+               arbiter->store.directory, above);
     return true;
 }
 
@@ -58,8 +60,8 @@ bool check_private_keys(const struct facts *facts, struct finding *f)
     if (facts->store.exposed[0] == '\0' && facts->arbiter.store.exposed[0] == '\0')
         return false;
     SAY(f->what, "Every user of this machine can read or replace the private key of a certificate.");
-    SAY(f->remedy, "Run chmod o=%s%s. If this machine has other users, replace the key too.",
-        facts->store.exposed, facts->arbiter.store.exposed);
+    remedy_add(f, "Run `chmod o=%s%s`. If this machine has other users, replace the key too.",
+               facts->store.exposed, facts->arbiter.store.exposed);
     return true;
 }
 
@@ -70,7 +72,7 @@ static bool say_expiry(const struct facts *facts, const char *what, int64_t not_
         return false;
     SAY(f->what, "%s %s.", what, words_expiry(not_after - facts->now).text);
     SAY(f->evidence, "By this machine's clock, today is %s.", facts->today);
-    SAY(f->remedy, "If that date is right, run corosync-qnetd-certutil %s on the arbiter's host.", remedy);
+    remedy_add(f, "If that date is right, run `corosync-qnetd-certutil %s` on the arbiter's host.", remedy);
     return true;
 }
 
@@ -91,8 +93,8 @@ bool check_rollover(const struct facts *facts, struct finding *f)
     if (!facts->arbiter.store.contents.is_in_rollover)
         return false;
     SAY(f->what, "A CA rollover is in progress.");
-    SAY(f->remedy, "Run corosync-qnetd-certutil --roll-over finish. If some nodes still have to renew their "
-                   "certificates, it only lists them.");
+    remedy_add(f, "Run `corosync-qnetd-certutil --roll-over finish`. If some nodes still have to renew their "
+                  "certificates, it only lists them.");
     return true;
 }
 
@@ -105,7 +107,7 @@ bool check_other_certificate(const struct facts *facts, struct finding *f)
         arbiter->not_after == arbiter->store.contents.not_after)
         return false;
     SAY(f->what, "The running arbiter does not use the certificate in %s.", arbiter->store.directory);
-    SAY(f->remedy, "It loads a new one within seconds. If this persists, check its -S options and its log.");
+    remedy_add(f, "It loads a new one within seconds. If this persists, check its -S options and its log.");
     return true;
 }
 
@@ -114,7 +116,8 @@ bool check_tls_off(const struct facts *facts, struct finding *f)
     if (!facts_device_is_configured(facts) || !facts_tls_is_off(facts))
         return false;
     SAY(f->what, "TLS to the arbiter is off, so anybody can pose as this cluster.");
-    SAY(f->remedy, "Give each node a certificate, and set tls: on in quorum.device.net in corosync.conf.");
+    remedy_add(f, "Give each node a certificate, and set tls: on in quorum.device.net in corosync.conf.");
+    remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
     return true;
 }
 
@@ -125,7 +128,7 @@ bool check_test_connection(const struct facts *facts, struct finding *f)
     SAY(f->what,
         "A test connection to the arbiter fails, so corosync-qdevice may not be able to connect next time.");
     SAY(f->evidence, "%s", facts->tested.failures);
-    SAY(f->remedy, "Check host and port in corosync.conf, and run quorate doctor on the arbiter's host.");
+    remedy_add(f, "Check host and port in corosync.conf, and run `quorate doctor` on the arbiter's host.");
     return true;
 }
 
@@ -137,6 +140,6 @@ bool check_clock_offset(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "This node's clock is %s %s the arbiter's, so certificates expire at the wrong time.",
         text_duration((uint64_t)offset_s).text, facts->tested.ahead_s > 0 ? "behind" : "ahead of");
-    SAY(f->remedy, "Set the wrong clock, and run a time service such as chrony on both hosts.");
+    remedy_add(f, "Set the wrong clock, and run a time service such as chrony on both hosts.");
     return true;
 }

@@ -4,6 +4,7 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/facts/vote.h"
+#include "quorate/logic/outlook/outlook.h"
 
 #define DAY_S 86400
 #define WARN_DAYS 30
@@ -25,11 +26,10 @@ void say_how_to_enrol(const struct facts *facts, struct finding *f)
     char host[FACTS_TEXT_SIZE];
 
     facts_arbiter_host(facts, host);
-    SAY(f->remedy,
-        "Run quorate invite %s on the arbiter's host, then run quorate enrol %s on this node. With "
-        "upstream's "
-        "arbiter, follow corosync-qdevice-net-certutil(8).",
-        facts_conf(facts)->value[CONF_CLUSTER_NAME], host);
+    remedy_add(f,
+               "Run `quorate invite %s` on the arbiter's host, then run `quorate enrol %s` on this node. "
+               "With upstream's arbiter, follow corosync-qdevice-net-certutil(8).",
+               words_shell(facts_conf(facts)->value[CONF_CLUSTER_NAME]).text, words_shell(host).text);
 }
 
 /* A clock that is ahead looks just like an expired certificate, so the administrator is shown the date. */
@@ -43,8 +43,8 @@ bool check_certificate_ended(const struct facts *facts, struct finding *f)
     SAY(f->evidence, facts->device.connected
                          ? "The node is still connected to the arbiter, but cannot connect again."
                          : "The node is not connected to the arbiter.");
-    SAY(f->remedy, "If that date is wrong, set the clock; the certificate is not the problem. Otherwise run "
-                   "corosync-qdevice-net-certutil --renew. If the arbiter refuses that, enrol again. ");
+    remedy_add(f, "If that date is wrong, set the clock; the certificate is not the problem. Otherwise run "
+                  "`corosync-qdevice-net-certutil --renew`. If the arbiter refuses that, enrol again.");
     say_how_to_enrol(facts, f);
     return true;
 }
@@ -57,7 +57,7 @@ bool check_certificate_ends(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "This node's certificate for the arbiter %s.", words_expiry(left_s).text);
     SAY(f->evidence, "By this machine's clock, today is %s.", facts->today);
-    SAY(f->remedy, "Run corosync-qdevice-net-certutil --renew, or the node will lose the arbiter's vote.");
+    remedy_add(f, "Run `corosync-qdevice-net-certutil --renew`, or the node will lose the arbiter's vote.");
     return true;
 }
 
@@ -72,22 +72,22 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
     switch (obstacle) {
     case OBSTACLE_NETWORK:
         SAY(f->what, "This node cannot reach its arbiter, %s.", arbiter);
-        SAY(f->remedy, "Make sure that the arbiter's host is up, and that no firewall drops this node's "
-                       "packets to that port.");
+        remedy_add(f, "Make sure that the arbiter's host is up, and that no firewall drops this node's "
+                      "packets to that port.");
         break;
     case OBSTACLE_NAME:
         SAY(f->what, "This node cannot resolve the name of its arbiter, %s.", arbiter);
-        SAY(f->remedy, "Check the name in corosync.conf, and this node's DNS or /etc/hosts.");
+        remedy_add(f, "Check the name in corosync.conf, and this node's DNS or /etc/hosts.");
         break;
     case OBSTACLE_DUPLICATE:
         SAY(f->what, "The arbiter, %s, already has a connection with this node's ID.", arbiter);
-        SAY(f->remedy, "After a crash, the old connection times out within seconds. Otherwise a copy of this "
-                       "node is running: quorate on the arbiter's host shows its address.");
+        remedy_add(f, "After a crash, the old connection times out within seconds. Otherwise a copy of this "
+                      "node is running: `quorate` on the arbiter's host shows its address.");
         break;
     case OBSTACLE_PORT:
         SAY(f->what, "This node finds no arbiter at %s.", arbiter);
-        SAY(f->remedy, "If host and port are right, run systemctl enable --now corosync-qnetd on that host. "
-                       "If it is running already, run quorate doctor there.");
+        remedy_add(f, "If host and port are right, run `systemctl enable --now corosync-qnetd` on that host. "
+                      "If it is running already, run `quorate doctor` there.");
         break;
     case OBSTACLE_NO_CERTIFICATE:
         SAY(f->what, "This node has no usable certificate, so it cannot connect to its arbiter, %s.",
@@ -96,52 +96,51 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_TLS_OFF_HERE:
         SAY(f->what, "TLS is off on this node, but its arbiter, %s, requires it.", arbiter);
-        SAY(f->remedy, "Set tls: on in quorum.device.net in corosync.conf on all nodes, and run "
-                       "corosync-cfgtool -R.");
+        remedy_add(f, "Set tls: on in quorum.device.net in corosync.conf.");
+        remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
         if (facts->device.state == SOURCE_ANSWERS && !facts->device.is_ours)
-            SAY(f->remedy, " Then run systemctl restart corosync-qdevice.");
+            remedy_add(f, "Then run `systemctl restart corosync-qdevice`.");
         break;
     case OBSTACLE_TLS_OFF_THERE:
         SAY(f->what, "TLS is off on the arbiter, %s, but this node does not connect without it.", arbiter);
-        SAY(f->remedy, "Remove -s off from /etc/default/corosync-qnetd on the arbiter's host, and run "
-                       "systemctl restart corosync-qnetd there.");
+        remedy_add(f, "Remove -s off from /etc/default/corosync-qnetd on the arbiter's host, and run "
+                      "`systemctl restart corosync-qnetd` there.");
         break;
     case OBSTACLE_EXPIRED_HERE:
         SAY(f->what,
-            "By this machine's clock, which says that today is %s, the certificate of the arbiter "
-            "or of its CA has expired.",
+            "By this machine's clock, which says that today is %s, the certificate of the arbiter or of its "
+            "CA has expired.",
             facts->today);
-        SAY(f->remedy, "If that date is wrong, set the clock. Otherwise run quorate doctor "
-                       "on the arbiter's host, which says what to renew.");
+        remedy_add(f, "If that date is wrong, set the clock. Otherwise run `quorate doctor` on the arbiter's "
+                      "host, which says what to renew.");
         break;
     case OBSTACLE_EXPIRED_THERE:
         SAY(f->what,
             "The arbiter, %s, considers this node's certificate expired, although it is valid by this "
             "machine's clock. One of the two clocks is wrong.",
             arbiter);
-        SAY(f->remedy,
-            "Here, today is %s. If that is right, set the clock of the arbiter's host. If not, set "
-            "this machine's clock.",
-            facts->today);
+        remedy_add(f,
+                   "Here, today is %s. If that is right, set the clock of the arbiter's host. If not, set "
+                   "this machine's clock.",
+                   facts->today);
         break;
     case OBSTACLE_REFUSED:
         SAY(f->what, "This node and its arbiter, %s, do not accept each other's certificates.", arbiter);
-        SAY(f->remedy, "If the clocks of both are right, this node needs a new certificate. ");
+        remedy_add(f, "If the clocks of both are right, this node needs a new certificate.");
         say_how_to_enrol(facts, f);
         break;
     case OBSTACLE_SETTINGS:
         SAY(f->what, "This node can reach its arbiter, %s, but corosync-qdevice is not connected to it.",
             arbiter);
-        SAY(f->remedy,
-            "If this persists, journalctl -u corosync-qdevice -n 30 shows why. All nodes need the same "
-            "algorithm and tie_breaker in quorum.device.net.");
+        remedy_add(f, "If this persists, `journalctl -u corosync-qdevice -n 30` shows why. All nodes need "
+                      "the same algorithm and tie_breaker in quorum.device.net.");
         break;
     case OBSTACLE_UNKNOWN:
         SAY(f->what, "This node is not connected to its arbiter, %s.", arbiter);
         if (facts->connect_test.why[0] == '\0')
-            SAY(f->remedy, "Run quorate doctor, which tests each step of the connection.");
+            remedy_add(f, "Run `quorate doctor`, which tests each step of the connection.");
         else
-            SAY(f->remedy, "Run journalctl -u corosync-qdevice -n 30 to see why.");
+            remedy_add(f, "Run `journalctl -u corosync-qdevice -n 30` to see why.");
         break;
     }
 }
@@ -168,29 +167,28 @@ bool check_device(const struct facts *facts, struct finding *f)
             "corosync-qdevice does not answer, but corosync still counts the arbiter's vote on this node.");
         if (facts->device.state == SOURCE_ABSENT)
             SAY(f->evidence, "Nothing listens on its usual control socket.");
-        SAY(f->remedy,
-            "If this persists, run systemctl restart corosync-qdevice, but only while all nodes are "
-            "online: it takes the vote away for a moment, and ends an extended lease.");
+        remedy_add(f, "If this persists, run `systemctl restart corosync-qdevice`, but only while all nodes "
+                      "are online: it takes the vote away for a moment, and ends an extended lease.");
         return true;
     }
     if (facts->device.state == SOURCE_SILENT || facts->device_has_process) {
-        SAY(f->what, "corosync-qdevice runs on this node but does not answer, and the node lacks the "
-                     "arbiter's vote.");
-        SAY(f->remedy, "Run systemctl restart corosync-qdevice.");
+        SAY(f->what,
+            "corosync-qdevice runs on this node but does not answer, and the node lacks the arbiter's vote.");
+        remedy_add(f, "Run `systemctl restart corosync-qdevice`.");
         return true;
     }
     if (is_fatal(facts, facts_obstacle(facts))) {
         say_obstacle(facts, facts_obstacle(facts), f);
         SAY(f->what, " corosync-qdevice is not running.");
         SAY(f->evidence, "%s", facts->connect_test.why);
-        SAY(f->remedy, " Then run systemctl enable --now corosync-qdevice here.");
+        remedy_add(f, "Then run `systemctl enable --now corosync-qdevice` here.");
         return true;
     }
     SAY(f->what, "corosync-qdevice is not running on this node, so the node lacks the arbiter's vote.");
     if (facts->device_unit.known && !facts->device_unit.starts_at_boot)
         SAY(f->evidence, "It is not started at boot either.");
-    SAY(f->remedy, "Run systemctl enable --now corosync-qdevice. If it does not stay up, run quorate doctor, "
-                   "and see journalctl -u corosync-qdevice -n 30.");
+    remedy_add(f, "Run `systemctl enable --now corosync-qdevice`. If it does not stay up, run `quorate "
+                  "doctor`, and see `journalctl -u corosync-qdevice -n 30`.");
     return true;
 }
 
@@ -201,7 +199,7 @@ bool check_device_boot(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "corosync-qdevice runs, but is not started at boot: after a reboot this node lacks the "
                  "arbiter's vote.");
-    SAY(f->remedy, "Run systemctl enable corosync-qdevice.");
+    remedy_add(f, "Run `systemctl enable corosync-qdevice`.");
     return true;
 }
 
@@ -226,62 +224,41 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
         SAY(f->what, " This node lacks the arbiter's vote.");
     else if (!device->elected && device->extended_left_s == 0)
         SAY(f->what, " This node is about to lose the arbiter's vote.");
-    if (device->elected || device->promised || device->extended_left_s > 0)
+    if (device->elected || device->promised ||
+        (device->extended_left_s > 0 && outlook_countdown_s(facts) == 0))
         SAY(f->what, " %s", vote);
     if (device->elected || device->extended_left_s > 0)
-        SAY(f->remedy, " " DO_NOT_RESTART);
-    if (facts->connect_test.why[0] != '\0')
-        SAY(f->evidence, "%s", facts->connect_test.why);
-    else if (!device->elected && !device->promised && device->extended_left_s == 0)
-        SAY(f->evidence, "%s", vote);
+        remedy_add(f, DO_NOT_RESTART);
+    SAY(f->evidence, "%s", facts->connect_test.why);
     return true;
 }
 
 /* ---- the other nodes' devices ---- */
 
-static bool has_no_device(const struct node_facts *node)
-{
-    return node->is_member && !node->has_device && !node->has_registered_device;
-}
-
-/* Killed, hung, or upstream's device that has not reached the arbiter yet: they look the same from here. */
-static bool has_silent_device(const struct node_facts *node)
-{
-    return node->is_member && !node->has_device && node->has_registered_device;
-}
-
-static bool lacks_vote(const struct node_facts *node)
-{
-    return node->is_member && node->has_device && !node->has_device_vote;
-}
-
 /* This node's own device is the subject of check_device and check_arbiter. */
 bool check_neighbours(const struct facts *facts, struct finding *f)
 {
-    const struct core_facts *core = &facts->core;
-    const struct node_facts *own = facts_node(core, core->own_id);
-    char names[512];
+    const struct node_facts *node = f->subject.node, *own = facts_node(&facts->core, facts->core.own_id);
 
-    if (own == NULL || !own->has_device || !facts_device_is_configured(facts) ||
+    if (!node->is_member || own == NULL || !own->has_device || !facts_device_is_configured(facts) ||
         facts->device.state != SOURCE_ANSWERS)
         return false;
-    if (words_nodes(core, has_no_device, names, sizeof(names)) > 0) {
+    if (!node->has_device && !node->has_registered_device) {
         SAY(f->what, "corosync-qdevice is not running on %s, so the arbiter's vote does not count there.",
-            names);
-        SAY(f->remedy, "Run systemctl enable --now corosync-qdevice there. Make sure that its corosync.conf "
-                       "matches this node's and does not set two_node.");
+            node->name);
+        remedy_add(f, "Run `systemctl enable --now corosync-qdevice` there. Make sure that its corosync.conf "
+                      "matches this node's and does not set two_node.");
         return true;
     }
-    if (words_nodes(core, has_silent_device, names, sizeof(names)) > 0)
+    if (!node->has_device)
         SAY(f->what,
-            "corosync-qdevice casts no vote on %s. It has stopped or hangs, or has not reached the "
-            "arbiter.",
-            names);
-    else if (own->has_device_vote && !facts->device.elected &&
-             words_nodes(core, lacks_vote, names, sizeof(names)) > 0)
-        SAY(f->what, "The arbiter's vote does not count on %s, although corosync-qdevice runs there.", names);
+            "corosync-qdevice casts no vote on %s. It has stopped or hangs, or has not reached the arbiter.",
+            node->name);
+    else if (own->has_device_vote && !facts->device.elected && !node->has_device_vote)
+        SAY(f->what, "The arbiter's vote does not count on %s, although corosync-qdevice runs there.",
+            node->name);
     else
         return false;
-    SAY(f->remedy, "Run quorate doctor there.");
+    remedy_add(f, "Run `quorate doctor` on %s.", node->name);
     return true;
 }

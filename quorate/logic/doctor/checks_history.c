@@ -80,13 +80,13 @@ static bool check_losses(const struct facts *facts, const char *lost, const char
     say_times(is_repeated ? tally.hour : tally.day, f);
     SAY(f->what, is_repeated ? " in the last hour." : " in the last 24 hours.");
     list_losses(facts, lost, back, tally.day, f);
-    SAY(f->remedy, "If you did not expect this, look at those times in journalctl -u corosync -u "
-                   "corosync-qdevice, here and on the other nodes.");
+    remedy_add(f, "If you did not expect this, look at those times in `journalctl -u corosync -u "
+                  "corosync-qdevice`, here and on the other nodes.");
     if (is_repeated) {
         char time[EVENTS_TIME_SIZE];
 
         facts->history->time_text(tally.latest_ms[tally.day % REPEATED] + HOUR_S * 1000, time);
-        SAY(f->remedy, " Without another loss, this warning ends at %.8s.", time + strlen("2026-12-31T"));
+        remedy_add(f, "Without another loss, this warning ends at %.8s.", time + strlen("2026-12-31T"));
     }
     return true;
 }
@@ -116,7 +116,7 @@ bool check_reset(const struct facts *facts, struct finding *f)
         history->time_text(event->time_ms, time);
         SAY(f->what, "On %.10s at %.8s: %s", time, time + strlen("2026-12-31T"), event->text);
         SAY(f->evidence, "%s", event->cause);
-        SAY(f->remedy, "Run journalctl -b -1 -e here, and look at the same time in the other nodes' logs.");
+        remedy_add(f, "Run `journalctl -b -1 -e` here, and look at the same time in the other nodes' logs.");
         return true;
     }
     return false;

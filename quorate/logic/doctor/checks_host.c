@@ -15,8 +15,8 @@ bool check_pauses(const struct facts *facts, struct finding *f)
         "corosync was not scheduled for %" PRIu32 " ms, and after %" PRIu32
         " ms the other nodes declare this one dead.",
         ring->pause_ms, ring->token_ms);
-    SAY(f->remedy,
-        "Find out what pauses this machine: snapshots and migration of a virtual machine, or overload. ");
+    remedy_add(
+        f, "Find out what pauses this machine: snapshots and migration of a virtual machine, or overload.");
     say_longer_token(facts, (2 * ring->pause_ms / 1000 + 1) * 1000, f);
     return true;
 }
@@ -26,12 +26,12 @@ bool check_clock_behind(const struct facts *facts, struct finding *f)
     if (!facts->certificate.known || facts->now >= facts->certificate.not_before)
         return false;
     SAY(f->what,
-        "This machine's clock is behind: it says that today is %s, which is before this node's "
-        "certificate was issued.",
+        "This machine's clock is behind: it says that today is %s, which is before this node's certificate "
+        "was issued.",
         facts->today);
     SAY(f->evidence, "Upstream's corosync-qdevice does not connect to the arbiter with such a clock.");
-    SAY(f->remedy,
-        "Set the clock, and run a time service such as chrony. The certificate is not the problem.");
+    remedy_add(f,
+               "Set the clock, and run a time service such as chrony. The certificate is not the problem.");
     return true;
 }
 
@@ -41,6 +41,6 @@ bool check_clock(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "This machine's clock is not synchronised: logs of different machines cannot be compared, "
                  "and certificates may seem to have expired.");
-    SAY(f->remedy, "Run a time service: apt-get install chrony.");
+    remedy_add(f, "Run a time service: `apt-get install chrony`.");
     return true;
 }

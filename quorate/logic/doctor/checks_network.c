@@ -13,44 +13,41 @@
 
 bool check_half_deaf(const struct facts *facts, struct finding *f)
 {
-    for (uint32_t i = 0; i < facts->core.node_count; i++) {
-        const struct node_facts *node = &facts->core.nodes[i];
+    const struct node_facts *node = f->subject.node;
 
-        for (int link = 0; link < FACTS_LINKS_MAX; link++)
-            if (node->links[link].is_half_deaf)
-                SAY(f->evidence, "%sOver link %d (%s) %s is heard here, but does not hear this node.",
-                    f->evidence[0] == '\0' ? "" : " ", link, node->links[link].address, node->name);
-    }
+    (void)facts;
+    for (int link = 0; link < FACTS_LINKS_MAX; link++)
+        if (node->links[link].is_half_deaf)
+            SAY(f->evidence, "%sOver link %d (%s) %s is heard here, but does not hear this node.",
+                f->evidence[0] == '\0' ? "" : " ", link, node->links[link].address, node->name);
     if (f->evidence[0] == '\0')
         return false;
-    SAY(f->what, "A network between the nodes works in one direction only.");
-    SAY(f->remedy,
-        "On the node that does not hear, look at the firewall: UDP port 5405 and those that follow "
-        "must be open to the other nodes. Then look at the switches in between.");
+    SAY(f->what, "A network between this node and %s works in one direction only.", node->name);
+    remedy_add(f,
+               "On %s, look at the firewall: UDP port 5405 and those that follow must be open to the other "
+               "nodes. Then look at the switches in between.",
+               node->name);
     return true;
 }
 
 bool check_link_unstable(const struct facts *facts, struct finding *f)
 {
+    const struct node_facts *node = f->subject.node;
     int64_t days = (facts->now - facts->corosync_started) / DAY_S;
 
-    for (uint32_t i = 0; facts->corosync_started > 0 && i < facts->core.node_count; i++) {
-        const struct node_facts *node = &facts->core.nodes[i];
+    for (int link = 0; facts->corosync_started > 0 && link < FACTS_LINKS_MAX; link++) {
+        uint32_t count = node->links[link].down_count;
 
-        for (int link = 0; link < FACTS_LINKS_MAX; link++) {
-            uint32_t count = node->links[link].down_count;
-
-            if (node->is_member && count > DOWN_MAX && count > days)
-                SAY(f->evidence, "%sLink %d to %s (%s) went down %" PRIu32 " times.",
-                    f->evidence[0] == '\0' ? "" : " ", link, node->name, node->links[link].address, count);
-        }
+        if (node->is_member && count > DOWN_MAX && count > days)
+            SAY(f->evidence, "%sLink %d to %s (%s) went down %" PRIu32 " times.",
+                f->evidence[0] == '\0' ? "" : " ", link, node->name, node->links[link].address, count);
     }
     if (f->evidence[0] == '\0')
         return false;
-    SAY(f->what, "A link between the nodes keeps going down.");
-    SAY(f->remedy,
-        "Unless the other node was restarted that often, check the cable, switch and interface of that "
-        "network; ip -s link counts errors. To reset the count, run corosync-cmapctl -C knet.");
+    SAY(f->what, "A link to %s keeps going down.", node->name);
+    remedy_add(
+        f, "Unless the other node was restarted that often, check the cable, switch and interface of that "
+           "network; `ip -s link` counts errors. To reset the count, run `corosync-cmapctl -C knet`.");
     return true;
 }
 
@@ -63,8 +60,8 @@ bool check_loss(const struct facts *facts, struct finding *f)
     SAY(f->what, "The network between the nodes loses packets.");
     SAY(f->evidence, "corosync sent %" PRIu64 " messages and %" PRIu64 " retransmissions.", ring->messages,
         ring->sent_again);
-    SAY(f->remedy, "Run ping -f -c 1000 to the other nodes, and look at what ip -s link counts as dropped. "
-                   "To reset the counts, run corosync-cmapctl -C totem.");
+    remedy_add(f, "Run `ping -f -c 1000 ADDRESS` for each of the other nodes, and look at what `ip -s link` "
+                  "counts as dropped. To reset the counts, run `corosync-cmapctl -C totem`.");
     return true;
 }
 
@@ -96,36 +93,34 @@ bool check_latency(const struct facts *facts, struct finding *f)
                  "node is declared dead.");
     SAY(f->evidence, "The token takes about %" PRIu64 " ms to pass all nodes, and has %" PRIu32 " ms.",
         round_ms, facts->core.ring.token_ms);
-    SAY(f->remedy, "Give corosync a faster network. ");
+    remedy_add(f, "Give corosync a faster network.");
     say_longer_token(facts, (uint32_t)(round_ms / 100 + 1) * 1000, f);
     return true;
 }
 
 bool check_packet_size(const struct facts *facts, struct finding *f)
 {
-    for (uint32_t i = 0; i < facts->core.node_count; i++) {
-        const struct node_facts *node = &facts->core.nodes[i];
+    const struct node_facts *node = f->subject.node;
 
-        for (int number = 0; number < FACTS_LINKS_MAX; number++) {
-            const struct link_facts *link = &node->links[number];
-            const struct interface_facts *interface = &facts->core.interfaces[number];
+    for (int number = 0; number < FACTS_LINKS_MAX; number++) {
+        const struct link_facts *link = &node->links[number];
+        const struct interface_facts *interface = &facts->core.interfaces[number];
 
-            if (node->is_member && link->up && link->mtu > UNMEASURED_MTU &&
-                link->mtu + HEADERS_MAX < interface->mtu)
-                SAY(f->evidence,
-                    "%s%s is set up for packets of %" PRIu32 " bytes; those with more than %" PRIu32
-                    " bytes of data do not reach %s.",
-                    f->evidence[0] == '\0' ? "" : " ", interface->name, interface->mtu, link->mtu,
-                    node->name);
-        }
+        if (node->is_member && link->up && link->mtu > UNMEASURED_MTU &&
+            link->mtu + HEADERS_MAX < interface->mtu)
+            SAY(f->evidence,
+                "%s%s is set up for packets of %" PRIu32 " bytes; those with more than %" PRIu32
+                " bytes of data do not reach %s.",
+                f->evidence[0] == '\0' ? "" : " ", interface->name, interface->mtu, link->mtu, node->name);
     }
     if (f->evidence[0] == '\0')
         return false;
-    SAY(f->what, "Large packets are lost between the nodes. corosync falls back to small ones, but other "
-                 "programs may hang.");
-    SAY(f->remedy,
-        "Give all interfaces and switches of that network the same MTU; 1500 always works: ip link set dev "
-        "INTERFACE mtu 1500.");
+    SAY(f->what,
+        "Large packets are lost on the way to %s. corosync falls back to small ones, but other programs may "
+        "hang.",
+        node->name);
+    remedy_add(f, "Give all interfaces and switches of that network the same MTU; 1500 always works: `ip "
+                  "link set dev INTERFACE mtu 1500`.");
     return true;
 }
 
@@ -147,7 +142,8 @@ bool check_shared_interface(const struct facts *facts, struct finding *f)
     if (only == NULL || facts->core.interfaces[1].name[0] == '\0')
         return false;
     SAY(f->what, "All links use the same interface, %s: when it fails, so do all of them.", only->name);
-    SAY(f->remedy, "Give ring1_addr an address on another network, with another cable and switch.");
+    remedy_add(f, "Give ring1_addr an address on another network, with another cable and switch.");
+    remedy_act(facts, REMEDY_EDIT, f);
     return true;
 }
 
@@ -161,6 +157,6 @@ bool check_arbiter_network(const struct facts *facts, struct finding *f)
         "This node reaches the arbiter over the cluster's only network, %s: when that fails, the arbiter "
         "cannot help.",
         only->name);
-    SAY(f->remedy, "Connect the nodes to each other, or to the arbiter, by a second network.");
+    remedy_add(f, "Connect the nodes to each other, or to the arbiter, by a second network.");
     return true;
 }

@@ -19,10 +19,10 @@ bool check_loopback(const struct facts *facts, struct finding *f)
         "This node's own name, %s, resolves to %s here: corosync talks to itself, and no other node hears "
         "it.",
         core->loopback_name, core->loopback_address);
-    SAY(f->remedy,
-        "In /etc/hosts, give %s the address that the other nodes reach it by, in place of %s. Then run "
-        "systemctl restart corosync.",
-        core->loopback_name, core->loopback_address);
+    remedy_add(f,
+               "In /etc/hosts, give %s the address that the other nodes reach it by, in place of %s. Then "
+               "run `systemctl restart corosync`.",
+               core->loopback_name, core->loopback_address);
     return true;
 }
 
@@ -38,25 +38,25 @@ static bool is_left_out(const struct node_facts *node, int link)
 
 bool check_link_down(const struct facts *facts, struct finding *f)
 {
-    for (uint32_t i = 0; i < facts->core.node_count; i++) {
-        const struct node_facts *node = &facts->core.nodes[i];
+    const struct node_facts *node = f->subject.node;
 
-        for (int link = 0; node->is_member && link < FACTS_LINKS_MAX; link++) {
-            const char *space = f->evidence[0] == '\0' ? "" : " ";
+    (void)facts;
+    for (int link = 0; node->is_member && link < FACTS_LINKS_MAX; link++) {
+        const char *space = f->evidence[0] == '\0' ? "" : " ";
 
-            if (is_left_out(node, link))
-                SAY(f->evidence, "%sLink %d to %s (%s) could not be set up; corosync's log says why.", space,
-                    link, node->name, node->links[link].address);
-            else if (node->links[link].known && !node->links[link].up && !node->links[link].is_half_deaf)
-                SAY(f->evidence, "%sLink %d to %s (%s) is down.", space, link, node->name,
-                    node->links[link].address);
-        }
+        if (is_left_out(node, link))
+            SAY(f->evidence, "%sLink %d to %s (%s) could not be set up; corosync's log says why.", space,
+                link, node->name, node->links[link].address);
+        else if (node->links[link].known && !node->links[link].up && !node->links[link].is_half_deaf)
+            SAY(f->evidence, "%sLink %d to %s (%s) is down.", space, link, node->name,
+                node->links[link].address);
     }
     if (f->evidence[0] == '\0')
         return false;
-    SAY(f->what, "A network between the nodes is down. A node is lost when its last link fails.");
-    SAY(f->remedy, "Check the cable, switch and interface of that network: ping the address above. corosync "
-                   "uses the link again by itself.");
+    SAY(f->what, "A network between this node and %s is down. A node is lost when its last link fails.",
+        node->name);
+    remedy_add(f, "Check the cable, switch and interface of that network: ping the address above. corosync "
+                  "uses the link again by itself.");
     return true;
 }
 
@@ -76,7 +76,8 @@ bool check_one_link(const struct facts *facts, struct finding *f)
     if (others == 0)
         return false;
     SAY(f->what, "The nodes have only one network between them: when it fails, the cluster splits.");
-    SAY(f->remedy, "Give each node a second address, ring1_addr, on another network: corosync.conf(5).");
+    remedy_add(f, "Give each node a second address, ring1_addr, on another network: corosync.conf(5).");
+    remedy_act(facts, REMEDY_EDIT, f);
     return true;
 }
 
@@ -97,13 +98,13 @@ bool check_change_unfinished(const struct facts *facts, struct finding *f)
     SAY(f->what, "\"%s\" is unfinished. The device may be stopped, and the nodes may have different files.",
         change->command);
     SAY(f->evidence, "%s", change->detail);
-    SAY(f->remedy,
-        "Run the same command %son every node that it waits for. Do not start corosync-qdevice by hand.",
+    remedy_add(
+        f, "Run the same command %son every node that it waits for. Do not start corosync-qdevice by hand.",
         change->is_running ? "" : "here, and then ");
     if (!facts->core.quorate && facts->file.value[CONF_DEVICE_HOST][0] != '\0')
-        SAY(f->remedy,
-            " If the missing nodes are dead, keep them off and run quorate join %s to get the vote back.",
-            facts->file.value[CONF_DEVICE_HOST]);
+        remedy_add(
+            f, "If the missing nodes are dead, keep them off and run `quorate join %s` to get the vote back.",
+            words_shell(facts->file.value[CONF_DEVICE_HOST]).text);
     return true;
 }
 
@@ -115,30 +116,17 @@ bool check_change(const struct facts *facts, struct finding *f)
         return false;
     if (change->state == CHANGE_UNFINISHED) {
         SAY(f->what, "\"%s\" is changing this node right now.", change->command);
-        SAY(f->remedy, "Wait a minute.");
+        remedy_add(f, "Wait a minute.");
     } else if (change->state == CHANGE_WAITING && change->is_running) {
         SAY(f->what, "\"%s\" is pending on this node. %s", change->command, change->detail);
-        SAY(f->remedy, "Run the same command there, or quorate cancel here.");
+        remedy_add(f, "Run the same command there, or `quorate cancel` here.");
     } else {
         SAY(f->what, "\"%s\" has not succeeded.", change->command);
         SAY(f->evidence, "%s",
             change->state == CHANGE_FAILED ? change->detail
                                            : "It was killed while it waited, perhaps by a reboot.");
-        SAY(f->remedy, "Run it again on every node, or run quorate cancel here to dismiss this warning.");
+        remedy_add(f, "Run it again on every node, or run `quorate cancel` here to dismiss this warning.");
     }
-    return true;
-}
-
-static bool say_reload_refused(const struct core_facts *core, struct finding *f)
-{
-    if (!core->reload_refused)
-        return false;
-    SAY(f->what,
-        "corosync refused to reload corosync.conf on this node, and still uses the previous settings.");
-    SAY(f->evidence, "%s", core->reload_error);
-    SAY(f->remedy,
-        "Correct the file or undo the change; journalctl -u corosync -n 30 shows what corosync objects "
-        "to. Until then, every reload fails in the same way. Afterwards, run corosync-cfgtool -R.");
     return true;
 }
 
@@ -146,8 +134,15 @@ bool check_file(const struct facts *facts, struct finding *f)
 {
     struct setting_difference one;
 
-    if (say_reload_refused(&facts->core, f))
+    if (facts->core.reload_refused) {
+        SAY(f->what,
+            "corosync refused to reload corosync.conf on this node, and still uses the previous settings.");
+        SAY(f->evidence, "%s", facts->core.reload_error);
+        remedy_add(f, "Correct the file or undo the change; `journalctl -u corosync -n 30` shows what "
+                      "corosync objects to. Until then, every reload fails in the same way.");
+        remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
         return true;
+    }
     if (!settings_differ(facts, &one))
         return false;
     SAY(f->what, "The running corosync does not use the current corosync.conf of this node.");
@@ -157,37 +152,35 @@ bool check_file(const struct facts *facts, struct finding *f)
     else
         SAY(f->evidence, "%s is %s in the file, and %s in corosync.", one.key,
             one.written[0] != '\0' ? one.written : "not set", one.used[0] != '\0' ? one.used : "not set");
-    if (strcmp(one.key, "totem.cluster_name") == 0 || strcmp(one.key, "totem.transport") == 0)
-        SAY(f->remedy,
-            "A reload cannot change this setting, and a node that starts with it cannot join the "
-            "others. Undo the change, or plan an outage: stop corosync on all nodes, then start it.");
-    else if (one.needs_restart)
-        SAY(f->remedy, "corosync reads this setting only when it starts. Undo the change, or restart "
-                       "corosync on one node at a time.");
-    else
-        SAY(f->remedy, "Make sure that all nodes have the same file, then run corosync-cfgtool -R on one of "
-                       "them. If that does not help, the setting needs a restart of corosync.");
+    if (strcmp(one.key, "totem.cluster_name") == 0 || strcmp(one.key, "totem.transport") == 0) {
+        remedy_add(f,
+                   "A reload cannot change this setting, and a node that starts with it cannot join the "
+                   "others. Undo the change, or plan an outage: stop corosync on all nodes, then start it.");
+        remedy_act(facts, REMEDY_STOP_CLUSTER, f);
+    } else if (one.needs_restart) {
+        remedy_add(f, "corosync reads this setting only when it starts. Undo the change, or restart corosync "
+                      "on one node at a time.");
+        remedy_act(facts, REMEDY_EDIT, f);
+    } else {
+        remedy_act(facts, REMEDY_RELOAD, f);
+        remedy_add(f, "If that does not help, the setting needs a restart of corosync.");
+    }
     return true;
 }
 
 /* Only files with a version can be compared. */
 bool check_versions(const struct facts *facts, struct finding *f)
 {
-    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
+    const struct node_facts *node = f->subject.node, *own = facts_node(&facts->core, facts->core.own_id);
 
-    for (uint32_t i = 0; own != NULL && own->config_version > 0 && i < facts->core.node_count; i++) {
-        const struct node_facts *node = &facts->core.nodes[i];
-
-        if (!node->is_member || node->config_version == own->config_version || node->config_version == 0)
-            continue;
-        SAY(f->evidence, "%s%s runs with config_version %" PRIu64 ".", f->evidence[0] != '\0' ? " " : "",
-            node->name, node->config_version);
-    }
-    if (f->evidence[0] == '\0')
+    if (own == NULL || own->config_version == 0 || !node->is_member || node->config_version == 0 ||
+        node->config_version == own->config_version)
         return false;
+    SAY(f->evidence, "%s runs with config_version %" PRIu64 ".", node->name, node->config_version);
     SAY(f->what, "The nodes have different corosync.conf files; this node's has config_version %" PRIu64 ".",
         own->config_version);
-    SAY(f->remedy, "Copy the newest file to all nodes, then run corosync-cfgtool -R on one of them.");
+    remedy_add(f, "Put the newest settings into corosync.conf.");
+    remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
     return true;
 }
 
@@ -199,11 +192,10 @@ bool check_encryption(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "The nodes talk to each other in plain text: anyone on their network can read the traffic "
                  "and pose as a node. Any user of a node can pose as one too, and take over the cluster.");
-    SAY(f->remedy, "Make a key with corosync-keygen, and copy /etc/corosync/authkey to all nodes. Then plan "
-                   "an outage: stop "
-                   "corosync on all nodes, set transport: knet, crypto_cipher: aes256 and crypto_hash: "
-                   "sha256 in the totem section, "
-                   "and start it again.");
+    remedy_add(f, "Make a key with `corosync-keygen`, and copy /etc/corosync/authkey to all nodes. Then plan "
+                  "an outage: stop corosync on all nodes, set transport: knet, crypto_cipher: aes256 and "
+                  "crypto_hash: sha256 in the totem section, and start it again.");
+    remedy_act(facts, REMEDY_STOP_CLUSTER, f);
     return true;
 }
 
@@ -214,8 +206,11 @@ bool check_key_file(const struct facts *facts, struct finding *f)
 
     if (!facts->key_is_public)
         return false;
+    SAY(f->subject.name, "%s", path);
     SAY(f->what, "The cluster's secret key can be read by every user of this machine: %s.", path);
-    SAY(f->remedy, "Run chmod 400 %s. If others use this machine, make a new key.", path);
+    remedy_add(f, "Run `chmod 400 %s`. If others use this machine, make a new key.", words_shell(path).text);
+    if (facts->proxmox.is_here)
+        remedy_add(f, "Proxmox VE writes it like that when a node is added.");
     return true;
 }
 
@@ -223,7 +218,7 @@ bool check_key_file(const struct facts *facts, struct finding *f)
 
 /* Nothing here is worth restarting a node that the cluster needs. */
 #define AT_NEXT_START                                                                                        \
-    "That takes effect when corosync next starts; ask quorate can-stop before you restart it."
+    "That takes effect when corosync next starts; ask `quorate can-stop` before you restart it."
 
 bool check_priority(const struct facts *facts, struct finding *f)
 {
@@ -231,8 +226,9 @@ bool check_priority(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "corosync runs without real-time priority: on a busy machine it answers late, and the other "
                  "nodes declare this one dead.");
-    SAY(f->remedy, "If corosync.conf has sched_rr: no, remove it. In a container, allow real-time priority "
-                   "(CAP_SYS_NICE). " AT_NEXT_START);
+    remedy_add(f, "If corosync.conf has sched_rr: no, remove it. In a container, allow real-time priority "
+                  "(CAP_SYS_NICE). " AT_NEXT_START);
+    remedy_act(facts, REMEDY_EDIT, f);
     return true;
 }
 
@@ -242,7 +238,7 @@ bool check_memory(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "corosync's memory is not locked: when this machine swaps, corosync answers late, and the "
                  "other nodes declare this one dead.");
-    SAY(f->remedy, "Let it lock memory: LimitMEMLOCK=infinity in its systemd unit; in a container, "
-                   "CAP_IPC_LOCK and CAP_SYS_RESOURCE, too. " AT_NEXT_START);
+    remedy_add(f, "Let it lock memory: LimitMEMLOCK=infinity in its systemd unit; in a container, "
+                  "CAP_IPC_LOCK and CAP_SYS_RESOURCE, too. " AT_NEXT_START);
     return true;
 }

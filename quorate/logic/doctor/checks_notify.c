@@ -10,8 +10,8 @@ bool check_notify_sender(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "Notifications or hooks are set up, but their sender is %s.",
         notify->has_sender ? "not started at boot" : "not running");
-    SAY(f->remedy, facts->arbiter.has_data_dir ? "Restart quorate arbiter."
-                                               : "Run systemctl enable --now quorate-notify.");
+    remedy_add(f, facts->arbiter.has_data_dir ? "Restart quorate arbiter."
+                                              : "Run `systemctl enable --now quorate-notify`.");
     return true;
 }
 
@@ -21,7 +21,7 @@ bool check_notify_failing(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "Notifications from this host do not arrive.");
     SAY(f->evidence, "%s", facts->notify.failing);
-    SAY(f->remedy, "When that is fixed, run quorate notify --test.");
+    remedy_add(f, "When that is fixed, run `quorate notify --test`.");
     return true;
 }
 
@@ -31,6 +31,6 @@ bool check_notify_ignored(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "A hook or a target of notifications is ignored.");
     SAY(f->evidence, "%s", facts->notify.ignored);
-    SAY(f->remedy, "Fix or delete the file, and run quorate notify --test.");
+    remedy_add(f, "Fix or delete the file, and run `quorate notify --test`.");
     return true;
 }

@@ -33,10 +33,9 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
             "This node runs with two_node, and %s with a quorum device: after a network split, both "
             "partitions of the cluster can keep running.",
             names);
-        SAY(f->remedy,
-            "Copy corosync.conf from %s, without two_node, then run corosync-cfgtool -R and "
-            "systemctl enable --now corosync-qdevice here.",
-            names);
+        remedy_add(f, "Copy corosync.conf from %s, without two_node.", names);
+        remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
+        remedy_add(f, "Then run `systemctl enable --now corosync-qdevice` here.");
         return true;
     }
     if (file->value[CONF_TWO_NODE][0] == '\0' || strcmp(file->value[CONF_TWO_NODE], "0") == 0 ||
@@ -44,8 +43,13 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "corosync.conf on this node has both two_node and a quorum device: corosync does not start "
                  "with both.");
-    SAY(f->remedy, "Remove the two_node line from the quorum section on every node. Then run %s.",
-        facts->core.state == SOURCE_ABSENT ? "systemctl start corosync" : "corosync-cfgtool -R");
+    remedy_add(f, "Remove the two_node line from the quorum section on every node.");
+    if (facts->core.state == SOURCE_ABSENT) {
+        remedy_act(facts, REMEDY_EDIT, f);
+        remedy_add(f, "Then run `systemctl start corosync`.");
+    } else {
+        remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
+    }
     return true;
 }
 
@@ -59,15 +63,20 @@ bool check_core(const struct facts *facts, struct finding *f)
     case SOURCE_ANSWERS:
         return false;
     case SOURCE_ABSENT:
-        SAY(f->what,
-            "corosync is not running on this node, so no services can be started here. Only another node "
-            "can tell whether they run elsewhere.");
-        SAY(f->remedy,
-            "Run systemctl start corosync. If it does not stay up, journalctl -u corosync -n 30 shows why.");
+        SAY(f->what, "corosync is not running on this node, so no services can be started here. Only another "
+                     "node can tell whether they run elsewhere.");
+        remedy_add(f, "Run `systemctl start corosync`. If it does not stay up, `journalctl -u corosync -n "
+                      "30` shows why.");
+        if (facts->proxmox.is_here)
+            remedy_add(
+                f,
+                "If this node was off while the configuration changed, corosync exits because of its "
+                "config_version: copy " PROXMOX_OWN_FILE
+                " from a running node. Guests keep running meanwhile, unless HA's watchdog resets the node.");
         return true;
     case SOURCE_DENIED:
         SAY(f->what, "Only root may ask corosync, so nothing is known about the cluster.");
-        SAY(f->remedy, "Run this command with sudo.");
+        remedy_add(f, facts->proxmox.is_here ? "Run this command as root." : "Run this command with sudo.");
         return true;
     case SOURCE_SILENT:
         break;
@@ -75,11 +84,11 @@ bool check_core(const struct facts *facts, struct finding *f)
     SAY(f->what,
         "corosync runs on this node but does not answer: it is hung, or this machine is overloaded.");
     SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->timeout_ms);
-    SAY(f->remedy,
-        "Look at the load of this machine with top, and run quorate on the other nodes. If the load "
-        "is low and they have quorum without this node, run systemctl restart corosync here.");
+    remedy_add(f,
+               "Look at the load of this machine with top, and run `quorate` on the other nodes. If the load "
+               "is low and they have quorum without this node, run `systemctl restart corosync` here.");
     if (facts->device.elected || facts->device.extended_left_s > 0)
-        SAY(f->remedy, " This node can keep quorum without the arbiter now, but not after a restart.");
+        remedy_add(f, "This node can keep quorum without the arbiter now, but not after a restart.");
     return true;
 }
 
@@ -87,13 +96,12 @@ bool check_core(const struct facts *facts, struct finding *f)
 
 static void say_way_out(const struct facts *facts, struct finding *f)
 {
-    char names[NAMES_SIZE];
-    bool is_one = words_nodes(&facts->core, is_missing, names, sizeof(names)) == 1;
+    struct words missing = words_missing(&facts->core);
+    char command[FACTS_WHY_SIZE] = "";
 
-    SAY(f->remedy, " Only if you have seen for yourself that %s %s off, run ", is_one ? names : "they",
-        is_one ? "is" : "are");
-    rescue_add_command(facts, f->remedy, sizeof(f->remedy));
-    SAY(f->remedy, " on this node.");
+    rescue_add_command(facts, command, sizeof(command));
+    remedy_add(f, "Only if you have seen for yourself that %s %s off, run `%s` on this node.",
+               missing.count == 1 ? missing.text : "they", missing.count == 1 ? "is" : "are", command);
 }
 
 /* Votes that count although nobody can cast them any more. */
@@ -126,38 +134,26 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
 {
     const struct core_facts *core = &facts->core;
     struct word_list helpful = {0};
+    const char *or_arbiter = "";
 
     for (uint32_t i = 0; i < core->node_count; i++) {
         if (is_missing(&core->nodes[i]) && core->nodes[i].votes >= lacking)
             words_list_add(&helpful, core->nodes[i].name);
     }
     if (reaches_nobody(facts))
-        SAY(f->remedy,
-            "This node cannot reach any other host, not even the arbiter: check its own network first. ");
-    SAY(f->remedy,
-        "Run quorate on the missing nodes. If they have quorum, the services run there, and only the "
-        "network to this node needs repair. If they are off, switch ");
+        remedy_add(
+            f, "This node cannot reach any other host, not even the arbiter: check its own network first.");
+    remedy_add(f, "Run `quorate` on the missing nodes. If they have quorum, the services run there, and only "
+                  "the network to this node needs repair.");
+    if (core->device_votes >= lacking && !facts->device.connected)
+        or_arbiter = ", or get the arbiter's vote back";
     if (lacking == 0)
-        SAY(f->remedy, "them on");
+        remedy_add(f, "If they are off, switch them on.");
     else if (helpful.count > 0)
-        SAY(f->remedy, "%s on", words_list(&helpful, "or").text);
+        remedy_add(f, "If they are off, switch %s on%s.", words_list(&helpful, "or").text, or_arbiter);
     else
-        SAY(f->remedy, "them on until %" PRIu32 " more vote%s here", lacking, lacking == 1 ? " is" : "s are");
-    SAY(f->remedy, "%s.",
-        lacking > 0 && core->device_votes >= lacking && !facts->device.connected
-            ? ", or get the arbiter's vote back"
-            : "");
-    say_way_out(facts, f);
-}
-
-static void say_how_to_confirm(const struct facts *facts, struct finding *f)
-{
-    char names[NAMES_SIZE];
-
-    if (words_nodes(&facts->core, is_missing, names, sizeof(names)) > 0)
-        SAY(f->remedy,
-            "The services may be running on %s, without the arbiter. Switch %s on, or fix the network.",
-            names, names);
+        remedy_add(f, "If they are off, switch them on until %" PRIu32 " more vote%s here%s.", lacking,
+                   lacking == 1 ? " is" : "s are", or_arbiter);
     say_way_out(facts, f);
 }
 
@@ -168,26 +164,27 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
     uint32_t unlisted = vote_unlisted(&facts->core, facts->device.cause).id;
 
     if (unlisted != 0) {
-        SAY(f->remedy,
-            "Node %" PRIu32 " is not in the node list, but talks to the arbiter. If it was removed from the "
-            "cluster, run systemctl disable --now corosync-qdevice corosync there.",
-            unlisted);
+        remedy_add(f,
+                   "Node %" PRIu32
+                   " is not in the node list, but talks to the arbiter. If it was removed from the cluster, "
+                   "run `systemctl disable --now corosync-qdevice corosync` there.",
+                   unlisted);
     } else if (vote_went_elsewhere(&facts->core, facts->device.cause, holders)) {
         words_chosen(&facts->core, holders, "and", names, sizeof(names));
-        SAY(f->remedy,
-            "The arbiter's vote went to %s, so look for the services there. Do not force quorum on this "
-            "node: fix the network between the nodes, and it rejoins by itself.",
-            names);
+        remedy_add(f,
+                   "The arbiter's vote went to %s, so look for the services there. Do not force quorum on "
+                   "this node: fix the network between the nodes, and it rejoins by itself.",
+                   names);
     } else {
-        SAY(f->remedy,
-            "The missing nodes may have the vote and run the services: corosync-qnetd-tool -l on the "
-            "arbiter's host shows who has it. Do not force quorum on this node. Switch the missing "
-            "nodes on, or fix the network to them.");
+        remedy_add(f, "The missing nodes may have the vote and run the services: `corosync-qnetd-tool -l` on "
+                      "the arbiter's host shows who has it. Do not force quorum on this node. Switch the "
+                      "missing nodes on, or fix the network to them.");
     }
 }
 
-static void say_why_no_quorum(const struct facts *facts, uint32_t missing, struct finding *f)
+static void say_why_no_quorum(const struct facts *facts, struct finding *f)
 {
+    struct words missing = words_missing(&facts->core);
     const struct core_facts *core = &facts->core;
     uint32_t lacking = core->quorum > core->total_votes ? core->quorum - core->total_votes : 0;
     uint32_t removed = votes_of_removed_nodes(core);
@@ -195,25 +192,30 @@ static void say_why_no_quorum(const struct facts *facts, uint32_t missing, struc
     /* Whoever forces quorum on a node must know that the others are off: to this node, a partition looks
      * the same. */
     if (lacking == 0 && core->waits_for_all && !arbiter_refuses(facts)) {
-        SAY(f->what, " After a start with wait_for_all, corosync waits until it has seen all nodes at once.");
-        SAY(f->remedy, "Switch the missing nodes on, or fix the network to them. Only if you have seen for "
-                       "yourself that they are switched off, run corosync-cmapctl -s "
-                       "quorum.cancel_wait_for_all u8 1: if they are running, the services will run twice.");
+        remedy_add(f, "After a start with wait_for_all, corosync waits until it has seen all nodes at once.");
+        remedy_add(f, "Switch the missing nodes on, or fix the network to them. Only if you have seen for "
+                      "yourself that they are switched off, run `corosync-cmapctl -s "
+                      "quorum.cancel_wait_for_all u8 1`: if they are running, the services will run twice.");
     } else if (removed > 0 && !arbiter_refuses(facts) &&
                core->total_votes > (core->expected_votes - removed) / 2) {
-        SAY(f->what, " Corosync expects %" PRIu32 " vote%s more than the node list provides.", removed,
-            words_plural(removed));
-        SAY(f->remedy,
-            "If the nodes that had those votes are switched off for good, run corosync-quorumtool -e "
-            "%" PRIu32 ".",
-            core->expected_votes - removed);
+        remedy_add(f, "corosync expects %" PRIu32 " vote%s more than the node list provides.", removed,
+                   words_plural(removed));
+        remedy_add(f,
+                   "If the nodes that had those votes are switched off for good, run `corosync-quorumtool -e "
+                   "%" PRIu32 "`.",
+                   core->expected_votes - removed);
     } else if (facts->device.promised || fields_is(facts->device.cause, "vote", "withheld")) {
-        say_how_to_confirm(facts, f);
+        if (missing.count > 0)
+            remedy_add(
+                f,
+                "The services may be running on %s, without the arbiter. Switch %s on, or fix the network.",
+                missing.text, missing.text);
+        say_way_out(facts, f);
     } else if (arbiter_refuses(facts)) {
         say_what_refusal_means(facts, f);
-    } else if (missing == 0) {
-        SAY(f->remedy, "No configured node is missing. Run corosync-quorumtool to see which votes corosync "
-                       "expects, and compare corosync.conf on all nodes.");
+    } else if (missing.count == 0) {
+        remedy_add(f, "No configured node is missing. Run `corosync-quorumtool` to see which votes corosync "
+                      "expects, and compare corosync.conf on all nodes.");
     } else {
         say_what_helps(facts, lacking, f);
     }
@@ -222,50 +224,50 @@ static void say_why_no_quorum(const struct facts *facts, uint32_t missing, struc
 bool check_quorum(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
-    char names[NAMES_SIZE], vote[FACTS_WHY_SIZE];
-    uint32_t missing = words_nodes(core, is_missing, names, sizeof(names));
+    struct words missing = words_missing(core);
+    char vote[FACTS_WHY_SIZE];
 
     if (core->state != SOURCE_ANSWERS || !core->counts_votes || core->quorate)
         return false;
     SAY(f->what, "This node has no quorum.");
-    if (missing > 0)
-        SAY(f->what, " This node has no contact with %s.", names);
+    if (missing.count > 0)
+        SAY(f->what, " This node has no contact with %s.", missing.text);
     SAY(f->what, " ");
     services_without_quorum(facts, f->what, sizeof(f->what));
     words_add_votes(f->evidence, sizeof(f->evidence), core);
     vote_describe(facts, vote, sizeof(vote));
-    if (vote[0] != '\0')
-        SAY(f->evidence, " %s", vote);
-    say_why_no_quorum(facts, missing, f);
+    words_continue(f->evidence, sizeof(f->evidence), vote);
+    say_why_no_quorum(facts, f);
+    if (facts->proxmox.is_here)
+        remedy_add(f, "Until quorum is back, writes to " PROXMOX " fail with \"Permission denied\".");
+    if (facts->proxmox.is_here && facts_device_is_configured(facts))
+        remedy_add(f,
+                   "While an arbiter is configured, pvecm expected 1 reports success, but gives no quorum.");
     return true;
 }
 
 bool check_missing(const struct facts *facts, struct finding *f)
 {
-    char names[NAMES_SIZE];
-    uint32_t count;
+    const char *name = f->subject.name;
 
-    if (facts->core.state != SOURCE_ANSWERS || !facts->core.quorate)
+    if (facts->core.state != SOURCE_ANSWERS || !facts->core.quorate || !is_missing(f->subject.node))
         return false;
-    count = words_nodes(&facts->core, is_missing, names, sizeof(names));
-    if (count == 0)
-        return false;
-    SAY(f->what, "%s %s missing.", names, count == 1 ? "is" : "are");
-    if (facts_vote_is_forced(facts)) {
-        SAY(f->remedy, "Switch %s on only when the network to this node works.", names);
-        return true;
-    }
-    if (vote_tells_of_split(&facts->core, facts->device.cause)) {
-        SAY(f->remedy,
-            "Fix the network between this node and %s, which the arbiter could still reach when the "
-            "cluster split. By default, corosync uses UDP port 5405.",
-            names);
-        return true;
-    }
-    SAY(f->remedy,
-        "Check that %s %s switched on, and run quorate doctor there. If corosync runs there, fix "
-        "the network between the nodes (by default, corosync uses UDP port 5405).",
-        names, count == 1 ? "is" : "are");
+    SAY(f->what, "%s is missing.", name);
+    if (facts_vote_is_forced(facts))
+        remedy_add(f, "Switch %s on only when the network to this node works.", name);
+    else if (fields_has_id(facts->device.cause, "losers", f->subject.node->id))
+        remedy_add(f,
+                   "Fix the network between this node and %s, which the arbiter could still reach when the "
+                   "cluster split. By default, corosync uses UDP port 5405.",
+                   name);
+    else
+        remedy_add(f,
+                   "Check that %s is switched on, and run `quorate doctor` there. If corosync runs there, "
+                   "fix the network between the nodes (by default, corosync uses UDP port 5405).",
+                   name);
+    if (facts->services.watchdog == WATCHDOG_PROXMOX)
+        remedy_add(
+            f, "HA restarts a failed node's guests after about three minutes: do not start them by hand.");
     return true;
 }
 
@@ -279,8 +281,9 @@ bool check_removed(const struct facts *facts, struct finding *f)
         "Node %" PRIu32
         " is not in the node list, but is connected to the arbiter, which counts it as a rival.",
         id);
-    SAY(f->remedy,
-        "If it was removed from the cluster, run systemctl disable --now corosync-qdevice corosync there.");
+    remedy_add(
+        f,
+        "If it was removed from the cluster, run `systemctl disable --now corosync-qdevice corosync` there.");
     return true;
 }
 
@@ -290,16 +293,15 @@ bool check_removed(const struct facts *facts, struct finding *f)
 bool check_even(const struct facts *facts, struct finding *f)
 {
     uint32_t count = facts_count_configured(&facts->core);
-    char names[NAMES_SIZE], weakness[sizeof(f->what)];
+    char weakness[sizeof(f->what)];
 
-    if (facts_device_is_configured(facts) || count % 2 != 0 ||
-        words_nodes(&facts->core, is_missing, names, sizeof(names)) > 0 ||
+    if (facts_device_is_configured(facts) || count % 2 != 0 || words_missing(&facts->core).count > 0 ||
         !outlook_weakness(facts, weakness, sizeof(weakness)))
         return false;
     SAY(f->what, "There are %" PRIu32 " nodes and no arbiter. %s", count, weakness);
     if (!outlook_is_proven(facts, facts->services.has_fencing, weakness, sizeof(weakness)))
         f->severity = SEVERITY_WARNING;
-    SAY(f->remedy, "Add an arbiter on another machine: see invite and join in quorate(8).");
+    remedy_add(f, "Add an arbiter on another machine: see invite and join in quorate(8).");
     return true;
 }
 
@@ -324,8 +326,10 @@ bool check_odd(const struct facts *facts, struct finding *f)
         ": the cluster survives no more failures than without an arbiter, and fewer when the arbiter is "
         "down.",
         count);
-    SAY(f->remedy, "Unless you are about to add or remove a node, run quorate leave on every node. To let "
-                   "the last node keep running with the arbiter instead, run quorate set algorithm lms.");
+    remedy_add(f, "Unless you are about to add or remove a node, run `quorate leave` on every node. To let "
+                  "the last node keep running with the arbiter instead, run `quorate set algorithm lms`.");
+    if (facts->proxmox.is_here)
+        remedy_add(f, "Proxmox VE does not adjust the arbiter when it adds or removes a node.");
     return true;
 }
 
@@ -341,11 +345,13 @@ bool check_unequal_votes(const struct facts *facts, struct finding *f)
         if (!node->is_configured || node->votes == 1)
             continue;
         SAY(f->what,
-            "%s has %" PRIu32 " votes, but the arbiter's algorithm ffsplit works only if every node has "
-            "exactly 1.",
+            "%s has %" PRIu32
+            " votes, but the arbiter's algorithm ffsplit works only if every node has exactly 1.",
             node->name, node->votes);
         (void)outlook_weakness(facts, f->evidence, sizeof(f->evidence));
-        SAY(f->remedy, "Remove quorum_votes from corosync.conf on all nodes, and run corosync-cfgtool -R.");
+        remedy_add(f, facts->proxmox.is_here ? "Set quorum_votes: 1 for every node in corosync.conf."
+                                             : "Remove quorum_votes from corosync.conf.");
+        remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
         return true;
     }
     return false;

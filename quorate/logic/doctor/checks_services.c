@@ -22,45 +22,35 @@ bool check_services_known(const struct facts *facts, struct finding *f)
         report->is_stopped ? "So this node cannot take services."
                            : "So it is unknown where services run, and whether they can fail over.");
     if (report->is_stopped)
-        SAY(f->remedy, "Run systemctl start %s.", facts->proxmox.is_here ? "pve-cluster" : "pacemaker");
+        remedy_add(f, "Run `systemctl start %s`.", facts->proxmox.is_here ? "pve-cluster" : "pacemaker");
     else
-        SAY(f->remedy, "Check that the resource manager answers, and try the probe by hand: see SERVICES in "
-                       "quorate(8).");
+        remedy_add(f, "Check that the resource manager answers, and try the probe by hand: see SERVICES in "
+                      "quorate(8).");
     return true;
 }
 
 bool check_takeover(const struct facts *facts, struct finding *f)
 {
-    for (uint32_t i = 0; facts->core.quorate && i < facts->core.node_count; i++) {
-        char why[sizeof(f->what)] = "";
-
-        if (services_takeover(facts, &facts->core.nodes[i], why, sizeof(why)) != TAKEOVER_NO)
-            continue;
-        SAY(f->what, "If %s failed, %s", facts->core.nodes[i].name, why);
-        SAY(f->remedy, "Make another node available again. Run %s to see the details.",
-            facts->proxmox.is_here ? "ha-manager status" : "crm_mon -1 --include=bans,failcounts");
-        return true;
-    }
-    return false;
+    if (!facts->core.quorate || !services_is_stranded(facts, f->subject.service, f->what, sizeof(f->what)))
+        return false;
+    remedy_add(f, "Make another node available again. Run `%s` to see the details.",
+               facts->proxmox.is_here ? "ha-manager status" : "crm_mon -1 --include=bans,failcounts");
+    return true;
 }
 
 bool check_stale(const struct facts *facts, struct finding *f)
 {
-    const struct core_facts *core = &facts->core;
-    bool is_newer[FACTS_NODES_MAX] = {0};
-    char names[FACTS_TEXT_SIZE];
+    const struct node_facts *node = f->subject.node;
 
-    for (uint32_t i = 0; i < core->node_count; i++)
-        is_newer[i] =
-            !core->nodes[i].is_member && fields_has_id(facts->device.cause, "newer", core->nodes[i].id);
-    if (!core->quorate || words_chosen(core, is_newer, "and", names, sizeof(names)) == 0)
+    if (!facts->core.quorate || node->is_member || !fields_has_id(facts->device.cause, "newer", node->id))
         return false;
-    SAY(f->what, "This node may be stale: %s ran without it, and may have newer data.", names);
-    SAY(f->remedy, "Bring %s back before you change anything. %s", names,
-        facts->proxmox.is_here
-            ? "When the nodes meet, one copy of " PROXMOX " replaces the other, so first save "
-              "/var/lib/pve-cluster/config.db there, with its network unplugged."
-            : "If you cannot, check that replicated data and the configuration are current here.");
+    SAY(f->what, "This node may be stale: %s ran without it, and may have newer data.", node->name);
+    remedy_add(f, "Bring %s back before you change anything. %s", node->name,
+               facts->proxmox.is_here
+                   ? "When the nodes meet, one copy of " PROXMOX
+                     " replaces the other, so first save /var/lib/pve-cluster/config.db there, with its "
+                     "network unplugged."
+                   : "If you cannot, check that replicated data and the configuration are current here.");
     return true;
 }
 
@@ -77,10 +67,10 @@ bool check_fencing(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "Fencing is disabled in Pacemaker: a node that hangs may still use shared data when its "
                  "services have been started elsewhere.");
-    SAY(f->remedy,
-        "Set up a fence device (pcs stonith create, crm configure primitive), then the property "
-        "%s-enabled=true.",
-        option_prefix(facts));
+    remedy_add(f,
+               "Set up a fence device (pcs stonith create, crm configure primitive), then the property "
+               "%s-enabled=true.",
+               option_prefix(facts));
     return true;
 }
 
@@ -90,10 +80,10 @@ bool check_fence_device(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what,
         "Fencing is enabled in Pacemaker, but there is no fence device, so services cannot fail over.");
-    SAY(f->remedy,
-        "Set up a fence device (pcs stonith create, crm configure primitive), or SBD with the property "
-        "%s-watchdog-timeout.",
-        option_prefix(facts));
+    remedy_add(f,
+               "Set up a fence device (pcs stonith create, crm configure primitive), or SBD with the "
+               "property %s-watchdog-timeout.",
+               option_prefix(facts));
     return true;
 }
 
@@ -162,12 +152,12 @@ static void say_sbd_timeouts(const struct facts *facts, uint32_t watchdog_s, uin
 {
     const char *file = facts->services.watchdog_file;
 
-    SAY(f->remedy,
-        "Set SBD_WATCHDOG_TIMEOUT=%" PRIu32
-        " in %s on all nodes, and Pacemaker's %s-watchdog-timeout to %" PRIu32
-        ". That takes effect when the cluster is next started.",
-        watchdog_s, file[0] != '\0' ? file : "/etc/default/sbd", option_prefix(facts),
-        needed_wait_s(facts, watchdog_s, token_ms));
+    remedy_add(f,
+               "Set SBD_WATCHDOG_TIMEOUT=%" PRIu32
+               " in %s on all nodes, and Pacemaker's %s-watchdog-timeout to %" PRIu32
+               ". That takes effect when the cluster is next started.",
+               watchdog_s, file[0] != '\0' ? file : "/etc/default/sbd", option_prefix(facts),
+               needed_wait_s(facts, watchdog_s, token_ms));
 }
 
 bool check_sbd(const struct facts *facts, struct finding *f)
@@ -181,7 +171,7 @@ bool check_sbd(const struct facts *facts, struct finding *f)
         "%" PRIu32 " ms, and the watchdog fires after %" PRIu32 " s.",
         sync_ms, facts->services.watchdog_s);
     say_sbd_timeouts(facts, watchdog_s, facts->core.ring.token_ms, f);
-    SAY(f->remedy, " corosync-qnetd(8), section SBD, has shorter times that fit together.");
+    remedy_add(f, "corosync-qnetd(8), section SBD, has shorter times that fit together.");
     return true;
 }
 
@@ -198,8 +188,8 @@ bool check_sbd_fence_wait(const struct facts *facts, struct finding *f)
         "After a network partition, Pacemaker may start services before SBD has reset the other node.");
     SAY(f->evidence, "It waits %" PRIu32 " s for that reset, and should wait %" PRIu32 " s.", set_s,
         needed_s);
-    SAY(f->remedy, "Run crm_attribute -n %s-watchdog-timeout -v %" PRIu32 ".", option_prefix(facts),
-        needed_s);
+    remedy_add(f, "Run `crm_attribute -n %s-watchdog-timeout -v %" PRIu32 "`.", option_prefix(facts),
+               needed_s);
     return true;
 }
 
@@ -213,8 +203,9 @@ bool check_sbd_disk(const struct facts *facts, struct finding *f)
         "SBD does not trust the quorum if the watchdog timeout on its disk is less than the device's "
         "sync_timeout of %d s. It then resets this node when the disk fails.",
         SYNC_TIMEOUT_MS / 1000);
-    SAY(f->remedy, "Set a shorter sync_timeout in quorum.device in corosync.conf. corosync-qnetd(8), section "
-                   "SBD, has the values.");
+    remedy_add(f, "Set a shorter sync_timeout in quorum.device in corosync.conf. corosync-qnetd(8), section "
+                  "SBD, has the values.");
+    remedy_act(facts, REMEDY_EDIT, f);
     return true;
 }
 
@@ -241,13 +232,14 @@ bool check_ha_watchdog(const struct facts *facts, struct finding *f)
         "A new ring takes %" PRIu64 " s, the arbiter's vote up to %" PRIu32 " s, and HA can wait about %d s.",
         ring_ms / 1000, vote_ms / 1000, PROXMOX_USABLE_MS / 1000);
     if (ring_ms + PROXMOX_VOTE_MS > PROXMOX_USABLE_MS)
-        SAY(f->remedy,
-            "Set token: %d or less and token_coefficient: 0 in the totem section of corosync.conf, and "
-            "remove consensus.",
-            PROXMOX_TOKEN_MS_MAX);
+        remedy_add(f,
+                   "Set token: %d or less and token_coefficient: 0 in the totem section of corosync.conf, "
+                   "and remove consensus.",
+                   PROXMOX_TOKEN_MS_MAX);
     else
-        SAY(f->remedy, "Set sync_timeout: %" PRIu64 " in quorum.device in corosync.conf.",
-            (PROXMOX_USABLE_MS - ring_ms) / 1000 * 1000);
+        remedy_add(f, "Set sync_timeout: %" PRIu64 " in quorum.device in corosync.conf.",
+                   (PROXMOX_USABLE_MS - ring_ms) / 1000 * 1000);
+    remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
     return true;
 }
 
@@ -264,21 +256,19 @@ void say_longer_token(const struct facts *facts, uint32_t token_ms, struct findi
     uint32_t watchdog_s = token_ms / 1000 + 1;
 
     if (has_ha && effective_ms > PROXMOX_TOKEN_MS_MAX) {
-        SAY(f->remedy,
-            "Do not raise the token timeout above %d ms: after one crash, HA's watchdog could then reset the "
-            "other nodes too.",
-            PROXMOX_TOKEN_MS_MAX);
+        remedy_add(f,
+                   "Do not raise the token timeout above %d ms: after one crash, HA's watchdog could then "
+                   "reset the other nodes too.",
+                   PROXMOX_TOKEN_MS_MAX);
         return;
     }
-    SAY(f->remedy,
-        "If you cannot, set token: %" PRIu32
-        " in the totem section of corosync.conf on all nodes, and run corosync-cfgtool -R.",
-        token_ms);
+    remedy_add(f, "If you cannot, set token: %" PRIu32 " in the totem section of corosync.conf.", token_ms);
     if (has_ha && facts_device_is_configured(facts) &&
         effective_ms * 11 / 5 + sync_timeout_ms(facts) > PROXMOX_USABLE_MS)
-        SAY(f->remedy, " For HA's watchdog, also set sync_timeout: %d in quorum.device.", PROXMOX_VOTE_MS);
+        remedy_add(f, "For HA's watchdog, also set sync_timeout: %d in quorum.device.", PROXMOX_VOTE_MS);
+    remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
     if (has_diskless_sbd(facts) && report->watchdog_s < watchdog_s) {
-        SAY(f->remedy, " SBD has to wait as long, so change it first. ");
+        remedy_add(f, "SBD has to wait as long, so change it first.");
         say_sbd_timeouts(facts, watchdog_s, token_ms, f);
     }
 }

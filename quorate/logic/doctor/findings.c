@@ -18,10 +18,12 @@ static check_function check_no_reserve, check_silenced_names;
 /* Causes come before their effects. */
 static const struct check {
     const char *name;
-    check_function *check;
+    check_function *check; /* NULL: it is check_boot() */
     /* If one of these earlier checks has found something, this one would only repeat it, and is skipped. */
     const char *follows[CAUSES_MAX];
     enum severity severity;
+    enum subject_kind subject;
+    enum boot_problem boot;
     /* It means that a vote is missing, which is a problem if this node has none to spare. */
     bool costs_vote;
 } checks[] = {
@@ -31,11 +33,12 @@ static const struct check {
     {"change", check_change, .severity = SEVERITY_WARNING},
     {"loopback_address", check_loopback, .severity = SEVERITY_PROBLEM},
     {"no_quorum", check_quorum, {"loopback_address"}, .severity = SEVERITY_PROBLEM},
-    {"different_arbiters", check_other_arbiter, .severity = SEVERITY_PROBLEM},
+    {"different_arbiters", check_other_arbiter, .severity = SEVERITY_PROBLEM, SUBJECT_NODE},
     {"second_arbiter", check_second_arbiter, {"different_arbiters"}, .severity = SEVERITY_WARNING},
-    {"arbiter_on_node", check_arbiter_on_node, .severity = SEVERITY_WARNING, .costs_vote = true},
-    {"neighbour_disk", check_neighbour_disk, .severity = SEVERITY_WARNING, .costs_vote = true},
-    {"unequal_tokens", check_unequal_tokens, .severity = SEVERITY_WARNING},
+    {"arbiter_on_node", check_arbiter_on_node, .severity = SEVERITY_WARNING, SUBJECT_NODE,
+     .costs_vote = true},
+    {"neighbour_disk", check_neighbour_disk, .severity = SEVERITY_WARNING, SUBJECT_NODE, .costs_vote = true},
+    {"unequal_tokens", check_unequal_tokens, .severity = SEVERITY_WARNING, SUBJECT_NODE},
     {"unequal_votes", check_unequal_votes, .severity = SEVERITY_PROBLEM},
     {"device",
      check_device,
@@ -46,20 +49,21 @@ static const struct check {
     {"certificate_ended", check_certificate_ended, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"arbiter", check_arbiter, {"corosync"}, SEVERITY_WARNING, .costs_vote = true},
     {"arbiter_access", check_arbiter_access, .severity = SEVERITY_WARNING},
-    {"arbiter_store", check_arbiter_store, .severity = SEVERITY_WARNING},
+    {"arbiter_store", check_arbiter_store, .severity = SEVERITY_WARNING, SUBJECT_FILE},
     {"arbiter_daemon", check_arbiter_daemon, .severity = SEVERITY_PROBLEM},
     {"arbiter_etcd", check_arbiter_etcd, .severity = SEVERITY_PROBLEM},
-    {"clusters_vanished", check_clusters_vanished, .severity = SEVERITY_PROBLEM},
-    {"clusters_without_vote", check_clusters_without_vote, .severity = SEVERITY_PROBLEM},
-    {"stale_node", check_stale, .severity = SEVERITY_WARNING, .costs_vote = true},
-    {"node_missing", check_missing, {"loopback_address"}, SEVERITY_WARNING, .costs_vote = true},
+    {"clusters_vanished", check_clusters_vanished, .severity = SEVERITY_PROBLEM, SUBJECT_CLUSTER},
+    {"clusters_without_vote", check_clusters_without_vote, .severity = SEVERITY_PROBLEM, SUBJECT_CLUSTER},
+    {"stale_node", check_stale, .severity = SEVERITY_WARNING, SUBJECT_NODE, .costs_vote = true},
+    {"node_missing", check_missing, {"loopback_address"}, SEVERITY_WARNING, SUBJECT_NODE, .costs_vote = true},
     {"removed_node", check_removed, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"node_lists_differ", check_node_lists, {"no_quorum"}, .severity = SEVERITY_WARNING},
-    {"neighbour_device", check_neighbours, {"device", "arbiter"}, .severity = SEVERITY_WARNING},
+    {"neighbour_device", check_neighbours, {"device", "arbiter"}, .severity = SEVERITY_WARNING, SUBJECT_NODE},
     {"neighbour_absent",
      check_neighbour_absent,
      {"different_arbiters", "neighbour_device"},
-     .severity = SEVERITY_WARNING},
+     .severity = SEVERITY_WARNING,
+     SUBJECT_NODE},
     {"even_without_device", check_even, .severity = SEVERITY_ADVICE},
     {"no_reserve", check_no_reserve, .severity = SEVERITY_PROBLEM},
     {"certificate_ends", check_certificate_ends, .severity = SEVERITY_WARNING},
@@ -67,50 +71,50 @@ static const struct check {
     {"corosync_boot", check_core_boot, .severity = SEVERITY_WARNING},
     {"device_boot", check_device_boot, {"corosync"}, .severity = SEVERITY_WARNING},
     {"arbiter_boot", check_arbiter_boot, .severity = SEVERITY_WARNING},
-    {"node_store", check_node_store, {"device", "arbiter"}, .severity = SEVERITY_WARNING},
+    {"node_store", check_node_store, {"device", "arbiter"}, .severity = SEVERITY_WARNING, SUBJECT_FILE},
     {"arbiter_expiry", check_arbiter_expiry, .severity = SEVERITY_WARNING},
     {"test_connection",
      check_test_connection,
      {"device", "arbiter", "certificate_ended", "node_store"},
      .severity = SEVERITY_WARNING},
-    {"half_deaf", check_half_deaf, .severity = SEVERITY_WARNING},
-    {"link_down", check_link_down, .severity = SEVERITY_WARNING},
-    {"link_unstable", check_link_unstable, .severity = SEVERITY_WARNING},
+    {"half_deaf", check_half_deaf, .severity = SEVERITY_WARNING, SUBJECT_NODE},
+    {"link_down", check_link_down, .severity = SEVERITY_WARNING, SUBJECT_NODE},
+    {"link_unstable", check_link_unstable, .severity = SEVERITY_WARNING, SUBJECT_NODE},
     {"packets_lost", check_loss, .severity = SEVERITY_WARNING},
     {"latency", check_latency, .severity = SEVERITY_WARNING},
-    {"packet_size", check_packet_size, .severity = SEVERITY_WARNING},
+    {"packet_size", check_packet_size, .severity = SEVERITY_WARNING, SUBJECT_NODE},
     {"sbd_watchdog", check_sbd, .severity = SEVERITY_WARNING},
     {"sbd_fence_wait", check_sbd_fence_wait, {"sbd_watchdog"}, .severity = SEVERITY_WARNING},
     {"ha_watchdog", check_ha_watchdog, .severity = SEVERITY_WARNING},
     {"services_unknown", check_services_known, {"corosync"}, .severity = SEVERITY_WARNING},
     {"no_fence_device", check_fence_device, .severity = SEVERITY_WARNING},
-    {"no_takeover", check_takeover, {"node_missing"}, .severity = SEVERITY_WARNING},
+    {"no_takeover", check_takeover, {"node_missing"}, .severity = SEVERITY_WARNING, SUBJECT_SERVICE},
     {"proxmox_file", check_proxmox_file, {"change_unfinished", "change"}, .severity = SEVERITY_WARNING},
     {"proxmox_value", check_proxmox_value, .severity = SEVERITY_WARNING},
     {"proxmox_order", check_proxmox_order, .severity = SEVERITY_WARNING},
     {"proxmox_lock", check_proxmox_lock, .severity = SEVERITY_ADVICE},
-    {"clusters_split", check_clusters_split, .severity = SEVERITY_WARNING},
-    {"clusters_partly", check_clusters_partly, .severity = SEVERITY_WARNING},
+    {"clusters_split", check_clusters_split, .severity = SEVERITY_WARNING, SUBJECT_CLUSTER},
+    {"clusters_partly", check_clusters_partly, .severity = SEVERITY_WARNING, SUBJECT_CLUSTER},
     {"arbiter_group", check_arbiter_group, .severity = SEVERITY_WARNING},
     {"file_not_read",
      check_file,
      {"two_node_with_device", "change_unfinished", "proxmox_file"},
      .severity = SEVERITY_WARNING},
-    {"files_differ", check_versions, {"file_not_read"}, .severity = SEVERITY_WARNING},
-    {"file_invalid", check_file_invalid, {"two_node_with_device"}, .severity = SEVERITY_WARNING},
-    {"key_missing", check_key_missing, .severity = SEVERITY_WARNING},
-    {"key_changed", check_key_changed, .severity = SEVERITY_WARNING},
-    {"name_changed", check_name_changed, {"loopback_address"}, .severity = SEVERITY_WARNING},
-    {"port_changed", check_port_changed, {"file_not_read", "link_down"}, .severity = SEVERITY_WARNING},
-    {"disk", check_disk, .severity = SEVERITY_WARNING},
-    {"heuristic_missing", check_heuristic_missing, .severity = SEVERITY_WARNING},
-    {"program_missing", check_program_missing, .severity = SEVERITY_WARNING},
-    {"unit_masked", check_unit_masked, .severity = SEVERITY_WARNING},
-    {"options_changed", check_options_changed, .severity = SEVERITY_WARNING},
+    {"files_differ", check_versions, {"file_not_read"}, .severity = SEVERITY_WARNING, SUBJECT_NODE},
+    {"file_invalid", NULL, {"two_node_with_device"}, SEVERITY_WARNING, .boot = BOOT_FILE_INVALID},
+    {"key_missing", NULL, .severity = SEVERITY_WARNING, .boot = BOOT_KEY_MISSING},
+    {"key_changed", NULL, .severity = SEVERITY_WARNING, .boot = BOOT_KEY_CHANGED},
+    {"name_changed", NULL, {"loopback_address"}, SEVERITY_WARNING, .boot = BOOT_NAME},
+    {"port_changed", NULL, {"file_not_read", "link_down"}, SEVERITY_WARNING, .boot = BOOT_PORT},
+    {"disk", NULL, .severity = SEVERITY_WARNING, .boot = BOOT_DIRECTORY},
+    {"heuristic_missing", NULL, .severity = SEVERITY_WARNING, .boot = BOOT_HEURISTIC},
+    {"program_missing", NULL, .severity = SEVERITY_WARNING, .boot = BOOT_PROGRAM},
+    {"unit_masked", NULL, .severity = SEVERITY_WARNING, .boot = BOOT_MASKED},
+    {"options_changed", NULL, .severity = SEVERITY_WARNING, .boot = BOOT_OPTIONS},
     {"host_name", check_host_name, .severity = SEVERITY_WARNING},
     {"not_examined", check_examination, .severity = SEVERITY_WARNING},
     {"pauses", check_pauses, .severity = SEVERITY_WARNING},
-    {"key_file", check_key_file, .severity = SEVERITY_WARNING},
+    {"key_file", check_key_file, .severity = SEVERITY_WARNING, SUBJECT_FILE},
     {"private_keys", check_private_keys, .severity = SEVERITY_WARNING},
     {"notify_sender", check_notify_sender, .severity = SEVERITY_WARNING},
     {"notify_failing", check_notify_failing, .severity = SEVERITY_WARNING},
@@ -136,7 +140,9 @@ static const struct check {
     {"clock", check_clock, {"clock_behind"}, .severity = SEVERITY_ADVICE},
 };
 
-_Static_assert(ARRAY_COUNT(checks) <= FINDINGS_MAX, "there is room for every finding");
+/* What the subjects must leave free: one finding for each check and each condition. */
+#define RESERVED (ARRAY_COUNT(checks) + 3 * FACTS_CONDITIONS_MAX)
+_Static_assert(RESERVED + FINDINGS_SUBJECTS_MAX <= FINDINGS_MAX, "there is room for every finding");
 
 /* ---- votes to spare ---- */
 
@@ -147,10 +153,10 @@ static bool check_no_reserve(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "This node has no vote to spare: one more failure can cost it quorum.");
     if (facts_device_is_configured(facts))
-        SAY(f->remedy, "Run corosync-quorumtool to see which votes count, and corosync-qdevice-tool -s -v to "
-                       "see whether this node has the arbiter's vote.");
+        remedy_add(f, "Run `corosync-quorumtool` to see which votes count, and `corosync-qdevice-tool -s -v` "
+                      "to see whether this node has the arbiter's vote.");
     else
-        SAY(f->remedy, "Add a node, or an arbiter on another machine: see invite and join in quorate(8).");
+        remedy_add(f, "Add a node, or an arbiter on another machine: see invite and join in quorate(8).");
     return true;
 }
 
@@ -168,23 +174,49 @@ static bool is_condition(const char *name)
 }
 
 /* A problem cannot be silenced: a status of "all is well" must never hide it. */
-bool findings_can_silence(const char *name)
+enum q_err findings_can_silence(const char *name, const char *subject, struct q_failure *why)
 {
+    bool is_known = is_condition(name), has_subjects = false;
+
     for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
-        if (strcmp(checks[i].name, name) == 0)
-            return checks[i].severity != SEVERITY_PROBLEM;
+        if (strcmp(checks[i].name, name) == 0 && checks[i].severity != SEVERITY_PROBLEM) {
+            is_known = true;
+            has_subjects = checks[i].subject != SUBJECT_NONE;
+        }
     }
-    return is_condition(name);
+    if (!is_known)
+        return q_fail(why, Q_ERR_INVALID,
+                      "\"%s\" is not a check that can be silenced. Name a warning or a piece of advice, as "
+                      "quorate doctor shows it under each.",
+                      name);
+    if (subject != NULL && !has_subjects)
+        return q_fail(why, Q_ERR_INVALID, "The check %s has no subjects. Name only the check.", name);
+    return Q_OK;
+}
+
+struct words findings_silence_key(const char *name, const char *subject)
+{
+    struct words plain = {0}, key = {0};
+
+    SAY(plain.text, "%s", name);
+    if (subject != NULL)
+        SAY(plain.text, ":%s", subject);
+    for (const char *at = plain.text; *at != '\0'; at++)
+        SAY(key.text, *at == '/' ? "%%%X" : "%c", *at);
+    return key;
 }
 
 static bool check_silenced_names(const struct facts *facts, struct finding *f)
 {
     for (uint32_t i = 0; i < facts->silenced_count; i++) {
-        if (findings_can_silence(facts->silenced[i]))
+        const char *key = facts->silenced[i];
+        char name[FACTS_TEXT_SIZE] = "";
+
+        SAY(name, "%.*s", (int)strcspn(key, ":"), key);
+        if (findings_can_silence(name, strchr(key, ':'), NULL) == Q_OK)
             continue;
-        SAY(f->what, "\"%s\" is listed as silenced, but it is not a check that can be silenced.",
-            facts->silenced[i]);
-        SAY(f->remedy, "Run quorate unsilence %s.", facts->silenced[i]);
+        SAY(f->what, "\"%s\" is listed as silenced, but it is not a check that can be silenced.", key);
+        remedy_add(f, "Run `quorate unsilence %s`.", words_shell(key).text);
         return true;
     }
     return false;
@@ -192,8 +224,10 @@ static bool check_silenced_names(const struct facts *facts, struct finding *f)
 
 static bool is_silenced(const struct facts *facts, const struct finding *finding)
 {
+    struct words key = findings_silence_key(finding->name, finding->subject.name);
+
     for (uint32_t i = 0; i < facts->silenced_count; i++) {
-        if (strcmp(facts->silenced[i], finding->name) == 0)
+        if (strcmp(facts->silenced[i], finding->name) == 0 || strcmp(facts->silenced[i], key.text) == 0)
             return finding->severity != SEVERITY_PROBLEM;
     }
     return false;
@@ -201,14 +235,29 @@ static bool is_silenced(const struct facts *facts, const struct finding *finding
 
 /* ---- all checks ---- */
 
-/* A silenced cause hides nothing: its effects would then be reported nowhere. */
-static bool is_explained(const struct check *check, const struct findings *findings)
+const struct finding *findings_get(const struct findings *findings, const char *name, const char *subject)
 {
-    for (unsigned i = 0; i < findings->count; i++) {
-        for (int k = 0; k < CAUSES_MAX && check->follows[k] != NULL; k++) {
-            if (!findings->list[i].silenced && strcmp(findings->list[i].name, check->follows[k]) == 0)
-                return true;
-        }
+    for (const struct finding *f = findings->list; f < findings->list + findings->count; f++) {
+        if (strcmp(f->name, name) == 0 && (subject == NULL || strcmp(f->subject.name, subject) == 0))
+            return f;
+    }
+    return NULL;
+}
+
+/*
+ * A silenced cause hides nothing: its effects would then be reported nowhere. A cause on one node hides no
+ * effect on another.
+ */
+static bool is_explained(const struct check *check, const struct subject *subject,
+                         const struct findings *findings)
+{
+    for (int k = 0; k < CAUSES_MAX && check->follows[k] != NULL; k++) {
+        const struct finding *cause = findings_get(findings, check->follows[k], NULL);
+
+        if (cause != NULL && cause->subject.node != NULL && subject->node != NULL)
+            cause = findings_get(findings, check->follows[k], subject->name);
+        if (cause != NULL && !cause->silenced)
+            return true;
     }
     return false;
 }
@@ -282,7 +331,7 @@ static struct finding *find_explanation(const char *condition, struct findings *
 static void add_conditions(const struct facts *facts, const char *daemon,
                            const struct conditions_facts *conditions, struct findings *findings)
 {
-    for (uint32_t i = 0; i < conditions->count && findings->count < FINDINGS_MAX; i++) {
+    for (uint32_t i = 0; i < conditions->count; i++) {
         struct finding finding = {0}, *explanation;
 
         if (!check_condition(facts, daemon, &conditions->list[i], &finding))
@@ -292,8 +341,69 @@ static void add_conditions(const struct facts *facts, const char *daemon,
         if (explanation == NULL)
             insert(findings, &finding);
         else
-            SAY(explanation->evidence, "%s%s", explanation->evidence[0] != '\0' ? " " : "", finding.what);
+            words_continue(explanation->evidence, sizeof(explanation->evidence), finding.what);
     }
+}
+
+/* Fills in a subject that has its kind. False: there are no more subjects of that kind. */
+static bool get_subject(const struct facts *facts, uint32_t index, struct subject *subject)
+{
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+
+    if (subject->kind == SUBJECT_NODE && index < facts->core.node_count) {
+        subject->node = &facts->core.nodes[index];
+        SAY(subject->name, "%s", subject->node->name);
+    } else if (subject->kind == SUBJECT_SERVICE && index < facts->services.service_count) {
+        subject->service = &facts->services.services[index];
+        SAY(subject->name, "%s", subject->service->name);
+    } else if (subject->kind == SUBJECT_CLUSTER &&
+               index < arbiter->cluster_count - arbiter->in_state[CLUSTER_WHOLE]) {
+        subject->cluster = &arbiter->clusters[index];
+        SAY(subject->name, "%s", subject->cluster->name);
+    } else {
+        return index == 0 && (subject->kind == SUBJECT_NONE || subject->kind == SUBJECT_FILE);
+    }
+    return true;
+}
+
+static bool fails(const struct facts *facts, const struct check *check, struct finding *f)
+{
+    return check->check != NULL ? check->check(facts, f) : check_boot(facts, check->boot, f);
+}
+
+/* Returns whether it has found anything. */
+static bool run_check(const struct facts *facts, const struct check *check, enum severity severity,
+                      struct findings *findings)
+{
+    struct finding blank = {.severity = severity, .subject.kind = check->subject}, f;
+    unsigned listed = 0, left_out = 0;
+
+    SAY(blank.name, "%s", check->name);
+    for (uint32_t i = 0;; i++) {
+        f = blank;
+        if (!get_subject(facts, i, &f.subject))
+            break;
+        /* The instances of a clone are one subject. */
+        if (is_explained(check, &f.subject, findings) || !fails(facts, check, &f) ||
+            findings_get(findings, f.name, f.subject.name) != NULL)
+            continue;
+        f.silenced = is_silenced(facts, &f);
+        if (check->subject == SUBJECT_NONE ||
+            (listed < FINDINGS_SUBJECTS_MAX && findings->count < FINDINGS_MAX - RESERVED)) {
+            insert(findings, &f);
+            listed++;
+        } else if (!f.silenced) {
+            left_out++;
+        }
+    }
+    if (left_out > 0) {
+        f.subject.kind = SUBJECT_NONE;
+        SAY(f.what, "The check %s has %u more finding%s than can be listed.", f.name, left_out,
+            words_plural(left_out));
+        remedy_add(&f, "Fix the other findings first.");
+        insert(findings, &f);
+    }
+    return listed + left_out > 0;
 }
 
 void findings_find(const struct facts *facts, struct findings *findings)
@@ -303,23 +413,24 @@ void findings_find(const struct facts *facts, struct findings *findings)
 
     findings->count = findings->problems = 0;
     for (const struct check *check = checks; check < checks + ARRAY_COUNT(checks); check++) {
-        struct finding finding = {.severity = check->severity};
+        enum severity severity = check->costs_vote && needs_every_vote ? SEVERITY_PROBLEM : check->severity;
 
-        SAY(finding.name, "%s", check->name);
-        if (is_explained(check, findings) || (check->check == check_no_reserve && vote_is_missing) ||
-            (check->check == check_unproven && has_weakness(findings)) || !check->check(facts, &finding))
+        if (check->check == check_no_reserve && vote_is_missing)
             continue;
-        vote_is_missing = vote_is_missing || check->costs_vote;
-        if (check->costs_vote && needs_every_vote)
-            finding.severity = SEVERITY_PROBLEM;
-        finding.silenced = is_silenced(facts, &finding);
-        insert(findings, &finding);
+        if (check->check == check_unproven && has_weakness(findings))
+            continue;
+        if (run_check(facts, check, severity, findings) && check->costs_vote)
+            vote_is_missing = true;
     }
     add_conditions(facts, "corosync", &facts->core.conditions, findings);
     add_conditions(facts, "qdevice", &facts->device.conditions, findings);
     add_conditions(facts, "qnetd", &facts->arbiter.conditions, findings);
-    for (unsigned i = 0; i < findings->count; i++)
-        proxmox_adapt(facts, &findings->list[i]);
+}
+
+bool findings_is_surplus(const struct findings *findings, unsigned index)
+{
+    return index >= FINDINGS_SHOWN_MAX &&
+           strcmp(findings->list[index].name, findings->list[index - FINDINGS_SHOWN_MAX].name) == 0;
 }
 
 enum severity findings_worst(const struct findings *findings)
@@ -329,9 +440,9 @@ enum severity findings_worst(const struct findings *findings)
 
 int findings_exit_status(const struct findings *findings)
 {
-    enum severity worst = findings_worst(findings);
+    static const int statuses[] = {[SEVERITY_WARNING] = 1, [SEVERITY_PROBLEM] = 2};
 
-    return worst == SEVERITY_PROBLEM ? 2 : worst == SEVERITY_WARNING ? 1 : 0;
+    return statuses[findings_worst(findings)];
 }
 
 void findings_put(const struct finding *finding, bool colour, struct q_buf *out)
@@ -350,8 +461,8 @@ void findings_put(const struct finding *finding, bool colour, struct q_buf *out)
         text_append(out, "\033[0m");
     if (finding->evidence[0] != '\0')
         words_wrap(out, "  seen   ", finding->evidence);
-    words_wrap(out, "  do     ", finding->remedy);
-    words_wrap(out, "  check  ", finding->name);
+    words_wrap(out, "  do     ", finding->remedy.text);
+    words_wrap(out, "  check  ", finding_id(finding).text);
 }
 
 /* That no loss is reported means something only for the time in which somebody was watching. */
@@ -377,10 +488,20 @@ static void put_recording(const struct facts *facts, struct q_buf *out)
     words_wrap(out, "", text);
 }
 
+static void put_names(const char *label, const struct word_list *names, struct q_buf *out)
+{
+    if (names->count == 0)
+        return;
+    text_append(out, "\n");
+    words_wrap(out, label, words_list(names, "and").text);
+}
+
+/* In an emergency, advice is only named, so that the problem does not scroll away. */
 void findings_put_all(const struct facts *facts, const struct findings *findings, bool colour,
                       struct q_buf *out)
 {
-    char silenced[FACTS_WHY_SIZE] = "";
+    bool is_emergency = findings_worst(findings) == SEVERITY_PROBLEM;
+    struct word_list silenced = {0}, surplus = {0}, advice = {0};
 
     if (findings->problems == 0)
         text_append(out, "\nNo problems found.\n");
@@ -388,19 +509,23 @@ void findings_put_all(const struct facts *facts, const struct findings *findings
         const struct finding *finding = &findings->list[i];
 
         if (finding->silenced) {
-            SAY(silenced, "%s%s", silenced[0] != '\0' ? ", " : "", finding->name);
-            continue;
-        }
-        text_append(out, "\n");
-        if (i == findings->problems) {
-            words_wrap(out, "", "The rest is advice. To accept a point, run quorate silence CHECK.");
+            words_list_add(&silenced, finding_id(finding).text);
+        } else if (is_emergency && finding->severity == SEVERITY_ADVICE) {
+            words_list_add(&advice, finding->name);
+        } else if (findings_is_surplus(findings, i) && finding->subject.kind != SUBJECT_NONE) {
+            words_list_add(&surplus, finding_id(finding).text);
+        } else {
             text_append(out, "\n");
+            if (i == findings->problems) {
+                words_wrap(out, "", "The rest is advice. To accept a point, run quorate silence CHECK.");
+                text_append(out, "\n");
+            }
+            findings_put(finding, colour, out);
         }
-        findings_put(finding, colour, out);
     }
-    if (silenced[0] != '\0') {
-        text_append(out, "\n");
-        words_wrap(out, "Silenced: ", silenced);
-    }
-    put_recording(facts, out);
+    put_names("Likewise: ", &surplus, out);
+    put_names("Advice that can wait: ", &advice, out);
+    put_names("Silenced: ", &silenced, out);
+    if (!is_emergency)
+        put_recording(facts, out);
 }

@@ -8,12 +8,18 @@
 #define QUORATE_QUORATE_FINDINGS_H
 
 #include "common/base/buf.h"
+#include "common/base/err.h"
 #include "quorate/logic/doctor/checks.h"
 
 extern const char *const severity_names[]; /* for programs: "warning" */
 
-#define FINDINGS_MAX 160
+/* A check lists at most this many subjects. One more finding, without a subject, then counts the others. */
+#define FINDINGS_SUBJECTS_MAX 100
+#define FINDINGS_MAX 512
+/* Of one check, a terminal or a message shows only this many findings in full. */
+#define FINDINGS_SHOWN_MAX 3
 
+/* Too large for the stack, and valid as long as the facts are. */
 struct findings {
     unsigned count;
     unsigned problems; /* how many are problems or warnings, and not silenced; they come first */
@@ -29,8 +35,20 @@ enum severity findings_worst(const struct findings *findings);
 /* 0, 1 or 2, as in quorate(8). */
 int findings_exit_status(const struct findings *findings);
 
-/* Whether there is a check of this name that is not always a problem. */
-bool findings_can_silence(const char *name);
+/* The first finding of this check, silenced or not, or NULL. A `subject` of NULL matches any. */
+const struct finding *findings_get(const struct findings *findings, const char *name, const char *subject);
+
+/* Whether FINDINGS_SHOWN_MAX findings of the same check come before this one. */
+bool findings_is_surplus(const struct findings *findings, unsigned index);
+
+/*
+ * `subject` is NULL for all of a check's findings. Q_ERR_INVALID: there is no such check, it is always a
+ * problem, or it has no subjects.
+ */
+enum q_err findings_can_silence(const char *name, const char *subject, struct q_failure *why);
+
+/* "CHECK" or "CHECK:SUBJECT", which is the name of a file. A slash becomes %2F. */
+struct words findings_silence_key(const char *name, const char *subject);
 
 /* One finding as a paragraph; with colour if it is for a terminal. */
 void findings_put(const struct finding *finding, bool colour, struct q_buf *out);

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "common/base/text.h"
-#include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/facts/words.h"
 
 static bool is_missing(const struct node_facts *node)
@@ -23,7 +22,7 @@ void rescue_add_command(const struct facts *facts, char *text, size_t size)
 
         if (!is_missing(node))
             continue;
-        if (strchr(node->name, ' ') == NULL)
+        if (words_is_plain(node->name))
             words_add(text, size, " %s", node->name);
         else
             words_add(text, size, " %" PRIu32, node->id);
@@ -153,7 +152,7 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
         SAY(rescue->text,
             "This node runs upstream's device. On the arbiter, run corosync-qnetd-tool -c %s --confirm-off "
             "ID for each of these IDs:%s.",
-            core->running.value[CONF_CLUSTER_NAME], rescue->ids);
+            words_shell(core->running.value[CONF_CLUSTER_NAME]).text, rescue->ids);
     } else if (member_votes >= core->quorum || facts_vote_lasts_s(device) == WIRE_FOREVER_S) {
         SAY(rescue->text, "This node has the votes that it needs, and there is no arbiter to tell.");
     } else if (!all_missing_are_named(core, named)) {

@@ -439,16 +439,16 @@ static void explain_reset(struct history *history, char cause[EVENTS_CAUSE_SIZE]
     if (history->quorum.state == POSSESSION_LACKING && loss != NULL) {
         history->time_text(loss->time_ms, time);
         words_add(cause, EVENTS_CAUSE_SIZE, "It had lost quorum at %.8s.", time + strlen("2026-12-31T"));
-        words_add_unsaid(cause, EVENTS_CAUSE_SIZE, loss->cause, "");
+        words_continue(cause, EVENTS_CAUSE_SIZE, loss->cause);
         return;
     }
     words_add(cause, EVENTS_CAUSE_SIZE, "By its last record it %s quorum.",
               history->quorum.state == POSSESSION_HELD ? "still had" : "had no");
     say_who_was_missing(history, missing);
-    words_add_unsaid(cause, EVENTS_CAUSE_SIZE, missing, "");
+    words_continue(cause, EVENTS_CAUSE_SIZE, missing);
     if (history->vote.state == POSSESSION_LACKING) {
         words_add(cause, EVENTS_CAUSE_SIZE, " It lacked the arbiter's vote at that time.");
-        words_add_unsaid(cause, EVENTS_CAUSE_SIZE, history->vote_cause, "");
+        words_continue(cause, EVENTS_CAUSE_SIZE, history->vote_cause);
     }
 }
 
@@ -562,7 +562,7 @@ void events_compare_arbiter(struct history *history, const struct arbiter_facts 
         text[0] = '\0';
         snprintf(name, sizeof(name), "cluster_%s", served_state_names[cluster->state]);
         if (cluster->state == CLUSTER_VANISHED)
-            words_add(text, sizeof(text), "%s: no node is connected.", cluster->name);
+            words_add(text, sizeof(text), "%s: no node is connected.", words_name(cluster->name).text);
         else
             served_describe(cluster, text, sizeof(text));
         served_reason(cluster, add(history, now_ms, name, cluster->name, "%s", text)->cause,

@@ -265,7 +265,7 @@ struct served_node {
     bool before_restart; /* last_contact is only the start of an arbiter to which it has not returned */
     int64_t last_contact;
     int64_t certificate_expires;
-    char name[FACTS_TEXT_SIZE]; /* or "node 7"; never "" */
+    char name[FACTS_TEXT_SIZE]; /* "": not known; see served_name() */
     char address[64];
 };
 
@@ -343,6 +343,7 @@ struct notify_facts {
     char failing[FACTS_WHY_SIZE]; /* the same for those that keep failing */
 };
 
+#define PROXMOX_OWN_FILE "/etc/corosync/corosync.conf"
 #define PROXMOX_LOCK PROXMOX_LOCKS "/file-corosync_conf"
 
 /* Proxmox VE's shared corosync.conf, and what else differs on that platform. */
@@ -409,7 +410,7 @@ struct facts {
     bool examination_timed_out;    /* so the stores and `boot` may have unknown problems */
     const struct history *history; /* NULL: not known */
     uint32_t silenced_count;
-    char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* names of checks, as the administrator gave them */
+    char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* see findings_silence_key() */
 };
 
 /* Reads the answer of upstream's device to "status verbose" (docs/spec/tools.md section 4). */

@@ -7,10 +7,8 @@
 
 #include "common/base/array.h"
 #include "quorate/logic/facts/vote.h"
-#include "quorate/logic/facts/words.h"
 
 #define CLUSTERS_NAMED_MAX 3
-#define NAMES_SIZE 512
 #define DIGEST_FACTOR 1000003
 
 const char *const served_state_names[CLUSTER_STATE_COUNT] = {"healthy", "degraded", "split", "no_vote",
@@ -89,6 +87,18 @@ const struct served_node *served_last_heard(const struct cluster_facts *cluster)
 
 /* ---- sentences ---- */
 
+struct words served_name(const struct cluster_facts *cluster, uint32_t id)
+{
+    struct words number = {0};
+    size_t i;
+
+    ARRAY_BISECT(i, cluster->node_count, cluster->nodes[i].id < id);
+    if (i < cluster->node_count && cluster->nodes[i].id == id && cluster->nodes[i].name[0] != '\0')
+        return words_name(cluster->nodes[i].name);
+    SAY(number.text, "node %" PRIu32, id);
+    return number;
+}
+
 static bool is_absent(const struct served_node *node)
 {
     return !node->connected;
@@ -104,48 +114,44 @@ static bool is_refused(const struct served_node *node)
     return node->connected && !node->has_vote;
 }
 
-/* "n1, n2 and n3"; returns how many there are. */
-static uint32_t name_nodes(const struct cluster_facts *cluster, bool (*wanted)(const struct served_node *),
-                           char names[NAMES_SIZE])
+/* "n1, n2 and n3" */
+static struct words name_nodes(const struct cluster_facts *cluster,
+                               bool (*wanted)(const struct served_node *))
 {
     struct word_list list = {0};
 
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         if (wanted(&cluster->nodes[i]))
-            words_list_add(&list, cluster->nodes[i].name);
+            words_list_add(&list, served_name(cluster, cluster->nodes[i].id).text);
     }
-    names[0] = '\0';
-    words_add(names, NAMES_SIZE, "%s", words_list(&list, "and").text);
-    return list.count;
+    return words_list(&list, "and");
 }
 
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size)
 {
-    char voting[NAMES_SIZE], refused[NAMES_SIZE], absent[NAMES_SIZE];
-    uint32_t voting_count = name_nodes(cluster, is_voting, voting);
-    uint32_t refused_count = name_nodes(cluster, is_refused, refused);
-    uint32_t absent_count = name_nodes(cluster, is_absent, absent);
+    struct words voting = name_nodes(cluster, is_voting), refused = name_nodes(cluster, is_refused);
+    struct words absent = name_nodes(cluster, is_absent), quoted = words_name(cluster->name);
     const struct served_node *last = served_last_heard(cluster);
-    const char *name = cluster->name, *has = voting_count == 1 ? "has" : "have";
+    const char *name = quoted.text, *has = voting.count == 1 ? "has" : "have";
 
     if (cluster->state == CLUSTER_VANISHED && last != NULL && last->before_restart)
         words_add(text, size, "%s: last seen before the arbiter restarted (%s).", name, cluster->last_seen);
     else if (cluster->state == CLUSTER_VANISHED)
         words_add(text, size, "%s: last seen %s.", name, cluster->last_seen);
-    else if (voting_count == 0 && cluster->is_split)
+    else if (voting.count == 0 && cluster->is_split)
         words_add(text, size, "%s is split, and no connected node has the arbiter's vote.", name);
-    else if (voting_count == 0)
+    else if (voting.count == 0)
         words_add(text, size, "%s: no connected node has the arbiter's vote.", name);
-    else if (cluster->is_split && refused_count == 0)
+    else if (cluster->is_split && refused.count == 0)
         words_add(text, size, "%s is split, and the arbiter's vote is still in force on more than one side.",
                   name);
-    else if (refused_count > 0)
+    else if (refused.count > 0)
         words_add(text, size, "%s%s: %s %s the arbiter's vote, and %s %s not.", name,
-                  cluster->is_split ? " is split" : "", voting, has, refused,
-                  refused_count == 1 ? "does" : "do");
-    else if (absent_count > 0)
-        words_add(text, size, "%s: %s %s not connected; %s %s the arbiter's vote.", name, absent,
-                  absent_count == 1 ? "is" : "are", voting, has);
+                  cluster->is_split ? " is split" : "", voting.text, has, refused.text,
+                  refused.count == 1 ? "does" : "do");
+    else if (absent.count > 0)
+        words_add(text, size, "%s: %s %s not connected; %s %s the arbiter's vote.", name, absent.text,
+                  absent.count == 1 ? "is" : "are", voting.text, has);
     else
         words_add(text, size, "%s: every node is connected and has the arbiter's vote.", name);
 }
@@ -158,20 +164,17 @@ bool served_waits_for_absent(const struct cluster_facts *cluster)
 void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
 {
     const char *cause = cluster->cause;
-    char names[NAMES_SIZE] = "";
 
     if (fields_find(cause, "peers") != NULL) {
-        words_add(names, sizeof(names), "node %" PRIu32, fields_number(cause, "peers"));
-        served_name_nodes(cluster, names, text, size);
         words_add(text, size,
-                  " may still be running with an extended lease, so the arbiter withholds its vote.");
+                  "%s may still be running with an extended lease, so the arbiter withholds its vote.",
+                  served_name(cluster, fields_number(cause, "peers")).text);
         if (fields_is(cause, "wait", "no_record"))
             words_add(text, size, " The arbiter is new or has lost its records.");
     } else if (fields_is(cause, "rule", "promised")) {
-        name_nodes(cluster, is_refused, names);
         words_add(text, size,
                   "%s has promised the vote to the other node, which may be running without the arbiter.",
-                  names);
+                  name_nodes(cluster, is_refused).text);
         words_add_wait(text, size, WIRE_FOREVER_S);
     } else if (fields_is(cause, "wait", "reports")) {
         words_add(text, size, "The arbiter waits for the nodes to agree on the membership.");
@@ -181,7 +184,7 @@ void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
         words_add(text, size, ".");
     } else if (cluster->state == CLUSTER_SPLIT && fields_find(cause, "losers") != NULL &&
                cluster->voting < cluster->connected) {
-        vote_add_winners(cause, names, name_nodes(cluster, is_voting, names), text, size);
+        vote_add_winners(cause, name_nodes(cluster, is_voting).text, cluster->voting, text, size);
     }
 }
 
@@ -232,7 +235,7 @@ void served_title(const struct arbiter_facts *arbiter, char *text, size_t size)
     if (arbiter->cluster_count == 0)
         words_add(text, size, "No cluster is connected");
     else if (arbiter->in_state[worst->state] == 1)
-        words_add(text, size, "Cluster %s %s", worst->name, predicates[worst->state][0]);
+        words_add(text, size, "Cluster %s %s", words_name(worst->name).text, predicates[worst->state][0]);
     else
         words_add(text, size, "%" PRIu32 " clusters %s", arbiter->in_state[worst->state],
                   predicates[worst->state][1]);
@@ -252,16 +255,11 @@ static size_t before_number(const char *text, const char *word)
 /* Appends the name for the ID at `at`, and returns what follows the ID. */
 static const char *name_node(const struct cluster_facts *cluster, const char *at, char *text, size_t size)
 {
-    uint32_t id = 0, i = 0;
+    uint32_t id = 0;
 
     for (; is_digit(*at); at++)
         id = id * 10 + (uint32_t)(*at - '0');
-    while (i < cluster->node_count && cluster->nodes[i].id != id)
-        i++;
-    if (i < cluster->node_count)
-        words_add(text, size, "%s", cluster->nodes[i].name);
-    else
-        words_add(text, size, "node %u", (unsigned)id);
+    words_add(text, size, "%s", served_name(cluster, id).text);
     return at;
 }
 

@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-#include "quorate/logic/facts/facts.h"
+#include "quorate/logic/facts/words.h"
 
 /* For programs: "healthy". */
 extern const char *const served_state_names[CLUSTER_STATE_COUNT];
@@ -21,6 +21,9 @@ const struct served_node *served_last_heard(const struct cluster_facts *cluster)
 
 /* Whether the cluster waits for a lease or a promise, which quorate confirm-off would end. */
 bool served_waits_for_absent(const struct cluster_facts *cluster);
+
+/* The name of a node for a sentence, or "node 7". */
+struct words served_name(const struct cluster_facts *cluster, uint32_t id);
 
 /* Each of these appends whole sentences to `text`. */
 

@@ -25,9 +25,8 @@ const struct services_node *services_node(const struct facts *facts, const struc
 
 static struct words name_service(const struct service *service)
 {
-    struct words name = {0};
+    struct words name = words_name(service->name);
 
-    SAY(name.text, "%s", service->name);
     if (service->has_failed)
         SAY(name.text, " (failed)");
     else if (service->is_promoted)
@@ -145,6 +144,21 @@ static void add_obstacles(const struct facts *facts, const char *names, const st
                       obstacle(facts, service, other));
     }
     words_add(text, size, ".");
+}
+
+bool services_is_stranded(const struct facts *facts, const struct service *service, char *text, size_t size)
+{
+    for (uint32_t i = 0; facts->services.problem[0] == '\0' && i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+
+        if (services_node(facts, node) == &facts->services.nodes[service->node] &&
+            is_stranded(facts, service)) {
+            words_add(text, size, "If %s failed, ", node->name);
+            add_obstacles(facts, name_service(service).text, service, text, size);
+            return true;
+        }
+    }
+    return false;
 }
 
 enum takeover services_takeover(const struct facts *facts, const struct node_facts *node, char *text,

@@ -17,6 +17,9 @@ const struct services_node *services_node(const struct facts *facts, const struc
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text,
                             size_t size);
 
+/* Whether this service runs on a member, and is known to have nowhere else to run. If so, says why. */
+bool services_is_stranded(const struct facts *facts, const struct service *service, char *text, size_t size);
+
 enum takeover { TAKEOVER_YES, TAKEOVER_NO, TAKEOVER_UNKNOWN };
 
 /*

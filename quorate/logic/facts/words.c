@@ -6,7 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/printable.h"
+
 #define DAY_S 86400
+#define QUOTED_MAX 64 /* bytes of a name that are shown */
 /* Longer lines are hard to read, and shorter ones have no room for a word. */
 #define COLUMNS_MIN 20
 #define COLUMNS_MAX 120
@@ -26,6 +29,11 @@ void words_add(char *text, size_t size, const char *format, ...)
     va_start(args, format);
     vsnprintf(text + used, size - used, format, args);
     va_end(args);
+}
+
+void words_continue(char *text, size_t size, const char *sentences)
+{
+    words_add(text, size, "%s%s", text[0] != '\0' && sentences[0] != '\0' ? " " : "", sentences);
 }
 
 void words_list_add(struct word_list *list, const char *item)
@@ -86,18 +94,41 @@ uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct 
     return words_chosen(core, chosen, "and", text, size);
 }
 
-void words_add_unsaid(char *text, size_t size, const char *sentences, const char *said)
+bool words_is_plain(const char *name)
 {
-    while (*sentences != '\0') {
-        const char *stop = strstr(sentences, ". ");
-        size_t length = stop != NULL ? (size_t)(stop + 1 - sentences) : strlen(sentences);
-        char sentence[2 * FACTS_WHY_SIZE];
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:/-";
 
-        snprintf(sentence, sizeof(sentence), "%.*s", (int)length, sentences);
-        if (strstr(said, sentence) == NULL && strstr(text, sentence) == NULL)
-            words_add(text, size, "%s%s", text[0] != '\0' ? " " : "", sentence);
-        sentences += length + strspn(sentences + length, " ");
+    return name[0] != '\0' && name[0] != '-' && name[strspn(name, plain)] == '\0';
+}
+
+struct words words_name(const char *name)
+{
+    const char *quote = words_is_plain(name) ? "" : "\"";
+    struct words words = {0};
+    size_t i;
+
+    SAY(words.text, "%s", quote);
+    for (i = 0; name[i] != '\0' && i < QUOTED_MAX; i++)
+        SAY(words.text, name[i] == '"' ? "\\%c" : "%c", name[i]);
+    SAY(words.text, "%s%s", name[i] != '\0' ? "..." : "", quote);
+    printable_disarm(words.text, strlen(words.text), false); /* the cut may be within a character */
+    return words;
+}
+
+/* The quoting uses no backslash, because printable_text() would double it in JSON. */
+struct words words_shell(const char *name)
+{
+    struct words words = {0};
+
+    if (words_is_plain(name)) {
+        SAY(words.text, "%s", name);
+        return words;
     }
+    SAY(words.text, name[0] == '-' ? "-- '" : "'");
+    for (; *name != '\0'; name++)
+        SAY(words.text, *name == '\'' ? "'\"%c\"'" : "%c", *name);
+    SAY(words.text, "'");
+    return strlen(words.text) < 2 * FACTS_TEXT_SIZE ? words : (struct words){.text = "NAME"};
 }
 
 struct words words_expiry(int64_t left_s)

@@ -15,6 +15,9 @@
 void words_add(char *text, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
 #define SAY(array, ...) words_add(array, sizeof(array), __VA_ARGS__)
 
+/* The same for whole sentences, which may be "". A blank separates them from earlier ones. */
+void words_continue(char *text, size_t size, const char *sentences);
+
 /* A few words. They are returned by value, so that words_missing(core).text can be an argument. */
 struct words {
     char text[FACTS_WHY_SIZE];
@@ -45,8 +48,17 @@ uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct 
 uint32_t words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction, char *text,
                       size_t size);
 
-/* Appends those of `sentences` that are neither in `said` nor in `text`, each after a blank if need be. */
-void words_add_unsaid(char *text, size_t size, const char *sentences, const char *said);
+/* Whether a name needs no quotes, neither in a sentence nor for a shell. */
+bool words_is_plain(const char *name);
+
+/* A name from another host, for a sentence: in double quotes unless it is plain, and cut off if long. */
+struct words words_name(const char *name);
+
+/*
+ * The last argument of a command, quoted for a shell unless it is plain. "-- " goes before one that looks
+ * like an option. One that is too long becomes "NAME".
+ */
+struct words words_shell(const char *name);
 
 /* "expires in 9 days", "expires within a day", "has expired" or "expired 3 days ago". */
 struct words words_expiry(int64_t left_s);

@@ -26,20 +26,11 @@ static uint64_t item(const char *name, uint64_t value)
     return hash_bytes(hash_bytes(HASH_START, &value, sizeof(value)), name, strlen(name));
 }
 
-/* What the finding is about. 0 unless it says that a machine is missing or without a vote. */
-static uint64_t digest_machines(const struct facts *facts, const char *name)
+/* Whether the finding says that a machine is missing or without a vote. */
+static bool is_about_machine(const struct finding *f)
 {
-    const struct arbiter_facts *arbiter = &facts->arbiter;
-    uint64_t digest = strcmp(name, "arbiter") == 0;
-
-    if (strcmp(name, "node_missing") == 0) {
-        for (uint32_t i = 0; i < facts->core.node_count; i++)
-            digest += item(facts->core.nodes[i].name, facts->core.nodes[i].is_member);
-    } else if (strncmp(name, "clusters_", strlen("clusters_")) == 0) {
-        for (uint32_t i = 0; i < arbiter->cluster_count - arbiter->in_state[CLUSTER_WHOLE]; i++)
-            digest += item(arbiter->clusters[i].name, arbiter->clusters[i].digest);
-    }
-    return digest;
+    return f->subject.kind == SUBJECT_CLUSTER || strcmp(f->name, "arbiter") == 0 ||
+           strcmp(f->name, "node_missing") == 0;
 }
 
 /* NULL: there was none. */
@@ -59,17 +50,23 @@ struct notice_state notice_state_of(const struct facts *facts, const struct find
 {
     const struct event *outage = latest_outage(facts->history);
     struct notice_state state = {.outage_ms = outage != NULL ? outage->time_ms : 0};
+    const struct arbiter_facts *arbiter = &facts->arbiter;
     uint64_t urgent = 0, warnings = 0;
     struct headline headline;
 
     for (const struct finding *f = findings->list; f < findings->list + findings->problems; f++) {
-        uint64_t machines = digest_machines(facts, f->name);
+        uint64_t digest =
+            item(f->name, item(f->subject.name, f->subject.cluster != NULL ? f->subject.cluster->digest : 0));
 
-        if (machines != 0 || f->severity == SEVERITY_PROBLEM)
-            urgent += item(f->name, machines);
+        if (is_about_machine(f) || f->severity == SEVERITY_PROBLEM)
+            urgent += digest;
         else
-            warnings += item(f->name, 0);
+            warnings += digest;
     }
+    /* So many clusters may be affected that these have no finding of their own. */
+    for (uint32_t i = FINDINGS_SUBJECTS_MAX;
+         urgent != 0 && i < arbiter->cluster_count - arbiter->in_state[CLUSTER_WHOLE]; i++)
+        urgent += item(arbiter->clusters[i].name, arbiter->clusters[i].digest);
     headline_find(facts, findings, &headline);
     if (urgent != 0)
         state.level = headline.state >= HEADLINE_DOWN ? NOTICE_DOWN : NOTICE_DEGRADED;
@@ -149,9 +146,8 @@ static void add_line(struct notice *notice, const char *text, const char *more)
 {
     char line[sizeof(notice->body)] = "";
 
-    if (strcmp(text, notice->title) != 0)
-        words_add_unsaid(line, sizeof(line), text, notice->body);
-    words_add_unsaid(line, sizeof(line), more, notice->body);
+    SAY(line, "%s", text);
+    words_continue(line, sizeof(line), more);
     if (line[0] != '\0')
         SAY(notice->body, "%s%s", notice->body[0] != '\0' ? "\n" : "", line);
 }
@@ -167,7 +163,7 @@ static const struct event *change_below_headline(const struct notice_tracker *tr
     const struct event *event, *latest = NULL;
 
     if (tracker->seen.level != tracker->told.level || findings->problems == 0 ||
-        strncmp(findings->list[0].name, "clusters_", strlen("clusters_")) != 0)
+        findings->list[0].subject.kind != SUBJECT_CLUSTER)
         return NULL;
     for (uint64_t i = history->count;
          i-- > tracker->first_event && (event = events_get(history, i)) != NULL;) {
@@ -181,7 +177,20 @@ static const struct event *change_below_headline(const struct notice_tracker *tr
     return latest;
 }
 
-static void add_changed_clusters(const struct history *history, uint64_t first, struct notice *notice)
+/* Whether one of the findings in the message is about this cluster. */
+static bool has_finding(const struct findings *findings, const char *cluster)
+{
+    for (unsigned i = 0; i < findings->problems && i < FINDINGS_TOLD; i++) {
+        if (findings->list[i].subject.kind == SUBJECT_CLUSTER &&
+            strcmp(findings->list[i].subject.name, cluster) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* `title` is the event that the title tells, or NULL. */
+static void add_changed_clusters(const struct history *history, uint64_t first, const struct event *title,
+                                 const struct findings *findings, struct notice *notice)
 {
     const char *told[CLUSTERS_TOLD];
     const struct event *event;
@@ -196,7 +205,8 @@ static void add_changed_clusters(const struct history *history, uint64_t first, 
         if (!is_latest)
             continue;
         told[count++] = event->node;
-        add_line(notice, event->text, "");
+        if (event != title && !has_finding(findings, event->node))
+            add_line(notice, event->text, "");
     }
 }
 
@@ -220,12 +230,12 @@ void notice_tell(struct notice_tracker *tracker, const struct facts *facts, cons
         (facts->core.quorate || strcmp(outage->name, "node_reset") == 0))
         add_line(notice, outage->text, outage->cause);
     if (facts->arbiter.cluster_count > 1 || facts_is_node(facts))
-        add_changed_clusters(facts->history, tracker->first_event, notice);
+        add_changed_clusters(facts->history, tracker->first_event, change, findings, notice);
     for (unsigned i = 0; i < findings->problems && i < FINDINGS_TOLD; i++) {
         char details[sizeof(notice->body)];
 
-        headline_details(&headline, &findings->list[i], details, sizeof(details));
-        add_line(notice, details, findings->list[i].remedy);
+        headline_details(&headline, findings, i, details, sizeof(details));
+        add_line(notice, details, findings->list[i].remedy.text);
     }
     if (notice->body[0] == '\0')
         SAY(notice->body, "No problems found.");

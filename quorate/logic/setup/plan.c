@@ -328,14 +328,6 @@ static void warn_of_transition(const struct facts *facts, struct plan *plan, str
              names);
 }
 
-static bool has_finding(const struct findings *findings, const char *name)
-{
-    for (unsigned i = 0; i < findings->count; i++)
-        if (strcmp(findings->list[i].name, name) == 0)
-            return true;
-    return false;
-}
-
 static void compare_findings(const struct facts *facts, struct plan *plan, struct q_buf *out)
 {
     findings_find(facts, &plan->findings_before);
@@ -344,8 +336,9 @@ static void compare_findings(const struct facts *facts, struct plan *plan, struc
         const struct finding *finding = &plan->findings_after.list[i];
 
         /* The outlook has already said what these three would. */
-        if (has_finding(&plan->findings_before, finding->name) || strcmp(finding->name, "no_reserve") == 0 ||
-            strcmp(finding->name, "unproven") == 0 || strcmp(finding->name, "even_without_device") == 0)
+        if (findings_get(&plan->findings_before, finding->name, finding->subject.name) != NULL ||
+            strcmp(finding->name, "no_reserve") == 0 || strcmp(finding->name, "unproven") == 0 ||
+            strcmp(finding->name, "even_without_device") == 0)
             continue;
         text_append(out, "\n");
         findings_put(finding, false, out);

@@ -84,15 +84,15 @@ static void warn_of_cluster(const struct restore_plan *plan, const struct cluste
     if (cluster->connected == 0)
         return;
     if (plan->ca == RESTORE_CA_OTHER)
-        say(out, WARNING, "Cluster %s is connected, and will be cut off.", cluster->name);
+        say(out, WARNING, "Cluster %s is connected, and will be cut off.", words_name(cluster->name).text);
     else if (plan->ca != RESTORE_CA_SAME)
         say(out, WARNING,
             "Cluster %s is connected, and will be cut off unless its certificates are from the "
             "backup's CA.",
-            cluster->name);
+            words_name(cluster->name).text);
     else if (strcmp(plan->options_now, plan->options_then) != 0)
         say(out, WARNING, "Cluster %s is connected, and the change of options may cut it off.",
-            cluster->name);
+            words_name(cluster->name).text);
     if (cluster->voting == 0 || cluster->state == CLUSTER_WHOLE)
         return;
     served_describe(cluster, state, sizeof(state));

@@ -8,68 +8,77 @@
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
 
-#define NAMES_SIZE 512
-
 const char *const headline_state_names[] = {"ok", "degraded", "down", "unknown"};
 
-static bool is_missing(const struct node_facts *node)
+/* Adds a finding to the cause, unless the headline has told it. */
+static void tell(const struct findings *findings, unsigned index, struct headline *headline)
 {
-    return node->is_configured && !node->is_member;
+    if (!headline->tells_what[index])
+        words_continue(headline->cause, sizeof(headline->cause), findings->list[index].what);
+    headline->tells_what[index] = true;
 }
 
 /* The doctor puts causes before their effects. */
-static void say_first_problem(const struct findings *findings, struct headline *headline)
+static bool is_first(const struct findings *findings, const char *name)
 {
-    if (headline->cause[0] == '\0' && findings->problems > 0)
-        SAY(headline->cause, "%s", findings->list[0].what);
+    return findings->problems > 0 && strcmp(findings->list[0].name, name) == 0;
 }
 
-/* Notes that the headline says the same as this finding, in other words. */
+/* Notes that the headline says the same as this check's findings, in other words. */
 static void cover(const struct findings *findings, const char *name, struct headline *headline)
 {
     for (unsigned i = 0; i < findings->problems; i++) {
         if (strcmp(findings->list[i].name, name) == 0)
-            SAY(headline->said, "%s ", findings->list[i].what);
+            headline->tells_what[i] = headline->tells_evidence[i] = true;
     }
 }
 
 /* ---- a node ---- */
 
+static void say_vote(const struct facts *facts, struct headline *headline)
+{
+    vote_describe(facts, headline->cause, sizeof(headline->cause));
+    headline->tells_vote = true;
+}
+
 static void say_why_no_quorum(const struct facts *facts, const struct findings *findings,
                               struct headline *headline)
 {
     const struct device_facts *device = &facts->device;
-    char names[NAMES_SIZE];
+    struct words missing = words_missing(&facts->core);
+    char fate[FACTS_WHY_SIZE] = "";
 
-    if (findings->problems > 0 && strcmp(findings->list[0].name, "no_quorum") != 0)
-        return;
-    if (device->promised || (device->connected && !device->votes_yes && device->is_ours)) {
-        vote_describe(facts, headline->cause, sizeof(headline->cause));
-        return;
+    if (findings->problems > 0 && !is_first(findings, "no_quorum")) {
+        tell(findings, 0, headline);
+    } else if (device->promised || (device->connected && !device->votes_yes && device->is_ours)) {
+        say_vote(facts, headline);
+    } else if (missing.count > 0) {
+        SAY(headline->cause, "This node has no contact with %s.", missing.text);
+        headline->tells_vote = device->state == SOURCE_ANSWERS && !device->votes_yes;
+        if (headline->tells_vote)
+            SAY(headline->cause,
+                device->connected ? " The arbiter does not give it the vote." : " It has no arbiter either.");
     }
-    if (words_nodes(&facts->core, is_missing, names, sizeof(names)) == 0)
-        return;
-    SAY(headline->cause, "This node has no contact with %s.", names);
-    if (device->state == SOURCE_ANSWERS && !device->votes_yes)
-        SAY(headline->cause, " %s",
-            device->connected ? "The arbiter does not give it the vote." : "It has no arbiter either.");
+    services_without_quorum(facts, fate, sizeof(fate));
+    words_continue(headline->cause, sizeof(headline->cause), fate);
+    cover(findings, "no_quorum", headline);
 }
 
 static void say_countdown(const struct facts *facts, const char *own_name, struct headline *headline)
 {
-    char names[NAMES_SIZE], vote[FACTS_WHY_SIZE];
-    uint32_t missing = words_nodes(&facts->core, is_missing, names, sizeof(names));
+    struct words missing = words_missing(&facts->core);
 
     headline->state = HEADLINE_DOWN;
     SAY(headline->text, "%s loses quorum in %s", own_name, text_duration(headline->countdown_s).text);
-    if (missing == 0)
+    if (missing.count == 0)
         SAY(headline->cause, "It has lost the arbiter. Bring it back before then.");
     else
         SAY(headline->cause,
-            "%s %s missing, and so is the arbiter. Bring %s or the arbiter back before then.", names,
-            missing == 1 ? "is" : "are", missing == 1 ? names : "them");
-    vote_describe(facts, vote, sizeof(vote));
-    SAY(headline->said, "%s ", vote);
+            "%s %s missing, and so is the arbiter. Bring %s or the arbiter back before then.", missing.text,
+            missing.count == 1 ? "is" : "are", missing.count == 1 ? missing.text : "them");
+    if (facts->services.without_quorum != POLICY_UNKNOWN)
+        SAY(headline->cause, " Otherwise %s.", services_consequence(facts));
+    headline->tells_vote = true;
 }
 
 static void find_for_node(const struct facts *facts, const struct findings *findings,
@@ -78,8 +87,7 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     const struct core_facts *core = &facts->core;
     const struct node_facts *own = facts_node(core, core->own_id);
     const char *cluster = core->running.value[CONF_CLUSTER_NAME];
-    char names[NAMES_SIZE];
-    uint32_t missing = words_nodes(core, is_missing, names, sizeof(names));
+    struct words missing = words_missing(core);
 
     if (core->state == SOURCE_ABSENT) {
         headline->state = HEADLINE_DOWN;
@@ -93,46 +101,24 @@ static void find_for_node(const struct facts *facts, const struct findings *find
         headline->state = HEADLINE_DOWN;
         SAY(headline->text, "%s has no quorum", own != NULL ? own->name : "This node");
         say_why_no_quorum(facts, findings, headline);
-        SAY(headline->said, "This node has no quorum. ");
     } else if (headline->countdown_s > 0) {
         say_countdown(facts, own != NULL ? own->name : "This node", headline);
         cover(findings, "node_missing", headline);
     } else {
-        headline->state = findings->problems > 0 || missing > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
-        SAY(headline->text, "%s%s %s", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster,
-            headline->state == HEADLINE_OK ? "is healthy"
-            : facts_vote_is_forced(facts)  ? "has quorum only because it was forced"
-                                           : "has quorum, but needs attention");
-        if (vote_tells_of_split(core, facts->device.cause))
-            vote_describe(facts, headline->cause, sizeof(headline->cause));
-        else if (missing > 0 && findings->problems == 0)
-            SAY(headline->cause, "%s %s missing.", names, missing == 1 ? "is" : "are");
-    }
-}
-
-/* A reset that is coming, or services that keep running, must not be overlooked. */
-static void say_fate(const struct facts *facts, struct headline *headline)
-{
-    char fate[FACTS_WHY_SIZE] = "";
-
-    if (!facts->core.counts_votes || facts->services.without_quorum == POLICY_UNKNOWN)
-        return;
-    if (!facts->core.quorate)
-        services_without_quorum(facts, fate, sizeof(fate));
-    else if (headline->countdown_s > 0)
-        SAY(fate, "Otherwise %s.", services_consequence(facts));
-    if (strstr(headline->cause, fate) == NULL)
-        SAY(headline->cause, " %s", fate);
-}
-
-/* This must not be overlooked if the headline has another cause, such as a countdown. */
-static void say_stale(const struct findings *findings, struct headline *headline)
-{
-    for (unsigned i = 0; i < findings->problems; i++) {
-        const struct finding *finding = &findings->list[i];
-
-        if (strcmp(finding->name, "stale_node") == 0 && strstr(headline->cause, finding->what) == NULL)
-            SAY(headline->cause, " %s", finding->what);
+        headline->state = findings->problems > 0 || missing.count > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
+        SAY(headline->text, "%s%s ", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster);
+        if (headline->state == HEADLINE_OK)
+            SAY(headline->text, "is healthy");
+        else if (facts_vote_is_forced(facts))
+            SAY(headline->text, "has quorum only because it was forced");
+        else
+            SAY(headline->text, "has quorum, but needs attention");
+        if (vote_tells_of_split(core, facts->device.cause)) {
+            say_vote(facts, headline);
+        } else if (missing.count > 0 && (findings->problems == 0 || is_first(findings, "node_missing"))) {
+            SAY(headline->cause, "%s %s missing.", missing.text, missing.count == 1 ? "is" : "are");
+            cover(findings, "node_missing", headline);
+        }
     }
 }
 
@@ -140,7 +126,7 @@ static void say_stale(const struct findings *findings, struct headline *headline
 
 static bool is_about_served_cluster(const struct findings *findings)
 {
-    return findings->problems > 0 && strncmp(findings->list[0].name, "clusters_", strlen("clusters_")) == 0;
+    return findings->problems > 0 && findings->list[0].subject.kind == SUBJECT_CLUSTER;
 }
 
 static void find_for_arbiter(const struct facts *facts, const struct findings *findings,
@@ -165,32 +151,19 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
     served_title(arbiter, headline->text, sizeof(headline->text));
     if (worst != CLUSTER_WHOLE) {
         headline->state = worst >= CLUSTER_WITHOUT_VOTE ? HEADLINE_DOWN : HEADLINE_DEGRADED;
-        served_describe_all(arbiter, worst, headline->said, sizeof(headline->said));
         if (arbiter->in_state[worst] == 1)
             served_explain(&arbiter->clusters[0], headline->cause, sizeof(headline->cause));
         headline->is_about_clusters = headline->cause[0] == '\0';
         if (headline->is_about_clusters)
-            SAY(headline->cause, "%s", headline->said);
+            served_describe_all(arbiter, worst, headline->cause, sizeof(headline->cause));
+        else
+            headline->explained = &arbiter->clusters[0];
         if (is_about_served_cluster(findings))
             cover(findings, findings->list[0].name, headline);
     } else if (!arbiter->is_ours) {
         headline->state = arbiter->cluster_count > 0 ? HEADLINE_OK : HEADLINE_UNKNOWN;
         SAY(headline->cause,
             "The upstream arbiter does not remember clusters, so it is unknown whether one has vanished.");
-    }
-}
-
-/* The finding about the arbiter says the same, and more exactly why. */
-static void cover_lost_vote(const struct facts *facts, const struct findings *findings,
-                            struct headline *headline)
-{
-    char vote[FACTS_WHY_SIZE];
-
-    vote_describe(facts, vote, sizeof(vote));
-    for (unsigned i = 0; i < findings->problems; i++) {
-        if (strcmp(findings->list[i].name, "arbiter") == 0 &&
-            fields_is(facts->device.cause, "vote", "unreachable"))
-            SAY(headline->said, "%s ", vote);
     }
 }
 
@@ -204,17 +177,23 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
         find_for_arbiter(facts, findings, headline);
     else
         find_for_node(facts, findings, headline);
-    say_first_problem(findings, headline);
-    say_fate(facts, headline);
-    say_stale(findings, headline);
-    cover_lost_vote(facts, findings, headline);
-    SAY(headline->said, "%s ", headline->cause);
-    words_add_votes(headline->said, sizeof(headline->said), &facts->core);
+    for (unsigned i = 0; i < findings->problems; i++) {
+        /* A stale node must not be overlooked if the headline has another cause, such as a countdown. */
+        if (headline->cause[0] == '\0' || strcmp(findings->list[i].name, "stale_node") == 0)
+            tell(findings, i, headline);
+        /* Where the screen shows this finding, it says more exactly why the vote is lacking. */
+        if (strcmp(findings->list[i].name, "arbiter") == 0 &&
+            (i == 0 || findings->list[i].severity == SEVERITY_PROBLEM))
+            headline->tells_vote = true;
+    }
 }
 
-void headline_details(const struct headline *headline, const struct finding *finding, char *text, size_t size)
+void headline_details(const struct headline *headline, const struct findings *findings, unsigned index,
+                      char *text, size_t size)
 {
     text[0] = '\0';
-    words_add_unsaid(text, size, finding->what, headline->said);
-    words_add_unsaid(text, size, finding->evidence, headline->said);
+    if (!headline->tells_what[index])
+        words_continue(text, size, findings->list[index].what);
+    if (!headline->tells_evidence[index])
+        words_continue(text, size, findings->list[index].evidence);
 }

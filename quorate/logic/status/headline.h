@@ -11,17 +11,21 @@ extern const char *const headline_state_names[]; /* for programs: "degraded" */
 
 struct headline {
     enum headline_state state;
-    char text[2 * FACTS_TEXT_SIZE]; /* without a full stop */
-    char cause[FACTS_WHY_SIZE];     /* whole sentences; "": all is well */
-    uint32_t countdown_s;           /* until this node loses quorum; 0: it is not about to */
-    bool is_about_clusters;         /* `cause` only describes the worst clusters of this arbiter */
-    char said[4 * FACTS_WHY_SIZE];  /* sentences that would only repeat the headline or the count of votes */
+    char text[2 * FACTS_TEXT_SIZE];        /* without a full stop */
+    char cause[FACTS_WHY_SIZE];            /* whole sentences; "": all is well */
+    uint32_t countdown_s;                  /* until this node loses quorum; 0: it is not about to */
+    bool is_about_clusters;                /* `cause` only describes the worst clusters of this arbiter */
+    const struct cluster_facts *explained; /* `cause` is the reason for this cluster's state; or NULL */
+
+    /* What the reader knows already, and need not be told again. */
+    bool tells_vote; /* why this node has or lacks the arbiter's vote */
+    bool tells_what[FINDINGS_MAX], tells_evidence[FINDINGS_MAX]; /* by the index of a finding */
 };
 
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline);
 
 /* Writes what the finding and its evidence add to the headline; that may be nothing. */
-void headline_details(const struct headline *headline, const struct finding *finding, char *text,
-                      size_t size);
+void headline_details(const struct headline *headline, const struct findings *findings, unsigned index,
+                      char *text, size_t size);
 
 #endif

@@ -274,8 +274,11 @@ void metrics_put(const struct facts *facts, const struct findings *findings, boo
     put_certificates(facts, out);
     put_served(&facts->arbiter, out);
     head(out, finding, "gauge", "What quorate doctor finds; one line per finding");
-    for (unsigned i = 0; i < findings->count; i++)
-        text_append(out, "%s{name=\"%s\",severity=\"%s\",silenced=\"%s\"} 1\n", finding,
-                    findings->list[i].name, severity_names[findings->list[i].severity],
-                    findings->list[i].silenced ? "true" : "false");
+    for (const struct finding *f = findings->list; f < findings->list + findings->count; f++) {
+        text_append(out, "%s{name=\"%s\",severity=\"%s\",silenced=\"%s\"", finding, f->name,
+                    severity_names[f->severity], f->silenced ? "true" : "false");
+        if (f->subject.kind != SUBJECT_NONE)
+            put_label(out, ",subject", f->subject.name);
+        text_append(out, "} 1\n");
+    }
 }

@@ -28,7 +28,9 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
 {
     const struct core_facts *core = &facts->core;
     const char *name = core->running.value[CONF_CLUSTER_NAME];
+    const char *with_vote = "";
     char members[NAMES_SIZE];
+    uint32_t count;
 
     text[0] = '\0';
     if (!facts_is_node(facts) && facts->arbiter.state == SOURCE_ANSWERS) {
@@ -42,19 +44,20 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
                                                  : "does not answer");
         return;
     }
-    words_nodes(core, is_member, members, sizeof(members));
+    count = words_nodes(core, is_member, members, sizeof(members));
     words_add(text, size, "Cluster %s ", name[0] != '\0' ? name : "without a name");
     if (!core->counts_votes) {
         words_add(text, size, "counts no votes: quorum.provider is not set. Present: %s.", members);
         return;
     }
+    if (facts_vote_is_forced(facts))
+        with_vote = ", with a forced vote,";
+    else if (facts->device.votes_yes)
+        with_vote = ", with the arbiter,";
     words_add(text, size, "%s: %s%s %s %" PRIu32 " of %" PRIu32 " votes; %" PRIu32 " %s needed.",
-              core->quorate ? "is quorate" : "is NOT QUORATE on this node", members,
-              facts_vote_is_forced(facts) ? ", with a forced vote,"
-              : facts->device.votes_yes   ? ", with the arbiter,"
-                                          : "",
-              strchr(members, ' ') != NULL ? "have" : "has", core->total_votes, facts_all_votes(core),
-              core->quorum, core->quorum == 1 ? "is" : "are");
+              core->quorate ? "is quorate" : "is NOT QUORATE on this node", members, with_vote,
+              count > 1 ? "have" : "has", core->total_votes, facts_all_votes(core), core->quorum,
+              core->quorum == 1 ? "is" : "are");
 }
 
 /* ---- nodes and arbiter ---- */
@@ -141,14 +144,14 @@ static void put_paragraph(const char *text, struct q_buf *out)
     words_wrap(out, "", text);
 }
 
-static void put_votes(const struct facts *facts, struct headline *headline, struct q_buf *out)
+static void put_votes(const struct facts *facts, const struct headline *headline, struct q_buf *out)
 {
     char text[2 * NAMES_SIZE + FACTS_WHY_SIZE] = "", vote[FACTS_WHY_SIZE];
 
     words_add_votes(text, sizeof(text), &facts->core);
     vote_describe(facts, vote, sizeof(vote));
-    words_add_unsaid(text, sizeof(text), vote, headline->said);
-    SAY(headline->said, " %s", vote);
+    if (!headline->tells_vote)
+        words_continue(text, sizeof(text), vote);
     put_paragraph(text, out);
 }
 
@@ -196,12 +199,15 @@ static void put_findings(const struct findings *findings, const struct headline 
 
     if (findings->problems > 0)
         text_append(out, "\nWhat to do:\n");
-    while (shown < findings->problems && (shown == 0 || findings->list[shown].severity == SEVERITY_PROBLEM)) {
-        const struct finding *finding = &findings->list[shown++];
+    for (unsigned i = 0; i < findings->problems; i++) {
+        const struct finding *finding = &findings->list[i];
         char text[4 * FACTS_WHY_SIZE];
 
-        headline_details(headline, finding, text, sizeof(text));
-        SAY(text, "%s%s", text[0] != '\0' ? "\n" : "", finding->remedy);
+        if (i > 0 && (finding->severity != SEVERITY_PROBLEM || findings_is_surplus(findings, i)))
+            continue;
+        shown++;
+        headline_details(headline, findings, i, text, sizeof(text));
+        SAY(text, "%s%s", text[0] != '\0' ? "\n" : "", finding->remedy.text);
         words_wrap(out, "  - ", text);
     }
     for (unsigned i = shown; i < findings->count; i++)
@@ -209,7 +215,7 @@ static void put_findings(const struct findings *findings, const struct headline 
     if (shown < findings->problems)
         SAY(hint, "quorate doctor shows %u more problem%s.", findings->problems - shown,
             words_plural(findings->problems - shown));
-    else if (more > 0)
+    else if (more > 0 && findings_worst(findings) != SEVERITY_PROBLEM)
         SAY(hint, "quorate doctor has advice on %u point%s.", more, words_plural(more));
     put_paragraph(hint, out);
 }

@@ -3,7 +3,7 @@
 
 import json
 import pathlib
-import re
+import shlex
 
 from . import runner
 from .programs import program
@@ -168,10 +168,10 @@ def wait_gone(node, name):
 
 
 def command_in(finding, start):
-    """The words of the command in a remedy that starts like this. It ends where the sentence goes on."""
-    found = re.search(rf"[Rr]un ({re.escape(start)}.*?)(?:[.,:](?: |$)| on | there| here| and )", finding["remedy"])
+    """The words of the command in a remedy that starts like this."""
+    found = [command for command in finding["remedy_parts"][1::2] if command.startswith(start)]
     check(found, f"no command {start} in {finding}")
-    return found[1].split()
+    return shlex.split(found[0])
 
 
 def follow(node, finding, start, where=None):

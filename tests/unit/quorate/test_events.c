@@ -223,7 +223,8 @@ static void the_doctor_remembers_for_a_day(void **state)
     lose_quorum(3);
     assert_int_equal(losses()->severity, SEVERITY_WARNING);
     assert_string_equal(losses()->what, "This node lost quorum 4 times in the last hour.");
-    assert_non_null(strstr(losses()->remedy, "this warning ends at 08:00:20.")); /* minutes are not shown */
+    assert_non_null(
+        strstr(losses()->remedy.text, "this warning ends at 08:00:20.")); /* minutes are not shown */
     facts.now += 3600;
     assert_int_equal(losses()->severity, SEVERITY_ADVICE);
     facts.now += DAY_S;

@@ -206,8 +206,8 @@ static void the_last_node_is_not_told_to_restart(void **state)
     facts.without_locked_memory = facts.without_real_time = true;
     findings_find(&facts, &findings);
     for (unsigned i = 0; i < findings.count; i++) {
-        assert_says(findings.list[i].remedy, "estart corosync", false);
-        assert_says(findings.list[i].remedy, "estart the cluster", false);
+        assert_says(findings.list[i].remedy.text, "estart corosync", false);
+        assert_says(findings.list[i].remedy.text, "estart the cluster", false);
     }
 }
 

@@ -313,9 +313,9 @@ static void the_losing_side_of_a_split(void **state)
     headline_find(&facts, &findings, &headline);
     assert_int_equal(headline.state, HEADLINE_DOWN);
     assert_string_equal(headline.text, "n1 has no quorum");
-    assert_string_equal(
-        headline.cause,
-        "The cluster is split. The arbiter voted for n2, because it has the highest node ID.");
+    assert_string_equal(headline.cause,
+                        "The cluster is split. The arbiter voted for n2, because it has the highest node ID. "
+                        "It is unknown whether the services here have stopped.");
     for (unsigned columns = 40; columns <= 120; columns++) {
         struct q_buf out;
 

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/doctor/finding.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Each round formats one more piece of the format, and so finds the offset of the backtick that follows. */
+void remedy_add(struct finding *f, const char *format, ...)
+{
+    struct remedy *remedy = &f->remedy;
+    char pieces[sizeof(remedy->text)] = "";
+    unsigned used = (unsigned)strlen(remedy->text), start = used;
+
+    if (used > 0)
+        SAY(pieces, " ");
+    for (bool is_command = false; *format != '\0'; is_command = !is_command) {
+        int length = (int)strcspn(format, "`");
+        va_list arguments;
+        unsigned end;
+
+        SAY(pieces, "%.*s", length, format);
+        va_start(arguments, format);
+        end = used + (unsigned)vsnprintf(remedy->text + used, sizeof(remedy->text) - used, pieces, arguments);
+        va_end(arguments);
+        if (is_command && end >= sizeof(remedy->text)) /* half a command could do harm */
+            remedy->text[start] = '\0';
+        if (end >= sizeof(remedy->text))
+            return;
+        if (is_command && remedy->command_count < REMEDY_COMMANDS_MAX) {
+            remedy->commands[remedy->command_count].start = start;
+            remedy->commands[remedy->command_count++].end = end;
+        }
+        start = end;
+        format += length + (format[length] == '`');
+    }
+}
+
+/* Proxmox VE distributes and reloads the shared file, but only with quorum. Advice can wait for that. */
+static void act_on_proxmox(const struct facts *facts, enum remedy_action action, struct finding *f)
+{
+    if (action == REMEDY_RELOAD)
+        remedy_add(f, "Run `corosync-cfgtool -R`.");
+    else if (facts->core.quorate || f->severity == SEVERITY_ADVICE)
+        remedy_add(f, "Edit only " PROXMOX_FILE ", on one node, and raise its config_version.");
+    else
+        remedy_add(f, "Without quorum you can edit only " PROXMOX_OWN_FILE
+                      ". Raise its config_version, and copy it to " PROXMOX " when quorum is back.");
+    if (action == REMEDY_STOP_CLUSTER && facts->services.watchdog == WATCHDOG_PROXMOX)
+        remedy_add(f, "Before an outage, stop pve-ha-lrm and then pve-ha-crm on all nodes, or the watchdog "
+                      "resets them.");
+}
+
+void remedy_act(const struct facts *facts, enum remedy_action action, struct finding *f)
+{
+    f->remedy.action = action;
+    if (facts->proxmox.is_here && action != REMEDY_NONE)
+        act_on_proxmox(facts, action, f);
+    else if (action == REMEDY_RELOAD || action == REMEDY_EDIT_AND_RELOAD)
+        remedy_add(
+            f, "Make sure that all nodes have the same file, then run `corosync-cfgtool -R` on one of them.");
+}
+
+struct words finding_id(const struct finding *f)
+{
+    struct words id = words_shell(f->name);
+
+    if (f->subject.kind != SUBJECT_NONE)
+        SAY(id.text, " %s", words_shell(f->subject.name).text);
+    return id;
+}

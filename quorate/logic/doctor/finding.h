@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * One finding of the doctor. It is identified by its check and its subject. Its sentences are only for
+ * display: whatever a program needs to know is in another field. Pure.
+ */
+#ifndef QUORATE_QUORATE_FINDING_H
+#define QUORATE_QUORATE_FINDING_H
+
+#include "quorate/logic/facts/words.h"
+
+/* Advice changes neither the status nor the exit status. */
+enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };
+
+enum subject_kind { SUBJECT_NONE, SUBJECT_NODE, SUBJECT_SERVICE, SUBJECT_CLUSTER, SUBJECT_FILE };
+
+/* The pointer for its kind is set, and points into the facts. */
+struct subject {
+    enum subject_kind kind;
+    char name[FACTS_TEXT_SIZE]; /* not quoted; "" for SUBJECT_NONE */
+    const struct node_facts *node;
+    const struct service *service;
+    const struct cluster_facts *cluster; /* of the arbiter on this host */
+};
+
+/* What a remedy does with corosync.conf. */
+enum remedy_action {
+    REMEDY_NONE,
+    REMEDY_EDIT,
+    REMEDY_RELOAD,
+    REMEDY_EDIT_AND_RELOAD,
+    REMEDY_STOP_CLUSTER /* an edit that takes effect only after corosync was stopped on all nodes */
+};
+
+#define REMEDY_COMMANDS_MAX 8
+
+struct remedy {
+    enum remedy_action action;
+    char text[FACTS_WHY_SIZE];
+    unsigned command_count;
+    struct {
+        unsigned start, end; /* offsets into `text`, in bytes */
+    } commands[REMEDY_COMMANDS_MAX];
+};
+
+struct finding {
+    char name[64]; /* of the check, such as "no_quorum": for programs, never changed */
+    struct subject subject;
+    enum severity severity;
+    bool silenced;                       /* by the administrator: it is listed, but does not count */
+    char what[FACTS_WHY_SIZE];           /* the cause */
+    char evidence[FACTS_WHY_SIZE + 512]; /* "": `what` says all */
+    struct remedy remedy;
+};
+
+/*
+ * Adds whole sentences to the remedy. Backticks in `format` enclose a command. Those in an argument mean
+ * nothing, so no name can pose as a command. Pass each name in a command through words_shell().
+ */
+void remedy_add(struct finding *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Sets the action, and adds to the remedy how it is done on this platform. */
+void remedy_act(const struct facts *facts, enum remedy_action action, struct finding *f);
+
+/* "node_missing n2": the check and its subject, as arguments for quorate silence. */
+struct words finding_id(const struct finding *f);
+
+#endif
