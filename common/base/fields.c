@@ -25,6 +25,17 @@ void fields_add(char line[FIELDS_SIZE], const char *format, ...)
     append(line, line[0] != '\0' && text[0] != '\0' ? " " : "", text);
 }
 
+struct fields fields_of(const char *format, ...)
+{
+    struct fields fields;
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(fields.line, sizeof(fields.line), format, arguments);
+    va_end(arguments);
+    return fields;
+}
+
 void fields_add_id(char line[FIELDS_SIZE], const char *key, uint32_t id)
 {
     char number[16];

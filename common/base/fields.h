@@ -17,6 +17,13 @@
 /* Appends one or more fields to a terminated line. If they do not fit, the line stays as it is. */
 void fields_add(char line[FIELDS_SIZE], const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* A new line, for use as an argument: fields_of("peers=%u", id).line. */
+struct fields {
+    char line[FIELDS_SIZE];
+};
+
+struct fields fields_of(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
 /* Adds a node ID to the list `key`, which must be new or the last field. The same applies. */
 void fields_add_id(char line[FIELDS_SIZE], const char *key, uint32_t id);
 

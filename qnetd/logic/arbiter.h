@@ -191,6 +191,7 @@ struct arbiter_action {
      * SEND, PERSIST, SAVE: bytes; FORGET with settings.shared: the record to leave behind; CLOSE, NOTE: text
      */
     struct span data;
+    struct span cause;   /* NOTE of a decision: the same as fields (docs/reference/json.md), as a text */
     uint64_t generation; /* PERSIST, SAVE */
     uint64_t heard_ms;   /* CLOSE of a member's connection: when it was heard last */
     int priority;        /* NOTE, CLOSE: of syslog(3) */

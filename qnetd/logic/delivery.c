@@ -233,7 +233,8 @@ static void release(struct arbiter *a, struct cluster *cluster)
         char nodes[64];
 
         node_set_text(&cluster->winner, nodes, sizeof(nodes));
-        emit_decision(a, cluster, "the wait is over: granting the vote to %s", nodes);
+        emit_decision(a, cluster, fields_of("decided=wait_over %s", cluster->verdict.cause).line,
+                      "the wait is over: granting the vote to %s", nodes);
     }
     services_on_grant(a, cluster);
     cluster->waited = false;
@@ -290,6 +291,7 @@ void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t 
 struct obstacles {
     uint64_t until_ms; /* when the last of them ends at the latest; ARBITER_NEVER if no deadline is known */
     const char *code;  /* for programs; NULL: there are none */
+    uint32_t node_id;  /* one of those whose vote has to end; 0: none */
     char text[VERDICT_REASON_SIZE];
 };
 
@@ -326,6 +328,7 @@ static void add_obstacle(const struct arbiter *a, const struct cluster *cluster,
         obstacles->until_ms = ARBITER_NEVER;
     }
     obstacles->code = "other_vote";
+    obstacles->node_id = member->node_id;
 }
 
 static bool is_obstacle(const struct arbiter *a, const struct cluster *cluster, const struct member *member)
@@ -425,7 +428,8 @@ static void wait_for(struct arbiter *a, struct cluster *cluster, const struct ob
     memcpy(cluster->waiting_for, obstacles->text, sizeof(cluster->waiting_for));
     if (changed && obstacles->until_ms != ARBITER_NEVER) {
         cluster->waited = true;
-        emit_decision(a, cluster, "waiting for %s", obstacles->text);
+        emit_decision(a, cluster, fields_of("wait=%s node=%u", obstacles->code, obstacles->node_id).line,
+                      "waiting for %s", obstacles->text);
     }
 }
 
@@ -526,7 +530,8 @@ static bool decide(struct arbiter *a, struct cluster *cluster, const struct view
     }
     refuse_rivals(cluster, view, &verdict);
     if (strcmp(verdict.reason, cluster->verdict.reason) != 0) {
-        emit_decision(a, cluster, "%s", verdict.reason);
+        emit_decision(a, cluster, fields_of("node=%u %s", cluster->waits_for, verdict.cause).line, "%s",
+                      verdict.reason);
         cluster->decided_ms = a->now_ms;
     }
     services_add_newer(cluster, &verdict);
@@ -671,7 +676,7 @@ void delivery_on_relapse(struct arbiter *a, struct session *session)
         session->member->grant.state = GRANT_HELD;
     /* Logged once: a node with more votes than the others may be quorate without ours. */
     if (!session->member->vote.relapsed)
-        emit_decision(a, cluster,
+        emit_decision(a, cluster, fields_of("decided=nack_again node=%u", session->member->node_id).line,
                       "node %u reports that it is quorate although it was sent NACK: sending NACK again",
                       session->member->node_id);
     session->member->vote.relapsed = true;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <stdarg.h>
+#include <string.h>
 
 #include "qnetd/logic/machine.h"
 
@@ -117,7 +118,7 @@ void emit_claim(struct arbiter *a, struct wire_bytes name)
     add_action(a, ARBITER_ACT_CLAIM)->name = actions_put(a->out, name.data, name.size);
 }
 
-__attribute__((format(printf, 7, 0))) static void
+__attribute__((format(printf, 7, 0))) static struct arbiter_action *
 note(struct arbiter *a, int priority, enum arbiter_note_kind kind, const struct session *session,
      const struct cluster *cluster, uint32_t node_id, const char *format, va_list arguments)
 {
@@ -129,6 +130,7 @@ note(struct arbiter *a, int priority, enum arbiter_note_kind kind, const struct 
     action->conn = session != NULL ? session->conn : 0;
     name_cluster(a, action, cluster);
     action->data = actions_put_text(a->out, format, arguments);
+    return action;
 }
 
 void emit_session_note(struct arbiter *a, int priority, const struct session *session, const char *format,
@@ -152,13 +154,16 @@ void emit_cluster_note(struct arbiter *a, int priority, const struct cluster *cl
     va_end(arguments);
 }
 
-void emit_decision(struct arbiter *a, const struct cluster *cluster, const char *format, ...)
+void emit_decision(struct arbiter *a, const struct cluster *cluster, const char *cause, const char *format,
+                   ...)
 {
+    struct arbiter_action *action;
     va_list arguments;
 
     va_start(arguments, format);
-    note(a, LOG_NOTICE, ARBITER_NOTE_DECISION, NULL, cluster, 0, format, arguments);
+    action = note(a, LOG_NOTICE, ARBITER_NOTE_DECISION, NULL, cluster, 0, format, arguments);
     va_end(arguments);
+    action->cause = actions_put(a->out, cause, strlen(cause) + 1);
 }
 
 void emit_close(struct arbiter *a, struct session *session, const char *format, ...)

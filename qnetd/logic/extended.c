@@ -169,7 +169,8 @@ bool extended_on_confirmation(struct arbiter *a, struct cluster *cluster, struct
     member->grant.extended_until_ms = 0;
     if (member->grant.extended_s == 0) {
         extended_end(member);
-        emit_decision(a, cluster, "node %u no longer holds an extended lease", member->node_id);
+        emit_decision(a, cluster, fields_of("decided=lease_ended node=%u", member->node_id).line,
+                      "node %u no longer holds an extended lease", member->node_id);
     }
     return true;
 }
@@ -185,7 +186,8 @@ bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct 
         if (m->grant.extended_s == 0 || !wire_numbers_have(ended, m->grant.number))
             continue;
         extended_end(m);
-        emit_decision(a, cluster, "node %u no longer holds an extended lease, as node %u reports", m->node_id,
+        emit_decision(a, cluster, fields_of("decided=lease_ended node=%u", m->node_id).line,
+                      "node %u no longer holds an extended lease, as node %u reports", m->node_id,
                       reporter->node_id);
         changed = true;
     }
@@ -213,8 +215,8 @@ static void end_unlisted(struct arbiter *a, struct cluster *cluster, const struc
         if (m->conn != 0 || m->grant.extended_s == 0 || node_set_has(listed, m->node_id))
             continue;
         extended_end(m);
-        emit_decision(a, cluster, "node %u has been removed from the cluster: its extended lease has ended",
-                      m->node_id);
+        emit_decision(a, cluster, fields_of("decided=removed node=%u", m->node_id).line,
+                      "node %u has been removed from the cluster: its extended lease has ended", m->node_id);
     }
 }
 
@@ -325,6 +327,7 @@ void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct me
     if (offer_s > member->grant.extended_s) {
         member->grant.extended_s = offer_s;
         emit_decision(a, cluster,
+                      fields_of("decided=lease node=%u extended_s=%u", member->node_id, offer_s).line,
                       "node %u has an extended lease: it keeps the vote %s even if the arbiter fails",
                       member->node_id, wire_duration_text(offer_s, length));
     }

@@ -105,8 +105,8 @@ void emit_session_note(struct arbiter *a, int priority, const struct session *se
                        ...) __attribute__((format(printf, 4, 5)));
 void emit_cluster_note(struct arbiter *a, int priority, const struct cluster *cluster, uint32_t node_id,
                        const char *format, ...) __attribute__((format(printf, 5, 6)));
-void emit_decision(struct arbiter *a, const struct cluster *cluster, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+void emit_decision(struct arbiter *a, const struct cluster *cluster, const char *cause, const char *format,
+                   ...) __attribute__((format(printf, 4, 5)));
 /* The session is closed when the step ends; `why` is logged with it. */
 void emit_close(struct arbiter *a, struct session *session, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

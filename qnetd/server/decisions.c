@@ -12,11 +12,11 @@ void decisions_fini(struct decisions *decisions)
 }
 
 void decisions_add(struct decisions *decisions, int64_t wall_ms, int priority, struct wire_bytes cluster_name,
-                   uint32_t node_id, const char *text)
+                   const char *cause, const char *text)
 {
     uint64_t seq = ++decisions->newest_seq;
     struct decision **place = &decisions->entries[seq % DECISIONS_KEPT];
-    size_t text_size = strlen(text) + 1;
+    size_t text_size = strlen(text) + 1, cause_size = strlen(cause) + 1;
     struct decision *entry;
     char *name, *text_copy;
 
@@ -24,7 +24,7 @@ void decisions_add(struct decisions *decisions, int64_t wall_ms, int priority, s
         cluster_name.size = DECISION_NAME_MAX;
     free(*place);
     *place = NULL;
-    entry = malloc(sizeof(*entry) + cluster_name.size + text_size);
+    entry = malloc(sizeof(*entry) + cluster_name.size + text_size + cause_size);
     if (entry == NULL)
         return;
     name = (char *)(entry + 1);
@@ -32,11 +32,12 @@ void decisions_add(struct decisions *decisions, int64_t wall_ms, int priority, s
     if (cluster_name.size > 0)
         memcpy(name, cluster_name.data, cluster_name.size);
     memcpy(text_copy, text, text_size);
+    memcpy(text_copy + text_size, cause, cause_size);
     *entry = (struct decision){
         .seq = seq,
         .wall_ms = wall_ms,
         .priority = priority,
-        .node_id = node_id,
+        .cause = text_copy + text_size,
         .cluster_name = {.data = (const uint8_t *)name, .size = cluster_name.size},
         .text = text_copy,
     };

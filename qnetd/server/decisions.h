@@ -19,10 +19,9 @@
 struct decision {
     uint64_t seq;
     int64_t wall_ms;
-    int priority;     /* of syslog(3) */
-    uint32_t node_id; /* 0: the whole cluster */
+    int priority; /* of syslog(3) */
     struct wire_bytes cluster_name;
-    const char *text; /* behind the name, in the same allocation */
+    const char *text, *cause; /* behind the name, in the same allocation */
 };
 
 /* Initially zero. */
@@ -35,7 +34,7 @@ void decisions_fini(struct decisions *decisions);
 
 /* Without memory the entry is left out and its number is not used. */
 void decisions_add(struct decisions *decisions, int64_t wall_ms, int priority, struct wire_bytes cluster_name,
-                   uint32_t node_id, const char *text);
+                   const char *cause, const char *text);
 
 /* The oldest decision that is kept and has a number above `seq`; NULL: none. */
 const struct decision *decisions_after(const struct decisions *decisions, uint64_t seq);

@@ -521,9 +521,8 @@ void status_decisions_json(const struct status_source *source, uint64_t since, s
         if (is_wanted(decision, cluster_name))
             q_json_append(&array, json_pack("{s:o, s:o, s:o, s:o, s:o}", "seq", number(decision->seq), "time",
                                             q_json_time(decision->wall_ms), "cluster",
-                                            name_value(decision->cluster_name), "node_id",
-                                            decision->node_id == 0 ? json_null() : number(decision->node_id),
-                                            "text", text_value(decision->text)));
+                                            name_value(decision->cluster_name), "cause",
+                                            text_value(decision->cause), "text", text_value(decision->text)));
     }
     q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "newest",
                                                   number(source->decisions->newest_seq), "decisions", array)),

@@ -67,20 +67,15 @@ static void print_decision(const struct arbiter_facts *arbiter, json_t *decision
 {
     const char *name = q_json_string(decision, "cluster");
     const struct cluster_facts *cluster = find_cluster(arbiter, name);
-    uint32_t id = (uint32_t)json_integer_value(json_object_get(decision, "node_id"));
-    char number[32] = "", node[FACTS_TEXT_SIZE] = "", text[4096] = "";
+    char text[4096] = "";
 
-    if (id != 0)
-        snprintf(number, sizeof(number), "node %u", (unsigned)id);
-    served_name_nodes(cluster, number, node, sizeof(node));
-    served_name_nodes(cluster, q_json_string(decision, "text"), text, sizeof(text));
+    if (!served_decision(cluster, q_json_string(decision, "cause"), text, sizeof(text)))
+        SAY(text, "%s", q_json_string(decision, "text"));
     if (json) {
-        json_object_set_new(decision, "node", id != 0 ? json_string(node) : json_null());
         json_object_set_new(decision, "text", json_string(text));
         (void)q_json_print(json_incref(decision), JSON_COMPACT);
     } else {
-        printf("%s  %s%s%s: %s\n", q_json_string(decision, "time"), words_name(name).text,
-               id != 0 ? ", " : "", node, text);
+        printf("%s  %s: %s\n", q_json_string(decision, "time"), words_name(name).text, text);
     }
 }
 

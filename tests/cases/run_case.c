@@ -11,6 +11,7 @@
 #include "quorate/json.h"
 #include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/doctor/rescue.h"
+#include "quorate/logic/facts/served.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/notify/notice.h"
 #include "quorate/logic/setup/pending.h"
@@ -100,6 +101,15 @@ static void run_silence(char **words)
         text_append(&out, "[create %s]\n", findings_silence_key(words[0], words[1]).text);
     else
         put_refusal(&why);
+}
+
+static void run_log(char **words)
+{
+    char text[FACTS_WHY_SIZE] = "";
+
+    if (!served_decision(&facts.arbiter.clusters[0], words[0], text, sizeof(text)))
+        SAY(text, "[the arbiter's own words]");
+    words_wrap(&out, "", text);
 }
 
 static void run_can_stop(char **words)
@@ -199,12 +209,11 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(char **words);
-    } commands[] = {{"status", run_status},     {"doctor", run_doctor},
-                    {"metrics", run_metrics},   {"json", run_json},
-                    {"notify", run_notify},     {"silence", run_silence},
-                    {"can-stop", run_can_stop}, {"confirm-off", run_confirm_off},
-                    {"join", run_join},         {"leave", run_leave},
-                    {"set", run_set},           {"restore", run_restore}};
+    } commands[] = {{"status", run_status},  {"doctor", run_doctor},     {"metrics", run_metrics},
+                    {"json", run_json},      {"notify", run_notify},     {"silence", run_silence},
+                    {"log", run_log},        {"can-stop", run_can_stop}, {"confirm-off", run_confirm_off},
+                    {"join", run_join},      {"leave", run_leave},       {"set", run_set},
+                    {"restore", run_restore}};
 
     given_read(stdin);
     findings_find(&facts, &findings);

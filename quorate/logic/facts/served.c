@@ -161,6 +161,12 @@ bool served_waits_for_absent(const struct cluster_facts *cluster)
     return fields_find(cluster->cause, "peers") != NULL || fields_is(cluster->cause, "rule", "promised");
 }
 
+static void add_wait(const char *cause, char *text, size_t size)
+{
+    words_add(text, size, "The arbiter cannot give its vote yet.");
+    vote_add_wait(cause, text, size);
+}
+
 void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
 {
     const char *cause = cluster->cause;
@@ -176,12 +182,8 @@ void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
                   "%s has promised the vote to the other node, which may be running without the arbiter.",
                   name_nodes(cluster, is_refused).text);
         words_add_wait(text, size, WIRE_FOREVER_S);
-    } else if (fields_is(cause, "wait", "reports")) {
-        words_add(text, size, "The arbiter waits for the nodes to agree on the membership.");
     } else if (fields_find(cause, "wait") != NULL) {
-        words_add(text, size, "The arbiter waits for ");
-        served_name_nodes(cluster, cluster->decision, text, size);
-        words_add(text, size, ".");
+        add_wait(cause, text, size);
     } else if (cluster->state == CLUSTER_SPLIT && fields_find(cause, "losers") != NULL &&
                cluster->voting < cluster->connected) {
         vote_add_winners(cause, name_nodes(cluster, is_voting).text, cluster->voting, text, size);
@@ -241,43 +243,54 @@ void served_title(const struct arbiter_facts *arbiter, char *text, size_t size)
                   predicates[worst->state][1]);
 }
 
-static bool is_digit(char c)
+/* ---- the log of decisions ---- */
+
+static struct words name_field(const struct cluster_facts *cluster, const char *cause, const char *key)
 {
-    return c >= '0' && c <= '9';
+    const char *ids = fields_find(cause, key);
+    struct word_list list = {0};
+
+    for (uint32_t id; (id = fields_next_id(&ids)) != 0;)
+        words_list_add(&list, served_name(cluster, id).text);
+    return words_list(&list, "and");
 }
 
-/* The length of `word` if the text starts with it and a digit follows; otherwise 0. */
-static size_t before_number(const char *text, const char *word)
+bool served_decision(const struct cluster_facts *cluster, const char *cause, char *text, size_t size)
 {
-    return strncmp(text, word, strlen(word)) == 0 && is_digit(text[strlen(word)]) ? strlen(word) : 0;
-}
+    struct words node = name_field(cluster, cause, "node");
+    struct words winners = name_field(cluster, cause, "winners"),
+                 losers = name_field(cluster, cause, "losers");
+    char length[WIRE_DURATION_TEXT_SIZE];
 
-/* Appends the name for the ID at `at`, and returns what follows the ID. */
-static const char *name_node(const struct cluster_facts *cluster, const char *at, char *text, size_t size)
-{
-    uint32_t id = 0;
-
-    for (; is_digit(*at); at++)
-        id = id * 10 + (uint32_t)(*at - '0');
-    words_add(text, size, "%s", served_name(cluster, id).text);
-    return at;
-}
-
-void served_name_nodes(const struct cluster_facts *cluster, const char *decision, char *text, size_t size)
-{
-    for (const char *at = decision; *at != '\0';) {
-        size_t kept = before_number(at, "vote to ") + before_number(at, "members ");
-        size_t skip = kept + before_number(at, "node ") + before_number(at, "nodes ");
-
-        if (skip == 0) {
-            words_add(text, size, "%c", *at++);
-            continue;
-        }
-        words_add(text, size, "%.*s", (int)kept, at);
-        at = name_node(cluster, at + skip, text, size);
-        while ((skip = before_number(at, ",") + before_number(at, " | ")) > 0) {
-            words_add(text, size, "%s", *at == ',' ? ", " : " | ");
-            at = name_node(cluster, at + skip, text, size);
-        }
-    }
+    if (fields_is(cause, "decided", "lease"))
+        words_add(text, size, "%s has an extended lease: it keeps the vote %s even if the arbiter fails.",
+                  node.text, wire_duration_text(fields_number(cause, "extended_s"), length));
+    else if (fields_is(cause, "decided", "lease_ended"))
+        words_add(text, size, "%s no longer holds an extended lease.", node.text);
+    else if (fields_is(cause, "decided", "removed"))
+        words_add(text, size, "%s was removed from the cluster, so its extended lease has ended.", node.text);
+    else if (fields_is(cause, "decided", "confirmed_off"))
+        words_add(text, size, "An administrator has confirmed that %s is off.", node.text);
+    else if (fields_is(cause, "decided", "nack_again"))
+        words_add(text, size, "%s still reports quorum, and is told again that it has no vote.", node.text);
+    else if (fields_is(cause, "decided", "wait_over"))
+        words_add(text, size, "The wait is over, and the vote goes to %s.", winners.text);
+    else if (fields_is(cause, "wait", "other_vote"))
+        words_add(text, size, "The arbiter waits for the vote of %s to end.", node.text);
+    else if (fields_is(cause, "rule", "promised"))
+        words_add(text, size, "The arbiter withholds its vote, which is promised to an absent node.");
+    else if (fields_is(cause, "wait", "extended_lease") || fields_is(cause, "wait", "no_record"))
+        words_add(text, size, "The arbiter withholds its vote, because %s may hold an extended lease.",
+                  node.text);
+    else if (fields_find(cause, "wait") != NULL)
+        add_wait(cause, text, size);
+    else if (fields_find(cause, "rule") != NULL)
+        vote_add_winners(cause, winners.text, winners.count, text, size);
+    else
+        return false;
+    if (fields_is(cause, "wait", "no_record"))
+        vote_add_wait(cause, text, size);
+    if (losers.count > 0 && fields_find(cause, "decided") == NULL)
+        words_add(text, size, " It refused %s.", losers.text);
+    return true;
 }

@@ -36,8 +36,8 @@ void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
 /* The same, and when the wait ends. */
 void served_explain(const struct cluster_facts *cluster, char *text, size_t size);
 
-/* A decision of the arbiter, with names in place of "node 1" and "nodes 2,3". */
-void served_name_nodes(const struct cluster_facts *cluster, const char *decision, char *text, size_t size);
+/* A decision in the arbiter's log, from its fields. False: it is of an unknown kind. */
+bool served_decision(const struct cluster_facts *cluster, const char *cause, char *text, size_t size);
 
 /* The first few clusters in this state, and how many more there are. */
 void served_describe_all(const struct arbiter_facts *arbiter, enum cluster_state state, char *text,

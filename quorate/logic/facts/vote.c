@@ -76,7 +76,7 @@ struct unlisted vote_unlisted(const struct core_facts *core, const char *cause)
 /* The codes of ranking_rule() and of the algorithms. */
 static const struct {
     const char *code;
-    const char *one, *several; /* by the number of winners */
+    const char *one, *several; /* by the number of winners; `one` is NULL if there are none */
 } rules[] = {
     {"services", "it runs the services", "they run the services"},
     {"available", "the other side cannot take services", "more of them can take services"},
@@ -88,13 +88,15 @@ static const struct {
      "they score higher in connected nodes and heuristics"},
     {"more_connected", "its side has more connected nodes", "their side has more connected nodes"},
     {"majority", "it is the majority", "they are the majority"},
+    {"disputed", NULL, "the nodes disagree about the membership"},
+    {"no_half", NULL, "no partition has half of the nodes"},
 };
 
 void vote_add_winners(const char *cause, const char *names, uint32_t count, char *text, size_t size)
 {
-    words_add(text, size, "The arbiter voted for %s", names);
+    words_add(text, size, "The arbiter voted for %s", count > 0 ? names : "nobody");
     for (size_t i = 0; i < ARRAY_COUNT(rules); i++) {
-        if (fields_is(cause, "rule", rules[i].code))
+        if (fields_is(cause, "rule", rules[i].code) && (rules[i].one == NULL) == (count == 0))
             words_add(text, size, ", because %s", count == 1 ? rules[i].one : rules[i].several);
     }
     words_add(text, size, ".");
@@ -106,18 +108,10 @@ static void add_winners(const struct core_facts *core, const char *cause, const 
     char names[NAMES_SIZE];
     uint32_t count = words_chosen(core, decision->wins, "and", names, sizeof(names));
 
-    if (count == 0) {
-        words_add(text, size, "%s",
-                  fields_find(cause, "winners") != NULL
-                      ? "The arbiter voted for a node that is no longer in the node list."
-                  : fields_is(cause, "rule", "disputed")
-                      ? "The arbiter voted for nobody, because the nodes disagree about the membership."
-                  : fields_is(cause, "rule", "no_half")
-                      ? "The arbiter voted for nobody, because no partition has half of the nodes."
-                      : "The arbiter voted for nobody.");
-        return;
-    }
-    vote_add_winners(decision->loser_count > 0 ? cause : "", names, count, text, size);
+    if (count == 0 && fields_find(cause, "winners") != NULL)
+        words_add(text, size, "The arbiter voted for a node that is no longer in the node list.");
+    else
+        vote_add_winners(count == 0 || decision->loser_count > 0 ? cause : "", names, count, text, size);
 }
 
 static void add_decision(const struct core_facts *core, const char *cause, const struct decision *decision,
@@ -190,7 +184,7 @@ static bool add_extended_lease(const char *cause, char *text, size_t size)
     return true;
 }
 
-static void add_wait(const char *cause, char *text, size_t size)
+void vote_add_wait(const char *cause, char *text, size_t size)
 {
     static const struct {
         const char *code, *sentence;
@@ -199,14 +193,13 @@ static void add_wait(const char *cause, char *text, size_t size)
         {"other_vote", "It waits for another node's vote to end."},
         {"grace_period", "It has just started, and waits for earlier votes to expire."},
         {"arrival", "It gives the other nodes a moment to return."},
+        {"reports", "It waits for the nodes to agree on the membership."},
         {"disk", "It waits for its disk."},
     };
 
     for (size_t i = 0; i < ARRAY_COUNT(waits); i++)
         if (fields_is(cause, "wait", waits[i].code))
-            words_add(text, size, " %s", waits[i].sentence);
-    if (fields_find(cause, "left_s") != NULL)
-        words_add_wait(text, size, fields_number(cause, "left_s"));
+            words_continue(text, size, waits[i].sentence);
 }
 
 void vote_sentence(const struct core_facts *core, const char *cause, char *text, size_t size)
@@ -226,7 +219,9 @@ void vote_sentence(const struct core_facts *core, const char *cause, char *text,
     words_add(text, size, "%s", reasons[i].sentence);
     if (reasons[i].after_peer != NULL)
         add_peers(core, cause, reasons[i].after_peer, text, size);
-    add_wait(cause, text, size);
+    vote_add_wait(cause, text, size);
+    if (fields_find(cause, "left_s") != NULL)
+        words_add_wait(text, size, fields_number(cause, "left_s"));
 }
 
 void vote_describe(const struct facts *facts, char *text, size_t size)

@@ -22,6 +22,9 @@ void vote_describe(const struct facts *facts, char *text, size_t size);
 /* Appends "The arbiter voted for n1, because ...", by the rule in `cause`. There are `count` names. */
 void vote_add_winners(const char *cause, const char *names, uint32_t count, char *text, size_t size);
 
+/* After a sentence about the arbiter, appends what it waits for, if `cause` says. */
+void vote_add_wait(const char *cause, char *text, size_t size);
+
 /* Whether the arbiter's decision in `cause` refuses configured nodes, which were thus running. */
 bool vote_tells_of_split(const struct core_facts *core, const char *cause);
 

@@ -202,9 +202,9 @@ def revoke_forget_and_log_take_names(lab):
     enrolment, arbiter, cluster = _enrolled(lab, ["N1.example.org", lab.wires.address("lan", 2)])
     host = arbiter.host
     log = quorate(host, "log").out
-    check("n1, n2 get the vote" in log, log)
+    check("voted for n1 and n2" in log, log)
     lines = quorate(host, "log", "alpha", "--format=json").out.splitlines()
-    check(any("n1, n2 get the vote" in json.loads(line)["text"] for line in lines), str(lines))
+    check(any("voted for n1 and n2" in json.loads(line)["text"] for line in lines), str(lines))
     for words, *command in (
         ('no cluster "beta"', "log", "beta"),
         ('no cluster "beta"', "revoke", "beta", "--force"),
