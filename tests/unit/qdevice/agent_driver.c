@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
+
 #define START_MS 1000000
 
 void agent_driver_init(struct agent_driver *driver, bool ours)
@@ -21,8 +23,8 @@ void agent_driver_init(struct agent_driver *driver, bool ours)
     assert(driver->agent != NULL);
     driver->now_ms = START_MS;
     driver->ours = ours;
-    driver->nodes[0].node_id = 1;
-    driver->nodes[1].node_id = 2;
+    for (uint32_t i = 0; i < ARRAY_COUNT(driver->nodes); i++)
+        driver->nodes[i].node_id = i + 1;
     driver->config.cluster_name = "C";
     driver->config.node_id = 1;
     driver->config.instance = 42;
@@ -74,6 +76,12 @@ static void on_send(struct agent_driver *driver, const struct actions *actions,
         driver->list_heuristics = m->u.node_list.heuristics;
         driver->list_weight = m->u.node_list.weight;
     }
+    if (m->type == WIRE_INIT)
+        driver->claim = (enum wire_claim)m->u.init.state.claim;
+    if ((m->present & WIRE_HAS_OFF) != 0) {
+        driver->off = m->u.set_option.off;
+        driver->off_seq = m->seq;
+    }
     if (m->type == WIRE_NODE_LIST)
         print(driver, "SEND NODE_LIST %d", (int)m->u.node_list.list_type);
     else
@@ -88,6 +96,7 @@ static void on_cast(struct agent_driver *driver, const struct agent_action *acti
 
     driver->cast = action->cast;
     driver->until_ms = action->until_ms;
+    driver->next_ring_until_ms = action->next_ring_until_ms;
     driver->cast_sequence = action->sequence;
     if (action->cast == AGENT_CAST_YES)
         print(driver, "%s until +%llu", action->poll ? "YES" : "YES still",
@@ -106,6 +115,16 @@ static void on_multicast(struct agent_driver *driver, const uint8_t *bytes, size
     driver->multicast_count++;
     memcpy(multicast->bytes, bytes, size);
     multicast->size = size;
+}
+
+static void on_note(struct agent_driver *driver, const struct actions *actions,
+                    const struct agent_action *action)
+{
+    size_t used = strlen(driver->log);
+
+    driver->warning_count += action->priority == LOG_WARNING;
+    snprintf(driver->log + used, sizeof(driver->log) - used, "%s\n",
+             (const char *)actions_bytes(actions, action->data));
 }
 
 static void carry_out(struct agent_driver *driver, const struct actions *actions,
@@ -137,7 +156,7 @@ static void carry_out(struct agent_driver *driver, const struct actions *actions
         print(driver, "HEURISTICS %d", (int)action->run);
         return;
     case AGENT_ACT_NOTE:
-        driver->warning_count += action->priority == LOG_WARNING;
+        on_note(driver, actions, action);
         return;
     case AGENT_ACT_STORE:
         driver->is_storing = true;
@@ -319,9 +338,18 @@ const char *agent_driver_init_reply(struct agent_driver *driver, enum wire_error
 
 const char *agent_driver_vote(struct agent_driver *driver, enum wire_vote vote, uint64_t ring_seq)
 {
+    return agent_driver_vote_extended(driver, vote, ring_seq, (struct wire_extended){0});
+}
+
+const char *agent_driver_vote_extended(struct agent_driver *driver, enum wire_vote vote, uint64_t ring_seq,
+                                       struct wire_extended extended)
+{
     struct wire_message *m =
         begin(driver, WIRE_VOTE_INFO, WIRE_HAS(WIRE_TLV_VOTE) | WIRE_HAS(WIRE_TLV_RING_ID));
 
+    if (extended.node_id != 0)
+        m->present |= WIRE_HAS_EXTENDED;
+    m->u.vote.extended = extended;
     m->u.vote.vote = vote;
     m->u.vote.ring_id = (struct wire_ring_id){1, ring_seq};
     return agent_driver_message(driver);
@@ -390,9 +418,46 @@ void agent_driver_ready(struct agent_driver *driver, bool ours)
     agent_driver_config(driver);
     agent_driver_nodelist(driver, "1,2", 8);
     agent_driver_quorum(driver, true);
+    agent_driver_reconnect(driver);
+}
+
+void agent_driver_reconnect(struct agent_driver *driver)
+{
+    agent_driver_event(driver, AGENT_EV_DISCONNECTED);
+    while (agent_driver_status(driver).link != AGENT_RESOLVING) {
+        assert(agent_deadline_ms(driver->agent) != AGENT_NEVER);
+        agent_driver_pass(driver, 1);
+    }
     agent_driver_resolved(driver, 1);
     agent_driver_event(driver, AGENT_EV_CONNECTED);
     agent_driver_preinit_reply(driver, WIRE_TLS_REQUIRED);
     agent_driver_event(driver, AGENT_EV_SECURED);
     agent_driver_init_reply(driver, WIRE_ERROR_NONE);
+}
+
+void agent_driver_list_nodes(struct agent_driver *driver, uint32_t count)
+{
+    driver->config.node_count = count;
+    agent_driver_config(driver);
+}
+
+/* ---- observations ---- */
+
+struct agent_status agent_driver_status(const struct agent_driver *driver)
+{
+    struct agent_status status;
+
+    agent_get_status(driver->agent, &status);
+    return status;
+}
+
+unsigned agent_driver_logged(struct agent_driver *driver, const char *text)
+{
+    unsigned count = 0;
+
+    assert(strlen(driver->log) + 1 < sizeof(driver->log)); /* nothing was cut off */
+    for (const char *at = driver->log; (at = strstr(at, text)) != NULL; at++)
+        count++;
+    driver->log[0] = '\0';
+    return count;
 }

@@ -31,6 +31,9 @@ struct agent_driver {
     uint32_t echo_seq;
     enum wire_heuristics list_heuristics; /* in the newest membership list */
     struct wire_weight list_weight;       /* likewise */
+    enum wire_claim claim;                /* in the newest INIT */
+    struct wire_numbers off;              /* the nodes that the arbiter was last told are off */
+    uint32_t off_seq;                     /* of that request */
     bool hold_casts;                      /* the voter does not answer */
     bool ours;                            /* the arbiter echoes LEASE */
     uint64_t group;                       /* in INIT_REPLY */
@@ -43,6 +46,8 @@ struct agent_driver {
     size_t multicast_count;
     enum agent_cast cast;                  /* what the voter was told last */
     uint64_t until_ms;                     /* when that is void */
+    uint64_t next_ring_until_ms;           /* the same, once there is a newer ring */
+    char log[AGENT_DRIVER_OUTPUT_SIZE];    /* since the last agent_driver_logged */
     uint32_t warning_count;                /* all the while */
     struct wire_message message;           /* scratch */
     char output[AGENT_DRIVER_OUTPUT_SIZE]; /* "RESOLVE a; CONNECT 1; SEND PREINIT; YES until 2500; ..." */
@@ -65,6 +70,9 @@ const char *agent_driver_message(struct agent_driver *driver); /* driver->messag
 const char *agent_driver_preinit_reply(struct agent_driver *driver, enum wire_tls_supported tls);
 const char *agent_driver_init_reply(struct agent_driver *driver, enum wire_error error);
 const char *agent_driver_vote(struct agent_driver *driver, enum wire_vote vote, uint64_t ring_seq);
+/* With ACK, the offer of an extended lease; with NACK, the lease for which the arbiter waits. */
+const char *agent_driver_vote_extended(struct agent_driver *driver, enum wire_vote vote, uint64_t ring_seq,
+                                       struct wire_extended extended);
 const char *agent_driver_echo_reply(struct agent_driver *driver, uint32_t seq);
 const char *agent_driver_heuristics(struct agent_driver *driver, enum agent_run run,
                                     enum wire_heuristics result);
@@ -76,5 +84,13 @@ const char *agent_driver_pass_answered(struct agent_driver *driver, uint64_t ms)
 
 /* Configuration, ring 1.8 of nodes 1 and 2, connected over TLS, lists sent: READY without a verdict. */
 void agent_driver_ready(struct agent_driver *driver, bool ours);
+/* Ends the connection, if there is one, and lets the next attempt succeed: READY without a new verdict. */
+void agent_driver_reconnect(struct agent_driver *driver);
+/* A reload that lists the first `count` of driver->nodes. */
+void agent_driver_list_nodes(struct agent_driver *driver, uint32_t count);
+
+struct agent_status agent_driver_status(const struct agent_driver *driver);
+/* How often the text was logged since the previous call. */
+unsigned agent_driver_logged(struct agent_driver *driver, const char *text);
 
 #endif

@@ -10,12 +10,7 @@ static uint64_t number;       /* of the lease that is offered */
 
 static void offer(uint32_t seconds, uint64_t ring_seq)
 {
-    d.message.type = WIRE_VOTE_INFO;
-    d.message.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_VOTE) |
-                        WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_EXTENDED;
-    d.message.u.vote = (struct wire_vote_message){
-        .vote = WIRE_VOTE_ACK, .ring_id = {1, ring_seq}, .extended = {1, seconds, number}};
-    agent_driver_message(&d);
+    agent_driver_vote_extended(&d, WIRE_VOTE_ACK, ring_seq, (struct wire_extended){1, seconds, number});
 }
 
 static const char *propose(uint64_t id)
@@ -62,18 +57,6 @@ static void expect_yes_for(uint64_t ms)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-static void reconnect(void)
-{
-    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
-    while (strstr(d.output, "RESOLVE") == NULL)
-        agent_driver_pass(&d, 1);
-    agent_driver_resolved(&d, 1);
-    agent_driver_event(&d, AGENT_EV_CONNECTED);
-    agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
-    agent_driver_event(&d, AGENT_EV_SECURED);
-    agent_driver_init_reply(&d, WIRE_ERROR_NONE);
-}
-
 static void it_runs_from_the_newest_answered_request(void **state)
 {
     (void)state;
@@ -86,7 +69,7 @@ static void answers_in_a_new_session_do_not_renew_it(void **state)
     uint64_t end_ms = d.now_ms + 300000;
 
     (void)state;
-    reconnect();
+    agent_driver_reconnect(&d);
     agent_driver_pass_answered(&d, 100000);
     expect_yes_for(end_ms - d.now_ms);
 }
@@ -151,7 +134,7 @@ static void an_upstream_arbiter_ends_it(void **state)
 {
     (void)state;
     d.ours = false;
-    reconnect();
+    agent_driver_reconnect(&d);
     agent_driver_pass_answered(&d, 2500);
     assert_int_not_equal(d.cast, AGENT_CAST_YES);
 }
@@ -220,13 +203,8 @@ static void one_that_has_ended_is_not_accepted_again(void **state)
 
 static void in_a_larger_half_any_new_ring_ends_it(void **state)
 {
-    static const struct wire_node_info nodes[] = {
-        {.node_id = 1}, {.node_id = 2}, {.node_id = 3}, {.node_id = 4}};
-
     (void)state;
-    d.config.nodes = nodes;
-    d.config.node_count = 4;
-    agent_driver_config(&d);
+    agent_driver_list_nodes(&d, 4);
     agent_driver_nodelist(&d, "1,2", 16);
     number++;
     offer(300, 16);
@@ -261,7 +239,7 @@ static void a_forced_vote_ends_with_the_first_verdict(void **state)
 {
     (void)state;
     force();
-    reconnect();
+    agent_driver_reconnect(&d);
     assert_int_equal(d.cast, AGENT_CAST_YES);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 12);
     assert_int_equal(d.cast, AGENT_CAST_NO);

@@ -450,10 +450,7 @@ static void a_minority_does_not_wait_for_the_verdict_of_ffsplit(void **state)
     (void)state;
     for (uint32_t count = 2; count <= 4; count++) {
         agent_driver_ready(&d, OURS);
-        d.nodes[2].node_id = 3;
-        d.nodes[3].node_id = 4;
-        d.config.node_count = count;
-        agent_driver_config(&d);
+        agent_driver_list_nodes(&d, count);
         agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
         agent_driver_quorum(&d, true);
         agent_driver_nodelist(&d, "1", 12);
