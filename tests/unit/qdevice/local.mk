@@ -31,7 +31,8 @@ UNIT_TESTS += tests/unit/qdevice/test_device_config
 tests_unit_qdevice_test_device_config_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/qdevice/test_election
-tests_unit_qdevice_test_election_SOURCES = tests/unit/qdevice/test_election.c tests/unit/qdevice/agent_driver.c
+tests_unit_qdevice_test_election_SOURCES = tests/unit/qdevice/test_election.c tests/unit/qdevice/agent_driver.c \
+	tests/unit/qdevice/agent_pair.c
 tests_unit_qdevice_test_election_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/qdevice/test_heuristics
