@@ -27,6 +27,10 @@ tests_unit_qdevice_test_arbiter_link_LDADD = libqdevice.a libqdevice_logic.a $(S
 UNIT_TESTS += tests/unit/qdevice/test_command_line
 tests_unit_qdevice_test_command_line_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/qdevice/test_confirm_off
+tests_unit_qdevice_test_confirm_off_SOURCES = tests/unit/qdevice/test_confirm_off.c tests/unit/qdevice/agent_driver.c
+tests_unit_qdevice_test_confirm_off_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/qdevice/test_device_config
 tests_unit_qdevice_test_device_config_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 

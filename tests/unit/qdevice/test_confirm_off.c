@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* An administrator, who may be mistaken, tells node 1 that other nodes are off. */
+#include <string.h>
+
+#include "tests/unit/qdevice/agent_driver.h"
+#include "tests/unit/support/unit.h"
+
+#define TEST(name) cmocka_unit_test_teardown(name, tear_down)
+#define NODE(id) ((struct wire_numbers){1, {id}})
+#define NODES(one, other) ((struct wire_numbers){2, {one, other}})
+#define NO_NODES ((struct wire_numbers){0})
+
+static struct agent_driver d; /* large */
+
+static int tear_down(void **state)
+{
+    (void)state;
+    agent_driver_fini(&d);
+    return 0;
+}
+
+/* In ring 8, without the arbiter. `promised_to` is 0 if there is no promise on the disk. */
+static void start(uint32_t node_count, const char *members, uint32_t promised_to)
+{
+    struct agent_event event = {
+        .type = AGENT_EV_RESTORED,
+        .u.restored.stored = {.promise = promised_to != 0 ? 77 : 0, .promised_to = promised_to}};
+
+    agent_driver_init(&d, true);
+    agent_driver_list_nodes(&d, node_count);
+    agent_driver_step(&d, &event);
+    agent_driver_nodelist(&d, members, 8);
+    agent_driver_resolved(&d, 0);
+}
+
+/* Node 1 of two is alone, and only its promise to node 2 keeps it from casting the arbiter's vote. */
+static void start_with_promise(void)
+{
+    start(2, "1", 2);
+    agent_driver_reconnect(&d);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+}
+
+/* Returns the refusal, or "". */
+static const char *request(struct wire_numbers nodes, bool is_forced)
+{
+    struct agent_event event = {.type = AGENT_EV_CONFIRM_OFF, .u.confirm_off = {nodes, is_forced}};
+    const char *refusal = agent_check_confirm_off(d.agent, &event.u.confirm_off);
+
+    agent_driver_step(&d, &event);
+    if (refusal == NULL)
+        return "";
+    assert_string_equal(d.output, "");
+    return refusal;
+}
+
+static const char *confirm(struct wire_numbers nodes)
+{
+    return request(nodes, false);
+}
+
+static const char *force(struct wire_numbers nodes)
+{
+    return request(nodes, true);
+}
+
+static void reply(uint64_t present, uint32_t seq, struct wire_numbers running)
+{
+    d.message.type = WIRE_SET_OPTION_REPLY;
+    d.message.present = present;
+    d.message.seq = seq;
+    d.message.u.set_option = (struct wire_set_option){.off = running};
+    agent_driver_message(&d);
+}
+
+static void answer(uint32_t seq, struct wire_numbers running)
+{
+    reply(WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS_OFF, seq, running);
+}
+
+static void expect(enum agent_off_outcome outcome, enum agent_cast cast)
+{
+    assert_int_equal(agent_driver_status(&d).off_outcome, outcome);
+    assert_int_equal(d.cast, cast);
+}
+
+/* ---- with the arbiter ---- */
+
+static void a_promise_stands_while_the_arbiter_knows_that_the_node_is_running(void **state)
+{
+    (void)state;
+    start_with_promise();
+    assert_string_equal(confirm(NODE(2)), "");
+    assert_true(wire_numbers_equal(&d.off, &NODE(2)));
+    expect(AGENT_OFF_PENDING, AGENT_CAST_NO);
+    answer(d.off_seq, NODE(2));
+    expect(AGENT_OFF_RUNNING, AGENT_CAST_NO);
+
+    confirm(NODE(2)); /* now it really is off */
+    assert_string_equal(d.output, "SEND SET_OPTION");
+    answer(d.off_seq, NO_NODES);
+    expect(AGENT_OFF_DONE, AGENT_CAST_YES);
+}
+
+static void only_the_answer_to_the_newest_request_counts(void **state)
+{
+    uint32_t earlier;
+
+    (void)state;
+    start_with_promise();
+    confirm(NODE(2));
+    earlier = d.off_seq;
+    confirm(NODE(2));
+    answer(earlier, NO_NODES);
+    reply(WIRE_HAS_OFF, 0, NO_NODES);
+    expect(AGENT_OFF_PENDING, AGENT_CAST_NO);
+}
+
+static void an_arbiter_that_does_not_know_the_request_confirms_nothing(void **state)
+{
+    (void)state;
+    start_with_promise();
+    confirm(NODE(2));
+    reply(WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER), d.off_seq, NO_NODES);
+    expect(AGENT_OFF_UNANSWERED, AGENT_CAST_NO);
+}
+
+static void a_request_ends_with_its_connection(void **state)
+{
+    (void)state;
+    start_with_promise();
+    confirm(NODE(2));
+    d.off = NO_NODES;
+    agent_driver_reconnect(&d);
+    assert_int_equal(d.off.count, 0);
+    expect(AGENT_OFF_UNANSWERED, AGENT_CAST_NO);
+}
+
+static void an_answer_is_void_if_the_node_has_been_back_meanwhile(void **state)
+{
+    (void)state;
+    start_with_promise();
+    confirm(NODE(2));
+    agent_driver_nodelist(&d, "1,2", 12);
+    agent_driver_nodelist(&d, "1", 16);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 16);
+    answer(d.off_seq, NO_NODES);
+    expect(AGENT_OFF_UNANSWERED, AGENT_CAST_NO);
+}
+
+/* Node 5 was elected, and has since been removed from the node list. */
+static void naming_other_nodes_does_not_end_a_promise(void **state)
+{
+    (void)state;
+    start(4, "1,2", 5);
+    assert_non_null(strstr(force(NODES(3, 4)), "not among those named"));
+    agent_driver_reconnect(&d);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    assert_string_equal(confirm(NODES(3, 4)), "");
+    answer(d.off_seq, NO_NODES);
+    expect(AGENT_OFF_DONE, AGENT_CAST_NO);
+    assert_string_equal(confirm(NODE(5)), "");
+    answer(d.off_seq, NO_NODES);
+    expect(AGENT_OFF_DONE, AGENT_CAST_YES);
+}
+
+static void an_unlisted_node_is_accepted_only_if_the_arbiter_waits_for_it(void **state)
+{
+    (void)state;
+    start(4, "1,2", 0);
+    agent_driver_reconnect(&d);
+    assert_non_null(strstr(confirm(NODES(3, 5)), "no such node"));
+    agent_driver_vote_extended(&d, WIRE_VOTE_NACK, 8, (struct wire_extended){5, 300, 7});
+    assert_string_equal(confirm(NODES(3, 5)), "");
+}
+
+static void a_confirmation_does_not_overrule_an_upstream_arbiter(void **state)
+{
+    (void)state;
+    start(2, "1", 0);
+    d.ours = false;
+    agent_driver_reconnect(&d);
+    agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
+    assert_string_equal(confirm(NODE(2)), "");
+    expect(AGENT_OFF_DONE, AGENT_CAST_NO);
+}
+
+/* ---- by force ---- */
+
+static void nothing_is_forced_while_corosync_hangs_or_is_gone(void **state)
+{
+    (void)state;
+    start(2, "1", 0);
+    agent_driver_core_hung(&d, true);
+    assert_non_null(strstr(force(NODE(2)), "Corosync does not answer"));
+    agent_driver_core_hung(&d, false);
+    agent_driver_core_ended(&d);
+    assert_non_null(strstr(force(NODE(2)), "Corosync does not answer"));
+    assert_false(agent_is_forced(d.agent));
+}
+
+static void force_needs_exactly_the_missing_nodes(void **state)
+{
+    (void)state;
+    start(4, "1,2", 0);
+    assert_non_null(strstr(force(NODE(3)), "all missing nodes"));
+    assert_non_null(strstr(force(NODES(3, 2)), "member of the ring"));
+    assert_string_equal(force(NODES(3, 4)), "");
+    expect(AGENT_OFF_DONE, AGENT_CAST_YES);
+    assert_string_equal(agent_driver_status(&d).why,
+                        "Yes: an administrator has forced it without the arbiter");
+    agent_driver_nodelist(&d, "1", 12); /* nobody has said that node 2 is off */
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+}
+
+static void every_new_session_names_the_nodes_until_there_is_a_verdict(void **state)
+{
+    (void)state;
+    start(4, "1,2", 0);
+    force(NODES(3, 4));
+    for (int session = 0; session < 2; session++) {
+        agent_driver_reconnect(&d);
+        assert_true(wire_numbers_equal(&d.off, &NODES(3, 4)));
+        assert_int_equal(d.claim, WIRE_CLAIM_LAST_HOLDER); /* force does not prove that there is no rival */
+        d.off = NO_NODES;
+    }
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    agent_driver_reconnect(&d);
+    assert_int_equal(d.off.count, 0);
+}
+
+static void a_forced_vote_outlasts_the_lease_without_another_warning(void **state)
+{
+    (void)state;
+    start_with_promise();
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    force(NODE(2));
+    assert_null(strstr(agent_driver_pass(&d, 5000), "NO"));
+    expect(AGENT_OFF_DONE, AGENT_CAST_YES);
+    assert_int_equal(agent_driver_logged(&d, "lease ends"), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_promise_stands_while_the_arbiter_knows_that_the_node_is_running),
+        TEST(only_the_answer_to_the_newest_request_counts),
+        TEST(an_arbiter_that_does_not_know_the_request_confirms_nothing),
+        TEST(a_request_ends_with_its_connection),
+        TEST(an_answer_is_void_if_the_node_has_been_back_meanwhile),
+        TEST(naming_other_nodes_does_not_end_a_promise),
+        TEST(an_unlisted_node_is_accepted_only_if_the_arbiter_waits_for_it),
+        TEST(a_confirmation_does_not_overrule_an_upstream_arbiter),
+        TEST(nothing_is_forced_while_corosync_hangs_or_is_gone),
+        TEST(force_needs_exactly_the_missing_nodes),
+        TEST(every_new_session_names_the_nodes_until_there_is_a_verdict),
+        TEST(a_forced_vote_outlasts_the_lease_without_another_warning),
+    };
+
+    return cmocka_run_group_tests_name("confirm off", tests, NULL, NULL);
+}
