@@ -17,6 +17,10 @@ UNIT_TESTS += tests/unit/qdevice/test_agent_weight
 tests_unit_qdevice_test_agent_weight_SOURCES = tests/unit/qdevice/test_agent_weight.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_weight_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/qdevice/test_agent_status
+tests_unit_qdevice_test_agent_status_SOURCES = tests/unit/qdevice/test_agent_status.c tests/unit/qdevice/agent_driver.c
+tests_unit_qdevice_test_agent_status_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/qdevice/test_agent_vote
 tests_unit_qdevice_test_agent_vote_SOURCES = tests/unit/qdevice/test_agent_vote.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_vote_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

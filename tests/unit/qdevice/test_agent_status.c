@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What the device tells the administrator about its vote, in the status and in the log. */
+#include <string.h>
+
+#include "tests/unit/qdevice/agent_driver.h"
+#include "tests/unit/support/unit.h"
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+#define assert_why(text) assert_string_equal(agent_driver_status(&d).why, text)
+#define assert_outlook(text) assert_string_equal(agent_driver_status(&d).without_arbiter, text)
+
+static struct agent_driver d; /* large */
+
+static int tear_down(void **state)
+{
+    (void)state;
+    agent_driver_fini(&d);
+    return 0;
+}
+
+/* Node 1 of two is alone in ring 12, connected, and without a verdict. */
+static int set_up(void **state)
+{
+    (void)state;
+    agent_driver_ready(&d, true);
+    d.config.without_arbiter_s = WIRE_FOREVER_S;
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1", 12);
+    return 0;
+}
+
+static void decide(enum wire_vote vote, uint64_t ring_seq, const char *reason)
+{
+    d.message.type = WIRE_VOTE_INFO;
+    d.message.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_VOTE) |
+                        WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_REASON;
+    d.message.u.vote = (struct wire_vote_message){
+        .vote = vote, .ring_id = {1, ring_seq}, .reason = {(const uint8_t *)reason, strlen(reason)}};
+    agent_driver_message(&d);
+}
+
+static void offer(uint32_t seconds)
+{
+    agent_driver_vote_extended(&d, WIRE_VOTE_ACK, 12, (struct wire_extended){1, seconds, 7});
+}
+
+static void a_verdict_is_logged_once_and_shown_only_for_its_ring(void **state)
+{
+    (void)state;
+    decide(WIRE_VOTE_ACK, 12, "alone");
+    for (unsigned repeats = 0; repeats <= 1; repeats++) {
+        decide(WIRE_VOTE_NACK, 12, "tie-breaker");
+        assert_int_equal(agent_driver_logged(&d, "NACK for ring 1.c: tie-breaker"), 1 - repeats);
+    }
+    assert_why("No: the arbiter refused it (tie-breaker)");
+    agent_driver_nodelist(&d, "1,2", 16);
+    assert_why("No: the arbiter has not decided yet (no reason given)");
+}
+
+static void the_wait_for_the_lease_of_another_node_is_counted_down(void **state)
+{
+    (void)state;
+    decide(WIRE_VOTE_NACK, 12, "n2 may be running");
+    agent_driver_vote_extended(&d, WIRE_VOTE_NACK, 12, (struct wire_extended){2, 30, 7});
+    agent_driver_pass_answered(&d, 10000);
+    assert_why("No, for at most another 20 s: n2 may be running");
+    agent_driver_pass_answered(&d, 21000);
+    assert_why("No: n2 may be running");
+    agent_driver_vote_extended(&d, WIRE_VOTE_NACK, 12, (struct wire_extended){2, WIRE_FOREVER_S, 7});
+    assert_why("No: n2 may be running");
+}
+
+static void an_extended_lease_is_counted_down_only_while_it_is_not_renewed(void **state)
+{
+    (void)state;
+    offer(100);
+    assert_int_equal(agent_driver_logged(&d, "keeps the vote for 100 seconds"), 1);
+    agent_driver_pass(&d, 1500);
+    assert_why(
+        "Yes: the arbiter granted it, and the extended lease holds for 100 seconds if the arbiter fails");
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_why(
+        "Yes: the arbiter cannot be reached, but the extended lease holds for 98 seconds (connection reset)");
+    agent_driver_reconnect(&d);
+    assert_outlook("This node keeps the vote for 98 seconds without the arbiter.");
+    offer(WIRE_FOREVER_S);
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_outlook("This node keeps the vote indefinitely without the arbiter.");
+}
+
+static void the_status_says_whether_there_would_be_an_extended_lease(void **state)
+{
+    (void)state;
+    assert_non_null(strstr(agent_driver_status(&d).without_arbiter, "the nodes have not agreed"));
+    d.message.type = WIRE_SET_OPTION_REPLY;
+    d.message.present = WIRE_HAS_EXTENDED;
+    d.message.u.set_option = (struct wire_set_option){.extended = {1, 300, 0}};
+    agent_driver_message(&d);
+    assert_outlook("A node that is left alone keeps the vote for 5 minutes even if the arbiter fails.");
+    agent_driver_list_nodes(&d, 4);
+    assert_non_null(strstr(agent_driver_status(&d).without_arbiter, "A half of the cluster that"));
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_outlook("No extended lease: the arbiter cannot be reached.");
+    d.config.without_arbiter_s = 0;
+    agent_driver_config(&d);
+    assert_outlook("No extended lease: quorum.device.net.without_arbiter is 0.");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_verdict_is_logged_once_and_shown_only_for_its_ring),
+        TEST(the_wait_for_the_lease_of_another_node_is_counted_down),
+        TEST(an_extended_lease_is_counted_down_only_while_it_is_not_renewed),
+        TEST(the_status_says_whether_there_would_be_an_extended_lease),
+    };
+
+    return cmocka_run_group_tests_name("agent status", tests, NULL, NULL);
+}
