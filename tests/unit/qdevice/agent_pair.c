@@ -190,6 +190,7 @@ void assert_no_election(void)
         assert_false(status(id).elected);
         assert_false(status(id).promised);
         assert_int_equal(disk[id].promise, 0);
+        assert_int_equal(disk[id].promised_to, 0);
     }
 }
 

@@ -17,6 +17,10 @@ static void it_starts_after_the_delay_and_survives_the_other_node(void **state)
     pass(1);
     settle();
     assert_elected(1);
+    for (uint32_t id = 1; id <= 2; id++)
+        assert_string_equal(
+            status(id).without_arbiter,
+            "Node 1 was elected. If node 2 fails, node 1 continues; if node 1 fails, the cluster stops.");
     set_ring(false);
     pass(3600000);
     assert_elected(1);
@@ -147,15 +151,30 @@ static void the_holder_of_a_lease_is_elected_as_soon_as_the_other_node_returns(v
     (void)state;
     set_ring(false);
     reach_arbiter(2);
-    d[2].message.present |= WIRE_HAS_EXTENDED;
-    d[2].message.u.vote.extended = (struct wire_extended){2, WIRE_FOREVER_S, 7};
-    agent_driver_message(&d[2]);
+    agent_driver_vote_extended(&d[2], WIRE_VOTE_ACK, ring_seq, (struct wire_extended){2, WIRE_FOREVER_S, 7});
     agent_driver_event(&d[2], AGENT_EV_DISCONNECTED);
     set_ring(true);
     settle();
     assert_elected(2);
     assert_true(wire_numbers_have(&disk[1].ended, 7));
     assert_int_equal(status(2).extended_s, 0);
+
+    set_heuristics(1, WIRE_HEURISTICS_PASS); /* having held the lease counts only once */
+    wait_for_election();
+    assert_elected(1);
+}
+
+static void a_former_holder_that_the_arbiter_has_served_again_waits_for_the_delay(void **state)
+{
+    (void)state;
+    set_ring(false);
+    reach_arbiter(2);
+    agent_driver_vote_extended(&d[2], WIRE_VOTE_ACK, ring_seq, (struct wire_extended){2, WIRE_FOREVER_S, 7});
+    set_ring(true);
+    agent_driver_vote(&d[2], WIRE_VOTE_ACK, ring_seq);
+    agent_driver_event(&d[2], AGENT_EV_DISCONNECTED);
+    settle();
+    assert_no_election();
 }
 
 static void a_promise_is_not_sent_before_the_voter_knows_it(void **state)
@@ -179,6 +198,7 @@ static void it_ends_with_the_core(void **state)
     wait_for_election();
     agent_driver_core_ended(&d[1]);
     assert_false(is_elected(1));
+    assert_int_equal(d[1].multicast_count, 0);
 }
 
 /* ---- stopping ---- */
@@ -246,6 +266,27 @@ static void the_hand_over_is_bounded(void **state)
     assert_true(d[1].stopped);
 }
 
+static void the_only_node_that_has_the_arbiter_hands_over(void **state)
+{
+    (void)state;
+    reach_arbiter(1);
+    settle();
+    agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
+    settle();
+    assert_elected(2);
+}
+
+static void a_node_whose_core_hangs_does_not_wait_to_hand_over(void **state)
+{
+    (void)state;
+    wait_for_election();
+    d[1].hold_casts = true;
+    agent_driver_core_hung(&d[1], true);
+    agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
+    pass(2000);
+    assert_true(d[1].stopped);
+}
+
 /* ---- settings ---- */
 
 static void another_setting_means_no_election(void **state)
@@ -302,11 +343,39 @@ static void a_reload_in_a_partition_does_not_end_the_promise(void **state)
     assert_no_election();
 }
 
+/* While it waited for the verdict, votequorum would go on counting the YES. */
+static void a_node_that_is_no_longer_elected_casts_no_until_its_ring_has_a_verdict(void **state)
+{
+    (void)state;
+    wait_for_election();
+    reach_arbiter(1);
+    set_ring(false);
+    assert_elected(1);
+    d[1].config.without_arbiter_s = 0;
+    agent_driver_config(&d[1]);
+    assert_int_equal(d[1].cast, AGENT_CAST_NO);
+}
+
+static void a_node_whose_list_is_corrected_asks_for_the_state_of_the_other(void **state)
+{
+    (void)state;
+    d[2].nodes[0].node_id = 3;
+    agent_driver_config(&d[2]);
+    settle();
+    d[2].nodes[0].node_id = 1;
+    agent_driver_config(&d[2]);
+    assert_true(status(2).election_is_blocked);
+    settle();
+    assert_false(status(2).election_is_blocked);
+}
+
 static void it_ends_if_the_other_node_votes_without_taking_part(void **state)
 {
     (void)state;
     wait_for_election();
+    assert_int_equal(agent_watched_node(d[1].agent), 0);
     set_ring(false);
+    assert_int_equal(agent_watched_node(d[1].agent), 0);
     agent_driver_event(&d[2], AGENT_EV_SHUTDOWN);
     pass(100000);
     set_ring(true);
@@ -328,10 +397,25 @@ static void a_promise_that_cannot_be_written_elects_nobody(void **state)
     assert_false(is_elected(1));
     assert_non_null(strstr(status(2).without_arbiter, "cannot write its promise"));
     assert_null(strstr(status(2).without_arbiter, "was elected"));
+    assert_non_null(strstr(status(1).without_arbiter, "has not stored its promise"));
+    assert_int_equal(agent_driver_logged(&d[2], "cannot be written"), 1);
+    restart(1); /* each new promise is logged once */
+    wait_for_election();
+    assert_int_equal(agent_driver_logged(&d[2], "cannot be written"), 1);
     disk_fails[2] = false;
     pass(10000);
     settle();
     assert_elected(1);
+}
+
+static void a_slow_disk_is_not_reported_as_failing(void **state)
+{
+    (void)state;
+    pass(DELAY_MS);
+    while (advance(1))
+        assert_false(status(2).election_is_blocked);
+    assert_elected(1);
+    assert_int_equal(agent_driver_logged(&d[2], "cannot be written"), 0);
 }
 
 static void a_damaged_file_counts_as_a_promise_until_it_is_released(void **state)
@@ -382,6 +466,25 @@ static void the_override_ends_the_promise_and_elects_nobody(void **state)
     assert_int_equal(d[2].cast, AGENT_CAST_YES);
 }
 
+/* The disk still has the same promise, but the write that erases it is under way. */
+static void a_promise_that_was_ended_by_mistake_counts_only_when_it_is_written_again(void **state)
+{
+    (void)state;
+    pass(DELAY_MS);
+    while (disk[2].promise == 0)
+        assert_true(advance(1));
+    set_ring(false); /* before node 1 has heard of it */
+    d[2].ours = false;
+    reach_arbiter(2);
+    assert_null(confirm_off(2, 1));
+    agent_driver_event(&d[2], AGENT_EV_DISCONNECTED);
+    set_ring(true);
+    while (deliver_from(1) || deliver_from(2))
+        assert_false(is_elected(1));
+    settle();
+    assert_elected(1);
+}
+
 /* ---- messages ---- */
 
 static void bad_messages_are_ignored_and_logged_once(void **state)
@@ -400,6 +503,9 @@ static void bad_messages_are_ignored_and_logged_once(void **state)
     receive(2, proposal, 42);
     assert_false(status(2).promised);
     assert_int_equal(d[2].warning_count, warnings + 1);
+    tell_group(); /* this may be another version of the device */
+    receive(2, proposal, 42);
+    assert_int_equal(d[2].warning_count, warnings + 2);
     proposal[10] = 0x80;
     receive(2, proposal, 42);
     assert_int_equal(d[2].storing.promise, UINT64_C(0x8000000000000007));
@@ -502,6 +608,7 @@ static void a_promise_to_a_replaced_node_ends_when_all_listed_nodes_are_in_the_r
     d[2].nodes[0].node_id = 3;
     agent_driver_config(&d[2]);
     assert_true(status(2).promised);
+    assert_non_null(strstr(status(2).why, "quorate confirm-off 1"));
     agent_driver_nodelist(&d[2], "2,3", 100);
     assert_false(status(2).promised);
 }
@@ -548,6 +655,13 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             a_promise_to_a_replaced_node_ends_when_all_listed_nodes_are_in_the_ring, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_end_of_a_lease_is_passed_on_after_a_restart, set_up, tear_down),
+        TEST(a_former_holder_that_the_arbiter_has_served_again_waits_for_the_delay),
+        TEST(the_only_node_that_has_the_arbiter_hands_over),
+        TEST(a_node_whose_core_hangs_does_not_wait_to_hand_over),
+        TEST(a_node_that_is_no_longer_elected_casts_no_until_its_ring_has_a_verdict),
+        TEST(a_node_whose_list_is_corrected_asks_for_the_state_of_the_other),
+        TEST(a_slow_disk_is_not_reported_as_failing),
+        TEST(a_promise_that_was_ended_by_mistake_counts_only_when_it_is_written_again),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);
