@@ -165,6 +165,7 @@ static void carry_out(struct agent_driver *driver, const struct actions *actions
               action->stored->agreement.seconds, (unsigned long long)action->stored->promise);
         return;
     case AGENT_ACT_JOIN:
+        assert(!driver->joined);
         driver->joined = true;
         return;
     case AGENT_ACT_MULTICAST:

@@ -116,6 +116,7 @@ static void a_nack_ends_it(void **state)
     (void)state;
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 12),
                         "NO; SEND VOTE_INFO_REPLY; STORE 0/0 promise 0; SEND SET_OPTION");
+    assert_int_equal(agent_driver_status(&d).extended_until_ms, 0);
 }
 
 static void only_another_node_list_ends_it(void **state)
@@ -214,6 +215,79 @@ static void in_a_larger_half_any_new_ring_ends_it(void **state)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
+/* The voter's own limit, for the case that the agent is blocked when the ring changes. */
+static void a_larger_half_holds_up_a_new_ring_only_during_the_ordinary_lease(void **state)
+{
+    (void)state;
+    assert_int_equal(d.next_ring_until_ms, 0); /* a lone node keeps its lease in a new ring */
+    agent_driver_list_nodes(&d, 4);
+    agent_driver_nodelist(&d, "1,2", 16);
+    number++;
+    offer(300, 16);
+    assert_int_equal(d.next_ring_until_ms, d.now_ms + 2500);
+    agent_driver_pass(&d, 30000);
+    assert_in_range(d.next_ring_until_ms, 1, d.now_ms);
+}
+
+static void only_an_exact_half_accepts_it(void **state)
+{
+    static const char *const rings[] = {"1", "1,2", "1,2,3", "1,2,3,4"};
+
+    (void)state;
+    agent_driver_list_nodes(&d, 4);
+    for (uint64_t count = 1; count <= 4; count++) {
+        agent_driver_nodelist(&d, rings[count - 1], 12 + count);
+        number++;
+        offer(300, 12 + count);
+        expect_yes_for(count == 2 ? 300000 : 2500);
+        agent_driver_reconnect(&d);
+    }
+}
+
+static void only_an_ack_that_names_this_node_is_an_offer(void **state)
+{
+    (void)state;
+    agent_driver_vote_extended(&d, WIRE_VOTE_NACK, 12, (struct wire_extended){1, 300, 8});
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+    agent_driver_vote_extended(&d, WIRE_VOTE_ACK, 12, (struct wire_extended){2, 300, 9});
+    expect_yes_for(2500);
+}
+
+static void a_longer_ordinary_lease_counts_only_for_its_own_ring(void **state)
+{
+    (void)state;
+    offer(1, 12);
+    assert_int_equal(d.until_ms, d.now_ms + 2500);
+    assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "YES until +1000"));
+}
+
+static void a_core_that_hung_during_one_lease_does_not_interrupt_the_next(void **state)
+{
+    (void)state;
+    agent_driver_core_hung(&d, true);
+    agent_driver_pass(&d, 300000);
+    agent_driver_core_hung(&d, false);
+    agent_driver_reconnect(&d);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 12);
+    number++;
+    offer(300, 12);
+    assert_null(strstr(d.output, "NO"));
+}
+
+/* The process group is how they tell each other that a lease has ended. */
+static void four_nodes_join_the_group_once_they_have_an_agreement(void **state)
+{
+    tear_down(state);
+    agent_driver_init(&d, true);
+    agent_driver_list_nodes(&d, 4);
+    agent_driver_nodelist(&d, "1,2,3,4", 8);
+    agent_driver_reconnect(&d);
+    assert_false(d.joined);
+    propose(0xa);
+    agent_driver_stored(&d, true);
+    assert_true(d.joined);
+}
+
 static void force(void)
 {
     struct agent_event event = {.type = AGENT_EV_CONFIRM_OFF, .u.confirm_off = {{1, {2}}, .force = true}};
@@ -267,6 +341,16 @@ int main(void)
         cmocka_unit_test_setup_teardown(in_a_larger_half_any_new_ring_ends_it, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_forced_vote_ends_when_the_members_change, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_forced_vote_ends_with_the_first_verdict, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_larger_half_holds_up_a_new_ring_only_during_the_ordinary_lease,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_an_exact_half_accepts_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_an_ack_that_names_this_node_is_an_offer, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_longer_ordinary_lease_counts_only_for_its_own_ring, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_core_that_hung_during_one_lease_does_not_interrupt_the_next, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(four_nodes_join_the_group_once_they_have_an_agreement, set_up,
+                                        tear_down),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -450,6 +450,75 @@ static void other_hosts_have_no_address_yet(void **state)
     agent_driver_fini(&d);
 }
 
+/* An arbiter without records serves a sole holder at once, so a false claim could cause split brain. */
+static void only_a_half_that_casts_the_vote_claims_to_be_the_sole_holder(void **state)
+{
+    static const struct {
+        uint32_t node_count;
+        const char *members;
+        enum wire_vote verdict;
+        bool has_new_ring;
+        uint32_t silence_ms;
+        enum wire_claim claim;
+    } cases[] = {
+        {2, "1", WIRE_VOTE_ACK, false, 0, WIRE_CLAIM_SOLE_HOLDER},
+        {2, "1", WIRE_VOTE_NACK, false, 0, WIRE_CLAIM_NONE},
+        {2, "1,2", WIRE_VOTE_ACK, false, 0, WIRE_CLAIM_LAST_HOLDER},
+        {4, "1,2", WIRE_VOTE_ACK, false, 0, WIRE_CLAIM_SOLE_HOLDER},
+        {4, "1,2,3", WIRE_VOTE_ACK, false, 0, WIRE_CLAIM_LAST_HOLDER},
+        {4, "1,2", WIRE_VOTE_ACK, true, 0, WIRE_CLAIM_LAST_HOLDER},
+        {4, "1,2", WIRE_VOTE_ACK, false, 3000, WIRE_CLAIM_LAST_HOLDER},
+        {4, "1,2", WIRE_VOTE_ACK, true, 3000, WIRE_CLAIM_NONE},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        granted_at(OURS, 1);
+        agent_driver_list_nodes(&d, cases[i].node_count);
+        agent_driver_nodelist(&d, cases[i].members, 12);
+        agent_driver_vote(&d, cases[i].verdict, 12);
+        if (cases[i].has_new_ring)
+            agent_driver_nodelist(&d, cases[i].members, 16);
+        agent_driver_pass(&d, cases[i].silence_ms);
+        agent_driver_reconnect(&d);
+        assert_int_equal(d.claim, cases[i].claim);
+        agent_driver_fini(&d);
+    }
+}
+
+/* Neither leaves a lease that slow heuristics could outlast. */
+static void heuristics_run_first_for_another_arbiter_and_after_corosync_restarts(void **state)
+{
+    (void)state;
+    granted_at(OURS, 1);
+    d.config.heuristics_active = true;
+    d.config.port = 5999;
+    agent_driver_config(&d);
+    agent_driver_heuristics(&d, AGENT_RUN_REGULAR, WIRE_HEURISTICS_PASS);
+    agent_driver_reconnect(&d);
+    assert_non_null(strstr(d.output, "HEURISTICS"));
+    agent_driver_heuristics(&d, AGENT_RUN_CONNECT, WIRE_HEURISTICS_PASS);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+
+    agent_driver_core_ended(&d);
+    agent_driver_nodelist(&d, "1", 12);
+    agent_driver_heuristics(&d, AGENT_RUN_MEMBERSHIP, WIRE_HEURISTICS_PASS);
+    agent_driver_reconnect(&d);
+    assert_non_null(strstr(d.output, "HEURISTICS"));
+    agent_driver_fini(&d);
+}
+
+static void a_node_without_the_vote_has_time_for_a_slow_name_service(void **state)
+{
+    (void)state;
+    granted_at(OURS, 1);
+    agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
+    agent_driver_pass_answered(&d, 600);
+    assert_int_equal(lookup_is_waited_for_ms(), d.config.timing.attempt_ms);
+    assert_int_equal(lookup_is_waited_for_ms(), d.config.timing.connect_timeout_ms);
+    agent_driver_fini(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -473,6 +542,9 @@ int main(void)
         cmocka_unit_test(an_arbiter_that_refuses_the_node_is_not_called_unreachable),
         cmocka_unit_test(a_slow_name_service_is_heard_out_when_there_is_no_hurry),
         cmocka_unit_test(other_hosts_have_no_address_yet),
+        cmocka_unit_test(only_a_half_that_casts_the_vote_claims_to_be_the_sole_holder),
+        cmocka_unit_test(heuristics_run_first_for_another_arbiter_and_after_corosync_restarts),
+        cmocka_unit_test(a_node_without_the_vote_has_time_for_a_slow_name_service),
     };
 
     return cmocka_run_group_tests_name("agent link", tests, NULL, NULL);

@@ -72,6 +72,7 @@ static void without_answers_the_vote_ends_with_the_lease(void **state)
     assert_int_equal(d.cast, AGENT_CAST_YES);
     assert_non_null(strstr(agent_driver_pass(&d, 1), "CLOSE"));
     assert_int_equal(d.cast, AGENT_CAST_NO);
+    assert_int_equal(agent_driver_logged(&d, "lease has expired"), 1);
     agent_driver_fini(&d);
 }
 
@@ -299,6 +300,7 @@ static void a_lost_connection_to_an_upstream_arbiter_costs_the_vote_at_once(void
     (void)state;
     granted(UPSTREAM);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "NO");
+    assert_int_equal(agent_driver_logged(&d, "lease has expired"), 0);
     agent_driver_fini(&d);
 }
 
@@ -416,6 +418,15 @@ static void another_arbiter_is_only_met_without_the_vote_of_the_first(void **sta
     assert_string_equal(agent_driver_event(&d, AGENT_EV_SECURED), "NO");
     assert_string_equal(agent_driver_cast_done(&d), "SEND INIT");
     assert_string_equal(agent_driver_cast_done(&d), "");
+    agent_driver_init_reply(&d, WIRE_ERROR_NONE);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    d.hold_casts = false;
+    agent_driver_reconnect(&d); /* back to the first */
+    assert_int_equal(agent_driver_status(&d).host, 0);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+    assert_int_equal(agent_driver_logged(&d, "lease has expired"), 0);
     agent_driver_fini(&d);
 }
 
@@ -549,6 +560,7 @@ static void the_end_withdraws_the_vote_before_the_clean_shutdown(void **state)
     d.hold_casts = true;
     assert_string_equal(agent_driver_event(&d, AGENT_EV_SHUTDOWN), "NO");
     assert_string_equal(agent_driver_cast_done(&d), "CLEAN_SHUTDOWN; STOP");
+    assert_string_equal(agent_driver_quorum(&d, false), "");
     agent_driver_fini(&d);
 }
 
@@ -596,6 +608,7 @@ static void the_core_takes_the_vote_with_it(void **state)
     assert_string_equal(agent_driver_event(&d, AGENT_EV_CORE_LOST), "CLOSE; NOTHING");
     assert_string_equal(agent_driver_pass(&d, 60000), "");
     assert_string_equal(agent_driver_nodelist(&d, "1", 16), "RESOLVE a; NOTHING");
+    assert_int_equal(agent_driver_logged(&d, "lease has expired"), 0);
     agent_driver_fini(&d);
 }
 
@@ -655,6 +668,40 @@ static void yes_is_repeated_when_votequorum_is_not_quorate(void **state)
     agent_driver_fini(&d);
 }
 
+/* Votequorum may have turned the vote on again since the NACK (docs/spec/observed.md). */
+static void a_clean_shutdown_repeats_an_earlier_no(void **state)
+{
+    (void)state;
+    granted(OURS);
+    agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_SHUTDOWN), "NO; CLEAN_SHUTDOWN; STOP");
+    agent_driver_fini(&d);
+}
+
+/* The arbiter would take the confirmation for the end of a vote that is still cast. */
+static void a_nack_that_an_ack_overtakes_is_not_confirmed(void **state)
+{
+    (void)state;
+    granted(OURS);
+    d.hold_casts = true;
+    agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
+    d.message.type = WIRE_ASK_FOR_VOTE_REPLY;
+    d.message.u.vote.vote = WIRE_VOTE_ACK;
+    assert_string_equal(agent_driver_message(&d), "YES until +2500");
+    assert_string_equal(agent_driver_cast_done(&d), "");
+    agent_driver_fini(&d);
+}
+
+static void an_arbiter_that_decides_again_in_time_leaves_no_gap(void **state)
+{
+    (void)state;
+    granted(OURS);
+    agent_driver_vote(&d, WIRE_VOTE_ASK_LATER, 8);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    assert_null(strstr(agent_driver_pass_answered(&d, 10000), "NO"));
+    agent_driver_fini(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -702,6 +749,9 @@ int main(void)
         cmocka_unit_test(a_core_that_hangs_is_no_business_of_the_arbiter),
         cmocka_unit_test(a_core_that_answers_again_within_the_lease_keeps_the_vote),
         cmocka_unit_test(yes_is_repeated_when_votequorum_is_not_quorate),
+        cmocka_unit_test(a_clean_shutdown_repeats_an_earlier_no),
+        cmocka_unit_test(a_nack_that_an_ack_overtakes_is_not_confirmed),
+        cmocka_unit_test(an_arbiter_that_decides_again_in_time_leaves_no_gap),
     };
 
     return cmocka_run_group_tests_name("agent vote", tests, NULL, NULL);

@@ -27,7 +27,7 @@ static int setup(void **state)
 /* What is polled now, at most once: "YES 8", "NO 12", "". */
 static const char *polls(enum voting_result result)
 {
-    struct voting_poll poll;
+    struct voting_poll poll = {.yes = true}; /* must be overwritten */
 
     if (!voting_next_poll(&voting, now_ms, &poll))
         return "";
@@ -133,7 +133,7 @@ static void an_agent_that_has_gone_leaves_no_time(void **state)
     ring(12, VOTING_ACCEPTED);
     voting_on_agent_gone(&voting);
     assert_false(voting_is_withdrawn(&voting));
-    assert_string_equal(polls(VOTING_ACCEPTED), "NO 12");
+    assert_string_equal(wait_ms(0, VOTING_ACCEPTED), "NO 12");
     assert_true(voting_is_withdrawn(&voting));
     assert_int_equal(voting_deadline_ms(&voting, now_ms), VOTING_NEVER);
     assert_string_equal(ring(16, VOTING_TRY_AGAIN), "NO 16");
@@ -229,7 +229,7 @@ static void an_orphan_without_a_registration_has_nothing_to_withdraw(void **stat
 
 static bool wakes_ring(enum voting_result result)
 {
-    struct voting_poll poll;
+    struct voting_poll poll = {0};
 
     now_ms = voting_deadline_ms(&voting, now_ms);
     assert_true(voting_next_poll(&voting, now_ms, &poll));
@@ -259,6 +259,14 @@ static void a_command_can_end_early_with_its_ring(void **state)
     assert_string_equal(polls(VOTING_ACCEPTED), "NO 12");
 }
 
+static void only_the_voters_own_no_is_retried_early(void **state)
+{
+    (void)state;
+    assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_FORMER_RING), "YES 8");
+    assert_string_equal(wait_ms(LEASE_MS, VOTING_FAILED), "NO 8");
+    assert_string_equal(wait_ms(200, VOTING_ACCEPTED), "NO 8");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,6 +286,7 @@ int main(void)
         cmocka_unit_test_setup(a_refused_vote_is_repeated_until_the_device_is_registered, setup),
         cmocka_unit_test_setup(an_orphan_without_a_registration_has_nothing_to_withdraw, setup),
         cmocka_unit_test_setup(the_first_accepted_no_wakes_each_ring, setup),
+        cmocka_unit_test_setup(only_the_voters_own_no_is_retried_early, setup),
     };
 
     return cmocka_run_group_tests_name("voting", tests, NULL, NULL);
