@@ -188,7 +188,7 @@ struct agent {
 
     /* presence.c */
     char about_host[FIELDS_SIZE];
-    uint64_t about_host_session; /* in which that was sent; 0: it has changed since */
+    bool about_host_sent; /* in this session, and it has not changed since */
     char presence[FIELDS_SIZE];
     uint64_t presence_ms;
     uint64_t duplicate_until_ms; /* 0: none is reported */

@@ -219,6 +219,7 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     a->reason[0] = '\0';
     a->problem[0] = '\0';
     a->presence[0] = '\0';
+    a->about_host_sent = false;
     a->remembering = false;
     a->available_s = 0;
     a->weighing.told = (struct wire_weight){0};

@@ -14,7 +14,7 @@ void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_o
     fields_add(line, "local=%d read_only=%d expected_votes=%u token_ms=%u", hosts_arbiter, is_read_only,
                expected_votes, agent->config.timing.token_ms);
     if (strcmp(line, agent->about_host) != 0)
-        agent->about_host_session = 0;
+        agent->about_host_sent = false;
     memcpy(agent->about_host, line, sizeof(line));
 }
 
@@ -40,9 +40,8 @@ void presence_on_fields(struct agent *a, struct wire_bytes fields)
 /* Needs no deadline: echoes and attempts to connect cause steps often enough. */
 void presence_update(struct agent *a)
 {
-    if (a->about_host[0] != '\0' && a->about_host_session != a->session &&
-        conversation_fields(a, a->about_host))
-        a->about_host_session = a->session;
+    if (a->about_host[0] != '\0' && !a->about_host_sent && conversation_fields(a, a->about_host))
+        a->about_host_sent = true;
     if (a->duplicate_until_ms != 0 && a->now_ms >= a->duplicate_until_ms) {
         a->duplicate_until_ms = 0;
         agent_act_resolved(a, "duplicate_node");

@@ -519,6 +519,21 @@ static void a_node_without_the_vote_has_time_for_a_slow_name_service(void **stat
     agent_driver_fini(&d);
 }
 
+static void the_host_is_described_again_after_corosync_restarts(void **state)
+{
+    (void)state;
+    agent_driver_ready(&d, OURS);
+    agent_describe_host(d.agent, true, false, 3);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_TIME), "SEND SET_OPTION");
+    agent_driver_core_ended(&d);
+    agent_driver_nodelist(&d, "1,2", 12);
+    agent_driver_reconnect(&d);
+    assert_string_equal(
+        d.output, "SEND ECHO_REQUEST; SEND SET_OPTION; SEND NODE_LIST 0; SEND NODE_LIST 2; SEND SET_OPTION");
+    assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 12), "NO; SEND VOTE_INFO_REPLY");
+    agent_driver_fini(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -545,6 +560,7 @@ int main(void)
         cmocka_unit_test(only_a_half_that_casts_the_vote_claims_to_be_the_sole_holder),
         cmocka_unit_test(heuristics_run_first_for_another_arbiter_and_after_corosync_restarts),
         cmocka_unit_test(a_node_without_the_vote_has_time_for_a_slow_name_service),
+        cmocka_unit_test(the_host_is_described_again_after_corosync_restarts),
     };
 
     return cmocka_run_group_tests_name("agent link", tests, NULL, NULL);
