@@ -13,11 +13,10 @@
 
 #define DEFAULT_HEARTBEAT_MS 8000
 
-/* cluster NAME ALGORITHM TIE-BREAKER [H=ms] [lease=ms/ms] */
+/* cluster NAME ALGORITHM TIE-BREAKER [words of INIT] */
 static bool run_cluster(struct world *world, struct script_line *line)
 {
     struct world_cluster *cluster = &world->clusters[world->cluster_count];
-    uint64_t present = 0;
 
     if (line->word_count < 4 || world->cluster_count == WORLD_CLUSTERS_MAX) {
         return false;
@@ -28,11 +27,14 @@ static bool run_cluster(struct world *world, struct script_line *line)
     cluster->init.supported_messages = (struct wire_bytes){NULL, 1};
     cluster->init.supported_options = (struct wire_bytes){NULL, 1};
     for (unsigned i = 4; i < line->word_count; i++) {
-        if (!read_init_word(line->words[i], &cluster->init, &present)) {
+        if (!read_init_word(line->words[i], &cluster->init, &cluster->present)) {
             return false;
         }
     }
-    cluster->has_lease = (present & WIRE_HAS_LEASE) != 0;
+    if ((cluster->present & WIRE_HAS_DEVICE_STATE) != 0) {
+        world->has_our_devices = true;
+        world->settings.tls = WIRE_TLS_REQUIRED;
+    }
     return read_algorithm(line->words[2], &cluster->init.algorithm) &&
            read_tie_breaker(line->words[3], &cluster->init.tie_breaker);
 }
@@ -84,7 +86,7 @@ static void join_silently(struct world *world, uint32_t node_id, const char *con
     struct act act = {.world = world, .conn = node_conn(world, node_id), .words = words, .verb_rest = config};
 
     do_joins(&act);
-    if (strcmp(line->words[line->word_count - 1], "kap") == 0) {
+    if (strcmp(line->words[line->word_count - 1], "kap") == 0 || act.conn->is_ours) {
         act.word_count = 1;
         do_kap(&act);
     }
@@ -95,11 +97,12 @@ static void join_silently(struct world *world, uint32_t node_id, const char *con
 static bool run_together(struct world *world, struct script_line *line)
 {
     static struct wire_node_list list; /* too large for the stack */
-    char nodes[64];
+    char *nodes = world->clusters[0].nodes;
     const char *rest;
     bool good = true;
 
-    snprintf(nodes, sizeof(nodes), "%.*s", (int)strcspn(line->words[1], "@"), line->words[1]);
+    snprintf(nodes, sizeof(world->clusters[0].nodes), "%.*s", (int)strcspn(line->words[1], "@"),
+             line->words[1]);
     if (!read_nodes(nodes, &list, &rest)) {
         return false;
     }
@@ -123,6 +126,14 @@ static bool run_together(struct world *world, struct script_line *line)
         good = conn->vote == WIRE_VOTE_ACK || conn->cluster->init.algorithm == WIRE_ALGORITHM_TEST;
     }
     return good;
+}
+
+/* nodes {1,2}: the node list of those that arrive from now on */
+static bool run_nodes(struct world *world, struct script_line *line)
+{
+    snprintf(world->clusters[0].nodes, sizeof(world->clusters[0].nodes), "%s",
+             line->words[line->word_count - 1]);
+    return line->word_count == 2;
 }
 
 static bool run_time(struct world *world, struct script_line *line)
@@ -246,6 +257,72 @@ static bool run_holders(struct world *world, struct script_line *line)
     return false;
 }
 
+/* disk works | fails | hangs | copied | restored | wiped: the arbiter's */
+static bool run_disk(struct world *world, struct script_line *line)
+{
+    const char *word = line->words[line->word_count - 1];
+    struct disks *disks = &world->disks;
+
+    if (strcmp(word, "works") == 0)
+        disks->state = DISK_WORKS;
+    else if (strcmp(word, "fails") == 0)
+        disks->state = DISK_FAILS;
+    else if (strcmp(word, "hangs") == 0)
+        disks->state = DISK_HANGS;
+    else if (strcmp(word, "copied") == 0)
+        disks_copy(&disks->copy, &disks->saved);
+    else if (strcmp(word, "restored") == 0)
+        disks_copy(&disks->saved, &disks->copy);
+    else if (strcmp(word, "wiped") == 0)
+        q_buf_reset(&disks->saved);
+    else
+        return false;
+    world_finish_writes(world);
+    return true;
+}
+
+/* saved TEXT: that disk has exactly this record */
+static bool run_saved(struct world *world, struct script_line *line)
+{
+    const struct cluster *cluster;
+    char saved[WORLD_OUTPUT_SIZE];
+
+    disks_describe(&world->disks, &world->disks.saved, saved, sizeof(saved));
+    if (strcmp(saved, argument_text(world, line, &cluster)) == 0)
+        return true;
+    printf("# saved is: %s\n", saved);
+    return false;
+}
+
+/* logged COUNT TEXT: so far, the arbiter has logged TEXT this many times */
+static bool run_logged(struct world *world, struct script_line *line)
+{
+    const uint8_t *at = q_buf_bytes(&world->log), *end = at + world->log.size;
+    char *text;
+    unsigned long expected = strtoul(line->command + strlen("logged"), &text, 10), count = 0;
+
+    if (line->word_count < 3)
+        return false;
+    text++;
+    for (; (at = memmem(at, (size_t)(end - at), text, strlen(text))) != NULL; at++)
+        count++;
+    if (count != expected)
+        printf("# that was logged %lu times\n", count);
+    return count == expected;
+}
+
+static bool run_show(struct world *world, struct script_line *line)
+{
+    world->shows_agreement = strcmp(line->command, "show agreement") == 0;
+    return world->shows_agreement;
+}
+
+static bool run_confirm_off(struct world *world, struct script_line *line)
+{
+    world_confirm_off(world, (uint32_t)strtoul(line->words[line->word_count - 1], NULL, 10));
+    return line->word_count == 2;
+}
+
 /* recorded: what follows is what a running arbiter saw (qnetd/server/history.h) */
 static bool run_recorded(struct world *world, struct script_line *line)
 {
@@ -276,11 +353,16 @@ static const struct {
     const char *name;
     bool (*run)(struct world *world, struct script_line *line);
 } commands[] = {
-    {"cluster", run_cluster}, {"settings", run_settings}, {"together", run_together},
-    {"time", run_time},       {"records", run_records},   {"persisted", run_persisted},
-    {"written", run_written}, {"restart", run_restart},   {"why", run_why},
-    {"waiting", run_waiting}, {"holders", run_holders},   {"recorded", run_recorded},
-    {"whole", run_whole},     {"decided", run_decided},
+    {"cluster", run_cluster},   {"settings", run_settings},
+    {"together", run_together}, {"time", run_time},
+    {"records", run_records},   {"persisted", run_persisted},
+    {"written", run_written},   {"restart", run_restart},
+    {"why", run_why},           {"waiting", run_waiting},
+    {"holders", run_holders},   {"recorded", run_recorded},
+    {"whole", run_whole},       {"decided", run_decided},
+    {"nodes", run_nodes},       {"disk", run_disk},
+    {"saved", run_saved},       {"logged", run_logged},
+    {"show", run_show},         {"confirm-off", run_confirm_off},
 };
 
 bool run_command(struct world *world, struct script_line *line)

@@ -74,6 +74,32 @@ static bool leave_out(const char *name, uint64_t *present)
     return false;
 }
 
+static bool read_state_word(const char *word, struct wire_device_state *state)
+{
+    if (strcmp(word, "claim=last") == 0)
+        state->claim = WIRE_CLAIM_LAST_HOLDER;
+    else if (strcmp(word, "claim=sole") == 0)
+        state->claim = WIRE_CLAIM_SOLE_HOLDER;
+    else if (strcmp(word, "promised") == 0)
+        state->promised = true;
+    else if (strcmp(word, "elected") == 0)
+        state->elected = true;
+    else if (strcmp(word, "reinstalled") == 0)
+        state->stored = (struct wire_agreement){0};
+    else
+        return sscanf(word, "without_arbiter=%" SCNu32, &state->setting_s) == 1;
+    return true;
+}
+
+/* The defaults, except for a shorter extended lease. */
+static void be_ours(struct wire_init *init, uint64_t *present)
+{
+    *present |= WIRE_HAS_LEASE | WIRE_HAS_DEVICE_STATE;
+    init->heartbeat_ms = 4000;
+    init->lease = (struct wire_lease){5500, 200};
+    init->state = (struct wire_device_state){.setting_s = 30, .device_timeout_ms = 10000};
+}
+
 bool read_init_word(const char *word, struct wire_init *init, uint64_t *present)
 {
     const char *value;
@@ -96,8 +122,13 @@ bool read_init_word(const char *word, struct wire_init *init, uint64_t *present)
         init->instance = strtoull(value, NULL, 16);
     } else if ((value = value_of(word, "without")) != NULL) {
         return leave_out(value, present);
+    } else if (strcmp(word, "ours") == 0) {
+        be_ours(init, present);
+    } else if (strcmp(word, "upstream") == 0) {
+        *present &= ~(WIRE_HAS_LEASE | WIRE_HAS_DEVICE_STATE);
+        init->heartbeat_ms = 8000;
     } else {
-        return false;
+        return read_state_word(word, &init->state);
     }
     return true;
 }
@@ -110,20 +141,26 @@ static bool do_init(const struct act *act)
         WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) | WIRE_HAS(WIRE_TLV_TIE_BREAKER) | WIRE_HAS(WIRE_TLV_RING_ID);
 
     begin_message(act->conn, WIRE_INIT);
-    message.present |= standard | (act->conn->cluster->has_lease ? WIRE_HAS_LEASE : 0);
+    message.present |= standard | act->conn->cluster->present;
     message.u.init = act->conn->cluster->init;
     message.u.init.node_id = act->conn->node_id;
     message.u.init.ring_id = (struct wire_ring_id){act->conn->node_id, DEFAULT_RING_SEQ};
+    message.u.init.state.stored = act->conn->state.stored;
     for (unsigned i = 0; i < act->word_count; i++) {
-        if (!read_init_word(act->words[i], &message.u.init, &message.present)) {
+        if (strcmp(act->words[i], "leased") == 0) {
+            message.u.init.state.extended_s = act->conn->lease.seconds;
+            message.u.init.state.extended_number = act->conn->lease.number;
+        } else if (!read_init_word(act->words[i], &message.u.init, &message.present)) {
             return false;
         }
     }
+    act->conn->state = message.u.init.state;
+    act->conn->is_ours = (message.present & WIRE_HAS_DEVICE_STATE) != 0;
     world_send(act->world, act->conn, &message);
     return true;
 }
 
-/* connect, preinit, init, with nothing said about it: it must succeed. */
+/* connect, preinit, TLS if it is required, and init, with nothing said about it: it must succeed. */
 bool do_joins(const struct act *act)
 {
     static const struct act no_words;
@@ -134,7 +171,14 @@ bool do_joins(const struct act *act)
     preinit.world = act->world;
     preinit.conn = act->conn;
     act->world->quiet = true;
-    understood = do_connect(act) && do_preinit(&preinit) && do_init(act);
+    understood = do_connect(act) && do_preinit(&preinit);
+    if (act->world->settings.tls == WIRE_TLS_REQUIRED) {
+        const char *name = act->conn->cluster->name;
+
+        do_starttls(act);
+        world_tls(act->world, act->conn, &name, 1);
+    }
+    understood = understood && do_init(act);
     act->world->quiet = quiet;
     return understood && act->conn->ready;
 }
@@ -195,6 +239,27 @@ bool do_membership(const struct act *act)
     }
     world_send(act->world, act->conn, &message);
     return true;
+}
+
+/* joins in that ring, with keep-active-partition and the cluster's node list, and then reports the ring. */
+static bool do_arrives(const struct act *act)
+{
+    const char *at = strchr(act->verb_rest, '@');
+    char ring[48], on[] = "on", *words[SCRIPT_WORDS_MAX] = {ring};
+    struct act part = {act->world, act->conn, words, act->word_count + 1, act->conn->cluster->nodes};
+    bool good;
+
+    snprintf(ring, sizeof(ring), "ring=%s", at != NULL ? at + 1 : "");
+    memcpy(words + 1, act->words, act->word_count * sizeof(*words));
+    good = do_joins(&part);
+    words[0] = on;
+    part.word_count = 1;
+    act->world->quiet = true;
+    good = good && do_kap(&part) && do_config(&part);
+    act->world->quiet = false;
+    part.word_count = 0;
+    part.verb_rest = act->verb_rest;
+    return good && do_membership(&part);
 }
 
 static bool do_quorum(const struct act *act)
@@ -310,7 +375,60 @@ static bool do_silent(const struct act *act)
     return true;
 }
 
-/* told TEXT: the reason it was given last contains TEXT */
+/* ---- our device ---- */
+
+static bool do_state(const struct act *act)
+{
+    if (act->word_count != 1 || !read_state_word(act->words[0], &act->conn->state))
+        return false;
+    world_send_state(act->world, act->conn);
+    return true;
+}
+
+static bool send_number(const struct act *act, uint64_t field, uint64_t number)
+{
+    begin_message(act->conn, WIRE_SET_OPTION);
+    message.present |= field;
+    message.u.set_option.ended = message.u.set_option.off = (struct wire_numbers){1, {number}};
+    world_send(act->world, act->conn, &message);
+    return true;
+}
+
+static bool do_ended(const struct act *act)
+{
+    return act->word_count == 1 &&
+           send_number(act, WIRE_HAS_ENDED, world_conn(act->world, act->words[0])->lease.number);
+}
+
+static bool do_confirm_off(const struct act *act)
+{
+    return act->word_count == 1 && send_number(act, WIRE_HAS_OFF, strtoul(act->words[0], NULL, 10));
+}
+
+static bool do_host(const struct act *act)
+{
+    begin_message(act->conn, WIRE_SET_OPTION);
+    wire_set_fields(&message, act->word_count == 1 ? act->words[0] : "local=0");
+    world_send(act->world, act->conn, &message);
+    return act->word_count <= 1;
+}
+
+static bool do_disk(const struct act *act)
+{
+    const char *state = act->word_count == 1 ? act->words[0] : "";
+
+    act->conn->disk_hangs = strcmp(state, "hangs") == 0;
+    world_finish_writes(act->world);
+    return act->conn->disk_hangs || strcmp(state, "works") == 0;
+}
+
+static bool do_slow(const struct act *act)
+{
+    act->conn->confirms_late = true;
+    return true;
+}
+
+/* told TEXT: the reason it was given last, or the fields with it, contain TEXT */
 static bool do_told(const struct act *act)
 {
     char text[VERDICT_REASON_SIZE] = "";
@@ -320,10 +438,11 @@ static bool do_told(const struct act *act)
 
         snprintf(text + used, sizeof(text) - used, "%s%s", i > 0 ? " " : "", act->words[i]);
     }
-    if (act->word_count > 0 && strstr(act->conn->told, text) != NULL) {
+    if (act->word_count > 0 &&
+        (strstr(act->conn->told, text) != NULL || strstr(act->conn->cause, text) != NULL)) {
         return true;
     }
-    printf("# it was told: %s\n", act->conn->told);
+    printf("# it was told: %s (%s)\n", act->conn->told, act->conn->cause);
     return false;
 }
 
@@ -354,6 +473,13 @@ static const struct {
     {"unsendable", do_unsendable},
     {"silent", do_silent},
     {"told", do_told},
+    {"arrives", do_arrives},
+    {"state", do_state},
+    {"ended", do_ended},
+    {"confirm-off", do_confirm_off},
+    {"host", do_host},
+    {"disk", do_disk},
+    {"slow", do_slow},
 };
 
 /* "n1: verb..." */

@@ -9,6 +9,7 @@ tests_trace_run_trace_SOURCES = \
 	qnetd/server/history.c \
 	tests/trace/commands.c \
 	tests/trace/devices.c \
+	tests/trace/disks.c \
 	tests/trace/run_trace.c \
 	tests/trace/script.c \
 	tests/trace/words.c \
@@ -21,6 +22,7 @@ tests_trace_no_memory_SOURCES = \
 	qnetd/server/history.c \
 	tests/trace/commands.c \
 	tests/trace/devices.c \
+	tests/trace/disks.c \
 	tests/trace/no_memory.c \
 	tests/trace/script.c \
 	tests/trace/words.c \

@@ -29,7 +29,7 @@ static bool is_label(const char *word)
  */
 static unsigned expand(char *text, char outputs[][WORLD_OUTPUT_SIZE], unsigned room)
 {
-    char verb[48] = "";
+    char verb[WORLD_OUTPUT_SIZE] = "";
     char *labels[16];
     unsigned label_count = 0;
     char *at = strstr(text, " at ");
@@ -48,8 +48,7 @@ static unsigned expand(char *text, char outputs[][WORLD_OUTPUT_SIZE], unsigned r
         }
     }
     if (label_count == 0 && room > 0) {
-        snprintf(outputs[0], WORLD_OUTPUT_SIZE, "%s%s", verb, time);
-        return 1;
+        return (size_t)snprintf(outputs[0], WORLD_OUTPUT_SIZE, "%s%s", verb, time) < WORLD_OUTPUT_SIZE;
     }
     for (unsigned i = 0; i < label_count && i < room; i++) {
         if ((size_t)snprintf(outputs[i], WORLD_OUTPUT_SIZE, "%s %s%s", verb, labels[i], time) >=
@@ -154,7 +153,7 @@ static bool run_scenario(struct script_line *lines, size_t count, bool print)
     }
     good = good && (!world.recorded || compare_decisions(&world));
     q_buf_init(&recorded);
-    if (!world.recorded && !print)
+    if (!world.recorded && !print && !world.has_our_devices) /* the history omits their state */
         history_write(&world.history, world.now_ms, (int64_t)world.now_ms, &recorded);
     world_fini(&world);
     good = good && replays(&recorded);

@@ -36,6 +36,8 @@ void world_fini(struct world *world)
     actions_fini(&world->actions);
     q_buf_fini(&world->decisions);
     q_buf_fini(&world->expected);
+    q_buf_fini(&world->log);
+    disks_fini(&world->disks);
     history_fini(&world->history);
 }
 
@@ -164,6 +166,9 @@ static void note_vote(struct world *world, struct world_conn *conn, const char *
     if ((decoded.present & WIRE_HAS_REASON) != 0)
         snprintf(conn->told, sizeof(conn->told), "%.*s", (int)decoded.u.vote.reason.size,
                  (const char *)decoded.u.vote.reason.data);
+    if ((decoded.present & WIRE_HAS_FIELDS) != 0)
+        snprintf(conn->cause, sizeof(conn->cause), "%.*s", (int)decoded.fields.size,
+                 (const char *)decoded.fields.data);
     /* A vote with another ring than the client's latest is void (docs/spec/qnet-protocol.md section 11). */
     if (!wire_ring_id_equal(decoded.u.vote.ring_id, conn->ring)) {
         note(world, "%s for ring %" PRIu32 ".%" PRIu64 " %s", word, decoded.u.vote.ring_id.node_id,
@@ -175,12 +180,59 @@ static void note_vote(struct world *world, struct world_conn *conn, const char *
 
 static void on_vote_info(struct world *world, struct world_conn *conn)
 {
-    char word[32];
+    const struct wire_extended *lease = &decoded.u.vote.extended;
+    char word[64], detail[32] = "";
 
     conn->vote = decoded.u.vote.vote;
     conn->vote_seq = decoded.seq;
-    snprintf(word, sizeof(word), "VI %s%s", conn->reported ? "" : "TOO EARLY ", wire_vote_name(conn->vote));
+    if (lease->node_id != 0 && conn->vote == WIRE_VOTE_ACK) {
+        conn->lease = *lease;
+        snprintf(detail, sizeof(detail), " extended %us", lease->seconds);
+    } else if (lease->node_id != 0) {
+        snprintf(detail, sizeof(detail), " while %u holds %us", lease->node_id, lease->seconds);
+    }
+    snprintf(word, sizeof(word), "VI %s%s%s", conn->reported ? "" : "TOO EARLY ", wire_vote_name(conn->vote),
+             detail);
     note_vote(world, conn, word);
+}
+
+/* Answers are separated by commas, so lists of nodes show as "1+2". */
+static void note_presence(struct world *world, const struct world_conn *conn)
+{
+    char fields[WORLD_OUTPUT_SIZE];
+
+    snprintf(fields, sizeof(fields), "%.*s", (int)decoded.fields.size, (const char *)decoded.fields.data);
+    for (char *comma = fields; (comma = strchr(comma, ',')) != NULL;)
+        *comma = '+';
+    note(world, "sees %s %s", fields, conn->label);
+}
+
+static void on_option_reply(struct world *world, struct world_conn *conn)
+{
+    const struct wire_set_option *option = &decoded.u.set_option;
+
+    if ((decoded.present & WIRE_HAS_AGREEMENT) != 0) {
+        char id = disks_letter(&world->disks, option->agreement.id);
+
+        conn->to_store = option->agreement;
+        if (world->shows_agreement)
+            note(world, "store %c %u/%u %s", id, option->agreement.seconds, option->agreement.common_s,
+                 conn->label);
+    } else if ((decoded.present & WIRE_HAS_EXTENDED) != 0) {
+        if (world->shows_agreement)
+            note(world, "available %us %s", option->extended.seconds, conn->label);
+    } else if ((decoded.present & WIRE_HAS_FIELDS) != 0) {
+        note_presence(world, conn);
+    } else if (option->off.count > 0) {
+        note(world, "%" PRIu64 " is running %s", option->off.values[0], conn->label);
+    } else if (!conn->is_ours) {
+        note(world, "option %s", conn->label);
+    }
+}
+
+static uint32_t echo_interval_ms(const struct world_conn *conn)
+{
+    return conn->is_ours ? conn->heartbeat_ms / 4 : conn->heartbeat_ms;
 }
 
 static void on_init_reply(struct world *world, struct world_conn *conn)
@@ -190,7 +242,7 @@ static void on_init_reply(struct world *world, struct world_conn *conn)
         conn->reported = false;
         conn->ring = conn->asked.ring_id;
         conn->heartbeat_ms = conn->asked.heartbeat_ms;
-        conn->echo_due_ms = world->now_ms + conn->heartbeat_ms;
+        conn->echo_due_ms = world->now_ms + echo_interval_ms(conn);
     }
     note(world, "init %u %s", (unsigned)decoded.u.init_reply.error, conn->label);
 }
@@ -214,7 +266,7 @@ static void on_sent(struct world *world, struct world_conn *conn, const uint8_t 
              (decoded.present & WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER)) != 0 ? "" : " unnumbered", conn->label);
         break;
     case WIRE_SET_OPTION_REPLY:
-        note(world, "option %s", conn->label);
+        on_option_reply(world, conn);
         break;
     case WIRE_ECHO_REPLY:
         note(world, "echo %s", conn->label);
@@ -276,6 +328,21 @@ static void on_persist(struct world *world, const struct arbiter_action *action)
     }
 }
 
+static void on_save(struct world *world, const struct arbiter_action *action)
+{
+    struct disks *disks = &world->disks;
+    char text[WORLD_OUTPUT_SIZE];
+
+    if (disks->saving.size > 0)
+        fail("the arbiter begins a write before the previous one has ended");
+    q_buf_append(&disks->saving, actions_bytes(&world->actions, action->data), action->data.size);
+    disks->answer = (struct arbiter_event){.type = ARBITER_EV_SAVED,
+                                           .u.persisted = {action->cluster_id, action->generation}};
+    disks_describe(disks, &disks->saving, text, sizeof(text));
+    if (world->shows_agreement)
+        note(world, "save %s", text);
+}
+
 static void on_forget(struct world *world, const struct arbiter_action *action)
 {
     q_buf_reset(&named_cluster(world, action)->record);
@@ -308,10 +375,13 @@ static void carry_out(struct world *world, const struct arbiter_action *action)
     case ARBITER_ACT_FORGET:
         on_forget(world, action);
         return;
-    case ARBITER_ACT_SAVE:  /* traces have no devices that can make an agreement */
+    case ARBITER_ACT_SAVE:
+        on_save(world, action);
+        return;
     case ARBITER_ACT_CLAIM: /* traces have one arbiter */
         return;
     case ARBITER_ACT_NOTE:
+        text_append(&world->log, "%s\n", actions_text(&world->actions, action->data));
         if (world->whole && action->kind == ARBITER_NOTE_DECISION)
             text_append(&world->decisions, "%s\n", actions_text(&world->actions, action->data));
         return;
@@ -374,11 +444,60 @@ static void step(struct world *world, struct arbiter_event *event)
     }
     for (unsigned i = 0; i < acked_count; i++) {
         for (unsigned j = 0; j < world->conn_count; j++) {
-            if (world->conns[j].id == acked[i] && !world->conns[j].silent && !world->whole) {
+            if (world->conns[j].id == acked[i] && !world->conns[j].silent && !world->conns[j].confirms_late &&
+                !world->whole) {
                 confirm(world, &world->conns[j], acked_seq[i]);
             }
         }
     }
+    world_finish_writes(world);
+}
+
+void world_send_state(struct world *world, struct world_conn *conn)
+{
+    static struct wire_message message = {
+        .type = WIRE_SET_OPTION, .present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS_DEVICE_STATE};
+
+    message.u.set_option.state = conn->state;
+    world_send(world, conn, &message);
+}
+
+void world_finish_writes(struct world *world)
+{
+    struct disks *disks = &world->disks;
+
+    if (disks->saving.size > 0 && disks->state != DISK_HANGS) {
+        struct arbiter_event event = disks->answer;
+
+        if (disks->state == DISK_WORKS)
+            disks_copy(&disks->saved, &disks->saving);
+        else
+            event.u.persisted.result = ARBITER_PERSIST_FAILED;
+        q_buf_reset(&disks->saving);
+        step(world, &event);
+    }
+    for (struct world_conn *conn = world->conns; conn < world->conns + world->conn_count; conn++) {
+        if (conn->to_store.id == 0 || conn->disk_hangs)
+            continue;
+        conn->state.stored = conn->to_store;
+        conn->to_store.id = 0;
+        if (conn->ready)
+            world_send_state(world, conn);
+    }
+}
+
+void world_confirm_off(struct world *world, uint32_t node_id)
+{
+    static const char *const refusals[] = {[ARBITER_NODE_OFF_NO_GRANT] = "unknown",
+                                           [ARBITER_NODE_OFF_CONNECTED] = "connected",
+                                           [ARBITER_NODE_OFF_IN_RING] = "in a ring"};
+    const struct wire_bytes name = {(const uint8_t *)world->clusters[0].name,
+                                    strlen(world->clusters[0].name)};
+    enum arbiter_node_off answer = arbiter_check_node_off(world->arbiter, name, node_id);
+
+    if (answer != ARBITER_NODE_OFF_ACCEPTED)
+        note(world, "%u is %s", node_id, refusals[answer]);
+    step(world, &(struct arbiter_event){.type = ARBITER_EV_NODE_OFF, .u.node_off = {name, node_id}});
 }
 
 void world_connect(struct world *world, struct world_conn *conn)
@@ -540,7 +659,7 @@ static void send_echo(struct world *world, struct world_conn *conn)
     static const uint8_t echo[] = {0, WIRE_ECHO_REQUEST, 0, 0, 0, 8, 0, 0, 0, 4, 0, 0, 0, 1};
     bool quiet = world->quiet;
 
-    conn->echo_due_ms += conn->heartbeat_ms;
+    conn->echo_due_ms += echo_interval_ms(conn);
     world->quiet = true;
     world_send_bytes(world, conn, echo, sizeof(echo));
     world->quiet = quiet;
@@ -573,34 +692,32 @@ void world_pass_time(struct world *world, uint64_t duration_ms)
 
 /* ---- restart ------------------------------------------------------------------------------------- */
 
-static void restore(struct world *world, bool complete)
+static void restore_record(struct world *world, const struct q_buf *bytes)
 {
-    struct arbiter_event event = {.type = ARBITER_EV_RESTORE};
     struct grant_record record;
 
-    for (unsigned i = 0; i < world->cluster_count && complete; i++) {
-        const struct q_buf *bytes = &world->clusters[i].record;
+    if (bytes->size == 0)
+        return;
+    if (grant_record_decode(&record, q_buf_bytes(bytes), bytes->size) != Q_OK)
+        fail("a record of the arbiter's own cannot be read");
+    step(world, &(struct arbiter_event){.type = ARBITER_EV_RESTORE, .u.record = &record});
+    grant_record_fini(&record);
+}
 
-        if (bytes->size == 0) {
-            continue;
-        }
-        grant_record_init(&record);
-        if (grant_record_decode(&record, q_buf_bytes(bytes), bytes->size) != Q_OK) {
-            fail("a record of the arbiter's own cannot be read");
-        }
-        event.u.record = &record;
-        step(world, &event);
-        grant_record_fini(&record);
-    }
-    event.type = ARBITER_EV_RESTORED;
-    event.u.restored.complete = complete;
-    step(world, &event);
+static void restore(struct world *world, bool complete)
+{
+    for (unsigned i = 0; i < world->cluster_count && complete; i++)
+        restore_record(world, &world->clusters[i].record);
+    restore_record(world, &world->disks.saved);
+    step(world, &(struct arbiter_event){.type = ARBITER_EV_RESTORED, .u.restored.complete = complete});
 }
 
 void world_restart(struct world *world, enum world_restart how)
 {
     history_fini(&world->history);
     arbiter_free(world->arbiter);
+    q_buf_reset(&world->disks.saving);
+    world->settings.seed++;
     world->arbiter = arbiter_new(&world->settings, world->now_ms);
     for (unsigned i = 0; i < world->conn_count; i++) {
         world->conns[i].id = 0;

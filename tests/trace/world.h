@@ -16,6 +16,7 @@
 #include "qnetd/logic/arbiter.h"
 #include "qnetd/logic/cluster.h"
 #include "qnetd/server/history.h"
+#include "tests/trace/disks.h"
 
 #define WORLD_CONNS_MAX 64
 #define WORLD_CLUSTERS_MAX 8
@@ -27,7 +28,8 @@
 struct world_cluster {
     char name[WORLD_LABEL_SIZE];
     struct wire_init init;
-    bool has_lease;
+    uint64_t present;     /* WIRE_HAS_LEASE and WIRE_HAS_DEVICE_STATE, if they send these */
+    char nodes[64];       /* the node list, for `arrives`: "{1,2}" */
     struct q_buf record;  /* in place; empty: none */
     struct q_buf written; /* of the newest PERSIST, not in place yet */
 };
@@ -48,6 +50,15 @@ struct world_conn {
     uint32_t vote_seq; /* of the newest VOTE_INFO */
     enum wire_vote vote;
     char told[VERDICT_REASON_SIZE]; /* the reason in the newest message that named one */
+    char cause[FIELDS_SIZE];        /* the fields of that message */
+
+    /* Our device. Like its disk and its process, these outlast a connection. */
+    bool is_ours;
+    struct wire_device_state state;
+    struct wire_agreement to_store; /* ID 0: nothing is being written */
+    bool disk_hangs;
+    bool confirms_late;         /* even ACKs are confirmed only by the script */
+    struct wire_extended lease; /* the newest that it was offered */
 };
 
 struct world {
@@ -64,6 +75,10 @@ struct world {
     struct q_buf decisions; /* since then, one per line */
     struct q_buf expected;  /* and those of the running arbiter */
     bool forgiving; /* the arbiter may run out of memory, so that lines of the script become impossible */
+    bool has_our_devices;
+    bool shows_agreement; /* `show agreement` */
+    struct q_buf log;     /* the arbiter's notes, one per line */
+    struct disks disks;
     struct history history;
     enum arbiter_persist_result persist_result;
     struct world_cluster *persist_cluster; /* of the newest PERSIST */
@@ -80,7 +95,7 @@ struct world {
 
 enum world_restart {
     WORLD_RECORDS_KEPT, /* the records are found again and are the whole truth */
-    WORLD_RECORDS_LOST, /* nothing is known about grants of the former life */
+    WORLD_RECORDS_LOST, /* only the durable record is left, as after a reboot */
 };
 
 /* Called before and after each step of the arbiter, if set: to take its memory away. */
@@ -105,6 +120,12 @@ void world_gone(struct world *world, struct world_conn *conn, enum arbiter_disco
 void world_persisted(struct world *world, enum arbiter_persist_result result);
 /* The newest record is in place, but the arbiter does not learn of it. */
 void world_put_record(struct world *world);
+/* The device sends conn->state. */
+void world_send_state(struct world *world, struct world_conn *conn);
+/* An administrator says on the arbiter that this node of the first cluster is off. */
+void world_confirm_off(struct world *world, uint32_t node_id);
+/* The disks that do not hang finish their writes. */
+void world_finish_writes(struct world *world);
 void world_pass_time(struct world *world, uint64_t duration_ms);
 /* All connections are lost, a new arbiter starts. */
 void world_restart(struct world *world, enum world_restart how);
