@@ -89,8 +89,8 @@ enum wire_tlv {
      * AGREEMENT struct wire_agreement as u64, u32, u32, in a SET_OPTION_REPLY that answers no request: the
      *        device is to store this on disk and then report it in DEVICE_STATE.
      * DEVICE_STATE struct wire_device_state as the agreement, u32 setting_s, u32 device_timeout_ms,
-     *        u32 extended_s, u64 extended_number, u8 flags (bits 0 and 1: claim; 2: promised; 3: elected).
-     *        In INIT, and in SET_OPTION whenever it has changed. (0x5106 was its form without numbers.)
+     *        u32 extended_s, u64 extended_number, u8 flags (bits 0 and 1: claim; 2: promised; 3: elected),
+     *        u32 ring_change_ms. In INIT, and in SET_OPTION whenever it has changed.
      * EXTENDED u32 node ID, u32 seconds, u64 number, in VOTE_INFO. With ACK: the node is granted an extended
      *        lease of that length. With NACK: the extended lease of another node is in the way for that long.
      *        Any other VOTE_INFO ends the receiver's extended lease. In a SET_OPTION_REPLY that answers no
@@ -245,6 +245,7 @@ struct wire_device_state {
     struct wire_agreement stored; /* on the node's disk */
     uint32_t setting_s;           /* quorum.device.net.without_arbiter */
     uint32_t device_timeout_ms;   /* quorum.device.timeout */
+    uint32_t ring_change_ms;      /* the token and consensus timeouts together; 0: not known */
     uint32_t extended_s;          /* INIT only: the whole length of the extended lease it holds; 0: none */
     uint64_t extended_number;     /* INIT only: of that lease */
     uint8_t claim;                /* INIT only: enum wire_claim */

@@ -102,7 +102,9 @@ static void allow_for_foreign(struct arbiter *a, struct cluster *cluster, struct
                       "leases");
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct extended_holder lease = {.node_id = nodes->ids[i],
-                                              .seconds = member->state.stored.seconds};
+                                              .seconds = member->state.stored.seconds,
+                                              .withdrawal_ms =
+                                                  nodes->count > 2 ? lease_ring_change_ms(member) : 0};
         const struct member *other = cluster_find_member(cluster, lease.node_id);
 
         if ((other != NULL && other->conn != 0) || node_set_has(&cluster->confirmed_off, lease.node_id))

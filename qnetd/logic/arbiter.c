@@ -86,7 +86,7 @@ static enum q_err restore_holder(struct arbiter *a, struct cluster *cluster,
     cluster->expiring_count += member->grant.state != GRANT_EXPIRING;
     member->grant.state = GRANT_EXPIRING;
     member->grant.restored = true;
-    member->grant.until_ms = a->now_ms + holder->lease_ms;
+    member->grant.until_ms = member->grant.cast_until_ms = a->now_ms + holder->lease_ms;
     member->grant.lease_ms = holder->lease_ms;
     member->grant.recorded_lease_ms = holder->lease_ms;
     return Q_OK;

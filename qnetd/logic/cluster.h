@@ -80,7 +80,9 @@ enum grant_state {
  * it. */
 struct grant {
     enum grant_state state;
-    uint64_t until_ms;          /* GRANT_EXPIRING: the end of the ordinary lease */
+    uint64_t cast_until_ms;     /* GRANT_EXPIRING: the end of the ordinary lease, */
+    uint64_t until_ms;          /* and when the node's ring has withdrawn that vote (lease_withdrawal_ms) */
+    struct node_set ring;       /* GRANT_EXPIRING: the members of that ring; empty: not known */
     uint32_t lease_ms;          /* GRANT_EXPIRING: the whole lease it was given, for the record */
     bool restored;              /* this expiring grant was read from a record */
     uint32_t recorded_lease_ms; /* 0: the record does not name the node */
@@ -88,6 +90,7 @@ struct grant {
     /* The extended lease. All lengths are whole lengths in seconds, or 0, or WIRE_FOREVER_S. */
     uint32_t extended_s;        /* the node may hold this one */
     uint64_t extended_until_ms; /* GRANT_EXPIRING: its end; ARBITER_NEVER with WIRE_FOREVER_S */
+    uint32_t withdrawal_ms;     /* is added to its length (lease_withdrawal_ms) */
     uint32_t planned_s;         /* to be offered as soon as it is in the durable record */
     uint32_t saving_s;          /* in the newest durable record that was emitted */
     uint32_t saved_s;           /* certainly on disk */

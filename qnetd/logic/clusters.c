@@ -248,6 +248,7 @@ void cluster_remove_member(struct cluster *cluster, struct member *member)
         place = &(*place)->next;
     *place = member->next;
     free_report(member);
+    node_set_fini(&member->grant.ring);
     node_set_fini(&member->grant.half);
     free(member);
 }

@@ -134,6 +134,15 @@ static void send_nacks(struct arbiter *a, struct cluster *cluster)
             send_verdict(a, cluster, m, WIRE_VOTE_NACK);
 }
 
+static uint64_t next_expiry_ms(const struct grant *grant, uint64_t now_ms)
+{
+    if (grant->cast_until_ms > now_ms)
+        return grant->cast_until_ms;
+    if (grant->until_ms > now_ms)
+        return grant->until_ms;
+    return grant_end_ms(grant);
+}
+
 static void schedule(struct arbiter *a, struct cluster *cluster)
 {
     uint64_t at = arrival_deadline_ms(cluster, a->now_ms);
@@ -142,7 +151,7 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
     at = MIN(at, durable_deadline_ms(cluster, a->now_ms));
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         if (m->grant.state == GRANT_EXPIRING)
-            at = MIN(at, m->grant.until_ms > a->now_ms ? m->grant.until_ms : grant_end_ms(&m->grant));
+            at = MIN(at, next_expiry_ms(&m->grant, a->now_ms));
         if (m->vote.withdrawing)
             at = MIN(at, m->vote.withdrawing_until_ms);
     }
@@ -208,8 +217,8 @@ static enum q_err remember_grant(struct cluster *cluster, uint64_t now_ms)
     node_set_move(&cluster->granted.config, &config);
     cluster->granted.is_exclusive = cluster->verdict.rank == VERDICT_EXCLUSIVE;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (m->grant.state == GRANT_EXPIRING && m->grant.until_ms <= now_ms)
-            cluster->granted.is_exclusive = false; /* an extended lease that is not in the way */
+        if (m->grant.state == GRANT_EXPIRING && m->grant.cast_until_ms <= now_ms)
+            cluster->granted.is_exclusive = false; /* what is left of this grant is not in the way */
     return Q_OK;
 }
 
@@ -298,9 +307,12 @@ struct obstacles {
 /* Until when an expiring grant keeps the vote from the winners. */
 static uint64_t obstacle_end_ms(const struct cluster *cluster, const struct member *member)
 {
-    return extended_excludes(cluster, member, &cluster->winner, cluster->config.count)
-               ? grant_end_ms(&member->grant)
-               : member->grant.until_ms;
+    if (extended_excludes(cluster, member, &cluster->winner, cluster->config.count))
+        return grant_end_ms(&member->grant);
+    /* A winner that has left the holder's ring has already sat out the change of that ring. */
+    if (node_set_overlap(&member->grant.ring, &cluster->winner))
+        return member->grant.cast_until_ms;
+    return member->grant.until_ms;
 }
 
 static void add_obstacle(const struct arbiter *a, const struct cluster *cluster, struct obstacles *obstacles,
@@ -691,37 +703,47 @@ uint64_t delivery_confirmation_deadline_ms(const struct member *member)
     return member->vote.sent_ms + member->heartbeat_ms;
 }
 
+/* Works out when the ordinary vote of a member that has just disconnected ends. */
+static void start_expiry(const struct arbiter *a, const struct cluster *cluster, struct member *member,
+                         enum arbiter_disconnect how)
+{
+    struct grant *grant = &member->grant;
+    uint64_t lease_end_ms = lease_expiry_ms(member, &a->settings, cluster->algorithm, how, a->now_ms);
+
+    if (grant->state == GRANT_EXPIRING) {
+        /* It has reconnected and left without a report. Our device extends its lease only with a verdict. */
+        if (!member->has_state)
+            grant->cast_until_ms = MAX(grant->cast_until_ms, lease_end_ms);
+    } else if (grant->state == GRANT_HELD && lease_end_ms != 0) {
+        grant->cast_until_ms = lease_end_ms;
+        grant->until_ms = lease_end_ms + lease_withdrawal_ms(member, cluster->algorithm);
+        node_set_move(&grant->ring, &member->reported.membership);
+    } else {
+        grant->cast_until_ms = grant->until_ms = 0;
+    }
+    /* Whatever its device has said, its votequorum keeps running. */
+    if (grant->state == GRANT_HELD && member->vote.withdrawing)
+        grant->cast_until_ms = MAX(grant->cast_until_ms, member->vote.withdrawing_until_ms);
+    grant->until_ms = MAX(grant->until_ms, MAX(grant->cast_until_ms, a->now_ms));
+    grant->lease_ms = MAX(lease_bound_ms(member, &a->settings), (uint32_t)(grant->until_ms - a->now_ms));
+}
+
 void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
                            enum arbiter_disconnect how)
 {
-    uint64_t until = 0;
-
     agreement_interrupt(cluster);
     extended_on_departure(a, cluster, member, how);
-    /* Our device extends its lease only in a session with a verdict, so a mere reconnection adds nothing. */
-    if (member->grant.state == GRANT_HELD || (member->grant.state == GRANT_EXPIRING && !member->has_state))
-        until = lease_expiry_ms(member, &a->settings, cluster->algorithm, how, a->now_ms);
-    if (member->grant.state ==
-        GRANT_EXPIRING) /* reconnected and left without a report: the older bound applies too */
-        until = MAX(until, member->grant.until_ms);
-    if (member->grant.state == GRANT_HELD &&
-        member->vote.withdrawing) /* whatever its device said, its votequorum keeps running */
-        until = MAX(until, member->vote.withdrawing_until_ms);
+    start_expiry(a, cluster, member, how);
     member->conn = 0;
     if (--cluster->connected_count == 0) /* the nodes may now be with a spare host */
         node_set_fini(&cluster->confirmed_off);
-    until = MAX(until, a->now_ms);
-    if (MAX(until, member->grant.extended_until_ms) <= a->now_ms) {
+    if (grant_end_ms(&member->grant) <= a->now_ms) {
         cluster->expiring_count -= member->grant.state == GRANT_EXPIRING;
         cluster_remove_member(cluster, member);
         return;
     }
     cluster->expiring_count += member->grant.state != GRANT_EXPIRING;
     member->grant.state = GRANT_EXPIRING;
-    member->grant.until_ms = until;
-    member->grant.lease_ms = lease_bound_ms(member, &a->settings);
-    if (until - a->now_ms > member->grant.lease_ms)
-        member->grant.lease_ms = (uint32_t)(until - a->now_ms);
     member_forget_connection(member);
 }
 

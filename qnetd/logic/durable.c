@@ -28,7 +28,7 @@ static uint64_t digest_of(const struct cluster *cluster)
 
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         const uint64_t lease[] = {m->node_id, seconds_to_record(&m->grant), m->grant.number,
-                                  m->grant.half.count};
+                                  m->grant.half.count, m->grant.withdrawal_ms};
 
         if (lease[1] > 0)
             digest = hash_bytes(digest ^ HASH_START, lease, sizeof(lease));
@@ -70,8 +70,8 @@ void durable_add_to(struct arbiter *a, struct cluster *cluster, struct grant_rec
         if (grant->saving_s < grant->saved_s) /* from now on, the disk may have either record */
             grant->saved_s = grant->saving_s;
         if (grant->saving_s > 0)
-            record->extended[record->extended_count++] =
-                (struct extended_holder){m->node_id, grant->saving_s, grant->number, grant->half};
+            record->extended[record->extended_count++] = (struct extended_holder){
+                m->node_id, grant->saving_s, grant->number, grant->half, grant->withdrawal_ms};
     }
     cluster->durable.digest = digest_of(cluster);
     cluster->durable.in_flight = true;

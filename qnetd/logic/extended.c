@@ -16,6 +16,7 @@
  */
 #include <sys/param.h>
 
+#include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 
 /* For the voter's hold time and for scheduling delays. Clock drift adds 1 %. */
@@ -50,7 +51,7 @@ static void count_down(struct grant *grant, uint64_t from_ms)
     uint64_t until_ms = ARBITER_NEVER;
 
     if (grant->extended_s != WIRE_FOREVER_S)
-        until_ms = from_ms + (uint64_t)grant->extended_s * 1010 + MARGIN_MS;
+        until_ms = from_ms + (uint64_t)grant->extended_s * 1010 + MARGIN_MS + grant->withdrawal_ms;
     if (until_ms > grant->extended_until_ms)
         grant->extended_until_ms = until_ms;
 }
@@ -88,8 +89,10 @@ static void add_lease(struct arbiter *a, struct cluster *cluster, struct member 
     if (grant->extended_s == 0) {
         renumber(grant, lease->number);
         copy_set(a, &grant->half, &lease->half);
+        grant->withdrawal_ms = lease->withdrawal_ms;
     } else if (grant->number != lease->number) {
         renumber(grant, 0);
+        grant->withdrawal_ms = MAX(grant->withdrawal_ms, lease->withdrawal_ms);
     }
     if (lease->seconds > grant->extended_s)
         grant->extended_s = lease->seconds;
@@ -114,7 +117,8 @@ struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
 bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member)
 {
     const struct extended_holder lease = {.seconds = member->state.extended_s,
-                                          .number = member->state.extended_number};
+                                          .number = member->state.extended_number,
+                                          .withdrawal_ms = lease_ring_change_ms(member)};
 
     node_set_remove(&cluster->confirmed_off, member->node_id);
     if (!a->settings.strict || lease.seconds == 0)
@@ -305,6 +309,8 @@ void extended_plan(struct arbiter *a, struct cluster *cluster)
             copy_set(a, &grant->half, &cluster->winner);
         }
         grant->planned_s = seconds;
+        if (member_is_reporting(cluster, m))
+            grant->withdrawal_ms = lease_withdrawal_ms(m, cluster->algorithm);
     }
 }
 

@@ -4,18 +4,24 @@
  * so it grants no exclusive vote until every earlier lease must have ended, or all nodes are accounted for.
  * (docs/design/safety.md, "Startup grace period without a record".)
  */
+#include <sys/param.h>
+
 #include "common/base/mutation.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 
-/* The longest lease that another node of this member's cluster can have got before the start. */
+/* How long a rival of this member can stay quorate by a vote from before the start. */
 static uint32_t longest_earlier_lease_ms(const struct arbiter *a, const struct cluster *cluster,
                                          const struct member *member)
 {
+    bool has_several_rivals = member->reported.config.count > member->reported.membership.count + 1;
+    uint32_t withdrawal_ms = has_several_rivals ? lease_ring_change_ms(member) : 0;
+
     if (agreement_is_known(cluster, member) &&
         node_set_equal(&member->reported.config, &cluster->agreement.nodes))
-        return cluster->agreement.lease_ms;
-    return lease_unknown_bound_ms(member, &a->settings);
+        return cluster->agreement.lease_ms + withdrawal_ms;
+    return MAX(lease_unknown_bound_ms(member, &a->settings),
+               lease_bound_ms(member, &a->settings) + withdrawal_ms);
 }
 
 uint64_t grace_end_ms(const struct arbiter *a, const struct cluster *cluster)

@@ -16,6 +16,7 @@
  *   extended 1 300 ae23f4a5b6c7d8e9 1,2
  *                             node id, extended lease in seconds, and if known its number and half;
  *                             ascending, one line each
+ *   withdrawal 10460          milliseconds to add to the extended lease above it; no line: none
  *   end 9f3a00c1              CRC-32 (IEEE) of everything before this line
  */
 #include "qnetd/logic/grant_record.h"
@@ -121,6 +122,8 @@ static void put_durable(struct q_buf *buf, const struct grant_record *record)
             put_id(buf, " ", record->extended[i].number);
             put_set(buf, " ", &record->extended[i].half);
         }
+        if (record->extended[i].withdrawal_ms > 0)
+            put_number(buf, "\nwithdrawal ", record->extended[i].withdrawal_ms);
         put(buf, "\n");
     }
 }
@@ -327,6 +330,9 @@ static enum q_err take_extended(struct cursor *cursor, struct grant_record *reco
         if (take(cursor, " "))
             err = take_id(cursor, &holder.number) && take(cursor, " ") ? take_set(cursor, &holder.half)
                                                                        : Q_ERR_INVALID;
+        if (take(cursor, "\nwithdrawal ") &&
+            (!take_number(cursor, &holder.withdrawal_ms) || holder.withdrawal_ms == 0))
+            err = Q_ERR_INVALID;
         all[record->extended_count++] = holder;
         if (err != Q_OK)
             return err;

@@ -32,9 +32,10 @@ struct grant_holder {
 
 struct extended_holder {
     uint32_t node_id;
-    uint32_t seconds;     /* the whole length of its extended lease; not 0 */
-    uint64_t number;      /* 0: not known */
-    struct node_set half; /* the ring in which the lease counts; empty: not known */
+    uint32_t seconds;       /* the whole length of its extended lease; not 0 */
+    uint64_t number;        /* 0: not known */
+    struct node_set half;   /* the ring in which the lease counts; empty: not known */
+    uint32_t withdrawal_ms; /* how much longer that ring may take to withdraw the vote */
 };
 
 /* Which nodes have the latest data (services.c). Bit i stands for the agreement's node i, up to 32. */

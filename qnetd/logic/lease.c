@@ -8,6 +8,10 @@
 #define OWN_MARGIN_FIXED_MS 50
 #define OWN_MARGIN_PERCENT 1
 
+/* After its timeouts, a new ring must still be committed and synchronised. */
+#define RING_CHANGE_MARGIN_MS 1000
+#define RING_CHANGE_MS_MAX 600000
+
 static uint32_t clamp_u32(uint64_t value)
 {
     return value > UINT32_MAX ? UINT32_MAX : (uint32_t)value;
@@ -37,6 +41,24 @@ uint32_t lease_bound_ms(const struct member *member, const struct arbiter_settin
     if (!member->has_lease)
         return upstream_bound_ms(member->heartbeat_ms_longest, settings);
     return clamp_u32(bound + bound * OWN_MARGIN_PERCENT / 100 + OWN_MARGIN_FIXED_MS);
+}
+
+uint32_t lease_ring_change_ms(const struct member *member)
+{
+    if (member->state.ring_change_ms == 0)
+        return 0;
+    return MIN(member->state.ring_change_ms, RING_CHANGE_MS_MAX) + RING_CHANGE_MARGIN_MS;
+}
+
+uint32_t lease_withdrawal_ms(const struct member *member, enum wire_algorithm algorithm)
+{
+    uint32_t in_ring = member->reported.membership.count, configured = member->reported.config.count;
+
+    if (in_ring <= 1 || in_ring == configured)
+        return 0;
+    if (algorithm_table[algorithm].single_vote && 2 * in_ring > configured + 1)
+        return 0;
+    return lease_ring_change_ms(member);
 }
 
 /* H of an upstream device with this member's quorum.device.timeout. */

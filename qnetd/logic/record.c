@@ -5,14 +5,18 @@
  * says, whether or not it has been written yet. delivery.c decides when a new one is needed.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 
-static uint32_t lease_to_record(const struct arbiter *a, const struct member *member)
+static uint32_t lease_to_record(const struct arbiter *a, const struct cluster *cluster,
+                                const struct member *member)
 {
+    if (member_is_reporting(cluster, member))
+        return lease_bound_ms(member, &a->settings) + lease_withdrawal_ms(member, cluster->algorithm);
     if (member->conn != 0)
-        return lease_bound_ms(member, &a->settings);
+        return MAX(lease_bound_ms(member, &a->settings), member->grant.lease_ms);
     /*
      * An expiring grant: what is left of it is less than what was recorded, or than the whole of what it was
      * given.
@@ -38,7 +42,7 @@ static bool covers(const struct arbiter *a, const struct cluster *cluster)
         (cluster->record.incomplete && !grace_is_early(a, cluster)))
         return false;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (is_holder(cluster, m) && m->grant.recorded_lease_ms < lease_to_record(a, m))
+        if (is_holder(cluster, m) && m->grant.recorded_lease_ms < lease_to_record(a, cluster, m))
             return false;
     return true;
 }
@@ -75,7 +79,7 @@ void record_begin(struct arbiter *a, struct cluster *cluster)
 static void take_verdict(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next)
-        m->grant.recorded_lease_ms = is_holder(cluster, m) ? lease_to_record(a, m) : 0;
+        m->grant.recorded_lease_ms = is_holder(cluster, m) ? lease_to_record(a, cluster, m) : 0;
     if (node_set_copy(&cluster->record.active, &cluster->winner) != Q_OK ||
         node_set_copy(&cluster->record.config, &cluster->config) != Q_OK)
         a->out->failed = true;

@@ -128,6 +128,28 @@ static bool run_together(struct world *world, struct script_line *line)
     return good;
 }
 
+/* split {1,2}@1.12 {3,4}@3.12: the members report these rings, and the losers confirm their NACK; not shown */
+static bool run_split(struct world *world, struct script_line *line)
+{
+    static struct wire_node_list list; /* too large for the stack */
+    const char *rest;
+    bool good = true;
+
+    world->quiet = true;
+    for (unsigned i = 1; i < line->word_count && good; i++) {
+        good = read_nodes(line->words[i], &list, &rest);
+        for (uint32_t j = 0; j < list.node_count && good; j++)
+            good = do_membership(&(struct act){.world = world,
+                                               .conn = node_conn(world, list.nodes[j].node_id),
+                                               .verb_rest = line->words[i]});
+    }
+    for (struct world_conn *conn = world->conns; conn < world->conns + world->conn_count; conn++)
+        if (conn->ready && conn->vote == WIRE_VOTE_NACK)
+            do_confirm(&(struct act){.world = world, .conn = conn});
+    world->quiet = false;
+    return good;
+}
+
 /* nodes {1,2}: the node list of those that arrive from now on */
 static bool run_nodes(struct world *world, struct script_line *line)
 {
@@ -353,16 +375,13 @@ static const struct {
     const char *name;
     bool (*run)(struct world *world, struct script_line *line);
 } commands[] = {
-    {"cluster", run_cluster},   {"settings", run_settings},
-    {"together", run_together}, {"time", run_time},
-    {"records", run_records},   {"persisted", run_persisted},
-    {"written", run_written},   {"restart", run_restart},
-    {"why", run_why},           {"waiting", run_waiting},
-    {"holders", run_holders},   {"recorded", run_recorded},
-    {"whole", run_whole},       {"decided", run_decided},
-    {"nodes", run_nodes},       {"disk", run_disk},
-    {"saved", run_saved},       {"logged", run_logged},
-    {"show", run_show},         {"confirm-off", run_confirm_off},
+    {"cluster", run_cluster}, {"settings", run_settings}, {"together", run_together},
+    {"time", run_time},       {"records", run_records},   {"persisted", run_persisted},
+    {"written", run_written}, {"restart", run_restart},   {"why", run_why},
+    {"waiting", run_waiting}, {"holders", run_holders},   {"recorded", run_recorded},
+    {"whole", run_whole},     {"decided", run_decided},   {"nodes", run_nodes},
+    {"split", run_split},     {"disk", run_disk},         {"saved", run_saved},
+    {"logged", run_logged},   {"show", run_show},         {"confirm-off", run_confirm_off},
 };
 
 bool run_command(struct world *world, struct script_line *line)

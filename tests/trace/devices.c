@@ -87,7 +87,8 @@ static bool read_state_word(const char *word, struct wire_device_state *state)
     else if (strcmp(word, "reinstalled") == 0)
         state->stored = (struct wire_agreement){0};
     else
-        return sscanf(word, "without_arbiter=%" SCNu32, &state->setting_s) == 1;
+        return sscanf(word, "without_arbiter=%" SCNu32, &state->setting_s) == 1 ||
+               sscanf(word, "ring_change=%" SCNu32, &state->ring_change_ms) == 1;
     return true;
 }
 
@@ -321,7 +322,7 @@ static bool do_echo(const struct act *act)
     return true;
 }
 
-static bool do_confirm(const struct act *act)
+bool do_confirm(const struct act *act)
 {
     begin_message(act->conn, WIRE_VOTE_INFO_REPLY);
     message.seq = act->word_count > 0 ? (uint32_t)strtoul(act->words[0], NULL, 10) : act->conn->vote_seq;

@@ -21,6 +21,7 @@ bool run_device(struct world *world, struct script_line *line);
 
 /* Single verbs, for commands that are made of several. */
 bool do_joins(const struct act *act);
+bool do_confirm(const struct act *act);
 bool do_kap(const struct act *act);
 bool do_config(const struct act *act);
 bool do_membership(const struct act *act);

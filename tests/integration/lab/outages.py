@@ -441,6 +441,20 @@ def _device_restart(lab, seconds):
     return Result(_lost_s(cluster, [1], start_ns))
 
 
+# ---- a half of several nodes ----
+
+
+def _winners_part(lab, seconds):
+    cluster = _healthy(lab, nodes=4)
+    cluster.partition([1, 2], [3, 4])
+    cluster.wait_quorate([1, 2], not_quorate=[3, 4])
+    cluster.block_arbiter(1, 2)
+    pause_ms(seconds * 1000)
+    cluster.partition([1], [2], [3, 4])
+    cluster.wait_quorate([3, 4], not_quorate=[1, 2], deadline_s=_RETURN_S)
+    return _split_brain(lab, 0)
+
+
 _UPS_CASES = [("last", 2), ("first", 1), ("first", 2)]
 
 ROWS = [
@@ -567,5 +581,11 @@ ROWS = [
         "`always`: only n2 has lost the arbiter; n1's device restarts; n2 dies",
         _device_restart,
         [(5,)],
+    ),
+    Row(
+        "winners_part",
+        "**split brain:** four nodes are split; the winners lose the arbiter, and 0 to 6 s later each other",
+        _winners_part,
+        [(0,), (2,), (4,), (5,), (5.3,), (6,)],
     ),
 ]

@@ -8,6 +8,7 @@
 #include "tests/sim/cluster/check_rights.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/device.h"
+#include "tests/sim/cluster/model_totem.h"
 #include "tests/sim/cluster/store.h"
 
 #define FROZEN_SLACK_MS 5
@@ -543,6 +544,25 @@ static void check_frozen(struct sim_cluster *cluster, struct node *node)
     }
 }
 
+/*
+ * A node whose NO is stuck in a broken ring is still quorate. A core that has been paused is a known gap (docs/design/safety.md).
+ */
+static void check_stuck(const struct sim_cluster *cluster, const struct node *node)
+{
+    const struct node *rival;
+
+    if (cluster->world->now_ms >= node->model.stuck_until_ms || !node_responds(node) ||
+        node->model.has_paused || model_totem_delivers(node)) {
+        return;
+    }
+    rival = arbiters_choice_beside(cluster, node);
+    if (rival != NULL && rival->ops->voter && !(rival->members & node->members)) {
+        world_fail(cluster->world, "STUCK",
+                   "%s: node %u is quorate before the ring of node %u has delivered its NO", cluster->name,
+                   rival->id, node->id);
+    }
+}
+
 void check_safety(struct world *world)
 {
     for (unsigned i = 0; i < world->cluster_count; i++) {
@@ -551,6 +571,7 @@ void check_safety(struct world *world)
         for (unsigned j = 0; j < cluster->node_count && !promises_nothing(cluster); j++) {
             if (cluster->nodes[j].ops->voter) {
                 check_frozen(cluster, &cluster->nodes[j]);
+                check_stuck(cluster, &cluster->nodes[j]);
             }
         }
         check_rights(cluster);

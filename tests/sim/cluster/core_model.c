@@ -29,6 +29,7 @@ static void stop(struct node *node)
 
 static void resumed(struct node *node, uint64_t since_ms)
 {
+    node->model.has_paused = true;
     model_totem_resumed(node, since_ms);
 }
 

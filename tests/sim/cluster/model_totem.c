@@ -154,6 +154,7 @@ void model_totem_topology_changed(struct sim_cluster *cluster)
     cluster->dirty = true;
     for (unsigned i = 0; i < cluster->node_count; i++) {
         watch(&cluster->nodes[i]);
+        model_votequorum_on_topology(&cluster->nodes[i]);
     }
 }
 

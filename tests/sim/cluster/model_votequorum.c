@@ -102,6 +102,7 @@ void model_votequorum_boot(struct node *node)
     timer_set(&model->timer, node->world->now_ms, SIM_NEVER);
     model->registered = model->alive = node->view.cast = node->view.sync_waiting = false;
     node->view.quorate = model->flag_queued = node->view.relapsed = false;
+    model->stuck_until_ms = 0;
     model->reloaded = true;
     model->expected = configured_expected(node);
     node->view.quorum = 0;
@@ -117,15 +118,25 @@ void model_votequorum_unregister(struct node *node)
     struct model_core *model = &node->model;
 
     model->registered = model->alive = node->view.cast = node->view.sync_waiting = false;
+    model->stuck_until_ms = 0; /* a known gap: docs/design/safety.md */
     timer_set(&model->timer, node->world->now_ms, SIM_NEVER);
     refresh(node, false);
     model_totem_check_barrier(node);
+}
+
+void model_votequorum_on_topology(struct node *node)
+{
+    if (node->model.stuck_until_ms != 0 && node_responds(node) && model_totem_delivers(node)) {
+        node->model.stuck_until_ms = 0;
+        refresh(node, false);
+    }
 }
 
 void model_votequorum_on_ring(struct node *node)
 {
     struct model_core *model = &node->model;
 
+    model->stuck_until_ms = 0;
     node->view.sync_waiting = model->registered && model->alive;
     if (node->view.sync_waiting) {
         arm(node, node->cluster->settings.sync_timeout_ms);
@@ -180,6 +191,7 @@ static void take_over_reload(struct node *node)
 
 void model_votequorum_commit(struct node *node)
 {
+    node->model.has_paused = false;
     take_over_reload(node);
     recalculate(node, false);
     if (node->model.flag_queued) {
@@ -215,6 +227,22 @@ void model_votequorum_on_config(struct node *node)
     }
 }
 
+/*
+ * Upstream's votequorum acts on a NO only when the ring has delivered it (docs/spec/observed.md). If the ring
+ * is broken, clients see the old quorum until the next ring has formed. This is modelled only beside our agent, since no other device tells the arbiter how long that takes.
+ */
+static void note_withdrawal(struct node *node)
+{
+    const struct cluster_settings *settings = &node->cluster->settings;
+    uint64_t gather_ms =
+        node->ring_state == RING_GATHER ? node->model.gather_ms : node->world->now_ms + settings->token_ms;
+
+    if (node->view.quorate && node_needs_device(node) && mask_count(node->members) > 1 &&
+        !model_totem_delivers(node)) {
+        node->model.stuck_until_ms = gather_ms + settings->consensus_ms;
+    }
+}
+
 bool model_votequorum_poll(struct node *node, bool cast, struct wire_ring_id ring)
 {
     struct model_core *model = &node->model;
@@ -224,6 +252,9 @@ bool model_votequorum_poll(struct node *node, bool cast, struct wire_ring_id rin
     }
     if (cast != node->view.cast) {
         NOTE(node->world, node, "casts %s", cast ? "ACK" : "NACK");
+    }
+    if (!cast && node->view.cast && node->ops->voter) {
+        note_withdrawal(node);
     }
     if (cast != node->view.cast && !model_totem_delivers(node)) {
         model->flag_queued = true;
@@ -235,7 +266,10 @@ bool model_votequorum_poll(struct node *node, bool cast, struct wire_ring_id rin
     node->view.cast = cast;
     node->view.relapsed = false;
     arm(node, node->cluster->settings.timeout_ms);
-    refresh(node, false);
+    if (node->world->now_ms >= model->stuck_until_ms || model_totem_delivers(node)) {
+        model->stuck_until_ms = 0;
+        refresh(node, false);
+    }
     if (node->view.sync_waiting) {
         node->view.sync_waiting = false;
         model_totem_check_barrier(node);

@@ -22,5 +22,7 @@ void model_votequorum_on_config(struct node *node);
 /* False: wrong ring id, no effect. */
 bool model_votequorum_poll(struct node *node, bool cast, struct wire_ring_id ring);
 uint32_t model_votequorum_device_votes(const struct node *node);
+/* The ring may deliver again. */
+void model_votequorum_on_topology(struct node *node);
 
 #endif

@@ -539,6 +539,55 @@ static void lose_power(struct node *node)
           on_boot, 0);
 }
 
+/* ---- a half of several nodes does not always fail as one ------------------------------------------------- */
+
+static void on_cut_off(const struct occurrence *occurrence)
+{
+    struct node *node = occurrence->who;
+
+    if (!is_calm(node->world)) {
+        NOTE(node->world, node, "is cut off from its half");
+        node->color = 2;
+        node->cluster->core->topology_changed(node->cluster);
+    }
+}
+
+/* The winners lose the arbiter, and then each other at about the time when a lease ends. */
+static void fault_crumble(struct node *winner)
+{
+    uint32_t after_ms = prng_below(dice(winner->world), 2 * device_heartbeat_ms(winner));
+    uint32_t extended_s = winner->ledger.extended.seconds;
+
+    if (extended_s > 0 && extended_s < AGENT_WITHOUT_ARBITER_DEFAULT_S) {
+        after_ms = extended_s * 1000 - after_ms / 4;
+    }
+    fault_forget_survivor(winner);
+    later(winner, after_ms, on_cut_off, 0);
+}
+
+static void on_fault_within_half(const struct occurrence *occurrence)
+{
+    struct node *node = occurrence->who, *winner;
+
+    if (is_calm(node->world) || !scenario_has_halves(node->cluster) ||
+        !(node->cluster->config & node_bit(node))) {
+        return;
+    }
+    node->world->faults++;
+    winner = node_serves(node) ? node : peer_of(node);
+    fault_crumble(winner);
+}
+
+static void fault_within_half(struct node *node)
+{
+    if (prng_chance(dice(node->world), 500)) {
+        split(node);
+    } else {
+        for_each(node->cluster, rivals_of(node), node_crash);
+    }
+    later(node, prng_between(dice(node->world), 8000, 20000), on_fault_within_half, 0);
+}
+
 void scenario_halves_fault(struct sim_cluster *cluster, struct node *node)
 {
     struct world *world = cluster->world;
@@ -547,7 +596,9 @@ void scenario_halves_fault(struct sim_cluster *cluster, struct node *node)
     if (!(cluster->config & node_bit(node))) {
         node = peer_of(node);
     }
-    if (roll < 18) {
+    if (mask_count(cluster->config) > 2 && prng_chance(dice(world), 200)) {
+        fault_within_half(node);
+    } else if (roll < 18) {
         for_each(cluster, half_of(node), fault_off);
     } else if (roll < 23) {
         isolate(node);

@@ -121,8 +121,11 @@ struct model_core {
     bool flag_queued; /* a changed flag was broadcast into a ring that delivers nothing; it arrives in the
                          next one */
     bool queued_cast;
-    bool reloaded;     /* the configuration has changed, and not everybody in the ring had read it so far */
-    uint32_t expected; /* own expected votes */
+    uint64_t
+        stuck_until_ms; /* a NO was cast into a broken ring, whose successor is due by then; 0: none was */
+    bool has_paused;    /* since its last synchronisation */
+    bool reloaded;      /* the configuration has changed, and not everybody in the ring had read it so far */
+    uint32_t expected;  /* own expected votes */
     struct timer timer;
 };
 

@@ -37,7 +37,7 @@ static bool expected_length(uint32_t slot, size_t size)
         [21] = 5,  [22] = 1,
         [23] = 1,  [24] = 8,
         [26] = 8,  [27] = 8,
-        [29] = 37, [30] = 16,
+        [29] = 41, [30] = 16,
         [31] = 16, [WIRE_SLOT_WEIGHT] = 8,
     };
 
@@ -76,7 +76,7 @@ static void every_length_of_every_tlv_is_checked_in_every_message(void **state)
     (void)state;
     for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
         for (uint32_t slot = 0; slot < WIRE_SLOT_COUNT; slot++) {
-            for (size_t size = 0; size <= sizeof(value); size += size < 40 || size > 1015 ? 1 : 39) {
+            for (size_t size = 0; size <= sizeof(value); size += size < 48 || size > 1015 ? 1 : 39) {
                 if (slot == WIRE_TLV_NODE_INFO) {
                     continue;
                 }

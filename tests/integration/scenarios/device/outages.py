@@ -29,6 +29,7 @@ _SHORT_CASES = {
     "confirmed": (8,),
     "replaced": (3,),
     "device_restart": (5,),
+    "winners_part": (4,),
 }
 """For `make check-all`. The split's outage is a second shorter than in the benchmark, which leaves room for a busy machine."""
 
