@@ -68,6 +68,22 @@ void arrival_on_verdict(struct member *member, enum wire_vote vote)
     member->new_until_ms = 0;
 }
 
+/*
+ * Our device keeps its vote when it loses its connection, and is usually back in a moment. Its partition must not lose on the score
+ * meanwhile: no rival can be served before that node's grant has ended, so nobody would have the vote.
+ */
+static bool awaits_partner(const struct cluster *cluster, const struct member *member, uint64_t now_ms)
+{
+    if (member->claim == WIRE_CLAIM_NONE ||
+        !node_set_equal(&member->reported.membership, &cluster->granted.nodes))
+        return false;
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (m->has_lease && m->grant.state == GRANT_EXPIRING && now_ms < m->grant.until_ms &&
+            node_set_has(&cluster->granted.nodes, m->node_id))
+            return true;
+    return false;
+}
+
 void arrival_add_member(struct view_partition *partition, const struct cluster *cluster,
                         const struct member *member, uint64_t now_ms)
 {
@@ -80,7 +96,8 @@ void arrival_add_member(struct view_partition *partition, const struct cluster *
     }
     partition->held = partition->held || member->claim != WIRE_CLAIM_NONE;
     partition->defers = partition->defers && defers;
-    partition->resumes = partition->resumes || (is_new && member->claim == WIRE_CLAIM_SOLE_HOLDER);
+    if ((is_new && member->claim == WIRE_CLAIM_SOLE_HOLDER) || awaits_partner(cluster, member, now_ms))
+        partition->resumes = true;
 }
 
 /*

@@ -35,7 +35,7 @@ struct view_partition {
     uint32_t highest_reporting;
     bool incumbent; /* contains a node of the partition granted last */
     bool disputed;  /* another one names nodes of it too, and its ring is not older */
-    bool resumes;   /* its node has reconnected, and is still casting the vote (arrival.c) */
+    bool resumes;   /* it is still casting the vote while a node reconnects (arrival.c) */
     bool held;      /* one of its nodes held the vote last, and has not been refused since (arrival.c) */
     bool defers;    /* all its nodes have only just arrived (arrival.c) */
     bool excluded;  /* an absent node's extended lease keeps the vote from it (extended.c) */

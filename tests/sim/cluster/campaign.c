@@ -64,6 +64,7 @@ static const struct {
     {"not_renewed", MUTATION_not_renewed},
     {"not_relayed", MUTATION_not_relayed},
     {"overlap_waits", MUTATION_overlap_waits},
+    {"partner_forgotten", MUTATION_partner_forgotten},
     {"instant_withdrawal", MUTATION_instant_withdrawal},
     {"lease_survives_ring", MUTATION_lease_survives_ring},
     {"lease_on_disk", MUTATION_lease_on_disk},

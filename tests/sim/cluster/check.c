@@ -234,6 +234,44 @@ static void check_order(const struct node *winner)
     }
 }
 
+/* Whether all reports agree on the node list, and show the node's half and its one rival. */
+static bool is_plain_split(const struct node *node)
+{
+    const struct ledger *own = &node->ledger;
+
+    for (unsigned i = 0; i < node->cluster->node_count; i++) {
+        const struct ledger *other = &node->cluster->nodes[i].ledger;
+
+        if (other->reported && other->config != own->config) {
+            return false;
+        }
+    }
+    return node->cluster->contradiction_ms == 0 && 2 * mask_count(own->membership) == mask_count(own->config);
+}
+
+/* A NACK must not take the vote from a half while a disconnected node of that half holds its rival up. */
+static void check_stay(const struct node *node, const struct wire_vote_message *nack)
+{
+    const struct ledger *own = &node->ledger;
+
+    if (!node->world->halves || promises_nothing(node->cluster) || node->world->only_safety ||
+        node->world->records_lost || nack->extended.node_id != 0 || own->verdict != WIRE_VOTE_ACK ||
+        !wire_ring_id_equal(own->verdict_ring, own->ring) || !is_plain_split(node)) {
+        return;
+    }
+    for (unsigned i = 0; i < node->cluster->node_count; i++) {
+        const struct node *other = &node->cluster->nodes[i];
+
+        if (other->ledger.now_conn == NULL && other->ledger.acked == own->membership &&
+            other->ledger.acked_life == own->acked_life && other->ledger.conn->host == own->conn->host &&
+            ledger_in_force(other)) {
+            world_fail(node->world, "STAY",
+                       "%s: node %u loses the vote while the lease of node %u still runs",
+                       node->cluster->name, node->id, other->id);
+        }
+    }
+}
+
 static void on_verdict(struct conn *conn, const struct wire_vote_message *vote, uint32_t seq, bool pushed)
 {
     struct node *node = conn->node;
@@ -262,10 +300,14 @@ static void on_verdict(struct conn *conn, const struct wire_vote_message *vote, 
         ledger->held = true;
         ledger->conn = conn;
         ledger->acked = ledger->membership;
+        ledger->acked_life = conn->host->life;
         ledger->gone = ledger->clean_shutdown = false;
         ledger->stuck_until_ms = 0;
         ledger->revoking = false;
         check_on_record(node->cluster);
+    }
+    if (pushed && vote->vote == WIRE_VOTE_NACK) {
+        check_stay(node, vote);
     }
     if (pushed) {
         check_view(node, vote);

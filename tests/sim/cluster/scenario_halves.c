@@ -575,7 +575,11 @@ static void on_fault_within_half(const struct occurrence *occurrence)
     }
     node->world->faults++;
     winner = node_serves(node) ? node : peer_of(node);
-    fault_crumble(winner);
+    if (prng_chance(dice(node->world), 250) && winner->conn != NULL) {
+        network_reset(winner->conn);
+    } else {
+        fault_crumble(winner);
+    }
 }
 
 static void fault_within_half(struct node *node)

@@ -164,7 +164,8 @@ struct ledger {
     /* its NACK is confirmed, but it has not said yet that it is not quorate any more; 0: no */
     uint64_t stuck_until_ms;
     bool clean_shutdown; /* it has shut down cleanly: nothing but stuck_until_ms counts any more */
-    node_mask acked;     /* the membership for which the newest ACK was sent */
+    node_mask acked;     /* the membership for which the newest ACK was sent, */
+    uint32_t acked_life; /* and in which life of the arbiter */
     struct extended_ledger extended;
 };
 

@@ -79,6 +79,7 @@ enum {
     MUTATION_not_renewed,
     MUTATION_not_relayed,
     MUTATION_overlap_waits,
+    MUTATION_partner_forgotten,
     MUTATION_instant_withdrawal,
     MUTATION_lease_survives_ring,
     MUTATION_lease_on_disk,
