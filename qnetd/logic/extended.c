@@ -11,6 +11,7 @@
  *
  *  - the holder confirms a VOTE_INFO without it, reconnects without it, or shuts down cleanly;
  *  - any node reports that the lease with this number has ended;
+ *  - a majority reports a later ring, and one of the reporters has thus left the half;
  *  - its time has passed since the holder was last heard;
  *  - the holder has been removed from the cluster, or an administrator says that it is off.
  */
@@ -224,6 +225,46 @@ static void end_unlisted(struct arbiter *a, struct cluster *cluster, const struc
     }
 }
 
+static uint32_t count_reports_of(const struct cluster *cluster, struct wire_ring_id ring)
+{
+    uint32_t count = 0;
+
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        count += member_is_reporting(cluster, m) && wire_ring_id_equal(m->reported.ring, ring);
+    return count;
+}
+
+/* A majority overlaps every half. If node_count is odd, the list may have grown or shrunk by one. */
+static bool overlaps_every_half(uint32_t count, uint32_t node_count)
+{
+    return node_count > 0 && 2 * count > node_count + 1;
+}
+
+/*
+ * A ring cannot go on once a member has left it. So if a node of the half is in a later ring, the absent
+ * holder gets a new ring too, which ends its lease. Only a node's own report shows that: the holder itself, or any
+ * other node that is merely listed, may never have installed that ring. A lone holder therefore keeps its lease.
+ *
+ * The ring of an inherited lease is not known, and is older than any ring that is reported to this arbiter.
+ */
+static void end_superseded(struct arbiter *a, struct cluster *cluster, const struct member *witness)
+{
+    const struct report *report = &witness->reported;
+
+    if (!overlaps_every_half(count_reports_of(cluster, report->ring), report->config.count))
+        return;
+    for (struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (m->conn != 0 || m->grant.extended_s == 0 || report->ring.seq <= m->reported.ring.seq)
+            continue;
+        if (m->grant.half.count > 0 && !node_set_has(&m->grant.half, witness->node_id))
+            continue;
+        extended_end(m);
+        emit_decision(a, cluster, fields_of("decided=lease_ended node=%u", m->node_id).line,
+                      "node %u no longer holds an extended lease: most nodes are in a later ring",
+                      m->node_id);
+    }
+}
+
 void extended_review(struct arbiter *a, struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL && cluster->expiring_count > 0; m = m->next) {
@@ -235,6 +276,7 @@ void extended_review(struct arbiter *a, struct cluster *cluster)
             note_unrivalled(a, cluster, &report->membership);
         if (node_set_is_subset(&report->config, &report->membership))
             end_unlisted(a, cluster, &report->config);
+        end_superseded(a, cluster, m);
     }
 }
 
@@ -250,8 +292,7 @@ bool extended_excludes(const struct cluster *cluster, const struct member *holde
         return false;
     if (grant->half.count > 0)
         return !node_set_overlap(&grant->half, partition);
-    /* A majority overlaps every half. If the count is odd, the list may have grown or shrunk by one. */
-    return node_count == 0 || 2 * partition->count <= node_count + 1;
+    return !overlaps_every_half(partition->count, node_count);
 }
 
 const struct member *extended_find_obstacle(const struct cluster *cluster, const struct member *member)

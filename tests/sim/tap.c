@@ -229,6 +229,7 @@ static void test_halves_mutations(void)
     test_halves_mutation("overlap_waits", 1);
     test_halves_mutation("instant_withdrawal", 1);
     test_halves_mutation("partner_forgotten", 1);
+    test_halves_mutation("later_ring_ignored", 1);
     test_halves_mutation("lease_survives_ring", 1);
     test_halves_mutation("lease_on_disk", 1);
     test_halves_mutation("promise_ignored", 1);

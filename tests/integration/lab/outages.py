@@ -455,6 +455,27 @@ def _winners_part(lab, seconds):
     return _split_brain(lab, 0)
 
 
+def _hand_over(lab, nodes):
+    """The last node crashes with its lease. The first site takes over from the rest of the second."""
+    cluster = _healthy(lab, nodes=nodes)
+    first, (*rest, last) = list(cluster.nodes)[: nodes // 2], list(cluster.nodes)[nodes // 2 :]
+    for node_id in first:
+        _shut_down(cluster.nodes[node_id])
+    cluster.wait_quorate([*rest, last])
+    if _has_extended_lease(lab, cluster.nodes[last]):
+        wait_extended(cluster.nodes[last])
+    cluster.nodes[last].power_off()
+    cluster.wait_quorate([], not_quorate=rest)
+    for node_id in first:
+        cluster.nodes[node_id].boot()
+    cluster.wait_quorate(first + rest)
+    cluster.wait_votes(dict.fromkeys(first + rest, "ACK"))
+    start_ns = now_ns()
+    for node_id in rest:
+        _shut_down(cluster.nodes[node_id])
+    return Result(_lost_s(cluster, [1], start_ns))
+
+
 _UPS_CASES = [("last", 2), ("first", 1), ("first", 2)]
 
 ROWS = [
@@ -587,5 +608,11 @@ ROWS = [
         "**split brain:** four nodes are split; the winners lose the arbiter, and 0 to 6 s later each other",
         _winners_part,
         [(0,), (2,), (4,), (5,), (5.3,), (6,)],
+    ),
+    Row(
+        "hand_over",
+        "four or six nodes, one site off; a node crashes; that site starts, and the other is shut down",
+        _hand_over,
+        [(4,), (6,)],
     ),
 ]

@@ -33,7 +33,7 @@ _CI = """
     device_election_partition_ours device_extended_disk_kept_ffsplit device_extended_confirm_off
     device_heuristics_hang device_rides_out_stalls device_node_killed_ours device_mixed_upstream
     device_outage_reboot device_outage_failover device_outage_rejoin_split confirm_off_without_arbiter
-    device_holder_loses_ours device_core_restarted_ours device_outage_winners_part
+    device_holder_loses_ours device_core_restarted_ours device_outage_winners_part device_outage_hand_over
     device_late_no_wakes_the_ring device_killed_upstream device_reload_tie_breaker device_first_ours device_voter_stopped device_tool_json device_wan_ours
     device_beside_every_write
 

@@ -64,6 +64,7 @@ static const struct {
     {"not_renewed", MUTATION_not_renewed},
     {"not_relayed", MUTATION_not_relayed},
     {"overlap_waits", MUTATION_overlap_waits},
+    {"later_ring_ignored", MUTATION_later_ring_ignored},
     {"partner_forgotten", MUTATION_partner_forgotten},
     {"instant_withdrawal", MUTATION_instant_withdrawal},
     {"lease_survives_ring", MUTATION_lease_survives_ring},

@@ -174,6 +174,7 @@ void check_on_received(struct conn *conn, const struct wire_message *message)
             ledger->configured = true;
             ledger->config = mask_of_list(node->cluster, &message->u.node_list);
         }
+        rights_on_report(conn);
         follow_reports(node->cluster);
         break;
     case WIRE_HEURISTICS_CHANGE:

@@ -54,7 +54,8 @@ void rights_on_sent(const struct conn *conn, const struct wire_message *message)
     ledger->conn = conn;
     ledger->number = message->u.vote.extended.number;
     ledger->half = node->ledger.membership;
-    ledger->ended_life = 0;
+    ledger->ring_seq = node->ledger.ring.seq;
+    ledger->ended_life = ledger->superseded_life = 0;
     node->world->counts[COUNT_EXTENDED]++;
 }
 
@@ -77,6 +78,34 @@ static void on_ended(const struct node *node, const struct wire_numbers *ended)
         if (wire_numbers_have(ended, holder->ledger.extended.number)) {
             node->world->counts[COUNT_RELAYED] += holder != node && rights_extended_in_force(holder);
             holder->ledger.extended.seconds = 0;
+        }
+    }
+}
+
+void rights_on_report(const struct conn *conn)
+{
+    struct sim_cluster *cluster = conn->node->cluster;
+    const struct ledger *report = &conn->node->ledger;
+    node_mask witnesses = 0;
+
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        if (cluster->nodes[i].ledger.reported &&
+            wire_ring_id_equal(cluster->nodes[i].ledger.ring, report->ring)) {
+            witnesses |= 1u << i;
+        }
+    }
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        struct ledger *holder = &cluster->nodes[i].ledger;
+        struct extended_ledger *lease = &holder->extended;
+
+        if (mask_count(witnesses) <= mask_count(lease->half) || !(witnesses & lease->half & ~(1u << i)) ||
+            report->ring.seq <= lease->ring_seq) {
+            continue;
+        }
+        lease->seconds = 0;
+        if (holder->now_conn == NULL && holder->ring.seq == lease->ring_seq &&
+            mask_count(report->config) == 2 * mask_count(lease->half)) {
+            lease->superseded_life = conn->host->life;
         }
     }
 }
@@ -185,9 +214,17 @@ static bool has_right(const struct node *node)
            (node->rights.elected || node_clock(node) < node->rights.extended_until_ms);
 }
 
+/* Its agent has yet to learn that another node of its half is in a later ring. That ring serves no more. */
+static bool is_superseded(const struct node *node)
+{
+    return !node->rights.elected && mask_count(node->rights.members) > 1 &&
+           node->ledger.extended.superseded_life != 0;
+}
+
 static void check_pair(const struct node *node, const struct node *other)
 {
-    if (has_right(other) && (node->rights.elected || !(node->rights.members & other->rights.members))) {
+    if (has_right(other) && !is_superseded(node) && !is_superseded(other) &&
+        (node->rights.elected || !(node->rights.members & other->rights.members))) {
         world_fail(node->world, "RIGHTS", "%s: nodes %u and %u may both vote without the arbiter",
                    node->cluster->name, node->id, other->id);
     } else if (node->rights.elected && !has_promised(other)) {

@@ -12,6 +12,7 @@
 #include "tests/sim/cluster/world.h"
 
 /* The arbiter's side of the ledger. Called by check.c for messages of the node's present connection. */
+void rights_on_report(const struct conn *conn); /* after the ledger has the new list */
 void rights_on_sent(const struct conn *conn, const struct wire_message *message);
 void rights_on_received(const struct conn *conn, const struct wire_message *message);
 /* Whether the arbiter must still expect this node to hold an extended lease. */

@@ -117,6 +117,9 @@ static const char *why_needless(const struct conn *conn, const struct node *hold
     if (lease->number == number && lease->ended_life == conn->host->life && !node->world->several) {
         return "that node has given it up";
     }
+    if (lease->number == number && lease->superseded_life == conn->host->life && !node->world->several) {
+        return "a majority has reported a later ring";
+    }
     return NULL;
 }
 

@@ -565,6 +565,24 @@ static void fault_crumble(struct node *winner)
     later(winner, after_ms, on_cut_off, 0);
 }
 
+/* One winner is lost. The other half joins the remaining winners, which are then shut down. */
+static void fault_hand_over(struct node *winner)
+{
+    node_mask partners = half_of(winner) & ~node_bit(winner);
+
+    fault_repair(winner->cluster);
+    if (prng_chance(dice(winner->world), 500)) {
+        node_crash(winner);
+    } else {
+        lose_arbiter(winner);
+        later(winner, 0, on_cut_off, 0);
+    }
+    for (; partners != 0; partners &= partners - 1) {
+        later(&winner->cluster->nodes[__builtin_ctz(partners)],
+              prng_between(dice(winner->world), 3000, 20000), on_shut_down, 0);
+    }
+}
+
 static void on_fault_within_half(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who, *winner;
@@ -577,6 +595,8 @@ static void on_fault_within_half(const struct occurrence *occurrence)
     winner = node_serves(node) ? node : peer_of(node);
     if (prng_chance(dice(node->world), 250) && winner->conn != NULL) {
         network_reset(winner->conn);
+    } else if (prng_chance(dice(node->world), 400)) {
+        fault_hand_over(winner);
     } else {
         fault_crumble(winner);
     }

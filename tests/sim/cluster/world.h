@@ -135,9 +135,11 @@ struct extended_ledger {
     const struct conn *conn; /* whose messages renew it */
     uint64_t number;
     node_mask half;
-    uint32_t ended_life; /* of the arbiter that the node itself told of the end; 0: none */
-    uint32_t offered_s;  /* in the newest VOTE_INFO */
-    uint32_t waits_for;  /* the node whose lease that VOTE_INFO named as the reason for a NACK */
+    uint64_t ring_seq;        /* of that half */
+    uint32_t superseded_life; /* of the arbiter to which a majority has reported a later ring; 0: none */
+    uint32_t ended_life;      /* of the arbiter that the node itself told of the end; 0: none */
+    uint32_t offered_s;       /* in the newest VOTE_INFO */
+    uint32_t waits_for;       /* the node whose lease that VOTE_INFO named as the reason for a NACK */
     uint64_t waits_until_ms;
     bool elected; /* as the node has reported */
 };

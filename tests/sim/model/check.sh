@@ -46,6 +46,13 @@ for rule in ANY_RING NO_SUSPICION REPLACED_UNCONFIRMED CLAIM_CLEARS_ALL ONE_CONF
     search 1 "$rule gives split brain" "-D$rule"
 done
 
+model=later_ring.pml
+search 0 "a majority in a later ring may end a lease"
+search 1 "that happens before the holder has noticed" -DSEE_SUPERSEDED
+for rule in LISTED_IS_ENOUGH ANY_AGE; do
+    search 1 "$rule gives split brain" "-D$rule"
+done
+
 model=model.pml
 search 0 "the rules hold for a disk that is reset at each boot" -DOVERLAY
 for rule in NOT_RENEWED UNCONFIRMED_ID; do

@@ -79,6 +79,7 @@ enum {
     MUTATION_not_renewed,
     MUTATION_not_relayed,
     MUTATION_overlap_waits,
+    MUTATION_later_ring_ignored,
     MUTATION_partner_forgotten,
     MUTATION_instant_withdrawal,
     MUTATION_lease_survives_ring,

@@ -30,6 +30,7 @@ _SHORT_CASES = {
     "replaced": (3,),
     "device_restart": (5,),
     "winners_part": (4,),
+    "hand_over": (4,),
 }
 """For `make check-all`. The split's outage is a second shorter than in the benchmark, which leaves room for a busy machine."""
 
