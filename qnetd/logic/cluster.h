@@ -233,6 +233,7 @@ struct cluster {
     struct node_set unrivalled;    /* a half that no inherited lease can exclude */
     struct cluster_durable durable;
     uint64_t extend_from_ms; /* no extended lease begins earlier: the other node may be about to return */
+    uint64_t steady_from_ms; /* nor earlier than this: the winners have only just regained the vote */
     uint32_t waits_for;      /* nobody gets the vote because of this absent node's extended lease; 0: none */
 
     /* For status: the latest refusal of a second machine with a member's node ID. */

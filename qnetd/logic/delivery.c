@@ -235,6 +235,7 @@ static void release(struct arbiter *a, struct cluster *cluster)
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!delivery_is_due(cluster, m))
             continue;
+        extended_on_grant(a, cluster, m);
         send_verdict(a, cluster, m, WIRE_VOTE_ACK);
         changed = true;
     }

@@ -319,6 +319,24 @@ static bool has_connected_rival(const struct cluster *cluster)
     return false;
 }
 
+/*
+ * A node that has been without quorum may be reset by its watchdog in the next few seconds. An extended lease
+ * would then keep the other half waiting for minutes.
+ */
+void extended_on_grant(const struct arbiter *a, struct cluster *cluster, const struct member *member)
+{
+    bool had_vote = member->vote.verdict == WIRE_VOTE_ACK || member->claim == WIRE_CLAIM_SOLE_HOLDER;
+    bool has_lost_quorum = member->reported.has_quorum && !member->reported.quorate;
+
+    if (is_in_half(cluster, member) && (!had_vote || has_lost_quorum))
+        cluster->steady_from_ms = a->now_ms + EXTENDED_DELAY_MS;
+}
+
+static uint64_t earliest_begin_ms(const struct cluster *cluster)
+{
+    return MAX(cluster->extend_from_ms, cluster->steady_from_ms);
+}
+
 static uint32_t wanted_s(const struct arbiter *a, const struct cluster *cluster, const struct member *member)
 {
     if (!delivery_is_winner(cluster, member) || !is_in_half(cluster, member))
@@ -330,7 +348,7 @@ static uint32_t wanted_s(const struct arbiter *a, const struct cluster *cluster,
     if (!member_has_agreement(cluster, member))
         return MIN(running_s(member), member->state.setting_s);
     /* The record has room for one lease of each node, so a new one begins only after the old one's end. */
-    if (running_s(member) == 0 && (member->grant.extended_s > 0 || a->now_ms < cluster->extend_from_ms ||
+    if (running_s(member) == 0 && (member->grant.extended_s > 0 || a->now_ms < earliest_begin_ms(cluster) ||
                                    delivery_is_due(cluster, member)))
         return 0;
     return MIN(cluster->agreement.seconds, member->state.stored.seconds);
@@ -419,5 +437,5 @@ uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms)
 {
     bool may_begin = 2 * cluster->winner.count == cluster->config.count && cluster->agreement.seconds > 0;
 
-    return may_begin && cluster->extend_from_ms > now_ms ? cluster->extend_from_ms : ARBITER_NEVER;
+    return may_begin && earliest_begin_ms(cluster) > now_ms ? earliest_begin_ms(cluster) : ARBITER_NEVER;
 }

@@ -318,7 +318,7 @@ uint32_t cluster_count_off(const struct cluster *cluster);
 
 /* ---- extended.c: who holds an extended lease ---- */
 
-/* How long the other half must have been gone, unless it shut down cleanly. */
+/* How long the other half must have been gone, unless it shut down cleanly, and this half have had the vote. */
 #define EXTENDED_DELAY_MS 10000
 
 /* An absent node may hold this lease from an earlier arbiter, counted from now. NULL without memory. */
@@ -340,6 +340,8 @@ void extended_on_departure(struct arbiter *a, struct cluster *cluster, struct me
                            enum arbiter_disconnect how);
 /* The member has confirmed the newest VOTE_INFO. True if that has shortened its extended lease. */
 bool extended_on_confirmation(struct arbiter *a, struct cluster *cluster, struct member *member);
+/* The member is about to get its first ACK for its ring, or on its connection. */
+void extended_on_grant(const struct arbiter *a, struct cluster *cluster, const struct member *member);
 /* Decides who is to be offered an extended lease: sets planned_s of all members. */
 void extended_plan(struct arbiter *a, struct cluster *cluster);
 /* The extended lease that an ACK for this member may carry now, in seconds; 0: none. */
