@@ -109,6 +109,7 @@ static void append_device_state(struct q_buf *buf, const struct wire_device_stat
                                    (state->promised ? WIRE_STATE_PROMISED : 0) |
                                    (state->elected ? WIRE_STATE_ELECTED : 0)));
     q_buf_append_u32(buf, state->ring_change_ms);
+    q_buf_append_u32(buf, state->heuristics_ms);
 }
 
 static void append_weight(struct q_buf *buf, struct wire_weight weight)

@@ -90,7 +90,7 @@ enum wire_tlv {
      *        device is to store this on disk and then report it in DEVICE_STATE.
      * DEVICE_STATE struct wire_device_state as the agreement, u32 setting_s, u32 device_timeout_ms,
      *        u32 extended_s, u64 extended_number, u8 flags (bits 0 and 1: claim; 2: promised; 3: elected),
-     *        u32 ring_change_ms. In INIT, and in SET_OPTION whenever it has changed.
+     *        u32 ring_change_ms, u32 heuristics_ms. In INIT, and in SET_OPTION whenever it has changed.
      * EXTENDED u32 node ID, u32 seconds, u64 number, in VOTE_INFO. With ACK: the node is granted an extended
      *        lease of that length. With NACK: the extended lease of another node is in the way for that long.
      *        Any other VOTE_INFO ends the receiver's extended lease. In a SET_OPTION_REPLY that answers no
@@ -246,6 +246,7 @@ struct wire_device_state {
     uint32_t setting_s;           /* quorum.device.net.without_arbiter */
     uint32_t device_timeout_ms;   /* quorum.device.timeout */
     uint32_t ring_change_ms;      /* the token and consensus timeouts together; 0: not known */
+    uint32_t heuristics_ms;       /* how long heuristics may hold up its next report; 0: they do not */
     uint32_t extended_s;          /* INIT only: the whole length of the extended lease it holds; 0: none */
     uint64_t extended_number;     /* INIT only: of that lease */
     uint8_t claim;                /* INIT only: enum wire_claim */

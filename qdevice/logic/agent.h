@@ -97,6 +97,7 @@ struct agent_config {
     bool has_config_version;
     uint64_t config_version;
     bool heuristics_active; /* mode on or sync, with at least one command */
+    uint32_t heuristics_ms; /* how long the arbiter should wait for a run of them; 0 unless they are active */
     struct timing timing;
 };
 

@@ -29,10 +29,13 @@ static struct wire_message *begin(struct agent *a, enum wire_type type, uint64_t
 
 static struct wire_device_state present_state(const struct agent *a)
 {
+    bool owes_report = a->run_pending || !a->lists_sent;
+
     return (struct wire_device_state){.stored = a->stored.agreement,
                                       .setting_s = a->config.without_arbiter_s,
                                       .device_timeout_ms = a->config.timing.device_timeout_ms,
                                       .ring_change_ms = a->config.timing.ring_change_ms,
+                                      .heuristics_ms = owes_report ? a->config.heuristics_ms : 0,
                                       .promised = election_has_promised(a),
                                       .elected = a->elected};
 }
@@ -425,7 +428,8 @@ void conversation_state(struct agent *a)
     send_endings(a);
     if (wire_agreement_equal(state.stored, told->stored) && state.setting_s == told->setting_s &&
         state.device_timeout_ms == told->device_timeout_ms && state.ring_change_ms == told->ring_change_ms &&
-        state.promised == told->promised && state.elected == told->elected)
+        state.heuristics_ms == told->heuristics_ms && state.promised == told->promised &&
+        state.elected == told->elected)
         return;
     m = begin(a, WIRE_SET_OPTION, WIRE_HAS_DEVICE_STATE);
     m->u.set_option.state = a->told_state = state;

@@ -501,6 +501,9 @@ static void read_heuristics(struct device_reading *r)
                 limits->heuristics_interval_ms_max, &heuristics->interval_ms);
     read_execs(r);
     r->config->agent.heuristics_active = heuristics->mode != HEURISTICS_OFF && heuristics->exec_count > 0;
+    if (r->config->agent.heuristics_active)
+        r->config->agent.heuristics_ms = timing_heuristics_ms(
+            &r->config->agent.timing, MAX(heuristics->timeout_ms, heuristics->sync_timeout_ms));
     if (heuristics->mode != HEURISTICS_OFF && heuristics->exec_count == 0)
         warn(r, HEURISTICS "mode is set, but there is no command exec_NAME: heuristics are off");
 }

@@ -15,6 +15,8 @@
 #define POLL_MS_MAX 1000
 #define PAUSE_MS_MIN 100
 #define PAUSE_MS_MAX 1000
+/* For killing the commands that have timed out, and for sending the report. */
+#define HEURISTICS_MARGIN_MS 1000
 
 static uint32_t clamp(uint64_t value, uint32_t minimum, uint32_t maximum)
 {
@@ -75,4 +77,10 @@ void timing_derive(const struct timing_input *input, struct timing *timing)
     timing->pause_ms_max = PAUSE_MS_MAX;
     timing->verdict_timeout_ms = (uint32_t)((uint64_t)timing->sync_timeout_ms * 9 / 10);
     timing->skew_ms = clamp(derive_skew_ms(input->token_ms), 0, timing->verdict_timeout_ms);
+}
+
+uint32_t timing_heuristics_ms(const struct timing *timing, uint32_t timeout_ms)
+{
+    return (uint32_t)MIN((uint64_t)timeout_ms + HEURISTICS_MARGIN_MS,
+                         (uint64_t)timing->sync_timeout_ms * 4 / 5);
 }

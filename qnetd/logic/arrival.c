@@ -15,6 +15,8 @@
  */
 #include <sys/param.h>
 
+#include <sys/param.h>
+
 #include "qnetd/logic/machine.h"
 
 #define NEW_MS_MAX 10000
@@ -120,6 +122,33 @@ uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_
             until_ms = m->new_until_ms;
     }
     return until_ms;
+}
+
+uint64_t arrival_report_due_ms(const struct cluster *cluster)
+{
+    uint64_t due_ms = 0;
+
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (member_is_reporting(cluster, m))
+            due_ms = MAX(due_ms, m->heuristics_since_ms + m->state.heuristics_ms);
+    return due_ms;
+}
+
+/*
+ * A node that has just connected reports only after its heuristics have run, and may then beat this winner. The
+ * wait counts from the decision at the latest, so a node that keeps reconnecting cannot prolong it.
+ */
+uint64_t arrival_rival_due_ms(const struct cluster *cluster, const struct view_partition *winner)
+{
+    bool has_vote = winner->resumes || node_set_equal(&cluster->winner, &cluster->granted.nodes);
+    uint64_t due_ms = 0;
+
+    if (winner->fail == 0 || has_vote || cluster->verdict.rank == VERDICT_MAJORITY)
+        return 0;
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (m->conn != 0 && !node_set_has(&cluster->winner, m->node_id))
+            due_ms = MAX(due_ms, MIN(m->heuristics_since_ms, cluster->decided_ms) + m->state.heuristics_ms);
+    return due_ms;
 }
 
 uint64_t arrival_deadline_ms(const struct cluster *cluster, uint64_t now_ms)

@@ -118,8 +118,9 @@ struct member {
     uint64_t joined_ms;
     bool has_state; /* a device of ours that knows of extended leases */
     struct wire_device_state state;
-    enum wire_claim claim; /* as in INIT; then by its verdicts */
-    uint64_t new_until_ms; /* it counts as having just arrived until then (arrival.c) */
+    uint64_t heuristics_since_ms; /* while state.heuristics_ms is set: since when */
+    enum wire_claim claim;        /* as in INIT; then by its verdicts */
+    uint64_t new_until_ms;        /* it counts as having just arrived until then (arrival.c) */
 
     struct report reported;
     struct member_vote vote;

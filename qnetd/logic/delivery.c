@@ -155,8 +155,7 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
         if (m->vote.withdrawing)
             at = MIN(at, m->vote.withdrawing_until_ms);
     }
-    if (cluster->phase == CLUSTER_UNSTABLE)
-        at = MIN(at, cluster->unstable_until_ms);
+    at = MIN(at, cluster->waiting_until_ms);
     if (cluster->phase == CLUSTER_WAITING && grace_end_ms(a, cluster) > a->now_ms)
         at = MIN(at, grace_end_ms(a, cluster));
     if (cluster->phase == CLUSTER_PERSISTING)
@@ -415,13 +414,17 @@ static void find_obstacles(const struct arbiter *a, const struct cluster *cluste
 static void find_delays(const struct arbiter *a, const struct cluster *cluster,
                         const struct view_storage *storage, struct obstacles *obstacles)
 {
-    uint64_t until_ms =
-        arrival_wait_until_ms(cluster, &storage->partitions[cluster->verdict.winner], a->now_ms);
+    const struct view_partition *winner = &storage->partitions[cluster->verdict.winner];
+    uint64_t until_ms = arrival_wait_until_ms(cluster, winner, a->now_ms);
 
     if (until_ms != 0) {
         obstacles->code = "arrival";
         obstacles->until_ms = until_ms;
         snprintf(obstacles->text, sizeof(obstacles->text), "the other nodes, which may be about to return");
+    } else if (arrival_rival_due_ms(cluster, winner) > a->now_ms) {
+        obstacles->code = "heuristics";
+        obstacles->until_ms = arrival_rival_due_ms(cluster, winner);
+        snprintf(obstacles->text, sizeof(obstacles->text), "the heuristics of another node");
     } else if (durable_is_awaited(cluster, a->now_ms)) {
         obstacles->code = "disk";
         obstacles->until_ms = ARBITER_NEVER;
@@ -561,13 +564,13 @@ static void wait_for_agreement(struct arbiter *a, struct cluster *cluster, const
     if (cluster->unstable_until_ms == ARBITER_NEVER)
         cluster->unstable_until_ms =
             a->now_ms + (uint64_t)UNSTABLE_HEARTBEATS * longest_heartbeat_ms(cluster);
-    cluster->waiting_until_ms = cluster->unstable_until_ms;
+    cluster->waiting_until_ms = MAX(cluster->unstable_until_ms, arrival_report_due_ms(cluster));
     snprintf(cluster->waiting_for, sizeof(cluster->waiting_for), "%s", why);
 }
 
 void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
 {
-    bool forced = a->now_ms >= cluster->unstable_until_ms;
+    bool forced = a->now_ms >= MAX(cluster->unstable_until_ms, arrival_report_due_ms(cluster));
     struct view_storage storage;
 
     if (algorithm_table[cluster->algorithm].decide == NULL) {
@@ -607,7 +610,7 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
 
 void delivery_on_new_lists(const struct arbiter *a, struct cluster *cluster)
 {
-    if (a->now_ms >= cluster->unstable_until_ms)
+    if (a->now_ms >= cluster->unstable_until_ms && cluster->phase != CLUSTER_UNSTABLE)
         cluster->unstable_until_ms = ARBITER_NEVER;
 }
 

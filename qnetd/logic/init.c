@@ -108,7 +108,7 @@ static void fill_member(struct arbiter *a, struct session *session, struct membe
     member->has_instance = (message->present & WIRE_HAS_INSTANCE) != 0;
     member->instance = init->instance;
     member->heard_ms = a->now_ms;
-    member->joined_ms = a->now_ms;
+    member->joined_ms = member->heuristics_since_ms = a->now_ms;
     member->has_state = member->has_lease && (message->present & WIRE_HAS_DEVICE_STATE) != 0;
     member->state = member->has_state ? init->state : (struct wire_device_state){0};
     arrival_on_join(member, a->now_ms);

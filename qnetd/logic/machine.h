@@ -291,6 +291,10 @@ void arrival_add_member(struct view_partition *partition, const struct cluster *
 /* Until when the winning partition waits for others; 0: it does not; ARBITER_NEVER: until it is heard. */
 uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_partition *winner,
                                uint64_t now_ms);
+/* Until when heuristics may hold up a member's report of a new ring; 0 or in the past: they do not. */
+uint64_t arrival_report_due_ms(const struct cluster *cluster);
+/* Until when a winner with failing heuristics waits for a rival's first report; 0 or in the past: it does not. */
+uint64_t arrival_rival_due_ms(const struct cluster *cluster, const struct view_partition *winner);
 /* When a member stops counting as new, if that can change the verdict; otherwise ARBITER_NEVER. */
 uint64_t arrival_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 

@@ -348,6 +348,8 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
         services_announce(a, session->cluster);
     }
     if (member->has_state && (message->present & WIRE_HAS_DEVICE_STATE) != 0) {
+        if (member->state.heuristics_ms == 0)
+            member->heuristics_since_ms = a->now_ms;
         member->state = option->state;
         commit(a, session, true);
     }

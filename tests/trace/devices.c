@@ -88,7 +88,8 @@ static bool read_state_word(const char *word, struct wire_device_state *state)
         state->stored = (struct wire_agreement){0};
     else
         return sscanf(word, "without_arbiter=%" SCNu32, &state->setting_s) == 1 ||
-               sscanf(word, "ring_change=%" SCNu32, &state->ring_change_ms) == 1;
+               sscanf(word, "ring_change=%" SCNu32, &state->ring_change_ms) == 1 ||
+               sscanf(word, "heuristics=%" SCNu32, &state->heuristics_ms) == 1;
     return true;
 }
 

@@ -194,6 +194,7 @@ void vote_add_wait(const char *cause, char *text, size_t size)
         {"grace_period", "It has just started, and waits for earlier votes to expire."},
         {"arrival", "It gives the other nodes a moment to return."},
         {"reports", "It waits for the nodes to agree on the membership."},
+        {"heuristics", "It waits for the heuristics of another node."},
         {"disk", "It waits for its disk."},
     };
 

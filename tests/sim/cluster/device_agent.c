@@ -143,7 +143,7 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
         device->regular = false;
         device->run_kind = action->run;
         device->run_sequence = action->sequence;
-        device->run = device_run_heuristics(node, action->timeout_ms);
+        device->run = device_run_heuristics(node, settings_of(device)->sync_timeout_ms / 2);
         break;
     case AGENT_ACT_NOTE:
         NOTE(node->world, node, "(%s)", data != NULL ? (const char *)data : "");
@@ -254,6 +254,9 @@ static void give_config(struct agent_device *device, uint64_t now_ms)
         .timing = timing_of(settings),
     };
 
+    if (settings->heuristics_used) {
+        config.heuristics_ms = timing_heuristics_ms(&config.timing, settings->sync_timeout_ms / 2);
+    }
     rights_on_config(device->node);
     event.u.config = &config;
     step(device, &event, now_ms);

@@ -37,7 +37,7 @@ static bool expected_length(uint32_t slot, size_t size)
         [21] = 5,  [22] = 1,
         [23] = 1,  [24] = 8,
         [26] = 8,  [27] = 8,
-        [29] = 41, [30] = 16,
+        [29] = 45, [30] = 16,
         [31] = 16, [WIRE_SLOT_WEIGHT] = 8,
     };
 

@@ -500,6 +500,17 @@ static void no_timeout_is_so_short_that_the_device_spins(void **state)
     device_config_fini(&config);
 }
 
+static void the_arbiter_waits_for_heuristics_but_less_than_sync_timeout(void **state)
+{
+    (void)state;
+    text("quorum.device.heuristics.mode", "sync");
+    text("quorum.device.heuristics.exec_ping", "/bin/true");
+    accept();
+    assert_int_equal(config.agent.heuristics_ms, 16000);
+    assert_int_equal(timing_heuristics_ms(&config.agent.timing, 60000), 24000);
+    device_config_fini(&config);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -532,6 +543,7 @@ int main(void)
         TEST(a_cluster_name_fits_into_a_message),
         TEST(a_node_has_an_id),
         TEST(no_timeout_is_so_short_that_the_device_spins),
+        TEST(the_arbiter_waits_for_heuristics_but_less_than_sync_timeout),
     };
 
     return cmocka_run_group_tests_name("device configuration", tests, NULL, NULL);

@@ -143,7 +143,8 @@ static void add_device_state(struct line *line, const struct wire_device_state *
     line_add(line, " setting=%" PRIu32 "s timeout=%" PRIu32 "ms extended=%" PRIu32 "s claim=%u%s%s",
              state->setting_s, state->device_timeout_ms, state->extended_s, state->claim,
              state->promised ? " promised" : "", state->elected ? " elected" : "");
-    line_add(line, " ring_change=%" PRIu32 "ms", state->ring_change_ms);
+    line_add(line, " ring_change=%" PRIu32 "ms heuristics=%" PRIu32 "ms", state->ring_change_ms,
+             state->heuristics_ms);
 }
 
 static void add_init_field(struct line *line, const struct wire_init *init, uint32_t slot)

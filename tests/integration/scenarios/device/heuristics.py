@@ -7,7 +7,7 @@ import signal
 from lab.our_device import check_no_overlap, helper, our_cluster, processes, running_with, status, wait_cast, zombies
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ALL_OURS, ANY_CORE, QUICK_START, register, scenario
 
 _TIMES = {"mode": "on", "interval": 1000, "timeout": 1000, "sync_timeout": 1000}
 _WORKER = "qdevice-heur"
@@ -143,6 +143,23 @@ for _arbiter in ("ours", "upstream"):
         _slow_split(_arbiter),
         ANY_CORE,
     )
+
+
+@scenario((ALL_OURS, QUICK_START))  # upstream's two cores spin at real-time priority while they wait
+def device_heuristics_slow_winner(lab):
+    """A split at default timeouts. The favourite's heuristic fails at once, and the other node's passes after 10 s."""
+    _, cluster = our_cluster(lab, start=False, heuristics={"mode": "sync", "exec_flag": "/etc/corosync/flag"})
+    _script(cluster, "flag", "#!/bin/sh\nexit 0\n")
+    cluster.start()
+    cluster.wait_all()
+    _wait_result(cluster, "pass")
+    for node_id, command in ((1, "exit 1"), (2, "exec /usr/bin/sleep 10")):
+        cluster.nodes[node_id].host.path("etc", "flag").write_text(f"#!/bin/sh\n{command}\n", encoding="ascii")
+    start = now_ns()
+    cluster.partition([1], [2])
+    cluster.wait_quorate([2], not_quorate=[1], deadline_s=45)
+    cluster.check_quorate_since([2], start)
+    check_no_overlap(lab)
 
 
 @scenario(ANY_CORE)
