@@ -191,8 +191,10 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
     node_set_fini(&former);
     vote_on_ring(a);
     a->in_sync = true;
-    if (first)
+    if (first) {
+        link_leave(a, false); /* it may still be reporting the end of the former core's lease */
         link_begin(a);
+    }
     if (!a->config.heuristics_active) {
         conversation_membership_list(a);
         return;
@@ -230,16 +232,25 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
 /*
  * The ring ended with the core; the next nodelist notification starts afresh. A core whose process has ended
  * casts no vote any longer: a clean shutdown spares the other nodes the rest of the lease.
+ *
+ * Without that, the ordinary lease runs out, but the other nodes must not sit out an extended one too. So the
+ * arbiter is told that it has ended: at once if possible, since the device may be about to exit, and then on
+ * a connection made only for that purpose, until the arbiter has answered.
  */
 static void on_core_lost(struct agent *a, bool ended)
 {
     bool was_quorate = a->has_quorum && a->quorate;
+    bool must_report = a->extended_s > 0 && !(ended && a->lists_sent);
 
+    extended_limit(a, 0, "corosync has stopped");
+    if (must_report)
+        conversation_state(a);
     a->quorate = false;
     /* After a NACK an arbiter of ours waits until the node no longer says that it is quorate. */
     if (ended && was_quorate)
         conversation_quorum_list(a);
-    link_leave(a, ended);
+    if (a->has_ring)
+        link_leave(a, ended);
     a->has_ring = false;
     a->has_quorum = false;
     a->in_sync = false;
@@ -247,6 +258,8 @@ static void on_core_lost(struct agent *a, bool ended)
     a->session = 0;
     agent_act_note(a, LOG_WARNING, "lost the connection to corosync; waiting for it");
     vote_on_core_lost(a);
+    if (must_report && !a->shutting_down)
+        link_return(a);
 }
 
 static void on_core_hung(struct agent *a, bool hung)
@@ -259,7 +272,8 @@ static void on_core_hung(struct agent *a, bool hung)
         agent_act_condition(a, "corosync_hung", LOG_WARNING,
                             "corosync does not answer (it hangs, or the machine is overloaded): leaving the "
                             "arbiter until it does, so that the other nodes need not wait for this one");
-        link_leave(a, MUTATION(hung_vote));
+        if (a->has_ring)
+            link_leave(a, MUTATION(hung_vote));
         return;
     }
     agent_act_note(a, LOG_NOTICE, "corosync answers again");

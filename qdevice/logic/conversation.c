@@ -277,6 +277,11 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
         link_drop(a, OBSTACLE_UNKNOWN, "it answered only after this node had lost the vote");
         return;
     }
+    if (!a->has_ring) { /* on_core_lost() in agent.c */
+        begin(a, WIRE_SET_OPTION, WIRE_HAS_ENDED)->u.set_option.ended = a->to_store.ended;
+        agent_act_send(a, &a->message);
+        return;
+    }
     become_ready(a, message);
     if (!a->config.heuristics_active) {
         conversation_first_lists(a);
@@ -511,6 +516,10 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
     if (message->type == WIRE_SERVER_ERROR) {
         link_drop(a, OBSTACLE_UNKNOWN, "it reports an error: %s",
                   wire_error_text(message->u.server_error.error));
+        return;
+    }
+    if (!a->has_ring && message->type == WIRE_SET_OPTION_REPLY) {
+        link_leave(a, false); /* the arbiter knows that the extended lease has ended */
         return;
     }
     if (!greeting && !talks(a) && message->type != WIRE_ECHO_REPLY) {

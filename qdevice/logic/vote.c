@@ -352,7 +352,6 @@ void vote_begin_stop(struct agent *a)
 
 void vote_on_core_lost(struct agent *a)
 {
-    extended_limit(a, 0, "corosync has stopped");
     confirm_off_expire(a, "corosync has stopped");
     a->verdict = WIRE_VOTE_UNDEFINED;
     a->undecided_until_ms = AGENT_NEVER;

@@ -441,7 +441,7 @@ static void agent_device_step(void *self, const struct device_event *from)
         return;
     case DEVICE_EV_CORE_LOST:
         event.type = AGENT_EV_CORE_LOST;
-        event.u.core_lost.ended = true;
+        event.u.core_lost.ended = device_random(device->node, 4) != 0; /* or it exits slowly */
         break;
     case DEVICE_EV_CORE_HUNG:
         event.type = AGENT_EV_CORE_HUNG;

@@ -78,6 +78,10 @@ static void on_send(struct agent_driver *driver, const struct actions *actions,
     }
     if (m->type == WIRE_INIT)
         driver->claim = (enum wire_claim)m->u.init.state.claim;
+    if ((m->present & WIRE_HAS_DEVICE_STATE) != 0)
+        driver->state = m->type == WIRE_INIT ? m->u.init.state : m->u.set_option.state;
+    if ((m->present & WIRE_HAS_ENDED) != 0)
+        driver->ended = m->u.set_option.ended;
     if ((m->present & WIRE_HAS_OFF) != 0) {
         driver->off = m->u.set_option.off;
         driver->off_seq = m->seq;

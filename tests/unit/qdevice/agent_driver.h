@@ -34,6 +34,8 @@ struct agent_driver {
     enum wire_claim claim;                /* in the newest INIT */
     struct wire_numbers off;              /* the nodes that the arbiter was last told are off */
     uint32_t off_seq;                     /* of that request */
+    struct wire_device_state state;       /* as the arbiter was told last */
+    struct wire_numbers ended;            /* likewise */
     bool hold_casts;                      /* the voter does not answer */
     bool ours;                            /* the arbiter echoes LEASE */
     uint64_t group;                       /* in INIT_REPLY */

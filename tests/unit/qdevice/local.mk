@@ -13,6 +13,10 @@ UNIT_TESTS += tests/unit/qdevice/test_agent_extended
 tests_unit_qdevice_test_agent_extended_SOURCES = tests/unit/qdevice/test_agent_extended.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_extended_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/qdevice/test_agent_state
+tests_unit_qdevice_test_agent_state_SOURCES = tests/unit/qdevice/test_agent_state.c tests/unit/qdevice/agent_driver.c
+tests_unit_qdevice_test_agent_state_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/qdevice/test_agent_weight
 tests_unit_qdevice_test_agent_weight_SOURCES = tests/unit/qdevice/test_agent_weight.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_weight_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -338,3 +338,16 @@ def device_extended_upstream_arbiter(lab):
     cluster.wait_all()
     _wait_says(cluster.nodes[2], "No extended lease: the arbiter is upstream's qnetd")
     _check_only_ordinary_lease(cluster, _leave_alone(cluster))
+
+
+@scenario(ANY_CORE)
+def device_extended_corosync_dies_slowly(lab):
+    """The holder's corosync stalls, and dies only after its device has left the arbiter. The other node waits seconds."""
+    _, cluster = _cluster(lab, 300)
+    holder = _leave_alone(cluster)
+    wait_extended(holder)
+    holder.hang_corosync()
+    wait_for("the device to leave the arbiter", lambda: status(holder)["arbiter"]["state"] != "connected", 20)
+    holder.kill_corosync()
+    cluster.nodes[1].boot()
+    cluster.wait_quorate([1], deadline_s=30)

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What the device tells our arbiter, so that other nodes wait for it as long as they must, and no longer. */
+#include <string.h>
+
+#include "tests/unit/qdevice/agent_driver.h"
+#include "tests/unit/support/unit.h"
+
+#define LEASE_NUMBER 7
+
+static struct agent_driver d; /* large */
+
+/* Node 1 is alone in ring 12, with an extended lease. */
+static int set_up(void **state)
+{
+    (void)state;
+    agent_driver_ready(&d, true);
+    d.config.without_arbiter_s = 300;
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1", 12);
+    agent_driver_vote_extended(&d, WIRE_VOTE_ACK, 12, (struct wire_extended){1, 300, LEASE_NUMBER});
+    agent_driver_stored(&d, true);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    agent_driver_fini(&d);
+    return 0;
+}
+
+/* The next connection carries the end of the lease and no report, and is the last one. */
+static void expect_report_of_end(void)
+{
+    d.ended.count = 0;
+    agent_driver_reconnect(&d);
+    assert_string_equal(d.output, "SEND SET_OPTION");
+    assert_true(wire_numbers_have(&d.ended, LEASE_NUMBER));
+    assert_int_equal(d.state.extended_s, 0);
+    d.message.type = WIRE_SET_OPTION_REPLY;
+    d.message.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER);
+    assert_string_equal(agent_driver_message(&d), "CLOSE");
+    assert_string_equal(agent_driver_pass(&d, 60000), "");
+}
+
+static void corosync_exits_slowly(void **state)
+{
+    (void)state;
+    agent_driver_event(&d, AGENT_EV_CORE_LOST);
+    assert_true(wire_numbers_have(&d.ended, LEASE_NUMBER));
+    agent_driver_core_hung(&d, true); /* the voter is stuck in its last call */
+    expect_report_of_end();
+}
+
+static void corosync_hangs_and_is_killed(void **state)
+{
+    (void)state;
+    agent_driver_core_hung(&d, true);
+    agent_driver_pass(&d, 30000);
+    assert_int_equal(d.ended.count, 0);
+    agent_driver_core_ended(&d);
+    expect_report_of_end();
+}
+
+static void corosync_exits_while_the_arbiter_is_away(void **state)
+{
+    (void)state;
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    agent_driver_core_ended(&d);
+    agent_driver_pass(&d, 20000);
+    expect_report_of_end();
+}
+
+static void corosync_exits_slowly_while_the_device_stops(void **state)
+{
+    (void)state;
+    d.hold_casts = true;
+    agent_driver_event(&d, AGENT_EV_SHUTDOWN);
+    assert_null(strstr(agent_driver_event(&d, AGENT_EV_CORE_LOST), "RESOLVE"));
+    assert_true(d.stopped);
+    assert_true(wire_numbers_have(&d.ended, LEASE_NUMBER));
+}
+
+static void corosync_is_back_before_the_arbiter_has_answered(void **state)
+{
+    (void)state;
+    agent_driver_event(&d, AGENT_EV_CORE_LOST);
+    agent_driver_reconnect(&d);
+    assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "CLOSE; RESOLVE"));
+    agent_driver_reconnect(&d);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 16);
+    assert_int_equal(d.cast, AGENT_CAST_YES);
+}
+
+static void a_clean_shutdown_needs_no_further_connection(void **state)
+{
+    (void)state;
+    assert_null(strstr(agent_driver_core_ended(&d), "RESOLVE"));
+    assert_string_equal(agent_driver_pass(&d, 60000), "");
+}
+
+static void a_new_token_timeout_is_told_at_once(void **state)
+{
+    (void)state;
+    d.config.timing.ring_change_ms = 22000;
+    agent_driver_config(&d);
+    assert_int_equal(d.state.ring_change_ms, 22000);
+}
+
+static void heuristics_are_announced_only_while_they_hold_up_a_report(void **state)
+{
+    (void)state;
+    d.config.heuristics_active = true;
+    d.config.heuristics_ms = 16000;
+    agent_driver_config(&d);
+    assert_int_equal(d.state.heuristics_ms, 0);
+    agent_driver_reconnect(&d);
+    assert_int_equal(d.state.heuristics_ms, 16000);
+    agent_driver_heuristics(&d, AGENT_RUN_CONNECT, WIRE_HEURISTICS_PASS);
+    assert_int_equal(d.state.heuristics_ms, 0);
+    agent_driver_nodelist(&d, "1,2", 16);
+    assert_int_equal(d.state.heuristics_ms, 16000);
+    agent_driver_heuristics(&d, AGENT_RUN_MEMBERSHIP, WIRE_HEURISTICS_PASS);
+    assert_int_equal(d.state.heuristics_ms, 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(corosync_exits_slowly),
+        TEST(corosync_hangs_and_is_killed),
+        TEST(corosync_exits_while_the_arbiter_is_away),
+        TEST(corosync_exits_slowly_while_the_device_stops),
+        TEST(corosync_is_back_before_the_arbiter_has_answered),
+        TEST(a_clean_shutdown_needs_no_further_connection),
+        TEST(a_new_token_timeout_is_told_at_once),
+        TEST(heuristics_are_announced_only_while_they_hold_up_a_report),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
