@@ -168,12 +168,12 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
 /*
  * Whether a holder's ACK is worth repeating. A removed node that connects with its old node list does not
  * take the vote away, but changes who would get it after a failure. Our device learns of it from the reason.
- * It also learns when the last rival has gone, because `quorate leave` refuses to run until then.
+ * It also learns when a rival has come or gone, so that its status does not show an old state.
  */
 static bool needs_update(const struct cluster *cluster, const struct member *member)
 {
     bool has_old_reason = member->vote.knows_of_dispute != cluster->config_disputed ||
-                          (member->vote.knows_of_split && !cluster->is_split);
+                          member->vote.knows_of_split != cluster->is_split;
 
     return member->vote.extended_s != extended_offer_s(member) || (member->has_lease && has_old_reason);
 }

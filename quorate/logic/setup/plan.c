@@ -177,6 +177,18 @@ static void predict(const struct facts *facts, enum conf_action action, const st
 
 /* ---- what must not be done at all ---- */
 
+/* The verdict does not show a node that has connected since, or that has yet to report. */
+static bool missing_node_is_connected(const struct facts *facts)
+{
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+
+        if (!node->is_member && fields_has_id(facts->device.presence, "connected", node->id))
+            return true;
+    }
+    return false;
+}
+
 static enum q_err refuse(const struct facts *facts, const struct plan *plan, struct q_failure *why)
 {
     const struct core_facts *core = &facts->core;
@@ -200,7 +212,7 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
             "This node has no quorum, so the services may be running on %s. Changing the votes here "
             "could cause split brain. Run quorate doctor.",
             names);
-    if (vote_tells_of_split(core, facts->device.cause))
+    if (missing_node_is_connected(facts) || vote_tells_of_split(core, facts->device.cause))
         return q_fail(
             why, Q_ERR_INVALID,
             "The cluster is split, and %s would keep the old configuration. That could cause split "
