@@ -6,6 +6,7 @@
  *
  *   absent      configured, but not connected
  *   leased      of those, the ones that may still be casting this arbiter's vote
+ *   extended    of those, the ones that may hold an extended lease
  *   local       by their own report, the arbiter runs on their machine
  *   read_only   by their own report, corosync cannot write its state, and will exit at the next ring
  *   long_token  their token timeout is longer than that of another node
@@ -62,6 +63,9 @@ static void describe(const struct cluster *cluster, char line[FIELDS_SIZE])
     for (m = cluster->members; m != NULL; m = m->next)
         if (m->conn == 0)
             fields_add_id(line, "leased", m->node_id);
+    for (m = cluster->members; m != NULL; m = m->next)
+        if (m->conn == 0 && m->grant.extended_s > 0)
+            fields_add_id(line, "extended", m->node_id);
     add_absent(cluster, line);
     add_long_token(cluster, line);
     for (m = cluster->members; m != NULL; m = m->next)

@@ -74,8 +74,6 @@ static bool has_condition(const struct device_facts *device, const char *code)
 /* Why it is a risk to stop the node although the others would keep quorum; NULL: it is none. */
 static const char *find_risk(const struct facts *facts, const struct node_facts *node)
 {
-    /* The ordinary lease of a device that has died ends while votequorum still waits for the vote. */
-    bool outlasts_lease = facts->now - facts->device.presence_since > 2 * facts->device.lease_ms / 1000;
     struct setting_difference difference;
 
     /* While votequorum waits for the vote, it still shows its answer for the previous ring. */
@@ -88,7 +86,7 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
         if (facts_has_other_arbiter(facts, one))
             return "The nodes seem to use different arbiters.";
         if (one->is_member && fields_has_id(facts->device.presence, "leased", one->id) &&
-            (one->has_device_vote || outlasts_lease))
+            one->has_device_vote)
             return "A node that has lost the arbiter may still hold its vote, and the others may have to "
                    "wait.";
     }

@@ -131,6 +131,8 @@ static unsigned questions_about_device(const struct facts *facts, struct failure
         open |= ASSUME_DEVICE_HANGS;
     if (arbiter_withholds(facts))
         open |= ASSUME_ARBITER_GRANTS;
+    if (fields_find(device->presence, "extended") != NULL)
+        open |= ASSUME_LEASE_EXCLUDES;
     if (rules.has_heuristics)
         open |= ASSUME_REST_PASSES | ASSUME_CUT_OFF_PASSES | ASSUME_MISSING_PASS;
     if (!arbiter_is_known(facts))
@@ -351,6 +353,20 @@ static bool upstream_passes_over(const struct view *view, uint32_t id)
     return decided_by == RANKING_TIE_BREAKER || decided_by == RANKING_LOWEST_NODE;
 }
 
+/* The arbiter does not say which half a lease is for. It cannot hold up its own holder, or a majority. */
+static bool waits_for_lease(const struct trial *trial, const struct view *view,
+                            const struct node_set *winners)
+{
+    const char *holders = fields_find(trial->facts->device.presence, "extended");
+
+    if (!assumes(trial, ASSUME_LEASE_EXCLUDES) || 2 * winners->count > view->config->count + 1)
+        return false;
+    for (uint32_t id; (id = fields_next_id(&holders)) != 0;)
+        if (!node_set_has(winners, id))
+            return true;
+    return false;
+}
+
 static void ask_arbiter(struct trial *trial)
 {
     const struct algorithm *algorithm = &algorithm_table[trial->rules.algorithm];
@@ -363,6 +379,9 @@ static void ask_arbiter(struct trial *trial)
     build_arbiter_input(trial, &input);
     if (algorithm->decide != NULL && input.view.partition_count > 0)
         algorithm->decide(&input.view, &verdict);
+    if (verdict.winner != VERDICT_NOBODY &&
+        waits_for_lease(trial, &input.view, &input.partitions[verdict.winner].members))
+        verdict.winner = VERDICT_NOBODY;
     for (uint32_t i = 0; i < core->node_count; i++) {
         bool wins = verdict.winner != VERDICT_NOBODY && trial->side[i] == input.sides[verdict.winner] &&
                     !(is_upstream_arbiter(trial) && upstream_passes_over(&input.view, core->nodes[i].id));

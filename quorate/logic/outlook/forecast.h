@@ -42,6 +42,7 @@ enum assumption {
     ASSUME_LATE_NOTICE = 1 << 12,    /* the arbiter notices a crash later than the other nodes do */
     ASSUME_DEVICE_HANGS = 1 << 13,   /* this node's device, which does not answer, is not merely slow */
     ASSUME_NOT_DOWNSCALED = 1 << 14, /* allow_downscale has not lowered the quorum on the other nodes */
+    ASSUME_LEASE_EXCLUDES = 1 << 15, /* an absent node's extended lease is for the winners' rivals */
 };
 
 /* The assumptions that the facts neither prove nor rule out, as far as they can matter to this failure. */
