@@ -68,11 +68,11 @@ static json_t *cluster(const struct core_facts *core)
 {
     if (core->state != SOURCE_ANSWERS)
         return json_null();
-    return json_pack("{s:o, s:b, s:I, s:I, s:I, s:I, s:o}", "name",
-                     text(core->running.value[CONF_CLUSTER_NAME]), "quorate", core->quorate, "expected_votes",
-                     (json_int_t)core->expected_votes, "total_votes", (json_int_t)core->total_votes, "quorum",
-                     (json_int_t)core->quorum, "arbiter_votes", (json_int_t)core->device_votes, "nodes",
-                     nodes(core));
+    return json_pack("{s:o, s:b, s:I, s:I, s:I, s:I, s:I, s:o}", "name",
+                     text(core->running.value[CONF_CLUSTER_NAME]), "quorate", core->quorate, "all_votes",
+                     (json_int_t)facts_all_votes(core), "expected_votes", (json_int_t)core->expected_votes,
+                     "total_votes", (json_int_t)core->total_votes, "quorum", (json_int_t)core->quorum,
+                     "arbiter_votes", (json_int_t)core->device_votes, "nodes", nodes(core));
 }
 
 static json_t *names(const struct core_facts *core, const bool *chosen)

@@ -326,6 +326,8 @@ void gather_arbiter(struct facts *facts)
                          access(certs_path(CERTS_ARBITER_PEM, CERTS_PEM_SERVER, path), F_OK) == 0;
     if (status != NULL) {
         arbiter->is_ours = true;
+        take_text(status, "address", arbiter->address, sizeof(arbiter->address));
+        arbiter->port = (uint32_t)json_integer_value(json_object_get(status, "port"));
         arbiter->not_after =
             q_json_read_time_s(json_object_get(json_object_get(status, "tls"), "certificate"), "not_after");
         if (arbiter->not_after != 0)

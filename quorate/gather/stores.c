@@ -86,6 +86,8 @@ static enum q_err read_arbiter(const struct question *question, struct store_con
     struct certs_ca *ca;
     enum q_err err = certs_ca_open(&question->place, CERTS_READ, &ca, why);
 
+    if (err == Q_ERR_NOT_FOUND) /* the store would advise a new CA, although there may be a backup */
+        return q_fail(why, err, "There is no CA.");
     if (err != Q_OK)
         return err;
     note_dates(certs_ca_identity(ca), contents);

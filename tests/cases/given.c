@@ -116,6 +116,7 @@ static const struct field fields[] = {
     FACT(store.contents.problem), FACT(store.contents.ca_not_after), FACT(tested.failures),
     FACT(tested.ahead_s),
 
+    FACT(arbiter.address), FACT(arbiter.port),
     FACT(arbiter.state), FACT(arbiter.has_data_dir), FACT(arbiter.lacks_user), FACT(arbiter.unreadable),
     FACT(arbiter.not_after), FACT(arbiter.unit.starts_at_boot), FACT(arbiter.etcd_problem),
     FACT(arbiter.group_warning), FACT(arbiter.store.contents.problem), FACT(arbiter.store.contents.not_after),
@@ -253,7 +254,8 @@ static void start_host(const char *name)
 {
     bool is_proxmox = facts.proxmox.is_here;
 
-    memset(&facts, 0, sizeof(facts));
+    if (facts.now != 0) /* touching megabytes of zeros would take longer than the case */
+        memset(&facts, 0, sizeof(facts));
     facts.proxmox.is_here = is_proxmox;
     facts.now = NOW;
     facts.timeout_ms = 2000;

@@ -90,7 +90,7 @@ def test_every_refusal_has_a_case():
 
 
 def test_screens_fit_the_terminal():
-    screens = re.findall(r"(?ms)^\$ (?:status|doctor)$(.*?)(?=^\$ |^=== |\Z)", _all_cases())
+    screens = re.findall(r"(?ms)^\$ (?:status|doctor)$(.*?)(?=^\$ |^=== |^# |\Z)", _all_cases())
     assert max(len(line) for screen in screens for line in screen.split("\n")) <= 80
 
 

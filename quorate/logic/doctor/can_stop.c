@@ -53,8 +53,9 @@ static void consider_services(const struct facts *facts, const struct node_facts
     } else if (takeover == TAKEOVER_NO) {
         object(advice, CAN_STOP_NO, why);
     } else if (services_name(facts, node, true, why, sizeof(why)) > 0) {
-        SAY(why, " would stop with %s, because only %s. Move or stop the others first.", node->name,
-            facts->proxmox.is_here ? "HA guests fail over" : "managed services fail over");
+        SAY(why, " would stop with %s, because only %s fail over. Move or stop the other %s first.",
+            node->name, facts->proxmox.is_here ? "HA guests" : "managed services",
+            facts->proxmox.is_here ? "guests" : "services");
         object(advice, CAN_STOP_NO, why);
     } else if (advice->answer == CAN_STOP_YES && services_name(facts, node, false, why, sizeof(why)) > 0) {
         SAY(advice->text, " Another node can take %s.%s%s", why, report->checked[0] != '\0' ? " " : "",

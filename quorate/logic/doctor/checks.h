@@ -29,6 +29,10 @@ bool check_boot(const struct facts *facts, enum boot_problem problem, struct fin
 /* checks_quorum.c */
 check_function check_two_node_with_device, check_core, check_quorum, check_missing, check_removed, check_even,
     check_odd, check_unequal_votes;
+/* Adds quorate confirm-off to the remedy, with its precondition. */
+void say_way_out(const struct facts *facts, struct finding *f);
+/* If the cluster is whole and better off without its arbiter, begins the remedy with that. */
+void say_to_leave(const struct facts *facts, struct finding *f);
 /* checks_device.c */
 check_function check_certificate_ended, check_certificate_ends, check_device, check_device_boot,
     check_arbiter, check_neighbours;

@@ -56,13 +56,24 @@ static bool is_in_state(enum cluster_state state, struct finding *f)
     return true;
 }
 
+/* No node can find this out, so the administrator must not just be sent there. */
+static void say_where_it_listens(const struct arbiter_facts *arbiter, struct finding *f)
+{
+    if (arbiter->address[0] != '\0')
+        remedy_add(f,
+                   "This arbiter listens only on %s: if the nodes use another address, remove its option -l.",
+                   arbiter->address);
+    if (arbiter->port != 0 && arbiter->port != ARBITER_PORT_DEFAULT)
+        remedy_add(f, "Check that the nodes use this arbiter's port, %" PRIu32 ".", arbiter->port);
+}
+
 bool check_clusters_vanished(const struct facts *facts, struct finding *f)
 {
     struct words name = words_name(f->subject.name);
 
-    (void)facts;
     if (!is_in_state(CLUSTER_VANISHED, f))
         return false;
+    say_where_it_listens(&facts->arbiter, f);
     SAY(f->what, "Cluster %s has vanished: none of its nodes is connected to this arbiter.", name.text);
     remedy_add(f,
                "Check that the nodes of %s are switched on, and run `quorate doctor` on one of them. If the "
@@ -111,14 +122,14 @@ bool check_clusters_partly(const struct facts *facts, struct finding *f)
 {
     struct words name = words_name(f->subject.name);
 
-    (void)facts;
     if (!is_in_state(CLUSTER_PARTLY, f))
         return false;
+    say_where_it_listens(&facts->arbiter, f);
     SAY(f->what, "In cluster %s, a node is not connected to this arbiter, or does not have its vote.",
         name.text);
     remedy_add(f,
-               "Check that the affected node of %s is switched on, and run `quorate doctor` there. "
-               "`corosync-qnetd-tool -s` shows whether the arbiter refuses its certificate.",
+               "Check that all nodes of %s are switched on, and run `quorate doctor` on one that lacks the "
+               "vote. `corosync-qnetd-tool -s` shows whether the arbiter refuses its certificate.",
                name.text);
     return true;
 }

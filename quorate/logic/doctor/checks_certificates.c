@@ -11,7 +11,7 @@
 
 bool check_node_store(const struct facts *facts, struct finding *f)
 {
-    if (facts->store.contents.problem[0] == '\0')
+    if (facts->store.contents.problem[0] == '\0' || !facts_device_is_configured(facts))
         return false;
     SAY(f->subject.name, "%s", facts->store.directory);
     SAY(f->what, "This node has no usable certificate in %s.", facts->store.directory);
@@ -29,8 +29,9 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
     SAY(f->subject.name, "%s", store->directory);
     SAY(f->what, "The arbiter's certificates in %s are missing or damaged.", store->directory);
     SAY(f->evidence, "%s", store->contents.problem);
-    remedy_add(
-        f, "If you have a backup, run `quorate restore FILE --replace`. A new CA would lock out every node.");
+    remedy_add(f,
+               "If you have a backup, run `quorate restore FILE --replace`. A new CA would lock out every "
+               "node: without a backup, run `corosync-qnetd-certutil -i`, and then invite all nodes again.");
     return true;
 }
 
@@ -140,6 +141,6 @@ bool check_clock_offset(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "This node's clock is %s %s the arbiter's, so certificates expire at the wrong time.",
         text_duration((uint64_t)offset_s).text, facts->tested.ahead_s > 0 ? "behind" : "ahead of");
-    remedy_add(f, "Set the wrong clock, and run a time service such as chrony on both hosts.");
+    remedy_add(f, "Correct the clock that is wrong, and run a time service such as chrony on both hosts.");
     return true;
 }

@@ -9,6 +9,17 @@
 #define DAY_S 86400
 #define WARN_DAYS 30
 
+/* For a finding that says why the device is not connected. */
+static void say_what_follows(const struct facts *facts, struct finding *f)
+{
+    if (outlook_countdown_s(facts) > 0 && words_missing(&facts->core).count > 0) {
+        remedy_add(f, "If the arbiter cannot return in time, you can force quorum.");
+        say_way_out(facts, f);
+    }
+    if (!facts->device.connected && (facts->device.elected || facts->device.extended_left_s > 0))
+        remedy_add(f, DO_NOT_RESTART);
+}
+
 /* ---- certificate ---- */
 
 static bool uses_certificate(const struct facts *facts)
@@ -46,6 +57,7 @@ bool check_certificate_ended(const struct facts *facts, struct finding *f)
     remedy_add(f, "If that date is wrong, set the clock; the certificate is not the problem. Otherwise run "
                   "`corosync-qdevice-net-certutil --renew`. If the arbiter refuses that, enrol again.");
     say_how_to_enrol(facts, f);
+    say_what_follows(facts, f);
     return true;
 }
 
@@ -87,7 +99,8 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
     case OBSTACLE_PORT:
         SAY(f->what, "This node finds no arbiter at %s.", arbiter);
         remedy_add(f, "If host and port are right, run `systemctl enable --now corosync-qnetd` on that host. "
-                      "If it is running already, run `quorate doctor` there.");
+                      "If it is running already, `corosync-qnetd-tool -s` there shows on which address and "
+                      "port it listens: see its options -l and -p.");
         break;
     case OBSTACLE_NO_CERTIFICATE:
         SAY(f->what, "This node has no usable certificate, so it cannot connect to its arbiter, %s.",
@@ -227,8 +240,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     if (device->elected || device->promised ||
         (device->extended_left_s > 0 && outlook_countdown_s(facts) == 0))
         SAY(f->what, " %s", vote);
-    if (device->elected || device->extended_left_s > 0)
-        remedy_add(f, DO_NOT_RESTART);
+    say_what_follows(facts, f);
     SAY(f->evidence, "%s", facts->connect_test.why);
     return true;
 }
@@ -246,8 +258,10 @@ bool check_neighbours(const struct facts *facts, struct finding *f)
     if (!node->has_device && !node->has_registered_device) {
         SAY(f->what, "corosync-qdevice is not running on %s, so the arbiter's vote does not count there.",
             node->name);
-        remedy_add(f, "Run `systemctl enable --now corosync-qdevice` there. Make sure that its corosync.conf "
-                      "matches this node's and does not set two_node.");
+        remedy_add(f,
+                   "If %s has a certificate and the same corosync.conf, run `systemctl enable --now "
+                   "corosync-qdevice` there. If in doubt, run `quorate doctor` there.",
+                   node->name);
         return true;
     }
     if (!node->has_device)

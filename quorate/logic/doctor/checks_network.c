@@ -18,8 +18,8 @@ bool check_half_deaf(const struct facts *facts, struct finding *f)
     (void)facts;
     for (int link = 0; link < FACTS_LINKS_MAX; link++)
         if (node->links[link].is_half_deaf)
-            SAY(f->evidence, "%sOver link %d (%s) %s is heard here, but does not hear this node.",
-                f->evidence[0] == '\0' ? "" : " ", link, node->links[link].address, node->name);
+            SAY(f->evidence, "%s%s: %s is heard here, but does not hear this node.",
+                f->evidence[0] == '\0' ? "" : " ", words_link(node, link).text, node->name);
     if (f->evidence[0] == '\0')
         return false;
     SAY(f->what, "A network between this node and %s works in one direction only.", node->name);
@@ -39,8 +39,8 @@ bool check_link_unstable(const struct facts *facts, struct finding *f)
         uint32_t count = node->links[link].down_count;
 
         if (node->is_member && count > DOWN_MAX && count > days)
-            SAY(f->evidence, "%sLink %d to %s (%s) went down %" PRIu32 " times.",
-                f->evidence[0] == '\0' ? "" : " ", link, node->name, node->links[link].address, count);
+            SAY(f->evidence, "%s%s went down %" PRIu32 " times.", f->evidence[0] == '\0' ? "" : " ",
+                words_link(node, link).text, count);
     }
     if (f->evidence[0] == '\0')
         return false;

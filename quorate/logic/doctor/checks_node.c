@@ -45,17 +45,16 @@ bool check_link_down(const struct facts *facts, struct finding *f)
         const char *space = f->evidence[0] == '\0' ? "" : " ";
 
         if (is_left_out(node, link))
-            SAY(f->evidence, "%sLink %d to %s (%s) could not be set up; corosync's log says why.", space,
-                link, node->name, node->links[link].address);
+            SAY(f->evidence, "%s%s could not be set up; corosync's log says why.", space,
+                words_link(node, link).text);
         else if (node->links[link].known && !node->links[link].up && !node->links[link].is_half_deaf)
-            SAY(f->evidence, "%sLink %d to %s (%s) is down.", space, link, node->name,
-                node->links[link].address);
+            SAY(f->evidence, "%s%s is down.", space, words_link(node, link).text);
     }
     if (f->evidence[0] == '\0')
         return false;
     SAY(f->what, "A network between this node and %s is down. A node is lost when its last link fails.",
         node->name);
-    remedy_add(f, "Check the cable, switch and interface of that network: ping the address above. corosync "
+    remedy_add(f, "Check the cable, switch and interface of that network: ping that link's address. corosync "
                   "uses the link again by itself.");
     return true;
 }

@@ -43,7 +43,7 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "corosync.conf on this node has both two_node and a quorum device: corosync does not start "
                  "with both.");
-    remedy_add(f, "Remove the two_node line from the quorum section on every node.");
+    remedy_add(f, "Remove the two_node line from the quorum section.");
     if (facts->core.state == SOURCE_ABSENT) {
         remedy_act(facts, REMEDY_EDIT, f);
         remedy_add(f, "Then run `systemctl start corosync`.");
@@ -94,7 +94,7 @@ bool check_core(const struct facts *facts, struct finding *f)
 
 /* ---- no quorum ---- */
 
-static void say_way_out(const struct facts *facts, struct finding *f)
+void say_way_out(const struct facts *facts, struct finding *f)
 {
     struct words missing = words_missing(&facts->core);
     char command[FACTS_WHY_SIZE] = "";
@@ -154,7 +154,8 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
     else
         remedy_add(f, "If they are off, switch them on until %" PRIu32 " more vote%s here%s.", lacking,
                    lacking == 1 ? " is" : "s are", or_arbiter);
-    say_way_out(facts, f);
+    if (lacking > 0) /* confirm-off can only add votes */
+        say_way_out(facts, f);
 }
 
 static void say_what_refusal_means(const struct facts *facts, struct finding *f)
@@ -314,18 +315,29 @@ static bool uses_ffsplit(const struct core_facts *core)
                                 : strcmp(algorithm, "ffsplit") == 0;
 }
 
+/* Ffsplit does harm only if the device's vote has raised the quorum above a majority of the nodes. */
+static bool arbiter_does_harm(const struct core_facts *core)
+{
+    uint32_t count = facts_count_configured(core);
+
+    return uses_ffsplit(core) && count % 2 != 0 && core->quorum > count / 2 + 1;
+}
+
+void say_to_leave(const struct facts *facts, struct finding *f)
+{
+    if (arbiter_does_harm(&facts->core) && words_missing(&facts->core).count == 0)
+        remedy_add(f, "An odd number of nodes is better off without an arbiter, so run `quorate leave` on "
+                      "every node. Read on only if you are about to add or remove a node.");
+}
+
 bool check_odd(const struct facts *facts, struct finding *f)
 {
-    uint32_t count = facts_count_configured(&facts->core);
-
-    /* It does harm only if the device's vote has raised the quorum above a majority of the nodes. */
-    if (!uses_ffsplit(&facts->core) || count % 2 == 0 || facts->core.quorum <= count / 2 + 1)
+    if (!arbiter_does_harm(&facts->core))
         return false;
     SAY(f->what,
-        "The arbiter's algorithm ffsplit is for an even number of nodes, and there are %" PRIu32
-        ": the cluster survives no more failures than without an arbiter, and fewer when the arbiter is "
-        "down.",
-        count);
+        "The arbiter's algorithm ffsplit is for an even number of nodes, and this cluster has %" PRIu32
+        ": it survives no more failures than without an arbiter, and fewer when the arbiter is down.",
+        facts_count_configured(&facts->core));
     remedy_add(f, "Unless you are about to add or remove a node, run `quorate leave` on every node. To let "
                   "the last node keep running with the arbiter instead, run `quorate set algorithm lms`.");
     if (facts->proxmox.is_here)

@@ -26,6 +26,8 @@ static const struct check {
     enum boot_problem boot;
     /* It means that a vote is missing, which is a problem if this node has none to spare. */
     bool costs_vote;
+    /* It may not be worth fixing, if an added or removed node has made the arbiter needless. */
+    bool ends_with_leave;
 } checks[] = {
     {"two_node_with_device", check_two_node_with_device, .severity = SEVERITY_PROBLEM},
     {"corosync", check_core, .severity = SEVERITY_PROBLEM},
@@ -44,10 +46,11 @@ static const struct check {
      check_device,
      {"corosync", "two_node_with_device", "change_unfinished"},
      SEVERITY_WARNING,
-     .costs_vote = true},
+     .costs_vote = true,
+     .ends_with_leave = true},
     {"clock_behind", check_clock_behind, .severity = SEVERITY_WARNING},
     {"certificate_ended", check_certificate_ended, .severity = SEVERITY_WARNING, .costs_vote = true},
-    {"arbiter", check_arbiter, {"corosync"}, SEVERITY_WARNING, .costs_vote = true},
+    {"arbiter", check_arbiter, {"corosync"}, SEVERITY_WARNING, .costs_vote = true, .ends_with_leave = true},
     {"arbiter_access", check_arbiter_access, .severity = SEVERITY_WARNING},
     {"arbiter_store", check_arbiter_store, .severity = SEVERITY_WARNING, SUBJECT_FILE},
     {"arbiter_daemon", check_arbiter_daemon, .severity = SEVERITY_PROBLEM},
@@ -58,20 +61,30 @@ static const struct check {
     {"node_missing", check_missing, {"loopback_address"}, SEVERITY_WARNING, SUBJECT_NODE, .costs_vote = true},
     {"removed_node", check_removed, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"node_lists_differ", check_node_lists, {"no_quorum"}, .severity = SEVERITY_WARNING},
-    {"neighbour_device", check_neighbours, {"device", "arbiter"}, .severity = SEVERITY_WARNING, SUBJECT_NODE},
+    {"neighbour_device",
+     check_neighbours,
+     {"device", "arbiter"},
+     .severity = SEVERITY_WARNING,
+     SUBJECT_NODE,
+     .ends_with_leave = true},
     {"neighbour_absent",
      check_neighbour_absent,
      {"different_arbiters", "neighbour_device"},
      .severity = SEVERITY_WARNING,
      SUBJECT_NODE},
-    {"even_without_device", check_even, .severity = SEVERITY_ADVICE},
-    {"no_reserve", check_no_reserve, .severity = SEVERITY_PROBLEM},
+    {"even_without_device", check_even, {"two_node_with_device"}, .severity = SEVERITY_ADVICE},
+    {"no_reserve", check_no_reserve, .severity = SEVERITY_PROBLEM, .ends_with_leave = true},
     {"certificate_ends", check_certificate_ends, .severity = SEVERITY_WARNING},
     {"short_timeout", check_short_timeout, .severity = SEVERITY_WARNING},
     {"corosync_boot", check_core_boot, .severity = SEVERITY_WARNING},
     {"device_boot", check_device_boot, {"corosync"}, .severity = SEVERITY_WARNING},
     {"arbiter_boot", check_arbiter_boot, .severity = SEVERITY_WARNING},
-    {"node_store", check_node_store, {"device", "arbiter"}, .severity = SEVERITY_WARNING, SUBJECT_FILE},
+    {"node_store",
+     check_node_store,
+     {"device", "arbiter"},
+     .severity = SEVERITY_WARNING,
+     SUBJECT_FILE,
+     .ends_with_leave = true},
     {"arbiter_expiry", check_arbiter_expiry, .severity = SEVERITY_WARNING},
     {"test_connection",
      check_test_connection,
@@ -379,6 +392,8 @@ static bool run_check(const struct facts *facts, const struct check *check, enum
     unsigned listed = 0, left_out = 0;
 
     SAY(blank.name, "%s", check->name);
+    if (check->ends_with_leave)
+        say_to_leave(facts, &blank);
     for (uint32_t i = 0;; i++) {
         f = blank;
         if (!get_subject(facts, i, &f.subject))

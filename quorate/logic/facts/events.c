@@ -509,11 +509,9 @@ static void compare_links(struct history *history, const struct node_facts *node
             continue;
         /* The count also shows an outage that began and ended between two looks. */
         if (went_down)
-            add(history, now_ms, "link_down", node->name, "Link %d to %s (%s) is down.", i, node->name,
-                link->address);
+            add(history, now_ms, "link_down", node->name, "%s is down.", words_link(node, i).text);
         if (link->up && (went_down || !was->up))
-            add(history, now_ms, "link_up", node->name, "Link %d to %s (%s) is up again.", i, node->name,
-                link->address);
+            add(history, now_ms, "link_up", node->name, "%s is up again.", words_link(node, i).text);
     }
 }
 

@@ -74,6 +74,9 @@ enum obstacle facts_obstacle(const struct facts *facts)
     /* A test connection ends before it would name a node. */
     if (facts->connect_test.has_passed)
         return reported == OBSTACLE_DUPLICATE ? reported : OBSTACLE_SETTINGS;
+    /* A device that does not run reports nothing, and only the doctor makes a test connection. */
+    if (facts->device.state == SOURCE_ABSENT && facts->store.contents.problem[0] != '\0')
+        return OBSTACLE_NO_CERTIFICATE;
     return facts->connect_test.obstacle != OBSTACLE_UNKNOWN ? facts->connect_test.obstacle : reported;
 }
 
@@ -169,7 +172,7 @@ uint32_t facts_all_votes(const struct core_facts *core)
 
     for (uint32_t i = 0; i < core->node_count; i++)
         votes += core->nodes[i].is_configured ? core->nodes[i].votes : 0;
-    return core->device_votes > 0 && votes > core->expected_votes ? votes : core->expected_votes;
+    return votes > core->expected_votes ? votes : core->expected_votes;
 }
 
 bool facts_vote_is_forced(const struct facts *facts)

@@ -194,6 +194,7 @@ struct device_facts {
     bool keeps_active;               /* keep_active_partition_tie_breaker is in force */
     struct wire_weight weight;       /* of this node's services */
     struct wire_weights weights;     /* of all nodes, as far as the arbiter has told the device */
+    bool will_have_weights;          /* only in a plan: they will decide a tie, but are not known yet */
     enum wire_heuristics heuristics; /* the latest result */
     char without_arbiter[FACTS_WHY_SIZE]; /* all that in a sentence; an upstream device says nothing */
     char arbiter[FACTS_TEXT_SIZE];        /* host:port */
@@ -304,9 +305,11 @@ struct arbiter_facts {
     bool is_set_up;                              /* there are an arbiter's certificates */
     bool has_data_dir;                           /* it is run by `quorate arbiter`, not by its systemd unit */
     char certificate_directory[FACTS_TEXT_SIZE]; /* that our running arbiter uses; "": none */
-    bool lacks_user;                             /* that of its unit */
-    char unreadable[FACTS_WHY_SIZE];             /* by that user: each path follows a space */
-    int64_t not_after;                           /* of the certificate that it uses */
+    char address[FACTS_TEXT_SIZE];               /* on which our arbiter listens; "": all */
+    uint32_t port;
+    bool lacks_user;                 /* that of its unit */
+    char unreadable[FACTS_WHY_SIZE]; /* by that user: each path follows a space */
+    int64_t not_after;               /* of the certificate that it uses */
     struct unit_facts unit;
     struct store_facts store;
     char etcd_problem[FACTS_WHY_SIZE];  /* one of several: why it cannot use etcd, */

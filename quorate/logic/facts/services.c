@@ -223,6 +223,14 @@ static int64_t quorum_lost_at(const struct facts *facts)
     return 0;
 }
 
+static bool is_known_to_be_idle(const struct facts *facts)
+{
+    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
+
+    return facts->services.problem[0] == '\0' && own != NULL && services_node(facts, own) != NULL &&
+           list_on(facts, own, NULL).count == 0;
+}
+
 /* Proxmox stops feeding its watchdog when the ring breaks. SBD does so when it learns of the lost quorum. */
 static void add_reset(const struct facts *facts, char *text, size_t size)
 {
@@ -242,7 +250,7 @@ static void add_reset(const struct facts *facts, char *text, size_t size)
         words_add(text, size, "%s resets this node in about %" PRId64 " s.", who, left_s);
     else
         words_add(text, size, "%s may reset this node at any moment.", who);
-    if (!is_sbd)
+    if (!is_sbd && !is_known_to_be_idle(facts))
         words_add(text, size, " Its services keep running until then, so do not start them elsewhere.");
 }
 
@@ -265,6 +273,8 @@ void services_without_quorum(const struct facts *facts, char *text, size_t size)
         add_reset(facts, text, size);
     } else if (report->problem[0] != '\0' && !facts->proxmox.is_here) {
         words_add(text, size, "%s", policies[POLICY_UNKNOWN].does);
+    } else if (report->without_quorum == POLICY_FREEZE && is_known_to_be_idle(facts)) {
+        words_add(text, size, "No services run here, and none can be started.");
     } else if (running.count > 0) {
         words_add(text, size, "This node should %s its services, but still runs %s.",
                   report->without_quorum == POLICY_STOP ? "stop" : "stop or demote", running.text);

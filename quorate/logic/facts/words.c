@@ -131,6 +131,17 @@ struct words words_shell(const char *name)
     return strlen(words.text) < 2 * FACTS_TEXT_SIZE ? words : (struct words){.text = "NAME"};
 }
 
+struct words words_link(const struct node_facts *node, int link)
+{
+    const char *address = node->links[link].address;
+    struct words words = {0};
+
+    SAY(words.text, "Link %d to %s", link, node->name);
+    if (address[0] != '\0' && strcmp(address, node->name) != 0)
+        SAY(words.text, " (%s)", address);
+    return words;
+}
+
 struct words words_expiry(int64_t left_s)
 {
     uint64_t days = (uint64_t)(left_s < 0 ? -left_s : left_s) / DAY_S;
@@ -182,7 +193,8 @@ void words_wrap(struct q_buf *out, const char *first, const char *text)
 
     text_append(out, "%s", first);
     while (text[0] != '\0') {
-        size_t length = strcspn(text, " \n"), columns = width(text, length);
+        size_t blanks = strspn(text, " "), length = blanks + strcspn(text + blanks, " \n");
+        size_t columns = width(text, length);
 
         if (column > indent && column + !is_start + columns > line_columns) {
             text_append(out, "\n%*s", (int)indent, "");
@@ -194,7 +206,7 @@ void words_wrap(struct q_buf *out, const char *first, const char *text)
         q_buf_append(out, text, length);
         column = text[length] == '\n' ? line_columns : column + columns;
         is_start = false;
-        text += length + strspn(text + length, " \n");
+        text += length + strspn(text + length, text[length] == '\n' ? "\n" : " ");
     }
     text_append(out, "\n");
 }

@@ -60,6 +60,9 @@ struct words words_name(const char *name);
  */
 struct words words_shell(const char *name);
 
+/* "Link 0 to n2 (10.0.0.2)", without the address if it is the name. */
+struct words words_link(const struct node_facts *node, int link);
+
 /* "expires in 9 days", "expires within a day", "has expired" or "expired 3 days ago". */
 struct words words_expiry(int64_t left_s);
 
@@ -77,7 +80,8 @@ void words_set_columns(unsigned columns);
 
 /*
  * Appends the text in lines that fit the terminal: `first` before the first line, and as many blanks before
- * the others, or fewer if the terminal is narrow. A newline in the text begins a new line.
+ * the others, or fewer if the terminal is narrow. A newline in the text begins a new line, and the
+ * blanks after it are kept.
  */
 void words_wrap(struct q_buf *out, const char *first, const char *text);
 

@@ -311,6 +311,9 @@ static void add_consequence(const struct facts *facts, const struct outlook *out
         words_add(text, size, "%s, unless a missing node takes over.", fate);
     else if (outlook->outcome == OUTCOME_UNKNOWN)
         words_add(text, size, "the outcome is unknown.");
+    else if (facts->device.will_have_weights && outlook->failure.kind == FAILURE_PARTITION &&
+             outlook->failure.node == NULL)
+        words_add(text, size, "only the side that runs the services keeps quorum.");
     else if (outlook->doubt != ASSUME_NOTHING)
         words_add(text, size, "the cluster keeps quorum, but it is unknown on which nodes.");
     else
@@ -443,7 +446,7 @@ static enum can_stop without_quorum(const struct core_facts *core, char *text, s
     }
     words_add(text, size, "Unknown. %s",
               core->state == SOURCE_ANSWERS  ? "corosync counts no votes, because quorum.provider is not set."
-              : core->state == SOURCE_DENIED ? "Only root may ask corosync. Run this command with sudo."
+              : core->state == SOURCE_DENIED ? "Only root may ask corosync."
               : core->state == SOURCE_ABSENT ? "corosync is not running here. Ask on another node."
                                              : "corosync does not answer here. Ask on another node.");
     return CAN_STOP_UNKNOWN;

@@ -173,6 +173,9 @@ static void predict(const struct facts *facts, enum conf_action action, const st
         assume_devices(after, action == CONF_JOIN);
     if (plan->changes_config || action == CONF_JOIN)
         count_again(&after->core);
+    after->device.will_have_weights = facts->services.has_weight && after->device.arbiter_is_ours &&
+                                      after->device.weights.count == 0 &&
+                                      facts_device_rules(after).tie_breaker.mode == WIRE_TIE_BREAKER_LOWEST;
 }
 
 /* ---- what must not be done at all ---- */

@@ -181,6 +181,9 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
         /* A stale node must not be overlooked if the headline has another cause, such as a countdown. */
         if (headline->cause[0] == '\0' || strcmp(findings->list[i].name, "stale_node") == 0)
             tell(findings, i, headline);
+        /* A condition's evidence is only its age, which does not help with what to do. */
+        if (strchr(findings->list[i].name, '.') != NULL)
+            headline->tells_evidence[i] = true;
         /* Where the screen shows this finding, it says more exactly why the vote is lacking. */
         if (strcmp(findings->list[i].name, "arbiter") == 0 &&
             (i == 0 || findings->list[i].severity == SEVERITY_PROBLEM))

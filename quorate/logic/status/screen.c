@@ -26,6 +26,9 @@ static bool is_member(const struct node_facts *node)
 
 void screen_summary(const struct facts *facts, char *text, size_t size)
 {
+    static const char *const failures[] = {[SOURCE_SILENT] = "does not answer",
+                                           [SOURCE_ABSENT] = "does not run",
+                                           [SOURCE_DENIED] = "answers root only"};
     const struct core_facts *core = &facts->core;
     const char *name = core->running.value[CONF_CLUSTER_NAME];
     const char *with_vote = "";
@@ -37,11 +40,13 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
         served_summary(&facts->arbiter, text, size);
         return;
     }
+    if (!facts_is_node(facts) && facts->arbiter.is_set_up) {
+        words_add(text, size, "The arbiter on this host %s.", failures[facts->arbiter.state]);
+        return;
+    }
     if (core->state != SOURCE_ANSWERS) {
         words_add(text, size, "This node cannot tell whether the cluster is quorate: corosync %s.",
-                  core->state == SOURCE_ABSENT   ? "does not run"
-                  : core->state == SOURCE_DENIED ? "answers root only"
-                                                 : "does not answer");
+                  failures[core->state]);
         return;
     }
     count = words_nodes(core, is_member, members, sizeof(members));
@@ -53,7 +58,7 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
     if (facts_vote_is_forced(facts))
         with_vote = ", with a forced vote,";
     else if (facts->device.votes_yes)
-        with_vote = ", with the arbiter,";
+        with_vote = facts->device.connected ? ", with the arbiter," : ", with the absent arbiter's vote,";
     words_add(text, size, "%s: %s%s %s %" PRIu32 " of %" PRIu32 " votes; %" PRIu32 " %s needed.",
               core->quorate ? "is quorate" : "is NOT QUORATE on this node", members, with_vote,
               count > 1 ? "have" : "has", core->total_votes, facts_all_votes(core), core->quorum,
@@ -256,6 +261,11 @@ void screen_put(const struct facts *facts, const struct findings *findings, bool
 
     headline_find(facts, findings, &headline);
     put_headline(&headline, colour, out);
+    /* Evidence belongs next to its cause, and not under "What to do". */
+    if (headline.tells_what[0] && !headline.tells_evidence[0] && findings->list[0].evidence[0] != '\0') {
+        words_wrap(out, "", findings->list[0].evidence);
+        headline.tells_evidence[0] = true;
+    }
     if (facts->core.state == SOURCE_ANSWERS)
         put_cluster(facts, out);
     if (facts->core.state == SOURCE_ANSWERS && facts->core.counts_votes)
@@ -273,6 +283,8 @@ void screen_put_doctor(const struct facts *facts, const struct findings *finding
     char summary[1024];
 
     screen_summary(facts, summary, sizeof(summary));
+    if (outlook_countdown_s(facts) > 0)
+        SAY(summary, " This node loses quorum in %s.", text_duration(outlook_countdown_s(facts)).text);
     words_wrap(out, "", summary);
     findings_put_all(facts, findings, colour, out);
 }
