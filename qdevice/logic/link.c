@@ -47,9 +47,10 @@ __attribute__((format(printf, 3, 4))) static void note_problem(struct agent *a, 
     va_end(arguments);
     /* An error of the network starts with the address and port, and the address may be the host's name. */
     if (strncmp(text, host_name(a), length) == 0 && text[length] == ':')
-        agent_act_condition(a, "arbiter_connection", LOG_WARNING, "arbiter %s", text);
+        agent_act_condition(a, "arbiter_connection", LOG_WARNING, "no connection to the arbiter at %s", text);
     else
-        agent_act_condition(a, "arbiter_connection", LOG_WARNING, "arbiter %s: %s", host_name(a), text);
+        agent_act_condition(a, "arbiter_connection", LOG_WARNING, "no connection to the arbiter at %s: %s",
+                            host_name(a), text);
     a->is_failing = true;
     a->obstacle = obstacle;
     remember_problem(a, text);
