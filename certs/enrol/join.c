@@ -124,7 +124,7 @@ static enum q_err refused(struct joining *j, const struct ask_answer *answer)
     remove_key(j);
     if (j->present.cert != NULL)
         certs_name_field(X509_get_subject_name(j->present.cert), NID_commonName, own, sizeof(own));
-    if (j->params->code == NULL || own[0] == '\0' || strstr(answer->reason, "code was used") == NULL)
+    if (j->params->code == NULL || own[0] == '\0')
         return q_fail(j->why, Q_ERR_ACCESS, "The arbiter refuses: %s%s", answer->reason, ended ? "" : ".");
     return q_fail(j->why, Q_ERR_ACCESS,
                   "The arbiter refuses: %s%s This node already has a certificate for cluster \"%s\". If you "
