@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/base/text.h"
+#include "common/base/well_known.h"
 #include "common/control/request.h"
 #include "common/os/arbiter_paths.h"
 
@@ -16,6 +17,8 @@ static enum q_err explain_no_connection(const char *socket, struct q_failure *wh
         return q_fail(why, Q_ERR_CLOSED,
                       "The arbiter is not running. Start it with quorate arbiter --data %s.",
                       arbiter_data_dir());
+    if (access(COROSYNC_CONF, F_OK) == 0 && access(arbiter_path(ARBITER_PATH_CERTIFICATES), F_OK) != 0)
+        return q_fail(why, Q_ERR_CLOSED, "This host is a node. Run this command on the arbiter's host.");
     return q_fail(
         why, Q_ERR_CLOSED,
         "The arbiter is not running on this host. Start it with systemctl enable --now corosync-qnetd.");

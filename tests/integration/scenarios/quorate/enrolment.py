@@ -201,6 +201,8 @@ def revoke_forget_and_log_take_names(lab):
     """They use the names in corosync.conf, however the nodes were invited, and take no vote away without --force."""
     enrolment, arbiter, cluster = _enrolled(lab, ["N1.example.org", lab.wires.address("lan", 2)])
     host = arbiter.host
+    on_node = quorate(cluster.nodes[1].host, "log", status=3).err
+    check("This host is a node." in on_node, on_node)
     log = quorate(host, "log").out
     check("voted for n1 and n2" in log, log)
     lines = quorate(host, "log", "alpha", "--format=json").out.splitlines()
