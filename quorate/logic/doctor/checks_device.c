@@ -259,8 +259,8 @@ bool check_neighbours(const struct facts *facts, struct finding *f)
         SAY(f->what, "corosync-qdevice is not running on %s, so the arbiter's vote does not count there.",
             node->name);
         remedy_add(f,
-                   "If %s has a certificate and the same corosync.conf, run `systemctl enable --now "
-                   "corosync-qdevice` there. If in doubt, run `quorate doctor` there.",
+                   "If %s has a certificate and its corosync.conf does not set two_node, run `systemctl "
+                   "enable --now corosync-qdevice` there. If in doubt, run `quorate doctor` there.",
                    node->name);
         return true;
     }

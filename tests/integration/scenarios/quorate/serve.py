@@ -338,7 +338,7 @@ def page_node(lab):
         lab.wires.unplug("lan", "n2")
         wait_for("corosync to notice", lambda: "link 0 down" in browser.text() or _link_is_down(one), 20)
         browser.wait_text("link 0 down (10.1.0.2)")
-        browser.wait_text("A network between the nodes is down.")
+        browser.wait_text("A network between this node and n2 is down.")
         check(browser.value("document.title").startswith("▲"), "the title's sign of a warning")
         light = browser.value("getComputedStyle(document.body).backgroundColor")
         browser.dark(True)
