@@ -13,7 +13,7 @@
 static void say_what_follows(const struct facts *facts, struct finding *f)
 {
     if (outlook_countdown_s(facts) > 0 && words_missing(&facts->core).count > 0) {
-        remedy_add(f, "If the arbiter cannot return in time, you can force quorum.");
+        remedy_add(f, "As a last resort, you can force quorum.");
         say_way_out(facts, f);
     }
     if (!facts->device.connected && (facts->device.elected || facts->device.extended_left_s > 0))
