@@ -1,32 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/programs.h"
 
-#include <fcntl.h>
-#include <limits.h>
-#include <spawn.h>
-#include <stdint.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-int programs_run(const char *const *argv, enum program_output output)
+int programs_run(const char *const *argv, enum capture_mode mode)
 {
-    int last_closed = output == PROGRAM_SILENT ? STDERR_FILENO : STDOUT_FILENO, error = 0, status;
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    pid_t pid;
+    struct capture run = {.argv = argv, .mode = mode, .timeout_ms = UINT32_MAX, .cancel_fd = -1};
 
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID); /* Ctrl-C must not interrupt a step */
-    posix_spawn_file_actions_init(&actions);
-    for (int fd = STDIN_FILENO; fd <= last_closed && error == 0; fd++)
-        error = posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
-    if (error == 0)
-        error = posix_spawnp(&pid, argv[0], &actions, &attributes, (char *const *)(uintptr_t)argv, environ);
-    posix_spawnattr_destroy(&attributes);
-    posix_spawn_file_actions_destroy(&actions);
-    if (error != 0 && output == PROGRAM_SHOW_ERRORS)
-        fprintf(stderr, "Cannot run %s: %s.\n", argv[0], strerror(error));
-    return error == 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    if (capture_run(&run) == Q_OK && run.status < CAPTURE_CANNOT_RUN)
+        return run.status;
+    if (mode != CAPTURE_SHOW_NOTHING)
+        fprintf(stderr, "%s could not be started, or was killed.\n", argv[0]);
+    return -1;
 }

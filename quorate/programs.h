@@ -6,6 +6,8 @@
 #ifndef QUORATE_QUORATE_PROGRAMS_H
 #define QUORATE_QUORATE_PROGRAMS_H
 
+#include "common/os/capture.h"
+
 #ifdef Q_STATIC
 #define PROGRAM_ARBITER "/proc/self/exe"
 #define PROGRAM_ENROL "/proc/self/exe"
@@ -19,12 +21,10 @@
 #endif
 #define PROGRAM_REPORT Q_BINDIR "/quorate-report" /* the static executable has no such command */
 
-enum program_output { PROGRAM_SILENT, PROGRAM_SHOW_ERRORS };
-
 /*
- * Runs a command from $PATH, without standard input or output, and waits for it. `argv` ends with NULL.
- * Returns its exit status, or -1 if it could not be started or was killed.
+ * capture_run without a time limit, for any mode but CAPTURE_OUTPUT. Returns the exit status, or -1 if the
+ * program could not be started or was killed.
  */
-int programs_run(const char *const *argv, enum program_output output);
+int programs_run(const char *const *argv, enum capture_mode mode);
 
 #endif

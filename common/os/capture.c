@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -14,23 +15,31 @@
 #define OUTPUT_SIZE_MAX ((size_t)16 << 20)
 #define LOOK_MS 10 /* for the exit: a child of the program may keep the pipe open */
 
-static _Noreturn void execute(const char *const *argv, int output_fd)
+static _Noreturn void execute(const struct capture *capture, int input_fd, int output_fd)
 {
     int null = open("/dev/null", O_RDWR);
     sigset_t none;
 
-    setpgid(0, 0);
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (capture->mode == CAPTURE_OUTPUT) {
+        setpgid(0, 0);
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+    } else {
+        setsid();
+    }
     for (int number = 1; number < NSIG; number++)
         signal(number, SIG_DFL);
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
-    dup2(output_fd, STDOUT_FILENO);
-    dup2(null, STDIN_FILENO);
-    dup2(null, STDERR_FILENO);
+    dup2(input_fd, STDIN_FILENO);
+    if (capture->mode == CAPTURE_OUTPUT)
+        dup2(output_fd, STDOUT_FILENO);
+    else if (capture->mode < CAPTURE_SHOW_ALL)
+        dup2(null, STDOUT_FILENO);
+    if (capture->mode < CAPTURE_SHOW_ERRORS)
+        dup2(null, STDERR_FILENO);
     closefrom(STDERR_FILENO + 1);
-    execvp(argv[0], (char *const *)(uintptr_t)argv);
-    _exit(127);
+    execvp(capture->argv[0], (char *const *)(uintptr_t)capture->argv);
+    _exit(CAPTURE_CANNOT_RUN);
 }
 
 /* Leaves the zombie, so that the ID of its process group cannot be reused yet. */
@@ -71,7 +80,7 @@ static uint64_t microseconds(struct timeval time)
     return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
 }
 
-enum q_err capture_run(struct capture *capture)
+static enum q_err run(struct capture *capture, int input_fd)
 {
     struct rusage usage = {0};
     enum q_err err = Q_ERR_IO;
@@ -82,16 +91,34 @@ enum q_err capture_run(struct capture *capture)
         return Q_ERR_IO;
     pid = fork();
     if (pid == 0)
-        execute(capture->argv, ends[1]);
+        execute(capture, input_fd, ends[1]);
     close(ends[1]);
     if (pid > 0) {
-        setpgid(pid, pid);
+        if (capture->mode == CAPTURE_OUTPUT)
+            setpgid(pid, pid);
         err = collect(capture, pid, ends[0]);
-        kill(-pid, SIGKILL);
+        if (capture->mode == CAPTURE_OUTPUT || err != Q_OK)
+            kill(-pid, SIGKILL);
         wait4(pid, &status, 0, &usage);
     }
     close(ends[0]);
     capture->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
     capture->cpu_us = microseconds(usage.ru_utime) + microseconds(usage.ru_stime);
+    return err;
+}
+
+enum q_err capture_run(struct capture *capture)
+{
+    enum q_err err = Q_OK;
+    int ends[2];
+
+    if (pipe(ends) != 0)
+        return Q_ERR_IO;
+    if (capture->input != NULL && write(ends[1], capture->input, strlen(capture->input)) < 0)
+        err = Q_ERR_IO;
+    close(ends[1]);
+    if (err == Q_OK)
+        err = run(capture, ends[0]);
+    close(ends[0]);
     return err;
 }

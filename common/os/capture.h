@@ -9,8 +9,26 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 
+enum capture_mode {
+    /*
+     * Collects the output. The program dies with the caller, and what is left of its process group is killed.
+     */
+    CAPTURE_OUTPUT,
+    /*
+     * The others are for programs that change something. These run in a session of their own, so that Ctrl-C
+     * does not interrupt them, and they may leave processes behind, as sendmail does.
+     */
+    CAPTURE_SHOW_NOTHING,
+    CAPTURE_SHOW_ERRORS, /* on the caller's standard error */
+    CAPTURE_SHOW_ALL     /* and on its standard output */
+};
+
+#define CAPTURE_CANNOT_RUN 127 /* exit status */
+
 struct capture {
     const char *const *argv; /* ends with NULL; argv[0] is looked up in $PATH */
+    const char *input;       /* at most 8 KiB, so that it fits into a pipe; NULL: none */
+    enum capture_mode mode;
     uint64_t timeout_ms;
     int cancel_fd; /* if it becomes readable, the time is up; -1: none */
 
@@ -21,9 +39,8 @@ struct capture {
 };
 
 /*
- * Blocks until the program has exited, and then kills the rest of its process group. The program also dies
- * with the caller. Its standard input and error are /dev/null. Q_ERR_AGAIN: the time is up. Q_ERR_INVALID: it
- * printed more than 16 MiB. Q_ERR_IO: no process could be started.
+ * Blocks until the program has exited. Q_ERR_AGAIN: the time is up. Q_ERR_INVALID: it printed more than
+ * 16 MiB. In both cases its process group is killed. Q_ERR_IO: no process could be started.
  */
 enum q_err capture_run(struct capture *capture);
 

@@ -41,7 +41,7 @@ static void describe_failure(struct capture *run, enum q_err err)
         text_append(out, "does not answer in time");
     else if (err == Q_ERR_INVALID)
         text_append(out, "prints too much");
-    else if (err != Q_OK || run->status == 127)
+    else if (err != Q_OK || run->status == CAPTURE_CANNOT_RUN)
         text_append(out, "cannot be executed");
     else
         text_append(out, "failed with status %d", run->status);

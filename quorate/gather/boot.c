@@ -248,7 +248,7 @@ static void test_file(struct facts *facts)
 
     if (survey(files, &digest) < facts->corosync_started * 1000 || recall("corosync.tested").digest == digest)
         return;
-    status = programs_run((const char *[]){in_proc(CORE_PID_FILE, "exe"), "-t", NULL}, PROGRAM_SILENT);
+    status = programs_run((const char *[]){in_proc(CORE_PID_FILE, "exe"), "-t", NULL}, CAPTURE_SHOW_NOTHING);
     if (status > 0)
         FOUND(BOOT_FILE_INVALID, "corosync -t fails");
     else if (status == 0)

@@ -2,13 +2,9 @@
 #include "quorate/notify/send.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <curl/curl.h>
@@ -16,13 +12,12 @@
 #include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/control/json.h"
+#include "common/os/capture.h"
 #include "common/os/clock.h"
 
 #define HTTP_TIMEOUT_S 15L
 #define PROGRAM_TIMEOUT_S 30
-#define LOOK_MS 10
 #define LATE_MS 60000
-#define CANNOT_RUN 127 /* exit status */
 #define SENDMAIL "/usr/sbin/sendmail"
 
 /* For people, as valid UTF-8. */
@@ -139,48 +134,24 @@ static enum q_err send_json(const char *url, const struct notice *notice, const 
 
 /* ---- programs ---- */
 
-/* When the time is up, its whole process group is killed. */
-static enum q_err wait_for(pid_t child, const char *name, struct q_failure *why)
-{
-    uint64_t end_ms = clock_monotonic_ms() + PROGRAM_TIMEOUT_S * 1000;
-    int status = -1;
-
-    while (waitpid(child, &status, WNOHANG) == 0) {
-        if (clock_monotonic_ms() >= end_ms) {
-            kill(-child, SIGKILL);
-            waitpid(child, NULL, 0);
-            return q_fail(why, Q_ERR_IO, "%s did not end within %d s", name, PROGRAM_TIMEOUT_S);
-        }
-        (void)poll(NULL, 0, LOOK_MS);
-    }
-    if (!WIFEXITED(status))
-        return q_fail(why, Q_ERR_IO, "%s was killed", name);
-    if (WEXITSTATUS(status) == CANNOT_RUN)
-        return q_fail(why, Q_ERR_IO, "%s, or a program that it needs, is not installed", name);
-    return status == 0 ? Q_OK : q_fail(why, Q_ERR_IO, "%s exited with status %d", name, WEXITSTATUS(status));
-}
-
-/* `input` must fit into a pipe. */
 static enum q_err run(const char *const *argv, const char *input, const char *name, struct q_failure *why)
 {
-    pid_t child = -1;
-    int ends[2];
+    struct capture program = {.argv = argv,
+                              .input = input,
+                              .mode = CAPTURE_SHOW_ALL,
+                              .timeout_ms = PROGRAM_TIMEOUT_S * 1000,
+                              .cancel_fd = -1};
+    enum q_err err = capture_run(&program);
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    if (err == Q_ERR_AGAIN)
+        return q_fail(why, Q_ERR_IO, "%s did not end within %d s", name, PROGRAM_TIMEOUT_S);
+    if (err != Q_OK)
         return q_fail(why, Q_ERR_IO, "%s", strerror(errno));
-    if (write(ends[1], input, strlen(input)) >= 0)
-        child = fork();
-    if (child == 0) {
-        setsid();
-        signal(SIGPIPE, SIG_DFL);
-        signal(SIGUSR2, SIG_DFL);
-        dup2(ends[0], STDIN_FILENO);
-        execvp(argv[0], (char *const *)(uintptr_t)argv);
-        _exit(CANNOT_RUN);
-    }
-    close(ends[0]);
-    close(ends[1]);
-    return child < 0 ? q_fail(why, Q_ERR_IO, "%s", strerror(errno)) : wait_for(child, name, why);
+    if (program.status == CAPTURE_CANNOT_RUN)
+        return q_fail(why, Q_ERR_IO, "%s, or a program that it needs, is not installed", name);
+    if (program.status != 0)
+        return q_fail(why, Q_ERR_IO, "%s exited with status %d", name, program.status);
+    return Q_OK;
 }
 
 static enum q_err send_mail(const char *address, const struct letter *letter, struct q_failure *why)

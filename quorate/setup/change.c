@@ -236,7 +236,7 @@ static enum q_err reload(struct change *change, const struct rollout *rollout, c
 
     if (is_due && !is_refused) {
         change->reloads++;
-        (void)programs_run((const char *[]){"corosync-cfgtool", "-R", NULL}, PROGRAM_SHOW_ERRORS);
+        (void)programs_run((const char *[]){"corosync-cfgtool", "-R", NULL}, CAPTURE_SHOW_ERRORS);
     }
     return q_fail(why, is_refused ? Q_ERR_INVALID : Q_ERR_AGAIN,
                   "corosync has not accepted " COROSYNC_CONF "; journalctl -u corosync shows why.");

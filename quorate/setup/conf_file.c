@@ -171,7 +171,7 @@ enum q_err conf_file_stage(const struct conf_file *file, struct q_failure *why)
 
     if (file->edit.changes.size == 0)
         return Q_OK;
-    if (programs_run((const char *[]){"corosync", "-t", NULL}, PROGRAM_SILENT) > 0)
+    if (programs_run((const char *[]){"corosync", "-t", NULL}, CAPTURE_SHOW_NOTHING) > 0)
         return q_fail(why, Q_ERR_INVALID, COROSYNC_CONF " has an error, which corosync -t shows.");
     err = lock(file, LOCK_EXPIRY_MS, why);
     if (err != Q_OK)

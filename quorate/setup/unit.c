@@ -8,7 +8,7 @@
 
 enum q_err unit_control(const char *verb, const char *unit, struct q_failure *why)
 {
-    if (programs_run((const char *[]){"systemctl", verb, unit, NULL}, PROGRAM_SHOW_ERRORS) != 0)
+    if (programs_run((const char *[]){"systemctl", verb, unit, NULL}, CAPTURE_SHOW_ERRORS) != 0)
         return q_fail(why, Q_ERR_IO, "\"systemctl %s %s\" has failed.", verb, unit);
     return Q_OK;
 }
@@ -16,15 +16,15 @@ enum q_err unit_control(const char *verb, const char *unit, struct q_failure *wh
 bool unit_exists(const char *unit)
 {
     return access("/run/systemd/system", F_OK) == 0 &&
-           programs_run((const char *[]){"systemctl", "cat", unit, NULL}, PROGRAM_SILENT) == 0;
+           programs_run((const char *[]){"systemctl", "cat", unit, NULL}, CAPTURE_SHOW_NOTHING) == 0;
 }
 
 bool unit_is_enabled(const char *unit)
 {
-    return programs_run((const char *[]){"systemctl", "is-enabled", unit, NULL}, PROGRAM_SILENT) == 0;
+    return programs_run((const char *[]){"systemctl", "is-enabled", unit, NULL}, CAPTURE_SHOW_NOTHING) == 0;
 }
 
 bool unit_is_active(const char *unit)
 {
-    return programs_run((const char *[]){"systemctl", "is-active", unit, NULL}, PROGRAM_SILENT) == 0;
+    return programs_run((const char *[]){"systemctl", "is-active", unit, NULL}, CAPTURE_SHOW_NOTHING) == 0;
 }
