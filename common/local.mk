@@ -22,6 +22,7 @@ libcommon_a_SOURCES = \
 	common/base/cluster_identity.c \
 	common/base/conf_reader.c \
 	common/base/deadline_heap.c \
+	common/base/env_file.c \
 	common/base/err.c \
 	common/base/fields.c \
 	common/base/log_budget.c \

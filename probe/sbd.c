@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Reads SBD's settings from its environment file. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/env_file.h"
+#include "common/os/file.h"
 #include "probe/managers.h"
 
 #define TIMEOUT_DEFAULT_S 5
@@ -15,31 +16,30 @@ struct settings {
     bool has_disk, ignores_pacemaker;
 };
 
-/* As for systemd and the shell, the last assignment counts. */
+/* The first word of the variable, valid until the next call; "" if it is not set. */
+static const char *get(const struct q_buf *file, const char *name)
+{
+    static char value[32];
+    const char *word;
+
+    value[0] = '\0';
+    env_file_get((const char *)q_buf_bytes(file), name, value, sizeof(value));
+    word = strtok(value, " ");
+    return word != NULL ? word : "";
+}
+
 static struct settings read_settings(const char *path)
 {
-    FILE *file = fopen(path, "re");
     struct settings settings = {0};
-    char line[1024], name[32];
+    struct q_buf file = {0};
 
-    if (file == NULL)
-        return settings;
-    settings.path = path;
-    while (fgets(line, sizeof(line), file) != NULL) {
-        char *value = strchr(line, '=');
-
-        if (value == NULL || sscanf(line, " SBD_%31[A-Z_]", name) != 1)
-            continue;
-        value += strspn(value, "= \t\"'");
-        value[strcspn(value, " \t\"'\n")] = '\0';
-        if (strcmp(name, "WATCHDOG_TIMEOUT") == 0)
-            settings.timeout_s = abs(atoi(value));
-        else if (strcmp(name, "DEVICE") == 0)
-            settings.has_disk = value[0] != '\0';
-        else if (strcmp(name, "PACEMAKER") == 0)
-            settings.ignores_pacemaker = pacemaker_is_false(value);
+    if (file_read_path(path, &file)) {
+        settings.path = path;
+        settings.timeout_s = abs(atoi(get(&file, "SBD_WATCHDOG_TIMEOUT")));
+        settings.has_disk = get(&file, "SBD_DEVICE")[0] != '\0';
+        settings.ignores_pacemaker = pacemaker_is_false(get(&file, "SBD_PACEMAKER"));
     }
-    fclose(file);
+    q_buf_fini(&file);
     return settings;
 }
 

@@ -15,6 +15,7 @@
 #include "certs/x509/chain.h"
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
+#include "common/base/env_file.h"
 #include "common/control/json.h"
 #include "common/os/file.h"
 #include "quorate/child.h"
@@ -77,7 +78,8 @@ static enum q_err decode_records(struct backup *backup, struct q_failure *why)
 {
     enum q_err err = Q_OK;
 
-    restore_find_options(q_json_string(backup->json, "options"), backup->options);
+    env_file_get(q_json_string(backup->json, "options"), RESTORE_OPTIONS_VARIABLE, backup->options,
+                 sizeof(backup->options));
     for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++) {
         if (area_is_used(id, CERTS_PEM)) /* the other form has the same sections */
             err = decode_files(backup, id, why);

@@ -17,6 +17,8 @@
 #include <unistd.h>
 
 #include "certs/logic/conf_value.h"
+#include "common/base/array.h"
+#include "common/base/env_file.h"
 #include "common/base/hash.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
@@ -170,22 +172,19 @@ bool gather_device_has_own_store(void)
            (strstr(words, "net_nss_") != NULL || strstr(words, "net_tls_") != NULL);
 }
 
-/* As for systemd, the last assignment counts, and a backslash continues a line. */
-static void read_options(const char *path, const char *variable, const char *harmless, char words[WORDS_SIZE])
+/* The units read both files, and the later one wins. */
+static void read_options(const char *unit, const char *variable, const char *harmless, char words[WORDS_SIZE])
 {
-    char *text = read_file(path, NULL);
+    static const char *const directories[] = {"/etc/sysconfig", "/etc/default"};
+    char value[WORDS_SIZE] = "";
 
-    for (char *at = text; at != NULL && (at = strstr(at, "\\\n")) != NULL;)
-        memmove(at, at + 2, strlen(at + 2) + 1);
-    for (char *line; text != NULL && (line = strtok_r(text, "\n", &text)) != NULL;) {
-        char name[64];
-        int end = 0;
+    for (size_t i = 0; i < ARRAY_COUNT(directories); i++) {
+        const char *text = read_file(kept_text("%s/%s", directories[i], unit), NULL);
 
-        if (sscanf(line, " %63[A-Z_] =%n", name, &end) == 1 && end > 0 && strcmp(name, variable) == 0) {
-            words[0] = '\0';
-            add_words(line + end, harmless, words);
-        }
+        if (text != NULL)
+            env_file_get(text, variable, value, sizeof(value));
     }
+    add_words(value, harmless, words);
 }
 
 bool gather_unit_overrides(const char *unit, const char *key)
@@ -218,8 +217,7 @@ static void examine_daemon(struct facts *facts, const char *unit, const char *va
         FOUND(BOOT_PROGRAM, "%s: %s", program, strerror(errno));
     if (!facts->device_unit.known)
         return;
-    read_options(kept_text("/etc/sysconfig/%s", unit), variable, harmless, written);
-    read_options(kept_text("/etc/default/%s", unit), variable, harmless, written);
+    read_options(unit, variable, harmless, written);
     if (stat(kept_text(UNITS "%s.service", unit), &st) == 0 && st.st_size == 0)
         FOUND(BOOT_MASKED, "%s.service is masked", unit);
     else if (has_changed(kept_text("%s.unit", unit), own_units, in_ms(started.st_mtim)))

@@ -10,38 +10,6 @@
 
 #define WARNING "Warning: "
 
-/* Returns the end of the value. Quotes and backslashes continue it on the next line. */
-static const char *read_value(const char *at, char options[RESTORE_OPTIONS_SIZE])
-{
-    size_t size = 0;
-    char quote = '\0';
-
-    for (; *at != '\0' && (*at != '\n' || quote != '\0'); at++) {
-        if (at[0] == '\\' && at[1] == '\n')
-            at++;
-        else if (*at == quote)
-            quote = '\0';
-        else if (quote == '\0' && (*at == '"' || *at == '\''))
-            quote = *at;
-        else if (size < RESTORE_OPTIONS_SIZE - 1)
-            options[size++] = (unsigned char)*at < ' ' ? ' ' : *at;
-    }
-    options[size] = '\0';
-    return at;
-}
-
-void restore_find_options(const char *text, char options[RESTORE_OPTIONS_SIZE])
-{
-    static const char assignment[] = RESTORE_OPTIONS_VARIABLE "=";
-
-    options[0] = '\0';
-    for (; *text != '\0'; text += strcspn(text, "\n")) {
-        text += strspn(text, " \t\n");
-        if (strncmp(text, assignment, strlen(assignment)) == 0)
-            text = read_value(text + strlen(assignment), options);
-    }
-}
-
 __attribute__((format(printf, 3, 4))) static void say(struct q_buf *out, const char *label,
                                                       const char *format, ...)
 {

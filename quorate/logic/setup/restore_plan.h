@@ -33,7 +33,4 @@ struct restore_plan {
 /* Appends paragraphs. Returns true if there is a warning among them. */
 bool restore_plan_put(const struct restore_plan *plan, struct q_buf *out);
 
-/* The arbiter's options in the text of systemd's EnvironmentFile, on one line and without quotes. */
-void restore_find_options(const char *text, char options[RESTORE_OPTIONS_SIZE]);
-
 #endif

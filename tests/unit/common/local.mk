@@ -25,6 +25,9 @@ tests_unit_common_test_err_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 UNIT_TESTS += tests/unit/common/test_framer
 tests_unit_common_test_framer_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/common/test_env_file
+tests_unit_common_test_env_file_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/common/test_fields
 tests_unit_common_test_fields_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 
