@@ -16,6 +16,7 @@
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
+#include "quorate/logic/facts/settings.h"
 
 /* ---- addresses ---- */
 
@@ -75,28 +76,6 @@ static void add_node(const struct node_facts *node, bool is_own, struct claim *c
     }
 }
 
-/* Reads up to the end of the next node section. False: there is none. */
-static bool read_node(struct conf_reader *reader, struct node_facts *node)
-{
-    bool is_inside = false;
-    unsigned link;
-
-    *node = (struct node_facts){0};
-    for (enum conf_event event; (event = conf_reader_next(reader)) != CONF_EVENT_END_OF_TEXT;) {
-        if (event == CONF_EVENT_SECTION)
-            is_inside = strcmp(reader->name, "node") == 0;
-        if (event == CONF_EVENT_END && is_inside)
-            return true;
-        if (event != CONF_EVENT_KEY || !is_inside)
-            continue;
-        if (strcmp(reader->name, "name") == 0)
-            snprintf(node->name, FACTS_TEXT_SIZE, "%.*s", FACTS_TEXT_SIZE - 1, reader->value);
-        else if (sscanf(reader->name, "ring%1u_addr", &link) == 1 && link < FACTS_LINKS_MAX)
-            snprintf(node->links[link].address, FACTS_TEXT_SIZE, "%.*s", FACTS_TEXT_SIZE - 1, reader->value);
-    }
-    return false;
-}
-
 /* This node is the one with a local address or, while its network is not up, with the host's name. */
 static void add_nodes_of_file(const struct q_buf *text, struct claim *claim, char name[FACTS_TEXT_SIZE])
 {
@@ -105,10 +84,9 @@ static void add_nodes_of_file(const struct q_buf *text, struct claim *claim, cha
     int own = -1, best = CERTS_MATCH_NONE;
 
     conf_reader_init(&reader, q_buf_bytes(text), text->size);
-    for (int i = 0; read_node(&reader, &node); i++) {
+    for (int i = 0; settings_read_node(&reader, &node); i++) {
         const char *address = node.links[0].address;
-        int score = (int)certs_node_match(node.name[0] != '\0' ? node.name : address, name) +
-                    (is_local(address) ? CERTS_MATCH_FULL + 1 : 0);
+        int score = (int)certs_node_match(node.name, name) + (is_local(address) ? CERTS_MATCH_FULL + 1 : 0);
 
         if (score > best) {
             best = score;
@@ -116,10 +94,10 @@ static void add_nodes_of_file(const struct q_buf *text, struct claim *claim, cha
         }
     }
     conf_reader_init(&reader, q_buf_bytes(text), text->size);
-    for (int i = 0; read_node(&reader, &node); i++) {
+    for (int i = 0; settings_read_node(&reader, &node); i++) {
         add_node(&node, i == own, claim);
         if (i == own)
-            memcpy(name, node.name[0] != '\0' ? node.name : node.links[0].address, FACTS_TEXT_SIZE);
+            memcpy(name, node.name, FACTS_TEXT_SIZE);
     }
 }
 

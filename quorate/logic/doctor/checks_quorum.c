@@ -11,11 +11,6 @@
 
 #define NAMES_SIZE 512
 
-static bool is_missing(const struct node_facts *node)
-{
-    return node->is_configured && !node->is_member;
-}
-
 static bool has_device(const struct node_facts *node)
 {
     return node->has_device;
@@ -137,7 +132,7 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
     const char *or_arbiter = "";
 
     for (uint32_t i = 0; i < core->node_count; i++) {
-        if (is_missing(&core->nodes[i]) && core->nodes[i].votes >= lacking)
+        if (facts_is_missing(&core->nodes[i]) && core->nodes[i].votes >= lacking)
             words_list_add(&helpful, core->nodes[i].name);
     }
     if (reaches_nobody(facts))
@@ -251,7 +246,7 @@ bool check_missing(const struct facts *facts, struct finding *f)
 {
     const char *name = f->subject.name;
 
-    if (facts->core.state != SOURCE_ANSWERS || !facts->core.quorate || !is_missing(f->subject.node))
+    if (facts->core.state != SOURCE_ANSWERS || !facts->core.quorate || !facts_is_missing(f->subject.node))
         return false;
     SAY(f->what, "%s is missing.", name);
     if (facts_vote_is_forced(facts))

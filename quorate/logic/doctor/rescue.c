@@ -7,11 +7,6 @@
 #include "common/base/text.h"
 #include "quorate/logic/facts/words.h"
 
-static bool is_missing(const struct node_facts *node)
-{
-    return node->is_configured && !node->is_member;
-}
-
 void rescue_add_command(const struct facts *facts, char *text, size_t size)
 {
     uint32_t awaited = fields_number(facts->device.cause, "peers");
@@ -20,7 +15,7 @@ void rescue_add_command(const struct facts *facts, char *text, size_t size)
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         const struct node_facts *node = &facts->core.nodes[i];
 
-        if (!is_missing(node))
+        if (!facts_is_missing(node))
             continue;
         if (words_is_plain(node->name))
             words_add(text, size, " %s", node->name);
@@ -74,7 +69,7 @@ static bool add_node(const struct facts *facts, const char *word, struct word_li
 static bool all_missing_are_named(const struct core_facts *core, const bool *named)
 {
     for (uint32_t i = 0; i < core->node_count; i++)
-        if (is_missing(&core->nodes[i]) && !named[i])
+        if (facts_is_missing(&core->nodes[i]) && !named[i])
             return false;
     return true;
 }

@@ -11,6 +11,7 @@
 #include "common/base/conf_reader.h"
 #include "common/base/printable.h"
 #include "quorate/logic/facts/served.h"
+#include "quorate/logic/facts/settings.h"
 #include "quorate/logic/facts/words.h"
 
 #define DAY_S 86400
@@ -88,26 +89,16 @@ void events_name_nodes(struct history *history, const struct core_facts *core)
 void events_name_nodes_by_conf(struct history *history, const char *text, size_t size, const char *host)
 {
     struct core_facts *core = &history->core;
-    struct node_facts node = {.is_configured = true};
+    struct node_facts node;
     size_t length = strcspn(host, ".");
     struct conf_reader reader;
-    enum conf_event event;
 
     conf_reader_init(&reader, text, size);
-    while ((event = conf_reader_next(&reader)) != CONF_EVENT_END_OF_TEXT &&
-           core->node_count < FACTS_NODES_MAX) {
-        if (event == CONF_EVENT_KEY && strcmp(reader.name, "nodeid") == 0)
-            node.id = (uint32_t)strtoul(reader.value, NULL, 10);
-        if (event == CONF_EVENT_KEY && (strcmp(reader.name, "name") == 0 ||
-                                        (strcmp(reader.name, "ring0_addr") == 0 && node.name[0] == '\0')))
-            printable_text(reader.value, strlen(reader.value), node.name, sizeof(node.name));
-        if (event != CONF_EVENT_END)
-            continue;
+    while (core->node_count < FACTS_NODES_MAX && settings_read_node(&reader, &node)) {
         if (node.id != 0 && node.name[0] != '\0')
             core->nodes[core->node_count++] = node;
         if (strcspn(node.name, ".") == length && strncmp(node.name, host, length) == 0)
             core->own_id = node.id;
-        node = (struct node_facts){.is_configured = true};
     }
 }
 

@@ -33,6 +33,16 @@ const char *const conf_key_names[CONF_KEY_COUNT] = {
     [CONF_DEVICE_WITHOUT_ARBITER] = "quorum.device.net.without_arbiter",
 };
 
+bool facts_is_member(const struct node_facts *node)
+{
+    return node->is_member;
+}
+
+bool facts_is_missing(const struct node_facts *node)
+{
+    return node->is_configured && !node->is_member;
+}
+
 bool facts_is_node(const struct facts *facts)
 {
     /* On a busy arbiter's host it may take too long to find out that there is no corosync. */

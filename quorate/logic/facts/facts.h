@@ -480,6 +480,10 @@ bool facts_vote_is_forced(const struct facts *facts);
 /* NULL: no such node. */
 const struct node_facts *facts_node(const struct core_facts *core, uint32_t id);
 
+/* Filters for lists of nodes. A missing node is in the node list, but not in the ring. */
+bool facts_is_member(const struct node_facts *node);
+bool facts_is_missing(const struct node_facts *node);
+
 /* The node that a user means. A name takes precedence over an ID. NULL: there is no such node. */
 const struct node_facts *facts_find_node(const struct core_facts *core, const char *word);
 

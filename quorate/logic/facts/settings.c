@@ -6,12 +6,17 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "common/base/conf_reader.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "quorate/logic/facts/words.h"
 
 #define DEPTH_MAX 16
+
+static void copy_printable(char to[FACTS_TEXT_SIZE], const char *from)
+{
+    snprintf(to, FACTS_TEXT_SIZE, "%.*s", FACTS_TEXT_SIZE - 1, from);
+    printable_disarm(to, strlen(to), false);
+}
 
 void settings_add(struct settings_facts *settings, const char *key, const char *value)
 {
@@ -25,8 +30,7 @@ void settings_add(struct settings_facts *settings, const char *key, const char *
     for (int i = 0; i < 2; i++) {
         char *at = settings->text + settings->size;
 
-        snprintf(at, FACTS_TEXT_SIZE, "%.*s", FACTS_TEXT_SIZE - 1, i == 0 ? key : value);
-        printable_disarm(at, strlen(at), false);
+        copy_printable(at, i == 0 ? key : value);
         settings->size += (uint32_t)strlen(at) + 1;
     }
 }
@@ -116,6 +120,32 @@ void settings_read_file(const void *text, size_t size, struct settings_facts *se
             settings_add(settings, path, reader.value);
         }
     }
+}
+
+bool settings_read_node(struct conf_reader *reader, struct node_facts *node)
+{
+    bool is_inside = false;
+    unsigned link;
+
+    *node = (struct node_facts){.is_configured = true};
+    for (enum conf_event event; (event = conf_reader_next(reader)) != CONF_EVENT_END_OF_TEXT;) {
+        if (event == CONF_EVENT_SECTION)
+            is_inside = strcmp(reader->name, "node") == 0;
+        if (event == CONF_EVENT_END && is_inside) {
+            if (node->name[0] == '\0')
+                memcpy(node->name, node->links[0].address, FACTS_TEXT_SIZE);
+            return true;
+        }
+        if (event != CONF_EVENT_KEY || !is_inside)
+            continue;
+        if (strcmp(reader->name, "nodeid") == 0)
+            node->id = (uint32_t)strtoul(reader->value, NULL, 10);
+        else if (strcmp(reader->name, "name") == 0)
+            copy_printable(node->name, reader->value);
+        else if (sscanf(reader->name, "ring%1u_addr", &link) == 1 && link < FACTS_LINKS_MAX)
+            copy_printable(node->links[link].address, reader->value);
+    }
+    return false;
 }
 
 /* ---- the comparison ---- */

@@ -8,6 +8,7 @@
 
 #include <stddef.h>
 
+#include "common/base/conf_reader.h"
 #include "quorate/logic/facts/facts.h"
 
 /* Ignores other sections. Clears is_complete if there is no room. */
@@ -15,6 +16,12 @@ void settings_add(struct settings_facts *settings, const char *key, const char *
 
 /* `settings` starts out zeroed, and is complete afterwards unless the text has a syntax error. */
 void settings_read_file(const void *text, size_t size, struct settings_facts *settings);
+
+/*
+ * Reads up to the end of the next node section: its ID (0: none), addresses and name, which defaults to the
+ * first address. False: there is no more node.
+ */
+bool settings_read_node(struct conf_reader *reader, struct node_facts *node);
 
 /* The key after `key`, or with NULL the first; NULL at the end. */
 const char *settings_next(const struct settings_facts *settings, const char *key);

@@ -32,16 +32,6 @@ static bool has_device(const struct config_file_facts *conf)
     return conf->value[CONF_DEVICE_MODEL][0] != '\0';
 }
 
-static bool is_member(const struct node_facts *node)
-{
-    return node->is_member;
-}
-
-static bool is_missing(const struct node_facts *node)
-{
-    return node->is_configured && !node->is_member;
-}
-
 static uint32_t votes_of(const struct core_facts *core, bool (*counts)(const struct node_facts *))
 {
     uint32_t votes = 0;
@@ -53,7 +43,7 @@ static uint32_t votes_of(const struct core_facts *core, bool (*counts)(const str
 
 static uint32_t node_votes(const struct core_facts *core)
 {
-    return votes_of(core, is_member) + votes_of(core, is_missing);
+    return votes_of(core, facts_is_member) + votes_of(core, facts_is_missing);
 }
 
 static uint32_t device_votes(const struct core_facts *core, const struct config_file_facts *conf)
@@ -63,7 +53,7 @@ static uint32_t device_votes(const struct core_facts *core, const struct config_
 
 bool plan_needs_vote(const struct core_facts *core)
 {
-    return core->quorate && votes_of(core, is_member) < core->quorum && !core->auto_tie_breaker;
+    return core->quorate && votes_of(core, facts_is_member) < core->quorum && !core->auto_tie_breaker;
 }
 
 /* ---- comparing a file with the running corosync ---- */
@@ -153,7 +143,7 @@ static void count_again(struct core_facts *core)
     core->expected_votes = core->own_expected_votes = all > written ? all : written;
     core->quorum = core->two_node ? 1 : core->expected_votes / 2 + 1;
     core->total_votes =
-        votes_of(core, is_member) + (own != NULL && own->has_device_vote ? core->device_votes : 0);
+        votes_of(core, facts_is_member) + (own != NULL && own->has_device_vote ? core->device_votes : 0);
     core->quorate = core->total_votes >= core->quorum;
 }
 
@@ -207,7 +197,7 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
                       "Node %" PRIu32 " is not in the node list, but is connected to the arbiter, so this "
                       "change could cause split brain. Stop corosync there first.",
                       unlisted);
-    if (!plan->changes_config || words_nodes(core, is_missing, names, sizeof(names)) == 0)
+    if (!plan->changes_config || words_nodes(core, facts_is_missing, names, sizeof(names)) == 0)
         return Q_OK;
     if (!core->quorate && facts->change.state != CHANGE_UNFINISHED)
         return q_fail(
@@ -287,14 +277,14 @@ static bool find_worse_outcome(const struct facts *facts, const struct facts *af
 /* The votes that the members can lose, of `total`, while one of them remains quorate. */
 static uint32_t spare_votes(const struct core_facts *core, uint32_t total)
 {
-    return total < core->quorum ? 0 : MIN(total - core->quorum, votes_of(core, is_member) - 1);
+    return total < core->quorum ? 0 : MIN(total - core->quorum, votes_of(core, facts_is_member) - 1);
 }
 
 /* The outlook covers single failures. Counting the spare votes covers several at once. */
 static void compare_outlooks(const struct facts *facts, struct plan *plan, struct q_buf *out)
 {
     const struct core_facts *old = &facts->core, *new = &plan->after.core;
-    uint32_t members = votes_of(old, is_member);
+    uint32_t members = votes_of(old, facts_is_member);
     char sentence[OUTLOOK_TEXT_SIZE];
     struct outlook worse;
 
@@ -333,7 +323,7 @@ static void warn_of_transition(const struct facts *facts, struct plan *plan, str
         warn(plan, out,
              "Quorum may be interrupted, because this node has the vote only by a lease that the arbiter "
              "cannot renew now.");
-    if (plan->changes_config && words_nodes(core, is_missing, names, sizeof(names)) > 0)
+    if (plan->changes_config && words_nodes(core, facts_is_missing, names, sizeof(names)) > 0)
         warn(plan, out,
              "The change will not reach %s. A node that runs with the old configuration can cause split "
              "brain. "

@@ -17,11 +17,6 @@
 #define CLUSTERS_SHOWN_MAX 12
 #define NAMES_SIZE 512
 
-static bool is_member(const struct node_facts *node)
-{
-    return node->is_member;
-}
-
 /* ---- the first sentence ---- */
 
 void screen_summary(const struct facts *facts, char *text, size_t size)
@@ -49,7 +44,7 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
                   failures[core->state]);
         return;
     }
-    count = words_nodes(core, is_member, members, sizeof(members));
+    count = words_nodes(core, facts_is_member, members, sizeof(members));
     words_add(text, size, "Cluster %s ", name[0] != '\0' ? name : "without a name");
     if (!core->counts_votes) {
         words_add(text, size, "counts no votes: quorum.provider is not set. Present: %s.", members);
