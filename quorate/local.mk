@@ -44,7 +44,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/status/metrics.c \
 	quorate/logic/status/screen.c
 
-# The code that really votes, for forecast.c. It is listed here because a build may lack the core.
+# The code that really votes, for forecast.c and plan.c. It is listed here because a build may lack the core.
 libquorate_logic_a_SOURCES += \
 	core/services/votequorum/rules.c \
 	qnetd/logic/ffsplit.c \

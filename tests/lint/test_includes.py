@@ -55,12 +55,13 @@ C_HEADERS = {
 }  # for its priorities; test_symbols.py finds the calls
 # quorate predicts with the code that really votes.
 BORROWED = {
+    "quorate/logic/setup/plan.c": ("core/services/votequorum/rules.h",),
     "quorate/logic/outlook/forecast.c": (
         "core/services/votequorum/rules.h",
         "core/services/votequorum/wire.h",
         "qnetd/logic/ranking.h",
         "qnetd/logic/verdict.h",
-    )
+    ),
 }
 INSIDES = re.compile(r"(_internal|machine)\.h$")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^">]+)[">]', re.MULTILINE)

@@ -11,6 +11,7 @@
 #include "common/base/hash.h"
 #include "common/base/text.h"
 #include "common/base/well_known.h"
+#include "core/services/votequorum/rules.h"
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/facts/services.h"
 #include "quorate/logic/outlook/outlook.h"
@@ -134,16 +135,23 @@ static void assume_devices(struct facts *after, bool run)
 
 static void count_again(struct core_facts *core)
 {
+    const struct votequorum_options options = {.two_node = number(&core->running, CONF_TWO_NODE, 0) != 0};
+    struct votequorum_voter voters[FACTS_NODES_MAX] = {{0}};
+    struct votequorum_view view = {
+        .options = &options, .voters = voters, .device_votes = device_votes(core, &core->running)};
+    uint32_t expected =
+        MAX(node_votes(core) + view.device_votes, number(&core->running, CONF_EXPECTED_VOTES, 0));
     const struct node_facts *own = facts_node(core, core->own_id);
-    uint32_t all = node_votes(core) + device_votes(core, &core->running);
-    uint32_t written = number(&core->running, CONF_EXPECTED_VOTES, 0);
 
-    core->two_node = number(&core->running, CONF_TWO_NODE, 0) != 0;
-    core->device_votes = device_votes(core, &core->running);
-    core->expected_votes = core->own_expected_votes = all > written ? all : written;
-    core->quorum = core->two_node ? 1 : core->expected_votes / 2 + 1;
-    core->total_votes =
-        votes_of(core, facts_is_member) + (own != NULL && own->has_device_vote ? core->device_votes : 0);
+    for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
+        if (node->is_member)
+            voters[view.voter_count++] = (struct votequorum_voter){node->id, node->votes, expected, 0};
+    }
+    core->two_node = options.two_node;
+    core->device_votes = view.device_votes;
+    core->expected_votes = core->own_expected_votes = expected;
+    core->quorum = votequorum_quorum_if(&view, expected);
+    core->total_votes = votequorum_total_votes(&view, own != NULL && own->has_device_vote);
     core->quorate = core->total_votes >= core->quorum;
 }
 
