@@ -290,7 +290,8 @@ static enum q_err report_votes(struct run *run, struct q_failure *why)
 {
     const struct core_facts *core = &run->facts.core;
     uint64_t until_ms = clock_monotonic_ms() + VOTE_MS;
-    char names[NAMES_SIZE], reason[FACTS_WHY_SIZE];
+    struct words names;
+    char reason[FACTS_WHY_SIZE];
     bool has_vote, is_complete;
 
     for (;;) {
@@ -299,8 +300,8 @@ static enum q_err report_votes(struct run *run, struct q_failure *why)
         look(run);
         own = facts_node(core, core->own_id);
         has_vote = own != NULL && own->has_device_vote;
-        is_complete = own != NULL && (words_nodes(core, lacks_vote, names, sizeof(names)) == 0 ||
-                                      !run->change->new_device.is_connected ||
+        names = words_nodes(core, lacks_vote);
+        is_complete = own != NULL && (names.count == 0 || !run->change->new_device.is_connected ||
                                       (has_vote && run->change->request.action == CONF_SET));
         if (is_complete || (has_vote && !run->rollout.own.needs_all) || job_is_cancelled() ||
             clock_monotonic_ms() >= until_ms)
@@ -317,7 +318,8 @@ static enum q_err report_votes(struct run *run, struct q_failure *why)
     }
     if (has_vote)
         return q_fail(why, Q_ERR_AGAIN,
-                      "This node has the arbiter's vote. Waiting for %s. Run the same command there.", names);
+                      "This node has the arbiter's vote. Waiting for %s. Run the same command there.",
+                      names.text);
     vote_describe(&run->facts, reason, sizeof(reason));
     return q_fail(why, Q_ERR_AGAIN,
                   "This node is set up, but does not have the arbiter's vote yet. %s Run quorate doctor.",

@@ -9,8 +9,6 @@
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
 
-#define NAMES_SIZE 512
-
 static bool has_device(const struct node_facts *node)
 {
     return node->has_device;
@@ -21,14 +19,14 @@ static bool has_device(const struct node_facts *node)
 bool check_two_node_with_device(const struct facts *facts, struct finding *f)
 {
     const struct config_file_facts *file = &facts->file;
-    char names[NAMES_SIZE];
+    struct words names = words_nodes(&facts->core, has_device);
 
-    if (facts->core.two_node && words_nodes(&facts->core, has_device, names, sizeof(names)) > 0) {
+    if (facts->core.two_node && names.count > 0) {
         SAY(f->what,
             "This node runs with two_node, and %s with a quorum device: after a network split, both "
             "partitions of the cluster can keep running.",
-            names);
-        remedy_add(f, "Copy corosync.conf from %s, without two_node.", names);
+            names.text);
+        remedy_add(f, "Copy corosync.conf from %s, without two_node.", names.text);
         remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
         remedy_add(f, "Then run `systemctl enable --now corosync-qdevice` here.");
         return true;
@@ -156,7 +154,7 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
 static void say_what_refusal_means(const struct facts *facts, struct finding *f)
 {
     bool holders[FACTS_NODES_MAX];
-    char names[NAMES_SIZE];
+    struct words names;
     uint32_t unlisted = vote_unlisted(&facts->core, facts->device.cause).id;
 
     if (unlisted != 0) {
@@ -166,11 +164,11 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
                    "run `systemctl disable --now corosync-qdevice corosync` there.",
                    unlisted);
     } else if (vote_went_elsewhere(&facts->core, facts->device.cause, holders)) {
-        words_chosen(&facts->core, holders, "and", names, sizeof(names));
+        names = words_chosen(&facts->core, holders, "and");
         remedy_add(f,
                    "The arbiter's vote went to %s, so look for the services there. Do not force quorum on "
                    "this node: fix the network between the nodes, and it rejoins by itself.",
-                   names);
+                   names.text);
     } else {
         remedy_add(f, "The missing nodes may have the vote and run the services: `corosync-qnetd-tool -l` on "
                       "the arbiter's host shows who has it. Do not force quorum on this node. Switch the "

@@ -8,7 +8,6 @@
 #include "quorate/logic/facts/words.h"
 
 #define NAMED_MAX 4
-#define NAMES_SIZE 512
 
 /* ---- what runs where ---- */
 
@@ -303,7 +302,7 @@ void services_rule(const struct facts *facts, char *text, size_t size)
     const struct device_facts *device = &facts->device;
     const struct core_facts *core = &facts->core;
     bool unweighed[FACTS_NODES_MAX] = {0};
-    char names[NAMES_SIZE];
+    struct words names;
 
     if (!device->connected || !core->quorate ||
         (facts->services.manager[0] == '\0' && facts->services.problem[0] == '\0' &&
@@ -311,6 +310,7 @@ void services_rule(const struct facts *facts, char *text, size_t size)
         return;
     for (uint32_t i = 0; i < core->node_count; i++)
         unweighed[i] = core->nodes[i].has_device_vote && !services_weight(facts, core->nodes[i].id).is_known;
+    names = words_chosen(core, unweighed, "and");
     if (facts_device_rules(facts).tie_breaker.mode != WIRE_TIE_BREAKER_LOWEST)
         words_add(text, size, NOT_FOLLOWED "tie_breaker names a side.");
     else if (!device->arbiter_is_ours)
@@ -318,9 +318,9 @@ void services_rule(const struct facts *facts, char *text, size_t size)
                   device->is_ours ? "the arbiter" : "this node's device");
     else if (!device->weight.is_known)
         words_add(text, size, NOT_FOLLOWED "this node's services probe gives no weight.");
-    else if (words_chosen(core, unweighed, "and", names, sizeof(names)) > 0)
+    else if (names.count > 0)
         words_add(text, size, NOT_FOLLOWED "the arbiter does not know what runs on %s. Run quorate there.",
-                  names);
+                  names.text);
     else
         words_add(text, size, "In a tie, the arbiter votes for the side that runs the services.");
 }

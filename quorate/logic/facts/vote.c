@@ -7,8 +7,6 @@
 #include "common/base/array.h"
 #include "quorate/logic/facts/words.h"
 
-#define NAMES_SIZE 512
-
 /* ---- the arbiter's decision (verdict_set() in qnetd/logic/verdict.h) ---- */
 
 struct decision {
@@ -105,13 +103,13 @@ void vote_add_winners(const char *cause, const char *names, uint32_t count, char
 static void add_winners(const struct core_facts *core, const char *cause, const struct decision *decision,
                         char *text, size_t size)
 {
-    char names[NAMES_SIZE];
-    uint32_t count = words_chosen(core, decision->wins, "and", names, sizeof(names));
+    struct words names = words_chosen(core, decision->wins, "and");
 
-    if (count == 0 && fields_find(cause, "winners") != NULL)
+    if (names.count == 0 && fields_find(cause, "winners") != NULL)
         words_add(text, size, "The arbiter voted for a node that is no longer in the node list.");
     else
-        vote_add_winners(count == 0 || decision->loser_count > 0 ? cause : "", names, count, text, size);
+        vote_add_winners(names.count == 0 || decision->loser_count > 0 ? cause : "", names.text, names.count,
+                         text, size);
 }
 
 static void add_decision(const struct core_facts *core, const char *cause, const struct decision *decision,
@@ -160,12 +158,12 @@ static void add_peers(const struct core_facts *core, const char *cause, const ch
                       size_t size)
 {
     bool is_peer[FACTS_NODES_MAX] = {false};
-    char names[NAMES_SIZE];
+    struct words names;
 
     for (uint32_t i = 0; i < core->node_count; i++)
         is_peer[i] = fields_has_id(cause, "peers", core->nodes[i].id);
-    words_add(text, size, "%s%s",
-              words_chosen(core, is_peer, "and", names, sizeof(names)) > 0 ? names : "the other node", rest);
+    names = words_chosen(core, is_peer, "and");
+    words_add(text, size, "%s%s", names.count > 0 ? names.text : "the other node", rest);
 }
 
 /* False: this node holds no extended lease. */

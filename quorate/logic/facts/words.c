@@ -62,17 +62,10 @@ struct words words_list(const struct word_list *list, const char *conjunction)
 
 struct words words_missing(const struct core_facts *core)
 {
-    struct word_list list = {0};
-
-    for (uint32_t i = 0; i < core->node_count; i++) {
-        if (core->nodes[i].is_configured && !core->nodes[i].is_member)
-            words_list_add(&list, core->nodes[i].name);
-    }
-    return words_list(&list, "and");
+    return words_nodes(core, facts_is_missing);
 }
 
-uint32_t words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction, char *text,
-                      size_t size)
+struct words words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction)
 {
     struct word_list list = {0};
 
@@ -80,18 +73,16 @@ uint32_t words_chosen(const struct core_facts *core, const bool *chosen, const c
         if (chosen[i])
             words_list_add(&list, core->nodes[i].name);
     }
-    snprintf(text, size, "%s", words_list(&list, conjunction).text);
-    return list.count;
+    return words_list(&list, conjunction);
 }
 
-uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *), char *text,
-                     size_t size)
+struct words words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *))
 {
     bool chosen[FACTS_NODES_MAX] = {0};
 
     for (uint32_t i = 0; i < core->node_count; i++)
         chosen[i] = wanted(&core->nodes[i]);
-    return words_chosen(core, chosen, "and", text, size);
+    return words_chosen(core, chosen, "and");
 }
 
 bool words_is_plain(const char *name)

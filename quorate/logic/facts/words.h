@@ -40,13 +40,11 @@ struct words words_list(const struct word_list *list, const char *conjunction);
 /* Such a list of the configured nodes that are not in this node's ring. */
 struct words words_missing(const struct core_facts *core);
 
-/* Writes such a list of the nodes that `wanted` accepts, and returns their number. */
-uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *), char *text,
-                     size_t size);
+/* The same for the nodes that `wanted` accepts. */
+struct words words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *));
 
 /* The same for the nodes whose index is set in `chosen`, with "and" or "or". */
-uint32_t words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction, char *text,
-                      size_t size);
+struct words words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction);
 
 /* Whether a name needs no quotes, neither in a sentence nor for a shell. */
 bool words_is_plain(const char *name);

@@ -7,7 +7,6 @@
 #include "quorate/logic/facts/services.h"
 #include "quorate/logic/facts/words.h"
 
-#define NAMES_SIZE 512
 /* In a larger cluster, a row for each node that could be cut off is only noise. */
 #define CUT_OFF_MEMBERS_MAX 16
 
@@ -248,16 +247,16 @@ static void add_doubt(const struct outlook *outlook, char *text, size_t size)
 static void add_partition(const struct core_facts *core, struct failure failure, char *text, size_t size)
 {
     bool cut_off[FACTS_NODES_MAX] = {0}, is_pair = count_members(core) == 2;
-    char names[NAMES_SIZE];
-    uint32_t count;
+    struct words names;
 
     for (uint32_t i = 0; i < core->node_count; i++)
         cut_off[i] = is_pair ? core->nodes[i].is_member : forecast_is_hit(core, failure, &core->nodes[i]);
-    count = words_chosen(core, cut_off, "and", names, sizeof(names));
+    names = words_chosen(core, cut_off, "and");
     if (is_pair)
-        words_add(text, size, "If %s lose contact with each other, ", names);
+        words_add(text, size, "If %s lose contact with each other, ", names.text);
     else
-        words_add(text, size, "If %s %s cut off from the other nodes, ", names, count == 1 ? "is" : "are");
+        words_add(text, size, "If %s %s cut off from the other nodes, ", names.text,
+                  names.count == 1 ? "is" : "are");
 }
 
 static void add_condition(const struct facts *facts, struct failure failure, char *text, size_t size)
@@ -295,8 +294,8 @@ static const char *fate_of_services(const struct facts *facts, enum failure_kind
 static void add_consequence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
 {
     const struct core_facts *core = &facts->core;
-    char names[NAMES_SIZE], length[WIRE_DURATION_TEXT_SIZE];
-    uint32_t count = words_chosen(core, outlook->surely, "and", names, sizeof(names));
+    struct words names = words_chosen(core, outlook->surely, "and");
+    char length[WIRE_DURATION_TEXT_SIZE];
     bool is_some = outlook->failure.kind == FAILURE_PARTITION || !is_harmless(core, outlook);
     const char *fate = fate_of_services(facts, outlook->failure.kind);
 
@@ -305,7 +304,7 @@ static void add_consequence(const struct facts *facts, const struct outlook *out
     else if (outlook->outcome == OUTCOME_SPLIT_BRAIN)
         words_add(text, size, "both sides keep quorum. Only fencing then prevents split brain.");
     else if (outlook->outcome == OUTCOME_STOPS_LATER)
-        words_add(text, size, "%s keep%s quorum %s, and then %s.", names, count == 1 ? "s" : "",
+        words_add(text, size, "%s keep%s quorum %s, and then %s.", names.text, names.count == 1 ? "s" : "",
                   wire_duration_text(outlook->after_s, length), fate);
     else if (outlook->outcome == OUTCOME_UNKNOWN && members_lose(core, outlook))
         words_add(text, size, "%s, unless a missing node takes over.", fate);
@@ -317,7 +316,8 @@ static void add_consequence(const struct facts *facts, const struct outlook *out
     else if (outlook->doubt != ASSUME_NOTHING)
         words_add(text, size, "the cluster keeps quorum, but it is unknown on which nodes.");
     else
-        words_add(text, size, "%s%s keep%s quorum.", is_some ? "only " : "", names, count == 1 ? "s" : "");
+        words_add(text, size, "%s%s keep%s quorum.", is_some ? "only " : "", names.text,
+                  names.count == 1 ? "s" : "");
 }
 
 static void add_prediction(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
@@ -418,15 +418,16 @@ void outlook_summary(const struct facts *facts, const char *separator, char *tex
     struct failure failures[OUTLOOK_FAILURES_MAX];
     size_t count = outlook_failures(facts, failures);
     struct summary summary = {.nodes_are_harmless = true};
-    char names[NAMES_SIZE];
+    struct words names;
 
     text[0] = '\0';
     if (count == 0)
         return;
     for (size_t i = 0; i < count; i++)
         summarize(facts, failures[i], separator, &summary);
-    if (words_chosen(&facts->core, summary.is_fatal, "or", names, sizeof(names)) > 0)
-        words_add(text, size, "If %s fails, " STOPS, names, fate_of_services(facts, FAILURE_NODE));
+    names = words_chosen(&facts->core, summary.is_fatal, "or");
+    if (names.count > 0)
+        words_add(text, size, "If %s fails, " STOPS, names.text, fate_of_services(facts, FAILURE_NODE));
     else if (summary.nodes_are_harmless)
         words_add(text, size, "If any one node%s fails, the others keep quorum.",
                   summary.arbiter_is_harmless ? " or the arbiter" : "");

@@ -16,8 +16,6 @@
 #include "quorate/logic/facts/services.h"
 #include "quorate/logic/outlook/outlook.h"
 
-#define NAMES_SIZE 512
-
 /* ---- counting votes (docs/spec/votequorum.md, sections 1.2 and 3.2) ---- */
 
 static uint32_t number(const struct config_file_facts *conf, enum conf_key key, uint32_t otherwise)
@@ -194,7 +192,7 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
 {
     const struct core_facts *core = &facts->core;
     uint32_t unlisted = vote_unlisted(core, facts->device.cause).id;
-    char names[NAMES_SIZE];
+    struct words names = words_missing(core);
 
     if (has_device(&plan->after.file) && (core->auto_tie_breaker || core->allow_downscale))
         return q_fail(why, Q_ERR_INVALID,
@@ -205,26 +203,26 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
                       "Node %" PRIu32 " is not in the node list, but is connected to the arbiter, so this "
                       "change could cause split brain. Stop corosync there first.",
                       unlisted);
-    if (!plan->changes_config || words_nodes(core, facts_is_missing, names, sizeof(names)) == 0)
+    if (!plan->changes_config || names.count == 0)
         return Q_OK;
     if (!core->quorate && facts->change.state != CHANGE_UNFINISHED)
         return q_fail(
             why, Q_ERR_INVALID,
             "This node has no quorum, so the services may be running on %s. Changing the votes here "
             "could cause split brain. Run quorate doctor.",
-            names);
+            names.text);
     if (missing_node_is_connected(facts) || vote_tells_of_split(core, facts->device.cause))
         return q_fail(
             why, Q_ERR_INVALID,
             "The cluster is split, and %s would keep the old configuration. That could cause split "
             "brain. Fix the network first, or remove nodes that are gone for good from the node list.",
-            names);
+            names.text);
     if (!plan->after.core.quorate)
         return q_fail(
             why, Q_ERR_INVALID,
             "Without %s, this change would cost the cluster its quorum. Start the missing nodes first, "
             "or remove them from the node list if they are gone for good.",
-            names);
+            names.text);
     return Q_OK;
 }
 
@@ -319,7 +317,7 @@ static void compare_outlooks(const struct facts *facts, struct plan *plan, struc
 static void warn_of_transition(const struct facts *facts, struct plan *plan, struct q_buf *out)
 {
     const struct core_facts *core = &facts->core;
-    char names[NAMES_SIZE];
+    struct words names = words_missing(core);
 
     if (core->quorate && plan_needs_vote(&plan->after.core) && plan->stops_device)
         warn(plan, out,
@@ -331,14 +329,14 @@ static void warn_of_transition(const struct facts *facts, struct plan *plan, str
         warn(plan, out,
              "Quorum may be interrupted, because this node has the vote only by a lease that the arbiter "
              "cannot renew now.");
-    if (plan->changes_config && words_nodes(core, facts_is_missing, names, sizeof(names)) > 0)
+    if (plan->changes_config && names.count > 0)
         warn(plan, out,
              "The change will not reach %s. A node that runs with the old configuration can cause split "
              "brain. "
              "Make sure that corosync is off there, and copy /etc/corosync/corosync.conf from this node "
              "before "
              "it starts again.",
-             names);
+             names.text);
 }
 
 static void compare_findings(const struct facts *facts, struct plan *plan, struct q_buf *out)

@@ -27,8 +27,7 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
     const struct core_facts *core = &facts->core;
     const char *name = core->running.value[CONF_CLUSTER_NAME];
     const char *with_vote = "";
-    char members[NAMES_SIZE];
-    uint32_t count;
+    struct words members;
 
     text[0] = '\0';
     if (!facts_is_node(facts) && facts->arbiter.state == SOURCE_ANSWERS) {
@@ -44,10 +43,10 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
                   failures[core->state]);
         return;
     }
-    count = words_nodes(core, facts_is_member, members, sizeof(members));
+    members = words_nodes(core, facts_is_member);
     words_add(text, size, "Cluster %s ", name[0] != '\0' ? name : "without a name");
     if (!core->counts_votes) {
-        words_add(text, size, "counts no votes: quorum.provider is not set. Present: %s.", members);
+        words_add(text, size, "counts no votes: quorum.provider is not set. Present: %s.", members.text);
         return;
     }
     if (facts_vote_is_forced(facts))
@@ -55,8 +54,8 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
     else if (facts->device.votes_yes)
         with_vote = facts->device.connected ? ", with the arbiter," : ", with the absent arbiter's vote,";
     words_add(text, size, "%s: %s%s %s %" PRIu32 " of %" PRIu32 " votes; %" PRIu32 " %s needed.",
-              core->quorate ? "is quorate" : "is NOT QUORATE on this node", members, with_vote,
-              count > 1 ? "have" : "has", core->total_votes, facts_all_votes(core), core->quorum,
+              core->quorate ? "is quorate" : "is NOT QUORATE on this node", members.text, with_vote,
+              members.count > 1 ? "have" : "has", core->total_votes, facts_all_votes(core), core->quorum,
               core->quorum == 1 ? "is" : "are");
 }
 
