@@ -36,7 +36,7 @@ SURVIVORS_PERCENT_MAX = 5
 
 SWAPS = {"&&": "||", "||": "&&", "==": "!=", "!=": "=="}
 NOT_A_RULE = re.compile(
-    r"""/\*.*?\*/ | "(?:\\.|[^"\\])*" | \bassert\([^;]*;
+    r"""/\*.*?\*/ | "(?:\\.|[^"\\])*" | \bassert\([^;]*; | (?<!!)MUTATION\(\w+\)\ &&[^)]*
       | [!=]=\ Q_OK(?:\s*\|\|)? | \w+->out->failed\ =\ true;  # allocation failures""",
     re.DOTALL | re.VERBOSE,
 )

@@ -55,6 +55,8 @@ static bool run_settings(struct world *world, struct script_line *line)
             settings->client_cert_required = strcmp(value, "on") == 0;
         } else if ((value = value_of(line->words[i], "strict")) != NULL) {
             settings->strict = strcmp(value, "on") == 0;
+        } else if ((value = value_of(line->words[i], "shared")) != NULL) {
+            settings->shared = strcmp(value, "on") == 0;
         } else if ((value = value_of(line->words[i], "kap")) != NULL) {
             settings->keep_active_partition = strcmp(value, "on") == 0;
         } else if ((value = value_of(line->words[i], "dpd")) != NULL) {
@@ -333,6 +335,38 @@ static bool run_logged(struct world *world, struct script_line *line)
     return count == expected;
 }
 
+/* What the arbiter keeps only for its status. Times are relative to now. */
+static void describe_status(const struct cluster *cluster, uint64_t now_ms, char line[FIELDS_SIZE])
+{
+    fields_add(line, "decided_ms_ago=%" PRIu64 " lacked_record=%d warning=%d", now_ms - cluster->decided_ms,
+               cluster->lacked_record, cluster->warning[0] != '\0');
+    if (cluster->waiting_until_ms == ARBITER_NEVER)
+        fields_add(line, "wait_ms=unknown");
+    else
+        fields_add(line, "wait_ms=%" PRIu64, cluster->waiting_until_ms - now_ms);
+    fields_add(line, "duplicate=%u duplicate_ms_ago=%" PRIu64, cluster->duplicate.node_id,
+               now_ms - cluster->duplicate.seen_ms);
+    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+        fields_add(line, "n%u.latest=%s", m->node_id, wire_vote_name(m->vote.latest));
+        fields_add(line, "n%u.restored=%d", m->node_id, m->grant.restored);
+        fields_add(line, "n%u.expected_votes=%u", m->node_id, m->reported.expected_votes);
+    }
+}
+
+/* status KEY VALUE */
+static bool run_status(struct world *world, struct script_line *line)
+{
+    const struct cluster *cluster = world_arbiter_cluster(world, &world->clusters[0]);
+    char status[FIELDS_SIZE] = "";
+
+    if (cluster != NULL)
+        describe_status(cluster, world->now_ms, status);
+    if (line->word_count == 3 && fields_is(status, line->words[1], line->words[2]))
+        return true;
+    printf("# the status is: %s\n", status);
+    return false;
+}
+
 static bool run_show(struct world *world, struct script_line *line)
 {
     world->shows_agreement = strcmp(line->command, "show agreement") == 0;
@@ -375,13 +409,17 @@ static const struct {
     const char *name;
     bool (*run)(struct world *world, struct script_line *line);
 } commands[] = {
-    {"cluster", run_cluster}, {"settings", run_settings}, {"together", run_together},
-    {"time", run_time},       {"records", run_records},   {"persisted", run_persisted},
-    {"written", run_written}, {"restart", run_restart},   {"why", run_why},
-    {"waiting", run_waiting}, {"holders", run_holders},   {"recorded", run_recorded},
-    {"whole", run_whole},     {"decided", run_decided},   {"nodes", run_nodes},
-    {"split", run_split},     {"disk", run_disk},         {"saved", run_saved},
-    {"logged", run_logged},   {"show", run_show},         {"confirm-off", run_confirm_off},
+    {"cluster", run_cluster},   {"settings", run_settings},
+    {"together", run_together}, {"time", run_time},
+    {"records", run_records},   {"persisted", run_persisted},
+    {"written", run_written},   {"restart", run_restart},
+    {"why", run_why},           {"waiting", run_waiting},
+    {"holders", run_holders},   {"recorded", run_recorded},
+    {"whole", run_whole},       {"decided", run_decided},
+    {"nodes", run_nodes},       {"split", run_split},
+    {"disk", run_disk},         {"saved", run_saved},
+    {"logged", run_logged},     {"show", run_show},
+    {"status", run_status},     {"confirm-off", run_confirm_off},
 };
 
 bool run_command(struct world *world, struct script_line *line)

@@ -162,27 +162,42 @@ static bool do_init(const struct act *act)
     return true;
 }
 
-/* connect, preinit, TLS if it is required, and init, with nothing said about it: it must succeed. */
-bool do_joins(const struct act *act)
+/* connect, preinit, and TLS if it is required; not shown. */
+static bool introduce(const struct act *act)
 {
-    static const struct act no_words;
-    struct act preinit = no_words;
+    const char *name = act->conn->cluster->name;
     bool quiet = act->world->quiet;
-    bool understood;
 
-    preinit.world = act->world;
-    preinit.conn = act->conn;
     act->world->quiet = true;
-    understood = do_connect(act) && do_preinit(&preinit);
+    do_connect(act);
+    do_preinit(&(struct act){.world = act->world, .conn = act->conn});
     if (act->world->settings.tls == WIRE_TLS_REQUIRED) {
-        const char *name = act->conn->cluster->name;
-
         do_starttls(act);
         world_tls(act->world, act->conn, &name, 1);
     }
-    understood = understood && do_init(act);
+    act->world->quiet = quiet;
+    return act->conn->id != 0;
+}
+
+/* All steps up to init, with nothing said about them: they must succeed. */
+bool do_joins(const struct act *act)
+{
+    bool quiet = act->world->quiet;
+    bool understood;
+
+    act->world->quiet = true;
+    understood = introduce(act) && do_init(act);
     act->world->quiet = quiet;
     return understood && act->conn->ready;
+}
+
+/* Like joins, but the arbiter must refuse INIT. That answer is shown. */
+static bool do_tries(const struct act *act)
+{
+    const bool understood = introduce(act) && do_init(act), is_refused = !act->conn->ready;
+
+    world_gone(act->world, act->conn, ARBITER_GONE_EOF);
+    return understood && is_refused;
 }
 
 static bool send_list(const struct act *act, enum wire_node_list_type type, const char **rest)
@@ -424,6 +439,14 @@ static bool do_disk(const struct act *act)
     return act->conn->disk_hangs || strcmp(state, "works") == 0;
 }
 
+static bool do_identity(const struct act *act)
+{
+    if (act->word_count != 1)
+        return false;
+    memset(&act->conn->identity, act->words[0][0], sizeof(act->conn->identity));
+    return true;
+}
+
 static bool do_slow(const struct act *act)
 {
     act->conn->confirms_late = true;
@@ -452,36 +475,22 @@ static const struct {
     const char *name;
     bool (*run)(const struct act *act);
 } verbs[] = {
-    {"connect", do_connect},
-    {"preinit", do_preinit},
-    {"starttls", do_starttls},
-    {"tls", do_tls},
-    {"init", do_init},
-    {"joins", do_joins},
-    {"config", do_config},
-    {"changed", do_changed},
-    {"M", do_membership},
-    {"Q", do_quorum},
-    {"heuristics", do_heuristics},
-    {"kap", do_kap},
-    {"H", do_heartbeat},
-    {"ask", do_ask},
-    {"echo", do_echo},
-    {"confirm", do_confirm},
-    {"hex", do_hex},
-    {"skipped", do_skipped},
-    {"eof", do_eof},
-    {"shutdown", do_shutdown},
-    {"unsendable", do_unsendable},
-    {"silent", do_silent},
-    {"told", do_told},
-    {"arrives", do_arrives},
-    {"state", do_state},
-    {"ended", do_ended},
-    {"confirm-off", do_confirm_off},
-    {"host", do_host},
-    {"disk", do_disk},
-    {"slow", do_slow},
+    {"connect", do_connect},   {"preinit", do_preinit},
+    {"starttls", do_starttls}, {"tls", do_tls},
+    {"init", do_init},         {"joins", do_joins},
+    {"tries", do_tries},       {"config", do_config},
+    {"changed", do_changed},   {"M", do_membership},
+    {"Q", do_quorum},          {"heuristics", do_heuristics},
+    {"kap", do_kap},           {"H", do_heartbeat},
+    {"ask", do_ask},           {"echo", do_echo},
+    {"confirm", do_confirm},   {"hex", do_hex},
+    {"skipped", do_skipped},   {"eof", do_eof},
+    {"shutdown", do_shutdown}, {"unsendable", do_unsendable},
+    {"silent", do_silent},     {"told", do_told},
+    {"arrives", do_arrives},   {"state", do_state},
+    {"ended", do_ended},       {"confirm-off", do_confirm_off},
+    {"host", do_host},         {"disk", do_disk},
+    {"slow", do_slow},         {"identity", do_identity},
 };
 
 /* "n1: verb..." */

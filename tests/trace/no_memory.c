@@ -22,12 +22,14 @@ void *__wrap_calloc(size_t count, size_t size);
 void *__wrap_realloc(void *old, size_t size);
 
 static bool in_step;
+static bool is_first_scenario;    /* of its file */
+static bool is_spared;            /* this line: most scenarios begin with the same ones */
 static unsigned long allocations; /* within steps, in this run */
 static unsigned long fail_at;     /* the one to fail, counted from 1 */
 
 static bool fails(void)
 {
-    return in_step && ++allocations == fail_at;
+    return in_step && !is_spared && ++allocations == fail_at;
 }
 
 void *__wrap_malloc(size_t size)
@@ -59,6 +61,8 @@ static void run_once(struct script_line *lines, size_t count)
     world.forgiving = true;
     for (size_t i = 0; i < count; i++) {
         world.output_count = 0;
+        is_spared = !is_first_scenario &&
+                    (strcmp(lines[i].words[0], "together") == 0 || strcmp(lines[i].words[0], "split") == 0);
         run_command(&world, &lines[i]);
         for (unsigned j = 0; j < world.output_count; j++) {
             if (strncmp(world.outputs[j], "undecodable", strlen("undecodable")) == 0) {
@@ -92,6 +96,7 @@ static void run_file(const char *path, unsigned number)
         struct script_line *lines = script_lines(script, i, &count);
 
         printf("# %s: %s\n", path, script_title(script, i));
+        is_first_scenario = i == 0;
         runs += run_scenario(lines, count);
     }
     printf("%sok %u - %s with each of %lu allocations failing\n", script == NULL ? "not " : "", number, path,

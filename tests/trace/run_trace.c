@@ -179,6 +179,7 @@ static bool replays(const struct q_buf *recorded)
     close(fd);
     script = script_read(path);
     unlink(path);
+    good = good && script != NULL;
     for (unsigned i = 0; script != NULL && i < script_scenario_count(script) && good; i++) {
         size_t count;
         struct script_line *lines = script_lines(script, i, &count);

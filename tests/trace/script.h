@@ -11,7 +11,7 @@
 
 #include <stddef.h>
 
-#define SCRIPT_WORDS_MAX 24
+#define SCRIPT_WORDS_MAX 64
 #define SCRIPT_TEXT_SIZE 512
 
 struct script_line {

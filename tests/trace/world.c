@@ -345,7 +345,10 @@ static void on_save(struct world *world, const struct arbiter_action *action)
 
 static void on_forget(struct world *world, const struct arbiter_action *action)
 {
-    q_buf_reset(&named_cluster(world, action)->record);
+    struct q_buf *record = &named_cluster(world, action)->record;
+
+    q_buf_reset(record);
+    q_buf_append(record, actions_bytes(&world->actions, action->data), action->data.size);
     if (world->manual_record) {
         note(world, "forget");
     }
@@ -378,7 +381,7 @@ static void carry_out(struct world *world, const struct arbiter_action *action)
     case ARBITER_ACT_SAVE:
         on_save(world, action);
         return;
-    case ARBITER_ACT_CLAIM: /* traces have one arbiter */
+    case ARBITER_ACT_CLAIM: /* answered after the step */
         return;
     case ARBITER_ACT_NOTE:
         text_append(&world->log, "%s\n", actions_text(&world->actions, action->data));
@@ -399,13 +402,29 @@ static void confirm(struct world *world, struct world_conn *conn, uint32_t seq)
     world_send(world, conn, &message);
 }
 
+static void step(struct world *world, struct arbiter_event *event);
+
+/* settings.shared: no other arbiter of the group is alive. */
+static void grant_claim(struct world *world, const struct world_cluster *cluster)
+{
+    const struct wire_bytes name = {(const uint8_t *)cluster->name, strlen(cluster->name)};
+    struct arbiter_event event = {.type = ARBITER_EV_CLAIMED, .u.claimed = {.name = name, .ours = true}};
+    struct grant_record record = {0};
+
+    if (cluster->record.size > 0 &&
+        grant_record_decode(&record, q_buf_bytes(&cluster->record), cluster->record.size) == Q_OK)
+        event.u.claimed.record = &record;
+    step(world, &event);
+    grant_record_fini(&record);
+}
+
 /* Applies the event, then what follows by itself: records written, ACKs confirmed. */
 static void step(struct world *world, struct arbiter_event *event)
 {
     uint64_t acked[WORLD_CONNS_MAX];
     uint32_t acked_seq[WORLD_CONNS_MAX];
     unsigned acked_count = 0;
-    bool persists = false;
+    bool persists = false, claims = false;
     enum q_err err;
 
     event->now_ms = world->now_ms;
@@ -432,12 +451,16 @@ static void step(struct world *world, struct arbiter_event *event)
 
         decoded.type = WIRE_PREINIT;
         carry_out(world, action);
+        claims = claims || action->type == ARBITER_ACT_CLAIM;
         persists = persists || action->type == ARBITER_ACT_PERSIST;
         if (action->type == ARBITER_ACT_SEND && decoded.type == WIRE_VOTE_INFO &&
             decoded.u.vote.vote == WIRE_VOTE_ACK && acked_count < WORLD_CONNS_MAX) {
             acked[acked_count] = action->conn;
             acked_seq[acked_count++] = decoded.seq;
         }
+    }
+    if (claims) {
+        grant_claim(world, &world->clusters[0]);
     }
     if (persists && !world->manual_record) {
         world_persisted(world, world->persist_result);
@@ -593,6 +616,7 @@ void world_tls(struct world *world, struct world_conn *conn, const char *const *
     if (!is_connected(world, conn)) {
         return;
     }
+    event.u.tls.cluster = conn->identity;
     event.u.tls.names = names;
     event.u.tls.name_count = count;
     step(world, &event);
@@ -723,5 +747,6 @@ void world_restart(struct world *world, enum world_restart how)
         world->conns[i].id = 0;
         world->conns[i].ready = false;
     }
-    restore(world, how == WORLD_RECORDS_KEPT);
+    if (!world->settings.shared)
+        restore(world, how == WORLD_RECORDS_KEPT);
 }

@@ -41,6 +41,7 @@ struct world_conn {
     uint64_t id; /* 0: not connected */
     bool ready;  /* INIT was accepted */
     bool silent;
+    struct cluster_identity identity; /* in its certificate */
     uint32_t heartbeat_ms;
     struct wire_ring_id ring; /* of the INIT that was accepted or the latest membership list */
     struct wire_init asked;   /* what the newest INIT said */
