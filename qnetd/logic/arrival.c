@@ -66,8 +66,10 @@ void arrival_on_verdict(struct member *member, enum wire_vote vote)
         member->claim = WIRE_CLAIM_NONE;
         return;
     }
+    /* A node may have won only because it resumes. Its deadline stays, so that the cluster decides again. */
+    if (member->claim != WIRE_CLAIM_SOLE_HOLDER)
+        member->new_until_ms = 0;
     member->claim = WIRE_CLAIM_LAST_HOLDER;
-    member->new_until_ms = 0;
 }
 
 /*
