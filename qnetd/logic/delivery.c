@@ -353,14 +353,10 @@ static bool is_obstacle(const struct arbiter *a, const struct cluster *cluster, 
     return !(MUTATION(lease_wait) && member->grant.state == GRANT_EXPIRING);
 }
 
-/*
- * Every configured node reports or is among the winners, so no other node can hold a vote from before the
- * start.
- */
+/* Every configured node is among the winners, so no other node can hold a vote from before the start. */
 static bool nobody_is_missing(const struct cluster *cluster, const struct view_storage *storage)
 {
-    return storage->complete ||
-           (storage->knows_all && node_set_is_subset(&storage->config, &cluster->winner));
+    return storage->knows_all && node_set_is_subset(&storage->config, &cluster->winner);
 }
 
 /* A bare majority of an odd number of nodes is quorate only with the vote, since the device's vote is

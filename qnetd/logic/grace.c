@@ -66,7 +66,7 @@ static bool has_sole_holder(const struct cluster *cluster)
     return false;
 }
 
-static bool all_others_are_off(const struct cluster *cluster, const struct view_storage *storage)
+static bool all_report_or_are_off(const struct cluster *cluster, const struct view_storage *storage)
 {
     uint32_t count = cluster_count_off(cluster);
 
@@ -82,8 +82,7 @@ static bool all_others_are_off(const struct cluster *cluster, const struct view_
 void grace_note_reports(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage)
 {
     if (cluster->restored_complete ||
-        !(storage->complete || all_others_are_off(cluster, storage) || has_sole_holder(cluster) ||
-          MUTATION(accounted)) ||
+        !(all_report_or_are_off(cluster, storage) || has_sole_holder(cluster) || MUTATION(accounted)) ||
         node_set_equal(&cluster->accounted, &storage->config))
         return;
     if (node_set_copy(&cluster->accounted, &storage->config) != Q_OK)

@@ -217,15 +217,6 @@ static bool names_only_configured(const struct cluster *cluster, const struct no
     return true;
 }
 
-static bool all_configured_report(const struct cluster *cluster, const struct node_set *config)
-{
-    uint32_t reporting = 0;
-
-    for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        reporting += member_is_reporting(cluster, m) && node_set_has(config, m->node_id);
-    return reporting == config->count;
-}
-
 static size_t count_reporting(const struct cluster *cluster)
 {
     size_t count = 0;
@@ -279,7 +270,6 @@ enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t 
         return VIEW_NO_MEMORY;
     storage->view.recovering = is_recovering(cluster, now_ms);
     storage->knows_all = names_only_configured(cluster, &storage->config);
-    storage->complete = storage->knows_all && all_configured_report(cluster, &storage->config);
     if (algorithm_table[cluster->algorithm].needs_config)
         keep_configured(storage);
     return VIEW_STABLE;
