@@ -21,7 +21,6 @@ static const struct status_source *status_now(void *context)
 struct filter {
     bool verbose;
     bool json;
-    uint64_t since;  /* decisions */
     uint64_t offset; /* list in JSON */
     uint64_t limit;
     uint64_t node; /* confirm-off */
@@ -31,8 +30,6 @@ struct filter {
 /* The field that is set by a word followed by a number; NULL: not such a word. */
 static uint64_t *find_number(struct filter *filter, const struct control_request *request, size_t index)
 {
-    if (control_request_is(request, index, "since"))
-        return &filter->since;
     if (control_request_is(request, index, "offset"))
         return &filter->offset;
     if (control_request_is(request, index, "limit"))
@@ -116,7 +113,7 @@ static void on_decisions(void *context, const struct control_request *request, s
     struct filter filter = read_filter(request);
 
     if (filter.json)
-        status_decisions_json(source, filter.since, filter.cluster_name, &reply->body);
+        status_decisions_json(source, filter.cluster_name, &reply->body);
     else
         reply->error = "Decisions are available only as json";
 }

@@ -511,10 +511,10 @@ static bool is_wanted(const struct decision *decision, struct wire_bytes cluster
             memcmp(decision->cluster_name.data, cluster_name.data, cluster_name.size) == 0);
 }
 
-void status_decisions_json(const struct status_source *source, uint64_t since, struct wire_bytes cluster_name,
+void status_decisions_json(const struct status_source *source, struct wire_bytes cluster_name,
                            struct q_buf *out)
 {
-    const struct decision *decision = decisions_after(source->decisions, since);
+    const struct decision *decision = decisions_after(source->decisions, 0);
     json_t *array = json_array();
 
     for (; decision != NULL; decision = decisions_after(source->decisions, decision->seq)) {

@@ -59,7 +59,7 @@ void status_overview_json(const struct status_source *source, uint64_t offset, u
 /* One cluster of the roster, with the name and identity in each node's certificate. No nodes: unknown. */
 void status_roster_json(const struct status_source *source, struct wire_bytes cluster_name,
                         struct q_buf *out);
-void status_decisions_json(const struct status_source *source, uint64_t since, struct wire_bytes cluster_name,
+void status_decisions_json(const struct status_source *source, struct wire_bytes cluster_name,
                            struct q_buf *out);
 
 #define STATUS_WARNING_SIZE 512

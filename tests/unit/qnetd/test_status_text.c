@@ -279,7 +279,7 @@ static void json_comes_in_pages(void **state)
     json_decref(root);
 }
 
-static void json_tells_decisions_since(void **state)
+static void json_tells_decisions(void **state)
 {
     static const struct wire_bytes name = {(const uint8_t *)"a\xff", 2};
     struct q_buf buf;
@@ -289,16 +289,16 @@ static void json_tells_decisions_since(void **state)
     for (int i = 0; i < 3; i++)
         decisions_add(&decisions, 1000 * i, 5, name, "", "text");
     q_buf_init(&buf);
-    status_decisions_json(&source, 1, (struct wire_bytes){0}, &buf);
+    status_decisions_json(&source, (struct wire_bytes){0}, &buf);
     root = load(&buf);
     assert_int_equal(json_integer_value(json_object_get(root, "newest")), 3);
-    assert_int_equal(json_array_size(json_object_get(root, "decisions")), 2);
+    assert_int_equal(json_array_size(json_object_get(root, "decisions")), 3);
     first = json_array_get(json_object_get(root, "decisions"), 0);
-    assert_int_equal(json_integer_value(json_object_get(first, "seq")), 2);
+    assert_int_equal(json_integer_value(json_object_get(first, "seq")), 1);
     assert_string_equal(json_string_value(json_object_get(first, "cluster")), "a\\xff");
     json_decref(root);
     q_buf_init(&buf);
-    status_decisions_json(&source, 0, (struct wire_bytes){(const uint8_t *)"b", 1}, &buf);
+    status_decisions_json(&source, (struct wire_bytes){(const uint8_t *)"b", 1}, &buf);
     root = load(&buf);
     assert_int_equal(json_array_size(json_object_get(root, "decisions")), 0);
     json_decref(root);
@@ -336,7 +336,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(json_tells_votes_and_reasons, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_overview_lists_nodes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(json_comes_in_pages, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(json_tells_decisions_since, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(json_tells_decisions, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_oldest_decisions_give_way, set_up, tear_down),
     };
 
