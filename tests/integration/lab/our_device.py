@@ -51,10 +51,7 @@ def watch_lease(node):
 
 def leases_left_ms(watching):
     """All that `watch_lease` has seen while the device cast its vote."""
-    return [
-        int(left)
-        for left in re.findall(r'"cast": *"yes",\s*"verdict": *"\w+",\s*"lease_left_ms": *([0-9]+)', watching.text())
-    ]
+    return [int(left) for left in re.findall(r'"cast": *"yes",[^}]*"lease_left_ms": *([0-9]+)', watching.text())]
 
 
 def reconnections(node):
