@@ -26,6 +26,7 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/campaign.c \
 	tests/sim/cluster/canon.c \
 	tests/sim/cluster/check.c \
+	tests/sim/cluster/check_recovery.c \
 	tests/sim/cluster/check_rights.c \
 	tests/sim/cluster/check_waits.c \
 	tests/sim/cluster/core_model.c \
