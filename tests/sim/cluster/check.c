@@ -588,7 +588,8 @@ static void check_frozen(struct sim_cluster *cluster, struct node *node)
 }
 
 /*
- * A node whose NO is stuck in a broken ring is still quorate. A core that has been paused is a known gap (docs/design/safety.md).
+ * A node whose NO is stuck in a broken ring is still quorate. A core that has been paused is a known gap
+ * (docs/design/safety.md).
  */
 static void check_stuck(const struct sim_cluster *cluster, const struct node *node)
 {
@@ -599,7 +600,7 @@ static void check_stuck(const struct sim_cluster *cluster, const struct node *no
         return;
     }
     rival = arbiters_choice_beside(cluster, node);
-    if (rival != NULL && rival->ops->voter && !(rival->members & node->members)) {
+    if (rival != NULL && rival->ops->voter && !has_relapsed(rival) && !(rival->members & node->members)) {
         world_fail(cluster->world, "STUCK",
                    "%s: node %u is quorate before the ring of node %u has delivered its NO", cluster->name,
                    rival->id, node->id);

@@ -266,6 +266,9 @@ static void check_keep(struct node *node)
         return;
     }
     if (rights->owed_since_ms == 0) {
+        if (node->ring_state != RING_OPERATIONAL) {
+            return; /* after a pause the agent says NO once, which a ring that is forming may put off */
+        }
         rights->owed_since_ms = world->now_ms;
     }
     rights->was_quorate = node->view.quorate && (was_quorate || node->view.cast) &&

@@ -229,7 +229,9 @@ void model_votequorum_on_config(struct node *node)
 
 /*
  * Upstream's votequorum acts on a NO only when the ring has delivered it (docs/spec/observed.md). If the ring
- * is broken, clients see the old quorum until the next ring has formed. This is modelled only beside our agent, since no other device tells the arbiter how long that takes.
+ * is broken, clients see the old quorum until the next ring has formed. This is modelled only beside our
+ * agent, since no other device tells the arbiter how long that takes. A vote that has come back by a relapse
+ * is a known gap (docs/design/safety.md).
  */
 static void note_withdrawal(struct node *node)
 {
@@ -238,7 +240,7 @@ static void note_withdrawal(struct node *node)
         node->ring_state == RING_GATHER ? node->model.gather_ms : node->world->now_ms + settings->token_ms;
 
     if (node->view.quorate && node_needs_device(node) && mask_count(node->members) > 1 &&
-        !model_totem_delivers(node)) {
+        !model_totem_delivers(node) && !node->view.relapsed) {
         node->model.stuck_until_ms = gather_ms + settings->consensus_ms;
     }
 }
