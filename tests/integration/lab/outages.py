@@ -391,7 +391,7 @@ def _confirmed_off(lab, seconds):
         wait_for("the refusal", lambda: without_arbiter(cluster.nodes[2])["waits_for_node"], _RETURN_S)
         arbiter.tool("-c", "alpha", "--confirm-off", "1", "--yes")
     cluster.wait_quorate([2])
-    pause_ms(3000)
+    pause_ms(13000)  # a regained vote gets its extended lease after 10 s
     start_ns = now_ns()
     arbiter.power_off()
     pause_ms(seconds * 1000)
