@@ -42,7 +42,7 @@ soak-model: ## spin searches the model of the extended lease and the election: m
 	@.ci/packages build model
 	@tests/sim/model/check.sh
 
-soak-mutants: test-build ## one-line bugs in the voting rules, which the fast tests must catch (FILES=...): 5 minutes
+soak-mutants: test-build ## one-line bugs in the voting rules, which the fast tests must catch (FILES=...): 10 minutes
 	@$(SCRIPT_ENV) tests/mutants/run.py --jobs $(JOBS) $(FILES)
 
 soak-fuzz: ## each fuzz target for ten minutes (MINUTES=...): 4 hours
