@@ -73,8 +73,9 @@ void arrival_on_verdict(struct member *member, enum wire_vote vote)
 }
 
 /*
- * Our device keeps its vote when it loses its connection, and is usually back in a moment. Its partition must not lose on the score
- * meanwhile: no rival can be served before that node's grant has ended, so nobody would have the vote.
+ * Our device keeps its vote when it loses its connection, and is usually back in a moment. Its partition must
+ * not lose on the score meanwhile: no rival can be served before that node's grant has ended, so nobody would
+ * have the vote.
  */
 static bool awaits_partner(const struct cluster *cluster, const struct member *member, uint64_t now_ms)
 {
@@ -137,8 +138,8 @@ uint64_t arrival_report_due_ms(const struct cluster *cluster)
 }
 
 /*
- * A node that has just connected reports only after its heuristics have run, and may then beat this winner. The
- * wait counts from the decision at the latest, so a node that keeps reconnecting cannot prolong it.
+ * A node that has just connected reports only after its heuristics have run, and may then beat this winner.
+ * The wait counts from the decision at the latest, so a node that keeps reconnecting cannot prolong it.
  */
 uint64_t arrival_rival_due_ms(const struct cluster *cluster, const struct view_partition *winner)
 {

@@ -242,8 +242,9 @@ static bool overlaps_every_half(uint32_t count, uint32_t node_count)
 
 /*
  * A ring cannot go on once a member has left it. So if a node of the half is in a later ring, the absent
- * holder gets a new ring too, which ends its lease. Only a node's own report shows that: the holder itself, or any
- * other node that is merely listed, may never have installed that ring. A lone holder therefore keeps its lease.
+ * holder gets a new ring too, which ends its lease. Only a node's own report shows that: the holder itself,
+ * or any other node that is merely listed, may never have installed that ring. A lone holder therefore keeps
+ * its lease.
  *
  * The ring of an inherited lease is not known, and is older than any ring that is reported to this arbiter.
  */

@@ -32,13 +32,15 @@ struct wire_lease lease_honoured(struct wire_lease stated, const struct arbiter_
 /* The longest time, from the last message heard of it, that `member` can cast an ACK; margins included. */
 uint32_t lease_bound_ms(const struct member *member, const struct arbiter_settings *settings);
 
-/* How long this member's cluster takes to replace a broken ring, with a margin; 0: its device does not say. */
+/*
+ * How long this member's cluster takes to replace a broken ring, with a margin; 0: its device does not say.
+ */
 uint32_t lease_ring_change_ms(const struct member *member);
 
 /*
  * How much longer than its lease this member can stay quorate by the vote. Upstream's votequorum acts on a
- * NO only when the ring has delivered it, so if the ring breaks just then, not before the next ring has formed.
- * 0 if the member is alone, or if the ring that it reports is quorate without the vote.
+ * NO only when the ring has delivered it, so if the ring breaks just then, not before the next ring has
+ * formed. 0 if the member is alone, or if the ring that it reports is quorate without the vote.
  */
 uint32_t lease_withdrawal_ms(const struct member *member, enum wire_algorithm algorithm);
 

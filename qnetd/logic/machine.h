@@ -292,7 +292,10 @@ uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_
                                uint64_t now_ms);
 /* Until when heuristics may hold up a member's report of a new ring; 0 or in the past: they do not. */
 uint64_t arrival_report_due_ms(const struct cluster *cluster);
-/* Until when a winner with failing heuristics waits for a rival's first report; 0 or in the past: it does not. */
+/*
+ * Until when a winner with failing heuristics waits for a rival's first report; 0 or in the past: it does
+ * not.
+ */
 uint64_t arrival_rival_due_ms(const struct cluster *cluster, const struct view_partition *winner);
 /* When a member stops counting as new, if that can change the verdict; otherwise ARBITER_NEVER. */
 uint64_t arrival_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
@@ -321,7 +324,9 @@ uint32_t cluster_count_off(const struct cluster *cluster);
 
 /* ---- extended.c: who holds an extended lease ---- */
 
-/* How long the other half must have been gone, unless it shut down cleanly, and this half have had the vote. */
+/*
+ * How long the other half must have been gone, unless it shut down cleanly, and this half have had the vote.
+ */
 #define EXTENDED_DELAY_MS 10000
 
 /* An absent node may hold this lease from an earlier arbiter, counted from now. NULL without memory. */

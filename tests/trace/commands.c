@@ -130,7 +130,9 @@ static bool run_together(struct world *world, struct script_line *line)
     return good;
 }
 
-/* split {1,2}@1.12 {3,4}@3.12: the members report these rings, and the losers confirm their NACK; not shown */
+/*
+ * split {1,2}@1.12 {3,4}@3.12: the members report these rings, and the losers confirm their NACK; not shown
+ */
 static bool run_split(struct world *world, struct script_line *line)
 {
     static struct wire_node_list list; /* too large for the stack */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What survives a reboot in a trace: the arbiter's durable record of the first cluster, and the agreement that
- * each node has stored. Agreement IDs are random, so traces call them A, B, C... in order of appearance.
+ * What survives a reboot in a trace: the arbiter's durable record of the first cluster, and the agreement
+ * that each node has stored. Agreement IDs are random, so traces call them A, B, C... in order of appearance.
  */
 #ifndef QUORATE_TESTS_TRACE_DISKS_H
 #define QUORATE_TESTS_TRACE_DISKS_H

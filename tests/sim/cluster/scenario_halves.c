@@ -539,7 +539,7 @@ static void lose_power(struct node *node)
           on_boot, 0);
 }
 
-/* ---- a half of several nodes does not always fail as one ------------------------------------------------- */
+/* ---- a half of several nodes does not always fail as one ----------------------------------------------- */
 
 static void on_cut_off(const struct occurrence *occurrence)
 {
