@@ -7,12 +7,13 @@
 #include <stdbool.h>
 
 /*
- * The arbiter adds up the weights of a partition. The steps are far apart, so that no number of idle nodes
- * outweighs a service, and no number of ordinary services outweighs one that has a priority.
+ * The arbiter adds up the weights of a partition. The steps are far apart, so that a lower one matters
+ * only if the higher ones are equal.
  */
 #define WEIGHT_AVAILABLE 1LL
 #define WEIGHT_SERVICE 1000LL
-#define WEIGHT_PRIORITY 10000000LL
+#define WEIGHT_PRIMARY 10000000LL
+#define WEIGHT_PRIORITY 1000000000LL
 
 /* False: this host does not have that manager, and the answer is unchanged. */
 bool proxmox_describe(json_t *answer);

@@ -374,7 +374,7 @@ static bool stays(const struct state *state, const xmlNode *resource, const char
 static long long weigh(const struct state *state, const xmlNode *node)
 {
     const char *unavailable = why_unavailable(state, node);
-    long long priorities = 0, count = 0;
+    long long priorities = 0, weight = unavailable == NULL ? WEIGHT_AVAILABLE : 0;
 
     for (int i = 0; i < state->places->nodeNr; i++) {
         const xmlNode *resource = state->places->nodeTab[i]->parent;
@@ -385,11 +385,11 @@ static long long weigh(const struct state *state, const xmlNode *node)
             continue;
         value = score(meta(state, resource, "priority"));
         priorities += value + (value != 0 && is_promoted(resource));
-        count += is_promoted(resource) ? 2 : 1;
+        weight += is_promoted(resource) ? WEIGHT_PRIMARY : WEIGHT_SERVICE;
     }
-    return MIN(MAX(priorities, 0) * WEIGHT_PRIORITY + count * WEIGHT_SERVICE +
-                   (unavailable == NULL) * WEIGHT_AVAILABLE,
-               (long long)WIRE_WEIGHT_MAX);
+    /* Even an infinite priority leaves room for the lower steps. */
+    priorities = MIN(priorities, ((long long)WIRE_WEIGHT_MAX - weight) / WEIGHT_PRIORITY);
+    return weight + MAX(priorities, 0) * WEIGHT_PRIORITY;
 }
 
 /* ---- all ---- */

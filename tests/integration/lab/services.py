@@ -4,6 +4,7 @@
 from . import admin, our_device
 from .wait import Failure, pause_ms, wait_for
 
+PRIMARY, PRIORITY = 10**7, 10**9  # the upper steps of a weight
 WAIT_S = 60
 FOLLOWS = "In a tie, the arbiter votes for the side that runs the services."
 

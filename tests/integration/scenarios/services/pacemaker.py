@@ -10,7 +10,7 @@ from lab.browser import Browser
 from lab.our_device import split
 from lab.pacemaker import PLAIN, PROMOTABLE, Pacemaker, tool
 from lab.programs import program
-from lab.services import FOLLOWS, WAIT_S, wait_says, wait_weight, wait_weights
+from lab.services import FOLLOWS, PRIMARY, PRIORITY, WAIT_S, wait_says, wait_weight, wait_weights
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import ANY_CORE, scenario
@@ -45,9 +45,12 @@ def services_pacemaker(lab):
 
 @scenario()
 def services_promoted(lab):
-    """The promoted instance wins. With no-quorum-policy=freeze, the loser says that its instance keeps running."""
+    """The promoted instance outweighs plain resources. With no-quorum-policy=freeze, the loser says that they go on."""
     cluster, manager, one, _ = _start(lab, PROMOTABLE, {"no-quorum-policy": "freeze"})
-    wait_weights(cluster, 1001, 2001)
+    small = f'<group id="g">{_dummy("a")}{_dummy("b")}{_dummy("c")}</group>'
+    for section, xml in (("resources", small), ("constraints", _location("g", "n1", "INFINITY"))):
+        one.host.run(["/usr/sbin/cibadmin", "--create", "-o", section, "-X", xml], ok=True)
+    wait_weights(cluster, 4001, PRIMARY + 1)
     _check_db_survives(cluster, manager)
     wait_says(one, "The services here keep running")
 
@@ -150,14 +153,14 @@ def services_pacemaker_configurations(lab):
     for resources, weight in (
         (pacemaker.FENCE_DEVICE, 1),
         (_dummy("a") + _dummy("b", **{"target-role": "Stopped"}), 1001),
-        (_dummy("a", priority=3) + _dummy("b", priority=-1), 20002001),
-        (_dummy("a", priority="INFINITY"), 10**13 + 1001),
-        (f'<group id="g">{_meta("g", priority=2)}{_dummy("a")}{_dummy("b", priority=5)}</group>', 70002001),
-        (f'<clone id="c"><group id="g">{_meta("g", priority=2)}{_dummy("a")}</group></clone>', 20001001),
-        (f'{template}<primitive id="a" template="t"/>', 40001001),
+        (_dummy("a", priority=3) + _dummy("b", priority=-1), 2 * PRIORITY + 2001),
+        (_dummy("a", priority="INFINITY"), 999999 * PRIORITY + 1001),
+        (f'<group id="g">{_meta("g", priority=2)}{_dummy("a")}{_dummy("b", priority=5)}</group>', 7 * PRIORITY + 2001),
+        (f'<clone id="c"><group id="g">{_meta("g", priority=2)}{_dummy("a")}</group></clone>', 2 * PRIORITY + 1001),
+        (f'{template}<primitive id="a" template="t"/>', 4 * PRIORITY + 1001),
     ):
         check_equal(_probe(host, resources).get("weight"), weight, resources)
-    check_equal(_probe(host, bundle, status=GUEST)["weight"], 20003001, "a bundle counts for its host")
+    check_equal(_probe(host, bundle, status=GUEST)["weight"], 2 * PRIORITY + 3001, "a bundle counts for its host")
 
     for resources, has_device in ((PLAIN, False), (pacemaker.FENCE_DEVICE, True)):
         check_equal(_probe(host, resources)["fencing"]["device"], has_device, resources)

@@ -7,12 +7,12 @@ import re
 from lab import admin, doctor
 from lab.our_device import split
 from lab.proxmox import Proxmox
-from lab.services import wait_says, wait_weight, wait_weights
+from lab.services import PRIORITY, wait_says, wait_weight, wait_weights
 from lab.wait import check, pause_ms
 
 from .. import ANY_CORE, scenario
 
-ARMED = 10**7
+ARMED = PRIORITY
 
 
 def _start(lab):
