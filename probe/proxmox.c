@@ -144,12 +144,31 @@ static json_t *read_lrm_status(const char *name)
     return json_load_file(path, 0, NULL);
 }
 
+/* Whether HA has work for this node, as a guest's owner (the key "node") or as its "target". */
+static bool has_ha_guest(const struct state *state, const char *key)
+{
+    const char *name;
+    json_t *guest;
+
+    json_object_foreach(json_object_get(state->ha, "service_status"), name, guest)
+    {
+        bool is_left_alone =
+            has(guest, "state", "stopped") || has(guest, "state", "freeze") || has(guest, "state", "error");
+
+        if (has(guest, key, text(state->members, "nodename")) && !is_left_alone)
+            return true;
+    }
+    return false;
+}
+
 /* HA's master arms the watchdog too, but disarms it when it loses quorum. An active pve-ha-lrm does not. */
 static bool would_be_reset(const struct state *state)
 {
     json_t *lrm = read_lrm_status(text(state->members, "nodename"));
     bool is_idle = has(lrm, "state", "wait_for_agent_lock");
 
+    if (has(lrm, "state", "maintenance"))
+        is_idle = !has_ha_guest(state, "node") && !has_ha_guest(state, "target");
     json_decref(lrm);
     return !is_idle && access(WATCHDOG_ARMED, F_OK) == 0;
 }

@@ -39,6 +39,21 @@ def proxmox_ha_guest_wins(lab):
 
 
 @scenario()
+def proxmox_master_in_maintenance(lab):
+    """In maintenance mode, HA's master would be reset only while it has an HA guest."""
+    cluster, proxmox, one, two = _start(lab)
+    proxmox.arm_watchdog(one)
+    proxmox.lrm[1] = {"mode": "maintenance", "state": "maintenance"}
+    proxmox.start_guest(one, "vm:100")
+    proxmox.start_guest(one, "vm:101")
+    proxmox.start_guest(two, "vm:102", ha=True)
+    proxmox.lrm[2] = proxmox.lrm[1]
+    wait_weights(cluster, 2000, ARMED + 1000)
+    split(cluster, 2, 1)
+    wait_says(one, "The services here keep running")
+
+
+@scenario()
 def proxmox_watchdog_counts_down(lab):
     """The node with fewer guests loses the partition, and says when it will be reset."""
     cluster, proxmox, one, two = _start(lab)
