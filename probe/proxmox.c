@@ -104,6 +104,19 @@ static json_t *find_running_here(void)
     return ids;
 }
 
+/* During a live migration, a guest has a process on both nodes. It counts for the one that owns it. */
+static void drop_incoming(struct state *state)
+{
+    const char *id;
+    json_t *guest;
+
+    json_object_foreach(json_object_get(state->guests, "ids"), id, guest)
+    {
+        if (state->members != NULL && !has(state->members, "nodename", text(guest, "node")))
+            json_object_del(state->running_here, id);
+    }
+}
+
 static json_t *list_services(const struct state *state)
 {
     json_t *services = json_array(), *guest;
@@ -210,7 +223,10 @@ static json_t *list_nodes(const struct state *state)
     return nodes;
 }
 
-/* Guests survive a loss of quorum unless the watchdog is armed, so that counts for more than their number. */
+/*
+ * Guests survive a loss of quorum unless the watchdog is armed, so that counts most. It is also armed on the
+ * target of a migration, and for minutes after the last HA guest has left, so having one comes next.
+ */
 static long long weigh(const struct state *state, bool is_armed)
 {
     bool is_available = why_unavailable(state, text(state->members, "nodename")) == NULL;
@@ -218,7 +234,8 @@ static long long weigh(const struct state *state, bool is_armed)
 
     if (!is_available && count == 0)
         return 0;
-    return is_armed * WEIGHT_PRIORITY + count * WEIGHT_SERVICE + is_available * WEIGHT_AVAILABLE;
+    return is_armed * WEIGHT_PRIORITY + has_ha_guest(state, "node") * WEIGHT_PRIMARY +
+           count * WEIGHT_SERVICE + is_available * WEIGHT_AVAILABLE;
 }
 
 /* ---- all ---- */
@@ -258,6 +275,7 @@ bool proxmox_describe(json_t *answer)
                            .ha = json_load_file(PROXMOX "/ha/manager_status", 0, NULL),
                            .running_here = find_running_here(),
                            .reported_running = scan(PROXMOX "/.rrd", is_guest_with_uptime)};
+    drop_incoming(&state);
     describe_state(&state, answer);
     json_decref(state.members);
     json_decref(state.guests);

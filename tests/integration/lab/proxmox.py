@@ -152,6 +152,10 @@ class Proxmox:
     def start_guest(self, node, name, ha=False):
         """`name` is "vm:100" or "ct:100". Returns the process that stands in for it."""
         self._guests.append((name, node.host.name, ha))
+        return self.start_process(node, name, ha)
+
+    def start_process(self, node, name, ha):
+        """Without `start_guest`, this makes the node the target of a live migration."""
         if ha:
             self.arm_watchdog(node)
             self.lrm[node.id] = {"state": "active"}

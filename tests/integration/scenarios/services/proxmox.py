@@ -7,12 +7,12 @@ import re
 from lab import admin, doctor
 from lab.our_device import split
 from lab.proxmox import Proxmox
-from lab.services import PRIORITY, wait_says, wait_weight, wait_weights
+from lab.services import PRIMARY, PRIORITY, wait_says, wait_weight, wait_weights
 from lab.wait import check, pause_ms
 
 from .. import ANY_CORE, scenario
 
-ARMED = PRIORITY
+HA = PRIORITY + PRIMARY  # the node would be reset, and has an HA guest
 
 
 def _start(lab):
@@ -29,7 +29,7 @@ def proxmox_ha_guest_wins(lab):
     proxmox.start_guest(one, "vm:100")
     proxmox.start_guest(one, "ct:101")
     proxmox.start_guest(two, "vm:102", ha=True)
-    wait_weights(cluster, 2001, ARMED + 1001)
+    wait_weights(cluster, 2001, HA + 1001)
     wait_says(two, "runs vm:100 and ct:101", "this node; runs vm:102", "only n2 keeps quorum")
     split(cluster, 2, 1)
     wait_says(
@@ -48,9 +48,21 @@ def proxmox_master_in_maintenance(lab):
     proxmox.start_guest(one, "vm:101")
     proxmox.start_guest(two, "vm:102", ha=True)
     proxmox.lrm[2] = proxmox.lrm[1]
-    wait_weights(cluster, 2000, ARMED + 1000)
+    wait_weights(cluster, 2000, HA + 1000)
     split(cluster, 2, 1)
     wait_says(one, "The services here keep running")
+
+
+@scenario()
+def proxmox_live_migration(lab):
+    """The link fails during a migration. The guest's owner wins, although the target is armed and has more guests."""
+    cluster, proxmox, one, two = _start(lab)
+    proxmox.start_guest(two, "vm:102", ha=True)
+    proxmox.start_process(one, "vm:102", ha=True)
+    proxmox.start_guest(one, "vm:100")
+    proxmox.start_guest(one, "vm:101")
+    wait_weights(cluster, PRIORITY + 2001, HA + 1001)
+    split(cluster, 2, 1)
 
 
 @scenario()
@@ -59,7 +71,7 @@ def proxmox_watchdog_counts_down(lab):
     cluster, proxmox, one, two = _start(lab)
     for node, name in ((one, "vm:100"), (two, "ct:101"), (two, "vm:102")):
         proxmox.start_guest(node, name, ha=True)
-    wait_weights(cluster, ARMED + 1001, ARMED + 2001)
+    wait_weights(cluster, HA + 1001, HA + 2001)
     split(cluster, 2, 1)
     text = wait_says(one, "The watchdog resets this node in about")
     check(int(re.search(r"in about (\d+) s", text)[1]) <= 54, f"the time in which the ring formed counts: {text}")
