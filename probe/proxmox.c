@@ -16,7 +16,11 @@
 #include "common/os/file.h"
 #include "probe/managers.h"
 
-#define QEMU_PIDS "/run/qemu-server/"
+/* Only root can create these. Any user could create the abstract socket that Proxmox itself looks for. */
+#define VM_FILES "/run/qemu-server/[0-9]*.pid"
+#define CONTAINER_FILES "/sys/fs/cgroup/lxc/[0-9]*/cgroup.events"
+#define HYBRID_CONTAINER_FILES "/sys/fs/cgroup/unified/lxc/[0-9]*/cgroup.events"
+
 #define WATCHDOG_ARMED "/run/watchdog-mux.active"
 #define WATCHDOG_S 60
 #define LRM_SILENT_S 60 /* pve-ha-lrm writes its status every 5 to 10 s, if it has quorum */
@@ -43,61 +47,51 @@ static bool has(const json_t *object, const char *key, const char *value)
 #define ID_SIZE 16
 #define ID "%15[0-9]"
 
-/* In /proc/net/unix: a running container listens for commands. */
-static bool is_container_socket(const char *line, char id[ID_SIZE])
+/* In .rrd, pvestatd publishes "pve-vm-9.0/ID:UPTIME:...", or "pve2.3-vm/..." before version 9. */
+static json_t *find_reported_running(void)
 {
-    int end = 0;
-
-    return sscanf(line, "%*[^@]@/var/lib/lxc/" ID "/command%n", id, &end) == 1 && end > 0;
-}
-
-/* In .rrd, where pvestatd publishes "pve-vm-9.0/ID:UPTIME:...", or "pve2.3-vm/..." before version 9. */
-static bool is_guest_with_uptime(const char *line, char id[ID_SIZE])
-{
-    char kind[32], digit[2];
-
-    return sscanf(line, "%31[^/]/" ID ":%1[1-9]", kind, id, digit) == 3 && strstr(kind, "-vm") != NULL;
-}
-
-static json_t *scan(const char *path, bool (*matches)(const char *line, char id[ID_SIZE]))
-{
-    FILE *file = fopen(path, "re");
+    FILE *file = fopen(PROXMOX "/.rrd", "re");
     json_t *ids = json_object();
-    char line[1024], id[ID_SIZE];
+    char line[1024], kind[32], id[ID_SIZE], digit[2];
 
     if (file == NULL)
         return ids;
     while (fgets(line, sizeof(line), file) != NULL) {
-        if (matches(line, id))
+        if (sscanf(line, "%31[^/]/" ID ":%1[1-9]", kind, id, digit) == 3 && strstr(kind, "-vm") != NULL)
             json_object_set_new(ids, id, json_true());
     }
     fclose(file);
     return ids;
 }
 
-/* A virtual machine that has crashed leaves its file behind. */
-static bool names_process(const char *path)
+/* Reads a virtual machine's PID file or a container's cgroup.events. A crash leaves either behind. */
+static bool shows_process(const char *path)
 {
     FILE *file = fopen(path, "re");
     bool is_alive;
-    int pid;
+    int number;
 
     if (file == NULL)
         return false;
-    is_alive = fscanf(file, "%9d", &pid) == 1 && pid > 0 && kill(pid, 0) == 0;
+    if (fscanf(file, "populated %1d", &number) == 1)
+        is_alive = number == 1;
+    else
+        is_alive = fscanf(file, "%9d", &number) == 1 && number > 0 && kill(number, 0) == 0;
     fclose(file);
     return is_alive;
 }
 
 static json_t *find_running_here(void)
 {
-    json_t *ids = scan("/proc/net/unix", is_container_socket);
+    json_t *ids = json_object();
     glob_t files = {0};
     char id[ID_SIZE];
 
-    (void)glob(QEMU_PIDS "*.pid", 0, NULL, &files);
+    (void)glob(VM_FILES, 0, NULL, &files);
+    (void)glob(CONTAINER_FILES, GLOB_APPEND, NULL, &files);
+    (void)glob(HYBRID_CONTAINER_FILES, GLOB_APPEND, NULL, &files);
     for (size_t i = 0; i < files.gl_pathc; i++) {
-        if (sscanf(files.gl_pathv[i], QEMU_PIDS ID, id) == 1 && names_process(files.gl_pathv[i]))
+        if (sscanf(files.gl_pathv[i], "%*[^0-9]" ID, id) == 1 && shows_process(files.gl_pathv[i]))
             json_object_set_new(ids, id, json_true());
     }
     globfree(&files);
@@ -274,7 +268,7 @@ bool proxmox_describe(json_t *answer)
                            .guests = json_load_file(PROXMOX "/.vmlist", 0, NULL),
                            .ha = json_load_file(PROXMOX "/ha/manager_status", 0, NULL),
                            .running_here = find_running_here(),
-                           .reported_running = scan(PROXMOX "/.rrd", is_guest_with_uptime)};
+                           .reported_running = find_reported_running()};
     drop_incoming(&state);
     describe_state(&state, answer);
     json_decref(state.members);

@@ -25,10 +25,8 @@ from . import doctor
 from .wait import POLL_S, wait_for
 from .watch import Watch
 
-_CONTAINER = """import signal, socket
-listener = socket.socket(socket.AF_UNIX)
-listener.bind("\\0/var/lib/lxc/{}/command")
-signal.pause()"""
+_CONTAINER = """mkdir -p /sys/fs/cgroup/lxc/{0}; printf 'populated 1\nfrozen 0\n' >/sys/fs/cgroup/lxc/{0}/cgroup.events
+exec sleep infinity"""
 _VM = "mkdir -p /run/qemu-server; echo $$ >/run/qemu-server/{}.pid; exec sleep infinity"
 _RELOAD = ["/usr/bin/sh", "-c", "sleep 1; exec /usr/sbin/corosync-cfgtool -R"]
 
@@ -64,6 +62,7 @@ class _Copy:
         self.file.parent.mkdir()
         self.file.write_text(self.text, encoding="ascii")
         doctor.own_etc(node)
+        self.mount("-t", "tmpfs", "none", "/sys/fs/cgroup")
         self.mount("--mkdir", "--bind", self.file.parent, "/etc/pve")
         self.mount("--mkdir", "--bind", private, "/etc/pve/priv")
 
@@ -159,8 +158,8 @@ class Proxmox:
         if ha:
             self.arm_watchdog(node)
             self.lrm[node.id] = {"state": "active"}
-        shell, script = ("/usr/bin/sh", _VM) if name.startswith("vm") else ("/usr/bin/python3", _CONTAINER)
-        return node.host.start([shell, "-c", script.format(name[3:])], log="guest")
+        script = _VM if name.startswith("vm") else _CONTAINER
+        return node.host.start(["/usr/bin/sh", "-c", script.format(name[3:])], log="guest")
 
     @staticmethod
     def arm_watchdog(node):

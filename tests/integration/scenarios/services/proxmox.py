@@ -13,6 +13,9 @@ from lab.wait import check, pause_ms
 from .. import ANY_CORE, scenario
 
 HA = PRIORITY + PRIMARY  # the node would be reset, and has an HA guest
+_BIND = (
+    "import signal, socket; s = socket.socket(socket.AF_UNIX); s.bind('\\0/var/lib/lxc/100/command'); signal.pause()"
+)
 
 
 def _start(lab):
@@ -63,6 +66,17 @@ def proxmox_live_migration(lab):
     proxmox.start_guest(one, "vm:101")
     wait_weights(cluster, PRIORITY + 2001, HA + 1001)
     split(cluster, 2, 1)
+
+
+@scenario()
+def proxmox_stopped_container(lab):
+    """A container's empty cgroup does not count, nor does its socket, which any user can create."""
+    _, proxmox, one, _ = _start(lab)
+    one.host.start(["/usr/bin/python3", "-c", _BIND], log="user")
+    proxmox.start_guest(one, "ct:100")
+    wait_weight(one, 1001)
+    admin.root(one, "/sys/fs/cgroup/lxc/100/cgroup.events").write_text("populated 0\nfrozen 0\n")
+    wait_weight(one, 1)
 
 
 @scenario()
