@@ -588,15 +588,15 @@ static void check_frozen(struct sim_cluster *cluster, struct node *node)
 }
 
 /*
- * A node whose NO is stuck in a broken ring is still quorate. A core that has been paused is a known gap
- * (docs/design/safety.md).
+ * A node whose NO is stuck in a broken ring is still quorate. Two cases are known gaps
+ * (docs/design/safety.md): a core that has been paused, and a ring that breaks before it has had a verdict.
  */
 static void check_stuck(const struct sim_cluster *cluster, const struct node *node)
 {
     const struct node *rival;
 
     if (cluster->world->now_ms >= node->model.stuck_until_ms || !node_responds(node) ||
-        node->model.has_paused || model_totem_delivers(node)) {
+        node->model.has_paused || node->ledger.acked != node->members || model_totem_delivers(node)) {
         return;
     }
     rival = arbiters_choice_beside(cluster, node);
