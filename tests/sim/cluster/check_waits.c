@@ -31,6 +31,9 @@ static void look_at_node(struct node *node)
         waits->held = waits->offered;
     }
     waits->offered = node->ledger.extended.number;
+    if (!(node->cluster->config & node_bit(node)) && node->disk.stored.agreement.id != 0) {
+        waits->was_removed = true;
+    }
 }
 
 static void look_at_meeting(struct node *node, const struct node *other)
@@ -74,6 +77,9 @@ static void on_look(const struct occurrence *occurrence)
     }
     if (all_are_served) {
         world->records_lost = world->image_is_current = false;
+        for (unsigned i = 0; i < cluster->node_count; i++) {
+            cluster->nodes[i].waits.was_removed &= !(cluster->config & node_bit(&cluster->nodes[i]));
+        }
     }
     waits_watch(cluster);
 }
@@ -93,6 +99,16 @@ static bool had_bad_disk(const struct sim_cluster *cluster)
     return any;
 }
 
+static bool has_readded_node(const struct sim_cluster *cluster)
+{
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        if (cluster->nodes[i].waits.was_removed && (cluster->config & node_bit(&cluster->nodes[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* NULL: the how-to lists this wait. */
 static const char *why_needless(const struct conn *conn, const struct node *holder, uint64_t number)
 {
@@ -104,7 +120,10 @@ static const char *why_needless(const struct conn *conn, const struct node *hold
         return "all listed nodes are in its ring";
     }
     if (number == 0) {
-        return node->world->records_lost || had_bad_disk(node->cluster) ? NULL : "no record has been lost";
+        bool is_in_doubt =
+            node->world->records_lost || had_bad_disk(node->cluster) || has_readded_node(node->cluster);
+
+        return is_in_doubt ? NULL : "no record has been lost";
     }
     if (node->waits.seen_end[holder->index] == number && !node->disk.faults.has_been_bad &&
         wire_ring_id_equal(ledger->ring, node->ring) && holder->ledger.now_conn == NULL) {

@@ -215,6 +215,7 @@ struct waits {
     unsigned served_looks;            /* and has had the arbiter's ACK too */
     uint64_t held;                    /* the number of the newest lease that it is known to have received */
     uint64_t seen_end[SIM_NODES_MAX]; /* of each node's lease after which they were in one ring */
+    bool was_removed; /* with an agreement on its disk, and all nodes have not been served together since */
 };
 
 struct node_disk {
