@@ -157,6 +157,8 @@ bool check_arbiter_network(const struct facts *facts, struct finding *f)
         "This node reaches the arbiter over the cluster's only network, %s: when that fails, the arbiter "
         "cannot help.",
         only->name);
-    remedy_add(f, "Connect the nodes to each other, or to the arbiter, by a second network.");
+    remedy_add(f, "Connect the nodes to each other, or to the arbiter, by a second network. For the latter, "
+                  "also add a heuristic that pings the clients' router, or a node that no client reaches can "
+                  "keep the vote: corosync-qdevice(8).");
     return true;
 }

@@ -2,8 +2,11 @@
 """Weights and stale nodes, with an administrator's own probe in place of a resource manager."""
 
 import os
+import re
 import signal
+import textwrap
 
+from build_info import SRC
 from lab import admin, doctor
 from lab.group import Group
 from lab.host import wait_gone
@@ -165,6 +168,40 @@ def services_can_stop_arbiter(lab):
     arbiter.freeze()
     admin.quorate(arbiter, "--timeout=1", "can-stop", status=2)
     arbiter.thaw()
+
+
+def _unreachable(lab, idle, active):
+    guide = (SRC / "docs/howto/failover.md").read_text()
+    script, section = map(textwrap.dedent, re.findall(r"```\n(.*?) *```", guide, re.S))
+    lab.arbiter()
+    lab.host("router", {"lan": 100})
+    cluster = _weigh(lab.cluster(nodes=2 * len(idle)), *[1] * len(idle), *[1001] * len(active))
+    for node in cluster.nodes.values():
+        node.host.path("etc", "ping-clients").write_text(script.replace("192.0.2.1", lab.wires.address("lan", 100)))
+        node.host.path("etc", "ping-clients").chmod(0o755)
+        admin.write_conf([node], admin.conf(node).replace("device {\n", f"device {{\n{section}"))
+    cluster.nodes[1].reload()
+
+    def all_have(key, value):
+        return all(status(node).get("heuristics", {}).get(key) == value for node in cluster.nodes.values())
+
+    wait_for("the reload", lambda: all_have("mode", "sync"), 30)
+    lab.wires.split("lan", [["router", *(f"n{i}" for i in idle)], [f"n{i}" for i in active]])
+    cluster.wait_quorate(idle, not_quorate=active)
+    cluster.heal()
+    cluster.wait_all()
+    wait_for("the heuristics", lambda: all_have("result", "pass"), 30)
+    lab.wires.unplug("lan", "router")
+    cluster.partition(idle, active)
+    cluster.wait_quorate(active, not_quorate=idle)
+
+
+for _sides in (([1], [2]), ([1, 2], [3, 4])):
+    register(
+        f"services_unreachable_{2 * len(_sides[0])}",
+        "With the guide's heuristic, the active side loses if only the other one reaches the clients, and wins if neither does",
+        lambda lab, sides=_sides: _unreachable(lab, *sides),
+    )
 
 
 def _check_stale(cluster, restart_arbiter):
