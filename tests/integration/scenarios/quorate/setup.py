@@ -270,6 +270,20 @@ def setup_leave_two_of_three(lab):
 
 
 @scenario(ANY_CORE)
+def setup_node_back_behind_broken_link(lab):
+    """n2 was fenced, and starts again while the link is still down. n1's verdict is older, but it must not leave."""
+    site = Site(lab).join()
+    first, second = site.nodes
+    in_turn(site.nodes, "set", "without_arbiter", "0", "--force", votes=3)
+    site.lose(2)
+    site.cluster.partition([1], [2])
+    lab.wires.heal("arb", "n2")
+    second.start()
+    wait_for("n2 to connect", second.connected, 30)
+    quorate(first, "leave", "--two-node", "--force", status=FAILED, says=["could cause split brain"])
+
+
+@scenario(ANY_CORE)
 def setup_in_partition(lab):
     """In a network partition, not even --force lets one side change how votes are counted, until the other is off."""
     site = Site(lab).join()
