@@ -3,7 +3,6 @@
  * Proxmox VE. Its tools take a second to start, so this reads files only. This node's guests are found
  * without /etc/pve, because they keep running while that is down.
  */
-#include <errno.h>
 #include <glob.h>
 #include <limits.h>
 #include <signal.h>

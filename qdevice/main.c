@@ -4,7 +4,6 @@
  * (docs/spec/qdevice-daemon.md section 2).
  */
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "common/base/array.h"
 #include "common/base/text.h"

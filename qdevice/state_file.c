@@ -11,7 +11,6 @@
 
 #include "common/base/hash.h"
 #include "common/log/condition.h"
-#include "common/log/log.h"
 #include "common/os/file.h"
 
 #define FILE_NAME "state"

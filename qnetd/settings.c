@@ -2,7 +2,6 @@
 #include "qnetd/settings.h"
 
 #include <libgen.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

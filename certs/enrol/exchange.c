@@ -10,7 +10,6 @@
 
 #include <openssl/err.h>
 
-#include "certs/enrol/reach.h"
 #include "certs/x509/chain.h"
 #include "common/os/clock.h"
 #include "common/tls/vetting.h"

@@ -11,7 +11,6 @@
 #include <openssl/rsa.h>
 #include <openssl/x509v3.h>
 
-#include "certs/logic/name.h"
 #include "certs/logic/serial.h"
 #include "certs/x509/identity.h"
 #include "common/base/array.h"

@@ -2,8 +2,6 @@
 #include "common/tls/credentials.h"
 
 #include <assert.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

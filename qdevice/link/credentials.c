@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qdevice/link/credentials.h"
 
-#include <string.h>
-
 #include "certs/store/place.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"

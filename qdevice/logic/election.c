@@ -25,7 +25,6 @@
  * process that has ended, can neither elect a node nor release a promise that is still needed.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "common/base/hash.h"
 #include "qdevice/logic/agent_machine.h"

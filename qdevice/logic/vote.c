@@ -4,7 +4,6 @@
  * enforced only here: a YES ends with its lease, and a NACK is confirmed only after it has taken effect.
  */
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "common/base/mutation.h"

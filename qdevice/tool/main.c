@@ -4,8 +4,6 @@
  */
 #include <stdbool.h>
 #include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "common/control/tool.h"
 

@@ -6,7 +6,6 @@
  * order of the checks and their error codes match upstream's arbiter, including two late checks whose errors
  * override earlier ones.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

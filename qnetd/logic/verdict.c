@@ -2,7 +2,6 @@
 #include "qnetd/logic/verdict.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /*
  * 2nodelms decides as lms does: with one client on each side the score is 2, 1 or 0 for heuristics pass,

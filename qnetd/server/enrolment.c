@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qnetd/server/enrolment.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -12,7 +11,6 @@
 
 #include "certs/enrol/handover.h"
 #include "common/log/condition.h"
-#include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/wire/wire.h"
 #include "qnetd/server/identity.h"

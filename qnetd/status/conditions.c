@@ -7,7 +7,6 @@
 #include <time.h>
 
 #include "common/log/condition.h"
-#include "common/os/clock.h"
 #include "common/tls/expiry.h"
 #include "qnetd/logic/cluster.h"
 #include "qnetd/status/status.h"

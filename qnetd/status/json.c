@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The schema is documented in docs/reference/json.md: fields may be added, never changed or removed. */
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -10,9 +8,7 @@
 
 #include "common/base/printable.h"
 #include "common/control/json.h"
-#include "common/os/clock.h"
 #include "common/tls/expiry.h"
-#include "common/wire/protocol_text.h"
 #include "common/wire/wire.h"
 #include "qnetd/logic/cluster.h"
 #include "qnetd/status/status.h"

@@ -2,7 +2,6 @@
 #include "qnetd/status/status.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 #include "common/os/clock.h"

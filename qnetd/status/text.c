@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "common/base/printable.h"
 #include "common/base/text.h"

@@ -5,7 +5,6 @@
  */
 #include "qnetd/tool/tool.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

@@ -17,7 +17,6 @@
 #include "certs/x509/encode.h"
 #include "common/base/env_file.h"
 #include "common/control/json.h"
-#include "common/os/file.h"
 #include "quorate/child.h"
 #include "quorate/data/data.h"
 

@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <libgen.h>
-#include <limits.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>

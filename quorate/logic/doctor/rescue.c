@@ -2,7 +2,6 @@
 #include "quorate/logic/doctor/rescue.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "common/base/text.h"
 #include "quorate/logic/facts/words.h"
