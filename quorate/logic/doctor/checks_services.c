@@ -40,12 +40,18 @@ bool check_takeover(const struct facts *facts, struct finding *f)
 
 bool check_stale(const struct facts *facts, struct finding *f)
 {
-    const struct node_facts *node = f->subject.node;
+    const struct core_facts *core = &facts->core;
+    bool is_newer[FACTS_NODES_MAX] = {0};
+    struct words newer;
 
-    if (!facts->core.quorate || node->is_member || !fields_has_id(facts->device.cause, "newer", node->id))
+    for (uint32_t i = 0; i < core->node_count; i++)
+        is_newer[i] =
+            !core->nodes[i].is_member && fields_has_id(facts->device.cause, "newer", core->nodes[i].id);
+    newer = words_chosen(core, is_newer, "and");
+    if (!core->quorate || newer.count == 0)
         return false;
-    SAY(f->what, "This node may be stale: %s ran without it, and may have newer data.", node->name);
-    remedy_add(f, "Bring %s back before you change anything. %s", node->name,
+    SAY(f->what, "This node may be stale: %s ran without it, and may have newer data.", newer.text);
+    remedy_add(f, "Bring %s back before you change anything. %s", newer.text,
                facts->proxmox.is_here
                    ? "When the nodes meet, one copy of " PROXMOX
                      " replaces the other, so first save /var/lib/pve-cluster/config.db there, with its "

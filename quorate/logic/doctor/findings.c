@@ -54,7 +54,7 @@ static const struct check {
     {"arbiter_etcd", check_arbiter_etcd, .severity = SEVERITY_PROBLEM},
     {"clusters_vanished", check_clusters_vanished, SEVERITY_PROBLEM, .subject = SUBJECT_CLUSTER},
     {"clusters_without_vote", check_clusters_without_vote, SEVERITY_PROBLEM, .subject = SUBJECT_CLUSTER},
-    {"stale_node", check_stale, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true},
+    {"stale_node", check_stale, SEVERITY_WARNING, .costs_vote = true},
     {"node_missing", check_missing, SEVERITY_WARNING, .subject = SUBJECT_NODE,
      .follows = {"loopback_address"}, .costs_vote = true},
     {"removed_node", check_removed, SEVERITY_WARNING, .costs_vote = true},
