@@ -13,6 +13,7 @@ static void durations(void **state)
     assert_string_equal(text_duration(121).text, "2 minutes 1 second");
     assert_string_equal(text_duration(9000).text, "2 hours 30 minutes");
     assert_string_equal(text_duration(2 * 86400 - 1).text, "2 days");
+    assert_string_equal(text_duration(400 * 86400 + 3600).text, "400 days");
 }
 
 static void paragraphs(void **state)
