@@ -116,7 +116,8 @@ def certs_check_of_the_arbiter(lab):
         result.status == 1 and "Run systemd-sysusers" in result.err, f"-i before the daemon's user is there: {result}"
     )
     check(not seen_from_outside(arbiter, ARBITER_DB).exists(), "nothing was made")
-    wait_finding(machine, "arbiter_store", "there is none")
+    evidence = wait_finding(machine, "arbiter_store", "quorate restore")["evidence"]
+    check(evidence == "There is no CA.", evidence)
 
 
 @scenario()

@@ -185,6 +185,7 @@ def invite_with_a_data_directory(lab):
     """The same for `quorate arbiter`; the other commands find that arbiter too."""
     enrolment = Enrolment(lab, start=False)
     host, data = enrolment.arbiter.host, "--data=/var/lib/arbiter"
+    host.run(["/usr/bin/mount", "--bind", program("corosync-qnetd", "ours"), "/usr/bin/corosync-qnetd"], ok=True)
     daemon = host.start(
         [program("quorate/quorate", "ours"), "arbiter", data, "--", "-l", enrolment.arbiter.address, "-p", "5999"]
     )
