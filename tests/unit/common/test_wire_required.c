@@ -183,7 +183,7 @@ static void text_knows_every_field(void **state)
         .ring_id = {2, 9},
         .lease = {8000, 12000},
         .instance = UINT64_C(0x123456789abcdef0),
-        .state = {{0xab, 300, 300}, 200, 10000, 100, 7, WIRE_CLAIM_SOLE_HOLDER, true, true},
+        .state = {{0xab, 300, 300}, 200, 10000, 6600, 1500, 100, 7, WIRE_CLAIM_SOLE_HOLDER, true, true},
         .supported_messages = all,
         .supported_options = all,
     };
@@ -192,7 +192,7 @@ static void text_knows_every_field(void **state)
         text, "INIT seq=3 messages=18 options=24 node=7 algorithm=lms heartbeat=8000ms tie_breaker=5 "
               "ring=2.9 lease=8000ms hold=12000ms instance=123456789abcdef0 "
               "agreement=00000000000000ab/300s setting=200s timeout=10000ms extended=100s claim=2 promised "
-              "elected");
+              "elected ring_change=6600ms heuristics=1500ms");
     decoded = (struct wire_message){.type = WIRE_VOTE_INFO, .present = UINT32_MAX, .seq = 1};
     decoded.u.vote = (struct wire_vote_message){.vote = WIRE_VOTE_NACK,
                                                 .ring_id = {1, 5},
