@@ -540,12 +540,12 @@ static bool decide(struct arbiter *a, struct cluster *cluster, const struct view
         return false;
     }
     refuse_rivals(cluster, view, &verdict);
-    if (strcmp(verdict.reason, cluster->verdict.reason) != 0) {
+    if (strcmp(verdict.reason, cluster->verdict.reason) != 0) /* do not log a line twice */
         emit_decision(a, cluster, fields_of("node=%u %s", cluster->waits_for, verdict.cause).line, "%s",
                       verdict.reason);
-        cluster->decided_ms = a->now_ms;
-    }
     services_add_newer(cluster, &verdict);
+    if (strcmp(verdict.cause, cluster->verdict.cause) != 0)
+        cluster->decided_ms = a->now_ms;
     cluster->verdict = verdict;
     cluster->config_disputed = view->config_disputed;
     cluster->is_split = view->partition_count > 1;
