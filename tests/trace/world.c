@@ -336,8 +336,9 @@ static void on_save(struct world *world, const struct arbiter_action *action)
     if (disks->saving.size > 0)
         fail("the arbiter begins a write before the previous one has ended");
     q_buf_append(&disks->saving, actions_bytes(&world->actions, action->data), action->data.size);
-    disks->answer = (struct arbiter_event){.type = ARBITER_EV_SAVED,
-                                           .u.persisted = {action->cluster_id, action->generation}};
+    disks->answer = (struct arbiter_event){
+        .type = ARBITER_EV_SAVED,
+        .u.persisted = {.cluster_id = action->cluster_id, .generation = action->generation}};
     disks_describe(disks, &disks->saving, text, sizeof(text));
     if (world->shows_agreement)
         note(world, "save %s", text);
