@@ -288,8 +288,8 @@ int tap_run(void)
 
     test_seeds(slow ? 100 : is_short ? 500 : 1600);
     test_several(slow ? 30 : is_short ? 100 : 400);
-    test_halves(slow ? 60 : is_short ? 100 : 600, false);
-    test_halves(slow || is_short ? 40 : 200, true);
+    test_halves(slow || is_short ? 120 : 600, false);
+    test_halves(slow || is_short ? 100 : 200, true);
     test_ride();
     test_liveness_deadline();
     test_determinism(1, slow ? 10 : 60);
