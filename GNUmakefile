@@ -78,7 +78,7 @@ help:
 packages:
 	@.ci/packages build debian
 	@CC='$(CC_MAIN)' debian/build build/packages
-	@ls build/packages/*.deb
+	@ls build/packages/*/*.deb
 
 # The arbiter, its tools and quorate as one static executable, and that as a container image (docs/howto/nas.md).
 static:
@@ -104,7 +104,7 @@ release:
 	        Q_TAKE=build/debs/$$release/$$architecture .ci/debian $$release \
 	            sh -c ".ci/packages debian $$purpose && debian/build build/debs/$$release/$$architecture $$architecture" || exit; \
 	    done; \
-	    debian/repository build/release/apt '$(KEY)' $$release build/debs/$$release/*/*.deb || exit; \
+	    debian/repository build/release/apt '$(KEY)' $$release build/debs/$$release/*/*/*.deb || exit; \
 	done
 	@cp build/quorate-*.tar.xz $(ARCHS:%=build/static/quorate-%) $(ARCHS:%=build/static/quorate-arbiter-%.tar) \
 	    build/static/NOTICES build/release
@@ -117,7 +117,7 @@ release:
 packages-arm64:
 	@Q_TAKE=build/packages-arm64 .ci/debian "$$(. /etc/os-release && echo "$$VERSION_CODENAME")" \
 	    sh -c '.ci/packages debian arm64 && debian/build build/packages-arm64 arm64'
-	@ls build/packages-arm64/*
+	@ls build/packages-arm64/*/*.deb
 
 # -- configure -------------------------------------------------------------------------------------
 deps:

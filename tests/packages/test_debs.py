@@ -7,7 +7,7 @@ import pytest
 
 from packages.system import block, configure_node, install, must
 
-DEBS = "./build/packages/*.deb"
+DEBS = "./build/packages/*/quorate-*.deb ./build/packages/node/quorate_*.deb"
 OURS = "quorate-arbiter quorate-device quorate-core"
 UPSTREAM = "corosync-qnetd corosync-qdevice corosync"
 MANAGERS = "pacemaker pcs crmsh"
@@ -45,6 +45,12 @@ def test_lintian_has_nothing_serious_to_say():
     """Programs that only other programs run have no manual pages. An override would be needed on one release, and be
     an error on another."""
     must(f"lintian --fail-on error,warning --suppress-tags no-manual-page {DEBS}")
+
+
+@pytest.mark.parametrize("directory, daemon", [("arbiter", "quorate-arbiter"), ("node", "quorate-device")])
+def test_directory_has_only_what_its_machine_needs(directory, daemon):
+    assert not must("find build/packages -maxdepth 1 -type f")
+    assert {name.split("_")[0] for name in must(f"ls build/packages/{directory}").split()} == {"quorate", daemon}
 
 
 def test_cluster_managers_need_none_of_upstreams_packages(ours_installed):

@@ -45,7 +45,7 @@ def installed(*prefixes):
 @pytest.fixture
 def our_packages():
     added = set(OURS) - set(installed("quorate"))
-    archives = [path for name in added for path in SRC.glob(f"build/packages/{name}_*.deb")]
+    archives = [path for name in added for path in sorted(SRC.glob(f"build/packages/*/{name}_*.deb"))[:1]]
     assert len(archives) == len(added), "run `make packages` first"
     try:
         run("apt-get", "install", "-y", "--no-install-recommends", *archives)

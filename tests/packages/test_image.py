@@ -87,7 +87,7 @@ def arbiter(docker, network):
 @pytest.fixture(scope="module")
 def node(arbiter, network):
     """This machine has joined the arbiter, and runs a core and a device."""
-    install("./build/packages/quorate{,-core,-device}_*.deb")
+    install("./build/packages/{node,core}/*.deb")
     configure_node("mycluster", DEVICE)
     (code,) = re.findall(r"^n1:.* code (.*)", must(page("invite")), re.M)
     must(f"echo '{code}' | quorate enrol 127.0.0.1 --node=n1", network)

@@ -275,7 +275,7 @@ def copy_packages(directory, machines):
         call("rm", "-rf", machine.tree / "root/packages")
         (machine.tree / "root/packages").mkdir()
         for package in OURS[name]:
-            shutil.copy(next(directory.glob(f"{package}_*.deb")), machine.tree / "root/packages")
+            shutil.copy(next(directory.rglob(f"{package}_*.deb")), machine.tree / "root/packages")
 
 
 def debians_left(machine):

@@ -19,13 +19,10 @@ def install(machines):
     arbiter.at_boot("disable", "pcsd", "pcsd-ruby")
     reboot(machines.values())
     for machine in machines.values():
-        for package in PACKAGES.glob("*.deb"):
-            shutil.copy(package, machine.tree / "root")
-    arbiter.must("apt-get install -y --no-install-recommends ./quorate{,-arbiter}_*.deb")
+        shutil.copytree(PACKAGES, machine.tree / "root", dirs_exist_ok=True)
+    arbiter.must("apt-get install -y --no-install-recommends ./arbiter/*.deb")
     for node in nodes:
-        node.must(
-            "apt-get install -y --no-install-recommends corosync pacemaker pacemaker-cli-utils ./quorate{,-device}_*.deb"
-        )
+        node.must("apt-get install -y --no-install-recommends corosync pacemaker pacemaker-cli-utils ./node/*.deb")
         node.must(
             "echo hacluster:secret | chpasswd; pcs cluster destroy --force"
         )  # Debian installs a cluster of one node

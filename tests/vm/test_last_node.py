@@ -54,7 +54,7 @@ def migrate_and_purge(arbiter, nodes):
 
 
 def install_on_busy_port(node):
-    shutil.copy(next(PACKAGES.glob("quorate-arbiter_*.deb")), node.tree / "root/packages")
+    shutil.copy(next(PACKAGES.rglob("quorate-arbiter_*.deb")), node.tree / "root/packages")
     node.must("systemd-run --unit=busy --socket-property=ListenStream=5403 sleep infinity")
     node.says(INSTALL_ARBITER, "is installed, but did not start")
     node.says(f"systemctl show -p ActiveState {ARBITER}", "=(inactive|failed)")

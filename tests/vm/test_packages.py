@@ -132,7 +132,7 @@ def newer():
     directory = DIRECTORY / "newer"
     shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir()
-    for path in PACKAGES.glob("*.deb"):
+    for path in PACKAGES.rglob("*.deb"):
         call("dpkg-deb", "-R", path, directory / "tree")
         control = directory / "tree/DEBIAN/control"
         text = control.read_text()

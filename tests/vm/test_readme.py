@@ -109,8 +109,7 @@ def with_shared_file(readme, nodes):
 def install(readme, machines):
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     for machine in machines.values():
-        for package in PACKAGES.glob("*.deb"):
-            shutil.copy(package, machine.tree / "root")
+        shutil.copytree(PACKAGES, machine.tree / "root", dirs_exist_ok=True)
     holds(
         "Pacemaker runs",
         lambda: "Current DC: n" in nodes[0].run("crm_mon -1")[1],

@@ -29,7 +29,7 @@ def publish(directory, packages):
         directory / "apt",
         "Throwaway",
         RELEASE,
-        *packages.glob("*.deb"),
+        *packages.rglob("*.deb"),
         log=directory / "log",
     )
 
@@ -79,7 +79,10 @@ def notify(machines):
 def quick_start(machines):
     """The README's, with the repository in place of copied packages."""
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
-    readme = {key: re.sub(r"\./quorate\{,(-\w+)\}_\*\.deb", r"quorate\1", text) for key, text in read_pages().items()}
+    readme = {
+        key: text.replace("./arbiter/*.deb", "quorate-arbiter").replace("./node/*.deb", "quorate-device")
+        for key, text in read_pages().items()
+    }
     for machine in machines.values():
         machine.must(f"URL={URL}\n" + blocks("docs/howto/install.md")["sh", "repository"])
     join(readme, nodes, re.findall(r"code (\S+)$", follow(arbiter, readme["sh", "arbiter"]), re.M))

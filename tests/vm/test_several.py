@@ -33,8 +33,7 @@ def wait_group(hosts):
 def test_several(make_machines):
     hosts = list(make_machines(dict.fromkeys(HOSTS, tree()), config=None).values())
     for host in hosts:
-        for package in ("quorate-arbiter", "quorate"):
-            shutil.copy(next(PACKAGES.glob(f"{package}_*.deb")), host.tree / "root")
+        shutil.copytree(PACKAGES / "arbiter", host.tree / "root/arbiter")
     reboot(hosts)
     allow_ssh(hosts)
     for host in hosts:

@@ -54,7 +54,7 @@ def blocks(page):
 def ours_depend():
     """The names of Debian's libraries that our packages need: for machines without a network."""
     names = set()
-    for package in PACKAGES.glob("*.deb"):
+    for package in PACKAGES.rglob("*.deb"):
         text = subprocess.run(
             ["dpkg-deb", "--field", package, "Depends"], stdout=subprocess.PIPE, text=True, check=True
         ).stdout
