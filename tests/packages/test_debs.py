@@ -126,3 +126,13 @@ def test_change_to_upstreams_packages_and_back(configured):
     must(f"dpkg --purge --force-depends {OURS}")
     assert os.path.getsize(f"{KEYS}/key4.db") > 0
     must(f"dpkg --install {DEBS}")
+
+
+def test_only_purging_removes_the_secret_urls(ours_installed):
+    must("mkdir -p /etc/quorate/{notify,hooks}.d; touch /etc/quorate/{notify.d/secret,hooks.d/mine}")
+    must("quorate silence pauses")
+    must("dpkg --remove --force-depends quorate")
+    assert os.listdir("/etc/quorate/notify.d") == ["secret"]
+    must("dpkg --purge --force-depends quorate")
+    assert must("find /etc/quorate -type f").split() == ["/etc/quorate/hooks.d/mine"]
+    must(f"rm -r /etc/quorate; dpkg --install {DEBS}")
