@@ -15,6 +15,7 @@ PMXCFS = (
     "cd /etc/corosync; while sleep 0.2; do cmp -s /etc/pve/corosync.conf corosync.conf || "
     "{ cp /etc/pve/corosync.conf new && mv new corosync.conf && corosync-cfgtool -R; }; done"
 )
+CODE = r"\b(?:[0-9A-Z]{5}-){2,}[0-9A-Z]{5}\b"
 PAGES = ("README.md", "docs/tutorial.md", "docs/howto/migrate.md", "docs/howto/upgrade.md", "docs/howto/monitoring.md")
 
 
@@ -117,7 +118,7 @@ def install(readme, machines):
     )
     start_service(nodes)
     before = service_history(nodes)
-    codes = re.findall(r"\b(?:[0-9A-Z]{5}-)+[0-9A-Z]{5}\b", follow(arbiter, readme["sh", "arbiter"]))
+    codes = re.findall(CODE, follow(arbiter, readme["sh", "arbiter"]))
     check(len(codes) == len(nodes), "a code for each node", codes)
     join(readme, nodes, codes)
     leave(readme, nodes)

@@ -15,7 +15,7 @@ from build_info import SRC
 from lab.inbox import Inbox
 from vm.machines import HOSTS, NODES, allow_ssh, check, debian_trees, debians_left, reboot, wait_three_votes
 from vm.test_packages import newer
-from vm.test_readme import follow, join, read_pages
+from vm.test_readme import CODE, follow, join, read_pages
 from vm.trees import PACKAGES, RELEASE, blocks, call, need
 
 ADDRESS = "10.75.0.254"
@@ -123,19 +123,25 @@ def test_ansible(machines, tmp_path):
 
     def play(text):
         (tmp_path / "play.yml").write_text(text)
-        command = ["ansible-playbook", "-i", "hosts", "-e", json.dumps(variables), "play.yml"]
+        command = ["ansible-playbook", "-vvv", "-i", "hosts", "-e", json.dumps(variables), "play.yml"]
         return subprocess.run(
             command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False
         )
 
-    for what, unchanged in (("sets everything up", 0), ("changes nothing the second time", len(machines))):
-        done = play(blocks("docs/howto/install.md")["yaml", "playbook"])
+    playbook = blocks("docs/howto/install.md")["yaml", "playbook"]
+    done = play(playbook + "      quorate_arbiter_address: no/host\n")
+    check(done.returncode != 0 and "Use --host" in done.stdout, "the role says why it fails", done.stdout)
+    for what, unchanged in (("sets up the nodes", 1), ("changes nothing the second time", len(machines))):
+        done = play(playbook)
         check(
             done.returncode == 0 and done.stdout.count("changed=0") == unchanged,
             f"the role {what}",
             done.stdout + done.stderr,
         )
         wait_three_votes([machines[name] for name in NODES], "afterwards")
+        logs = done.stdout + done.stderr + "".join(one.must("journalctl -o cat") for one in machines.values())
+        secrets = re.findall(rf"{CODE}|{re.escape(inbox.url)}", logs)
+        check(not secrets, "no log has a code or a URL", secrets)
     check(sum("Test" in one.title for one in inbox.messages) == len(machines), "one test message each", inbox.messages)
 
     for machine, package in ((node, "corosync-qdevice"), (machines["arbiter.example"], "corosync-qnetd")):

@@ -33,6 +33,7 @@
       delegate_to: "{{ quorate_arbiter }}"
       register: quorate_invitation
       throttle: 1
+      no_log: true
 
     # Status 4: it goes on in the background, and waits for the other nodes.
     - name: Join the arbiter
@@ -42,6 +43,7 @@
       register: quorate_join
       failed_when: quorate_join.rc not in [0, 4]
       throttle: 1
+      no_log: true
 
     - name: Wait for the arbiter's vote
       ansible.builtin.command: quorate --format=json
@@ -51,3 +53,10 @@
       delay: 2
       failed_when: quorate_after.rc > 2
       changed_when: false
+  # no_log keeps the code out of the logs, but hides errors too. The code is only in the standard output of invite.
+  rescue:
+    - name: Say why the node has not joined
+      ansible.builtin.fail:
+        msg:
+          - "{{ quorate_join.stdout | default('') }}"
+          - "{{ ansible_failed_result.stderr | default('Run quorate doctor on this node.', true) }}"
