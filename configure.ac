@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# The version is said here and nowhere else; code has it as PACKAGE_VERSION.
+# Code has the version as PACKAGE_VERSION. HACKING.md lists the other files that repeat it.
 AC_PREREQ([2.71])
 AC_INIT([quorate], [0.1.0])
 AC_CONFIG_SRCDIR([common/base/err.h])
@@ -188,6 +188,12 @@ AC_SUBST([Q_LDFLAGS])
 AC_SUBST([FUZZ_LDFLAGS])
 
 # -- directories ----------------------------------------------------------------------------------
+# Nothing is installed into these two. They say where Corosync, Pacemaker, SBD and systemd keep their files, and where pcs
+# and pvecm put ours. So they do not follow the prefix.
+AS_IF([test "$sysconfdir" = '${prefix}/etc'], [sysconfdir=/etc])
+AS_IF([test "$localstatedir" = '${prefix}/var'], [localstatedir=/var])
+AS_IF([test "$sysconfdir" != /etc || test "$localstatedir" != /var],
+    [AC_MSG_WARN([this build works only with a Corosync and a Pacemaker that also use $sysconfdir and $localstatedir])])
 # autoconf's default is $localstatedir/run; with /var that is only a link to /run.
 AS_IF([test "$runstatedir" = '${localstatedir}/run' && test "$localstatedir" = /var], [runstatedir=/run])
 
@@ -221,4 +227,5 @@ AC_MSG_NOTICE([
     unit tests        $have_cmocka
     systemd notify    $have_systemd
     prefix            $prefix
+    corosync.conf in  $sysconfdir/corosync
 ])

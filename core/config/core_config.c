@@ -10,7 +10,7 @@
 #include "core/config/config_internal.h"
 
 #define KEY_FILE_DEFAULT Q_CONFDIR "/authkey"
-#define STATE_DIR_DEFAULT "/var/lib/corosync"
+#define STATE_DIR_DEFAULT Q_STATEDIR "/corosync"
 #define LINK_MODE_LENGTH_MAX 63
 
 void core_config_init(struct core_config *config)
