@@ -38,12 +38,14 @@ CC_ASAN ?= clang
 SUB := $(MAKE) --no-print-directory -j$(JOBS)
 PYTEST := /usr/bin/python3 -B -m pytest -q
 PYTEST_MANY := $(PYTEST) -n $(WORKERS) --dist loadgroup
+# Outside CI, `make quick` and `make check` run what this machine allows.
+SKIPS := $(if $(CI),,--allow-skips)
 SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .PHONY: all help deps format cases demo quick check check-ci check-sanitized check-packages check-all soak coverage bench \
-    packages packages-arm64 static image release clean distclean test-build sanitized-build FORCE
+    packages packages-arm64 static image release clean distclean namespaces test-build sanitized-build FORCE
 
 all: build/Makefile
 	+@$(SUB) -C build all
@@ -151,6 +153,10 @@ format:
 	@git ls-files '*.py' | xargs black --quiet
 
 # -- tests -----------------------------------------------------------------------------------------
+# This comes first, so that nothing is installed or built in vain.
+namespaces:
+	@lacking=$$(.ci/namespaces) || { echo "make $(MAKECMDGOALS) needs $$lacking." >&2; exit 1; }
+
 test-build:
 	@.ci/packages build test
 	+@.ci/progress 'Building Quorate and its tests' $(SUB) check-build
@@ -166,12 +172,12 @@ cases: build/Makefile
 	@PYTHONPATH=tests /usr/bin/python3 -B tests/cases/test_cases.py
 
 quick: test-build
-	@$(PYTEST) -n $$(($(JOBS) + 1)) -m quick
+	@$(PYTEST) -n $$(($(JOBS) + 1)) $(SKIPS) -m quick
 
 check: test-build
-	@$(PYTEST_MANY) -m 'quick or check'
+	@$(PYTEST_MANY) $(SKIPS) -m 'quick or check'
 
-check-all: test-build
+check-all: namespaces test-build
 	@.ci/packages test-all format
 	@$(PYTEST_MANY)
 	+@$(MAKE) --no-print-directory check-sanitized
@@ -192,7 +198,7 @@ check-packages: packages
 
 include tests/soaks.mk
 
-coverage:
+coverage: namespaces
 	@.ci/packages build test daemons coverage
 	+@$(SUB) build-coverage/Makefile
 	+@$(SUB) -C build-coverage check-build
@@ -200,14 +206,11 @@ coverage:
 	@Q_BUILD=build-coverage $(PYTEST_MANY) -m 'quick or check or ci or sanitized' $(PROGRAMS_AND_SCENARIOS); \
 	    status=$$?; tests/coverage build-coverage && exit $$status
 
-bench: test-build
+bench: namespaces test-build
 	+@$(SUB) -C build bench-build
 	@$(SCRIPT_ENV) tests/bench/run.py
 
-demo:
-	@if [ "$$(id -u)" != 0 ]; then \
-	    echo 'The demo makes network namespaces, starts daemons in them, and installs the tools that it'; \
-	    echo 'lacks: run `sudo make demo`.'; exit 1; fi
+demo: namespaces
 	@.ci/packages build test pacemaker
 	+@.ci/progress 'Building Quorate' $(SUB) all
 	@$(SCRIPT_ENV) tests/integration/demo.py $(if $(TIMELINE),--timeline $(TIMELINE))

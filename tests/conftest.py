@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Rules for all tests: their environment, and that a test which did not run has not passed."""
 
+import collections
 import os
 import pathlib
 import re
@@ -59,11 +60,36 @@ def pytest_collection_modifyitems(config, items):
         item.add_marker(pytest.mark.xdist_group(f"cpu{number % lanes}"))
 
 
-def fail_unexpected_skip(report, config):
-    if not report.skipped or config.getoption("allow_skips"):
-        return
+def unexpected_skip(report):
+    """Why the test was skipped; None if it has run, or if the skip is expected."""
+    if not report.skipped:
+        return None
     reason = report.longrepr[2].removeprefix("Skipped: ") if isinstance(report.longrepr, tuple) else "expected to fail"
-    if not any(re.search(pattern, reason) for pattern in EXPECTED_SKIPS):
+    return None if any(re.search(pattern, reason) for pattern in EXPECTED_SKIPS) else reason
+
+
+def describe_skips(reasons):
+    """One sentence on all the skips. pytest has listed them before."""
+    reason, count = collections.Counter(reasons).most_common(1)[0]
+    skipped = f"Skipped {len(reasons)} of the tests, as listed above"
+    if reason.startswith("skips "):  # cases of a test in C
+        return f"{skipped}: run them as root, and in a container with --privileged."
+    if count == len(reasons):
+        return f"{skipped}, because {reason.replace('needs', 'they need', 1)}."
+    return f"{skipped}, {count} of them because {reason.replace('needs', 'they need', 1)}."
+
+
+def pytest_unconfigure(config):
+    """This comes after pytest's own last line."""
+    reporter = config.pluginmanager.get_plugin("terminalreporter")
+    if reporter and not hasattr(config, "workerinput"):
+        if reasons := list(filter(None, map(unexpected_skip, reporter.stats.get("skipped", [])))):
+            reporter.write_line(describe_skips(reasons))
+
+
+def fail_unexpected_skip(report, config):
+    reason = unexpected_skip(report)
+    if reason is not None and not config.getoption("allow_skips"):
         report.outcome = "failed"
         report.longrepr = f"Could not run: {reason} (--allow-skips accepts that)"
         vars(report).pop("wasxfail", None)

@@ -65,11 +65,33 @@ def test_empty_selection_fails():
 @pytest.mark.ci
 def test_scenarios_fail_without_namespaces():
     """As in a container without CAP_SYS_ADMIN."""
-    wrapper = ["setpriv", "--bounding-set=-sys_admin"] if os.geteuid() == 0 else []
-    arguments = ["tests/integration/scenarios/arbiter/transport.py", "-k", "pid_lock"]
+    wrapper = ["setpriv", "--bounding-set=-sys_admin"]
+    files = ["tests/integration/scenarios/arbiter/transport.py", "tests/test_programs.py"]
+    arguments = [*files, "-k", "pid_lock or qb_listener"]
     status, output = _pytest(*arguments, wrapper=wrapper)
     assert status == pytest.ExitCode.TESTS_FAILED and "namespaces" in output, output
-    assert _pytest(*arguments, "--allow-skips", wrapper=wrapper)[0] == pytest.ExitCode.OK
+    status, output = _pytest(*arguments, "--allow-skips", wrapper=wrapper)
+    assert status == pytest.ExitCode.OK, output
+    assert re.match("Skipped 2 .*namespaces.*--privileged", output.splitlines()[-1]), output
+
+
+def _make(*arguments, wrapper=()):
+    command = [*wrapper, "make", *arguments]
+    return subprocess.run(command, cwd=SRC, env={"PATH": os.defpath}, capture_output=True, text=True, check=False)
+
+
+@pytest.mark.ci
+def test_make_check_allows_skips_only_outside_ci():
+    arguments = ["--dry-run", "--assume-old=test-build", "check"]
+    assert "--allow-skips" in _make(*arguments).stdout
+    assert "--allow-skips" not in _make(*arguments, "CI=true").stdout
+
+
+@pytest.mark.ci
+@pytest.mark.parametrize("capability", ["sys_admin", "net_admin"])
+def test_demo_refuses_before_it_builds(capability):
+    done = _make("demo", wrapper=["setpriv", f"--bounding-set=-{capability}"])
+    assert done.returncode != 0 and not done.stdout and "--privileged" in done.stderr, done
 
 
 @pytest.mark.ci

@@ -11,7 +11,7 @@ import shutil
 import subprocess
 import tempfile
 
-from build_info import UPSTREAM
+from build_info import SRC, UPSTREAM
 
 from . import certs, isolate
 from .cluster import Lab
@@ -54,15 +54,9 @@ def foreign_paths(build):
 
 def missing():
     """What this machine, or the build in Q_BUILD, lacks, in words; empty if nothing."""
-    if os.geteuid() != 0:
-        return "root (network namespaces): run it with sudo"
-    probe = subprocess.run(
-        ["unshare", "--mount", "--net", "--pid", "--uts", "--ipc", "--fork", "true"],
-        stderr=subprocess.DEVNULL,
-        check=False,
-    )
-    if probe.returncode != 0:
-        return "a kernel that lets root make namespaces (a container without CAP_SYS_ADMIN does not)"
+    namespaces = subprocess.run([SRC / ".ci/namespaces"], stdout=subprocess.PIPE, text=True, check=False)
+    if namespaces.returncode != 0:
+        return namespaces.stdout.strip()
     packages = sorted({package for path, package in NEEDS.items() if not os.path.exists(path)})
     if packages:
         return "Debian packages: apt-get install " + " ".join(packages)

@@ -45,6 +45,8 @@ static int connect_to(uid_t uid, int namespaces, pid_t *pid)
     snprintf(address.sun_path + 1, sizeof(address.sun_path) - 1, "qr-listener-%ld", (long)getpid());
     assert_int_equal(pipe(ready), 0);
     *pid = (pid_t)syscall(SYS_clone, SIGCHLD | namespaces, NULL, NULL, NULL, NULL); /* fork() */
+    if (*pid < 0 && namespaces != 0)
+        skip(); /* an unprivileged container */
     assert_true(*pid >= 0);
     if (*pid == 0) {
         if (uid != getuid() && setuid(uid) != 0)
