@@ -48,6 +48,11 @@ const char *certs_node_name_problem(const char *name)
     return strlen(name) > CERTS_NODE_NAME_LENGTH_MAX ? "is longer than 64 bytes" : NULL;
 }
 
+bool certs_names_one_node(const char *name)
+{
+    return strpbrk(name, ",; |+&=@?[]{}()<>'\"") == NULL;
+}
+
 bool certs_name_same(const char *a, const char *b)
 {
     return strcasecmp(a, b) == 0;

@@ -39,6 +39,9 @@ bool certs_name_same(const char *a, const char *b);
  * NULL if it is good. */
 const char *certs_node_name_problem(const char *name);
 
+/* False for a list, a pattern or the like: "n1,n2", "n1 n2", "n[1-2]", "root@n1". */
+bool certs_names_one_node(const char *name);
+
 enum certs_match {
     CERTS_MATCH_NONE,
     CERTS_MATCH_SHORT, /* one name is the other without its domain */

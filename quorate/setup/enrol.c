@@ -112,6 +112,8 @@ enum q_err setup_enrol(const struct setup_options *options, const struct enrol_o
         return q_fail(why, Q_ERR_INVALID, "The cluster name %s.", certs_name_problem(enrol->cluster));
     if (enrol->node != NULL && certs_node_name_problem(enrol->node) != NULL)
         return q_fail(why, Q_ERR_INVALID, "The node name %s.", certs_node_name_problem(enrol->node));
+    if (enrol->node != NULL && !certs_names_one_node(enrol->node))
+        return q_fail(why, Q_ERR_INVALID, "--node takes the name or address of one node.");
     if (access(CERTS_NODE_PARENT, W_OK) != 0 && errno == EACCES)
         return q_fail(why, Q_ERR_ACCESS, "Run this command with sudo.");
     facts = gather(options->timeout_ms, GATHER_NODE);

@@ -12,6 +12,7 @@
 #include "quorate/setup/arbiter.h"
 
 #define HOST_SIZE 256
+#define INVITE_EXAMPLE "Separate the names with spaces: quorate invite mycluster n1 n2"
 
 struct line {
     const char *host;
@@ -118,6 +119,19 @@ static enum q_err check_arbiter(const struct setup_options *options, json_t **st
     return Q_OK;
 }
 
+/* A code for "n1,n2" would work on no node. Only new names are checked, so any old one can be revoked. */
+static enum q_err check_single_names(const char *const *names, struct q_failure *why)
+{
+    if (names[1] == NULL && strchr(names[0], ',') != NULL)
+        return q_fail(why, Q_ERR_INVALID, "\"%s\" looks like a list. " INVITE_EXAMPLE, names[0]);
+    for (size_t i = 1; names[i] != NULL; i++) {
+        if (!certs_names_one_node(names[i]))
+            return q_fail(why, Q_ERR_INVALID,
+                          "\"%s\" is not the name or address of one node. " INVITE_EXAMPLE, names[i]);
+    }
+    return Q_OK;
+}
+
 enum q_err setup_invite(const struct setup_options *options, const struct enrol_options *enrol,
                         const char *const *names, struct q_failure *why)
 {
@@ -143,6 +157,8 @@ enum q_err setup_invite(const struct setup_options *options, const struct enrol_
                       enrol->expires);
     while (params.nodes[params.node_count] != NULL)
         params.node_count++;
+    if (err == Q_OK)
+        err = check_single_names(names, why);
     if (err == Q_OK)
         err = check_arbiter(options, &status, &place, why);
     if (err == Q_OK)

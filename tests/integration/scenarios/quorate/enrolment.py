@@ -165,6 +165,10 @@ def invite_follows_the_arbiter(lab):
     arbiter.options = [*usual, "-l", arbiter.address, "-p", "5999"]
     arbiter.start()
     _printed_command_works(enrolment)
+    for names in (["n1,n2"], ["n1,", "n2"], ["n1", "n2 n3"], ["n1;n2"], ["n[1-2]"], ["root@n1"]):
+        check_equal(_fails(arbiter.host, "of one node", "invite", "alpha", *names).out, "", "codes")
+    _fails(arbiter.host, "looks like a list", "invite", "n1,n2")
+    _fails(arbiter.host, "of one node", "enrol", arbiter.address, "--node=n1,n2")
     arbiter.stop()
     for flavour, options, words in (
         ("ours", ["-l", "127.0.0.1"], "other hosts cannot reach"),
