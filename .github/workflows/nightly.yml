@@ -19,6 +19,8 @@ jobs:
           - make soak NAME=sanitizers
           - make soak NAME=accidents MINUTES=20
           - make soak NAME=sim
+          - make soak NAME=halves
+          - make soak NAME=model
           - make soak NAME=static ARCHS=amd64
           - make soak NAME=image
           - make soak NAME=debian

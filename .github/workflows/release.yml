@@ -8,6 +8,11 @@ on:
 permissions:
   contents: read
 jobs:
+  ci:
+    uses: ./.github/workflows/debian.yml
+    with:
+      command: .ci/run
+      minutes: 40
   build:
     runs-on: ubuntu-latest
     timeout-minutes: 180
@@ -26,7 +31,7 @@ jobs:
           name: release
           path: build/release
   publish:
-    needs: build
+    needs: [ci, build]
     runs-on: ubuntu-latest
     environment: github-pages
     permissions:
