@@ -21,6 +21,7 @@
 #include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/facts/words.h"
+#include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
 #include "quorate/report.h"
@@ -88,6 +89,7 @@ static int show(const struct call *call, enum gather_depth depth, put_function *
     put_function *put = call->json ? json_put : put_text;
     static struct findings findings;
     struct q_buf out;
+    int status;
 
     if (facts == NULL)
         return EXIT_NOT_DONE;
@@ -95,8 +97,11 @@ static int show(const struct call *call, enum gather_depth depth, put_function *
     q_buf_init(&out);
     words_set_columns(terminal_columns());
     put(facts, &findings, terminal_has_colour(), &out);
+    /* The doctor shows no headline. */
+    status = put_text == screen_put_doctor ? findings_exit_status(&findings)
+                                           : headline_exit_status(facts, &findings);
     gather_free(facts);
-    return print(&out, findings_exit_status(&findings));
+    return print(&out, status);
 }
 
 /* ---- commands ---- */

@@ -16,6 +16,7 @@
 #include "quorate/logic/notify/notice.h"
 #include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
+#include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
 #include "tests/cases/given.h"
@@ -33,7 +34,7 @@ static void run_status(char **words)
 {
     (void)words;
     screen_put(&facts, &findings, false, &out);
-    text_append(&out, "[exit %d]\n", findings_exit_status(&findings));
+    text_append(&out, "[exit %d]\n", headline_exit_status(&facts, &findings));
 }
 
 /* So that the cases show what gets a Copy button on the page. */

@@ -54,7 +54,13 @@ bool check_core(const struct facts *facts, struct finding *f)
         return false;
     switch (facts->core.state) {
     case SOURCE_ANSWERS:
-        return false;
+        if (facts->core.counts_votes)
+            return false;
+        SAY(f->what, "corosync counts no votes, because quorum.provider is not set.");
+        remedy_add(f, "Set provider: corosync_votequorum in the quorum section of corosync.conf. That takes "
+                      "effect when corosync is restarted on all nodes.");
+        remedy_act(facts, REMEDY_STOP_CLUSTER, f);
+        return true;
     case SOURCE_ABSENT:
         SAY(f->what, "corosync is not running on this node, so no services can be started here. Only another "
                      "node can tell whether they run elsewhere.");

@@ -95,8 +95,6 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     } else if (core->state != SOURCE_ANSWERS || !core->counts_votes) {
         headline->state = HEADLINE_UNKNOWN;
         SAY(headline->text, "It is unknown whether this node has quorum");
-        if (core->state == SOURCE_ANSWERS)
-            SAY(headline->cause, "corosync counts no votes, because quorum.provider is not set.");
     } else if (!core->quorate) {
         headline->state = HEADLINE_DOWN;
         SAY(headline->text, "%s has no quorum", own != NULL ? own->name : "This node");
@@ -189,6 +187,15 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
             (i == 0 || findings->list[i].severity == SEVERITY_PROBLEM))
             headline->tells_vote = true;
     }
+}
+
+int headline_exit_status(const struct facts *facts, const struct findings *findings)
+{
+    int status = findings_exit_status(findings);
+    struct headline headline;
+
+    headline_find(facts, findings, &headline);
+    return status == 0 && headline.state == HEADLINE_UNKNOWN ? 1 : status;
 }
 
 void headline_details(const struct headline *headline, const struct findings *findings, unsigned index,

@@ -24,6 +24,9 @@ struct headline {
 
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline);
 
+/* Like findings_exit_status(), but at least 1 if the state is unknown. */
+int headline_exit_status(const struct facts *facts, const struct findings *findings);
+
 /* Writes what the finding and its evidence add to the headline; that may be nothing. */
 void headline_details(const struct headline *headline, const struct findings *findings, unsigned index,
                       char *text, size_t size);
