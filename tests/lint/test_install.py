@@ -49,6 +49,13 @@ def output(*command):
     ).stdout
 
 
+def is_optimised():
+    """_FORTIFY_SOURCE has no effect otherwise."""
+    flags = re.search(r"^CFLAGS =(.*)", (BUILD / "Makefile").read_text(encoding="utf-8"), re.M)[1]
+    levels = [flag for flag in flags.split() if flag.startswith("-O")]
+    return bool(levels) and levels[-1] != "-O0"
+
+
 def check_hardened(path):
     """Position independent, everything bound before main, no executable stack, fortified, stack protected."""
     header, dynamic, segments, symbols = (
@@ -61,7 +68,7 @@ def check_hardened(path):
         ("GNU_RELRO" in segments and re.search(r"BIND_NOW|\bNOW\b", dynamic), "lacks full RELRO"),
         (not stack, "has an executable stack"),
         ("__stack_chk_fail" in symbols, "lacks the stack protector"),
-        (re.search(r"__\w+_chk\b", symbols), "is not fortified"),
+        (re.search(r"__\w+_chk\b", symbols) or not is_optimised(), "is not fortified"),
         (not re.search(r"RPATH|RUNPATH", dynamic), "has a run path"),
     )
     return ["%s %s" % (os.path.basename(path), problem) for good, problem in facts if not good]

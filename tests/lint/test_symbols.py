@@ -27,7 +27,7 @@ ALLOWED = set(
     memchr memcmp memcpy memmove memset explicit_bzero strchr strrchr strcmp strncmp strcasecmp strncasecmp strlen strnlen
     strcpy strncpy stpcpy strcat strncat strstr strspn strcspn strpbrk strtok_r
     strtol strtoll strtoul strtoull __isoc23_strtol __isoc23_strtoll __isoc23_strtoul __isoc23_strtoull
-    __ctype_b_loc __ctype_tolower_loc __ctype_toupper_loc tolower toupper
+    __ctype_b_loc __ctype_tolower_loc __ctype_toupper_loc tolower toupper abs labs llabs
     malloc calloc realloc reallocarray strdup strndup free qsort bsearch tsearch tfind tdelete twalk tdestroy
     snprintf vsnprintf sscanf __isoc99_sscanf __isoc23_sscanf bcmp __popcountdi2 __popcountsi2
     __assert_fail __stack_chk_fail __errno_location _GLOBAL_OFFSET_TABLE_

@@ -95,4 +95,5 @@ tests_unit_common_test_wire_required_SOURCES = tests/unit/common/test_wire_requi
 tests_unit_common_test_wire_required_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/common/test_wire_rules
+tests_unit_common_test_wire_rules_SOURCES = tests/unit/common/test_wire_rules.c $(WIRE_TEXT)
 tests_unit_common_test_wire_rules_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -5,6 +5,7 @@
 #include "tests/unit/support/unit.h"
 #include "common/base/array.h"
 #include "tests/unit/support/wire_help.h"
+#include "tests/unit/support/wire_text.h"
 
 static struct q_buf bytes;
 
@@ -269,7 +270,8 @@ static void a_tlv_of_another_type_leaves_no_trace(void **state)
 /* A message with only its first TLV: everything else reads as zero, whatever the struct held before. */
 static void absent_fields_are_zero(void **state)
 {
-    static const uint8_t zeros[128];
+    static struct wire_message zeros;
+    char text[WIRE_TEXT_SIZE], expected[WIRE_TEXT_SIZE];
 
     (void)state;
     for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
@@ -279,7 +281,12 @@ static void absent_fields_are_zero(void **state)
         assert_true(decode(&bytes));
         assert_int_equal(decoded.present, 0);
         assert_int_equal(decoded.seq, 0);
-        assert_memory_equal(&decoded.u, zeros, sizeof(zeros));
+        /* The text shows every field that is marked as present, but no padding. */
+        zeros.type = decoded.type;
+        zeros.present = decoded.present = UINT64_MAX;
+        wire_text(expected, sizeof(expected), &zeros);
+        wire_text(text, sizeof(text), &decoded);
+        assert_string_equal(text, expected);
     }
 }
 

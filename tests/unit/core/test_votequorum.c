@@ -139,10 +139,11 @@ static void tracking_twice_is_refused_after_the_present_state_was_told(void **st
 static void a_node_that_is_not_known_is_told_so_with_an_empty_answer(void **state)
 {
     static const struct vq_info nothing;
+    size_t without_padding = offsetof(struct vq_info, device_name) + sizeof(nothing.device_name);
 
     (void)state;
     bring_up(2, NULL);
-    assert_memory_equal(vq_cluster_info(&cluster, 1, 9), &nothing, sizeof(nothing));
+    assert_memory_equal(vq_cluster_info(&cluster, 1, 9), &nothing, without_padding);
     assert_int_equal(cluster.nodes[1].answer, CS_ERROR_NOT_EXIST);
     assert_int_equal(vq_cluster_info(&cluster, 1, 2)->node_id, 2);
     assert_int_equal(vq_cluster_info(&cluster, 2, 0)->node_id, 2);

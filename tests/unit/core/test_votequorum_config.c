@@ -371,7 +371,7 @@ static void a_reading_without_this_node_leaves_everything_as_it_is(void **state)
 
     (void)state;
     check_started();
-    before = settings;
+    memcpy(&before, &settings, sizeof(before)); /* with its padding */
     config.node_count = 0;
     config.two_node = true;
     assert_int_equal(update(), Q_ERR_INVALID);
