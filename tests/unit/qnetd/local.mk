@@ -89,3 +89,11 @@ tests_unit_qnetd_test_state_marker_LDADD = libqnetd.a libqnetd_logic.a $(SHELL_L
 UNIT_TESTS += tests/unit/qnetd/test_status_text
 tests_unit_qnetd_test_status_text_SOURCES = tests/unit/qnetd/test_status_text.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_status_text_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS) $(CMOCKA_LIBS)
+
+check_LIBRARIES = libcounted.a
+libcounted_a_SOURCES = $(libqnetd_logic_a_SOURCES) common/base/deadline_heap.c common/base/node_set.c
+libcounted_a_CFLAGS = $(AM_CFLAGS) -fsanitize-coverage=trace-pc
+qnetd/logic/libcounted_a-%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
+UNIT_TESTS += tests/unit/qnetd/test_work
+tests_unit_qnetd_test_work_SOURCES = tests/unit/qnetd/test_work.c $(ARBITER_DRIVER)
+tests_unit_qnetd_test_work_LDADD = libcounted.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -6,7 +6,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "common/base/array.h"
 #include "qnetd/logic/machine.h"
@@ -364,40 +363,6 @@ static void the_reason_says_who_and_why(void **state)
     }
 }
 
-static clock_t time_views(const struct cluster *cluster, bool forced)
-{
-    clock_t start = clock();
-    struct view_storage storage;
-
-    for (int i = 0; i < 10; i++) {
-        assert_int_equal(view_build(cluster, forced, ARBITER_NEVER, &storage),
-                         forced ? VIEW_STABLE : VIEW_UNSTABLE);
-        view_fini(&storage);
-    }
-    return clock() - start;
-}
-
-/* If all these nodes time out together, the view is built for each while no other cluster is served. */
-static void overlapping_reports_are_settled_cheaply(void **state)
-{
-    enum { COUNT = 128 };
-    static struct member members[COUNT];
-    static uint32_t ids[COUNT][COUNT];
-    struct cluster cluster = {.algorithm = LMS, .members = members};
-
-    (void)state;
-    for (uint32_t i = 0; i < COUNT; i++) {
-        for (uint32_t j = 0; j < COUNT; j++)
-            ids[i][j] = j == 0 ? i + 1 : 1000 + j;
-        members[i] = (struct member){
-            .node_id = i + 1,
-            .conn = i + 1,
-            .next = i + 1 < COUNT ? &members[i + 1] : NULL,
-            .reported = {.has_membership = true, .membership = {ids[i], COUNT}, .ring = {i + 1, 1}}};
-    }
-    assert_in_range(time_views(&cluster, true), 0, 30 * time_views(&cluster, false));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -412,7 +377,6 @@ int main(void)
         cmocka_unit_test(u10_only_the_groups_that_are_tied_are_compared_further),
         cmocka_unit_test(u14_only_configured_nodes_make_a_majority),
         cmocka_unit_test(the_reason_says_who_and_why),
-        cmocka_unit_test(overlapping_reports_are_settled_cheaply),
     };
 
     return cmocka_run_group_tests_name("lms", tests, NULL, NULL);

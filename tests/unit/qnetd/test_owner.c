@@ -5,7 +5,6 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "qnetd/logic/owner.h"
 #include "tests/unit/qnetd/arbiter_driver.h"
@@ -387,78 +386,6 @@ static void test_nobody_waits(void **state)
     assert_null(driver_cluster(&d));
 }
 
-/* ---- both, when thousands return ---- */
-
-#define CROWD 30000
-
-static struct wire_bytes crowd_name(unsigned index)
-{
-    static char name[16];
-
-    snprintf(name, sizeof(name), "c%05u", index);
-    return bytes(name);
-}
-
-static void crowd_step(struct arbiter_event event)
-{
-    event.now_ms = d.now_ms;
-    actions_reset(&d.actions);
-    assert_int_equal(arbiter_step(d.arbiter, &event, &d.actions), Q_OK);
-}
-
-/* Serving a crowd takes about as much processor time as its arrival, not hundreds of times as much. */
-static void test_crowd_of_nodes(void **state)
-{
-    static struct wire_message preinit = {.type = WIRE_PREINIT, .present = WIRE_HAS(WIRE_TLV_CLUSTER_NAME)};
-    static const struct wire_message init = {
-        .type = WIRE_INIT,
-        .present = WIRE_HAS(WIRE_TLV_NODE_ID) | WIRE_HAS(WIRE_TLV_DECISION_ALGORITHM) |
-                   WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) | WIRE_HAS(WIRE_TLV_TIE_BREAKER) |
-                   WIRE_HAS(WIRE_TLV_RING_ID),
-        .u.init = {.node_id = 1, .algorithm = FF, .heartbeat_ms = 8000}};
-    clock_t start = clock(), arrived;
-
-    (void)state;
-    for (unsigned i = 0; i < CROWD; i++) {
-        uint64_t conn = UINT64_C(1) << 32 | (DRIVER_SLOTS + i);
-
-        preinit.u.preinit.cluster_name = crowd_name(i);
-        crowd_step((struct arbiter_event){ARBITER_EV_CONNECTED, .conn = conn, .u.connected.peer = "peer"});
-        crowd_step((struct arbiter_event){ARBITER_EV_MESSAGE, .conn = conn, .u.message.message = &preinit});
-        crowd_step((struct arbiter_event){ARBITER_EV_MESSAGE, .conn = conn, .u.message.message = &init});
-    }
-    arrived = clock();
-    for (unsigned i = 0; i < CROWD; i++)
-        crowd_step((struct arbiter_event){ARBITER_EV_CLAIMED, .u.claimed = {crowd_name(i), .ours = true}});
-    assert_in_range(clock() - arrived, 0, 30 * (arrived - start));
-    assert_int_equal(arbiter_cluster_count(d.arbiter), CROWD);
-}
-
-static clock_t for_all_claims(enum owner_event_type type)
-{
-    clock_t start = clock();
-    struct actions list;
-
-    actions_init(&list, sizeof(struct owner_action));
-    for (unsigned i = 0; i < CROWD; i++) {
-        struct owner_event event = {type, now_ms, crowd_name(i), .revision = 11};
-
-        actions_reset(&list);
-        assert_int_equal(owner_step(owner, &event, &list), Q_OK);
-        assert_int_equal(list.count, 1);
-    }
-    actions_fini(&list);
-    return clock() - start;
-}
-
-static void test_crowd_of_claims(void **state)
-{
-    clock_t claimed = for_all_claims(OWNER_EV_CLAIM);
-
-    (void)state;
-    assert_in_range(for_all_claims(OWNER_EV_WRITTEN), 0, 20 * claimed);
-}
-
 /* Each keep-alive is a write, and any member can ask for one. */
 static void test_urgent_keepalives_are_limited(void **state)
 {
@@ -491,8 +418,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_new_cluster, begin_arbiter, finish_arbiter),
         cmocka_unit_test_setup_teardown(test_record_is_completed, begin_arbiter, finish_arbiter),
         cmocka_unit_test_setup_teardown(test_nobody_waits, begin_arbiter, finish_arbiter),
-        cmocka_unit_test_setup_teardown(test_crowd_of_nodes, begin_arbiter, finish_arbiter),
-        cmocka_unit_test_setup_teardown(test_crowd_of_claims, begin, finish),
         cmocka_unit_test_setup_teardown(test_urgent_keepalives_are_limited, begin, finish),
     };
 
