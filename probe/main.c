@@ -14,6 +14,8 @@ int main(int argc, char **argv)
         fprintf(stderr, "%s takes no arguments. See SERVICES in quorate(8).\n", argv[0]);
         return EXIT_FAILURE;
     }
+    /* cron's $PATH lacks Pacemaker's tools. */
+    setenv("PATH", "/usr/sbin:/usr/local/sbin:/usr/bin:/usr/local/bin", true);
     answer = json_object();
     if (!proxmox_describe(answer))
         (void)pacemaker_describe(answer);

@@ -30,4 +30,23 @@ static inline void answer_set(json_t *answer, const char *key, const char *text)
     json_object_set_new(answer, key, json_string(text));
 }
 
+/* `node` may be NULL. */
+static inline void issue_add(json_t *issues, const char *name, const char *cause, const char *node,
+                             bool promoted)
+{
+    json_array_append_new(issues, json_pack("{s:s, s:s, s:s*, s:b}", "name", name, "cause", cause, "node",
+                                            node, "promoted", promoted));
+}
+
+/* A set is an object whose values do not matter. */
+static inline void set_add(json_t *set, const char *key)
+{
+    json_object_set_new(set, key, json_true());
+}
+
+static inline bool set_has(const json_t *set, const char *key)
+{
+    return json_object_get(set, key) != NULL;
+}
+
 #endif

@@ -4,6 +4,8 @@
  * disk, which costs no second tool, and is there while Pacemaker is stopped. Sets of attributes that have a
  * rule are ignored, because only the scheduler can evaluate those.
  */
+#include "probe/pacemaker.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,64 +13,14 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include <libxml/parser.h>
-#include <libxml/xpath.h>
-#include <libxml/xpathInternals.h>
-
 #include "common/base/array.h"
 #include "common/base/text.h"
-#include "common/os/capture.h"
 #include "common/wire/wire.h"
-#include "probe/managers.h"
 
 #define CIB_DIRECTORY Q_STATEDIR "/pacemaker/cib"
 #define OPTIONS "/cib/configuration/crm_config/*[not(rule)]/nvpair"
-#define PARSE_OPTIONS (XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_NOBLANKS)
-#define CRM_MON_TIMEOUT_MS 9000
+#define CONTROLLER_TIMEOUT_MS 3000
 #define EXIT_NOT_CONNECTED 102
-#define SCORE_INFINITY 1000000
-
-/* ---- XML ---- */
-
-/* "" if the element is NULL or has no such attribute. The text belongs to the document. */
-static const char *attribute(const xmlNode *element, const char *name)
-{
-    const xmlAttr *found = xmlHasProp(element, (const xmlChar *)name);
-
-    return found != NULL && found->children != NULL && found->children->content != NULL
-               ? (const char *)found->children->content
-               : "";
-}
-
-static bool has(const xmlNode *element, const char *name, const char *value)
-{
-    return strcmp(attribute(element, name), value) == 0;
-}
-
-/* Free the result with xmlXPathFreeNodeSet. Exits without memory. */
-static xmlNodeSet *select_all(xmlDoc *document, const char *path)
-{
-    xmlXPathContext *context = xmlXPathNewContext(document);
-    xmlXPathObject *result = xmlXPathEval((const xmlChar *)path, context);
-    xmlNodeSet *set =
-        result != NULL ? xmlXPathNodeSetMerge(xmlXPathNodeSetCreate(NULL), result->nodesetval) : NULL;
-
-    if (set == NULL)
-        exit(EXIT_FAILURE);
-    xmlXPathFreeObject(result);
-    xmlXPathFreeContext(context);
-    return set;
-}
-
-/* The first element whose attribute has this value, or NULL. */
-static const xmlNode *find(const xmlNodeSet *set, const char *name, const char *value)
-{
-    for (int i = 0; i < set->nodeNr; i++) {
-        if (has(set->nodeTab[i], name, value))
-            return set->nodeTab[i];
-    }
-    return NULL;
-}
 
 /* ---- the cluster's options ---- */
 
@@ -77,7 +29,12 @@ bool pacemaker_is_false(const char *word)
     return text_parse_choice(word, (const char *const[]){"false", "no", "n", "off", "0", NULL}, &(int){0});
 }
 
-static long long score(const char *text)
+bool is_true(const char *word)
+{
+    return word[0] != '\0' && !pacemaker_is_false(word);
+}
+
+long long score(const char *text)
 {
     if (strstr(text, "INFINITY") != NULL)
         return text[0] == '-' ? -SCORE_INFINITY : SCORE_INFINITY;
@@ -122,14 +79,21 @@ static const char *renamed_option(const xmlNodeSet *options, const char *new_nam
 /* Diskless SBD counts. Pacemaker refuses to run with a positive watchdog timeout but without SBD. */
 static bool has_fence_device(xmlDoc *cib, int wait_s)
 {
-    xmlNodeSet *devices = select_all(
-        cib, "/cib/configuration/resources//primitive"
-             "[@class='stonith' or @template=/cib/configuration/resources/template[@class='stonith']/@id]"
-             "[not(ancestor-or-self::*/meta_attributes/nvpair[@name='target-role' and @value='Stopped'])]");
-    bool has_device = devices->nodeNr > 0;
+    bool has_device = exists(cib, FENCE_DEVICES);
 
-    xmlXPathFreeNodeSet(devices);
     return has_device || wait_s > 0 || (wait_s < 0 && access(Q_RUNDIR "/sbd.pid", F_OK) == 0);
+}
+
+/* <master> is the old form of a promotable clone. */
+static bool has_promotable(xmlDoc *cib)
+{
+    xmlNodeSet *pairs = select_all(cib, "/cib/configuration//meta_attributes/nvpair[@name='promotable']");
+    bool found = exists(cib, RESOURCES "/master | " PROMOTABLE_BUNDLES);
+
+    for (int i = 0; i < pairs->nodeNr && !found; i++)
+        found = is_true(attribute(pairs->nodeTab[i], "value"));
+    xmlXPathFreeNodeSet(pairs);
+    return found;
 }
 
 static void describe_options(xmlDoc *cib, json_t *answer)
@@ -148,21 +112,13 @@ static void describe_options(xmlDoc *cib, json_t *answer)
                         json_pack("{s:b, s:b, s:i, s:b}", "enabled", fences, "device",
                                   has_fence_device(cib, wait_s), "wait_s", wait_s, "new_names",
                                   knows_new_names(options)));
+    json_object_set_new(answer, "promotable", json_boolean(has_promotable(cib)));
     xmlXPathFreeNodeSet(options);
 }
 
 /* ---- resources ---- */
 
-struct state {
-    /* From the configuration. `derived` are the primitives that have a template. */
-    xmlNodeSet *options, *meta_pairs, *derived, *locations;
-    /* From crm_mon. */
-    xmlNodeSet *summary, *nodes, *bans, *failures;
-    xmlNodeSet *places; /* a <node> inside a <resource>, for each running instance */
-};
-
-/* Instances of a clone may be called "db:1". */
-static bool same_resource(const char *one, const char *other)
+bool same_resource(const char *one, const char *other)
 {
     size_t length = strcspn(one, ":");
 
@@ -181,11 +137,7 @@ static const char *own_meta(const struct state *state, const char *id, const cha
     return NULL;
 }
 
-/*
- * A resource inherits from its template, its group, clone or bundle, and the defaults, in this order. "0",
- * which also means false, if none of them has the attribute.
- */
-static const char *meta(const struct state *state, const xmlNode *resource, const char *name)
+const char *meta(const struct state *state, const xmlNode *resource, const char *name)
 {
     const xmlNode *derived = find(state->derived, "id", attribute(resource, "id"));
     const char *value = own_meta(state, attribute(resource, "id"), name);
@@ -194,15 +146,15 @@ static const char *meta(const struct state *state, const xmlNode *resource, cons
         value = own_meta(state, attribute(derived, "template"), name);
     for (const xmlNode *at = resource->parent; value == NULL && at != NULL; at = at->parent)
         value = own_meta(state, attribute(at, "id"), name);
-    return value != NULL ? value : "0";
+    return value != NULL ? value : "";
 }
 
-static bool is_promoted(const xmlNode *resource)
+bool is_promoted(const xmlNode *resource)
 {
     return has(resource, "role", "Promoted") || has(resource, "role", "Master");
 }
 
-static bool has_failed(const xmlNode *resource)
+bool has_failed(const xmlNode *resource)
 {
     return has(resource, "failed", "true") && !has(resource, "failure_ignored", "true");
 }
@@ -305,13 +257,12 @@ static json_t *list_services(const struct state *state)
 
 static const char unhealthy[] = "is unhealthy by its #health attributes";
 
-static bool is_in_maintenance(const struct state *state, const xmlNode *node)
+bool is_in_maintenance(const struct state *state, const xmlNode *node)
 {
     return has(node, "maintenance", "true") || find(state->summary, "maintenance-mode", "true") != NULL;
 }
 
-/* NULL: it can take services. */
-static const char *why_unavailable(const struct state *state, const xmlNode *node)
+const char *why_unavailable(const struct state *state, const xmlNode *node)
 {
     static const struct {
         const char *attribute, *value, *why;
@@ -342,9 +293,10 @@ static json_t *list_nodes(const struct state *state)
         const xmlNode *node = state->nodes->nodeTab[i];
 
         if (has(node, "type", "member"))
-            json_array_append_new(nodes, json_pack("{s:s, s:I, s:s*}", "name", attribute(node, "name"), "id",
-                                                   strtoll(attribute(node, "id"), NULL, 10), "unavailable",
-                                                   why_unavailable(state, node)));
+            json_array_append_new(nodes, json_pack("{s:s, s:I, s:s*, s:b}", "name", attribute(node, "name"),
+                                                   "id", strtoll(attribute(node, "id"), NULL, 10),
+                                                   "unavailable", why_unavailable(state, node),
+                                                   "fencing_failed", has_fencing_failed(state, node)));
     }
     return nodes;
 }
@@ -367,7 +319,7 @@ static const xmlNode *own_node(const struct state *state)
 static bool stays(const struct state *state, const xmlNode *resource, const char *unavailable)
 {
     return unavailable == NULL || has(resource, "managed", "false") ||
-           (unavailable == unhealthy && !pacemaker_is_false(meta(state, resource, "allow-unhealthy-nodes")));
+           (unavailable == unhealthy && is_true(meta(state, resource, "allow-unhealthy-nodes")));
 }
 
 /* As for priority-fencing-delay, promotion adds 1 to a priority other than 0. */
@@ -394,35 +346,103 @@ static long long weigh(const struct state *state, const xmlNode *node)
 
 /* ---- all ---- */
 
-static void describe_state(xmlDoc *cib, xmlDoc *status, json_t *answer)
+static void state_fini(struct state *state)
 {
-    const struct state state = {
+    xmlNodeSet *sets[] = {state->options, state->meta_pairs, state->locations, state->derived,
+                          state->summary, state->nodes,      state->bans,      state->failures,
+                          state->places,  state->resources};
+
+    for (size_t i = 0; i < ARRAY_COUNT(sets); i++)
+        xmlXPathFreeNodeSet(sets[i]);
+    xmlFreeDoc(state->status);
+}
+
+/*
+ * Returns as run_tool() does, and replaces the state only on success. The fencing history takes a connection
+ * to one more daemon.
+ */
+static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
+{
+    const char *argv[] = {"crm_mon", "--output-as=xml", with_history ? NULL : "--fence-history=0", NULL};
+    xmlDoc *status;
+    int exit_status = run_tool(argv, TOOL_TIMEOUT_MS, &status);
+
+    if (exit_status != 0)
+        return exit_status;
+    state_fini(state);
+    *state = (struct state){
+        .cib = cib,
+        .status = status,
         .options = select_all(cib, OPTIONS),
         .meta_pairs = select_all(
-            cib, "/cib/configuration/*[self::resources or self::rsc_defaults]"
-                 "//meta_attributes[not(rule)]/nvpair[@name='priority' or @name='allow-unhealthy-nodes']"),
+            cib, "/cib/configuration/*[self::resources or self::rsc_defaults]//meta_attributes[not(rule)]"
+                 "/nvpair[contains('" META_ATTRIBUTES "', @name)]"),
         .locations = select_all(cib, "/cib/configuration/constraints/rsc_location"),
-        .derived = select_all(cib, "/cib/configuration/resources//primitive[@template]"),
+        .derived = select_all(cib, RESOURCES "//primitive[@template]"),
         .summary = select_all(status, "/*/summary/cluster_options"),
         .nodes = select_all(status, "/*/nodes/node"),
         .bans = select_all(status, "/*/bans/ban"),
         .failures = select_all(status, "/*/node_history/node/resource_history[@fail-count]"),
-        .places =
-            select_all(status, "/*/resources//resource[not(starts-with(@resource_agent, 'stonith:'))]/node")};
-    xmlNodeSet *sets[] = {state.options, state.meta_pairs, state.locations, state.derived, state.summary,
-                          state.nodes,   state.bans,       state.failures,  state.places};
-    const xmlNode *own = own_node(&state);
+        .resources = select_all(status, "/*/" SERVICES),
+        .places = select_all(status, "/*/" SERVICES "/node")};
+    return 0;
+}
 
+/* Whether Pacemaker has nothing left to do. A state file has no controller that could be asked. */
+static bool is_idle(const struct state *state)
+{
+    const xmlNode *dc = find(state->nodes, "is_dc", "true");
+    const char *argv[] = {"crmadmin", "--output-as=xml", "--status", attribute(dc, "name"), NULL};
+    xmlDoc *reply;
+    bool idle;
+
+    if (has(dc, "online", "false") ||
+        exists(state->status, "/*/resources//resource[@pending or contains(@role, 'ing')]"))
+        return false;
+    /* A controller that does not answer will not start anything either. */
+    if (getenv("CIB_file") != NULL || run_tool(argv, CONTROLLER_TIMEOUT_MS, &reply) != 0)
+        return true;
+    idle = !exists(reply, "/*/*[@state != 'S_IDLE']");
+    xmlFreeDoc(reply);
+    return idle;
+}
+
+/*
+ * A service that does not run may be about to start. It is down if the controller is idle, and the service
+ * does not run after that either. So this may replace the state by a newer one.
+ */
+static json_t *find_outages(struct state *state)
+{
+    json_t *suspects = json_object();
+    json_t *outages = list_outages(state, NULL, suspects);
+
+    if (json_object_size(suspects) > 0 && is_idle(state) && ask_crm_mon(state->cib, true, state) == 0) {
+        json_decref(outages);
+        outages = list_outages(state, suspects, NULL);
+    }
+    json_decref(suspects);
+    return outages;
+}
+
+static void describe_state(struct state *state, json_t *answer)
+{
+    const xmlNode *own;
+
+    if (find(state->nodes, "unclean", "true") != NULL)
+        (void)ask_crm_mon(state->cib, true, state);
+    /* Without quorum, the services may run in another partition. */
+    if (exists(state->status, HAS_QUORUM))
+        json_object_set_new(answer, "issues", find_outages(state));
+    own = own_node(state);
     if (own != NULL)
-        json_object_set_new(answer, "weight", json_integer(weigh(&state, own)));
-    if (own != NULL && is_in_maintenance(&state, own))
+        json_object_set_new(answer, "weight", json_integer(weigh(state, own)));
+    if (own != NULL && is_in_maintenance(state, own))
         answer_set(answer, "without_quorum", "freeze");
     answer_set(answer, "checked",
                "Node states, bans and fail counts were checked, but not other constraints or replication.");
-    json_object_set_new(answer, "nodes", list_nodes(&state));
-    json_object_set_new(answer, "services", list_services(&state));
-    for (size_t i = 0; i < ARRAY_COUNT(sets); i++)
-        xmlXPathFreeNodeSet(sets[i]);
+    json_object_set_new(answer, "nodes", list_nodes(state));
+    json_object_set_new(answer, "services", list_services(state));
+    add_failed_devices(state, json_object_get(answer, "issues"));
 }
 
 /* Whether the cluster, a node or a resource is unmanaged. Pacemaker's exit then leaves services running. */
@@ -442,19 +462,14 @@ static bool has_unmanaged(xmlDoc *cib)
     return found;
 }
 
-static void ask_crm_mon(xmlDoc *cib, json_t *answer)
+static void describe_cluster(xmlDoc *cib, json_t *answer)
 {
-    /* cron's $PATH lacks /usr/sbin. The fencing history would take a connection to one more daemon. */
-    const char *argv[] = {access("/usr/sbin/crm_mon", X_OK) == 0 ? "/usr/sbin/crm_mon" : "crm_mon",
-                          "--output-as=xml", "--fence-history=0", NULL};
-    struct capture run = {.argv = argv, .timeout_ms = CRM_MON_TIMEOUT_MS, .cancel_fd = -1};
-    enum q_err err = capture_run(&run);
-    xmlDoc *status = xmlReadMemory((const char *)q_buf_bytes(&run.output), (int)run.output.size, NULL, NULL,
-                                   PARSE_OPTIONS);
+    struct state state = {0};
+    int status = ask_crm_mon(cib, false, &state);
 
-    if (err != Q_OK) {
+    if (status == TOOL_SILENT) {
         answer_set(answer, "problem", "Pacemaker does not answer crm_mon.");
-    } else if (run.status == EXIT_NOT_CONNECTED) {
+    } else if (status == EXIT_NOT_CONNECTED) {
         answer_set(answer, "problem", "Pacemaker is not running on this node.");
         json_object_set_new(answer, "stopped", json_true());
         if (has_unmanaged(cib))
@@ -462,14 +477,13 @@ static void ask_crm_mon(xmlDoc *cib, json_t *answer)
                        "Pacemaker is not running on this node, but unmanaged services may be.");
         else
             json_object_set_new(answer, "weight", json_integer(0));
-    } else if (run.status != 0 || status == NULL) {
+    } else if (status != 0) {
         json_object_set_new(answer, "problem",
-                            json_sprintf("crm_mon --output-as=xml failed (status %d).", run.status));
+                            json_sprintf("crm_mon --output-as=xml failed (status %d).", status));
     } else {
-        describe_state(cib, status, answer);
+        describe_state(&state, answer);
     }
-    xmlFreeDoc(status);
-    q_buf_fini(&run.output);
+    state_fini(&state);
 }
 
 bool pacemaker_describe(json_t *answer)
@@ -493,7 +507,7 @@ bool pacemaker_describe(json_t *answer)
         return true;
     }
     describe_options(cib, answer);
-    ask_crm_mon(cib, answer);
+    describe_cluster(cib, answer);
     xmlFreeDoc(cib);
     return true;
 }

@@ -33,13 +33,26 @@ struct services_node {
     uint32_t id; /* corosync's */
     char name[SERVICES_TEXT_SIZE];
     char unavailable[SERVICES_NAME_SIZE]; /* why it cannot take services: "is in standby" */
+    bool fencing_has_failed;              /* and the manager is waiting for it */
 };
 
-/* One running instance. */
+enum service_cause {
+    CAUSE_NONE,
+    /* Why a service is down. */
+    CAUSE_FAILED,
+    CAUSE_BLOCKED,  /* on the node */
+    CAUSE_UNFENCED, /* the node */
+    CAUSE_UNPLACED,
+    /* This is a fence device, which fails on the node. */
+    CAUSE_FENCE_DEVICE,
+};
+
+/* One running instance or, with a cause, an issue of a service. */
 struct service {
     char name[SERVICES_NAME_SIZE];
-    uint32_t node; /* an index into `nodes` */
-    bool is_promoted;
+    uint32_t node; /* an index into `nodes`; node_count for an issue that concerns none of them */
+    enum service_cause cause;
+    bool is_promoted;  /* for an issue: it concerns only the promoted role */
     bool has_failed;   /* but it has not been stopped */
     bool is_unmanaged; /* nothing would start it elsewhere */
     uint64_t barred;   /* bit i: it may not run on nodes[i] */
@@ -50,6 +63,7 @@ struct services_report {
     char problem[SERVICES_TEXT_SIZE]; /* why it is not known what runs where, as a sentence */
     bool is_stopped;                  /* the problem is that the manager does not run here */
     bool is_cached;                   /* an earlier answer, which may be a minute old */
+    bool has_promotable;              /* such a resource is configured, even if the manager is stopped */
     bool has_weight;
     uint64_t weight;                  /* 0 .. WIRE_WEIGHT_MAX */
     char checked[SERVICES_TEXT_SIZE]; /* what `unavailable` and `barred` cover, in sentences */
@@ -64,9 +78,15 @@ struct services_report {
     int32_t fence_wait_s;              /* for a reset by SBD; negative: twice watchdog_s */
     bool has_fencing_names;            /* Pacemaker's options are called fencing-*, not stonith-* */
 
-    uint32_t node_count, service_count;
+    uint32_t node_count, service_count, issue_count;
     struct services_node nodes[SERVICES_NODES_MAX];
     struct service services[SERVICES_MAX];
+    struct service issues[SERVICES_MAX];
 };
+
+static inline bool service_is_down(const struct service *issue)
+{
+    return issue->cause >= CAUSE_FAILED && issue->cause <= CAUSE_UNPLACED;
+}
 
 #endif

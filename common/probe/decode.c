@@ -26,11 +26,14 @@ static bool add_node(json_t *json, struct services_report *report)
     struct services_node *node = &report->nodes[report->node_count];
     const char *name, *unavailable = "";
     json_int_t id = 0;
+    int fencing_has_failed = false;
 
     if (report->node_count == SERVICES_NODES_MAX ||
-        json_unpack(json, "{s:s, s?I, s?s}", "name", &name, "id", &id, "unavailable", &unavailable) != 0)
+        json_unpack(json, "{s:s, s?I, s?s, s?b}", "name", &name, "id", &id, "unavailable", &unavailable,
+                    "fencing_failed", &fencing_has_failed) != 0)
         return false;
     node->id = (uint32_t)id;
+    node->fencing_has_failed = fencing_has_failed;
     COPY(node->name, name);
     COPY(node->unavailable, unavailable);
     report->node_count++;
@@ -61,6 +64,26 @@ static bool add_service(json_t *json, struct services_report *report)
     }
     report->service_count++;
     return service->node < report->node_count;
+}
+
+static bool add_issue(json_t *json, struct services_report *report)
+{
+    static const char *const causes[] = {"failed", "blocked", "unfenced", "unplaced", "fence_device", NULL};
+    struct service *issue = &report->issues[report->issue_count];
+    const char *name, *cause, *node = NULL;
+    int index, is_promoted = false;
+
+    if (report->issue_count == SERVICES_MAX ||
+        json_unpack(json, "{s:s, s:s, s?s, s?b}", "name", &name, "cause", &cause, "node", &node, "promoted",
+                    &is_promoted) != 0 ||
+        !text_parse_choice(cause, causes, &index))
+        return false;
+    *issue = (struct service){.node = find_node(report, node),
+                              .cause = (enum service_cause)(CAUSE_FAILED + index),
+                              .is_promoted = is_promoted};
+    COPY(issue->name, name);
+    report->issue_count++;
+    return true;
 }
 
 static bool add_all(json_t *array, bool (*add)(json_t *, struct services_report *),
@@ -114,6 +137,7 @@ static const char *read_report(json_t *root, struct services_report *report)
     COPY(report->problem, problem);
     COPY(report->checked, checked);
     report->is_stopped = is_stopped;
+    report->has_promotable = json_is_true(json_object_get(root, "promotable"));
     report->has_weight = weight != NULL && !json_is_null(weight);
     report->weight = (uint64_t)json_integer_value(weight);
     if (report->has_weight && (!json_is_integer(weight) || report->weight > WIRE_WEIGHT_MAX))
@@ -122,6 +146,8 @@ static const char *read_report(json_t *root, struct services_report *report)
         return "list of nodes";
     if (!add_all(json_object_get(root, "services"), add_service, report))
         return "list of services";
+    if (!add_all(json_object_get(root, "issues"), add_issue, report))
+        return "list of issues";
     return read_fencing(root, report) ? NULL : "without_quorum, watchdog or fencing";
 }
 

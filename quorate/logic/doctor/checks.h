@@ -58,6 +58,7 @@ check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, chec
 /* checks_services.c */
 check_function check_services_known, check_stale, check_takeover, check_fencing, check_fence_device,
     check_sbd, check_sbd_fence_wait, check_sbd_disk, check_ha_watchdog;
+check_function check_service_down, check_fence_device_failed, check_cannot_fence;
 /* Adds to the remedy how to set this token timeout, or why the watchdog in use does not allow it. */
 void say_longer_token(const struct facts *facts, uint32_t token_ms, struct finding *f);
 /* The lowest SBD_WATCHDOG_TIMEOUT that fits quorum.device.sync_timeout. */

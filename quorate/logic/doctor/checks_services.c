@@ -29,6 +29,62 @@ bool check_services_known(const struct facts *facts, struct finding *f)
     return true;
 }
 
+static void say_how_to_fence(const char *node, struct finding *f)
+{
+    remedy_add(f,
+               "Fix the fence device. Or switch %s off yourself, and only then run `stonith_admin --confirm "
+               "%s`: if it is still running, that can destroy data.",
+               node, words_shell(node).text);
+}
+
+static const char *node_of(const struct facts *facts, const struct service *issue)
+{
+    return issue->node < facts->services.node_count ? facts->services.nodes[issue->node].name
+                                                    : "a remote node";
+}
+
+static void say_how_to_recover(const struct facts *facts, const struct service *issue, struct finding *f)
+{
+    struct words name = words_shell(issue->name);
+
+    if (facts->proxmox.is_here)
+        remedy_add(f,
+                   "Fix the cause, which the guest's task log shows. Then run `ha-manager set %s --state "
+                   "disabled`, and start the guest again.",
+                   name.text);
+    else
+        remedy_add(f,
+                   "Run `crm_mon -1rf` to see the failure. Fix its cause, and then run `crm_resource "
+                   "--cleanup -r %s`.",
+                   name.text);
+}
+
+/* Without quorum, this node does not know what runs on the others. */
+bool check_service_down(const struct facts *facts, struct finding *f)
+{
+    const struct service *issue = f->subject.service;
+
+    if (!facts->core.quorate || !service_is_down(issue))
+        return false;
+    SAY(f->what, "%s %s: ", words_name(issue->name).text, services_outage(issue));
+    if (issue->cause == CAUSE_UNFENCED) {
+        SAY(f->what, "Pacemaker cannot fence %s.", node_of(facts, issue));
+        say_how_to_fence(issue->node < facts->services.node_count ? node_of(facts, issue) : "NODE", f);
+    } else if (issue->cause == CAUSE_BLOCKED) {
+        SAY(f->what, "it has failed on %s, and Pacemaker will neither restart nor move it.",
+            node_of(facts, issue));
+        say_how_to_recover(facts, issue, f);
+    } else if (issue->cause == CAUSE_FAILED) {
+        SAY(f->what, "it has failed, and no node has taken it over.");
+        say_how_to_recover(facts, issue, f);
+    } else {
+        SAY(f->what, "no node is available and allowed to take it, or something that it needs is down.");
+        remedy_add(f, "Run `%s` to see why.",
+                   facts->proxmox.is_here ? "ha-manager status" : "crm_simulate -Ls");
+    }
+    return true;
+}
+
 bool check_takeover(const struct facts *facts, struct finding *f)
 {
     if (!facts->core.quorate || !services_is_stranded(facts, f->subject.service, f->what, sizeof(f->what)))
@@ -90,6 +146,31 @@ bool check_fence_device(const struct facts *facts, struct finding *f)
                "Set up a fence device (pcs stonith create, crm configure primitive), or SBD with the "
                "property %s-watchdog-timeout.",
                option_prefix(facts));
+    return true;
+}
+
+bool check_fence_device_failed(const struct facts *facts, struct finding *f)
+{
+    const struct service *issue = f->subject.service;
+
+    if (issue->cause != CAUSE_FENCE_DEVICE)
+        return false;
+    SAY(f->what,
+        "The fence device %s has failed on %s. If a node dies and cannot be fenced, its services do not fail "
+        "over.",
+        words_name(issue->name).text, node_of(facts, issue));
+    say_how_to_recover(facts, issue, f);
+    return true;
+}
+
+bool check_cannot_fence(const struct facts *facts, struct finding *f)
+{
+    const struct services_node *node = services_find_node(facts, f->subject.node);
+
+    if (node == NULL || !facts->core.quorate || !node->fencing_has_failed)
+        return false;
+    SAY(f->what, "Pacemaker cannot fence %s, and recovers no services until it has.", node->name);
+    say_how_to_fence(node->name, f);
     return true;
 }
 

@@ -6,6 +6,7 @@
 #include "common/base/array.h"
 #include "common/base/text.h"
 #include "quorate/logic/facts/events.h"
+#include "quorate/logic/facts/services.h"
 #include "quorate/logic/outlook/outlook.h"
 
 #define CAUSES_MAX 4
@@ -35,6 +36,7 @@ static const struct check {
     {"change", check_change, .severity = SEVERITY_WARNING},
     {"loopback_address", check_loopback, .severity = SEVERITY_PROBLEM},
     {"no_quorum", check_quorum, SEVERITY_PROBLEM, .follows = {"loopback_address"}},
+    {"service_down", check_service_down, SEVERITY_PROBLEM, .subject = SUBJECT_SERVICE},
     {"different_arbiters", check_other_arbiter, SEVERITY_PROBLEM, .subject = SUBJECT_NODE},
     {"second_arbiter", check_second_arbiter, SEVERITY_WARNING, .follows = {"different_arbiters"}},
     {"arbiter_on_node", check_arbiter_on_node, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true},
@@ -86,6 +88,8 @@ static const struct check {
     {"ha_watchdog", check_ha_watchdog, .severity = SEVERITY_WARNING},
     {"services_unknown", check_services_known, SEVERITY_WARNING, .follows = {"corosync"}},
     {"no_fence_device", check_fence_device, .severity = SEVERITY_WARNING},
+    {"fence_device_failed", check_fence_device_failed, SEVERITY_WARNING, .subject = SUBJECT_SERVICE},
+    {"cannot_fence", check_cannot_fence, SEVERITY_WARNING, .subject = SUBJECT_NODE},
     {"no_takeover", check_takeover, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
      .follows = {"node_missing"}},
     {"proxmox_file", check_proxmox_file, SEVERITY_WARNING, .follows = {"change_unfinished", "change"}},
@@ -348,8 +352,8 @@ static bool get_subject(const struct facts *facts, uint32_t index, struct subjec
     if (subject->kind == SUBJECT_NODE && index < facts->core.node_count) {
         subject->node = &facts->core.nodes[index];
         SAY(subject->name, "%s", subject->node->name);
-    } else if (subject->kind == SUBJECT_SERVICE && index < facts->services.service_count) {
-        subject->service = &facts->services.services[index];
+    } else if (subject->kind == SUBJECT_SERVICE && services_get(facts, index) != NULL) {
+        subject->service = services_get(facts, index);
         SAY(subject->name, "%s", subject->service->name);
     } else if (subject->kind == SUBJECT_CLUSTER &&
                index < arbiter->cluster_count - arbiter->in_state[CLUSTER_WHOLE]) {

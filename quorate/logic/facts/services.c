@@ -11,15 +11,37 @@
 
 /* ---- what runs where ---- */
 
-const struct services_node *services_node(const struct facts *facts, const struct node_facts *node)
+const struct services_node *services_find_node(const struct facts *facts, const struct node_facts *node)
 {
-    for (uint32_t i = 0; node->is_member && i < facts->services.node_count; i++) {
+    for (uint32_t i = 0; i < facts->services.node_count; i++) {
         const struct services_node *one = &facts->services.nodes[i];
 
         if (one->id != 0 ? one->id == node->id : strcmp(one->name, node->name) == 0)
             return one;
     }
     return NULL;
+}
+
+const struct services_node *services_node(const struct facts *facts, const struct node_facts *node)
+{
+    return node->is_member ? services_find_node(facts, node) : NULL;
+}
+
+const struct service *services_get(const struct facts *facts, uint32_t index)
+{
+    const struct services_report *report = &facts->services;
+
+    if (index < report->service_count)
+        return &report->services[index];
+    index -= report->service_count;
+    return index < report->issue_count ? &report->issues[index] : NULL;
+}
+
+const char *services_outage(const struct service *issue)
+{
+    if (issue->cause == CAUSE_BLOCKED)
+        return "is blocked";
+    return issue->is_promoted ? "is promoted nowhere" : "runs nowhere";
 }
 
 static struct words name_service(const struct service *service)
@@ -118,6 +140,8 @@ static bool is_stranded(const struct facts *facts, const struct service *service
 {
     const struct services_node *place = &facts->services.nodes[service->node];
 
+    if (service->cause != CAUSE_NONE)
+        return false;
     if (service->is_unmanaged && place->unavailable[0] == '\0')
         return false;
     for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;

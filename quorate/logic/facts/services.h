@@ -13,6 +13,15 @@
 /* What the probe says about a member; NULL if it says nothing, or the node is missing. */
 const struct services_node *services_node(const struct facts *facts, const struct node_facts *node);
 
+/* The same, also for a missing node. */
+const struct services_node *services_find_node(const struct facts *facts, const struct node_facts *node);
+
+/* The running instances, then the issues, and then NULL. */
+const struct service *services_get(const struct facts *facts, uint32_t index);
+
+/* For a service that is down: "runs nowhere", "is promoted nowhere" or "is blocked". */
+const char *services_outage(const struct service *issue);
+
 /* "runs db (promoted), web and 3 more", "is in standby" or "runs no services"; nothing if that is unknown. */
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text,
                             size_t size);

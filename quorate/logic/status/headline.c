@@ -81,6 +81,20 @@ static void say_countdown(const struct facts *facts, const char *own_name, struc
     headline->tells_vote = true;
 }
 
+static void say_outage(const struct findings *findings, struct headline *headline)
+{
+    const struct finding *first = findings_get(findings, "service_down", NULL);
+    struct word_list names = {0};
+
+    for (const struct finding *f = first; f < findings->list + findings->problems; f++) {
+        if (strcmp(f->name, first->name) == 0 && f->subject.kind == SUBJECT_SERVICE)
+            words_list_add(&names, words_name(f->subject.name).text);
+    }
+    headline->state = HEADLINE_DOWN;
+    SAY(headline->text, "%s %s down", words_list(&names, "and").text, names.count == 1 ? "is" : "are");
+    tell(findings, (unsigned)(first - findings->list), headline);
+}
+
 static void find_for_node(const struct facts *facts, const struct findings *findings,
                           struct headline *headline)
 {
@@ -102,6 +116,8 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     } else if (headline->countdown_s > 0) {
         say_countdown(facts, own != NULL ? own->name : "This node", headline);
         cover(findings, "node_missing", headline);
+    } else if (findings_get(findings, "service_down", NULL) != NULL) {
+        say_outage(findings, headline);
     } else {
         headline->state = findings->problems > 0 || missing.count > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
         SAY(headline->text, "%s%s ", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster);

@@ -29,13 +29,16 @@ install /dev/stdin /usr/sbin/fence_lab
 _FENCE_AGENT = """#!/bin/sh
 case $(cat) in
 *action=metadata*) echo '<resource-agent name="fence_lab"><parameters/><actions/></resource-agent>' ;;
+*password=wrong*) exit 1 ;;
 *action=reboot* | *action=off*) sleep {seconds} ;;
 esac
 """
 
 
 def add_fence_agent(node, seconds):
-    """The agent of FENCE_DEVICE. It only reports success after that time, so the victim must be off already."""
+    """The agent of FENCE_DEVICE. It only reports success after that time, so the victim must be off already.
+
+    It fails if the device has the parameter password=wrong."""
     node.host.run(["/usr/bin/sh", "-ec", _ADD_FENCE_AGENT], stdin=_FENCE_AGENT.format(seconds=seconds), ok=True)
 
 

@@ -41,7 +41,7 @@ _CI = """
     hostile_fairness_queue hostile_fairness_new_connections hostile_costly_hellos hostile_costly_certificates
     hostile_line hostile_key_updates hostile_arbiter_beside_quorate hostile_helpers_beside_quorate
 
-    services_win_ffsplit_2 services_pacemaker proxmox_ha_guest_wins
+    services_win_ffsplit_2 services_pacemaker proxmox_ha_guest_wins outage_without_primary
 
     remedy_confirm_off data_dir_arbiter doctor_shared_networks events_brief_losses metrics_and_alerts
     report_without_secrets predict_quick_start remedy_tls_off serve_node setup_refusals quorate_in_a_terminal

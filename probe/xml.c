@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "probe/xml.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <libxml/xpathInternals.h>
+
+#include "common/os/capture.h"
+
+int run_tool(const char *const *argv, uint64_t timeout_ms, xmlDoc **output)
+{
+    struct capture run = {.argv = argv, .timeout_ms = timeout_ms, .cancel_fd = -1};
+    int status = capture_run(&run) == Q_OK ? run.status : TOOL_SILENT;
+
+    *output = NULL;
+    if (status == 0)
+        *output = xmlReadMemory((const char *)q_buf_bytes(&run.output), (int)run.output.size, NULL, NULL,
+                                PARSE_OPTIONS);
+    q_buf_fini(&run.output);
+    return status == 0 && *output == NULL ? TOOL_SILENT : status;
+}
+
+bool is_element(const xmlNode *element, const char *name)
+{
+    return xmlStrEqual(element->name, (const xmlChar *)name);
+}
+
+const char *attribute(const xmlNode *element, const char *name)
+{
+    const xmlAttr *found = xmlHasProp(element, (const xmlChar *)name);
+
+    return found != NULL && found->children != NULL && found->children->content != NULL
+               ? (const char *)found->children->content
+               : "";
+}
+
+bool has(const xmlNode *element, const char *name, const char *value)
+{
+    return strcmp(attribute(element, name), value) == 0;
+}
+
+xmlNodeSet *select_all(xmlDoc *document, const char *path)
+{
+    xmlXPathContext *context = xmlXPathNewContext(document);
+    xmlXPathObject *result = xmlXPathEval((const xmlChar *)path, context);
+    xmlNodeSet *set =
+        result != NULL ? xmlXPathNodeSetMerge(xmlXPathNodeSetCreate(NULL), result->nodesetval) : NULL;
+
+    if (set == NULL)
+        exit(EXIT_FAILURE);
+    xmlXPathFreeObject(result);
+    xmlXPathFreeContext(context);
+    return set;
+}
+
+xmlNode *find(const xmlNodeSet *set, const char *name, const char *value)
+{
+    for (int i = 0; i < set->nodeNr; i++) {
+        if (has(set->nodeTab[i], name, value))
+            return set->nodeTab[i];
+    }
+    return NULL;
+}
+
+bool exists(xmlDoc *document, const char *format, ...)
+{
+    va_list arguments;
+    xmlNodeSet *set;
+    char *path;
+    bool found;
+
+    va_start(arguments, format);
+    if (vasprintf(&path, format, arguments) < 0)
+        exit(EXIT_FAILURE);
+    va_end(arguments);
+    set = select_all(document, path);
+    found = set->nodeNr > 0;
+    xmlXPathFreeNodeSet(set);
+    free(path);
+    return found;
+}

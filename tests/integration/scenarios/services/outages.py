@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Services and fencing break under a real Pacemaker."""
+
+import json
+
+from lab import admin, doctor, pacemaker
+from lab.pacemaker import FENCE_DEVICE, PLAIN, PROMOTABLE, Pacemaker
+from lab.services import WAIT_S, wait_says
+from lab.wait import check_equal, wait_for
+
+from .. import scenario
+
+
+def _start(lab, *arguments):
+    """db runs on n2."""
+    lab.arbiter()
+    cluster = lab.cluster()
+    for node in cluster.nodes.values():
+        pacemaker.add_fence_agent(node, 0)
+    return cluster, Pacemaker(cluster, 2, *arguments), *cluster.nodes.values()
+
+
+def _run(node, command):
+    return pacemaker.tool(node, *command.split())
+
+
+def _with_operation(attributes):
+    return PLAIN.replace("/>", f'><operations><op id="op" {attributes}/></operations></primitive>')
+
+
+@scenario()
+def outage_after_failures(lab):
+    """db fails on n2, and later on n1. The remedy brings it back."""
+    _, manager, one, two = _start(lab, _with_operation('name="monitor" interval="1s"'))
+    _run(one, "crm_resource -r db --meta -p migration-threshold -v 1")
+    for node in (two, one):
+        manager.wait_settled(node.id)
+        next(admin.root(node, "/run").glob("*-db.state")).unlink()
+    wait_says(two, "db is down.", "db runs nowhere: it has failed")
+    admin.quorate(two, status=2)
+    doctor.follow(one, doctor.wait_finding(one, "service_down"), "crm_resource")
+    doctor.wait_gone(one, "service_down")
+
+
+@scenario()
+def outage_after_failed_stop(lab):
+    """Without fencing, Pacemaker blocks db. In maintenance mode, that is no outage."""
+    _, _, one, _ = _start(lab, _with_operation('name="stop" interval="0" timeout="1s"'))
+    _run(one, "crm_resource -r db -p op_sleep -v 5")
+    _run(one, "crm_resource -r db -N n2 --ban")
+    wait_says(one, "db is down.", "db is blocked: it has failed on n2")
+    _run(one, "crm_attribute -n maintenance-mode -v true")
+    doctor.wait_gone(one, "service_down")
+
+
+@scenario()
+def outage_without_fencing(lab):
+    """The fence device has a wrong password, and then the active node loses power."""
+    cluster, manager, one, two = _start(lab, PLAIN + FENCE_DEVICE, {"stonith-enabled": "true"})
+    _run(one, "crm_resource -r fence -p password -v wrong")
+    doctor.wait_finding(one, "fence_device_failed", "The fence device fence has failed")
+    two.power_off()
+    cluster.wait_quorate([1])
+    wait_says(one, "db is down.", "db runs nowhere: Pacemaker cannot fence n2.")
+    doctor.wait_finding(one, "cannot_fence")
+    doctor.follow(one, doctor.wait_finding(one, "service_down"), "stonith_admin")
+    manager.wait_settled(1, [1])
+    doctor.wait_gone(one, "service_down")
+
+
+@scenario()
+def outage_without_primary(lab):
+    """The replica may not be promoted."""
+    _, _, one, two = _start(lab, PROMOTABLE)
+    _run(one, "crm_attribute -N n1 -l reboot -n master-db --update=-INFINITY")
+    _run(two, "crm_attribute -N n2 -n standby -v on")
+    wait_says(one, "db is down.", "db is promoted nowhere")
+
+
+@scenario()
+def no_outage_while_moving(lab):
+    """A group moves back and forth. Its last member is stopped meanwhile, even if Pacemaker records no pending actions."""
+    others = "".join(PLAIN.replace("db", name) for name in ("ip", "fs"))
+    _, manager, one, _ = _start(lab, f'<group id="g">{others}{PLAIN}</group>')
+
+    def has_arrived(on):
+        issues = json.loads(one.host.run(["/usr/libexec/quorate-services"], ok=True).out)["issues"]
+        check_equal([issue for issue in issues if "node" not in issue], [], "outages")
+        return manager.runs_on(on) and manager.is_idle([1, 2])
+
+    for records in ("true", "false"):
+        _run(one, f"crm_attribute -t op_defaults -n record-pending -v {records}")
+        for on in (1, 2, 1, 2):
+            _run(one, f"crm_resource -r g --move -N n{on}")
+            wait_for(f"db on n{on}", lambda on=on: has_arrived(on), WAIT_S)
+        _run(one, "crm_resource -r fs -p op_sleep -v 1")
