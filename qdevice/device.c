@@ -447,7 +447,8 @@ static void on_keys(void *context, const struct keys *keys)
 static void shut_down(void *context)
 {
     struct device *device = context;
-    struct agent_event event = {.type = AGENT_EV_SHUTDOWN};
+    struct agent_event event = {.type = AGENT_EV_SHUTDOWN,
+                                .u.stopping = device->is_leaving ? "leave" : "shutdown"};
 
     device->stopping = true;
     if (device->configured && core_is_attached(device->core))

@@ -74,7 +74,8 @@ struct device {
     /* In the event log. */
     enum logged_vote { LOGGED_NOTHING, LOGGED_YES, LOGGED_FORCED, LOGGED_NO, LOGGED_WHY_NOT } logged_vote;
     bool stopping;
-    bool failed; /* end with status 1 */
+    bool is_leaving; /* when it stops, the cluster no longer uses this arbiter */
+    bool failed;     /* end with status 1 */
 };
 
 /*

@@ -73,12 +73,22 @@ static void on_confirm_off(void *context, const struct control_request *request,
         on_confirm_off_result(context, request, reply);
 }
 
+static void on_leaving(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    struct device *device = context;
+
+    (void)request;
+    (void)reply;
+    device->is_leaving = true;
+}
+
 static int run(void)
 {
     static const struct control_command commands[] = {
         {"status", on_status, "Can't get QDevice status"},
         {"confirm-off", on_confirm_off, "Cannot confirm that"},
         {"confirm-off-result", on_confirm_off_result, "Can't get QDevice status"},
+        {"leaving", on_leaving, "Cannot note that"},
         {"shutdown", control_on_shutdown, "Can't shut down"},
     };
 

@@ -53,8 +53,10 @@ static void lost_stream(struct arbiter_link *link, enum q_err err)
 
     /* Without TLS, a crash looks the same. */
     if (tls_channel_end(&link->stream.channel) == TLS_END_CLEAN &&
-        tls_channel_version(&link->stream.channel)[0] != '\0')
+        tls_channel_version(&link->stream.channel)[0] != '\0') {
+        link->was_closed_cleanly = true;
         event_log_arbiter_closed();
+    }
     if (text[0] != '\0')
         lost(link, tls_channel_obstacle(&link->stream.channel), text);
     else
@@ -166,6 +168,7 @@ static void shake_hands(struct arbiter_link *link)
     }
     warn_of_clock(link);
     link->state = ARBITER_LINK_OPEN;
+    link->was_closed_cleanly = false;
     tell_simply(link, AGENT_EV_SECURED);
     if (link->state == ARBITER_LINK_OPEN)
         /* data that arrived with the end of the handshake does not make the socket readable */

@@ -39,6 +39,7 @@ struct arbiter_link {
     int32_t events;                      /* registered */
     struct tls_credentials *credentials; /* for the handshake that is due; a reference of ours */
     bool has_input;                      /* some is buffered that the loop does not know of */
+    bool was_closed_cleanly;             /* the latest TLS connection, by the arbiter */
     char peer[64];
     time_t warned_not_before;    /* of the arbiter's certificate that the clock was last found to be behind */
     struct wire_message message; /* scratch */

@@ -387,6 +387,8 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         election_on_peer_votes(a);
         return;
     case AGENT_EV_SHUTDOWN:
+        if (event->u.stopping != NULL)
+            (void)conversation_fields(a, fields_of("stopping=%s", event->u.stopping).line);
         if (!a->shutting_down)
             vote_begin_stop(a);
         return;

@@ -215,6 +215,7 @@ struct agent_event {
             struct wire_bytes bytes;
         } group_message;
         struct agent_confirm_off confirm_off;
+        const char *stopping; /* for the arbiter's roster: "shutdown" or "leave"; NULL: it is not told */
     } u;
 };
 

@@ -81,13 +81,13 @@ static json_t *arbiter(const struct device *device, const struct agent_status *s
     static const char *const states[] = {"idle",     "resolving", "connecting", "preinit",
                                          "securing", "init",      "connected"};
 
-    return json_pack("{s:o, s:i, s:s, s:s, s:b, s:b, s:o, s:o, s:b, s:s, s:o}", "host",
+    return json_pack("{s:o, s:i, s:s, s:s, s:b, s:b, s:o, s:o, s:b, s:s, s:o, s:b}", "host",
                      text(device->config.host_list[status->host]), "port", (int)device->config.port,
                      "address", arbiter_link_peer(&device->link), "state", states[status->link], "tls_active",
                      status->secured, "honours_leases", status->arbiter_is_ours, "connected_since",
                      wall_time(status->connected_ms), "echo_answered", wall_time(status->answered_ms),
                      "is_local", device->hosts_arbiter, "presence", status->presence, "presence_since",
-                     wall_time(status->presence_ms));
+                     wall_time(status->presence_ms), "closed_cleanly", device->link.was_closed_cleanly);
 }
 
 static json_t *heuristics(const struct device *device, const struct agent_status *status)

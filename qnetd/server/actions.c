@@ -109,6 +109,21 @@ void server_actions_note_nodes(struct server_actions *actions, struct connection
         roster_configure(actions->roster, actions->arbiter, connection->roster_node->cluster);
 }
 
+bool server_actions_note_stop(struct connection *connection, const struct wire_message *message)
+{
+    struct roster_node *node = connection->roster_node;
+    char line[FIELDS_SIZE];
+
+    if (node == NULL || message->type != WIRE_SET_OPTION || (message->present & WIRE_HAS_FIELDS) == 0)
+        return false;
+    printable_text(message->fields.data, message->fields.size, line, sizeof(line));
+    if (fields_find(line, "stopping") == NULL)
+        return false;
+    node->was_stopped = true;
+    node->is_leaving = fields_is(line, "stopping", "leave");
+    return true;
+}
+
 void server_actions_on_member_closed(void *context, struct connection *connection)
 {
     struct server_actions *actions = context;

@@ -61,6 +61,12 @@ void server_actions_note_name(struct connection *connection, const struct wire_m
 void server_actions_note_nodes(struct server_actions *actions, struct connection *connection,
                                const struct wire_message *message);
 
+/*
+ * Whether this is a device's notice that it is being stopped. That is only for the roster. It must get no
+ * answer, which could fail and so hide the clean shutdown that follows.
+ */
+bool server_actions_note_stop(struct connection *connection, const struct wire_message *message);
+
 /* For connection_table.on_member_closed; the context is the struct server_actions. */
 void server_actions_on_member_closed(void *context, struct connection *connection);
 

@@ -201,6 +201,8 @@ static void on_frame(struct server *server, struct connection *connection, enum 
         connection->can_wait |= (server->message.present & WIRE_HAS_CAN_WAIT) != 0;
     }
     connection->heard_ms = clock_monotonic_ms();
+    if (event.type == ARBITER_EV_MESSAGE && server_actions_note_stop(connection, &server->message))
+        return;
     if (event.type == ARBITER_EV_MESSAGE)
         server_actions_note_name(connection, &server->message);
     server_step(server, &event);

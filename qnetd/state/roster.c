@@ -166,12 +166,13 @@ static void encode(const struct roster_cluster *cluster, bool has_budget, struct
 
         if (node->is_configured)
             q_json_append(&nodes,
-                          json_pack("{s:I, s:s, s:s, s:I, s:b, s:I, s:b}", "id", (json_int_t)node->id, "name",
-                                    node->name != NULL ? node->name : "", "address", node->address,
+                          json_pack("{s:I, s:s, s:s, s:I, s:b, s:I, s:b, s:b}", "id", (json_int_t)node->id,
+                                    "name", node->name != NULL ? node->name : "", "address", node->address,
                                     "certificate_expires", (json_int_t)node->certificate_expires_s,
                                     "connected", is_connected, "last_seen",
                                     (json_int_t)(is_connected ? 0 : node->last_seen_s), "before_restart",
-                                    !is_connected && node->is_before_restart));
+                                    !is_connected && node->is_before_restart, "stopped",
+                                    !is_connected && node->was_stopped));
     }
     q_json_write(json_pack("{s:s%, s:b, s:o}", "name", cluster->name.data, cluster->name.size, "verified",
                            cluster->is_verified, "nodes", nodes),
@@ -269,6 +270,7 @@ static void restore_node(struct roster_cluster *cluster, const json_t *object)
     set_name(node, q_json_string(object, "name"));
     snprintf(node->address, sizeof(node->address), "%s", q_json_string(object, "address"));
     node->certificate_expires_s = json_integer_value(json_object_get(object, "certificate_expires"));
+    node->was_stopped = json_is_true(json_object_get(object, "stopped"));
     node->is_saved_as_gone = !json_is_true(json_object_get(object, "connected"));
     node->is_before_restart =
         !node->is_saved_as_gone || json_is_true(json_object_get(object, "before_restart"));
@@ -348,6 +350,7 @@ struct roster_node *roster_join(struct roster *roster, const struct roster_arriv
     cluster->is_vanished = false;
     keep(roster, cluster, arrival->is_verified);
     node->connections++;
+    node->was_stopped = node->is_leaving = false;
     node->certificate_expires_s = arrival->certificate_expires_s;
     free(node->certified);
     node->certified = arrival->certified != NULL ? strdup(arrival->certified) : NULL;
@@ -399,6 +402,7 @@ void roster_leave(struct roster *roster, const struct arbiter *arbiter, struct r
                   int64_t last_seen_s)
 {
     struct roster_cluster *cluster = node->cluster;
+    bool is_leaving = node->is_leaving;
 
     node->connections--;
     node->last_seen_s = last_seen_s;
@@ -406,7 +410,7 @@ void roster_leave(struct roster *roster, const struct arbiter *arbiter, struct r
     update_nodes(arbiter, cluster);
     if (--cluster->connections == 0)
         mark_absent(roster, cluster);
-    if (cluster->connections == 0 && (!cluster->is_kept || cluster->nodes == NULL))
+    if (cluster->connections == 0 && (is_leaving || !cluster->is_kept || cluster->nodes == NULL))
         roster_forget(roster, cluster);
     else
         on_change(roster, cluster);

@@ -2,7 +2,7 @@
 /*
  * The clusters that use this arbiter, and their nodes: names, addresses, and when each was last seen. The
  * voting logic drops a cluster when its last vote has ended. The roster keeps it, also across restarts,
- * until the administrator says to forget it, so that a cluster that has vanished is noticed. The roster is
+ * until the administrator runs leave or forget, so that a cluster that has vanished is noticed. The roster is
  * for status only: no vote depends on it, and it never changes the logic.
  *
  * Each cluster has a small file in the durable directory. The file says of each node either when it left,
@@ -33,6 +33,8 @@ struct roster_node {
     bool is_configured;     /* a node list of the cluster names it; others are dropped when they leave */
     bool is_saved_as_gone;  /* its file has a time at which it left */
     bool is_before_restart; /* last_seen_s is only the start of an arbiter to which it has not returned */
+    bool was_stopped;       /* its device has announced a clean shutdown, */
+    bool is_leaving;        /* because the cluster no longer uses this arbiter */
     int64_t last_seen_s;    /* while it is not connected; seconds since 1970; 0: never */
     int64_t certificate_expires_s;     /* 0: it has shown none */
     char *name;                        /* printable; NULL: not known */

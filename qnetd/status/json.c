@@ -389,7 +389,7 @@ static uint32_t partition_of(const struct cluster *cluster, const struct member 
  * One node as a row, which quorate/gather/arbiter.c reads:
  *
  *   [ID, name, address, connected, vote, extended lease, partition, last contact, before restart,
- *    certificate expiry]
+ *    certificate expiry, stopped cleanly]
  *
  * Times are in seconds. Objects with ten keys each made `quorate` several times slower on a large arbiter.
  * `cluster` is NULL if the logic no longer knows it.
@@ -401,11 +401,12 @@ static json_t *overview_node(const struct status_source *source, const struct cl
     bool is_connected = member != NULL && member->conn != 0;
     int64_t contact_s = is_connected ? status_wall_ms(source, member->heard_ms) / 1000 : node->last_seen_s;
 
-    return json_pack("[o, s, s, b, b, o, o, I, b, I]", number(node->id), node->name != NULL ? node->name : "",
-                     node->address, is_connected, member != NULL && member->grant.state != GRANT_NONE,
-                     number(member != NULL ? member->grant.extended_s : 0),
-                     number(partition_of(cluster, member, node->id)), (json_int_t)contact_s,
-                     !is_connected && node->is_before_restart, (json_int_t)node->certificate_expires_s);
+    return json_pack(
+        "[o, s, s, b, b, o, o, I, b, I, b]", number(node->id), node->name != NULL ? node->name : "",
+        node->address, is_connected, member != NULL && member->grant.state != GRANT_NONE,
+        number(member != NULL ? member->grant.extended_s : 0),
+        number(partition_of(cluster, member, node->id)), (json_int_t)contact_s,
+        !is_connected && node->is_before_restart, (json_int_t)node->certificate_expires_s, node->was_stopped);
 }
 
 /* The verdict's cause, or what the cluster waits for, as fields. */

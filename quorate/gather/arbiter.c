@@ -125,6 +125,7 @@ static void read_node(json_t *row, struct cluster_facts *cluster, struct arbiter
     node->connected = connected;
     node->has_vote = has_vote;
     node->before_restart = before_restart;
+    node->was_stopped = json_is_true(json_array_get(row, 10));
     node->last_contact = moment(contact_s);
     node->certificate_expires = moment(expires_s);
 }
@@ -318,8 +319,13 @@ void gather_arbiter(struct facts *facts)
 {
     struct arbiter_facts *arbiter = &facts->arbiter;
     json_t *status = ask("status json\n", facts->timeout_ms, arbiter);
+    static bool has_run;
     char path[CERTS_PATH_SIZE];
 
+    /* A crash leaves the lock file behind. */
+    has_run = has_run || arbiter->state == SOURCE_ANSWERS;
+    arbiter->was_stopped =
+        has_run && arbiter->state == SOURCE_ABSENT && access(arbiter_path(ARBITER_PATH_LOCK), F_OK) != 0;
     arbiter->has_data_dir = arbiter_data_dir() != NULL;
     arbiter->is_set_up = arbiter->has_data_dir ||
                          access(certs_path(CERTS_ARBITER_NSS, "cert9.db", path), F_OK) == 0 ||

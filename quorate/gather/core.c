@@ -208,6 +208,7 @@ static void read_votes_of(votequorum_handle_t votequorum, struct node_facts *nod
     node->has_device = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_ALIVE) != 0;
     node->has_device_vote = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0;
     node->has_registered_device = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0;
+    node->left_without_device = !node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) == 0;
     node->master_wins = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_MASTER_WINS) != 0;
 }
 

@@ -81,6 +81,7 @@ static void read_json(const json_t *status, struct device_facts *device)
     snprintf(device->presence, sizeof(device->presence), "%s", q_json_string(arbiter, "presence"));
     snprintf(device->address, sizeof(device->address), "%s", q_json_string(arbiter, "address"));
     device->presence_since = q_json_read_time_s(arbiter, "presence_since");
+    device->was_closed_cleanly = json_is_true(json_object_get(arbiter, "closed_cleanly"));
     device->configured_ms = q_json_read_time_ms(status, "configured");
     device->has_reloaded = json_is_true(json_object_get(status, "reloaded"));
     device->arbiter_is_local = device->connected && json_is_true(json_object_get(arbiter, "is_local"));

@@ -9,7 +9,9 @@
 
 #include "certs/store/node_store.h"
 #include "common/base/well_known.h"
+#include "common/control/client.h"
 #include "common/os/qb_listener.h"
+#include "quorate/gather/gather.h"
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
@@ -20,6 +22,7 @@
 
 #define UNIT "corosync-qdevice"
 #define STAGED CERTS_NODE_PARENT "/staged"
+#define ANNOUNCE_MS 2000
 #define RELOAD_AGAIN_MS 3000 /* corosync refuses a reload while the ring changes */
 
 /* ---- the certificate ---- */
@@ -110,6 +113,19 @@ static enum q_err set_master_wins(struct change *change, bool is_on, struct q_fa
     return Q_OK;
 }
 
+/* When the device stops, it passes this on, and the arbiter does not miss the cluster. */
+static void announce_leaving(const struct change *change)
+{
+    static const char request[] = "leaving\n";
+    struct control_answer answer;
+
+    control_ask(DEVICE_SOCKET, request, strlen(request), ANNOUNCE_MS, &answer);
+    if (change->request.action == CONF_LEAVE &&
+        (answer.outcome != CONTROL_OK || !change->old_device.is_connected))
+        puts("This node cannot tell the arbiter. If that misses the cluster, run quorate forget there.");
+    control_answer_fini(&answer);
+}
+
 static enum q_err stop_device(struct change *change, struct q_failure *why)
 {
     enum q_err err = unit_is_enabled(UNIT) ? unit_control("disable", UNIT, why) : Q_OK;
@@ -117,6 +133,8 @@ static enum q_err stop_device(struct change *change, struct q_failure *why)
     (void)set_master_wins(change, false, NULL);
     if (err != Q_OK)
         return err;
+    if (change->request.action == CONF_LEAVE || change->request.replace)
+        announce_leaving(change);
     err = unit_control("stop", UNIT, why);
     /* A node may leave although the device is no longer installed. */
     return err != Q_OK && !change->new_device.is_active && !unit_is_active(UNIT) ? Q_OK : err;

@@ -110,6 +110,7 @@ struct node_facts {
     bool has_device;                 /* a member whose device is registered with its corosync and alive */
     bool has_device_vote;            /* a member that counts the device's votes */
     bool has_registered_device;      /* a member whose device is registered, even if it has died since */
+    bool left_without_device;        /* a former member whose device had unregistered, as at a shutdown */
     bool master_wins;                /* its device has asked for that */
     uint64_t config_version;         /* of the configuration that a member runs with; 0: not set */
     char name[FACTS_TEXT_SIZE];      /* its name or address in the node list, or "node 7"; never "" */
@@ -206,6 +207,7 @@ struct device_facts {
     bool has_reloaded;     /* and whether that was after a reload, rather than at its start */
     char address[64];      /* of its connection, with the port */
     bool arbiter_is_local;
+    bool was_closed_cleanly; /* its latest connection, by the arbiter */
 };
 
 /* A unit of systemd. Without systemd nothing is known. */
@@ -264,6 +266,7 @@ struct served_node {
     bool connected;
     bool has_vote;       /* if it is not connected: its vote may still count */
     bool before_restart; /* last_contact is only the start of an arbiter to which it has not returned */
+    bool was_stopped;    /* its device has announced a clean shutdown */
     int64_t last_contact;
     int64_t certificate_expires;
     char name[FACTS_TEXT_SIZE]; /* "": not known; see served_name() */
@@ -303,6 +306,7 @@ struct arbiter_facts {
     enum source state;
     struct conditions_facts conditions;
     bool is_set_up;                              /* there are an arbiter's certificates */
+    bool was_stopped;                            /* cleanly, while this command was watching */
     bool has_data_dir;                           /* it is run by `quorate arbiter`, not by its systemd unit */
     char certificate_directory[FACTS_TEXT_SIZE]; /* that our running arbiter uses; "": none */
     char address[FACTS_TEXT_SIZE];               /* on which our arbiter listens; "": all */

@@ -42,6 +42,8 @@ def setup_two_nodes(lab):
         quorate(node, *site.joining, says=["needs no change", "The cluster has 3 of 3 votes."])
     in_turn(site.nodes, "leave", "--two-node", "--force", votes=2)
     check_equal(site.states(), before, "the state after leaving")
+    if lab.device_flavour == "ours":
+        wait_for("the arbiter not to miss the cluster", lambda: "alpha" not in doctor.quorate(site.arbiter).out, 30)
     second.kill_corosync()
     site.cluster.wait_quorate([1], members=[1])
     site.check_kept_quorum([first])
