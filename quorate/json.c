@@ -263,7 +263,7 @@ static json_t *remedy_parts(const struct remedy *remedy)
 
 static json_t *all_findings(const struct findings *findings, const struct headline *top)
 {
-    static const char *const kinds[] = {"", "node", "service", "cluster", "file"};
+    static const char *const kinds[] = {"", "node", "service", "cluster", "file", "host"};
     static const char *const actions[] = {"", "edit", "reload", "edit_and_reload", "stop_cluster"};
     json_t *array = json_array();
 

@@ -36,10 +36,19 @@
 #define KEY_SIZE_MIN 128
 #define TOTEM_PORT_DEFAULT 5405
 
-/* The latest evidence for a problem replaces any earlier one. */
-#define FOUND(problem, ...)                                                                                  \
-    (facts->boot.evidence[problem][0] = '\0',                                                                \
-     words_add(facts->boot.evidence[problem], sizeof(facts->boot.evidence[0]), __VA_ARGS__))
+/* The latest evidence for a problem and its subject replaces any earlier one. */
+static void add_finding(struct boot_finding *list, const char *subject, const char *evidence)
+{
+    struct boot_finding *at = list;
+
+    while (at < list + BOOT_SUBJECTS_MAX - 1 && at->evidence[0] != '\0' && strcmp(at->subject, subject) != 0)
+        at++;
+    *at = (struct boot_finding){0};
+    SAY(at->subject, "%s", subject);
+    SAY(at->evidence, "%s", evidence);
+}
+
+#define FOUND(problem, subject, ...) add_finding(facts->boot.found[problem], subject, kept_text(__VA_ARGS__))
 
 /* The file with a terminator, valid until the next call; NULL with errno. `size` may be NULL. */
 static char *read_file(const char *path, size_t *size)
@@ -203,6 +212,7 @@ bool gather_unit_overrides(const char *unit, const char *key)
 
 static void examine_daemon(struct facts *facts, const char *unit, const char *variable, const char *pid_file)
 {
+    const char *unit_file = kept_text("%s.service", unit);
     const char *own_units = kept_text(OWN_UNITS, unit);
     const char *defaults = kept_text("/etc/{sysconfig,default}/%s", unit);
     char used[WORDS_SIZE] = "", written[WORDS_SIZE] = "";
@@ -213,25 +223,25 @@ static void examine_daemon(struct facts *facts, const char *unit, const char *va
     if (program == NULL || stat(pid_file, &started) != 0)
         return;
     if (program[0] == '/' && access(program, X_OK) != 0)
-        FOUND(BOOT_PROGRAM, "%s: %s", program, strerror(errno));
+        FOUND(BOOT_PROGRAM, program, "%s: %s", program, strerror(errno));
     if (!facts->device_unit.known)
         return;
     read_options(unit, variable, harmless, written);
     if (stat(kept_text(UNITS "%s.service", unit), &st) == 0 && st.st_size == 0)
-        FOUND(BOOT_MASKED, "%s.service is masked", unit);
+        FOUND(BOOT_MASKED, unit_file, "%s.service is masked", unit);
     else if (has_changed(kept_text("%s.unit", unit), own_units, in_ms(started.st_mtim)))
-        FOUND(BOOT_OPTIONS, "Its unit has changed; systemctl cat %s shows the files", unit);
+        FOUND(BOOT_OPTIONS, unit_file, "Its unit has changed; systemctl cat %s shows the files", unit);
     else if (gather_unit_overrides(unit, "ExecStart") || gather_unit_overrides(unit, "Environment")
                  ? has_changed(kept_text("%s.options", unit), defaults, in_ms(started.st_mtim))
                  : strcmp(used, written) != 0)
-        FOUND(BOOT_OPTIONS, "%s does not run with the options in /etc/%s/%s", unit,
+        FOUND(BOOT_OPTIONS, unit_file, "%s does not run with the options in /etc/%s/%s", unit,
               access(kept_text("/etc/sysconfig/%s", unit), F_OK) == 0 ? "sysconfig" : "default", unit);
 }
 
 static void examine_directory(struct facts *facts, const char *path, bool is_made_at_start)
 {
     if (!file_has_room(path) && errno != EACCES && (errno != ENOENT || !is_made_at_start))
-        FOUND(BOOT_DIRECTORY, "%s: %s", path, strerror(errno));
+        FOUND(BOOT_DIRECTORY, path, "%s: %s", path, strerror(errno));
 }
 
 /* ---- corosync ---- */
@@ -247,7 +257,7 @@ static void test_file(struct facts *facts)
         return;
     status = programs_run((const char *[]){in_proc(CORE_PID_FILE, "exe"), "-t", NULL}, CAPTURE_SHOW_NOTHING);
     if (status > 0)
-        FOUND(BOOT_FILE_INVALID, "corosync -t fails");
+        FOUND(BOOT_FILE_INVALID, "", "corosync -t fails");
     else if (status == 0)
         remember("corosync.tested", (struct note){.digest = digest});
 }
@@ -259,7 +269,7 @@ static void examine_file(struct facts *facts)
     const char *text = read_file(COROSYNC_CONF, &size);
 
     if (text == NULL) {
-        FOUND(BOOT_FILE_INVALID, COROSYNC_CONF ": %s", strerror(errno));
+        FOUND(BOOT_FILE_INVALID, "", COROSYNC_CONF ": %s", strerror(errno));
         return;
     }
     examine_directory(
@@ -307,9 +317,9 @@ static void examine_key(struct facts *facts)
     if (path == NULL)
         return;
     if (stat(path, &st) != 0 || st.st_size < KEY_SIZE_MIN)
-        FOUND(BOOT_KEY_MISSING, "%s is missing or too short", path);
+        FOUND(BOOT_KEY_MISSING, "", "%s is missing or too short", path);
     else if (gather_key_has_changed(facts))
-        FOUND(BOOT_KEY_CHANGED, "The file is %s", path);
+        FOUND(BOOT_KEY_CHANGED, "", "The file is %s", path);
 }
 
 /* Upstream's corosync accepts another port in a reload, and shows it, but keeps using the old one. */
@@ -331,7 +341,7 @@ static void examine_ports(struct facts *facts, const struct node_facts *own)
             is_open = sockets != NULL && strstr(sockets, kept_text(":%04X ", (unsigned)port)) != NULL;
         }
         if (!is_open)
-            FOUND(BOOT_PORT, "Link %d should use UDP port %d", link, port);
+            FOUND(BOOT_PORT, "", "Link %d should use UDP port %d", link, port);
     }
 }
 
@@ -354,7 +364,7 @@ static void examine_name(struct facts *facts, const char *name, const char *used
         freeaddrinfo(found);
     }
     if (strcmp(address, used) != 0)
-        FOUND(BOOT_NAME, "%s was %s, but now resolves to %s", name, used, address);
+        FOUND(BOOT_NAME, name, "%s was %s, but now resolves to %s", name, used, address);
 }
 
 /* The host in "HOST:PORT" or "[HOST]:PORT". */
@@ -388,11 +398,12 @@ static void examine_program(struct facts *facts, const char *program)
     char interpreter[FACTS_TEXT_SIZE];
 
     if (file == NULL) {
-        FOUND(BOOT_HEURISTIC, "%s: %s", program, strerror(errno));
+        FOUND(BOOT_HEURISTIC, program, "%s: %s", program, strerror(errno));
         return;
     }
     if (fscanf(file, "#! %255[^ \t\n]", interpreter) == 1 && access(interpreter, X_OK) != 0)
-        FOUND(BOOT_HEURISTIC, "The interpreter in the first line of %s: %s", program, strerror(errno));
+        FOUND(BOOT_HEURISTIC, program, "The interpreter in the first line of %s: %s", program,
+              strerror(errno));
     fclose(file);
 }
 
@@ -415,7 +426,7 @@ static void examine_heuristics(struct facts *facts)
         program = command[0] == '"' ? kept_text("%.*s", (int)strcspn(command + 1, "\""), command + 1)
                                     : kept_text("%.*s", (int)strcspn(command, " \t"), command);
         if (program[0] != '/' && strstr(options, "heuristics_use_execvp") == NULL)
-            FOUND(BOOT_HEURISTIC, "%s needs a full path", key);
+            FOUND(BOOT_HEURISTIC, program, "%s needs a full path", key);
         else if (program[0] == '/' && strpbrk(program, "\\\"") == NULL)
             examine_program(facts, program);
     }

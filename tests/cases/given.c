@@ -89,7 +89,8 @@ struct field {
                      FIELD("n2." #member, facts.core.nodes[1].member), \
                      FIELD("n3." #member, facts.core.nodes[2].member)
 #define LINK(member) NODE(links[0].member), NODE(links[1].member)
-#define BOOT(problem) FIELD(#problem, facts.boot.evidence[problem])
+#define BOOT(problem) FIELD(#problem, facts.boot.found[problem][0].evidence), \
+                      FIELD(#problem ".subject", facts.boot.found[problem][0].subject)
 #define RESTORE(member) FIELD("restore." #member, restore.member)
 
 /* Add a field of facts.h when a case needs it. */
@@ -131,6 +132,7 @@ static const struct field fields[] = {
 
     BOOT(BOOT_FILE_INVALID), BOOT(BOOT_KEY_MISSING), BOOT(BOOT_KEY_CHANGED), BOOT(BOOT_NAME), BOOT(BOOT_PORT),
     BOOT(BOOT_DIRECTORY), BOOT(BOOT_HEURISTIC), BOOT(BOOT_PROGRAM), BOOT(BOOT_MASKED), BOOT(BOOT_OPTIONS),
+    FACT(boot.found[BOOT_DIRECTORY][1].subject), FACT(boot.found[BOOT_DIRECTORY][1].evidence),
 
     RESTORE(ca), RESTORE(has_newer_records), RESTORE(has_expired), RESTORE(has_data_dir), RESTORE(has_unit),
     FIELD("restore.options_now", options_now), FIELD("restore.options_then", options_then),

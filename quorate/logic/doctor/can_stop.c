@@ -105,7 +105,7 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
     if (node->id == facts->core.own_id && settings_differ(facts, &difference))
         return "The others would keep quorum, but this node would come back with other settings.";
     for (int i = 0; i < BOOT_PROBLEM_COUNT && node->id == facts->core.own_id; i++) {
-        if (facts->boot.evidence[i][0] != '\0')
+        if (facts->boot.found[i][0].evidence[0] != '\0')
             return "The others would keep quorum, but this node may not come back as it is now.";
     }
     return NULL;

@@ -263,12 +263,15 @@ static const struct {
          .command = "quorate can-stop"},
 };
 
-bool check_boot(const struct facts *facts, enum boot_problem problem, struct finding *f)
+bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t index, struct finding *f)
 {
-    if (facts->boot.evidence[problem][0] == '\0')
+    const struct boot_finding *found = &facts->boot.found[problem][index];
+
+    if (found->evidence[0] == '\0')
         return false;
+    SAY(f->subject.name, "%s", found->subject);
     SAY(f->what, "%s", boot_texts[problem].what);
-    SAY(f->evidence, "%s.", facts->boot.evidence[problem]);
+    SAY(f->evidence, "%s.", found->evidence);
     remedy_add(f, boot_texts[problem].remedy, boot_texts[problem].command);
     remedy_act(facts, boot_texts[problem].action, f);
     return true;

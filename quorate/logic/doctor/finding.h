@@ -11,7 +11,14 @@
 /* Advice changes neither the status nor the exit status. */
 enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };
 
-enum subject_kind { SUBJECT_NONE, SUBJECT_NODE, SUBJECT_SERVICE, SUBJECT_CLUSTER, SUBJECT_FILE };
+enum subject_kind {
+    SUBJECT_NONE,
+    SUBJECT_NODE,
+    SUBJECT_SERVICE,
+    SUBJECT_CLUSTER,
+    SUBJECT_FILE,
+    SUBJECT_HOST
+};
 
 /* The pointer for its kind is set, and points into the facts. */
 struct subject {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/doctor/findings.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/array.h"
@@ -105,13 +106,14 @@ static const struct check {
     {"file_invalid", NULL, SEVERITY_WARNING, .follows = {"two_node_with_device"}, .boot = BOOT_FILE_INVALID},
     {"key_missing", NULL, SEVERITY_WARNING, .boot = BOOT_KEY_MISSING},
     {"key_changed", NULL, SEVERITY_WARNING, .boot = BOOT_KEY_CHANGED},
-    {"name_changed", NULL, SEVERITY_WARNING, .follows = {"loopback_address"}, .boot = BOOT_NAME},
+    {"name_changed", NULL, SEVERITY_WARNING, .follows = {"loopback_address"}, .subject = SUBJECT_HOST,
+     .boot = BOOT_NAME},
     {"port_changed", NULL, SEVERITY_WARNING, .follows = {"file_not_read", "link_down"}, .boot = BOOT_PORT},
-    {"disk", NULL, SEVERITY_WARNING, .boot = BOOT_DIRECTORY},
-    {"heuristic_missing", NULL, SEVERITY_WARNING, .boot = BOOT_HEURISTIC},
-    {"program_missing", NULL, SEVERITY_WARNING, .boot = BOOT_PROGRAM},
-    {"unit_masked", NULL, SEVERITY_WARNING, .boot = BOOT_MASKED},
-    {"options_changed", NULL, SEVERITY_WARNING, .boot = BOOT_OPTIONS},
+    {"disk", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_DIRECTORY},
+    {"heuristic_missing", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_HEURISTIC},
+    {"program_missing", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_PROGRAM},
+    {"unit_masked", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_MASKED},
+    {"options_changed", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_OPTIONS},
     {"host_name", check_host_name, .severity = SEVERITY_WARNING},
     {"not_examined", check_examination, .severity = SEVERITY_WARNING},
     {"pauses", check_pauses, .severity = SEVERITY_WARNING},
@@ -140,10 +142,6 @@ static const struct check {
     {"clock_offset", check_clock_offset, .severity = SEVERITY_ADVICE},
     {"clock", check_clock, SEVERITY_ADVICE, .follows = {"clock_behind"}},
 };
-
-/* What the subjects must leave free: one finding for each check and each condition. */
-#define RESERVED (ARRAY_COUNT(checks) + 3 * FACTS_CONDITIONS_MAX)
-_Static_assert(RESERVED + FINDINGS_SUBJECTS_MAX <= FINDINGS_MAX, "there is room for every finding");
 
 /* ---- votes to spare ---- */
 
@@ -238,7 +236,9 @@ static bool is_silenced(const struct facts *facts, const struct finding *finding
 
 const struct finding *findings_get(const struct findings *findings, const char *name, const char *subject)
 {
-    for (const struct finding *f = findings->list; f < findings->list + findings->count; f++) {
+    for (unsigned i = 0; i < findings->count; i++) {
+        const struct finding *f = &findings->list[i];
+
         if (strcmp(f->name, name) == 0 && (subject == NULL || strcmp(f->subject.name, subject) == 0))
             return f;
     }
@@ -280,8 +280,13 @@ static bool has_weakness(const struct findings *findings)
 /* Behind all findings that are at least as bad. */
 static void insert(struct findings *findings, const struct finding *finding)
 {
-    unsigned at = findings->count++;
+    unsigned at = findings->count;
 
+    if (!ARRAY_HAS_ROOM(findings->list, findings->count, findings->capacity)) {
+        findings->has_failed = true;
+        return;
+    }
+    findings->count++;
     for (; at > 0 && rank(&findings->list[at - 1]) < rank(finding); at--)
         findings->list[at] = findings->list[at - 1];
     findings->list[at] = *finding;
@@ -365,9 +370,9 @@ static bool get_subject(const struct facts *facts, uint32_t index, struct subjec
     return true;
 }
 
-static bool fails(const struct facts *facts, const struct check *check, struct finding *f)
+static bool fails(const struct facts *facts, const struct check *check, uint32_t index, struct finding *f)
 {
-    return check->check != NULL ? check->check(facts, f) : check_boot(facts, check->boot, f);
+    return check->check != NULL ? check->check(facts, f) : check_boot(facts, check->boot, index, f);
 }
 
 /* Returns whether it has found anything. */
@@ -375,36 +380,23 @@ static bool run_check(const struct facts *facts, const struct check *check, enum
                       struct findings *findings)
 {
     struct finding blank = {.severity = severity, .subject.kind = check->subject}, f;
-    unsigned listed = 0, left_out = 0;
+    unsigned before = findings->count;
 
     SAY(blank.name, "%s", check->name);
     if (check->ends_with_leave)
         say_to_leave(facts, &blank);
     for (uint32_t i = 0;; i++) {
         f = blank;
-        if (!get_subject(facts, i, &f.subject))
+        if (check->check == NULL ? i == BOOT_SUBJECTS_MAX : !get_subject(facts, i, &f.subject))
             break;
         /* The instances of a clone are one subject. */
-        if (is_explained(check, &f.subject, findings) || !fails(facts, check, &f) ||
-            findings_get(findings, f.name, f.subject.name) != NULL)
+        if (is_explained(check, &f.subject, findings) || !fails(facts, check, i, &f) ||
+            (f.subject.kind == SUBJECT_SERVICE && findings_get(findings, f.name, f.subject.name) != NULL))
             continue;
         f.silenced = is_silenced(facts, &f);
-        if (check->subject == SUBJECT_NONE ||
-            (listed < FINDINGS_SUBJECTS_MAX && findings->count < FINDINGS_MAX - RESERVED)) {
-            insert(findings, &f);
-            listed++;
-        } else if (!f.silenced) {
-            left_out++;
-        }
-    }
-    if (left_out > 0) {
-        f.subject.kind = SUBJECT_NONE;
-        SAY(f.what, "The check %s has %u more finding%s than can be listed.", f.name, left_out,
-            words_plural(left_out));
-        remedy_add(&f, "Fix the other findings first.");
         insert(findings, &f);
     }
-    return listed + left_out > 0;
+    return findings->count > before;
 }
 
 void findings_find(const struct facts *facts, struct findings *findings)
@@ -412,6 +404,8 @@ void findings_find(const struct facts *facts, struct findings *findings)
     bool needs_every_vote = outlook_is_fragile(facts) || (facts->core.counts_votes && !facts->core.quorate);
     bool vote_is_missing = false;
 
+    if (findings->has_failed)
+        *findings = (struct findings){0};
     findings->count = findings->problems = 0;
     for (const struct check *check = checks; check < checks + ARRAY_COUNT(checks); check++) {
         enum severity severity = check->costs_vote && needs_every_vote ? SEVERITY_PROBLEM : check->severity;
@@ -426,6 +420,21 @@ void findings_find(const struct facts *facts, struct findings *findings)
     add_conditions(facts, "corosync", &facts->core.conditions, findings);
     add_conditions(facts, "qdevice", &facts->device.conditions, findings);
     add_conditions(facts, "qnetd", &facts->arbiter.conditions, findings);
+    if (findings->has_failed)
+        findings_fail(findings);
+}
+
+void findings_fail(struct findings *findings)
+{
+    static struct finding failure = {
+        .name = "not_watched",
+        .severity = SEVERITY_PROBLEM,
+        .what = "Quorate cannot watch this host: it is out of memory, processes or descriptors.",
+        .remedy.text = "Look for what uses them up."};
+
+    if (findings->capacity > 0)
+        free(findings->list);
+    *findings = (struct findings){.count = 1, .problems = 1, .list = &failure, .has_failed = true};
 }
 
 bool findings_is_surplus(const struct findings *findings, unsigned index)
@@ -513,7 +522,7 @@ void findings_put_all(const struct facts *facts, const struct findings *findings
             words_list_add(&silenced, finding_id(finding).text);
         } else if (is_emergency && finding->severity == SEVERITY_ADVICE) {
             words_list_add(&advice, finding->name);
-        } else if (findings_is_surplus(findings, i) && finding->subject.kind != SUBJECT_NONE) {
+        } else if (findings_is_surplus(findings, i)) {
             words_list_add(&surplus, finding_id(finding).text);
         } else {
             text_append(out, "\n");

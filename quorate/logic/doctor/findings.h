@@ -13,21 +13,23 @@
 
 extern const char *const severity_names[]; /* for programs: "warning" */
 
-/* A check lists at most this many subjects. One more finding, without a subject, then counts the others. */
-#define FINDINGS_SUBJECTS_MAX 100
-#define FINDINGS_MAX 512
 /* Of one check, a terminal or a message shows only this many findings in full. */
 #define FINDINGS_SHOWN_MAX 3
 
-/* Too large for the stack, and valid as long as the facts are. */
+/* Zeroed at first, and static: it keeps its memory for the next use. Valid as long as the facts are. */
 struct findings {
     unsigned count;
     unsigned problems; /* how many are problems or warnings, and not silenced; they come first */
     /* Problems, warnings, advice, then whatever is silenced. Within each group, causes precede effects. */
-    struct finding list[FINDINGS_MAX];
+    struct finding *list;
+    size_t capacity;
+    bool has_failed; /* see findings_fail() */
 };
 
 void findings_find(const struct facts *facts, struct findings *findings);
+
+/* Leaves one finding, which says that nothing is known. findings_find() does so if memory runs out. */
+void findings_fail(struct findings *findings);
 
 /* The worst severity among the problems; SEVERITY_GOOD if there is only advice, or all are silenced. */
 enum severity findings_worst(const struct findings *findings);

@@ -378,8 +378,13 @@ enum boot_problem {
     BOOT_PROBLEM_COUNT
 };
 
+#define BOOT_SUBJECTS_MAX 8
+
 struct boot_facts {
-    char evidence[BOOT_PROBLEM_COUNT][2 * FACTS_TEXT_SIZE]; /* "": none */
+    struct boot_finding {
+        char subject[FACTS_TEXT_SIZE];      /* a file or a host's name, if the check has subjects */
+        char evidence[2 * FACTS_TEXT_SIZE]; /* "": there are no more of this problem */
+    } found[BOOT_PROBLEM_COUNT][BOOT_SUBJECTS_MAX];
 };
 
 struct history; /* events.h */

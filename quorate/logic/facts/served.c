@@ -197,22 +197,6 @@ void served_explain(const struct cluster_facts *cluster, char *text, size_t size
         words_add_wait(text, size, fields_number(cluster->cause, "left_s"));
 }
 
-void served_describe_all(const struct arbiter_facts *arbiter, enum cluster_state state, char *text,
-                         size_t size)
-{
-    uint32_t said = 0;
-
-    for (uint32_t i = 0; i < arbiter->cluster_count && said < CLUSTERS_NAMED_MAX; i++) {
-        if (arbiter->clusters[i].state != state)
-            continue;
-        if (said++ > 0)
-            words_add(text, size, " ");
-        served_describe(&arbiter->clusters[i], text, size);
-    }
-    if (arbiter->in_state[state] > said)
-        words_add(text, size, " The same goes for %" PRIu32 " more.", arbiter->in_state[state] - said);
-}
-
 void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size)
 {
     uint32_t count = arbiter->cluster_count - arbiter->in_state[CLUSTER_VANISHED];
@@ -220,11 +204,16 @@ void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size
     words_add(text, size, "This arbiter serves %" PRIu32 " cluster%s.", count, words_plural(count));
     if (arbiter->in_state[CLUSTER_WHOLE] == arbiter->cluster_count)
         return;
-    words_add(text, size, " ");
-    served_describe_all(arbiter, arbiter->clusters[0].state, text, size);
+    count = arbiter->in_state[arbiter->clusters[0].state];
+    for (uint32_t i = 0; i < count && i < CLUSTERS_NAMED_MAX; i++) {
+        words_add(text, size, " ");
+        served_describe(&arbiter->clusters[i], text, size);
+    }
+    if (count > CLUSTERS_NAMED_MAX)
+        words_add(text, size, " The same goes for %" PRIu32 " more.", count - CLUSTERS_NAMED_MAX);
 }
 
-void served_title(const struct arbiter_facts *arbiter, char *text, size_t size)
+void served_title(const struct cluster_facts *cluster, uint32_t count, char *text, size_t size)
 {
     static const char *const predicates[CLUSTER_STATE_COUNT][2] = {
         [CLUSTER_WHOLE] = {"is healthy", "are healthy"},
@@ -232,15 +221,11 @@ void served_title(const struct arbiter_facts *arbiter, char *text, size_t size)
         [CLUSTER_SPLIT] = {"is split", "are split"},
         [CLUSTER_WITHOUT_VOTE] = {"does not have the vote", "do not have the vote"},
         [CLUSTER_VANISHED] = {"has vanished", "have vanished"}};
-    const struct cluster_facts *worst = arbiter->clusters;
 
-    if (arbiter->cluster_count == 0)
-        words_add(text, size, "No cluster is connected");
-    else if (arbiter->in_state[worst->state] == 1)
-        words_add(text, size, "Cluster %s %s", words_name(worst->name).text, predicates[worst->state][0]);
+    if (count == 1)
+        words_add(text, size, "Cluster %s %s", words_name(cluster->name).text, predicates[cluster->state][0]);
     else
-        words_add(text, size, "%" PRIu32 " clusters %s", arbiter->in_state[worst->state],
-                  predicates[worst->state][1]);
+        words_add(text, size, "%" PRIu32 " clusters %s", count, predicates[cluster->state][1]);
 }
 
 /* ---- the log of decisions ---- */

@@ -39,14 +39,10 @@ void served_explain(const struct cluster_facts *cluster, char *text, size_t size
 /* A decision in the arbiter's log, from its fields. False: it is of an unknown kind. */
 bool served_decision(const struct cluster_facts *cluster, const char *cause, char *text, size_t size);
 
-/* The first few clusters in this state, and how many more there are. */
-void served_describe_all(const struct arbiter_facts *arbiter, enum cluster_state state, char *text,
-                         size_t size);
-
 /* How many clusters the arbiter serves, and what is wrong with the worst. */
 void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size);
 
-/* The worst state in a few words, without a full stop: "Cluster alpha is split". */
-void served_title(const struct arbiter_facts *arbiter, char *text, size_t size);
+/* The state of `count` clusters like this one, without a full stop: "Cluster alpha is split". */
+void served_title(const struct cluster_facts *cluster, uint32_t count, char *text, size_t size);
 
 #endif

@@ -50,7 +50,6 @@ struct notice_state notice_state_of(const struct facts *facts, const struct find
 {
     const struct event *outage = latest_outage(facts->history);
     struct notice_state state = {.outage_ms = outage != NULL ? outage->time_ms : 0};
-    const struct arbiter_facts *arbiter = &facts->arbiter;
     uint64_t urgent = 0, warnings = 0;
     struct headline headline;
 
@@ -63,10 +62,6 @@ struct notice_state notice_state_of(const struct facts *facts, const struct find
         else
             warnings += digest;
     }
-    /* So many clusters may be affected that these have no finding of their own. */
-    for (uint32_t i = FINDINGS_SUBJECTS_MAX;
-         urgent != 0 && i < arbiter->cluster_count - arbiter->in_state[CLUSTER_WHOLE]; i++)
-        urgent += item(arbiter->clusters[i].name, arbiter->clusters[i].digest);
     headline_find(facts, findings, &headline);
     if (urgent != 0)
         state.level = headline.state >= HEADLINE_DOWN ? NOTICE_DOWN : NOTICE_DEGRADED;

@@ -27,7 +27,7 @@ static bool is_first(const struct findings *findings, const char *name)
 /* Notes that the headline says the same as this check's findings, in other words. */
 static void cover(const struct findings *findings, const char *name, struct headline *headline)
 {
-    for (unsigned i = 0; i < findings->problems; i++) {
+    for (unsigned i = 0; i < findings->problems && i < HEADLINE_FINDINGS_MAX; i++) {
         if (strcmp(findings->list[i].name, name) == 0)
             headline->tells_what[i] = headline->tells_evidence[i] = true;
     }
@@ -143,11 +143,37 @@ static bool is_about_served_cluster(const struct findings *findings)
     return findings->problems > 0 && findings->list[0].subject.kind == SUBJECT_CLUSTER;
 }
 
+/* Goes by the findings, so that silenced clusters are left out. `first` is the first of its check. */
+static void say_clusters(const struct findings *findings, const struct finding *first,
+                         struct headline *headline)
+{
+    const struct cluster_facts *cluster = first->subject.cluster;
+    uint32_t count = 1;
+
+    while (first + count < findings->list + findings->problems && strcmp(first[count].name, first->name) == 0)
+        count++;
+    served_title(cluster, count, headline->text, sizeof(headline->text));
+    headline->state = cluster->state >= CLUSTER_WITHOUT_VOTE ? HEADLINE_DOWN : HEADLINE_DEGRADED;
+    if (first == findings->list)
+        cover(findings, first->name, headline);
+    if (count == 1)
+        served_explain(cluster, headline->cause, sizeof(headline->cause));
+    if (headline->cause[0] != '\0') {
+        headline->explained = cluster;
+        return;
+    }
+    headline->is_about_clusters = true;
+    for (uint32_t i = 0; i < count && i < FINDINGS_SHOWN_MAX; i++)
+        words_continue(headline->cause, sizeof(headline->cause), first[i].evidence);
+    if (count > FINDINGS_SHOWN_MAX)
+        SAY(headline->cause, " The same goes for %u more.", count - FINDINGS_SHOWN_MAX);
+}
+
 static void find_for_arbiter(const struct facts *facts, const struct findings *findings,
                              struct headline *headline)
 {
     const struct arbiter_facts *arbiter = &facts->arbiter;
-    enum cluster_state worst = arbiter->cluster_count > 0 ? arbiter->clusters[0].state : CLUSTER_WHOLE;
+    const struct finding *worst = NULL;
     bool is_serious = findings_worst(findings) == SEVERITY_PROBLEM;
 
     if (facts->arbiter.state != SOURCE_ANSWERS) {
@@ -156,25 +182,28 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
             headline->state == HEADLINE_DOWN ? "is not running" : "does not answer");
         return;
     }
+    for (unsigned i = 0; i < findings->problems && worst == NULL; i++) {
+        if (findings->list[i].subject.kind == SUBJECT_CLUSTER)
+            worst = &findings->list[i];
+    }
     /* The arbiter's own problem comes first, unless a cluster's is at least as bad. */
-    if (is_serious ? !is_about_served_cluster(findings) : worst == CLUSTER_WHOLE && findings->problems > 0) {
+    if (is_serious ? !is_about_served_cluster(findings) : worst == NULL && findings->problems > 0) {
         headline->state = is_serious ? HEADLINE_DOWN : HEADLINE_DEGRADED;
         SAY(headline->text, "The arbiter needs attention");
         return;
     }
-    served_title(arbiter, headline->text, sizeof(headline->text));
-    if (worst != CLUSTER_WHOLE) {
-        headline->state = worst >= CLUSTER_WITHOUT_VOTE ? HEADLINE_DOWN : HEADLINE_DEGRADED;
-        if (arbiter->in_state[worst] == 1)
-            served_explain(&arbiter->clusters[0], headline->cause, sizeof(headline->cause));
-        headline->is_about_clusters = headline->cause[0] == '\0';
-        if (headline->is_about_clusters)
-            served_describe_all(arbiter, worst, headline->cause, sizeof(headline->cause));
-        else
-            headline->explained = &arbiter->clusters[0];
-        if (is_about_served_cluster(findings))
-            cover(findings, findings->list[0].name, headline);
-    } else if (!arbiter->is_ours) {
+    if (worst != NULL) {
+        say_clusters(findings, worst, headline);
+        return;
+    }
+    if (arbiter->cluster_count == 0)
+        SAY(headline->text, "No cluster is connected");
+    else if (arbiter->in_state[CLUSTER_WHOLE] == 0)
+        SAY(headline->text, "The arbiter is healthy");
+    else
+        served_title(&arbiter->clusters[arbiter->cluster_count - 1], arbiter->in_state[CLUSTER_WHOLE],
+                     headline->text, sizeof(headline->text));
+    if (!arbiter->is_ours) {
         headline->state = arbiter->cluster_count > 0 ? HEADLINE_OK : HEADLINE_UNKNOWN;
         SAY(headline->cause,
             "The upstream arbiter does not remember clusters, so it is unknown whether one has vanished.");
@@ -191,7 +220,7 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
         find_for_arbiter(facts, findings, headline);
     else
         find_for_node(facts, findings, headline);
-    for (unsigned i = 0; i < findings->problems; i++) {
+    for (unsigned i = 0; i < findings->problems && i < HEADLINE_FINDINGS_MAX; i++) {
         /* A stale node must not be overlooked if the headline has another cause, such as a countdown. */
         if (headline->cause[0] == '\0' || strcmp(findings->list[i].name, "stale_node") == 0)
             tell(findings, i, headline);
@@ -218,8 +247,8 @@ void headline_details(const struct headline *headline, const struct findings *fi
                       char *text, size_t size)
 {
     text[0] = '\0';
-    if (!headline->tells_what[index])
+    if (index >= HEADLINE_FINDINGS_MAX || !headline->tells_what[index])
         words_continue(text, size, findings->list[index].what);
-    if (!headline->tells_evidence[index])
+    if (index >= HEADLINE_FINDINGS_MAX || !headline->tells_evidence[index])
         words_continue(text, size, findings->list[index].evidence);
 }

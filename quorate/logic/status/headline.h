@@ -9,6 +9,8 @@ enum headline_state { HEADLINE_OK, HEADLINE_DEGRADED, HEADLINE_DOWN, HEADLINE_UN
 
 extern const char *const headline_state_names[]; /* for programs: "degraded" */
 
+#define HEADLINE_FINDINGS_MAX 512 /* it takes no notice of later ones */
+
 struct headline {
     enum headline_state state;
     char text[2 * FACTS_TEXT_SIZE];        /* without a full stop */
@@ -19,7 +21,7 @@ struct headline {
 
     /* What the reader knows already, and need not be told again. */
     bool tells_vote; /* why this node has or lacks the arbiter's vote */
-    bool tells_what[FINDINGS_MAX], tells_evidence[FINDINGS_MAX]; /* by the index of a finding */
+    bool tells_what[HEADLINE_FINDINGS_MAX], tells_evidence[HEADLINE_FINDINGS_MAX]; /* by a finding's index */
 };
 
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline);

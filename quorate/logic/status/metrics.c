@@ -274,7 +274,9 @@ void metrics_put(const struct facts *facts, const struct findings *findings, boo
     put_certificates(facts, out);
     put_served(&facts->arbiter, out);
     head(out, finding, "gauge", "What quorate doctor finds; one line per finding");
-    for (const struct finding *f = findings->list; f < findings->list + findings->count; f++) {
+    for (unsigned i = 0; i < findings->count; i++) {
+        const struct finding *f = &findings->list[i];
+
         text_append(out, "%s{name=\"%s\",severity=\"%s\",silenced=\"%s\"", finding, f->name,
                     severity_names[f->severity], f->silenced ? "true" : "false");
         if (f->subject.kind != SUBJECT_NONE)

@@ -134,7 +134,7 @@ static void can_stop_does_not_guess(void **state)
     assert_can_stop(3, CAN_STOP_UNKNOWN);
 
     given("{}");
-    SAY(facts.boot.evidence[BOOT_KEY_MISSING], "authkey");
+    SAY(facts.boot.found[BOOT_KEY_MISSING][0].evidence, "authkey");
     assert_can_stop(1, CAN_STOP_UNKNOWN);
     assert_can_stop(2, CAN_STOP_YES);
     facts.services.is_cached = true;
