@@ -125,15 +125,11 @@ static void gather_units(struct facts *facts)
                             !starts_at_boot("pacemaker") && !starts_at_boot("pve-cluster");
 }
 
-void gather_files(struct facts *facts)
+static void gather_node_files(struct facts *facts)
 {
     const char *key_file = facts->file.value[CONF_KEYFILE];
     struct stat st;
 
-    silence_read(facts);
-    notify_read_facts(&facts->notify);
-    if (!gather_wants_node())
-        return;
     gather_configuration(facts);
     facts->key_is_public =
         stat(key_file[0] != '\0' ? key_file : Q_CONFDIR "/authkey", &st) == 0 && (st.st_mode & S_IROTH) != 0;
@@ -142,4 +138,13 @@ void gather_files(struct facts *facts)
     gather_process(facts);
     facts->device_has_process = device_has_process();
     gather_clock(facts);
+}
+
+void gather_files(struct facts *facts)
+{
+    silence_read(facts);
+    notify_read_facts(&facts->notify);
+    if (gather_wants_node())
+        gather_node_files(facts);
+    facts->files_timed_out = false;
 }

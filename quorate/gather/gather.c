@@ -189,6 +189,18 @@ struct workers {
     int all_ended;
 };
 
+/* Kills the processes that have not finished by then; their facts stay unknown. False if any was. */
+static bool finish(struct workers *workers, uint64_t end_ms)
+{
+    bool has_ended = clock_poll_until(workers->all_ended, POLLIN, MAX(end_ms, clock_monotonic_ms() + 2));
+
+    close(workers->all_ended);
+    for (size_t i = 0; i < workers->count; i++)
+        kill_worker(workers->children[i], workers->tasks[i]);
+    return has_ended && workers->skipped == 0;
+}
+
+/* False: none of them is running. */
 static bool start(struct workers *workers, gatherer *const gatherers[], size_t count, struct facts *facts)
 {
     int ends[2];
@@ -218,18 +230,11 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
         workers->children[workers->count++] = child;
     }
     close(ends[1]);
-    return workers->count + workers->skipped == count;
-}
-
-/* Kills the processes that have not finished by then; their facts stay unknown. False if any was. */
-static bool finish(struct workers *workers, uint64_t end_ms)
-{
-    bool has_ended = clock_poll_until(workers->all_ended, POLLIN, MAX(end_ms, clock_monotonic_ms() + 2));
-
-    close(workers->all_ended);
-    for (size_t i = 0; i < workers->count; i++)
-        kill_worker(workers->children[i], workers->tasks[i]);
-    return has_ended && workers->skipped == 0;
+    if (workers->count + workers->skipped == count)
+        return true;
+    (void)finish(workers, 0);
+    *workers = (struct workers){.all_ended = -1};
+    return false;
 }
 
 /* ---- corosync ---- */
@@ -259,10 +264,22 @@ static void answer_for_ever(int channel)
     _exit(0);
 }
 
+static void stop_core_caller(void)
+{
+    if (core_caller.pid > 0)
+        kill_worker(core_caller.pid, gather_core);
+    close(core_caller.channel);
+    core_caller.channel = -1;
+    core_caller.pid = 0;
+}
+
 static bool ask_core(void)
 {
     int ends[2];
 
+    /* An idle process writes nothing. So it has died, or has answered in a round that then failed. */
+    if (poll(&(struct pollfd){.fd = core_caller.channel, .events = POLLIN}, 1, 0) > 0)
+        stop_core_caller();
     if (core_caller.facts == NULL)
         core_caller.facts = share_facts();
     if (core_caller.channel < 0 && core_caller.facts != NULL &&
@@ -278,17 +295,9 @@ static bool ask_core(void)
     return core_caller.channel >= 0 && core_caller.pid > 0 && write(core_caller.channel, "", 1) == 1;
 }
 
-static void stop_core_caller(void)
-{
-    kill_worker(core_caller.pid, gather_core);
-    close(core_caller.channel);
-    core_caller.channel = -1;
-}
-
 void gather_stop(void)
 {
-    if (core_caller.channel >= 0 && core_caller.pid > 0)
-        stop_core_caller();
+    stop_core_caller();
     if (core_caller.facts != NULL)
         munmap(core_caller.facts, sizeof(*core_caller.facts));
     core_caller.facts = NULL;
@@ -438,13 +447,13 @@ static bool examine_thoroughly(struct facts *facts)
 /* ---- the examination ---- */
 
 /*
- * What "healthy" needs beyond the daemons' answers may take seconds. Only the first call waits for it. After
- * that it is repeated in the background, on a copy of the facts, and each call gets the latest results.
+ * What "healthy" needs beyond the daemons' answers may take seconds. A call waits for it only if there are no recent results. Otherwise it is repeated in the background, on a copy of the facts, and each call gets the latest results.
  */
 static struct {
     struct facts *running, *latest;
     struct workers workers;
-    uint64_t end_ms, due_ms;
+    uint64_t began_ms, end_ms; /* of the one that is running, or else of the latest */
+    uint64_t due_ms, stale_ms;
 } examination;
 
 /* A device that is not connected says why by itself. */
@@ -460,7 +469,8 @@ static bool begin_examination(const struct facts *facts)
     if (examination.running == NULL)
         return false;
     *examination.running = *facts;
-    examination.end_ms = clock_monotonic_ms() + 2 * CONNECT_TEST_MS + facts->timeout_ms;
+    examination.began_ms = clock_monotonic_ms();
+    examination.end_ms = examination.began_ms + 2 * CONNECT_TEST_MS + facts->timeout_ms;
     return start(&examination.workers,
                  (gatherer *const[]){gather_stores, gather_boot, test_connection, gather_candidates}, 4,
                  examination.running);
@@ -477,7 +487,8 @@ static void end_examination(void)
                   found->tested.failures[0] != '\0' || facts_rival_arbiter(found, NULL) != NULL ||
                   found->store.contents.problem[0] != '\0' ||
                   found->arbiter.store.contents.problem[0] != '\0';
-    examination.due_ms = clock_monotonic_ms() + (has_problem ? EXAMINE_AGAIN_MS : EXAMINE_MS);
+    examination.stale_ms = examination.began_ms + 2 * EXAMINE_MS;
+    examination.due_ms = examination.began_ms + (has_problem ? EXAMINE_AGAIN_MS : EXAMINE_MS);
     if (examination.latest != NULL)
         munmap(examination.latest, sizeof(*found));
     examination.latest = found;
@@ -489,16 +500,19 @@ static bool examine(struct facts *facts)
     uint64_t now_ms = clock_monotonic_ms();
     struct facts *latest;
 
+    if (examination.running != NULL &&
+        (now_ms >= examination.end_ms ||
+         poll(&(struct pollfd){examination.workers.all_ended, POLLIN, 0}, 1, 0) > 0))
+        end_examination();
     if (examination.running == NULL && now_ms >= examination.due_ms && !begin_examination(facts))
         return false;
-    if (examination.running != NULL &&
-        (examination.latest == NULL || now_ms >= examination.end_ms ||
-         poll(&(struct pollfd){examination.workers.all_ended, POLLIN, 0}, 1, 0) > 0))
+    if (examination.running != NULL && now_ms >= examination.stale_ms)
         end_examination();
     latest = examination.latest;
     if (!facts->device.connected) /* the test has only seen the beginning of this outage */
         latest->tested.failures[0] = '\0';
     facts->examination_timed_out = latest->examination_timed_out;
+    facts->examination_lacked = facts_lacking(latest);
     facts->boot = latest->boot;
     facts->tested = latest->tested;
     facts->store = latest->store;
@@ -529,6 +543,7 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
     facts->now = time(NULL);
     strftime(facts->today, sizeof(facts->today), "%Y-%m-%d", localtime(&(time_t){facts->now}));
     facts->timeout_ms = timeout_ms;
+    facts->files_timed_out = true;
     is_repeated = true;
     (void)gethostname(facts->host, sizeof(facts->host) - 1);
     facts->certificate = certificate;

@@ -23,6 +23,8 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
         remedy_add(f, arbiter->has_data_dir ? "If it is low, restart quorate arbiter."
                                             : "If it is low, run `systemctl restart corosync-qnetd`.");
     } else {
+        f->is_planned = arbiter->was_stopped;
+        SAY(f->title, f->is_planned ? "The arbiter was shut down" : "The arbiter is not running");
         SAY(f->what, "corosync-qnetd is not running on this host, so its clusters have no third vote. "
                      "Services keep running in those whose nodes all see each other.");
         if (arbiter->has_data_dir)
@@ -47,13 +49,28 @@ bool check_arbiter_boot(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* Whether the finding's cluster is in this state. If so, its description becomes the evidence. */
-static bool is_in_state(enum cluster_state state, struct finding *f)
+/* What all findings about a cluster share. Each check is called only for the clusters in its state. */
+static void describe_cluster(struct finding *f)
 {
-    if (f->subject.cluster->state != state)
-        return false;
-    served_describe(f->subject.cluster, f->evidence, sizeof(f->evidence));
-    return true;
+    const struct cluster_facts *cluster = f->subject.cluster;
+    struct words absent = served_absent(cluster), name = words_name(cluster->name);
+
+    served_describe(cluster, f->evidence, sizeof(f->evidence));
+    f->costs_vote = true;
+    f->is_outage = cluster->voting == 0;
+    f->is_planned = !cluster->is_split && cluster->voting == cluster->connected;
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        if (!cluster->nodes[i].connected && !cluster->nodes[i].was_stopped)
+            f->is_planned = false;
+    }
+    if (f->is_planned && cluster->connected == 0)
+        SAY(f->title, "Cluster %s was shut down", name.text);
+    else if (f->is_planned)
+        SAY(f->title, "%s of %s %s shut down", absent.text, name.text, absent.count == 1 ? "was" : "were");
+    else if (cluster->state == CLUSTER_PARTLY && absent.count > 0)
+        SAY(f->title, "The arbiter has lost %s of %s", absent.text, name.text);
+    else
+        served_title(cluster, 1, f->title, sizeof(f->title));
 }
 
 /* No node can find this out, so the administrator must not just be sent there. */
@@ -71,8 +88,7 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
 {
     struct words name = words_name(f->subject.name);
 
-    if (!is_in_state(CLUSTER_VANISHED, f))
-        return false;
+    describe_cluster(f);
     say_where_it_listens(&facts->arbiter, f);
     SAY(f->what, "Cluster %s has vanished: none of its nodes is connected to this arbiter.", name.text);
     remedy_add(f,
@@ -87,8 +103,7 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
     struct words name = words_name(f->subject.name);
 
     (void)facts;
-    if (!is_in_state(CLUSTER_WITHOUT_VOTE, f))
-        return false;
+    describe_cluster(f);
     SAY(f->what, "In cluster %s, no connected node has this arbiter's vote.", name.text);
     if (served_waits_for_absent(f->subject.cluster))
         remedy_add(f,
@@ -108,8 +123,7 @@ bool check_clusters_split(const struct facts *facts, struct finding *f)
     struct words name = words_name(f->subject.name);
 
     (void)facts;
-    if (!is_in_state(CLUSTER_SPLIT, f))
-        return false;
+    describe_cluster(f);
     SAY(f->what, "Cluster %s is split: its nodes reach this arbiter, but not each other.", name.text);
     remedy_add(f,
                "Repair the network between the nodes of %s. To see which link is down, run `quorate doctor` "
@@ -122,8 +136,7 @@ bool check_clusters_partly(const struct facts *facts, struct finding *f)
 {
     struct words name = words_name(f->subject.name);
 
-    if (!is_in_state(CLUSTER_PARTLY, f))
-        return false;
+    describe_cluster(f);
     say_where_it_listens(&facts->arbiter, f);
     SAY(f->what, "In cluster %s, a node is not connected to this arbiter, or does not have its vote.",
         name.text);

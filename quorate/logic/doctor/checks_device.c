@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/facts/events.h"
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
 
@@ -12,7 +13,10 @@
 /* For a finding that says why the device is not connected. */
 static void say_what_follows(const struct facts *facts, struct finding *f)
 {
-    if (outlook_countdown_s(facts) > 0 && words_missing(&facts->core).count > 0) {
+    f->is_outage = outlook_countdown_s(facts) > 0;
+    if (f->is_outage)
+        SAY(f->title, ", and quorum is about to end");
+    if (f->is_outage && words_missing(&facts->core).count > 0) {
         remedy_add(f, "As a last resort, you can force quorum.");
         say_way_out(facts, f);
     }
@@ -48,6 +52,7 @@ bool check_certificate_ended(const struct facts *facts, struct finding *f)
 {
     if (!has_expired(facts))
         return false;
+    SAY(f->title, "This node's certificate has expired");
     SAY(f->what,
         "By this machine's clock, which says that today is %s, this node's certificate for the arbiter %s.",
         facts->today, words_expiry(facts->certificate.not_after - facts->now).text);
@@ -197,6 +202,8 @@ bool check_device(const struct facts *facts, struct finding *f)
         remedy_add(f, "Then run `systemctl enable --now corosync-qdevice` here.");
         return true;
     }
+    f->is_planned = facts->history != NULL && facts->history->device_was_stopped;
+    SAY(f->title, f->is_planned ? "corosync-qdevice was stopped" : "corosync-qdevice is not running");
     SAY(f->what, "corosync-qdevice is not running on this node, so the node lacks the arbiter's vote.");
     if (facts->device_unit.known && !facts->device_unit.starts_at_boot)
         SAY(f->evidence, "It is not started at boot either.");
@@ -231,6 +238,12 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     if (may_be_certificate && (has_expired(facts) || (!facts->device.is_ours && uses_certificate(facts) &&
                                                       facts->now < facts->certificate.not_before)))
         return false;
+    /* The arbiter also closes the connection cleanly when it refuses a node. */
+    f->is_planned = device->was_closed_cleanly && obstacle >= OBSTACLE_NETWORK && obstacle <= OBSTACLE_PORT;
+    if (f->is_planned)
+        SAY(f->title, "The arbiter was shut down");
+    else
+        SAY(f->title, "%s has lost the arbiter", facts->host);
     say_obstacle(facts, obstacle, f);
     vote_sentence(&facts->core, device->cause, vote, sizeof(vote));
     if (!device->votes_yes)

@@ -35,6 +35,7 @@ bool check_condition(const struct facts *facts, const char *daemon, const struct
         f->severity = SEVERITY_ADVICE;
     SAY(f->what, "%s%s reports: %s%s", prefix, daemon, condition->text,
         length > 0 && condition->text[length - 1] == '.' ? "" : ".");
+    SAY(f->title, "%s", words_title(condition->text).text);
     if (minutes >= 2)
         SAY(f->evidence, "This began %s ago.", text_duration((uint64_t)minutes * 60).text);
     if (asks_for_edit(condition))
@@ -214,7 +215,7 @@ bool check_host_name(const struct facts *facts, struct finding *f)
 
 bool check_examination(const struct facts *facts, struct finding *f)
 {
-    if (!facts->examination_timed_out)
+    if (!facts->examination_timed_out && !facts->files_timed_out)
         return false;
     SAY(f->what, "It is unknown whether this machine would come back from a reboot: its files or names could "
                  "not be checked in time.");

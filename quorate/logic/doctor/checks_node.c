@@ -15,6 +15,7 @@ bool check_loopback(const struct facts *facts, struct finding *f)
 
     if (core->loopback_address[0] == '\0')
         return false;
+    f->is_outage = !core->quorate;
     SAY(f->what,
         "This node's own name, %s, resolves to %s here: corosync talks to itself, and no other node hears "
         "it.",

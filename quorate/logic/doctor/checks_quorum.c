@@ -5,6 +5,7 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/rescue.h"
+#include "quorate/logic/facts/events.h"
 #include "quorate/logic/facts/services.h"
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
@@ -52,6 +53,7 @@ bool check_core(const struct facts *facts, struct finding *f)
 {
     if (!facts_is_node(facts) && (facts->arbiter.is_set_up || facts->arbiter.state == SOURCE_ANSWERS))
         return false;
+    f->is_outage = facts->history == NULL || !facts->history->had_neighbours;
     switch (facts->core.state) {
     case SOURCE_ANSWERS:
         if (facts->core.counts_votes)
@@ -62,6 +64,8 @@ bool check_core(const struct facts *facts, struct finding *f)
         remedy_act(facts, REMEDY_STOP_CLUSTER, f);
         return true;
     case SOURCE_ABSENT:
+        f->is_planned = facts->history != NULL && facts->history->core_was_stopped;
+        SAY(f->title, f->is_planned ? "corosync was stopped" : "corosync is not running");
         SAY(f->what, "corosync is not running on this node, so no services can be started here. Only another "
                      "node can tell whether they run elsewhere.");
         remedy_add(f, "Run `systemctl start corosync`. If it does not stay up, `journalctl -u corosync -n "
@@ -229,6 +233,8 @@ bool check_quorum(const struct facts *facts, struct finding *f)
 
     if (core->state != SOURCE_ANSWERS || !core->counts_votes || core->quorate)
         return false;
+    f->is_outage = !vote_went_elsewhere(core, facts->device.cause, (bool[FACTS_NODES_MAX]){0});
+    SAY(f->title, f->is_outage ? "%s has no quorum" : "%s is cut off, and has no quorum", facts->host);
     SAY(f->what, "This node has no quorum.");
     if (missing.count > 0)
         SAY(f->what, " This node has no contact with %s.", missing.text);
@@ -252,6 +258,8 @@ bool check_missing(const struct facts *facts, struct finding *f)
 
     if (facts->core.state != SOURCE_ANSWERS || !facts->core.quorate || !facts_is_missing(f->subject.node))
         return false;
+    f->is_planned = facts_device_is_configured(facts) && f->subject.node->left_without_device;
+    SAY(f->title, f->is_planned ? "%s was shut down" : "%s has crashed, or is cut off", name);
     SAY(f->what, "%s is missing.", name);
     if (facts_vote_is_forced(facts))
         remedy_add(f, "Switch %s on only when the network to this node works.", name);

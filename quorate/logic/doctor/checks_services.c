@@ -66,6 +66,7 @@ bool check_service_down(const struct facts *facts, struct finding *f)
 
     if (!facts->core.quorate || !service_is_down(issue))
         return false;
+    f->is_outage = true;
     SAY(f->what, "%s %s: ", words_name(issue->name).text, services_outage(issue));
     if (issue->cause == CAUSE_UNFENCED) {
         SAY(f->what, "Pacemaker cannot fence %s.", node_of(facts, issue));

@@ -57,6 +57,12 @@ struct finding {
     char what[FACTS_WHY_SIZE];           /* the cause */
     char evidence[FACTS_WHY_SIZE + 512]; /* "": `what` says all */
     struct remedy remedy;
+
+    /* For alerts. */
+    char title[FACTS_TEXT_SIZE]; /* "": the first clause of `what` will do */
+    bool costs_vote;
+    bool is_planned; /* the cause is a clean shutdown */
+    bool is_outage;  /* services are down, or about to be */
 };
 
 /*

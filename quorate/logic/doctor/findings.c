@@ -7,6 +7,7 @@
 #include "common/base/array.h"
 #include "common/base/text.h"
 #include "quorate/logic/facts/events.h"
+#include "quorate/logic/facts/served.h"
 #include "quorate/logic/facts/services.h"
 #include "quorate/logic/outlook/outlook.h"
 
@@ -24,6 +25,8 @@ static const struct check {
     enum severity severity;
     enum subject_kind subject;
     enum boot_problem boot;
+    enum cluster_state state; /* of the clusters that it reports */
+    unsigned needs;           /* enum need; 0: see needs_of() */
     /* If one of these earlier checks has found something, this one would only repeat it, and is skipped. */
     const char *follows[CAUSES_MAX];
     /* It means that a vote is missing, which is a problem if this node has none to spare. */
@@ -36,70 +39,89 @@ static const struct check {
     {"change_unfinished", check_change_unfinished, .severity = SEVERITY_PROBLEM},
     {"change", check_change, .severity = SEVERITY_WARNING},
     {"loopback_address", check_loopback, .severity = SEVERITY_PROBLEM},
-    {"no_quorum", check_quorum, SEVERITY_PROBLEM, .follows = {"loopback_address"}},
+    {"no_quorum", check_quorum, SEVERITY_PROBLEM, .follows = {"loopback_address"}, .needs = NEEDS_QUORUM},
     {"service_down", check_service_down, SEVERITY_PROBLEM, .subject = SUBJECT_SERVICE},
-    {"different_arbiters", check_other_arbiter, SEVERITY_PROBLEM, .subject = SUBJECT_NODE},
-    {"second_arbiter", check_second_arbiter, SEVERITY_WARNING, .follows = {"different_arbiters"}},
-    {"arbiter_on_node", check_arbiter_on_node, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true},
-    {"neighbour_disk", check_neighbour_disk, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true},
-    {"unequal_tokens", check_unequal_tokens, SEVERITY_WARNING, .subject = SUBJECT_NODE},
+    {"different_arbiters", check_other_arbiter, SEVERITY_PROBLEM, .subject = SUBJECT_NODE,
+     .needs = NEEDS_CONNECTION},
+    {"second_arbiter", check_second_arbiter, SEVERITY_WARNING, .follows = {"different_arbiters"},
+     .needs = NEEDS_CONNECTION | NEEDS_EXAMINATION},
+    {"arbiter_on_node", check_arbiter_on_node, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true,
+     .needs = NEEDS_CONNECTION},
+    {"neighbour_disk", check_neighbour_disk, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true,
+     .needs = NEEDS_CONNECTION},
+    {"unequal_tokens", check_unequal_tokens, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+     .needs = NEEDS_CONNECTION},
     {"unequal_votes", check_unequal_votes, .severity = SEVERITY_PROBLEM},
     {"device", check_device, SEVERITY_WARNING,
      .follows = {"corosync", "two_node_with_device", "change_unfinished"}, .costs_vote = true,
-     .ends_with_leave = true},
-    {"clock_behind", check_clock_behind, .severity = SEVERITY_WARNING},
-    {"certificate_ended", check_certificate_ended, SEVERITY_WARNING, .costs_vote = true},
+     .ends_with_leave = true, .needs = NEEDS_DEVICE},
+    {"clock_behind", check_clock_behind, SEVERITY_WARNING, .needs = NEEDS_CERTIFICATE},
+    {"certificate_ended", check_certificate_ended, SEVERITY_WARNING, .costs_vote = true,
+     .needs = NEEDS_CERTIFICATE},
     {"arbiter", check_arbiter, SEVERITY_WARNING, .follows = {"corosync"}, .costs_vote = true,
-     .ends_with_leave = true},
-    {"arbiter_access", check_arbiter_access, .severity = SEVERITY_WARNING},
-    {"arbiter_store", check_arbiter_store, SEVERITY_WARNING, .subject = SUBJECT_FILE},
-    {"arbiter_daemon", check_arbiter_daemon, .severity = SEVERITY_PROBLEM},
-    {"arbiter_etcd", check_arbiter_etcd, .severity = SEVERITY_PROBLEM},
-    {"clusters_vanished", check_clusters_vanished, SEVERITY_PROBLEM, .subject = SUBJECT_CLUSTER},
-    {"clusters_without_vote", check_clusters_without_vote, SEVERITY_PROBLEM, .subject = SUBJECT_CLUSTER},
-    {"stale_node", check_stale, SEVERITY_WARNING, .costs_vote = true},
+     .ends_with_leave = true, .needs = NEEDS_CONNECTION},
+    {"arbiter_access", check_arbiter_access, SEVERITY_WARNING, .needs = NEEDS_ARBITER | NEEDS_EXAMINATION},
+    {"arbiter_store", check_arbiter_store, SEVERITY_WARNING, .subject = SUBJECT_FILE,
+     .needs = NEEDS_ARBITER | NEEDS_EXAMINATION},
+    {"arbiter_daemon", check_arbiter_daemon, SEVERITY_PROBLEM, .needs = NEEDS_ARBITER},
+    {"arbiter_etcd", check_arbiter_etcd, SEVERITY_PROBLEM, .needs = NEEDS_ARBITER},
+    {"clusters_vanished", check_clusters_vanished, SEVERITY_PROBLEM, .subject = SUBJECT_CLUSTER,
+     .state = CLUSTER_VANISHED},
+    {"clusters_without_vote", check_clusters_without_vote, SEVERITY_PROBLEM, .subject = SUBJECT_CLUSTER,
+     .state = CLUSTER_WITHOUT_VOTE},
+    {"stale_node", check_stale, SEVERITY_WARNING, .costs_vote = true,
+     .needs = NEEDS_CONNECTION | NEEDS_QUORUM},
     {"node_missing", check_missing, SEVERITY_WARNING, .subject = SUBJECT_NODE,
      .follows = {"loopback_address"}, .costs_vote = true},
-    {"removed_node", check_removed, SEVERITY_WARNING, .costs_vote = true},
-    {"node_lists_differ", check_node_lists, SEVERITY_WARNING, .follows = {"no_quorum"}},
+    {"removed_node", check_removed, SEVERITY_WARNING, .costs_vote = true,
+     .needs = NEEDS_CONNECTION | NEEDS_QUORUM},
+    {"node_lists_differ", check_node_lists, SEVERITY_WARNING, .follows = {"no_quorum"},
+     .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
     {"neighbour_device", check_neighbours, SEVERITY_WARNING, .subject = SUBJECT_NODE,
      .follows = {"device", "arbiter"}, .ends_with_leave = true},
     {"neighbour_absent", check_neighbour_absent, SEVERITY_WARNING, .subject = SUBJECT_NODE,
-     .follows = {"different_arbiters", "neighbour_device"}},
-    {"even_without_device", check_even, SEVERITY_ADVICE, .follows = {"two_node_with_device"}},
-    {"no_reserve", check_no_reserve, SEVERITY_PROBLEM, .ends_with_leave = true},
-    {"certificate_ends", check_certificate_ends, .severity = SEVERITY_WARNING},
+     .follows = {"different_arbiters", "neighbour_device"}, .needs = NEEDS_CONNECTION},
+    {"even_without_device", check_even, SEVERITY_ADVICE, .follows = {"two_node_with_device"},
+     .needs = NEEDS_ALL_NODES},
+    {"no_reserve", check_no_reserve, SEVERITY_PROBLEM, .ends_with_leave = true, .needs = NEEDS_QUORUM},
+    {"certificate_ends", check_certificate_ends, SEVERITY_WARNING, .needs = NEEDS_CERTIFICATE},
     {"short_timeout", check_short_timeout, .severity = SEVERITY_WARNING},
     {"corosync_boot", check_core_boot, .severity = SEVERITY_WARNING},
-    {"device_boot", check_device_boot, SEVERITY_WARNING, .follows = {"corosync"}},
-    {"arbiter_boot", check_arbiter_boot, .severity = SEVERITY_WARNING},
+    {"device_boot", check_device_boot, SEVERITY_WARNING, .follows = {"corosync"}, .needs = NEEDS_DEVICE},
+    {"arbiter_boot", check_arbiter_boot, SEVERITY_WARNING, .needs = NEEDS_ARBITER},
     {"node_store", check_node_store, SEVERITY_WARNING, .subject = SUBJECT_FILE,
-     .follows = {"device", "arbiter"}, .ends_with_leave = true},
-    {"arbiter_expiry", check_arbiter_expiry, .severity = SEVERITY_WARNING},
+     .follows = {"device", "arbiter"}, .ends_with_leave = true, .needs = NEEDS_EXAMINATION},
+    {"arbiter_expiry", check_arbiter_expiry, SEVERITY_WARNING, .needs = NEEDS_EXAMINATION | NEEDS_CONNECTION},
     {"test_connection", check_test_connection, SEVERITY_WARNING,
-     .follows = {"device", "arbiter", "certificate_ended", "node_store"}},
+     .follows = {"device", "arbiter", "certificate_ended", "node_store"},
+     .needs = NEEDS_CONNECTION | NEEDS_EXAMINATION},
     {"half_deaf", check_half_deaf, SEVERITY_WARNING, .subject = SUBJECT_NODE},
     {"link_down", check_link_down, SEVERITY_WARNING, .subject = SUBJECT_NODE},
     {"link_unstable", check_link_unstable, SEVERITY_WARNING, .subject = SUBJECT_NODE},
     {"packets_lost", check_loss, .severity = SEVERITY_WARNING},
-    {"latency", check_latency, .severity = SEVERITY_WARNING},
+    {"latency", check_latency, SEVERITY_WARNING, .needs = NEEDS_ALL_NODES},
     {"packet_size", check_packet_size, SEVERITY_WARNING, .subject = SUBJECT_NODE},
-    {"sbd_watchdog", check_sbd, .severity = SEVERITY_WARNING},
-    {"sbd_fence_wait", check_sbd_fence_wait, SEVERITY_WARNING, .follows = {"sbd_watchdog"}},
-    {"ha_watchdog", check_ha_watchdog, .severity = SEVERITY_WARNING},
+    {"sbd_watchdog", check_sbd, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {"sbd_fence_wait", check_sbd_fence_wait, SEVERITY_WARNING, .follows = {"sbd_watchdog"},
+     .needs = NEEDS_PROBE},
+    {"ha_watchdog", check_ha_watchdog, SEVERITY_WARNING, .needs = NEEDS_PROBE},
     {"services_unknown", check_services_known, SEVERITY_WARNING, .follows = {"corosync"}},
-    {"no_fence_device", check_fence_device, .severity = SEVERITY_WARNING},
+    {"no_fence_device", check_fence_device, SEVERITY_WARNING, .needs = NEEDS_PROBE},
     {"fence_device_failed", check_fence_device_failed, SEVERITY_WARNING, .subject = SUBJECT_SERVICE},
-    {"cannot_fence", check_cannot_fence, SEVERITY_WARNING, .subject = SUBJECT_NODE},
+    {"cannot_fence", check_cannot_fence, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+     .needs = NEEDS_PROBE | NEEDS_QUORUM},
     {"no_takeover", check_takeover, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
      .follows = {"node_missing"}},
-    {"proxmox_file", check_proxmox_file, SEVERITY_WARNING, .follows = {"change_unfinished", "change"}},
-    {"proxmox_value", check_proxmox_value, .severity = SEVERITY_WARNING},
-    {"proxmox_order", check_proxmox_order, .severity = SEVERITY_WARNING},
+    {"proxmox_file", check_proxmox_file, SEVERITY_WARNING, .follows = {"change_unfinished", "change"},
+     .needs = NEEDS_PROBE},
+    {"proxmox_value", check_proxmox_value, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {"proxmox_order", check_proxmox_order, SEVERITY_WARNING, .needs = NEEDS_PROBE},
     {"proxmox_lock", check_proxmox_lock, .severity = SEVERITY_ADVICE},
-    {"clusters_split", check_clusters_split, SEVERITY_WARNING, .subject = SUBJECT_CLUSTER},
-    {"clusters_partly", check_clusters_partly, SEVERITY_WARNING, .subject = SUBJECT_CLUSTER},
-    {"arbiter_group", check_arbiter_group, .severity = SEVERITY_WARNING},
+    {"clusters_split", check_clusters_split, SEVERITY_WARNING, .subject = SUBJECT_CLUSTER,
+     .state = CLUSTER_SPLIT},
+    {"clusters_partly", check_clusters_partly, SEVERITY_WARNING, .subject = SUBJECT_CLUSTER,
+     .state = CLUSTER_PARTLY},
+    {"arbiter_group", check_arbiter_group, SEVERITY_WARNING, .needs = NEEDS_ARBITER},
     {"file_not_read", check_file, SEVERITY_WARNING,
      .follows = {"two_node_with_device", "change_unfinished", "proxmox_file"}},
     {"files_differ", check_versions, SEVERITY_WARNING, .subject = SUBJECT_NODE, .follows = {"file_not_read"}},
@@ -107,7 +129,7 @@ static const struct check {
     {"key_missing", NULL, SEVERITY_WARNING, .boot = BOOT_KEY_MISSING},
     {"key_changed", NULL, SEVERITY_WARNING, .boot = BOOT_KEY_CHANGED},
     {"name_changed", NULL, SEVERITY_WARNING, .follows = {"loopback_address"}, .subject = SUBJECT_HOST,
-     .boot = BOOT_NAME},
+     .boot = BOOT_NAME, .needs = NEEDS_ALL_NODES | NEEDS_CONNECTION},
     {"port_changed", NULL, SEVERITY_WARNING, .follows = {"file_not_read", "link_down"}, .boot = BOOT_PORT},
     {"disk", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_DIRECTORY},
     {"heuristic_missing", NULL, SEVERITY_WARNING, .subject = SUBJECT_FILE, .boot = BOOT_HEURISTIC},
@@ -118,13 +140,13 @@ static const struct check {
     {"not_examined", check_examination, .severity = SEVERITY_WARNING},
     {"pauses", check_pauses, .severity = SEVERITY_WARNING},
     {"key_file", check_key_file, SEVERITY_WARNING, .subject = SUBJECT_FILE},
-    {"private_keys", check_private_keys, .severity = SEVERITY_WARNING},
+    {"private_keys", check_private_keys, SEVERITY_WARNING, .needs = NEEDS_EXAMINATION},
     {"notify_sender", check_notify_sender, .severity = SEVERITY_WARNING},
     {"notify_failing", check_notify_failing, .severity = SEVERITY_WARNING},
     {"notify_ignored", check_notify_ignored, .severity = SEVERITY_WARNING},
     {"silenced_unknown", check_silenced_names, .severity = SEVERITY_WARNING},
     {"reset", check_reset, .severity = SEVERITY_ADVICE},
-    {"unproven", check_unproven, .severity = SEVERITY_WARNING},
+    {"unproven", check_unproven, SEVERITY_WARNING, .needs = NEEDS_ALL_NODES},
     {"quorum_losses", check_quorum_losses, .severity = SEVERITY_ADVICE},
     {"vote_losses", check_vote_losses, .severity = SEVERITY_ADVICE},
     {"rollover", check_rollover, .severity = SEVERITY_ADVICE},
@@ -320,7 +342,7 @@ static const struct {
 };
 
 /* The finding that already reports this condition, or NULL. */
-static struct finding *find_explanation(const char *condition, struct findings *findings)
+static struct finding *find_explanation(const char *condition, const struct findings *findings)
 {
     for (size_t k = 0; k < ARRAY_COUNT(explained); k++) {
         for (unsigned i = 0; strcmp(explained[k].condition, condition) == 0 && i < findings->count; i++) {
@@ -372,6 +394,8 @@ static bool get_subject(const struct facts *facts, uint32_t index, struct subjec
 
 static bool fails(const struct facts *facts, const struct check *check, uint32_t index, struct finding *f)
 {
+    if (f->subject.cluster != NULL && f->subject.cluster->state != check->state)
+        return false;
     return check->check != NULL ? check->check(facts, f) : check_boot(facts, check->boot, index, f);
 }
 
@@ -379,7 +403,10 @@ static bool fails(const struct facts *facts, const struct check *check, uint32_t
 static bool run_check(const struct facts *facts, const struct check *check, enum severity severity,
                       struct findings *findings)
 {
-    struct finding blank = {.severity = severity, .subject.kind = check->subject}, f;
+    struct finding blank = {.severity = severity,
+                            .subject.kind = check->subject,
+                            .costs_vote = check->costs_vote},
+                   f;
     unsigned before = findings->count;
 
     SAY(blank.name, "%s", check->name);
@@ -426,16 +453,103 @@ void findings_find(const struct facts *facts, struct findings *findings)
 
 void findings_fail(struct findings *findings)
 {
-    static struct finding failure = {
-        .name = "not_watched",
-        .severity = SEVERITY_PROBLEM,
-        .what = "Quorate cannot watch this host: it is out of memory, processes or descriptors.",
-        .remedy.text = "Look for what uses them up."};
+    static struct finding failure = {.name = "not_watched",
+                                     .severity = SEVERITY_PROBLEM,
+                                     .what =
+                                         "Quorate cannot watch this host: it is out of memory or processes.",
+                                     .remedy.text = "Look for what uses them up."};
 
     if (findings->capacity > 0)
         free(findings->list);
     *findings = (struct findings){.count = 1, .problems = 1, .list = &failure, .has_failed = true};
 }
+
+/* ---- findings that have gone ---- */
+
+static unsigned needs_of(const struct check *check)
+{
+    if (check->check == NULL)
+        return check->needs | NEEDS_EXAMINATION | NEEDS_DEVICE | NEEDS_ARBITER;
+    if (check->subject == SUBJECT_CLUSTER)
+        return NEEDS_ARBITER;
+    if (check->subject == SUBJECT_SERVICE)
+        return check->needs | NEEDS_PROBE | NEEDS_QUORUM;
+    return check->needs != 0 ? check->needs : NEEDS_CORE;
+}
+
+/* A condition has no row, so it gets one that needs its daemon. */
+static struct check find_check(const char *name)
+{
+    struct check condition = {.check = check_core, .severity = SEVERITY_WARNING};
+
+    for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
+        if (strcmp(checks[i].name, name) == 0)
+            return checks[i];
+    }
+    if (strncmp(name, "qdevice.", strlen("qdevice.")) == 0)
+        condition.needs = NEEDS_DEVICE;
+    if (strncmp(name, "qnetd.", strlen("qnetd.")) == 0)
+        condition.needs = NEEDS_ARBITER;
+    return condition;
+}
+
+static enum absence absence_of_cluster(const struct arbiter_facts *arbiter, const struct check *check,
+                                       const char *name)
+{
+    const struct cluster_facts *cluster = served_find(arbiter, name);
+
+    if (cluster != NULL)
+        return cluster->state < check->state ? ABSENCE_FIXED : ABSENCE_UNKNOWN;
+    /* Upstream's arbiter does not list a cluster that has vanished. Nor does ours without its etcd. */
+    return arbiter->is_ours && arbiter->etcd_problem[0] == '\0' ? ABSENCE_REMOVED : ABSENCE_UNKNOWN;
+}
+
+static enum absence absence_of_service(const struct services_report *report, const char *name)
+{
+    for (uint32_t i = 0; i < report->service_count; i++) {
+        if (strcmp(report->services[i].name, name) == 0 && !report->services[i].has_failed)
+            return ABSENCE_FIXED;
+    }
+    return ABSENCE_REMOVED;
+}
+
+enum absence findings_absence(const struct facts *facts, const struct findings *findings, const char *name,
+                              const char *subject)
+{
+    const struct check check = find_check(name);
+    struct finding f = {.severity = check.severity};
+    unsigned needs = needs_of(&check), lacking = facts_lacking(facts);
+
+    SAY(f.name, "%s", name);
+    SAY(f.subject.name, "%s", subject);
+    if (check.subject == SUBJECT_NODE)
+        f.subject.node = facts_find_node(&facts->core, subject);
+    if ((needs & NEEDS_EXAMINATION) != 0)
+        lacking |= facts->examination_lacked;
+    if (is_silenced(facts, &f))
+        return ABSENCE_REMOVED;
+    if (findings->has_failed || (needs & lacking) != 0 || is_explained(&check, &f.subject, findings) ||
+        find_explanation(name, findings) != NULL)
+        return ABSENCE_UNKNOWN;
+    if (needs == NEEDS_ARBITER && facts->arbiter.state != SOURCE_ANSWERS)
+        return ABSENCE_REMOVED;
+    if ((needs == NEEDS_DEVICE || needs == NEEDS_CONNECTION) && !facts_device_is_configured(facts))
+        return ABSENCE_REMOVED;
+    if (check.subject == SUBJECT_CLUSTER)
+        return absence_of_cluster(&facts->arbiter, &check, subject);
+    if (check.subject == SUBJECT_SERVICE)
+        return absence_of_service(&facts->services, subject);
+    if (check.subject == SUBJECT_NODE && f.subject.node == NULL)
+        return ABSENCE_REMOVED;
+    if (check.subject == SUBJECT_NODE && !f.subject.node->is_member && (needs & NEEDS_PROBE) == 0)
+        return ABSENCE_UNKNOWN;
+    /* findings_find() leaves these two out while other findings say more. */
+    if ((check.check == check_no_reserve || check.check == check_unproven) && check.check(facts, &f))
+        return ABSENCE_UNKNOWN;
+    return ABSENCE_FIXED;
+}
+
+/* ---- output ---- */
 
 bool findings_is_surplus(const struct findings *findings, unsigned index)
 {

@@ -40,6 +40,16 @@ int findings_exit_status(const struct findings *findings);
 /* The first finding of this check, silenced or not, or NULL. A `subject` of NULL matches any. */
 const struct finding *findings_get(const struct findings *findings, const char *name, const char *subject);
 
+enum absence {
+    ABSENCE_UNKNOWN, /* the check lacks a source, or one of its causes hides it */
+    ABSENCE_FIXED,
+    ABSENCE_REMOVED /* its subject is gone, or it is silenced */
+};
+
+/* What it means that this finding is not among the problems. `subject` is "" if the check has none. */
+enum absence findings_absence(const struct facts *facts, const struct findings *findings, const char *name,
+                              const char *subject);
+
 /* Whether FINDINGS_SHOWN_MAX findings of the same check come before this one. */
 bool findings_is_surplus(const struct findings *findings, unsigned index);
 

@@ -239,6 +239,8 @@ static void read_members(struct history *history, int64_t time_ms, const char *t
     }
     memcpy(history->members, ids, count * sizeof(ids[0]));
     history->member_count = count;
+    history->had_neighbours = count > 1;
+    history->core_was_stopped = false;
 }
 
 /* Returns the event if quorum was lost. */
@@ -361,6 +363,7 @@ static void read_exited(struct history *history)
 {
     struct event *loss = latest_loss(history, &history->quorum);
 
+    history->core_was_stopped = true;
     if (loss == NULL || !history->lost_with_corosync)
         return;
     loss->is_planned = true;
@@ -458,6 +461,7 @@ static void note_boot(struct history *history, int64_t time_ms)
     history->quorum = history->vote = (struct possession){0};
     history->member_count = 0;
     history->device_was_stopped = history->vote_is_forced = false;
+    history->core_was_stopped = history->had_neighbours = false;
 }
 
 void events_read_saved(struct history *history, const char *text, size_t size, int64_t boot_ms,
@@ -543,10 +547,11 @@ void events_compare_arbiter(struct history *history, const struct arbiter_facts 
         add(history, now_ms, "arbiter_started", facts->host, "The arbiter started.");
     /* The worst come last, so that they remain if there are more than EVENTS_MAX. */
     for (uint32_t i = arbiter->cluster_count; i-- > 0;) {
-        const struct cluster_facts *cluster = &arbiter->clusters[i];
+        const struct cluster_facts *cluster = &arbiter->clusters[i],
+                                   *former = served_find(before, cluster->name);
         char name[32], text[FACTS_WHY_SIZE];
 
-        if (served_was_same(before, cluster))
+        if (former != NULL && former->digest == cluster->digest)
             continue;
         text[0] = '\0';
         snprintf(name, sizeof(name), "cluster_%s", served_state_names[cluster->state]);

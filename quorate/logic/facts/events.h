@@ -36,11 +36,14 @@ struct possession {
 struct history {
     /* Writes local time: "2026-11-22T08:43:49.123+01:00". */
     void (*time_text)(int64_t time_ms, char text[EVENTS_TIME_SIZE]);
-    uint64_t count;        /* of all events so far; they are numbered from 0 */
-    uint64_t first_new;    /* the first that happened after the previous look at the host */
-    uint64_t first_unseen; /* the same for the next look */
-    bool is_recorded;      /* somebody writes the event log now, */
-    int64_t since_ms;      /* and it has had no gap since then */
+    uint64_t count;          /* of all events so far; they are numbered from 0 */
+    uint64_t first_new;      /* the first that happened after the previous look at the host */
+    uint64_t first_unseen;   /* the same for the next look */
+    bool is_recorded;        /* somebody writes the event log now, */
+    int64_t since_ms;        /* and it has had no gap since then */
+    bool device_was_stopped; /* cleanly, and it has not voted since */
+    bool core_was_stopped;   /* cleanly, and it has not run since */
+    bool had_neighbours;     /* in the latest ring of this boot */
 
     /* The rest belongs to events.c. */
     struct event ring[EVENTS_MAX];
@@ -48,7 +51,6 @@ struct history {
     struct possession quorum, vote;
     char vote_cause[EVENTS_CAUSE_SIZE]; /* why the vote was last lost */
     bool vote_is_forced;                /* by an administrator; the arbiter's is lacking meanwhile */
-    bool device_was_stopped;            /* cleanly, and it has not voted since */
     bool has_ended;                     /* the latest line says that the last writer was stopped cleanly */
     bool lost_with_corosync;            /* quorum lasted until corosync last ended */
     int64_t closed_ms;                  /* when the arbiter last closed the connection cleanly */

@@ -301,3 +301,40 @@ void facts_read_upstream_device(const char *text, struct device_facts *device)
     if (read_line(text, "Poll timer running", value, sizeof(value)))
         device->votes_yes = strcmp(value, "Yes (cast vote)") == 0;
 }
+
+static unsigned lacking_on_node(const struct facts *facts)
+{
+    unsigned lacking = facts->core.quorate ? 0 : NEEDS_QUORUM;
+
+    if (facts->core.state != SOURCE_ANSWERS)
+        return ~(unsigned)(NEEDS_ARBITER | NEEDS_EXAMINATION);
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        if (facts_is_missing(&facts->core.nodes[i]))
+            lacking |= NEEDS_ALL_NODES;
+    }
+    if (facts->services.problem[0] != '\0')
+        lacking |= NEEDS_PROBE;
+    if (!facts_device_is_configured(facts))
+        return lacking;
+    if (facts->device.state != SOURCE_ANSWERS)
+        lacking |= NEEDS_DEVICE;
+    if (!facts->device.connected)
+        lacking |= NEEDS_CONNECTION;
+    if (!facts->certificate.known && !facts_tls_is_off(facts))
+        lacking |= NEEDS_CERTIFICATE;
+    return lacking;
+}
+
+unsigned facts_lacking(const struct facts *facts)
+{
+    bool is_arbiter = facts->arbiter.is_set_up || facts->arbiter.state == SOURCE_ANSWERS;
+    unsigned lacking = facts_is_node(facts) ? lacking_on_node(facts) : 0;
+
+    if (facts->files_timed_out || (!is_arbiter && !facts_is_node(facts)))
+        return ~0U;
+    if (is_arbiter && facts->arbiter.state != SOURCE_ANSWERS)
+        lacking |= NEEDS_ARBITER;
+    if (facts->examination_timed_out)
+        lacking |= NEEDS_EXAMINATION;
+    return lacking;
+}

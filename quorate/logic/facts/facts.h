@@ -418,12 +418,30 @@ struct facts {
     char arbiter_interface[16];    /* by which this node sends to its arbiter; "": not known */
     struct settings_facts file_settings;
     struct boot_facts boot;
-    bool is_thorough;              /* the doctor asks */
-    bool examination_timed_out;    /* so the stores and `boot` may have unknown problems */
+    bool is_thorough;            /* the doctor asks */
+    bool examination_timed_out;  /* so the stores and `boot` may have unknown problems */
+    unsigned examination_lacked; /* facts_lacking() when those were examined */
+    bool files_timed_out;
     const struct history *history; /* NULL: not known */
     uint32_t silenced_count;
     char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* see findings_silence_key() */
 };
+
+/* What a check needs to see its problem. */
+enum need {
+    NEEDS_CORE = 1 << 0, /* the next six include this one */
+    NEEDS_QUORUM = 1 << 1,
+    NEEDS_ALL_NODES = 1 << 2,
+    NEEDS_PROBE = 1 << 3,
+    NEEDS_DEVICE = 1 << 4,
+    NEEDS_CONNECTION = 1 << 5, /* of the device to its arbiter */
+    NEEDS_CERTIFICATE = 1 << 6,
+    NEEDS_ARBITER = 1 << 7, /* on this host */
+    NEEDS_EXAMINATION = 1 << 8
+};
+
+/* Which of those this host should have, but lacks now. */
+unsigned facts_lacking(const struct facts *facts);
 
 /* Reads the answer of upstream's device to "status verbose" (docs/spec/tools.md section 4). */
 void facts_read_upstream_device(const char *text, struct device_facts *device);

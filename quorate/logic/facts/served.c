@@ -66,13 +66,15 @@ void served_assess(struct arbiter_facts *arbiter)
         qsort(arbiter->clusters, arbiter->cluster_count, sizeof(arbiter->clusters[0]), compare_clusters);
 }
 
-bool served_was_same(const struct arbiter_facts *before, const struct cluster_facts *cluster)
+const struct cluster_facts *served_find(const struct arbiter_facts *arbiter, const char *name)
 {
-    size_t index;
+    const struct cluster_facts *found = NULL;
+    struct cluster_facts key = {0};
 
-    ARRAY_BISECT(index, before->cluster_count, compare_clusters(&before->clusters[index], cluster) < 0);
-    return index < before->cluster_count && compare_clusters(&before->clusters[index], cluster) == 0 &&
-           before->clusters[index].digest == cluster->digest;
+    SAY(key.name, "%s", name);
+    for (; found == NULL && arbiter->cluster_count > 0 && key.state < CLUSTER_STATE_COUNT; key.state++)
+        found = bsearch(&key, arbiter->clusters, arbiter->cluster_count, sizeof(key), compare_clusters);
+    return found;
 }
 
 const struct served_node *served_last_heard(const struct cluster_facts *cluster)
@@ -125,6 +127,16 @@ static struct words name_nodes(const struct cluster_facts *cluster,
             words_list_add(&list, served_name(cluster, cluster->nodes[i].id).text);
     }
     return words_list(&list, "and");
+}
+
+struct words served_absent(const struct cluster_facts *cluster)
+{
+    return name_nodes(cluster, is_absent);
+}
+
+struct words served_voting(const struct cluster_facts *cluster)
+{
+    return name_nodes(cluster, is_voting);
 }
 
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size)

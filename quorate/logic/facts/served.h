@@ -13,8 +13,12 @@ extern const char *const served_state_names[CLUSTER_STATE_COUNT];
 /* Call it when all clusters have their nodes. Fills in counts and states, and puts the worst first. */
 void served_assess(struct arbiter_facts *arbiter);
 
-/* Whether an earlier look at the arbiter found this cluster as it is now. Their nodes are not read. */
-bool served_was_same(const struct arbiter_facts *before, const struct cluster_facts *cluster);
+/* By bisection, after served_assess(). The clusters' nodes are not read. NULL: there is no such cluster. */
+const struct cluster_facts *served_find(const struct arbiter_facts *arbiter, const char *name);
+
+/* The names of the nodes that are not connected, and of those that are and have the vote. */
+struct words served_absent(const struct cluster_facts *cluster);
+struct words served_voting(const struct cluster_facts *cluster);
 
 /* The node that the arbiter heard last; NULL: there are no nodes. */
 const struct served_node *served_last_heard(const struct cluster_facts *cluster);

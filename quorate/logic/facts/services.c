@@ -72,6 +72,11 @@ static struct words list_on(const struct facts *facts, const struct node_facts *
     return words_list(&list, "and");
 }
 
+struct words services_on(const struct facts *facts, const struct node_facts *node)
+{
+    return list_on(facts, node, NULL);
+}
+
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text, size_t size)
 {
     const struct services_node *place = services_node(facts, node);

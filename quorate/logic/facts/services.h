@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#include "quorate/logic/facts/facts.h"
+#include "quorate/logic/facts/words.h"
 
 /* What the probe says about a member; NULL if it says nothing, or the node is missing. */
 const struct services_node *services_node(const struct facts *facts, const struct node_facts *node);
@@ -21,6 +21,9 @@ const struct service *services_get(const struct facts *facts, uint32_t index);
 
 /* For a service that is down: "runs nowhere", "is promoted nowhere" or "is blocked". */
 const char *services_outage(const struct service *issue);
+
+/* "db (promoted), web and 3 more": what runs on a member. */
+struct words services_on(const struct facts *facts, const struct node_facts *node);
 
 /* "runs db (promoted), web and 3 more", "is in standby" or "runs no services"; nothing if that is unknown. */
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text,

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/printable.h"
 
 #define DAY_S 86400
@@ -34,6 +35,24 @@ void words_add(char *text, size_t size, const char *format, ...)
 void words_continue(char *text, size_t size, const char *sentences)
 {
     words_add(text, size, "%s%s", text[0] != '\0' && sentences[0] != '\0' ? " " : "", sentences);
+}
+
+struct words words_title(const char *text)
+{
+    static const char *const ends[] = {". ", ": ", "; ", ", so ", ", because "};
+    size_t length = strlen(text);
+    struct words title = {0};
+
+    if (length > 0 && text[length - 1] == '.')
+        length--;
+    for (size_t i = 0; i < ARRAY_COUNT(ends); i++) {
+        const char *end = strstr(text, ends[i]);
+
+        if (end != NULL && end < text + length)
+            length = (size_t)(end - text);
+    }
+    printable_text(text, length, title.text, WORDS_TITLE_MAX + 1);
+    return title;
 }
 
 void words_list_add(struct word_list *list, const char *item)

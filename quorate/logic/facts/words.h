@@ -58,6 +58,11 @@ struct words words_name(const char *name);
  */
 struct words words_shell(const char *name);
 
+#define WORDS_TITLE_MAX 80 /* bytes */
+
+/* The first clause of a text, without its punctuation. A long one ends with "...". */
+struct words words_title(const char *text);
+
 /* "Link 0 to n2 (10.0.0.2)", without the address if it is the name. */
 struct words words_link(const struct node_facts *node, int link);
 
