@@ -31,6 +31,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/http/openmetrics.c \
 	quorate/logic/http/site.c \
 	quorate/logic/http/snapshot.c \
+	quorate/logic/notify/alerts.c \
 	quorate/logic/notify/notice.c \
 	quorate/logic/notify/target.c \
 	quorate/logic/outlook/forecast.c \
@@ -96,6 +97,7 @@ quorate_anywhere = \
 	quorate/notify/queue.c \
 	quorate/notify/send.c \
 	quorate/notify/store.c \
+	quorate/notify/test.c \
 	quorate/programs.c \
 	quorate/sender.c \
 	quorate/serve.c \

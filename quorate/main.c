@@ -327,7 +327,7 @@ static const struct command commands[] = {
      .notes = EXIT_BY_FINDINGS},
     {"watch", "", "live status and events, until Ctrl-C", run_watch, 0, 0,
      .options = {FORMAT, DATA}},
-    {"notify", "[URL]", "send a message for each change of state", run_notify, 0, 1,
+    {"notify", "[URL]", "send a message when a problem begins or ends", run_notify, 0, 1,
      .options = {{"--test", "send a test message to all targets and hooks"},
                  {"--remove", "stop notifying the target with this URL or name"},
                  {"--run", "be the sender, as quorate-notify.service is"},
@@ -335,7 +335,7 @@ static const struct command commands[] = {
      .notes = "Without a URL, it lists the targets. With -, it reads one from standard input.\n"
               "    https://ntfy.sh/TOPIC    ntfy\n"
               "    ntfy+https://HOST/TOPIC  your own ntfy server\n"
-              "    https://HOST/PATH        a webhook, which gets JSON\n"
+              "    https://HOST/PATH        Discord, Gotify, Slack, Telegram, or any webhook\n"
               "    mailto:ADDRESS           mail, through sendmail"},
     {"serve", "", "a live page, metrics and JSON over HTTP", run_serve, 0, 0,
      .options = {{"--listen=ADDRESS:PORT", "where to listen (default: " SERVE_LISTEN ")"},

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
@@ -13,73 +12,114 @@
 
 #include "common/daemon/pid_lock.h"
 #include "common/os/clock.h"
+#include "common/os/data_dir.h"
 #include "common/os/event_log.h"
 #include "common/os/file.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/facts/events.h"
 #include "quorate/notify/queue.h"
+#include "quorate/notify/test.h"
 
-#define INTERVAL_MS 1000
+/* For what the event log does not show: services, links, and the connections of device and arbiter. */
+#define IDLE_MS 5000
 #define CLUSTERS_PER_MS 5 /* so that thousands of them do not keep an arbiter busy */
 
-static struct notice_tracker tracker;
-static struct notice_state saved;
+static struct alerts alerts;
+static struct q_buf saved;
 static const struct notify_list *list;
+static bool is_sending;
+static uint64_t next_look_ms;
+
+/* The wall clock at the start, without its later jumps. */
+static uint64_t now_ms(void)
+{
+    static uint64_t offset_ms;
+
+    if (offset_ms == 0)
+        offset_ms = (uint64_t)clock_wall_ms() - clock_monotonic_ms();
+    return offset_ms + clock_monotonic_ms();
+}
+
+static void load(void)
+{
+    q_buf_reset(&saved);
+    alerts_fini(&alerts);
+    alerts_init(&alerts,
+                file_read_path(notify_path(NOTIFY_PATH_TOLD), &saved) ? (const char *)q_buf_bytes(&saved)
+                                                                      : NULL,
+                now_ms());
+}
+
+/* After a failure, the next look tries again. */
+static void save(void)
+{
+    const char *path = notify_path(NOTIFY_PATH_TOLD);
+    char new_path[PATH_MAX] = "";
+    struct q_buf text = {0};
+
+    alerts_save(&alerts, &text);
+    SAY(new_path, "%s.new", path);
+    if (!text.failed &&
+        (text.size != saved.size || memcmp(q_buf_bytes(&text), q_buf_bytes(&saved), text.size) != 0) &&
+        file_write_durably(AT_FDCWD, new_path, q_buf_bytes(&text), text.size, NULL) &&
+        rename(new_path, path) == 0) {
+        q_buf_reset(&saved);
+        q_buf_append(&saved, q_buf_bytes(&text), text.size);
+    }
+    q_buf_fini(&text);
+}
 
 /*
- * Queued messages are lost when the sender stops. So the file has the worst state that a target may still
- * believe, and the latest outage that all have heard of. After a restart, that says whether "healthy" is
- * worth a message. The digest is left out on purpose, so a problem that persists is reported again.
+ * Whether this process is the one that sends. A full disk is no reason to be silent, so a sender goes ahead
+ * even if it cannot write the lock. A page does not: it may have a read-only view of another sender's files.
  */
-static void save(struct notice_state state)
+static bool claim(bool is_page)
 {
-    char text[64] = "", new_path[PATH_MAX] = "";
+    static struct pid_lock lock = {.fd = -1};
+    static int listener;
 
-    saved = state;
-    SAY(text, "%u %" PRId64 "\n", (unsigned)saved.level, saved.outage_ms);
-    SAY(new_path, "%s.new", notify_path(NOTIFY_PATH_TOLD));
-    (void)file_replace(AT_FDCWD, notify_path(NOTIFY_PATH_TOLD), new_path, text, strlen(text));
-}
+    if (lock.fd < 0) {
+        enum q_err err;
 
-static void load_told(void)
-{
-    FILE *file = fopen(notify_path(NOTIFY_PATH_TOLD), "re");
-    unsigned level;
-
-    if (file != NULL && fscanf(file, "%u %" SCNd64, &level, &tracker.told.outage_ms) == 2 &&
-        level <= NOTICE_DOWN) {
-        tracker.told.level = (enum notice_level)level;
-        saved = tracker.told;
-    } else {
-        /* Outages from before the first start are no news. A damaged file is a sign of a recent one. */
-        tracker.told.outage_ms = file == NULL ? clock_wall_ms() : 0;
-        save(tracker.told);
+        if ((is_page && list->count == 0) || pid_lock_is_held(notify_path(NOTIFY_PATH_LOCK)))
+            return false;
+        if (data_dir_check(false, NULL) != Q_OK) /* it has to stay empty until the arbiter has claimed it */
+            return false;
+        if (arbiter_data_dir() == NULL) {
+            (void)mkdir(EVENT_LOG_DIRECTORY, 0755);
+            (void)mkdir(EVENT_LOG_SAVED_DIRECTORY, 0755);
+        }
+        err = pid_lock_take(&lock, notify_path(NOTIFY_PATH_LOCK), NULL);
+        if (err != Q_OK)
+            return err != Q_ERR_BUSY && !is_page;
+        listener = test_listen();
     }
-    if (file != NULL)
-        fclose(file);
+    test_serve(listener);
+    return true;
 }
 
-bool sender_prepare(void)
+static bool has_new_events(void)
 {
-    static struct pid_lock lock;
-    static bool has_lock;
-    struct q_failure why;
+    static off_t size;
+    struct stat st;
+
+    if (stat(EVENT_LOG, &st) != 0 || st.st_size == size)
+        return false;
+    size = st.st_size;
+    return true;
+}
+
+bool sender_tick(bool is_page)
+{
+    bool was_sending = is_sending;
 
     list = notify_list();
-    queue_prune(list);
-    if (has_lock || list->count == 0)
-        return list->count > 0;
-    if (arbiter_data_dir() == NULL) {
-        (void)mkdir(EVENT_LOG_DIRECTORY, 0755);
-        (void)mkdir(EVENT_LOG_SAVED_DIRECTORY, 0755);
-    }
-    if (pid_lock_is_held(notify_path(NOTIFY_PATH_LOCK)))
-        return false;
-    /* A full disk is no reason to be silent. */
-    has_lock = pid_lock_take(&lock, notify_path(NOTIFY_PATH_LOCK), &why) != Q_ERR_BUSY;
-    if (has_lock)
-        load_told();
-    return has_lock;
+    is_sending = claim(is_page) && list->count > 0;
+    if (is_sending || was_sending)
+        queue_update(list);
+    if (is_sending && !was_sending)
+        load();
+    return is_sending && (has_new_events() || now_ms() >= next_look_ms);
 }
 
 static void tell_hooks(const struct event *event)
@@ -96,24 +136,40 @@ static void tell_hooks(const struct event *event)
     }
 }
 
-void sender_look(const struct facts *facts, const struct findings *findings)
+static void update_alerts(const struct facts *facts, const struct findings *findings)
 {
-    const struct history *history = facts->history;
+    const struct alert *leader = alerts_step(&alerts, facts, findings, now_ms());
     struct notice notice;
 
-    if ((saved.level != tracker.told.level || saved.outage_ms != tracker.told.outage_ms) && queue_is_done())
-        save(tracker.told);
-    for (uint64_t i = history->first_new; i < history->count; i++) {
-        if (events_get(history, i) != NULL)
-            tell_hooks(events_get(history, i));
+    if (leader != NULL) {
+        notice_write(&alerts, leader, facts, &notice);
+        for (unsigned i = 0; i < list->count; i++)
+            queue_add(&list->entries[i].target, &notice);
     }
-    if (!notice_is_due(&tracker, notice_state_of(facts, findings), clock_monotonic_ms()))
-        return;
-    notice_tell(&tracker, facts, findings, &notice);
-    for (unsigned i = 0; i < list->count; i++)
-        queue_add(&list->entries[i].target, &notice);
-    if (tracker.told.level > saved.level)
-        save((struct notice_state){.level = tracker.told.level, .outage_ms = saved.outage_ms});
+    save(); /* after the outbox, so that a crash in between repeats the message */
+    next_look_ms =
+        now_ms() + (alerts.is_changing ? 0 : IDLE_MS) + facts->arbiter.cluster_count / CLUSTERS_PER_MS;
+}
+
+void sender_look(const struct facts *facts, struct findings *findings)
+{
+    static struct facts unknown;
+
+    if (facts != NULL) {
+        findings_find(facts, findings);
+        for (uint64_t i = facts->history->first_new; is_sending && i < facts->history->count; i++) {
+            if (events_get(facts->history, i) != NULL)
+                tell_hooks(events_get(facts->history, i));
+        }
+    } else {
+        if (!findings->has_failed)
+            fprintf(stderr, "quorate: Cannot ask the daemons: %s. Trying again.\n", strerror(errno));
+        findings_fail(findings);
+        unknown.now = clock_wall_ms() / 1000;
+        (void)gethostname(unknown.host, sizeof(unknown.host) - 1);
+    }
+    if (is_sending)
+        update_alerts(facts != NULL ? facts : &unknown, findings);
 }
 
 void sender_run(uint64_t timeout_ms)
@@ -124,16 +180,13 @@ void sender_run(uint64_t timeout_ms)
     signal(SIGUSR2, SIG_IGN);
     gather_follow_events();
     for (;;) {
-        const struct facts *facts = sender_prepare() ? gather(timeout_ms, GATHER_HOST) : NULL;
-        int pause_ms = INTERVAL_MS;
+        if (sender_tick(false)) {
+            const struct facts *facts = gather(timeout_ms, GATHER_HOST);
 
-        if (facts != NULL) {
-            findings_find(facts, &findings);
             sender_look(facts, &findings);
-            pause_ms += (int)facts->arbiter.cluster_count / CLUSTERS_PER_MS;
+            gather_free(facts);
         }
-        gather_free(facts);
-        (void)poll(NULL, 0, pause_ms);
+        (void)poll(NULL, 0, SENDER_TICK_MS);
     }
 }
 

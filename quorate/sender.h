@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Sends a message for each change of state (logic/notify/notice.h), and runs the hooks. `quorate notify
+ * Sends a message when alerts change (logic/notify/alerts.h), and runs the hooks. `quorate notify
  * --run`, `quorate serve` and `quorate arbiter` all can; a lock decides which of them does.
  */
 #ifndef QUORATE_QUORATE_SENDER_H
@@ -8,13 +8,18 @@
 
 #include "quorate/logic/doctor/findings.h"
 
-/* Call it before each look at the host. False: there are no targets or hooks, or another process sends. */
-bool sender_prepare(void);
+#define SENDER_TICK_MS 1000
 
-/* Call it after that look, if sender_prepare() has returned true. SIGPIPE must be ignored. */
-void sender_look(const struct facts *facts, const struct findings *findings);
+/*
+ * Call it every SENDER_TICK_MS, with SIGPIPE ignored. Returns whether a look at the host is due. That is
+ * never so without targets or hooks, or while another process sends.
+ */
+bool sender_tick(bool is_page);
 
-/* Does both every second. `timeout_ms` is as for gather(). */
+/* Call it after each gather(), whether it was due or not, and even with NULL. It fills in the findings. */
+void sender_look(const struct facts *facts, struct findings *findings);
+
+/* Does both for ever. `timeout_ms` is as for gather(). */
 _Noreturn void sender_run(uint64_t timeout_ms);
 
 /* The same in a child process, which ends with this one, also if that runs another program. */

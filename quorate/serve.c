@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -26,13 +27,11 @@
 #include "quorate/programs.h"
 #include "quorate/sender.h"
 
-#define FAILED 3 /* exit status */
-#define INTERVAL_MS 500
-#define CLUSTERS_PER_MS 5    /* so that thousands of them do not keep an arbiter busy */
-#define PIPE_TIMEOUT_MS 5000 /* an HTTP process that reads nothing for this long is hung */
+#define FAILED 3                /* exit status */
+#define CHANNEL_TIMEOUT_MS 5000 /* an HTTP process that reads nothing for this long is hung */
 
 struct collector {
-    const struct facts *facts; /* of the latest round; NULL: there was none */
+    const struct facts *facts; /* of the latest look; NULL: it has failed */
     json_t *json;              /* the same, without the time */
     uint64_t version;
 };
@@ -60,31 +59,22 @@ static void put_summary(const struct facts *facts, struct q_buf *out)
     text_append(out, "%s\n", summary);
 }
 
-/* Asks all daemons. False: there is no memory, or there are no processes. */
-static bool collect(struct collector *collector, uint64_t timeout_ms, struct q_buf *out)
+/* False: there is no memory. */
+static bool put_snapshot(struct collector *collector, const struct findings *findings, struct q_buf *out)
 {
-    bool is_sender = sender_prepare();
-    const struct facts *now = gather(timeout_ms, GATHER_HOST);
+    const struct facts *now = collector->facts;
     struct q_buf parts[SNAPSHOT_PARTS];
-    static struct findings findings;
     struct snapshot snapshot;
 
-    if (now == NULL)
-        return false;
-    gather_free(collector->facts);
-    collector->facts = now;
-    findings_find(now, &findings);
-    if (is_sender)
-        sender_look(now, &findings);
     for (int i = 0; i < SNAPSHOT_PARTS; i++)
         q_buf_init(&parts[i]);
-    put_json(collector, &findings, &parts[SNAPSHOT_JSON]);
-    metrics_put(now, &findings, false, &parts[SNAPSHOT_METRICS]);
+    put_json(collector, findings, &parts[SNAPSHOT_JSON]);
+    metrics_put(now, findings, false, &parts[SNAPSHOT_METRICS]);
     openmetrics_put(&parts[SNAPSHOT_METRICS], &parts[SNAPSHOT_OPENMETRICS]);
     put_summary(now, &parts[SNAPSHOT_SUMMARY]);
 
     snapshot.version = collector->version;
-    snapshot.problem = findings_worst(&findings) == SEVERITY_PROBLEM;
+    snapshot.problem = findings_worst(findings) == SEVERITY_PROBLEM;
     q_buf_reset(out);
     for (int i = 0; i < SNAPSHOT_PARTS; i++) {
         snapshot.parts[i] = (struct snapshot_text){.bytes = q_buf_bytes(&parts[i]), .size = parts[i].size};
@@ -99,22 +89,22 @@ static bool collect(struct collector *collector, uint64_t timeout_ms, struct q_b
 /* ---- the HTTP process ---- */
 
 /* False: it has ended, or hangs. */
-static bool pass_on(int pipe, struct q_buf *out)
+static bool pass_on(int channel, struct q_buf *out)
 {
-    struct pollfd wait = {.fd = pipe, .events = POLLOUT};
+    struct pollfd wait = {.fd = channel, .events = POLLOUT};
 
     while (out->size > 0) {
-        ssize_t written = write(pipe, q_buf_bytes(out), out->size);
+        ssize_t written = write(channel, q_buf_bytes(out), out->size);
 
         if (written > 0)
             q_buf_consume(out, (size_t)written);
-        else if (errno != EAGAIN || poll(&wait, 1, PIPE_TIMEOUT_MS) <= 0)
+        else if (errno != EAGAIN || poll(&wait, 1, CHANNEL_TIMEOUT_MS) <= 0)
             return false;
     }
     return true;
 }
 
-/* Returns the pipe to it; -1, with errno: there is none. */
+/* Returns the channel to it; -1, with errno: there is none. */
 static int start_http(const char *program, const struct serve_options *options, pid_t *http)
 {
     /* Only root can change to another user. Without a data directory nobody else can ask the daemons. */
@@ -125,7 +115,7 @@ static int start_http(const char *program, const struct serve_options *options, 
     posix_spawn_file_actions_t actions;
     int ends[2];
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
         return -1;
     posix_spawn_file_actions_init(&actions);
     errno = posix_spawn_file_actions_adddup2(&actions, ends[0], STDIN_FILENO);
@@ -152,28 +142,40 @@ static int end_http(pid_t http)
 int serve_run(const struct serve_options *options, uint64_t timeout_ms)
 {
     static struct collector collector;
+    static struct findings findings;
+    bool is_asked = false;
     struct q_buf out;
     pid_t http;
-    int pipe;
+    int channel;
 
     /* As our daemons do. The HTTP process inherits this. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGUSR2, SIG_IGN);
-    pipe = start_http(PROGRAM_HTTP, options, &http);
-    if (pipe < 0) {
+    channel = start_http(PROGRAM_HTTP, options, &http);
+    if (channel < 0) {
         fprintf(stderr, "quorate: Cannot start %s: %s\n", PROGRAM_HTTP, strerror(errno));
         return FAILED;
     }
     gather_follow_events();
     q_buf_init(&out);
     for (;;) {
-        if (!collect(&collector, timeout_ms, &out)) {
-            fprintf(stderr, "quorate: Cannot ask the daemons: %s\n", strerror(errno));
-            break;
+        if (poll(&(struct pollfd){.fd = channel, .events = POLLIN}, 1, SENDER_TICK_MS) > 0) {
+            if (read(channel, &(char){0}, 1) != 1)
+                break;
+            is_asked = true;
         }
-        if (!pass_on(pipe, &out))
+        if (sender_tick(true) || is_asked) {
+            gather_free(collector.facts);
+            collector.facts = gather(timeout_ms, GATHER_HOST);
+            sender_look(collector.facts, &findings);
+        } else if (collector.facts != NULL && facts_is_node(collector.facts)) {
+            gather_keep_recording(timeout_ms);
+        }
+        if (!is_asked || collector.facts == NULL || !put_snapshot(&collector, &findings, &out))
+            continue;
+        is_asked = false;
+        if (!pass_on(channel, &out))
             break;
-        (void)poll(NULL, 0, INTERVAL_MS + (int)collector.facts->arbiter.cluster_count / CLUSTERS_PER_MS);
     }
     q_buf_fini(&out);
     return end_http(http);

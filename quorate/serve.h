@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The collector of `quorate serve`. It queries the daemons on this host at intervals, and sends finished
- * responses to the HTTP process (http/main.c). It runs as root, so it reads nothing from the network or from
- * that process.
+ * The collector of `quorate serve`. When the HTTP process (http/main.c) asks, it queries the daemons on this
+ * host, and sends finished responses. It runs as root, so it reads nothing from the network, and a request is
+ * a single byte, whose value it ignores.
  */
 #ifndef QUORATE_QUORATE_SERVE_H
 #define QUORATE_QUORATE_SERVE_H

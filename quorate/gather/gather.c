@@ -447,7 +447,9 @@ static bool examine_thoroughly(struct facts *facts)
 /* ---- the examination ---- */
 
 /*
- * What "healthy" needs beyond the daemons' answers may take seconds. A call waits for it only if there are no recent results. Otherwise it is repeated in the background, on a copy of the facts, and each call gets the latest results.
+ * What "healthy" needs beyond the daemons' answers may take seconds. A call waits for it only if there are no
+ * recent results. Otherwise it is repeated in the background, on a copy of the facts, and each call gets the
+ * latest results.
  */
 static struct {
     struct facts *running, *latest;

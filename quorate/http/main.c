@@ -2,10 +2,10 @@
 /*
  * Usage: quorate-http ADDRESS:PORT USER [public]
  *
- * The HTTP process that `quorate serve` starts, and the only part of it that reads from the network. It gets
- * finished snapshots on standard input, and exits when that pipe closes. It runs without privileges, and has
- * no access to files, to the daemons' sockets, or to the network beyond the connections that it accepts. USER
- * is empty if it was started without root; it then keeps its user.
+ * The HTTP process that `quorate serve` starts, and the only part of it that reads from the network. It asks
+ * for finished snapshots on standard input, and exits when that socket closes. It runs without privileges,
+ * and has no access to files, to the daemons' sockets, or to the network beyond the connections that it
+ * accepts. USER is empty if it was started without root; it then keeps its user.
  */
 
 #include <errno.h>
@@ -19,15 +19,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/base/text.h"
+#include "common/os/clock.h"
 #include "quorate/http/server.h"
 
-#define FAILED 3 /* exit status */
+#define FAILED 3     /* exit status */
+#define FRESH_MS 500 /* requests within this time share a snapshot */
 #define READ_SIZE 65536
 #define UNSENT_MAX 16384 /* bytes; above this, the kernel starts no new segment for a client */
 
@@ -135,9 +138,17 @@ static int give_up_without_root(void)
 
 /* ---- at work ---- */
 
-/* Reads what the pipe holds. False: the collector has ended, or there is no memory for what it says. */
-static bool receive(struct http_server *server, struct q_buf *in, bool *has_snapshot)
+struct feed {
+    struct q_buf in;
+    uint64_t asked_ms; /* 0: no request is open */
+    uint64_t fresh_until_ms;
+};
+
+/* Reads what has arrived. False: the collector has ended, or there is no memory for what it says. */
+static bool receive(struct http_server *server, struct feed *feed)
 {
+    struct q_buf *in = &feed->in;
+    uint64_t now_ms = clock_monotonic_ms();
     uint8_t *into = q_buf_reserve(in, READ_SIZE);
     ssize_t got = into == NULL ? 0 : read(STDIN_FILENO, into, READ_SIZE);
     struct snapshot snapshot;
@@ -151,17 +162,33 @@ static bool receive(struct http_server *server, struct q_buf *in, bool *has_snap
         if (!http_server_update(server, &snapshot))
             return false;
         q_buf_consume(in, length);
-        *has_snapshot = true;
+        /* Pause for as long as the look took, so that thousands of clusters do not keep an arbiter busy. */
+        feed->fresh_until_ms = now_ms + FRESH_MS + MIN(now_ms - feed->asked_ms, SNAPSHOT_LIFE_MS / 4);
+        feed->asked_ms = 0;
     }
     return err == Q_ERR_AGAIN;
+}
+
+/* Clients wait for a new snapshot. If none comes, the old one has expired by then. False: as above. */
+static bool refresh(struct http_server *server, struct feed *feed)
+{
+    if (feed->asked_ms == 0 && clock_monotonic_ms() >= feed->fresh_until_ms) {
+        feed->asked_ms = clock_monotonic_ms();
+        if (write(STDIN_FILENO, "", 1) != 1)
+            return false;
+    }
+    while (feed->asked_ms != 0 && clock_poll_until(STDIN_FILENO, POLLIN, feed->asked_ms + SNAPSHOT_LIFE_MS)) {
+        if (!receive(server, feed))
+            return false;
+    }
+    return true;
 }
 
 int main(int argc, char **argv)
 {
     struct http_server *server;
     struct options options;
-    bool has_snapshot = false;
-    struct q_buf in;
+    struct feed feed = {0};
     int listener;
 
     if (argc < 3) {
@@ -178,14 +205,13 @@ int main(int argc, char **argv)
         (void)fail("Cannot start HTTP", strerror(errno));
         return FAILED;
     }
-    q_buf_init(&in);
-    while (receive(server, &in, &has_snapshot)) {
+    while (refresh(server, &feed)) {
         struct pollfd wait[] = {{.fd = STDIN_FILENO, .events = POLLIN},
                                 {.fd = http_server_fd(server), .events = POLLIN}};
 
-        /* Clients wait until the first snapshot arrives. */
-        while (has_snapshot && wait[0].revents == 0)
-            (void)poll(wait, 2, http_server_turn(server));
+        (void)poll(wait, 2, http_server_turn(server));
+        if (wait[0].revents != 0 && !receive(server, &feed))
+            break;
     }
     _exit(0); /* a sanitizer's search for leaks would need /proc */
 }

@@ -18,7 +18,6 @@
 #define CLIENTS_MAX 400      /* beyond this, the longest idle client is dropped */
 #define CLIENT_LIFE_MS 20000 /* after its latest request; also the time to read the answer */
 #define CLIENT_MEMORY 32768  /* bytes; browsers also send the cookies of all other ports of this host */
-#define SNAPSHOT_LIFE_MS 30000
 
 struct client {
     TAILQ_ENTRY(client) link;

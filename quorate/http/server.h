@@ -10,6 +10,8 @@
 
 #include "quorate/logic/http/snapshot.h"
 
+#define SNAPSHOT_LIFE_MS 10000 /* after that, clients get an error instead */
+
 struct http_server;
 
 /*

@@ -3,15 +3,20 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/hash.h"
 #include "common/os/clock.h"
+#include "common/os/file.h"
 #include "quorate/notify/send.h"
 
 #define QUEUE_SIZE (1024 * 1024) /* bytes: 256 messages */
@@ -20,28 +25,40 @@
 #define LAST_PAUSE_MS 60000
 #define RETRY_MS 3600000
 
-/* A byte follows each message, and is read after the delivery. So an empty pipe means that all is done. */
-_Static_assert(sizeof(struct notice) + 1 <= PIPE_BUF, "a message is written at once");
+struct entry {
+    uint64_t number; /* of its file; 0: it has none */
+    struct notice notice;
+};
+
+_Static_assert(sizeof(struct entry) <= PIPE_BUF, "a message is written at once");
 
 static struct queue {
     struct target target;
     pid_t pid;
     int pipe;
+    uint64_t number; /* of its latest file */
 } queues[NOTIFY_TARGETS_MAX];
 static unsigned queue_count;
 
-static int unread_bytes(int pipe)
-{
-    int count;
+#define ALL_FILES 0
 
-    return ioctl(pipe, FIONREAD, &count) == 0 ? count : 0;
+/* The names sort by number. ALL_FILES gives a pattern. */
+static const char *file_of(const struct target *target, uint64_t number)
+{
+    static char path[PATH_MAX];
+
+    path[0] = '\0';
+    SAY(path, "%s/%08" PRIx32 "-", notify_path(NOTIFY_PATH_OUTBOX),
+        hash_bytes_32(target->address, strlen(target->address)));
+    SAY(path, number == ALL_FILES ? "*" : "%020" PRIu64, number);
+    return path;
 }
 
 /* ---- the process of one target ---- */
 
 static bool has_newer_message(void)
 {
-    return unread_bytes(STDIN_FILENO) > 1;
+    return poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, 0) > 0;
 }
 
 /* An old message gives way to newer ones, but the latest is still true, so it is never given up. */
@@ -77,16 +94,18 @@ static void run_hook(const struct target *target, const struct notice *notice)
 
 static _Noreturn void work(const struct target *target, int pipe)
 {
-    struct notice notice;
+    struct entry entry;
 
+    prctl(PR_SET_PDEATHSIG, SIGKILL); /* the next sender delivers the rest */
     dup2(pipe, STDIN_FILENO);
     closefrom(STDERR_FILENO + 1);
-    while (read(STDIN_FILENO, &notice, sizeof(notice)) == (ssize_t)sizeof(notice)) {
+    while (read(STDIN_FILENO, &entry, sizeof(entry)) == (ssize_t)sizeof(entry)) {
         if (target->kind == TARGET_HOOK)
-            run_hook(target, &notice);
+            run_hook(target, &entry.notice);
         else
-            deliver(target, &notice);
-        (void)!read(STDIN_FILENO, &(char){0}, 1);
+            deliver(target, &entry.notice);
+        if (entry.number != 0)
+            (void)unlink(file_of(target, entry.number));
     }
     _exit(0);
 }
@@ -98,64 +117,93 @@ static bool is_same(const struct target *a, const struct target *b)
     return a->kind == b->kind && strcmp(a->address, b->address) == 0;
 }
 
-/* NULL, with errno: it cannot be started. */
-static const struct queue *find_or_start(const struct target *target)
+static struct queue *find(const struct target *target)
 {
-    int ends[2];
-    pid_t child;
-
     for (unsigned i = 0; i < queue_count; i++) {
         if (is_same(&queues[i].target, target))
             return &queues[i];
     }
-    if (queue_count == NOTIFY_TARGETS_MAX || pipe2(ends, O_CLOEXEC) != 0)
-        return NULL;
-    child = fork();
-    if (child == 0)
-        work(target, ends[0]);
-    close(ends[0]);
-    if (child < 0) {
-        close(ends[1]);
-        return NULL;
+    return NULL;
+}
+
+/* Puts the target's files into its pipe. Removes those that are damaged, or all if they are not wanted. */
+static void read_outbox(struct queue *queue, bool is_wanted)
+{
+    glob_t files = {0};
+
+    (void)glob(file_of(&queue->target, ALL_FILES), 0, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        struct q_buf bytes = {0};
+        struct entry entry = {0};
+
+        if (is_wanted && file_read_path(files.gl_pathv[i], &bytes) && bytes.size == sizeof(entry))
+            memcpy(&entry, q_buf_bytes(&bytes), sizeof(entry));
+        if (strcmp(file_of(&queue->target, entry.number), files.gl_pathv[i]) == 0) {
+            queue->number = entry.number;
+            (void)!write(queue->pipe, &entry, sizeof(entry));
+        } else {
+            (void)unlink(files.gl_pathv[i]);
+        }
+        q_buf_fini(&bytes);
     }
-    fcntl(ends[1], F_SETFL, O_NONBLOCK);
-    fcntl(ends[1], F_SETPIPE_SZ, QUEUE_SIZE);
-    queues[queue_count] = (struct queue){*target, child, ends[1]};
-    return &queues[queue_count++];
+    globfree(&files);
+}
+
+/* After a failure, messages wait in the outbox for the next attempt. */
+static void start(struct queue *queue)
+{
+    int ends[2] = {-1, -1};
+
+    queue->pid = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
+    if (queue->pid == 0)
+        work(&queue->target, ends[0]);
+    close(ends[0]);
+    close(queue->pipe);
+    queue->pipe = ends[1];
+    fcntl(queue->pipe, F_SETFL, O_NONBLOCK);
+    fcntl(queue->pipe, F_SETPIPE_SZ, QUEUE_SIZE);
+    read_outbox(queue, true);
 }
 
 void queue_add(const struct target *target, const struct notice *notice)
 {
-    const struct queue *queue = find_or_start(target);
-    char bytes[sizeof(*notice) + 1] = "";
+    struct queue *queue = find(target);
+    struct entry entry = {.notice = *notice};
 
-    memcpy(bytes, notice, sizeof(*notice));
-    if (queue == NULL || write(queue->pipe, bytes, sizeof(bytes)) < 0)
-        fprintf(stderr, "Cannot notify %s of %s: %s.\n", target->label, notice->event,
-                queue != NULL && errno == EAGAIN ? "too many messages are waiting" : strerror(errno));
-}
-
-bool queue_is_done(void)
-{
-    for (unsigned i = 0; i < queue_count; i++) {
-        if (unread_bytes(queues[i].pipe) > 0)
-            return false;
+    if (strcmp(notice->event, NOTICE_EVENT) == 0) {
+        entry.number = ++queue->number;
+        (void)mkdir(notify_path(NOTIFY_PATH_OUTBOX), 0700);
+        (void)file_write_durably(AT_FDCWD, file_of(target, entry.number), &entry, sizeof(entry), NULL);
     }
-    return true;
+    if (write(queue->pipe, &entry, sizeof(entry)) < 0 && errno == EAGAIN) {
+        fprintf(stderr, "Cannot notify %s of %s: too many messages are waiting.\n", target->label,
+                notice->event);
+        (void)unlink(file_of(target, entry.number));
+    }
 }
 
-void queue_prune(const struct notify_list *list)
+void queue_update(const struct notify_list *list)
 {
     for (unsigned i = queue_count; i-- > 0;) {
         bool is_listed = false;
 
         for (unsigned k = 0; k < list->count; k++)
             is_listed = is_listed || is_same(&queues[i].target, &list->entries[k].target);
-        if (!is_listed)
-            kill(queues[i].pid, SIGKILL);
-        if (waitpid(queues[i].pid, NULL, is_listed ? WNOHANG : 0) == 0)
+        if (is_listed)
             continue;
+        if (queues[i].pid > 0 && kill(queues[i].pid, SIGKILL) == 0)
+            (void)waitpid(queues[i].pid, NULL, 0);
+        if (list->ignored[0] == '\0') /* or its file may only be unreadable for now */
+            read_outbox(&queues[i], false);
         close(queues[i].pipe);
         queues[i] = queues[--queue_count];
+    }
+    for (unsigned i = 0; i < list->count; i++) {
+        if (find(&list->entries[i].target) == NULL)
+            queues[queue_count++] = (struct queue){.target = list->entries[i].target, .pid = -1, .pipe = -1};
+    }
+    for (unsigned i = 0; i < queue_count; i++) {
+        if (queues[i].pid < 0 || waitpid(queues[i].pid, NULL, WNOHANG) != 0)
+            start(&queues[i]);
     }
 }

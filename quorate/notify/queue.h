@@ -3,6 +3,9 @@
  * Delivers messages in order, and retries. Each target has its own process, with a pipe as its queue, so one
  * that hangs delays neither the others nor the caller. Failures go to standard error. SIGPIPE must be
  * ignored.
+ *
+ * Until a message is delivered, it also has a file in the outbox, from which a new process gets it again. So
+ * a full disk stops no message, and a restart loses none.
  */
 #ifndef QUORATE_QUORATE_NOTIFY_QUEUE_H
 #define QUORATE_QUORATE_NOTIFY_QUEUE_H
@@ -10,13 +13,10 @@
 #include "quorate/logic/notify/notice.h"
 #include "quorate/notify/store.h"
 
-/* Never blocks. */
+/* Starts a process for each target that has none, and drops the queues of those that are not in the list. */
+void queue_update(const struct notify_list *list);
+
+/* For a target in that list. Waits only for the disk. */
 void queue_add(const struct target *target, const struct notice *notice);
-
-/* Whether no message is waiting or being delivered. */
-bool queue_is_done(void);
-
-/* Drops the queues of targets that are not in the list, and of processes that were killed. */
-void queue_prune(const struct notify_list *list);
 
 #endif

@@ -18,6 +18,10 @@
 #define HTTP_TIMEOUT_S 15L
 #define PROGRAM_TIMEOUT_S 30
 #define LATE_MS 60000
+#define ANSWER_SIZE 4096
+#define REASON_SIZE 200
+#define DISCORD_SIZE 2000
+#define DISCORD_SILENT 4096 /* its flag SUPPRESS_NOTIFICATIONS */
 #define SENDMAIL "/usr/sbin/sendmail"
 
 /* For people, as valid UTF-8. */
@@ -60,31 +64,48 @@ static const char *find_ca_file(void)
     return file;
 }
 
-static size_t discard(char *bytes, size_t size, size_t count, void *context)
+static size_t keep_answer(char *bytes, size_t size, size_t count, void *answer)
 {
-    (void)bytes;
-    (void)context;
+    words_add(answer, ANSWER_SIZE, "%.*s", (int)(size * count), bytes);
     return size * count;
+}
+
+static enum q_err explain_refusal(const struct target *target, long status, char *answer,
+                                  struct q_failure *why)
+{
+    char reason[REASON_SIZE] = "";
+
+    target_redact(target, answer);
+    for (const char *word; (word = strtok_r(answer, " \t\r\n", &answer)) != NULL;)
+        SAY(reason, "%s %s", reason[0] == '\0' ? ":" : "", word);
+    printable_disarm(reason, strlen(reason), false);
+    return q_fail(why, Q_ERR_IO, "it answered with HTTP status %ld%s%s", status, reason,
+                  target->kind == TARGET_WEBHOOK
+                      ? ". If it needs another format, use the Apprise hook in quorate(8)"
+                      : "");
 }
 
 /*
  * `headers` ends with NULL. Redirects are not followed. libcurl's detailed errors may quote the URL, so they
  * are not used.
  */
-static enum q_err post(const char *url, const char *const *headers, const char *body, struct q_failure *why)
+static enum q_err post(const struct target *target, const char *const *headers, const char *body,
+                       struct q_failure *why)
 {
     const char *ca_file = find_ca_file();
     CURLcode result = CURLE_OUT_OF_MEMORY;
     struct curl_slist *list = NULL;
     CURL *curl = curl_easy_init();
+    char answer[ANSWER_SIZE] = "";
     long status = 0;
 
     for (; *headers != NULL; headers++)
         list = curl_slist_append(list, *headers);
 #define SET(option, value) (curl_easy_setopt(curl, CURLOPT_##option, value) == CURLE_OK)
-    if (curl != NULL && list != NULL && body != NULL && SET(URL, url) && SET(HTTPHEADER, list) &&
-        SET(POSTFIELDS, body) && SET(USERAGENT, "quorate/" PACKAGE_VERSION) && SET(WRITEFUNCTION, discard) &&
-        SET(TIMEOUT, HTTP_TIMEOUT_S) && (ca_file == NULL || SET(CAINFO, ca_file))) {
+    if (curl != NULL && list != NULL && body != NULL && SET(URL, target->address) && SET(HTTPHEADER, list) &&
+        SET(POSTFIELDS, body) && SET(USERAGENT, "quorate/" PACKAGE_VERSION) &&
+        SET(WRITEFUNCTION, keep_answer) && SET(WRITEDATA, answer) && SET(TIMEOUT, HTTP_TIMEOUT_S) &&
+        (ca_file == NULL || SET(CAINFO, ca_file))) {
         result = curl_easy_perform(curl);
         curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
     }
@@ -98,35 +119,52 @@ static enum q_err post(const char *url, const char *const *headers, const char *
                       "its certificate is from an unknown CA, is for another name, or has expired");
     if (result != CURLE_OK)
         return q_fail(why, Q_ERR_IO, "%s", curl_easy_strerror(result));
-    return status / 100 == 2 ? Q_OK : q_fail(why, Q_ERR_IO, "it answered with HTTP status %ld", status);
+    return status / 100 == 2 ? Q_OK : explain_refusal(target, status, answer, why);
 }
 
-static enum q_err send_ntfy(const char *url, enum notice_level level, const struct letter *letter,
-                            struct q_failure *why)
+static enum q_err send_ntfy(const struct target *target, const struct notice *notice,
+                            const struct letter *letter, struct q_failure *why)
 {
-    static const char *const looks[][2] = {[NOTICE_OK] = {"Priority: 3", "Tags: white_check_mark"},
-                                           [NOTICE_WARNING] = {"Priority: 3", "Tags: warning"},
-                                           [NOTICE_DEGRADED] = {"Priority: 4", "Tags: warning"},
-                                           [NOTICE_DOWN] = {"Priority: 5", "Tags: rotating_light"}};
-    char title[sizeof(letter->subject) + 8] = "";
+    static const char *const tags[] = {"", "information_source", "warning", "warning", "rotating_light"};
+    char title[sizeof(letter->subject) + 8] = "", priority[32] = "", tag[32] = "";
 
     SAY(title, "Title: %s", letter->subject);
-    return post(url,
-                (const char *[]){"Content-Type: text/plain", title, looks[level][0], looks[level][1], NULL},
+    SAY(priority, "Priority: %u", notice->priority + 1);
+    SAY(tag, "Tags: %s", notice->is_good_news ? "white_check_mark" : tags[notice->priority]);
+    return post(target, (const char *[]){"Content-Type: text/plain", title, priority, tag, NULL},
                 letter->body, why);
 }
 
-static enum q_err send_json(const char *url, const struct notice *notice, const struct letter *letter,
-                            struct q_failure *why)
+/* Names come from other hosts, so an "@everyone" in one must not mention anybody. */
+static json_t *discord_members(const struct notice *notice, const struct letter *letter)
 {
-    json_t *json =
-        json_pack("{s:i, s:s, s:o, s:o?, s:s, s:s, s:s, s:s++}", "schema", 1, "event", notice->event, "time",
-                  q_json_time(notice->time_ms), "host", json_string(notice->host), "state",
-                  notice_level_names[notice->level], "title", letter->subject, "message", letter->body,
-                  "text", letter->subject, "\n", letter->body);
-    char *body = json_dumps(json, JSON_COMPACT);
-    enum q_err err = post(url, (const char *[]){"Content-Type: application/json", NULL}, body, why);
+    char content[DISCORD_SIZE] = "";
 
+    SAY(content, "**%s**\n%s", letter->subject, letter->body);
+    printable_disarm(content, strlen(content), true);
+    return json_pack("{s:s, s:{s:[]}, s:i}", "content", content, "allowed_mentions", "parse", "flags",
+                     notice->priority == PRIORITY_LOW ? DISCORD_SILENT : 0);
+}
+
+static enum q_err send_json(const struct target *target, const struct notice *notice,
+                            const struct letter *letter, struct q_failure *why)
+{
+    static const char *const states[] = {"ok", "warning", "warning", "degraded", "down"};
+    static const int gotify_priorities[] = {0, 2, 5, 8, 10}; /* its app makes a sound from 4 on */
+    json_t *json =
+        json_pack("{s:i, s:s, s:o, s:o?, s:s, s:s, s:s, s:s, s:s++}", "schema", 1, "event", notice->event,
+                  "time", q_json_time(notice->time_ms), "host", json_string(notice->host), "state",
+                  states[notice->worst], "urgency", notice_priority_names[notice->priority], "title",
+                  letter->subject, "message", letter->body, "text", letter->subject, "\n", letter->body);
+    enum q_err err;
+    char *body;
+
+    if (target->kind == TARGET_DISCORD)
+        json_object_update_new(json, discord_members(notice, letter));
+    if (target->kind == TARGET_GOTIFY)
+        json_object_set_new(json, "priority", json_integer(gotify_priorities[notice->priority]));
+    body = json_dumps(json, JSON_COMPACT);
+    err = post(target, (const char *[]){"Content-Type: application/json", NULL}, body, why);
     free(body);
     json_decref(json);
     return err;
@@ -176,11 +214,11 @@ enum q_err notify_send(const struct target *target, const struct notice *notice,
 
     write_letter(notice, &letter);
     if (target->kind == TARGET_NTFY)
-        err = send_ntfy(target->address, notice->level, &letter, &cause);
-    else if (target->kind == TARGET_WEBHOOK)
-        err = send_json(target->address, notice, &letter, &cause);
+        err = send_ntfy(target, notice, &letter, &cause);
     else if (target->kind == TARGET_MAIL)
         err = send_mail(target->address, &letter, &cause);
+    else if (target->kind != TARGET_HOOK)
+        err = send_json(target, notice, &letter, &cause);
     else
         err = run(
             (const char *[]){target->address, notice->event, notice->host, notice->title, notice->body, NULL},

@@ -31,6 +31,8 @@ const char *notify_path(enum notify_path which)
         [NOTIFY_PATH_HOOKS] = {Q_SYSCONFDIR "/quorate/hooks.d", "hooks.d", NULL},
         [NOTIFY_PATH_LOCK] = {Q_RUNDIR "/quorate/notify/pid", "run/notify/pid", NULL},
         [NOTIFY_PATH_FAILURE] = {Q_RUNDIR "/quorate/notify/failed-", "run/notify/failed-", NULL},
+        [NOTIFY_PATH_SOCKET] = {Q_RUNDIR "/quorate/notify/socket", "run/notify/socket", NULL},
+        [NOTIFY_PATH_OUTBOX] = {Q_STATEDIR "/quorate/outbox", "outbox", NULL},
         [NOTIFY_PATH_TOLD] = {Q_STATEDIR "/quorate/notified", "notified", NULL},
     };
 

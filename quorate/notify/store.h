@@ -19,7 +19,9 @@ enum notify_path {
     NOTIFY_PATH_HOOKS,
     NOTIFY_PATH_LOCK,    /* held by the one process that sends */
     NOTIFY_PATH_FAILURE, /* the start of the names of files that say why a target fails */
-    NOTIFY_PATH_TOLD,    /* what the last message was about */
+    NOTIFY_PATH_SOCKET,  /* for test.h */
+    NOTIFY_PATH_TOLD,    /* the alerts that are firing */
+    NOTIFY_PATH_OUTBOX,  /* for queue.h */
     NOTIFY_PATH_COUNT
 };
 

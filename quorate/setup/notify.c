@@ -5,6 +5,8 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,11 +14,10 @@
 #include "common/base/hash.h"
 #include "common/daemon/pid_lock.h"
 #include "common/os/arbiter_paths.h"
-#include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/kept_text.h"
-#include "quorate/notify/send.h"
 #include "quorate/notify/store.h"
+#include "quorate/notify/test.h"
 #include "quorate/setup/unit.h"
 
 #define UNIT "quorate-notify"
@@ -24,25 +25,51 @@
 #define LOOK_MS 50
 #define NO_TARGETS "Nobody is notified from this host. Run quorate help notify."
 
-static enum q_err send_test(const struct target *target, struct q_failure *why)
+static bool sender_has_unit(void)
 {
-    struct notice notice = {.time_ms = clock_wall_ms(),
-                            .event = "test",
-                            .title = "Test message from Quorate",
-                            .body = "You will get a message when the state of this host changes."};
-    enum q_err err;
+    return arbiter_data_dir() == NULL && unit_exists(UNIT);
+}
 
-    (void)gethostname(notice.host, sizeof(notice.host) - 1);
-    err = notify_send(target, &notice, why);
+static bool has_own_settings(void)
+{
+    for (char **variable = environ; *variable != NULL; variable++) {
+        if (strcasestr(*variable, "_proxy=") != NULL)
+            return true;
+    }
+    return getenv("SSL_CERT_FILE") != NULL;
+}
+
+/* A sender that is started only for a test that fails is stopped again, so the next one has new settings. */
+static enum q_err send_test(const struct target *target, bool has_targets, struct q_failure *why)
+{
+    enum q_err err = test_through_sender(target, why);
+
+    if (err == Q_ERR_NOT_FOUND && sender_has_unit()) {
+        if (unit_control("start", UNIT, why) != Q_OK)
+            return Q_ERR_IO;
+        for (int waited_ms = 0; err == Q_ERR_NOT_FOUND && waited_ms < START_MS; waited_ms += LOOK_MS) {
+            (void)poll(NULL, 0, LOOK_MS);
+            err = test_through_sender(target, why);
+        }
+        if (err != Q_OK && !has_targets)
+            (void)unit_control("stop", UNIT, NULL);
+    } else if (err == Q_ERR_NOT_FOUND) {
+        puts("No sender is running, so this command sends the test message itself. When one runs,\n"
+             "repeat the test with quorate notify --test.");
+        err = test_directly(target, why);
+    }
     notify_note_failure(target, err == Q_OK ? NULL : why->text);
     if (err == Q_OK)
         printf("Sent a test message to %s.\n", target->label);
+    else if (has_own_settings() && sender_has_unit())
+        puts("The sender does not share this shell's proxy or SSL_CERT_FILE. Set them in\n"
+             "/etc/default/quorate, and run systemctl try-restart quorate quorate-notify.");
     return err;
 }
 
 static enum q_err ensure_sender(struct q_failure *why)
 {
-    bool has_unit = arbiter_data_dir() == NULL && unit_exists(UNIT);
+    bool has_unit = sender_has_unit();
 
     if (has_unit && (unit_control("enable", UNIT, why) != Q_OK || unit_control("start", UNIT, why) != Q_OK))
         return Q_ERR_IO;
@@ -103,11 +130,11 @@ static enum q_err add(const struct notify_list *list, const char *url, struct q_
     }
     if (list->count == NOTIFY_TARGETS_MAX)
         return q_fail(why, Q_ERR_INVALID, "There can be only %d targets and hooks.", NOTIFY_TARGETS_MAX);
-    if (send_test(&target, &cause) != Q_OK)
+    if (send_test(&target, list->count > 0, &cause) != Q_OK)
         return q_fail(why, Q_ERR_IO, "%s The URL was not saved.", cause.text);
     if (save(url, why) != Q_OK || ensure_sender(why) != Q_OK)
         return Q_ERR_IO;
-    puts("This host now reports each change of its state. A dead host cannot, so run this\n"
+    puts("This host now reports each problem, and its end. A dead host cannot, so run this\n"
          "command on every node and on the arbiter.");
     return Q_OK;
 }
@@ -128,7 +155,7 @@ static enum q_err test_all(const struct notify_list *list, struct q_failure *why
     unsigned failed = 0;
 
     for (unsigned i = 0; i < list->count; i++) {
-        if (send_test(&list->entries[i].target, why) == Q_OK)
+        if (send_test(&list->entries[i].target, true, why) == Q_OK)
             continue;
         fprintf(stderr, "%s\n", why->text);
         failed++;

@@ -26,6 +26,7 @@ struct restore_plan restore;
 static struct history history;
 static struct revocations revoked_now, revoked_then;
 static char options_now[FACTS_TEXT_SIZE], options_then[FACTS_TEXT_SIZE];
+static char members[GIVEN_TEXT_SIZE]; /* of the probe's answer */
 static char replaced[FACTS_TEXT_SIZE], replacement[FACTS_TEXT_SIZE];
 
 /* ---- words and numbers ---- */
@@ -103,21 +104,23 @@ static const struct field fields[] = {
     FACT(core.loopback_address), FACT(core.reload_refused), FACT(core.reload_error),
     FACT(core.interfaces[1].name), FACT(core.interfaces[1].mtu), FACT(core.ring.messages),
     FACT(core.ring.sent_again), FACT(core.ring.token_ms), FACT(core.ring.consensus_ms),
-    FACT(core.ring.pause_ms),
+    FACT(core.ring.pause_ms), FACT(core.ring.tokens_lost),
 
     NODE(name), NODE(votes), NODE(config_version), NODE(has_device), NODE(has_device_vote),
     NODE(has_registered_device), LINK(known), LINK(up), LINK(is_half_deaf), LINK(down_count), LINK(mtu),
-    LINK(latency_us), LINK(address),
+    NODE(left_without_device), LINK(latency_us), LINK(address),
 
     FACT(device.state), FACT(device.connected), FACT(device.is_ours), FACT(device.cause),
     FACT(device.presence), FACT(device.presence_since), FACT(device.extended_left_s), FACT(device.promised),
-    FACT(device.elected), FACT(device_unit.starts_at_boot),
+    FACT(device.elected), FACT(device.votes_yes), FACT(device.was_closed_cleanly),
+    FACT(device_unit.starts_at_boot),
 
     FACT(certificate.not_before), FACT(certificate.not_after), FACT(store.exposed),
     FACT(store.contents.problem), FACT(store.contents.ca_not_after), FACT(tested.failures),
     FACT(tested.ahead_s),
 
-    FACT(arbiter.address), FACT(arbiter.port), FACT(arbiter.is_ours),
+    FACT(arbiter.is_ours), FACT(arbiter.was_stopped), FACT(arbiter.address), FACT(arbiter.port),
+    FACT(arbiter.is_ours),
     FACT(arbiter.state), FACT(arbiter.has_data_dir), FACT(arbiter.lacks_user), FACT(arbiter.unreadable),
     FACT(arbiter.not_after), FACT(arbiter.unit.starts_at_boot), FACT(arbiter.etcd_problem),
     FACT(arbiter.group_warning), FACT(arbiter.store.contents.problem), FACT(arbiter.store.contents.not_after),
@@ -259,6 +262,7 @@ static void start_host(const char *name)
     if (facts.now != 0) /* touching megabytes of zeros would take longer than the case */
         memset(&facts, 0, sizeof(facts));
     facts.proxmox.is_here = is_proxmox;
+    members[0] = '\0';
     facts.now = NOW;
     facts.timeout_ms = 2000;
     facts.history = &history;
@@ -400,7 +404,7 @@ static void on_candidate(char *rest)
 
 static void on_probe(char *rest)
 {
-    static char members[GIVEN_TEXT_SIZE], answer[GIVEN_TEXT_SIZE];
+    static char answer[GIVEN_TEXT_SIZE];
 
     SAY(members, "%s", rest);
     SET(answer, "{%s}", members);
@@ -453,11 +457,12 @@ static void on_cluster(char *rest)
         struct served_node *node = &cluster->nodes[cluster->node_count++];
         const char *state;
 
-        node->id = cluster->node_count;
+        *node = (struct served_node){.id = cluster->node_count};
         SET(node->name, "%s", word(&rest));
         state = word(&rest);
+        node->was_stopped = strcmp(state, "stopped") == 0;
         node->has_vote = strcmp(state, "votes") == 0;
-        node->connected = strcmp(state, "off") != 0;
+        node->connected = strcmp(state, "off") != 0 && !node->was_stopped;
         if (node->connected)
             node->partition = node->has_vote ? 1 : node->id;
     }
@@ -545,9 +550,9 @@ static void time_text(int64_t time_ms, char text[EVENTS_TIME_SIZE])
     strftime(text, EVENTS_TIME_SIZE, "%FT%T.000+00:00", gmtime(&(time_t){time_ms / 1000}));
 }
 
-void given_read(FILE *lines)
+void given_init(void)
 {
-    char line[GIVEN_TEXT_SIZE] = "2 ffsplit";
+    char line[] = "2 ffsplit";
 
     on_nodes(line);
     history.time_text = time_text;
@@ -560,10 +565,20 @@ void given_read(FILE *lines)
                                     .revoked_then = &revoked_then,
                                     .options_now = options_now,
                                     .options_then = options_then};
-    while (fgets(line, sizeof(line), lines) != NULL) {
+}
+
+int given_read(FILE *lines)
+{
+    char line[GIVEN_TEXT_SIZE];
+    int result = GIVEN_END;
+
+    while (result == GIVEN_END && fgets(line, sizeof(line), lines) != NULL) {
         line[strcspn(line, "\n")] = '\0';
-        if (line[0] != '\0' && line[0] != '#')
+        if (strcmp(line, "restart") == 0)
+            result = GIVEN_RESTART;
+        else if (sscanf(line, "wait %d", &result) != 1 && line[0] != '\0' && line[0] != '#')
             read_line(line);
     }
     served_assess(&facts.arbiter);
+    return result;
 }

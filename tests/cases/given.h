@@ -12,8 +12,17 @@
 extern struct facts facts;
 extern struct restore_plan restore;
 
-/* Fills in both. Exits with a message if a line makes no sense. */
-void given_read(FILE *lines);
+#define GIVEN_END (-1)
+#define GIVEN_RESTART (-2)
+
+/* Fills in both. */
+void given_init(void);
+
+/*
+ * Applies lines up to "wait SECONDS", and returns that number or one of the above. Exits with a message if a
+ * line makes no sense.
+ */
+int given_read(FILE *lines);
 
 /* The corosync.conf that goes with the facts. */
 void given_conf(char text[GIVEN_TEXT_SIZE]);

@@ -23,6 +23,7 @@
 
 static struct findings findings;
 static struct q_buf out;
+static int first_wait;
 
 static void put_refusal(const struct q_failure *why)
 {
@@ -76,19 +77,43 @@ static void run_json(char **words)
     json_decref(all);
 }
 
-/* The sender has been told that all is well, and now sees these facts for ten minutes. */
+static void restart(struct alerts *alerts, uint64_t now_ms)
+{
+    struct q_buf saved = {0};
+
+    alerts_save(alerts, &saved);
+    q_buf_append_u8(&saved, '\0');
+    alerts_fini(alerts);
+    alerts_init(alerts, (const char *)q_buf_bytes(&saved), now_ms);
+    q_buf_fini(&saved);
+}
+
+/* The sender has run for a while, and looks every second. The last facts stay for a quarter of an hour. */
 static void run_notify(char **words)
 {
-    struct notice_tracker tracker = {0};
-    struct notice notice;
+    uint64_t start_ms = (uint64_t)facts.now * 1000;
+    static struct alerts alerts;
+    unsigned s = 0;
 
     (void)words;
-    for (unsigned s = 0; s < 600; s++) {
-        if (!notice_is_due(&tracker, notice_state_of(&facts, &findings), s * 1000))
-            continue;
-        notice_tell(&tracker, &facts, &findings, &notice);
-        text_append(&out, "[after %u s: %s] %s\n", s, notice_level_names[notice.level], notice.title);
-        words_wrap(&out, "", notice.body);
+    alerts_init(&alerts, "", 0);
+    for (int wait = first_wait;; wait = given_read(stdin)) {
+        findings_find(&facts, &findings);
+        if (wait == GIVEN_RESTART)
+            restart(&alerts, start_ms + s * 1000);
+        for (int left = wait == GIVEN_END ? 900 : wait; left > 0; left--, s++) {
+            const struct alert *leader = alerts_step(&alerts, &facts, &findings, start_ms + s * 1000);
+            struct notice notice;
+
+            if (leader == NULL)
+                continue;
+            notice_write(&alerts, leader, &facts, &notice);
+            text_append(&out, "[after %u s: %s] %s\n", s, notice_priority_names[notice.priority],
+                        notice.title);
+            words_wrap(&out, "  ", notice.body);
+        }
+        if (wait == GIVEN_END)
+            break;
     }
     if (out.size == 0)
         text_append(&out, "[no message]\n");
@@ -217,7 +242,8 @@ int main(int argc, char **argv)
                     {"join", run_join},      {"leave", run_leave},       {"set", run_set},
                     {"restore", run_restore}};
 
-    given_read(stdin);
+    given_init();
+    first_wait = given_read(stdin);
     findings_find(&facts, &findings);
     for (size_t i = 0; argc > 1 && i < ARRAY_COUNT(commands); i++) {
         if (strcmp(argv[1], commands[i].name) != 0)

@@ -39,7 +39,8 @@ void words_continue(char *text, size_t size, const char *sentences)
 
 struct words words_title(const char *text)
 {
-    static const char *const ends[] = {". ", ": ", "; ", ", so ", ", because "};
+    static const char *const ends[] = {". ",         ": ",     "; ",       ", so ",
+                                       ", because ", ", and ", ", which ", ", before "};
     size_t length = strlen(text);
     struct words title = {0};
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The finished responses of `quorate serve` at one moment. The collector encodes them into a pipe, and the
+ * The finished responses of `quorate serve` at one moment. The collector encodes them for a socket, and the
  * HTTP process decodes them. Pure.
  */
 #ifndef QUORATE_QUORATE_SNAPSHOT_H

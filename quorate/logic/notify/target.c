@@ -5,6 +5,8 @@
 
 #include "quorate/logic/doctor/checks.h"
 
+#define SECRET_LENGTH_MIN 9
+
 static bool skip(const char **text, const char *start)
 {
     if (strncmp(*text, start, strlen(start)) != 0)
@@ -32,8 +34,22 @@ static void label_host(const char *host, struct target *target)
     SAY(target->label, "%s%.*s", start > 0 ? "*" : "", (int)(end - start), host + start);
 }
 
+/* By the path, because Gotify runs on any host, and Discord has several. Both also get the usual JSON. */
+static enum target_kind kind_of_webhook(const char *path)
+{
+    if (strstr(path, "/message?token=") != NULL)
+        return TARGET_GOTIFY;
+    if (skip(&path, "/api/") && strstr(path, "webhooks/") != NULL)
+        return TARGET_DISCORD;
+    return TARGET_WEBHOOK;
+}
+
 static bool parse_http(const char *url, struct target *target)
 {
+    static const char *const names[] = {[TARGET_NTFY] = "ntfy",
+                                        [TARGET_WEBHOOK] = "the webhook",
+                                        [TARGET_DISCORD] = "Discord",
+                                        [TARGET_GOTIFY] = "Gotify"};
     bool is_ntfy = skip(&url, "ntfy+");
     const char *host = url, *path, *at;
 
@@ -43,9 +59,9 @@ static bool parse_http(const char *url, struct target *target)
     while ((at = memchr(host, '@', (size_t)(path - host))) != NULL)
         host = at + 1;
     is_ntfy = is_ntfy || strncmp(host, "ntfy.", strlen("ntfy.")) == 0;
-    target->kind = is_ntfy ? TARGET_NTFY : TARGET_WEBHOOK;
+    target->kind = is_ntfy ? TARGET_NTFY : kind_of_webhook(path);
     SAY(target->address, "%s", url);
-    SAY(target->label, "%s at ", is_ntfy ? "ntfy" : "the webhook");
+    SAY(target->label, "%s at ", names[target->kind]);
     label_host(host, target);
     return path > host && (!is_ntfy || (path[0] == '/' && strcspn(path, "?#") > 1));
 }
@@ -62,4 +78,18 @@ bool target_parse(const char *url, struct target *target)
     SAY(target->address, "%s", url);
     SAY(target->label, "%s by mail", url);
     return url[0] != '\0' && url[0] != '-' && url[strcspn(url, "/?")] == '\0';
+}
+
+/* A short part, such as "token", may be an ordinary word too. It is hidden only where it is in a URL. */
+void target_redact(const struct target *target, char *answer)
+{
+    char url[TARGET_URL_SIZE] = "", *rest = url;
+
+    SAY(url, "%s", target->address);
+    for (const char *part; (part = strtok_r(rest, "/?&=:@#.", &rest)) != NULL;) {
+        for (char *at = answer; (at = strstr(at, part)) != NULL; at++) {
+            if (strlen(part) >= SECRET_LENGTH_MIN || (at > answer && strchr("/=:", at[-1]) != NULL))
+                memset(at, '*', strlen(part));
+        }
+    }
 }

@@ -7,7 +7,7 @@
 
 #define TARGET_URL_SIZE 2048
 
-enum target_kind { TARGET_NTFY, TARGET_WEBHOOK, TARGET_MAIL, TARGET_HOOK };
+enum target_kind { TARGET_NTFY, TARGET_WEBHOOK, TARGET_DISCORD, TARGET_GOTIFY, TARGET_MAIL, TARGET_HOOK };
 
 struct target {
     enum target_kind kind;
@@ -17,5 +17,8 @@ struct target {
 
 /* False: it is none of the URLs in quorate(8). */
 bool target_parse(const char *url, struct target *target);
+
+/* A server's answer may quote the URL. This overwrites what could be a secret of it with asterisks. */
+void target_redact(const struct target *target, char *answer);
 
 #endif

@@ -10,7 +10,7 @@ import threading
 
 from .wait import wait_for
 
-Message = collections.namedtuple("Message", "title body headers")
+Message = collections.namedtuple("Message", "title body headers json")
 
 
 class Inbox:
@@ -27,14 +27,15 @@ class Inbox:
                     self.rfile.read(int(self.headers["Content-Length"])).decode(),
                     inbox.status,
                 )
-                if self.headers["Content-Type"] == "application/json":
-                    title, body = json.loads(body)["title"], json.loads(body)["message"]
+                members = json.loads(body) if self.headers["Content-Type"] == "application/json" else {}
+                title, body = members.get("title", title), members.get("message", body)
                 if status == 200:
-                    note(f"message: {title}: {body}")
-                    inbox.messages.append(Message(title, body, self.headers))
+                    note(f"message: {members.get('urgency')}: {title}: {body}")
+                    inbox.messages.append(Message(title, body, self.headers, members))
                 self.send_response_only(status)
-                self.send_header("Content-Length", "0")
                 self.end_headers()
+                if status != 200:
+                    self.wfile.write(f"No room\nfor {self.path}".encode())
 
         server = http.server.ThreadingHTTPServer((address, 0), Handler, bind_and_activate=False)
         server.socket.bind((address, 0))  # server_bind() would look up the address

@@ -45,7 +45,7 @@ _CI = """
 
     remedy_confirm_off data_dir_arbiter doctor_shared_networks events_brief_losses metrics_and_alerts
     report_without_secrets predict_quick_start remedy_tls_off serve_node setup_refusals quorate_in_a_terminal
-    notify_both_nodes_die events_survive_fencing setup_read_only setup_leave_after_removal_proxmox
+    notify_test_message notify_both_nodes_die events_survive_fencing setup_read_only setup_leave_after_removal_proxmox
     setup_pending_edits setup_pending_key
     unhealthy_arbiter_moved_old_one_on unhealthy_without_arbiter_misspelt unhealthy_ca_deleted
     arbiter_misses_cluster enrol_second_cluster_of_one_name revoke_forget_and_log_take_names

@@ -29,8 +29,8 @@ UNIT_TESTS += tests/unit/quorate/test_sbd
 tests_unit_quorate_test_sbd_CPPFLAGS = $(AM_CPPFLAGS) -DSOURCE_DIR='"$(abs_top_srcdir)"'
 tests_unit_quorate_test_sbd_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
-UNIT_TESTS += tests/unit/quorate/test_notice
-tests_unit_quorate_test_notice_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+UNIT_TESTS += tests/unit/quorate/test_target
+tests_unit_quorate_test_target_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/quorate/test_services
 tests_unit_quorate_test_services_LDADD = libquorate_logic.a $(SHELL_LIBS) $(CMOCKA_LIBS)

@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """quorate notify: what is reported and how soon, and targets that fail."""
 
+import contextlib
+import os
+import pathlib
+import signal
 import types
 
 from lab.admin import FAILED, command, quorate, root
@@ -8,7 +12,7 @@ from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, leave_alone, o
 from lab.inbox import Inbox
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import scenario
+from .. import ANY_NODES, scenario
 from .serve import CrowdedArbiter
 
 _GUEST = 99
@@ -22,12 +26,18 @@ def _inbox(lab, directory=None):
     return Inbox(lab.wires.address("arb", _GUEST), directory, lab.note)
 
 
+def _run_sender(machine):
+    sender = machine.host.start(command("notify", "--run"), log="sender")
+    wait_for("the sender", lambda: "notify/socket" in machine.host.run(["/usr/bin/ss", "-xl"]).out, 30)
+    return sender
+
+
 def _start_sender(machine, inbox):
     """Also after a boot, because the lab's /etc/quorate does not survive one."""
     own_etc(machine)
     for name in OF_THE_MACHINE:
         quorate(machine, "silence", name)
-    sender = machine.host.start(command("notify", "--run"), log="sender")
+    sender = _run_sender(machine)
     quorate(machine, "notify", inbox.url, says=["Sent a test message"])
     return sender
 
@@ -47,8 +57,8 @@ def notify_last_node(lab):
     one, two = healthy_cluster(lab, links=1).nodes.values()
     _start_sender(one, inbox)
     leave_alone(one, two)
-    check("n2 is missing" in inbox.wait("[n1] Cluster alpha").body, "who is missing")
-    _within_limit(lab, inbox, arbiter.power_off, "[n1] n1 loses quorum in 4 min")
+    check_equal(inbox.wait("[n1] n2 was shut down").json["urgency"], "low", "the priority")
+    _within_limit(lab, inbox, arbiter.power_off, "[n1] n1 has lost the arbiter, and quorum is about to end")
     one.power_off()
     message = _within_limit(lab, inbox, lambda: (one.boot(), _start_sender(one, inbox)), "[n1] n1 has no quorum")
     check("lost power" in message.body, message.body)
@@ -65,7 +75,7 @@ def notify_both_nodes_die(lab):
 
 @scenario()
 def notify_planned_reboots(lab):
-    """A node reboots, and then the arbiter: each time two messages from each other machine, and none from itself."""
+    """A node reboots, and then the arbiter: two quiet messages from each other machine, and none from itself."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     machines = [*healthy_cluster(lab, links=1).nodes.values(), arbiter]
     senders = {machine: _start_sender(machine, inbox) for machine in machines}
@@ -81,11 +91,10 @@ def notify_planned_reboots(lab):
         pause_ms(_QUIET_MS)
         machine.boot()
         _start_sender(machine, inbox)
-        for other in others:
-            inbox.wait(f"{other} Cluster alpha is healthy")
+        wait_for("two all-clears", lambda: sum("back" in one.title for one in inbox.messages) == 2, 90)
         pause_ms(_QUIET_MS)
-        told = [message.title.split()[0] for message in inbox.messages if "Test" not in message.title]
-        check_equal(sorted(told), sorted(2 * others), "who has sent messages")
+        told = [(one.title.split()[0], one.json["urgency"]) for one in inbox.messages if "Test" not in one.title]
+        check_equal(sorted(told), sorted((other, "low") for other in 2 * others), "who has sent messages")
 
 
 @scenario()
@@ -97,24 +106,86 @@ def notify_several_clusters(lab):
     arbiter.vanish(0)
     inbox.wait("Cluster cluster-0000 has vanished")
     arbiter.lose_node(1)
-    body = inbox.wait("cluster-0001: n2.site1 is not connected").body
+    body = inbox.wait("has lost n2.site1 of cluster-0001").body
     check("cluster-0000 has vanished" in body, body)
 
 
 @scenario()
 def notify_after_restart(lab):
-    """The sender is stopped before it could deliver the all-clear. The next one makes up for it."""
+    """The sender is killed while two messages wait. The next one delivers both, once, and survives its children."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     sender = _start_sender(arbiter, inbox)
-    arbiter.stop()
-    inbox.wait("is not running")
+    told = root(arbiter, "/var/lib/quorate/notified")
+    wait_for("the first look", told.exists, 90)
     inbox.status = 503
+    arbiter.stop()
+    wait_for("the alert", lambda: "arbiter_daemon" in told.read_text(), 90)
     arbiter.start()
-    wait_for("a failed attempt", lambda: "HTTP status 503" in sender.text(), 90)
-    sender.stop()
+    wait_for("its end", lambda: "arbiter_daemon" not in told.read_text(), 90)
+    sender.kill()
     inbox.status = 200
-    arbiter.host.start(command("notify", "--run"), log="second-sender")
-    inbox.wait("No cluster is connected")
+    sender = _run_sender(arbiter)
+    wait_for("an empty outbox", lambda: not os.listdir(told.parent / "outbox"), 90)
+    quorate(arbiter, "notify", "--test")  # so it has had its first look
+    for child in pathlib.Path(f"/proc/{sender.pid}/task/{sender.pid}/children").read_text().split():
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(int(child), signal.SIGKILL)
+    arbiter.kill()
+    inbox.wait("is not running")
+    titles = [one.title.removeprefix("[arbiter] The arbiter ") for one in inbox.messages if "Test" not in one.title]
+    check_equal(titles, ["was shut down", "is back", "is not running"], "the messages")
+
+
+@scenario(ANY_NODES)
+def notify_shutdown_or_crash(lab):
+    """Of four nodes, one is shut down. Then corosync crashes on another, whose device still disconnects cleanly."""
+    arbiter, inbox = lab.arbiter(), _inbox(lab)
+    nodes = healthy_cluster(lab, links=1, nodes=4).nodes
+    for machine in (arbiter, nodes[1]):
+        _start_sender(machine, inbox)
+    nodes[4].stop()
+    check_equal(inbox.wait("[n1] n4 was shut down").json["urgency"], "low", "a shutdown")
+    inbox.wait(
+        "[arbiter] n4 of alpha was shut down" if lab.device_flavour == "ours" else "[arbiter] The arbiter has lost"
+    )
+    nodes[3].kill_corosync()
+    for words in ("[n1] n3 has crashed", "[arbiter] The arbiter has lost"):
+        check_equal(inbox.wait(words).json["urgency"], "high", words)
+
+
+@scenario()
+def notify_test_message(lab):
+    """It comes from the sender, whatever proxy the shell has. Discord and Gotify get the members that they need."""
+    arbiter, inbox = lab.arbiter(), _inbox(lab)
+    _start_sender(arbiter, inbox)
+    base = inbox.url.removesuffix("/secret")
+    result = arbiter.host.run(command("notify", "http://127.0.0.1:1/"), env={"http_proxy": base})
+    check(result.status == FAILED and "not saved" in result.err, f"a URL that only the shell can reach: {result}")
+    quorate(arbiter, "notify", f"{base}/api/webhooks/1/secret", says=["Discord"])
+    quorate(arbiter, "notify", f"{base}/message?token=secret", says=["Gotify"])
+    plain, discord, gotify = (one.json for one in inbox.messages)
+    check("Test message" in discord["content"] and gotify["priority"] == 5 and "priority" not in plain, inbox.messages)
+    inbox.status = 400
+    quorate(arbiter, "notify", f"{base}/other", status=FAILED, says=["400: No room for /*****.", "Apprise"])
+    check_equal(len(os.listdir(root(arbiter, "/etc/quorate/notify.d"))), 3, "saved URLs")
+
+
+@scenario()
+def notify_read_only_page(lab):
+    """As with Compose: a page that starts first, and cannot write the sender's files, leaves the sending to that."""
+    arbiter, inbox = lab.arbiter(), _inbox(lab)
+    _start_sender(arbiter, inbox).stop()
+    script = 'for d in /run/quorate /var/lib/quorate; do mount -o bind,ro $d $d; done; exec "$@"'
+    arbiter.host.start(
+        ["/usr/bin/unshare", "-m", "/usr/bin/sh", "-ec", script, "-", *command("serve", "--user=nobody")]
+    )
+    wait_for("the port", lambda: arbiter.host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, 30)
+    _run_sender(arbiter)
+    arbiter.kill()
+    inbox.wait("is not running")
+    arbiter.start()
+    inbox.wait("is back")
+    check_equal(sum("is not running" in one.title for one in inbox.messages), 1, "alarms")
 
 
 @scenario()
@@ -123,14 +194,14 @@ def notify_targets(lab):
     arbiter, inbox = lab.arbiter(), _inbox(lab, lab.scratch)
     url = "ntfy+" + inbox.url.replace("//", "//me:secret@")
     own_etc(arbiter)
-    shown = [quorate(arbiter, "notify", url, status=FAILED, says=["unknown CA", "not saved"])]
+    shown = [quorate(arbiter, "notify", url, status=FAILED, says=["No sender is running", "unknown CA", "not saved"])]
     arbiter.host.run(["/usr/bin/install", "-D", inbox.ca, "/etc/ssl/certs/ca-certificates.crt"], ok=True)
     add_hook(arbiter, "note.sh", 'echo "$1 $3" >>/var/log/hooked')
     wait_finding(arbiter, "notify_ignored", "note.sh may have only letters")
     hooks = root(arbiter, "/etc/quorate/hooks.d")
     (hooks / "note.sh").rename(hooks / "note")
     wait_finding(arbiter, "notify_sender", "not running")
-    sender = arbiter.host.start(command("notify", "--run"), log="sender")
+    sender = _run_sender(arbiter)
     shown += [quorate(arbiter, "notify", "-", stdin=url), quorate(arbiter, "notify", url, says=["already"])]
     check_equal([one.headers["Authorization"] for one in inbox.messages], ["Basic bWU6c2VjcmV0"], "the test message")
     check_equal([path.stat().st_mode & 0o77 for path in hooks.parent.glob("notify.d/*")], [0], "others' access")
@@ -142,13 +213,16 @@ def notify_targets(lab):
     quorate(arbiter, "notify", "mailto:root")
 
     inbox.status = 503
-    arbiter.stop()
+    arbiter.kill()
     for name, words in (("mail", "To: root\nSubject: [arbiter]"), ("hooked", "state_changed")):
         path = arbiter.host.path("log", name)
         wait_for(name, lambda: path.exists() and f"{words} The arbiter is not running" in path.read_text(), 60)
-    shown += [wait_finding(arbiter, "notify_failing", "HTTP status 503"), quorate(arbiter, "notify", says=["ntfy at"])]
+    shown += [
+        wait_finding(arbiter, "notify_failing", "HTTP status 503: No room for"),
+        quorate(arbiter, "notify", says=["ntfy at"]),
+    ]
     inbox.status = 200
-    check_equal(inbox.wait("is not running").headers["Priority"], "5", "the priority of the retried message")
+    check_equal(inbox.wait("is not running").headers["Priority"], "4", "the priority of the retried message")
     wait_gone(arbiter, "notify_failing")
     shown += [quorate(arbiter, "notify", "--test"), quorate(arbiter, "notify", "--remove", url), sender.text()]
     shown += [quorate(arbiter, "notify", "--remove", url, status=FAILED)]

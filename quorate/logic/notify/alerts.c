@@ -1,0 +1,342 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/notify/alerts.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/base/array.h"
+#include "quorate/logic/facts/events.h"
+
+#define FOR_MS 8000           /* longer than a node that starts alone waits for the vote */
+#define WARNING_FOR_MS 120000 /* a node that shuts down or boots passes through several warnings */
+#define GROUP_WAIT_MS 6000
+#define STARTUP_MS 20000 /* after a boot, the machines have found each other by then */
+#define PLANNED_MS 600000
+#define TOKEN_MS 60000 /* a node that leaves so soon after a lost token is its cause */
+#define FLAPPING_RECOVERIES 2
+#define CALM_MS 600000    /* ends a flapping alert, and the adding up of brief spells */
+#define FORGET_MS 3600000 /* without a change; earlier recoveries then no longer count */
+
+enum { QUORUM_LOST, NODE_RESET };
+
+static const char *const event_names[ALERTS_EVENTS] = {"quorum_lost", "node_reset"};
+
+/* ---- the list ---- */
+
+static int compare(const struct alert *alert, const char *name, const char *subject)
+{
+    int order = strcmp(alert->name, name);
+
+    return order != 0 ? order : strcmp(alert->subject, subject);
+}
+
+/* Finds or adds an alert. The pointer is valid until the next call. NULL: no memory. */
+static struct alert *get(struct alerts *alerts, const char *name, const char *subject)
+{
+    size_t i;
+
+    ARRAY_BISECT(i, alerts->count, compare(&alerts->list[i], name, subject) < 0);
+    if (i < alerts->count && compare(&alerts->list[i], name, subject) == 0)
+        return &alerts->list[i];
+    if (!ARRAY_INSERT(alerts->list, alerts->count, alerts->capacity, i))
+        return NULL;
+    SAY(alerts->list[i].name, "%s", name);
+    SAY(alerts->list[i].subject, "%s", subject);
+    return &alerts->list[i];
+}
+
+static bool is_firing(const struct alerts *alerts, const char *name)
+{
+    size_t i;
+
+    ARRAY_BISECT(i, alerts->count, compare(&alerts->list[i], name, "") < 0);
+    return i < alerts->count && compare(&alerts->list[i], name, "") == 0 &&
+           alerts->list[i].told != PRIORITY_NONE;
+}
+
+/* The subject comes last, because it may be empty. */
+void alerts_save(const struct alerts *alerts, struct q_buf *out)
+{
+    text_append(out, "%" PRId64 " %" PRId64 "\n", alerts->event_told_ms[0], alerts->event_told_ms[1]);
+    for (size_t i = 0; i < alerts->count; i++) {
+        const struct alert *one = &alerts->list[i];
+
+        /* Only a quiet alert needs its time. The others should not cause a write whenever they flap. */
+        if (one->told != PRIORITY_NONE && !one->is_event)
+            text_append(out, "%s %u %u %" PRIu64 " %s\t%s\n", one->name, one->told, one->recoveries,
+                        one->told == PRIORITY_LOW ? one->began_ms : 0, one->title, one->subject);
+    }
+}
+
+void alerts_init(struct alerts *alerts, const char *saved, uint64_t now_ms)
+{
+    *alerts = (struct alerts){.started_ms = now_ms, .looked_ms = now_ms, .tokens_lost = UINT64_MAX};
+    if (saved == NULL) { /* what happened before the first start is no news */
+        alerts->event_told_ms[0] = alerts->event_told_ms[1] = (int64_t)now_ms;
+        return;
+    }
+    (void)sscanf(saved, "%" SCNd64 " %" SCNd64, &alerts->event_told_ms[0], &alerts->event_told_ms[1]);
+    while ((saved = strchr(saved, '\n')) != NULL) {
+        struct alert one = {.changed_ms = now_ms}, *place;
+        unsigned told;
+
+        if (sscanf(++saved, "%63s %u %u %" SCNu64 " %255[^\t\n]%*1[\t]%255[^\n]", one.name, &told,
+                   &one.recoveries, &one.began_ms, one.title, one.subject) < 5 ||
+            told > PRIORITY_URGENT)
+            continue;
+        one.seen = one.told = (enum priority)told;
+        place = get(alerts, one.name, one.subject);
+        if (place != NULL)
+            *place = one;
+    }
+}
+
+void alerts_fini(struct alerts *alerts)
+{
+    free(alerts->list);
+}
+
+/* ---- what is seen ---- */
+
+static void attach(struct alerts *alerts, const struct finding *finding, bool is_event)
+{
+    struct alert *alert = get(alerts, finding->name, finding->subject.name);
+
+    if (alert == NULL)
+        return;
+    alert->finding = finding;
+    alert->is_event = is_event;
+}
+
+/* The latest unplanned event of this kind, unless it has been told. Otherwise NULL. */
+static const struct event *untold_event(const struct alerts *alerts, const struct history *history, int kind)
+{
+    const struct event *event;
+
+    if (history == NULL)
+        return NULL;
+    for (uint64_t i = history->count - 1; (event = events_get(history, i)) != NULL; i--) {
+        if (!event->is_planned && strcmp(event->name, event_names[kind]) == 0)
+            return event->time_ms > alerts->event_told_ms[kind] ? event : NULL;
+    }
+    return NULL;
+}
+
+static bool lack_of_quorum_is_told(const struct alerts *alerts)
+{
+    return is_firing(alerts, "no_quorum") || is_firing(alerts, "corosync");
+}
+
+/* A reset or a brief loss of quorum leaves no finding, but it has stopped services. */
+static void attach_events(struct alerts *alerts, const struct facts *facts)
+{
+    for (int kind = 0; kind < ALERTS_EVENTS; kind++) {
+        const struct event *event = untold_event(alerts, facts->history, kind);
+        struct finding *f = &alerts->events[kind];
+
+        if (event == NULL ||
+            (kind == QUORUM_LOST && (!facts->core.quorate || lack_of_quorum_is_told(alerts))))
+            continue;
+        *f = (struct finding){.severity = SEVERITY_PROBLEM};
+        SAY(f->name, "%s", event->name);
+        SAY(f->what, "%s", event->cause);
+        if (kind == QUORUM_LOST)
+            SAY(f->title, "%s lost quorum, and has it back", event->node);
+        else
+            SAY(f->title, "%s", words_title(event->text).text);
+        attach(alerts, f, true);
+    }
+}
+
+static void note_told_events(struct alerts *alerts, const struct facts *facts)
+{
+    for (int kind = 0; kind < ALERTS_EVENTS; kind++) {
+        const struct event *event = untold_event(alerts, facts->history, kind);
+
+        if (event != NULL &&
+            (is_firing(alerts, event->name) || (kind == QUORUM_LOST && lack_of_quorum_is_told(alerts))))
+            alerts->event_told_ms[kind] = event->time_ms;
+    }
+}
+
+static enum priority rate_finding(const struct alerts *alerts, struct alert *alert, uint64_t now_ms)
+{
+    const struct finding *f = alert->finding;
+
+    if (alert->seen == PRIORITY_NONE) {
+        alert->began_ms = now_ms;
+        /* A node can crash after its device was stopped. Then the ring loses its token. */
+        alert->is_crash = f->subject.kind == SUBJECT_NODE && now_ms - alerts->token_lost_ms < TOKEN_MS;
+    }
+    if (f->is_outage)
+        return PRIORITY_URGENT;
+    if (f->is_planned && !alert->is_crash && now_ms - alert->began_ms < PLANNED_MS)
+        return PRIORITY_LOW;
+    return f->severity == SEVERITY_PROBLEM || f->costs_vote ? PRIORITY_HIGH : PRIORITY_DEFAULT;
+}
+
+static enum priority rate_absence(struct alert *alert, const struct facts *facts,
+                                  const struct findings *findings)
+{
+    enum absence absence = ABSENCE_FIXED;
+
+    if (alert->told != PRIORITY_NONE && !alert->is_event)
+        absence = findings_absence(facts, findings, alert->name, alert->subject);
+    alert->is_removed = absence == ABSENCE_REMOVED;
+    return absence == ABSENCE_UNKNOWN ? alert->told : PRIORITY_NONE;
+}
+
+static void observe(struct alerts *alerts, const struct facts *facts, const struct findings *findings,
+                    uint64_t now_ms)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < alerts->count; i++) {
+        struct alert *alert = &alerts->list[i];
+        enum priority seen = alert->finding != NULL ? rate_finding(alerts, alert, now_ms)
+                                                    : rate_absence(alert, facts, findings);
+
+        if (alert->seen > alert->told)
+            alert->pending_ms += now_ms - alerts->looked_ms;
+        else if (now_ms - alert->changed_ms >= CALM_MS)
+            alert->pending_ms = 0;
+        if (seen != alert->seen)
+            alert->changed_ms = now_ms;
+        alert->seen = seen;
+        if (now_ms - alert->changed_ms >= FORGET_MS)
+            alert->recoveries = 0;
+        if (seen != PRIORITY_NONE || alert->told != PRIORITY_NONE || now_ms - alert->changed_ms < FORGET_MS)
+            alerts->list[kept++] = *alert;
+    }
+    alerts->count = kept;
+}
+
+/* ---- what is told ---- */
+
+bool alert_is_flapping(const struct alert *alert)
+{
+    return alert->recoveries >= FLAPPING_RECOVERIES;
+}
+
+/* How much longer its change has to last; 0 or less: it is due. */
+static int64_t left_ms(const struct alert *alert, uint64_t now_ms)
+{
+    int64_t lasted_ms = (int64_t)(now_ms - alert->changed_ms);
+
+    if (alert->seen == alert->told)
+        return INT64_MAX;
+    if (alert->seen < alert->told)
+        return (alert_is_flapping(alert) ? CALM_MS : FOR_MS) - lasted_ms;
+    /* Separate spells count half. */
+    lasted_ms = MAX(lasted_ms, (int64_t)alert->pending_ms / 2);
+    return (alert->seen == PRIORITY_DEFAULT ? WARNING_FOR_MS : FOR_MS) - lasted_ms;
+}
+
+/* Good news wakes nobody. */
+static enum priority priority_of_change(const struct alert *alert)
+{
+    if (alert->seen > alert->told)
+        return alert->seen;
+    return alert->finding == NULL && alert->is_removed ? PRIORITY_LOW : MIN(alert->told, PRIORITY_DEFAULT);
+}
+
+/* Of changes with one priority, bad news leads, then the end of an alert, and then the doctor's order. */
+static bool leads(const struct alert *alert, const struct alert *other)
+{
+    if (priority_of_change(alert) != priority_of_change(other))
+        return priority_of_change(alert) > priority_of_change(other);
+    if ((alert->seen > alert->told) != (other->seen > other->told))
+        return alert->seen > alert->told;
+    if (alert->finding == NULL || other->finding == NULL)
+        return alert->finding == NULL && (other->finding != NULL || alert->told > other->told);
+    if (alert->is_event || other->is_event)
+        return alert->is_event;
+    return alert->finding < other->finding;
+}
+
+/* NULL: no message is due. */
+static struct alert *find_leader(struct alerts *alerts, uint64_t now_ms)
+{
+    struct alert *leader = NULL;
+    bool more_follow = false;
+
+    for (size_t i = 0; i < alerts->count; i++) {
+        struct alert *alert = &alerts->list[i];
+
+        if (alert->is_event && alert->seen == PRIORITY_NONE) {
+            if (left_ms(alert, now_ms) <= 0)
+                alert->told = PRIORITY_NONE;
+        } else if (left_ms(alert, now_ms) > 0) {
+            more_follow = more_follow || left_ms(alert, now_ms) <= FOR_MS;
+        } else if (leader == NULL || leads(alert, leader)) {
+            leader = alert;
+        }
+    }
+    alerts->is_changing = leader != NULL || more_follow;
+    if (!alerts->is_changing)
+        alerts->due_ms = 0;
+    if (leader == NULL || now_ms - alerts->started_ms < STARTUP_MS)
+        return NULL;
+    if (alerts->due_ms == 0)
+        alerts->due_ms = now_ms;
+    return more_follow && now_ms - alerts->due_ms < GROUP_WAIT_MS ? NULL : leader;
+}
+
+static void set_title(struct alert *alert)
+{
+    const struct finding *f = alert->finding;
+
+    alert->title[0] = '\0';
+    if (f->title[0] == '\0' || (f->is_planned && alert->is_crash))
+        SAY(alert->title, "%s", words_title(f->what).text);
+    else if (f->is_planned && alert->seen == PRIORITY_HIGH)
+        SAY(alert->title, "%s more than %s ago", f->title, text_duration(PLANNED_MS / 1000).text);
+    else
+        SAY(alert->title, "%s", f->title);
+}
+
+/* Clusters that one failure has cut off time out one by one. So changes like the leader's need not be due. */
+static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
+{
+    for (size_t i = 0; i < alerts->count; i++) {
+        struct alert *alert = &alerts->list[i];
+        bool is_alike = strcmp(alert->name, leader.name) == 0 && alert->seen == leader.seen;
+
+        if (left_ms(alert, now_ms) > (is_alike ? FOR_MS : 0))
+            continue;
+        if (alert->finding != NULL)
+            set_title(alert);
+        alert->news = priority_of_change(alert);
+        alert->recoveries += alert->seen < alert->told;
+        alert->told = alert->seen;
+        alert->pending_ms = 0;
+    }
+    alerts->due_ms = 0;
+}
+
+const struct alert *alerts_step(struct alerts *alerts, const struct facts *facts,
+                                const struct findings *findings, uint64_t now_ms)
+{
+    const struct alert *leader;
+
+    if (facts->core.ring.tokens_lost > alerts->tokens_lost)
+        alerts->token_lost_ms = now_ms;
+    if (facts->core.state == SOURCE_ANSWERS)
+        alerts->tokens_lost = facts->core.ring.tokens_lost;
+    for (size_t i = 0; i < alerts->count; i++) {
+        alerts->list[i].finding = NULL;
+        alerts->list[i].news = PRIORITY_NONE;
+    }
+    for (unsigned i = 0; i < findings->problems; i++)
+        attach(alerts, &findings->list[i], false);
+    attach_events(alerts, facts);
+    observe(alerts, facts, findings, now_ms);
+    leader = find_leader(alerts, now_ms);
+    if (leader != NULL)
+        tell(alerts, *leader, now_ms);
+    note_told_events(alerts, facts);
+    alerts->looked_ms = now_ms;
+    return leader;
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Decides which findings deserve a message, and when. Pure. The model is Prometheus with its Alertmanager.
+ *
+ * An alert is a finding, identified by its check and its subject. It is pending until it has lasted for a
+ * while (Prometheus calls that "for"), and then fires. A change of its priority is reported in the same way,
+ * and so is its end. It ends only on evidence: see findings_absence(). Changes that are due at about the same
+ * time share a message ("group_wait").
+ *
+ * A problem that comes and goes must neither be missed nor flood the phone: ntfy.sh, for one, rejects all
+ * messages beyond a daily limit. So brief spells of it add up. And an alert that has come back twice
+ * ends only after a long calm ("keep_firing_for").
+ */
+#ifndef QUORATE_QUORATE_ALERTS_H
+#define QUORATE_QUORATE_ALERTS_H
+
+#include "quorate/logic/doctor/findings.h"
+
+#define ALERTS_EVENTS 2 /* the kinds of events that are reported even if they are over */
+
+enum priority {
+    PRIORITY_NONE,
+    PRIORITY_LOW,     /* a recent clean shutdown */
+    PRIORITY_DEFAULT, /* a warning */
+    PRIORITY_HIGH,    /* a problem, or a missing vote */
+    PRIORITY_URGENT   /* services are down, or about to be */
+};
+
+struct alert {
+    char name[64], subject[FACTS_TEXT_SIZE];
+    char title[FACTS_TEXT_SIZE]; /* in its latest message */
+    enum priority seen, told;    /* at the latest look, and in the latest message */
+    uint64_t began_ms;           /* when the finding last appeared */
+    uint64_t changed_ms;         /* when `seen` last changed */
+    uint64_t pending_ms;         /* for how long `seen` has been above `told`, in total */
+    unsigned recoveries;         /* recent messages in which it improved or ended */
+    bool is_crash;               /* although the finding says that it is planned */
+    bool is_event;               /* its end is no news */
+
+    /* About the latest look only. */
+    const struct finding *finding; /* NULL: there was none */
+    bool is_removed;               /* ABSENCE_REMOVED */
+    enum priority news;            /* of its change, if that belongs in the message */
+};
+
+struct alerts {
+    struct alert *list; /* sorted by check and subject */
+    size_t count, capacity;
+    int64_t event_told_ms[ALERTS_EVENTS]; /* the time of the latest one that needs no message */
+    struct finding events[ALERTS_EVENTS];
+    uint64_t started_ms, looked_ms;
+    uint64_t due_ms;                     /* since when a message waits for more changes; 0: none does */
+    uint64_t tokens_lost, token_lost_ms; /* corosync's count, and when it last rose */
+    bool is_changing;                    /* so the next look should follow within a second */
+};
+
+/*
+ * `saved` is from alerts_save(), or NULL at the first start; damaged lines are skipped. All times are
+ * milliseconds since 1970, by a clock that does not jump until alerts_fini().
+ */
+void alerts_init(struct alerts *alerts, const char *saved, uint64_t now_ms);
+void alerts_fini(struct alerts *alerts);
+
+/* Appends what has been told, as lines of text. */
+void alerts_save(const struct alerts *alerts, struct q_buf *out);
+
+/*
+ * Call it after each look at the host. If a message is due, it returns the alert for its title, and the
+ * alerts with `news` count as told. Otherwise NULL. Without memory, a new alert waits for a later look.
+ */
+const struct alert *alerts_step(struct alerts *alerts, const struct facts *facts,
+                                const struct findings *findings, uint64_t now_ms);
+
+/* If so, it improves or ends only after ten calm minutes. */
+bool alert_is_flapping(const struct alert *alert);
+
+#endif
