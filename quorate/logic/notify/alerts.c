@@ -14,10 +14,14 @@
 #define GROUP_WAIT_MS 6000
 #define STARTUP_MS 20000 /* after a boot, the machines have found each other by then */
 #define PLANNED_MS 600000
-#define TOKEN_MS 60000 /* a node that leaves so soon after a lost token is its cause */
-#define FLAPPING_RECOVERIES 2
+#define TOKEN_MS 60000    /* a node that leaves so soon after a lost token is its cause */
 #define CALM_MS 600000    /* ends a flapping alert, and the adding up of brief spells */
-#define FORGET_MS 3600000 /* without a change; earlier recoveries then no longer count */
+#define FORGET_MS 3600000 /* without a change; then the penalty ends */
+
+/* For each recovery, as in BGP's flap damping. Rebooting the nodes of a cluster in turn is no flapping. */
+#define PENALTY 8
+#define PLANNED_PENALTY 1
+#define FLAPPING_PENALTY (2 * PENALTY)
 
 enum { QUORUM_LOST, NODE_RESET };
 
@@ -65,7 +69,7 @@ void alerts_save(const struct alerts *alerts, struct q_buf *out)
 
         /* Only a quiet alert needs its time. The others should not cause a write whenever they flap. */
         if (one->told != PRIORITY_NONE && !one->is_event)
-            text_append(out, "%s %u %u %" PRIu64 " %s\t%s\n", one->name, one->told, one->recoveries,
+            text_append(out, "%s %u %u %" PRIu64 " %s\t%s\n", one->name, one->told, one->penalty,
                         one->told == PRIORITY_LOW ? one->began_ms : 0, one->title, one->subject);
     }
 }
@@ -83,7 +87,7 @@ void alerts_init(struct alerts *alerts, const char *saved, uint64_t now_ms)
         unsigned told;
 
         if (sscanf(++saved, "%63s %u %u %" SCNu64 " %255[^\t\n]%*1[\t]%255[^\n]", one.name, &told,
-                   &one.recoveries, &one.began_ms, one.title, one.subject) < 5 ||
+                   &one.penalty, &one.began_ms, one.title, one.subject) < 5 ||
             told > PRIORITY_URGENT)
             continue;
         one.seen = one.told = (enum priority)told;
@@ -206,7 +210,7 @@ static void observe(struct alerts *alerts, const struct facts *facts, const stru
             alert->changed_ms = now_ms;
         alert->seen = seen;
         if (now_ms - alert->changed_ms >= FORGET_MS)
-            alert->recoveries = 0;
+            alert->penalty = 0;
         if (seen != PRIORITY_NONE || alert->told != PRIORITY_NONE || now_ms - alert->changed_ms < FORGET_MS)
             alerts->list[kept++] = *alert;
     }
@@ -217,7 +221,7 @@ static void observe(struct alerts *alerts, const struct facts *facts, const stru
 
 bool alert_is_flapping(const struct alert *alert)
 {
-    return alert->recoveries >= FLAPPING_RECOVERIES;
+    return alert->penalty >= FLAPPING_PENALTY;
 }
 
 /* How much longer its change has to last; 0 or less: it is due. */
@@ -309,7 +313,8 @@ static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
         if (alert->finding != NULL)
             set_title(alert);
         alert->news = priority_of_change(alert);
-        alert->recoveries += alert->seen < alert->told;
+        if (alert->seen < alert->told)
+            alert->penalty += alert->told == PRIORITY_LOW ? PLANNED_PENALTY : PENALTY;
         alert->told = alert->seen;
         alert->pending_ms = 0;
     }

@@ -33,7 +33,7 @@ struct alert {
     uint64_t began_ms;           /* when the finding last appeared */
     uint64_t changed_ms;         /* when `seen` last changed */
     uint64_t pending_ms;         /* for how long `seen` has been above `told`, in total */
-    unsigned recoveries;         /* recent messages in which it improved or ended */
+    unsigned penalty;            /* grows whenever it improves or ends */
     bool is_crash;               /* although the finding says that it is planned */
     bool is_event;               /* its end is no news */
 
