@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import time
 
@@ -233,6 +234,10 @@ class Machine:
             lambda: matches(self.run(text)[1], patterns),
             lambda: self.run(text)[1] + self.run("journalctl --no-pager -n 30 -o cat")[1],
         )
+
+    def power_off(self):
+        call("ip", "link", "set", self.port, "down")
+        os.kill(int(self._init()), signal.SIGKILL)
 
     def shut_down(self):
         """Like its power button."""

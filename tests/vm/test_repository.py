@@ -8,12 +8,14 @@ import shutil
 import socketserver
 import subprocess
 import threading
+import time
 
 import pytest
 
 from build_info import SRC
 from lab.inbox import Inbox
-from vm.machines import HOSTS, NODES, allow_ssh, check, debian_trees, debians_left, reboot, wait_three_votes
+from lab.pacemaker import PLAIN
+from vm.machines import HOSTS, NODES, allow_ssh, check, debian_trees, debians_left, holds, reboot, wait_three_votes
 from vm.test_packages import newer
 from vm.test_readme import CODE, follow, join, read_pages
 from vm.trees import PACKAGES, RELEASE, blocks, call, need
@@ -55,27 +57,6 @@ def machines(make_machines, tmp_path, monkeypatch):
     call("gpgconf", "--kill", "gpg-agent")
 
 
-def notify(machines):
-    """The unit runs from boot to shutdown, without a port, and a planned reboot is two messages."""
-    inbox, rebooted = Inbox(ADDRESS), machines["n2"]
-    rebooted.must("crm_attribute -n stonith-enabled -v false")
-    for machine in machines.values():
-        machine.must("quorate silence pauses")  # the host may be busy
-        machine.wait_says("quorate", "is healthy")
-        machine.says(f"quorate notify {inbox.url}", "Sent a test message")
-        check("quorate" not in machine.must("ss -ltnp"), "the sender has no port")
-    inbox.messages.clear()
-    rebooted.shut_down()
-    inbox.wait("[n1] Cluster mycluster has quorum")
-    inbox.wait("[arbiter.example] Cluster mycluster is degraded")
-    reboot([rebooted])
-    for name in ("n1", "arbiter.example"):
-        inbox.wait(f"[{name}] Cluster mycluster is healthy")
-    check(len(inbox.messages) == 4, "two messages from each of the others", inbox.messages)
-    rebooted.must("systemctl is-active quorate-notify")
-    rebooted.wait_says("quorate --format=json", "node_rebooted")
-
-
 def quick_start(machines):
     """The README's, with the repository in place of copied packages."""
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
@@ -102,7 +83,56 @@ def test_repository(machines, tmp_path):
     for machine in machines.values():
         machine.says("apt-get update && apt-get upgrade -y", "^2 upgraded")
         wait_three_votes(nodes, f"after {machine.name} is upgraded")
-    notify(machines)
+
+
+def reboot_in_turn(machines, inbox):
+    """Each machine stays off until the others have reported that."""
+
+    def wait_two(words):
+        holds(
+            f"two say {words}", lambda: sum(words in one.title for one in inbox.messages) == 2, lambda: inbox.messages
+        )
+
+    for machine in machines.values():
+        machine.shut_down()
+        wait_two("was shut down")
+        reboot([machine])
+        wait_two("back")
+        machine.wait_says("quorate", "is healthy")
+        check([one.json["urgency"] for one in inbox.messages] == ["low"] * 4, "four quiet messages", inbox.messages)
+        inbox.messages.clear()
+
+
+def test_alerts(machines):
+    quick_start(machines)
+    inbox, (arbiter, one, two) = Inbox(ADDRESS), machines.values()
+    one.wait_says("crm_mon -1", "Current DC: n")
+    one.must(f"crm_attribute -n stonith-enabled -v false; cibadmin --create -o resources --xml-text '{PLAIN}'")
+    one.says(f"! http_proxy={inbox.url} quorate notify http://127.0.0.1:1/", "/etc/default/quorate", "not saved")
+    one.must("! systemctl is-active quorate-notify")
+    for machine in machines.values():
+        machine.must("quorate silence pauses")  # the host may be busy
+        machine.wait_says("quorate", "is healthy")
+        machine.says(f"quorate notify {inbox.url}", "Sent a test message")
+        check("quorate" not in machine.must("ss -ltnp"), "the sender has no port")
+    inbox.messages.clear()
+    reboot_in_turn(machines, inbox)
+
+    def arrives(title, urgency):
+        start = time.monotonic()
+        message = inbox.wait(title)
+        took = time.monotonic() - start
+        check(took < 30 and message.json["urgency"] == urgency, f"{title}: {urgency}, after {took:.0f} s", message)
+
+    one.must("crm_resource -r db --set-parameter state --parameter-value /nowhere/state")
+    arrives("[n1] db runs nowhere", "urgent")
+    one.must("crm_resource -r db --delete-parameter state; crm_resource --cleanup")
+    inbox.wait("[n1] db runs again")
+    two.power_off()
+    arrives("[n1] n2 has crashed", "high")
+    one.wait_says("corosync-qdevice-tool -s -v", "Extended lease left")
+    arbiter.power_off()
+    arrives("[n1] n1 has lost the arbiter, and quorum is about to end", "urgent")
 
 
 def test_ansible(machines, tmp_path):

@@ -20,7 +20,7 @@ from lab.browser import Browser
 from lab.programs import program
 from lab.doctor import healthy_cluster, leave_alone, own_etc, quorate
 from lab.host import wait_gone
-from lab.wait import Failure, check, check_equal, now_ns, wait_for
+from lab.wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
 
 from .. import scenario
 
@@ -260,6 +260,7 @@ class CrowdedArbiter:
 
     def __init__(self, host, count):
         self.clusters = [self._cluster(number) for number in range(count)]
+        self.requests = 0
         self.listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         self.listener.bind(f"/proc/{host.pid}/root/run/corosync-qnetd/corosync-qnetd.sock")
         self.listener.listen(16)
@@ -287,6 +288,7 @@ class CrowdedArbiter:
     def _serve(self):
         while True:
             client, _ = self.listener.accept()
+            self.requests += 1
             with client:
                 words = client.makefile().readline().split()
                 answer = {"schema": 1, "conditions": [], "newest_decision": 0}
@@ -295,6 +297,28 @@ class CrowdedArbiter:
                     end = offset + limit
                     answer |= {"clusters": self.clusters[offset:end], "next": end if end < len(self.clusters) else None}
                 client.sendall(b"OK\n" + json.dumps(answer).encode())
+
+
+@scenario()
+def serve_on_demand(lab):
+    """Without clients it does not look. The next client gets the present state, or an error, but never an old one."""
+    host = lab.host("arbiter", {"arb": 254})
+    arbiter = CrowdedArbiter(host, 1)
+    serve = Serve(lab, host, "arb", 254)
+
+    def is_idle():
+        before = arbiter.requests
+        pause_ms(6000)
+        return arbiter.requests == before
+
+    check(any(is_idle() for _ in range(5)), "it keeps asking the arbiter")
+    arbiter.vanish(0)
+    check_equal(serve.status()["served_clusters"][0]["state"], "vanished", "the first answer after the pause")
+    serve.process.signal(signal.SIGSTOP)
+    pause_ms(6000)
+    check_equal(serve.ask("metrics")[0], 503, "the status while the collector hangs")
+    serve.process.signal(signal.SIGCONT)
+    wait_for("answers again", lambda: serve.ask("metrics")[0] == 200, _NOTICED_S)
 
 
 def _keep_screenshot(browser, name):
