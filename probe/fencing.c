@@ -1,6 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Whether Pacemaker can fence its nodes. */
+#include <stdlib.h>
+#include <string.h>
+
 #include "probe/pacemaker.h"
+
+#define FENCER_TIMEOUT_MS 30000
+#define PARAMETERS "instance_attributes/nvpair"
+#define HOST_LISTS PARAMETERS "[@name='pcmk_host_list' or @name='pcmk_host_map']"
+
+static bool needs_device(const struct state *state)
+{
+    return find(state->summary, "stonith-enabled", "false") == NULL && !has_watchdog_fencing(state->options);
+}
 
 /* The history has the latest event first. Without a fence device, Pacemaker does not even try. */
 bool has_fencing_failed(const struct state *state, const xmlNode *node)
@@ -8,18 +20,16 @@ bool has_fencing_failed(const struct state *state, const xmlNode *node)
     xmlNodeSet *events;
     bool failed;
 
-    if (!has(node, "unclean", "true") || !exists(state->status, HAS_QUORUM))
+    if (!has(node, "unclean", "true") || !can_act(state))
         return false;
     events = select_all(state->status, "/*//fence_event[@status!='pending' and @action!='on']");
     failed = has(find(events, "target", attribute(node, "name")), "status", "failed");
     xmlXPathFreeNodeSet(events);
-    return failed ||
-           (find(state->summary, "stonith-enabled", "true") != NULL && !exists(state->cib, FENCE_DEVICES) &&
-            !is_true(attribute(find(state->options, "name", "have-watchdog"), "value")));
+    return failed || (needs_device(state) && !exists(state->cib, FENCE_DEVICES));
 }
 
 /* A device that runs on another node now counts too: that node may be the one to be fenced. */
-void add_failed_devices(const struct state *state, json_t *issues)
+static void add_failed_devices(const struct state *state, json_t *issues)
 {
     xmlNodeSet *devices;
 
@@ -34,4 +44,76 @@ void add_failed_devices(const struct state *state, json_t *issues)
             issue_add(issues, id, "fence_device", attribute(history->parent, "name"), false);
     }
     xmlXPathFreeNodeSet(devices);
+}
+
+/* Whether the fencer may have to run an agent to learn which nodes a device can fence. */
+static bool has_dynamic_device(const struct state *state)
+{
+    return exists(state->cib, FENCE_DEVICES "[@template or not(" HOST_LISTS ") or " PARAMETERS
+                                            "[@name='pcmk_host_check' and @value!='static-list']]");
+}
+
+static bool is_in_host_list(const struct state *state, const char *name)
+{
+    xmlNodeSet *lists = select_all(state->cib, FENCE_DEVICES "/" HOST_LISTS);
+    bool found = false;
+
+    for (int i = 0; i < lists->nodeNr; i++)
+        found |= list_has(attribute(lists->nodeTab[i], "value"), name);
+    xmlXPathFreeNodeSet(lists);
+    return found;
+}
+
+/*
+ * The fencer knows only the devices that this node may use. That settles the matter for the other node of
+ * two. In a larger cluster, a third node may have a device.
+ */
+static bool ask_fencer(const struct state *state, json_t *issues)
+{
+    bool is_pair = !exists(state->status, "/*/nodes/node[@type='member'][3]");
+    const xmlNode *own = own_node(state);
+
+    if (own == NULL || getenv("CIB_file") != NULL || !needs_device(state) ||
+        !exists(state->cib, FENCE_DEVICES))
+        return true;
+    for (int i = 0; i < state->nodes->nodeNr; i++) {
+        const xmlNode *node = state->nodes->nodeTab[i];
+        const char *name = attribute(node, "name");
+        const char *argv[] = {"stonith_admin", "--output-as=xml", "--list", name, NULL};
+        xmlDoc *devices;
+
+        if (node == own || !has(node, "type", "member") || (!is_pair && is_in_host_list(state, name)))
+            continue;
+        if (run_tool(argv, FENCER_TIMEOUT_MS, &devices) != 0)
+            return false;
+        if (!exists(devices, "//item"))
+            issue_add(issues, name, "unfenceable", name, false);
+        xmlFreeDoc(devices);
+    }
+    return true;
+}
+
+bool forecast_fencing(const struct state *state, json_t *issues)
+{
+    return forecast_is_for("shutdown") || has_dynamic_device(state) || ask_fencer(state, issues);
+}
+
+void add_fencing_issues(const struct state *state, json_t *answer)
+{
+    json_t *issues = json_object_get(answer, "issues");
+
+    add_failed_devices(state, issues);
+    if (!needs_device(state) || !exists(state->cib, FENCE_DEVICES))
+        return;
+    if (has_dynamic_device(state)) {
+        if (forecast_is_for("doctor") && !ask_fencer(state, issues))
+            answer_set(answer, "forecast_problem", FENCER_SILENT);
+        return;
+    }
+    for (int i = 0; i < state->nodes->nodeNr; i++) {
+        const char *name = attribute(state->nodes->nodeTab[i], "name");
+
+        if (has(state->nodes->nodeTab[i], "type", "member") && !is_in_host_list(state, name))
+            issue_add(issues, name, "unfenceable", name, false);
+    }
 }

@@ -4,11 +4,14 @@
 libexec_PROGRAMS += probe/quorate-services
 probe_quorate_services_SOURCES = \
 	probe/fencing.c \
+	probe/forecast.c \
+	probe/guests.c \
 	probe/main.c \
 	probe/outages.c \
 	probe/pacemaker.c \
 	probe/proxmox.c \
 	probe/sbd.c \
+	probe/simulate.c \
 	probe/xml.c
 probe_quorate_services_LDADD = libshell.a $(PURE_LIBS) $(JANSSON_LIBS) $(LIBXML_LIBS)
 $(probe_quorate_services_OBJECTS): CPPFLAGS += $(LIBXML_CFLAGS)

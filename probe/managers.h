@@ -5,6 +5,8 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
 
 /*
  * The arbiter adds up the weights of a partition. The steps are far apart, so that a lower one matters
@@ -25,6 +27,32 @@ bool pacemaker_is_false(const char *word);
 /* Call it last: a reset by SBD overrides what the manager would do without quorum. */
 void sbd_describe(json_t *answer);
 
+/* Adds issues. Returns NULL, or a sentence that says why it cannot. */
+typedef const char *forecast_function(const void *state, json_t *issues);
+
+/*
+ * Adds the forecast to an answer that has "nodes" and "issues". `digest` changes whenever the forecast may;
+ * 0 if that is not known.
+ */
+void forecast_describe(json_t *answer, uint64_t digest, forecast_function *function, const void *state);
+
+/* Whether the caller has asked for this forecast: "failure", "doctor" or "shutdown". */
+bool forecast_is_for(const char *question);
+
+/* Whether a list such as "n1 n2" or "n1:2,n2:1" has this name. */
+static inline bool list_has(const char *list, const char *name)
+{
+    static const char separators[] = " \t,;:=";
+
+    for (const char *at = list; *at != '\0' && (at = strcasestr(at, name)) != NULL; at++) {
+        if ((at == list || strchr(separators, at[-1]) != NULL) &&
+            strchr(separators, at[strlen(name)]) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* Does nothing if `text` is NULL. */
 static inline void answer_set(json_t *answer, const char *key, const char *text)
 {
     json_object_set_new(answer, key, json_string(text));

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/base/array.h"
+#include "common/base/hash.h"
 #include "common/base/text.h"
 #include "common/wire/wire.h"
 
@@ -54,7 +55,7 @@ static int duration_s(const char *text)
     return unit[0] == 'h' ? MIN(number, 1000) * 3600 : unit[0] == 'm' ? number * 60 : number;
 }
 
-static const char *option(const xmlNodeSet *options, const char *name)
+const char *option(const xmlNodeSet *options, const char *name)
 {
     return attribute(find(options, "name", name), "value");
 }
@@ -76,12 +77,17 @@ static const char *renamed_option(const xmlNodeSet *options, const char *new_nam
                   knows_new_names(options) && option(options, new_name)[0] != '\0' ? new_name : old_name);
 }
 
-/* Diskless SBD counts. Pacemaker refuses to run with a positive watchdog timeout but without SBD. */
-static bool has_fence_device(xmlDoc *cib, int wait_s)
+static int watchdog_wait_s(const xmlNodeSet *options)
 {
-    bool has_device = exists(cib, FENCE_DEVICES);
+    return duration_s(renamed_option(options, "fencing-watchdog-timeout", "stonith-watchdog-timeout"));
+}
 
-    return has_device || wait_s > 0 || (wait_s < 0 && access(Q_RUNDIR "/sbd.pid", F_OK) == 0);
+/* Pacemaker refuses to run with a positive watchdog timeout but without SBD. */
+bool has_watchdog_fencing(const xmlNodeSet *options)
+{
+    int wait_s = watchdog_wait_s(options);
+
+    return wait_s > 0 || (wait_s < 0 && access(Q_RUNDIR "/sbd.pid", F_OK) == 0);
 }
 
 /* <master> is the old form of a promotable clone. */
@@ -101,7 +107,7 @@ static void describe_options(xmlDoc *cib, json_t *answer)
     static const char *const policies[] = {"stop", "demote", "freeze", "ignore", NULL};
     xmlNodeSet *options = select_all(cib, OPTIONS);
     bool fences = !pacemaker_is_false(renamed_option(options, "fencing-enabled", "stonith-enabled"));
-    int wait_s = duration_s(renamed_option(options, "fencing-watchdog-timeout", "stonith-watchdog-timeout"));
+    bool has_device = exists(cib, FENCE_DEVICES) || has_watchdog_fencing(options);
     const char *policy = option(options, "no-quorum-policy");
     bool fences_itself = fences && (strcasecmp(policy, "suicide") == 0 || strcasecmp(policy, "fence") == 0);
     int index = 0;
@@ -109,9 +115,8 @@ static void describe_options(xmlDoc *cib, json_t *answer)
     (void)text_parse_choice(policy, policies, &index);
     answer_set(answer, "without_quorum", fences_itself ? "fence" : policies[index]);
     json_object_set_new(answer, "fencing",
-                        json_pack("{s:b, s:b, s:i, s:b}", "enabled", fences, "device",
-                                  has_fence_device(cib, wait_s), "wait_s", wait_s, "new_names",
-                                  knows_new_names(options)));
+                        json_pack("{s:b, s:b, s:i, s:b}", "enabled", fences, "device", has_device, "wait_s",
+                                  watchdog_wait_s(options), "new_names", knows_new_names(options)));
     json_object_set_new(answer, "promotable", json_boolean(has_promotable(cib)));
     xmlXPathFreeNodeSet(options);
 }
@@ -159,68 +164,6 @@ bool has_failed(const xmlNode *resource)
     return has(resource, "failed", "true") && !has(resource, "failure_ignored", "true");
 }
 
-/* Whether the ID is that of the resource, or of its group, clone or bundle. "" matches every resource. */
-static bool is_part_of(const xmlNode *resource, const char *id)
-{
-    while (resource != NULL && !same_resource(attribute(resource, "id"), id))
-        resource = resource->parent;
-    return resource != NULL;
-}
-
-static bool ban_applies(const xmlNode *ban, const xmlNode *resource)
-{
-    if (score(attribute(ban, "weight")) > -SCORE_INFINITY ||
-        (!is_promoted(resource) && (has(ban, "promoted-only", "true") || has(ban, "master_only", "true"))))
-        return false;
-    return is_part_of(resource, attribute(ban, "resource"));
-}
-
-/* Rules, patterns and sets are not evaluated: a constraint that names no node or no resource may fit any. */
-static bool may_have_location(const struct state *state, const xmlNode *resource, const xmlNode *node)
-{
-    for (int i = 0; i < state->locations->nodeNr; i++) {
-        const xmlNode *location = state->locations->nodeTab[i];
-
-        if ((has(location, "node", "") || has(location, "node", attribute(node, "name"))) &&
-            is_part_of(resource, attribute(location, "rsc")))
-            return true;
-    }
-    return false;
-}
-
-/*
- * The nodes from which the resource is banned, or on which it has failed too often. In an opt-in cluster,
- * also those that no constraint allows, unless the resource runs without one, as a guest's connection does.
- * A resource on a guest node has no obstacles of its own, because it moves with the guest.
- */
-static json_t *barred_nodes(const struct state *state, const xmlNode *place, const xmlNode *host)
-{
-    const xmlNode *resource = place->parent;
-    bool opts_in = find(state->summary, "symmetric-cluster", "false") != NULL &&
-                   may_have_location(state, resource, host);
-    json_t *names = json_array();
-
-    if (!has(place, "name", attribute(host, "name")))
-        return names;
-    for (int i = 0; opts_in && i < state->nodes->nodeNr; i++) {
-        if (!may_have_location(state, resource, state->nodes->nodeTab[i]))
-            json_array_append_new(names, json_string(attribute(state->nodes->nodeTab[i], "name")));
-    }
-    for (int i = 0; i < state->bans->nodeNr; i++) {
-        if (ban_applies(state->bans->nodeTab[i], resource))
-            json_array_append_new(names, json_string(attribute(state->bans->nodeTab[i], "node")));
-    }
-    for (int i = 0; i < state->failures->nodeNr; i++) {
-        const xmlNode *history = state->failures->nodeTab[i];
-        long long limit = score(attribute(history, "migration-threshold"));
-
-        if (same_resource(attribute(history, "id"), attribute(resource, "id")) && limit > 0 &&
-            score(attribute(history, "fail-count")) >= limit)
-            json_array_append_new(names, json_string(attribute(history->parent, "name")));
-    }
-    return names;
-}
-
 /* What runs in a bundle or on a guest node counts for the node that hosts it. NULL for a remote node. */
 static const xmlNode *host_of(const struct state *state, const xmlNode *place)
 {
@@ -243,17 +186,20 @@ static json_t *list_services(const struct state *state)
         const xmlNode *host = host_of(state, place);
 
         if (host != NULL)
-            json_array_append_new(services,
-                                  json_pack("{s:s, s:s, s:b, s:b, s:b, s:o}", "name",
-                                            attribute(resource, "id"), "node", attribute(host, "name"),
-                                            "promoted", is_promoted(resource), "failed", has_failed(resource),
-                                            "unmanaged", has(resource, "managed", "false"), "barred",
-                                            barred_nodes(state, place, host)));
+            json_array_append_new(
+                services, json_pack("{s:s, s:s, s:b, s:b, s:b}", "name", attribute(resource, "id"), "node",
+                                    attribute(host, "name"), "promoted", is_promoted(resource), "failed",
+                                    has_failed(resource), "unmanaged", has(resource, "managed", "false")));
     }
     return services;
 }
 
 /* ---- nodes ---- */
+
+bool can_act(const struct state *state)
+{
+    return getenv("CIB_file") != NULL || exists(state->status, "/*/summary/current_dc[@with_quorum='true']");
+}
 
 static const char unhealthy[] = "is unhealthy by its #health attributes";
 
@@ -293,16 +239,17 @@ static json_t *list_nodes(const struct state *state)
         const xmlNode *node = state->nodes->nodeTab[i];
 
         if (has(node, "type", "member"))
-            json_array_append_new(nodes, json_pack("{s:s, s:I, s:s*, s:b}", "name", attribute(node, "name"),
-                                                   "id", strtoll(attribute(node, "id"), NULL, 10),
-                                                   "unavailable", why_unavailable(state, node),
-                                                   "fencing_failed", has_fencing_failed(state, node)));
+            json_array_append_new(
+                nodes, json_pack("{s:s, s:I, s:s*, s:b, s:b}", "name", attribute(node, "name"), "id",
+                                 strtoll(attribute(node, "id"), NULL, 10), "unavailable",
+                                 why_unavailable(state, node), "unclean", has(node, "unclean", "true"),
+                                 "fencing_failed", has_fencing_failed(state, node)));
     }
     return nodes;
 }
 
 /* Pacemaker's name for this node need not be the host's, so the device says which ID it has. */
-static const xmlNode *own_node(const struct state *state)
+const xmlNode *own_node(const struct state *state)
 {
     const char *id = getenv("QUORATE_NODE_ID");
     struct utsname host;
@@ -348,9 +295,8 @@ static long long weigh(const struct state *state, const xmlNode *node)
 
 static void state_fini(struct state *state)
 {
-    xmlNodeSet *sets[] = {state->options, state->meta_pairs, state->locations, state->derived,
-                          state->summary, state->nodes,      state->bans,      state->failures,
-                          state->places,  state->resources};
+    xmlNodeSet *sets[] = {state->options, state->meta_pairs, state->derived, state->summary,
+                          state->nodes,   state->failures,   state->places,  state->resources};
 
     for (size_t i = 0; i < ARRAY_COUNT(sets); i++)
         xmlXPathFreeNodeSet(sets[i]);
@@ -377,11 +323,9 @@ static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
         .meta_pairs = select_all(
             cib, "/cib/configuration/*[self::resources or self::rsc_defaults]//meta_attributes[not(rule)]"
                  "/nvpair[contains('" META_ATTRIBUTES "', @name)]"),
-        .locations = select_all(cib, "/cib/configuration/constraints/rsc_location"),
         .derived = select_all(cib, RESOURCES "//primitive[@template]"),
         .summary = select_all(status, "/*/summary/cluster_options"),
         .nodes = select_all(status, "/*/nodes/node"),
-        .bans = select_all(status, "/*/bans/ban"),
         .failures = select_all(status, "/*/node_history/node/resource_history[@fail-count]"),
         .resources = select_all(status, "/*/" SERVICES),
         .places = select_all(status, "/*/" SERVICES "/node")};
@@ -424,6 +368,29 @@ static json_t *find_outages(struct state *state)
     return outages;
 }
 
+/* It changes with the configuration and the status, but not with the time. */
+static uint64_t digest_of(const struct state *state)
+{
+    xmlNodeSet *values = select_all(state->status, "/*/*[not(self::summary or self::fence_history)]//@*");
+    const char *epoch = attribute(xmlDocGetRootElement(state->cib), "epoch");
+    uint64_t digest = hash_bytes(HASH_START, epoch, strlen(epoch));
+
+    for (int i = 0; i < values->nodeNr; i++) {
+        const char *value = attribute(values->nodeTab[i]->parent, (const char *)values->nodeTab[i]->name);
+
+        digest = hash_bytes(digest, value, strlen(value) + 1);
+    }
+    xmlXPathFreeNodeSet(values);
+    return digest;
+}
+
+static const char *make_forecast(const void *state, json_t *issues)
+{
+    if (!forecast_fencing(state, issues))
+        return FENCER_SILENT;
+    return simulate_losses(state, issues) ? NULL : "Pacemaker's crm_simulate has failed.";
+}
+
 static void describe_state(struct state *state, json_t *answer)
 {
     const xmlNode *own;
@@ -431,18 +398,21 @@ static void describe_state(struct state *state, json_t *answer)
     if (find(state->nodes, "unclean", "true") != NULL)
         (void)ask_crm_mon(state->cib, true, state);
     /* Without quorum, the services may run in another partition. */
-    if (exists(state->status, HAS_QUORUM))
+    if (can_act(state))
         json_object_set_new(answer, "issues", find_outages(state));
     own = own_node(state);
     if (own != NULL)
         json_object_set_new(answer, "weight", json_integer(weigh(state, own)));
     if (own != NULL && is_in_maintenance(state, own))
         answer_set(answer, "without_quorum", "freeze");
-    answer_set(answer, "checked",
-               "Node states, bans and fail counts were checked, but not other constraints or replication.");
+    answer_set(answer, "checked", "Pacemaker's scheduler says so, assuming that every start succeeds.");
     json_object_set_new(answer, "nodes", list_nodes(state));
     json_object_set_new(answer, "services", list_services(state));
-    add_failed_devices(state, json_object_get(answer, "issues"));
+    add_fencing_issues(state, answer);
+    if (!can_act(state))
+        answer_set(answer, "forecast_problem", "Pacemaker has no quorum, or no designated controller.");
+    else if (find(state->nodes, "unclean", "true") == NULL)
+        forecast_describe(answer, digest_of(state), make_forecast, state);
 }
 
 /* Whether the cluster, a node or a resource is unmanaged. Pacemaker's exit then leaves services running. */

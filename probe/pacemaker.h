@@ -18,14 +18,13 @@
 
 /* Paths in crm_mon's output. */
 #define SERVICES "resources//resource[not(starts-with(@resource_agent, 'stonith:'))]"
-#define HAS_QUORUM "/*/summary/current_dc[@with_quorum='true']"
 
 struct state {
     xmlDoc *cib, *status;
     /* From the configuration. `derived` are the primitives that have a template. */
-    xmlNodeSet *options, *meta_pairs, *derived, *locations;
+    xmlNodeSet *options, *meta_pairs, *derived;
     /* From crm_mon. `failures` have a fail count, and `resources` lacks the fence devices. */
-    xmlNodeSet *summary, *nodes, *bans, *failures, *resources;
+    xmlNodeSet *summary, *nodes, *failures, *resources;
     xmlNodeSet *places; /* a <node> inside a <resource>, for each running instance */
 };
 
@@ -33,6 +32,10 @@ struct state {
 
 bool is_true(const char *word);
 long long score(const char *text);
+const char *option(const xmlNodeSet *options, const char *name); /* "" if it is not set */
+
+/* Whether diskless SBD can fence any node. */
+bool has_watchdog_fencing(const xmlNodeSet *options);
 
 /* Instances of a clone may be called "db:1". */
 bool same_resource(const char *one, const char *other);
@@ -44,9 +47,13 @@ bool same_resource(const char *one, const char *other);
 const char *meta(const struct state *state, const xmlNode *resource, const char *name);
 #define META_ATTRIBUTES "priority allow-unhealthy-nodes is-managed maintenance promoted-max master-max"
 
+/* Whether Pacemaker has quorum and a designated controller. A state file is taken to have both. */
+bool can_act(const struct state *state);
+
 bool is_promoted(const xmlNode *resource);
 bool has_failed(const xmlNode *resource);
 bool is_in_maintenance(const struct state *state, const xmlNode *node);
+const xmlNode *own_node(const struct state *state); /* NULL: not known */
 
 /* NULL: it can take services. */
 const char *why_unavailable(const struct state *state, const xmlNode *node);
@@ -76,6 +83,16 @@ json_t *list_outages(const struct state *state, const json_t *confirmed, json_t 
 /* Whether the node has to be fenced, and that has failed. The state needs the fencing history. */
 bool has_fencing_failed(const struct state *state, const xmlNode *node);
 
-void add_failed_devices(const struct state *state, json_t *issues);
+/* Adds to the answer's issues the fence devices that have failed, and the nodes for which there is none. */
+void add_fencing_issues(const struct state *state, json_t *answer);
+
+/* Asks the fencer for more such nodes, if that runs no fence agent. False: it does not answer. */
+bool forecast_fencing(const struct state *state, json_t *issues);
+#define FENCER_SILENT "Pacemaker's fencer does not answer stonith_admin."
+
+/* ---- simulate.c ---- */
+
+/* Adds an issue for each service that would be lost with a node. False: a tool has failed. */
+bool simulate_losses(const struct state *state, json_t *issues);
 
 #endif

@@ -13,7 +13,7 @@
 
 #include "common/base/well_known.h"
 #include "common/os/file.h"
-#include "probe/managers.h"
+#include "probe/guests.h"
 
 /* Only root can create these. Any user could create the abstract socket that Proxmox itself looks for. */
 #define VM_FILES "/run/qemu-server/[0-9]*.pid"
@@ -22,24 +22,13 @@
 
 #define WATCHDOG_ARMED "/run/watchdog-mux.active"
 #define WATCHDOG_S 60
-#define LRM_SILENT_S 60 /* pve-ha-lrm writes its status every 5 to 10 s, if it has quorum */
+#define MASTER_SILENT_S 180 /* another node takes over after two minutes */
+#define LRM_SILENT_S 60     /* pve-ha-lrm writes its status every 5 to 10 s, if it has quorum */
 
 struct state {
     json_t *members, *guests, *ha;           /* the files; NULL if missing */
     json_t *running_here, *reported_running; /* sets of guest IDs, as the keys of objects */
 };
-
-static const char *text(const json_t *object, const char *key)
-{
-    const char *value = json_string_value(json_object_get(object, key));
-
-    return value != NULL ? value : "";
-}
-
-static bool has(const json_t *object, const char *key, const char *value)
-{
-    return strcmp(text(object, key), value) == 0;
-}
 
 /* ---- which guests run ---- */
 
@@ -127,12 +116,57 @@ static json_t *list_services(const struct state *state)
         if (has(state->members, "nodename", node))
             runs = json_object_get(state->running_here, id) != NULL;
         else
-            runs = json_object_get(state->reported_running, id) != NULL || has(ha, "state", "started");
+            runs = json_object_get(state->reported_running, id) != NULL;
+        runs = runs || has(ha, "state", "started") || has(ha, "state", "migrate") ||
+               has(ha, "state", "relocate");
         if (runs && json_object_get(json_object_get(state->members, "nodelist"), node) != NULL)
             json_array_append_new(
                 services, json_pack("{s:s, s:s, s:b}", "name", name, "node", node, "unmanaged", ha == NULL));
     }
     return services;
+}
+
+/* ---- outages ---- */
+
+static bool is_online(const struct state *state, const char *name)
+{
+    const json_t *node = json_object_get(json_object_get(state->members, "nodelist"), name);
+
+    return json_integer_value(json_object_get(node, "online")) != 0;
+}
+
+/* NULL: HA runs the guest, or is at work. A guest stays in recovery only if there is no node for it. */
+static const char *why_down(const struct state *state, const json_t *guest)
+{
+    if (has(guest, "state", "error"))
+        return "failed";
+    if (has(guest, "state", "recovery"))
+        return "unplaced";
+    if (has(guest, "state", "freeze") && !is_online(state, text(guest, "node")))
+        return "frozen";
+    return NULL;
+}
+
+static json_t *list_outages(const struct state *state)
+{
+    json_t *outages = json_array(), *resources = NULL, *guest;
+    const char *name;
+
+    json_object_foreach(json_object_get(state->ha, "service_status"), name, guest)
+    {
+        const char *cause = why_down(state, guest);
+        const json_t *wanted;
+
+        if (cause == NULL)
+            continue;
+        if (resources == NULL)
+            resources = read_sections(PROXMOX "/ha/resources.cfg");
+        wanted = json_object_get(resources, guest_id(name));
+        if (!has(wanted, "state", "stopped") && !has(wanted, "state", "disabled"))
+            issue_add(outages, name, cause, text(guest, "node"), false);
+    }
+    json_decref(resources);
+    return outages;
 }
 
 /* ---- nodes ---- */
@@ -182,11 +216,10 @@ static bool would_be_reset(const struct state *state)
 /* NULL: it can take guests. */
 static const char *why_unavailable(const struct state *state, const char *name)
 {
-    const json_t *node = json_object_get(json_object_get(state->members, "nodelist"), name);
     const char *why = NULL;
     json_t *lrm;
 
-    if (json_integer_value(json_object_get(node, "online")) == 0)
+    if (!is_online(state, name))
         return "is offline in Proxmox VE";
     if (!uses_ha(state))
         return NULL;
@@ -235,6 +268,7 @@ static long long weigh(const struct state *state, bool is_armed)
 
 static void describe_state(const struct state *state, json_t *answer)
 {
+    const json_t *written = json_object_get(state->ha, "timestamp");
     bool is_armed = would_be_reset(state);
 
     answer_set(answer, "manager", "Proxmox VE");
@@ -250,10 +284,16 @@ static void describe_state(const struct state *state, json_t *answer)
         return;
     }
     answer_set(answer, "checked",
-               "HA's node states were checked, but not its rules, storage or memory. "
+               "Free memory and the age of replicas were not checked. "
                "By default, HA moves guests at a shutdown, but not at a reboot.");
     json_object_set_new(answer, "nodes", list_nodes(state));
     json_object_set_new(answer, "services", list_services(state));
+    json_object_set_new(answer, "issues", list_outages(state));
+    if (!uses_ha(state))
+        return;
+    forecast_describe(answer, 0, guests_forecast, answer);
+    if (written != NULL && json_integer_value(written) < time(NULL) - MASTER_SILENT_S)
+        answer_set(answer, "forecast_problem", "HA has no working master (pve-ha-crm).");
 }
 
 bool proxmox_describe(json_t *answer)

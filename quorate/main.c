@@ -108,7 +108,7 @@ static int show(const struct call *call, enum gather_depth depth, put_function *
 
 static int run_can_stop(const struct call *call)
 {
-    const struct facts *facts = ask(call, GATHER_HOST);
+    const struct facts *facts = ask(call, GATHER_SHUTDOWN);
     const struct node_facts *node;
     struct q_failure why;
     struct stop_advice advice;

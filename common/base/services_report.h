@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define SERVICES_NODES_MAX 64 /* the bits of service.barred */
+#define SERVICES_NODES_MAX 64
 #define SERVICES_MAX 4096
 #define SERVICES_NAME_SIZE 64
 #define SERVICES_TEXT_SIZE 256
@@ -33,7 +33,8 @@ struct services_node {
     uint32_t id; /* corosync's */
     char name[SERVICES_TEXT_SIZE];
     char unavailable[SERVICES_NAME_SIZE]; /* why it cannot take services: "is in standby" */
-    bool fencing_has_failed;              /* and the manager is waiting for it */
+    bool is_unclean;                      /* the manager waits until it is fenced, */
+    bool fencing_has_failed;              /* and that has failed */
 };
 
 enum service_cause {
@@ -42,9 +43,27 @@ enum service_cause {
     CAUSE_FAILED,
     CAUSE_BLOCKED,  /* on the node */
     CAUSE_UNFENCED, /* the node */
+    CAUSE_FROZEN,   /* until the node returns */
     CAUSE_UNPLACED,
     /* This is a fence device, which fails on the node. */
     CAUSE_FENCE_DEVICE,
+    /* No fence device is meant for the node. */
+    CAUSE_UNFENCEABLE,
+    /* Why a service would be lost with the node, */
+    CAUSE_SCHEDULER,
+    CAUSE_RULE,
+    CAUSE_STORAGE,
+    CAUSE_POLICY,
+    /* or may be. */
+    CAUSE_MAYBE_RULE,
+    CAUSE_MAYBE_LOCAL,
+};
+
+enum services_forecast {
+    FORECAST_NONE, /* the probe offers none */
+    FORECAST_CURRENT,
+    FORECAST_RECENT, /* about a minute old at most, but something may have changed */
+    FORECAST_DUE     /* older, or missing */
 };
 
 /* One running instance or, with a cause, an issue of a service. */
@@ -55,7 +74,6 @@ struct service {
     bool is_promoted;  /* for an issue: it concerns only the promoted role */
     bool has_failed;   /* but it has not been stopped */
     bool is_unmanaged; /* nothing would start it elsewhere */
-    uint64_t barred;   /* bit i: it may not run on nodes[i] */
 };
 
 struct services_report {
@@ -66,7 +84,9 @@ struct services_report {
     bool has_promotable;              /* such a resource is configured, even if the manager is stopped */
     bool has_weight;
     uint64_t weight;                  /* 0 .. WIRE_WEIGHT_MAX */
-    char checked[SERVICES_TEXT_SIZE]; /* what `unavailable` and `barred` cover, in sentences */
+    char checked[SERVICES_TEXT_SIZE]; /* the limits of the forecast, in sentences */
+    enum services_forecast forecast;
+    char forecast_problem[SERVICES_TEXT_SIZE]; /* why it is not known whether services can fail over */
     enum services_policy without_quorum;
 
     enum services_watchdog watchdog;

@@ -26,13 +26,14 @@ static bool add_node(json_t *json, struct services_report *report)
     struct services_node *node = &report->nodes[report->node_count];
     const char *name, *unavailable = "";
     json_int_t id = 0;
-    int fencing_has_failed = false;
+    int is_unclean = false, fencing_has_failed = false;
 
     if (report->node_count == SERVICES_NODES_MAX ||
-        json_unpack(json, "{s:s, s?I, s?s, s?b}", "name", &name, "id", &id, "unavailable", &unavailable,
-                    "fencing_failed", &fencing_has_failed) != 0)
+        json_unpack(json, "{s:s, s?I, s?s, s?b, s?b}", "name", &name, "id", &id, "unavailable", &unavailable,
+                    "unclean", &is_unclean, "fencing_failed", &fencing_has_failed) != 0)
         return false;
     node->id = (uint32_t)id;
+    node->is_unclean = is_unclean;
     node->fencing_has_failed = fencing_has_failed;
     COPY(node->name, name);
     COPY(node->unavailable, unavailable);
@@ -45,30 +46,25 @@ static bool add_service(json_t *json, struct services_report *report)
     struct service *service = &report->services[report->service_count];
     int is_promoted = false, has_failed = false, is_unmanaged = false;
     const char *name, *node;
-    json_t *barred = NULL;
 
     if (report->service_count == SERVICES_MAX ||
-        json_unpack(json, "{s:s, s:s, s?b, s?b, s?b, s?o}", "name", &name, "node", &node, "promoted",
-                    &is_promoted, "failed", &has_failed, "unmanaged", &is_unmanaged, "barred", &barred) != 0)
+        json_unpack(json, "{s:s, s:s, s?b, s?b, s?b}", "name", &name, "node", &node, "promoted", &is_promoted,
+                    "failed", &has_failed, "unmanaged", &is_unmanaged) != 0)
         return false;
     *service = (struct service){.node = find_node(report, node),
                                 .is_promoted = is_promoted,
                                 .has_failed = has_failed,
                                 .is_unmanaged = is_unmanaged};
     COPY(service->name, name);
-    for (size_t i = 0; i < json_array_size(barred); i++) {
-        uint32_t index = find_node(report, json_string_value(json_array_get(barred, i)));
-
-        if (index < report->node_count)
-            service->barred |= UINT64_C(1) << index;
-    }
     report->service_count++;
     return service->node < report->node_count;
 }
 
 static bool add_issue(json_t *json, struct services_report *report)
 {
-    static const char *const causes[] = {"failed", "blocked", "unfenced", "unplaced", "fence_device", NULL};
+    static const char *const causes[] = {"failed",       "blocked",     "unfenced",    "frozen", "unplaced",
+                                         "fence_device", "unfenceable", "scheduler",   "rule",   "storage",
+                                         "policy",       "maybe_rule",  "maybe_local", NULL};
     struct service *issue = &report->issues[report->issue_count];
     const char *name, *cause, *node = NULL;
     int index, is_promoted = false;
@@ -123,6 +119,20 @@ static bool read_fencing(json_t *root, struct services_report *report)
     return true;
 }
 
+static bool read_forecast(json_t *root, struct services_report *report)
+{
+    static const char *const ages[] = {"", "current", "recent", "due", NULL};
+    const char *age = "", *problem = "";
+    int index;
+
+    if (json_unpack(root, "{s?s, s?s}", "forecast", &age, "forecast_problem", &problem) != 0 ||
+        !text_parse_choice(age, ages, &index))
+        return false;
+    report->forecast = (enum services_forecast)index;
+    COPY(report->forecast_problem, problem);
+    return true;
+}
+
 /* Returns the part that is not valid, or NULL. */
 static const char *read_report(json_t *root, struct services_report *report)
 {
@@ -148,6 +158,8 @@ static const char *read_report(json_t *root, struct services_report *report)
         return "list of services";
     if (!add_all(json_object_get(root, "issues"), add_issue, report))
         return "list of issues";
+    if (!read_forecast(root, report))
+        return "forecast";
     return read_fencing(root, report) ? NULL : "without_quorum, watchdog or fencing";
 }
 

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -20,8 +21,7 @@
 #define OVERDUE_MS 2000
 
 /* The monotonic time until which the answer is recent, as a uint64_t, and then the answer. */
-#define RECENT_DIRECTORY Q_RUNDIR "/quorate"
-#define RECENT RECENT_DIRECTORY "/services"
+#define RECENT SERVICES_DIRECTORY "/services"
 
 static const char *find_probe(void)
 {
@@ -45,6 +45,8 @@ static void describe_failure(struct capture *run, enum q_err err)
         text_append(out, "cannot be executed");
     else
         text_append(out, "failed with status %d", run->status);
+    if (err == Q_ERR_AGAIN && run->cancel_fd < 0) /* the caller is quorate, not the device */
+        text_append(out, " (try a longer --timeout)");
     text_append(out, ".\"}");
 }
 
@@ -57,7 +59,7 @@ static void remember(const struct q_buf *answer, uint64_t until_ms)
     snprintf(temporary, sizeof(temporary), RECENT ".%d", (int)getpid());
     q_buf_append(&file, &until_ms, sizeof(until_ms));
     q_buf_append(&file, q_buf_bytes(answer), answer->size);
-    (void)mkdir(RECENT_DIRECTORY, 0755);
+    (void)mkdir(SERVICES_DIRECTORY, 0755);
     if (!file.failed)
         (void)file_replace(AT_FDCWD, RECENT, temporary, q_buf_bytes(&file), file.size);
     q_buf_fini(&file);
@@ -99,4 +101,19 @@ uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_
     remember(&run.output, clock_monotonic_ms() + pause_ms + took_ms + OVERDUE_MS);
     q_buf_fini(&run.output);
     return (uint32_t)pause_ms;
+}
+
+void services_probe_forecast(const char *question, uint64_t timeout_ms, struct services_report *report)
+{
+    const char *argv[] = {find_probe(), NULL};
+    struct capture run = {.argv = argv, .timeout_ms = timeout_ms, .cancel_fd = -1};
+    enum q_err err;
+
+    setenv(SERVICES_FORECAST_VARIABLE, question, true);
+    err = capture_run(&run);
+    unsetenv(SERVICES_FORECAST_VARIABLE);
+    if (err != Q_OK || run.status != 0)
+        describe_failure(&run, err);
+    services_decode(q_buf_bytes(&run.output), run.output.size, report);
+    q_buf_fini(&run.output);
 }

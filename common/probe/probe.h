@@ -13,6 +13,9 @@
 #define SERVICES_PROBE_CUSTOM Q_SYSCONFDIR "/quorate/services-probe"
 #define SERVICES_PROBE_BUILT_IN Q_LIBEXECDIR "/quorate-services"
 #define SERVICES_PROBE_TIMEOUT_MS 10000
+#define SERVICES_DIRECTORY Q_RUNDIR "/quorate"
+#define SERVICES_FORECAST_VARIABLE "QUORATE_FORECAST"
+#define SERVICES_FORECAST_TIMEOUT_MS 600000
 
 /*
  * Blocks for up to `timeout_ms`, or until `cancel_fd` (-1: none) is readable, and then kills all processes
@@ -20,6 +23,9 @@
  * If a shorter timeout than the usual one runs out, a recent answer takes the place of this one.
  */
 uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_report *report);
+
+/* Runs it with a new forecast, which is slow. `question` is "failure", "doctor" or "shutdown". */
+void services_probe_forecast(const char *question, uint64_t timeout_ms, struct services_report *report);
 
 /* The latest answer that any process on this host got. False: there is none, or the next one is overdue. */
 bool services_probe_recall(struct services_report *report);

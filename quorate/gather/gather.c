@@ -546,7 +546,6 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
     strftime(facts->today, sizeof(facts->today), "%Y-%m-%d", localtime(&(time_t){facts->now}));
     facts->timeout_ms = timeout_ms;
     facts->files_timed_out = true;
-    is_repeated = true;
     (void)gethostname(facts->host, sizeof(facts->host) - 1);
     facts->certificate = certificate;
     facts->arbiter_certificate = arbiter_certificate;
@@ -571,7 +570,10 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
         arbiter_certificate = facts->arbiter_certificate;
     }
     facts->is_thorough = depth == GATHER_THOROUGH;
-    if (started && depth == GATHER_HOST)
+    if (started)
+        gather_forecast(facts, depth, !is_repeated);
+    is_repeated = true;
+    if (started && (depth == GATHER_HOST || depth == GATHER_SHUTDOWN))
         started = examine(facts);
     if (started && depth == GATHER_THOROUGH)
         started = examine_thoroughly(facts);

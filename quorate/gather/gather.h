@@ -18,7 +18,8 @@ enum gather_depth {
     GATHER_NODE,    /* not the clusters of the arbiter on this host */
     GATHER_DAEMONS, /* those too */
     GATHER_HOST, /* what "healthy" needs: also the certificates, a test connection, and what a reboot reads */
-    GATHER_THOROUGH /* also why a link or the connection is down: some seconds more */
+    GATHER_SHUTDOWN, /* the same, but the forecast for the services is of a shutdown, not of a failure */
+    GATHER_THOROUGH  /* also why a link or the connection is down: some seconds more */
 };
 
 /*
@@ -55,6 +56,9 @@ void gather_boot(struct facts *facts);            /* after the daemons and the f
 void gather_route(struct facts *facts);
 void gather_history(struct facts *facts); /* in the process itself, after the core */
 void gather_arbiter(struct facts *facts); /* in the process itself, since its clusters are on the heap */
+
+/* Renews the probe's forecast as far as `depth` needs it: now if `may_wait`, or else for a later call. */
+void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait);
 
 /* Starts the process that records events, unless it is running. Waits so long for it to be ready. */
 void gather_keep_recording(uint64_t timeout_ms);

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Runs the services probe, and looks at the configuration that Proxmox VE shares. */
+#include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/base/conf_reader.h"
@@ -99,4 +103,71 @@ void gather_services(struct facts *facts)
 void gather_recent_services(struct facts *facts)
 {
     ask(facts, true);
+}
+
+/* ---- the forecast ---- */
+
+#define STATUS_WAIT_MS 10000
+#define FORECAST_WAIT_MS 120000
+
+static struct services_report forecast; /* large */
+
+/* The second run of the probe hands the result to all who recall its answer. */
+static void forecast_in_background(void)
+{
+    int lock = open(SERVICES_DIRECTORY "/forecast.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    pid_t child;
+
+    if (lock < 0)
+        return;
+    child = flock(lock, LOCK_EX | LOCK_NB) == 0 ? fork() : -1;
+    if (child == 0 && fork() == 0) {
+        for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+            dup2(lock, fd);
+        closefrom(STDERR_FILENO + 1);
+        services_probe_forecast("failure", SERVICES_FORECAST_TIMEOUT_MS, &forecast);
+        (void)services_probe_run(SERVICES_PROBE_TIMEOUT_MS, -1, &forecast);
+    }
+    if (child == 0)
+        _exit(0);
+    if (child > 0)
+        waitpid(child, NULL, 0);
+    close(lock);
+}
+
+static void wait_for_forecast(struct facts *facts, const char *question, uint64_t wait_ms)
+{
+    services_probe_forecast(question, MAX(wait_ms, facts->timeout_ms), &forecast);
+    if (forecast.problem[0] == '\0')
+        facts->services = forecast;
+    else
+        memcpy(facts->services.forecast_problem, forecast.problem, sizeof(forecast.problem));
+}
+
+void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait)
+{
+    enum services_forecast age = facts->services.forecast;
+    char id[16] = "";
+
+    if (age == FORECAST_NONE || depth < GATHER_HOST)
+        return;
+    /* The probe has just been too slow. It may hang in a file system, where nothing could kill it. */
+    if (may_wait && facts->services.is_cached) {
+        if (age == FORECAST_DUE)
+            SAY(facts->services.forecast_problem, SERVICES_PROBE_LATE " Try a longer --timeout.");
+        return;
+    }
+    SAY(id, "%u", facts->core.own_id);
+    if (facts->core.own_id != 0)
+        setenv("QUORATE_NODE_ID", id, true);
+    if (depth == GATHER_SHUTDOWN)
+        wait_for_forecast(facts, "shutdown", FORECAST_WAIT_MS);
+    else if (!facts->core.quorate)
+        return;
+    else if (depth == GATHER_THOROUGH)
+        wait_for_forecast(facts, "doctor", FORECAST_WAIT_MS);
+    else if (may_wait && age != FORECAST_CURRENT)
+        wait_for_forecast(facts, "failure", STATUS_WAIT_MS);
+    else if (age == FORECAST_DUE)
+        forecast_in_background();
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/facts/served.h"
 #include "quorate/logic/facts/services.h"
 #include "quorate/logic/facts/settings.h"
@@ -35,31 +36,23 @@ static void consider_services(const struct facts *facts, const struct node_facts
                               struct stop_advice *advice)
 {
     const struct services_report *report = &facts->services;
-    char why[FACTS_WHY_SIZE] = "";
-    enum takeover takeover;
+    struct words why = {0};
+    enum can_stop answer;
 
     if (report->is_cached)
         object(advice, CAN_STOP_UNKNOWN, SERVICES_PROBE_LATE " Try a longer --timeout.");
     /* Stopping Pacemaker first is the usual way to shut a node down. */
     if (report->is_stopped && report->has_weight && report->weight == 0 && node->id == facts->core.own_id)
         return;
-    takeover = services_takeover(facts, node, why, sizeof(why));
-    if (takeover == TAKEOVER_UNKNOWN) {
-        SAY(why, " So it is unknown whether another node can take the services.");
-        object(advice, CAN_STOP_UNKNOWN, why);
+    answer = takeover_find(facts, node, &why);
+    if (answer != CAN_STOP_YES) {
+        object(advice, answer, why.text);
     } else if (may_run_unseen_services(facts, node)) {
-        SAY(why, "This node cannot see which services run on %s. Run quorate can-stop there.", node->name);
-        object(advice, CAN_STOP_UNKNOWN, why);
-    } else if (takeover == TAKEOVER_NO) {
-        object(advice, CAN_STOP_NO, why);
-    } else if (services_name(facts, node, true, why, sizeof(why)) > 0) {
-        SAY(why, " would stop with %s, because only %s fail over. Move or stop the other %s first.",
-            node->name, facts->proxmox.is_here ? "HA guests" : "managed services",
-            facts->proxmox.is_here ? "guests" : "services");
-        object(advice, CAN_STOP_NO, why);
-    } else if (advice->answer == CAN_STOP_YES && services_name(facts, node, false, why, sizeof(why)) > 0) {
-        SAY(advice->text, " Another node can take %s.%s%s", why, report->checked[0] != '\0' ? " " : "",
-            report->checked);
+        SAY(why.text, "This node cannot see which services run on %s. Run quorate can-stop there.",
+            node->name);
+        object(advice, CAN_STOP_UNKNOWN, why.text);
+    } else if (advice->answer == CAN_STOP_YES) {
+        words_continue(advice->text, sizeof(advice->text), why.text);
     }
 }
 

@@ -29,7 +29,7 @@ bool check_services_known(const struct facts *facts, struct finding *f)
     return true;
 }
 
-static void say_how_to_fence(const char *node, struct finding *f)
+void say_how_to_fence(const char *node, struct finding *f)
 {
     remedy_add(f,
                "Fix the fence device. Or switch %s off yourself, and only then run `stonith_admin --confirm "
@@ -75,6 +75,10 @@ bool check_service_down(const struct facts *facts, struct finding *f)
         SAY(f->what, "it has failed on %s, and Pacemaker will neither restart nor move it.",
             node_of(facts, issue));
         say_how_to_recover(facts, issue, f);
+    } else if (issue->cause == CAUSE_FROZEN) {
+        SAY(f->what, "HA has frozen it until %s is back.", node_of(facts, issue));
+        remedy_add(f,
+                   "Start that node. To have guests moved next time, set HA's shutdown policy to migrate.");
     } else if (issue->cause == CAUSE_FAILED) {
         SAY(f->what, "it has failed, and no node has taken it over.");
         say_how_to_recover(facts, issue, f);
@@ -86,12 +90,13 @@ bool check_service_down(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_takeover(const struct facts *facts, struct finding *f)
+bool check_forecast(const struct facts *facts, struct finding *f)
 {
-    if (!facts->core.quorate || !services_is_stranded(facts, f->subject.service, f->what, sizeof(f->what)))
+    if (!facts->core.quorate || facts->services.forecast_problem[0] == '\0')
         return false;
-    remedy_add(f, "Make another node available again. Run `%s` to see the details.",
-               facts->proxmox.is_here ? "ha-manager status" : "crm_mon -1 --include=bans,failcounts");
+    SAY(f->what, "%s So it is unknown whether the services can fail over.", facts->services.forecast_problem);
+    remedy_add(f, "Run `%s` to check the resource manager.",
+               facts->proxmox.is_here ? "ha-manager status" : "crm_simulate -LS");
     return true;
 }
 
@@ -164,14 +169,31 @@ bool check_fence_device_failed(const struct facts *facts, struct finding *f)
     return true;
 }
 
+static bool is_unfenceable(const struct facts *facts, const struct service *issue)
+{
+    (void)facts;
+    return issue->cause == CAUSE_UNFENCEABLE;
+}
+
 bool check_cannot_fence(const struct facts *facts, struct finding *f)
 {
     const struct services_node *node = services_find_node(facts, f->subject.node);
 
-    if (node == NULL || !facts->core.quorate || !node->fencing_has_failed)
+    if (node == NULL || !facts->core.quorate)
         return false;
-    SAY(f->what, "Pacemaker cannot fence %s, and recovers no services until it has.", node->name);
-    say_how_to_fence(node->name, f);
+    if (node->fencing_has_failed) {
+        SAY(f->what, "Pacemaker cannot fence %s, and recovers no services until it has.", node->name);
+        say_how_to_fence(node->name, f);
+        return true;
+    }
+    if (services_list(facts, f->subject.node, is_unfenceable).count == 0)
+        return false;
+    SAY(f->what, "No fence device can fence %s, so if that node died, its services would not fail over.",
+        node->name);
+    remedy_add(f,
+               "Check the devices' host lists and location constraints, until `stonith_admin --list %s` "
+               "shows one on another node.",
+               words_shell(node->name).text);
     return true;
 }
 

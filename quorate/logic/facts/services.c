@@ -7,8 +7,6 @@
 #include "quorate/logic/facts/events.h"
 #include "quorate/logic/facts/words.h"
 
-#define NAMED_MAX 4
-
 /* ---- what runs where ---- */
 
 const struct services_node *services_find_node(const struct facts *facts, const struct node_facts *node)
@@ -44,7 +42,7 @@ const char *services_outage(const struct service *issue)
     return issue->is_promoted ? "is promoted nowhere" : "runs nowhere";
 }
 
-static struct words name_service(const struct service *service)
+struct words services_name(const struct service *service)
 {
     struct words name = words_name(service->name);
 
@@ -55,32 +53,34 @@ static struct words name_service(const struct service *service)
     return name;
 }
 
-typedef bool service_filter(const struct facts *facts, const struct service *service);
-
-/* `wanted` may be NULL. */
-static struct words list_on(const struct facts *facts, const struct node_facts *node, service_filter *wanted)
+struct words services_list(const struct facts *facts, const struct node_facts *node, service_filter *wanted)
 {
-    const struct services_report *report = &facts->services;
     const struct services_node *place = services_node(facts, node);
     struct word_list list = {0};
+    const struct service *one;
 
-    for (const struct service *one = report->services; one < report->services + report->service_count;
-         one++) {
-        if (&report->nodes[one->node] == place && (wanted == NULL || wanted(facts, one)))
-            words_list_add(&list, name_service(one).text);
+    for (uint32_t i = 0; (one = services_get(facts, i)) != NULL; i++) {
+        if (facts->services.nodes + one->node == place && wanted(facts, one))
+            words_list_add(&list, services_name(one).text);
     }
     return words_list(&list, "and");
 }
 
+static bool is_running(const struct facts *facts, const struct service *service)
+{
+    (void)facts;
+    return service->cause == CAUSE_NONE;
+}
+
 struct words services_on(const struct facts *facts, const struct node_facts *node)
 {
-    return list_on(facts, node, NULL);
+    return services_list(facts, node, is_running);
 }
 
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text, size_t size)
 {
     const struct services_node *place = services_node(facts, node);
-    struct words list = list_on(facts, node, NULL);
+    struct words list = services_list(facts, node, is_running);
 
     if (place == NULL)
         return;
@@ -90,122 +90,6 @@ void services_describe_node(const struct facts *facts, const struct node_facts *
     }
     words_add(text, size, "%s%sruns %s", place->unavailable, place->unavailable[0] != '\0' ? ", and " : "",
               list.text);
-}
-
-/* ---- takeover ---- */
-
-/* False for an instance of a clone that also runs on another node that is available. */
-static bool must_move(const struct services_report *report, const struct service *service)
-{
-    for (const struct service *one = report->services; one < report->services + report->service_count;
-         one++) {
-        if (one->node != service->node && !one->has_failed && one->is_promoted >= service->is_promoted &&
-            report->nodes[one->node].unavailable[0] == '\0' && strcmp(one->name, service->name) == 0)
-            return false;
-    }
-    return true;
-}
-
-static bool is_managed(const struct facts *facts, const struct service *service)
-{
-    return !service->is_unmanaged && must_move(&facts->services, service);
-}
-
-static bool is_unmanaged(const struct facts *facts, const struct service *service)
-{
-    return service->is_unmanaged && must_move(&facts->services, service);
-}
-
-uint32_t services_name(const struct facts *facts, const struct node_facts *node, bool unmanaged, char *text,
-                       size_t size)
-{
-    struct words list = list_on(facts, node, unmanaged ? is_unmanaged : is_managed);
-
-    words_add(text, size, "%s", list.text);
-    return list.count;
-}
-
-/* Why this node cannot take the service, or NULL. */
-static const char *obstacle(const struct facts *facts, const struct service *service,
-                            const struct node_facts *node)
-{
-    const struct services_node *place = services_node(facts, node);
-
-    if (place == NULL)
-        return node->is_member ? "is not known to the resource manager" : "is missing";
-    if (place->unavailable[0] != '\0')
-        return place->unavailable;
-    return (service->barred >> (place - facts->services.nodes) & 1) != 0
-               ? "is ruled out by a location constraint or by earlier failures"
-               : NULL;
-}
-
-/* Maintenance mode makes a node's services unmanaged, but they are meant to be managed again. */
-static bool is_stranded(const struct facts *facts, const struct service *service)
-{
-    const struct services_node *place = &facts->services.nodes[service->node];
-
-    if (service->cause != CAUSE_NONE)
-        return false;
-    if (service->is_unmanaged && place->unavailable[0] == '\0')
-        return false;
-    for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
-         node++) {
-        if (services_node(facts, node) != place && obstacle(facts, service, node) == NULL)
-            return false;
-    }
-    return must_move(&facts->services, service);
-}
-
-/* "NAMES would have nowhere to run", and what keeps `service` from each of the other nodes. */
-static void add_obstacles(const struct facts *facts, const char *names, const struct service *service,
-                          char *text, size_t size)
-{
-    uint32_t said = 0;
-
-    words_add(text, size, "%s would have nowhere to run", names);
-    for (uint32_t i = 0; i < facts->core.node_count && said < NAMED_MAX; i++) {
-        const struct node_facts *other = &facts->core.nodes[i];
-
-        if (services_node(facts, other) != &facts->services.nodes[service->node])
-            words_add(text, size, "%s %s %s", said++ == 0 ? ":" : ";", other->name,
-                      obstacle(facts, service, other));
-    }
-    words_add(text, size, ".");
-}
-
-bool services_is_stranded(const struct facts *facts, const struct service *service, char *text, size_t size)
-{
-    for (uint32_t i = 0; facts->services.problem[0] == '\0' && i < facts->core.node_count; i++) {
-        const struct node_facts *node = &facts->core.nodes[i];
-
-        if (services_node(facts, node) == &facts->services.nodes[service->node] &&
-            is_stranded(facts, service)) {
-            words_add(text, size, "If %s failed, ", node->name);
-            add_obstacles(facts, name_service(service).text, service, text, size);
-            return true;
-        }
-    }
-    return false;
-}
-
-enum takeover services_takeover(const struct facts *facts, const struct node_facts *node, char *text,
-                                size_t size)
-{
-    const struct services_report *report = &facts->services;
-
-    if (report->problem[0] != '\0') {
-        words_add(text, size, "%s", report->problem);
-        return TAKEOVER_UNKNOWN;
-    }
-    for (const struct service *one = report->services; one < report->services + report->service_count;
-         one++) {
-        if (&report->nodes[one->node] == services_node(facts, node) && is_stranded(facts, one)) {
-            add_obstacles(facts, list_on(facts, node, is_stranded).text, one, text, size);
-            return TAKEOVER_NO;
-        }
-    }
-    return TAKEOVER_YES;
 }
 
 /* ---- without quorum ---- */
@@ -256,7 +140,7 @@ static bool is_known_to_be_idle(const struct facts *facts)
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
 
     return facts->services.problem[0] == '\0' && own != NULL && services_node(facts, own) != NULL &&
-           list_on(facts, own, NULL).count == 0;
+           services_list(facts, own, is_running).count == 0;
 }
 
 /* Proxmox stops feeding its watchdog when the ring breaks. SBD does so when it learns of the lost quorum. */
@@ -287,6 +171,8 @@ static bool defies_policy(const struct facts *facts, const struct service *servi
 {
     enum services_policy policy = facts->services.without_quorum;
 
+    if (!is_running(facts, service))
+        return false;
     return policy == POLICY_STOP ||
            (policy == POLICY_DEMOTE && (service->is_promoted || service->is_unmanaged));
 }
@@ -295,7 +181,7 @@ void services_without_quorum(const struct facts *facts, char *text, size_t size)
 {
     const struct services_report *report = &facts->services;
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
-    struct words running = own != NULL ? list_on(facts, own, defies_policy) : (struct words){0};
+    struct words running = own != NULL ? services_list(facts, own, defies_policy) : (struct words){0};
 
     if (report->without_quorum == POLICY_RESET) {
         add_reset(facts, text, size);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the services probe and the nodes' weights mean, in sentences. Pure. Each function appends to `text`.
- * Nothing here imitates a scheduler: a node can take over unless the probe names an obstacle.
  */
 #ifndef QUORATE_QUORATE_LOGIC_SERVICES_H
 #define QUORATE_QUORATE_LOGIC_SERVICES_H
@@ -29,21 +28,12 @@ struct words services_on(const struct facts *facts, const struct node_facts *nod
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text,
                             size_t size);
 
-/* Whether this service runs on a member, and is known to have nowhere else to run. If so, says why. */
-bool services_is_stranded(const struct facts *facts, const struct service *service, char *text, size_t size);
+/* "db", "db (promoted)" or "db (failed)". */
+struct words services_name(const struct service *service);
 
-enum takeover { TAKEOVER_YES, TAKEOVER_NO, TAKEOVER_UNKNOWN };
-
-/*
- * Whether other members could run the managed services of this one; yes if it has none, or there is no
- * manager. Any other answer is explained: "db would have nowhere to run: n1 is in standby."
- */
-enum takeover services_takeover(const struct facts *facts, const struct node_facts *node, char *text,
-                                size_t size);
-
-/* The names of the node's managed services, or of those that nothing would move. Returns how many. */
-uint32_t services_name(const struct facts *facts, const struct node_facts *node, bool unmanaged, char *text,
-                       size_t size);
+/* Lists those instances and issues of a member that `wanted` accepts. */
+typedef bool service_filter(const struct facts *facts, const struct service *service);
+struct words services_list(const struct facts *facts, const struct node_facts *node, service_filter *wanted);
 
 /* What a loss of quorum would lead to, as a clause: "services stop". */
 const char *services_consequence(const struct facts *facts);

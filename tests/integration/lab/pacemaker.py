@@ -27,9 +27,10 @@ ln -s /run/sbin/* /usr/sbin
 install /dev/stdin /usr/sbin/fence_lab
 """
 _FENCE_AGENT = """#!/bin/sh
-case $(cat) in
+case $(tee -a /run/fence_lab.log) in
 *action=metadata*) echo '<resource-agent name="fence_lab"><parameters/><actions/></resource-agent>' ;;
 *password=wrong*) exit 1 ;;
+*action=list*) echo n1 ;;
 *action=reboot* | *action=off*) sleep {seconds} ;;
 esac
 """
@@ -42,12 +43,26 @@ def add_fence_agent(node, seconds):
     node.host.run(["/usr/bin/sh", "-ec", _ADD_FENCE_AGENT], stdin=_FENCE_AGENT.format(seconds=seconds), ok=True)
 
 
+def meta(owner, **values):
+    pairs = "".join(f'<nvpair id="{owner}-{name}" name="{name}" value="{value}"/>' for name, value in values.items())
+    return f'<meta_attributes id="{owner}-meta">{pairs}</meta_attributes>'
+
+
+def dummy(name, **values):
+    return f'<primitive id="{name}" class="ocf" provider="pacemaker" type="Dummy">{meta(name, **values)}</primitive>'
+
+
+def location(resource, node, score):
+    return f'<rsc_location id="{resource}-{node}" rsc="{resource}" node="{node}" score="{score}"/>'
+
+
 def cib(ids, resources="", constraints="", options=None, status=""):
     """Fencing is off unless `options` enable it. The short dc-deadtime saves 20 s at the start."""
     options = {"stonith-enabled": "false", "startup-fencing": "false", "dc-deadtime": "3s", **(options or {})}
     pairs = "".join(f'<nvpair id="{name}" name="{name}" value="{value}"/>' for name, value in options.items())
     nodes = "".join(f'<node id="{i}" uname="n{i}"/>' for i in ids)
-    return f"""<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1"><configuration>
+    return f"""<cib validate-with="pacemaker-3.9" crm_feature_set="3.16.0"
+admin_epoch="0" epoch="1" num_updates="0" have-quorum="1"><configuration>
 <crm_config><cluster_property_set id="cib-bootstrap-options">{pairs}</cluster_property_set></crm_config>
 <nodes>{nodes}</nodes><resources>{resources}</resources><constraints>{constraints}</constraints>
 </configuration><status>{status}</status></cib>"""

@@ -111,6 +111,8 @@ class Proxmox:
         self.lock.parent.mkdir(parents=True)
         self._copies = {node.id: _Copy(node, private) for node in cluster.nodes.values()}
         self._guests = []
+        self.files = {"storage.cfg": "nfs: nas\n\tserver nas\n\nlvmthin: thin\n\nzfspool: tank\n\tsparse\n"}
+        """More files, as for `publish`."""
         self.lrm = {i: {} for i in self._copies}
         """What differs from the status of an idle pve-ha-lrm, by node ID."""
         for copy in self._copies.values():
@@ -146,10 +148,20 @@ class Proxmox:
             ".rrd": "".join(f"pve-vm-9.0/{number}:55:guest:running:0\n" for number in ids),
             "ha/manager_status": {"service_status": managed},
             **{f"nodes/n{i}/lrm_status": {**lrm, **changes} for i, changes in self.lrm.items()},
+            **self.files,
         }
+
+    def write(self, files):
+        """Add to `files`, and wait until all nodes have them."""
+        self.files.update(files)
+        wait_for(
+            "the files", lambda: all(files.items() <= copy.published.items() for copy in self._copies.values()), 30
+        )
 
     def start_guest(self, node, name, ha=False):
         """`name` is "vm:100" or "ct:100". Returns the process that stands in for it."""
+        directory, disk = ("qemu-server", "scsi0") if name.startswith("vm") else ("lxc", "rootfs")
+        self.files[f"nodes/{node.host.name}/{directory}/{name[3:]}.conf"] = f"{disk}: nas:disk,size=8G\n"
         self._guests.append((name, node.host.name, ha))
         return self.start_process(node, name, ha)
 

@@ -73,6 +73,8 @@ static void an_invalid_answer_leaves_only_a_problem(void **state)
         "{'weight': 1, 'nodes': 3}",
         "{'weight': 1, 'nodes': [{}]}",
         "{'weight': 1, 'services': [{'name': 'a', 'node': 'n9'}]}",
+        "{'weight': 1, 'issues': [{'name': 'a', 'cause': 'fate'}]}",
+        "{'weight': 1, 'forecast': 'rain'}",
         "{'weight': 1, 'without_quorum': 'dance'}",
         "{'weight': 1, 'watchdog': {'kind': 'sbd', 'timeout_s': -1}}",
     };
@@ -95,12 +97,11 @@ static void can_stop_needs_a_place_for_each_service(void **state)
         const char *db, *wanted;
     } cases[] = {
         {"", "Another node can take db."},
-        {", 'barred': ['x']", "No. db would have nowhere to run: n2 is in standby; n3 is ruled out"},
         {", 'unmanaged': true", "No. db would stop with n1"},
-        {", 'barred': ['x']}, {'name': 'db', 'node': 'x'", "Yes."},
-        {", 'barred': ['x']}, {'name': 'db', 'node': 'x', 'failed': true", "No. db would have nowhere"},
-        {", 'barred': ['x']}, {'name': 'db', 'node': 'n2'", "No. db would have nowhere to run"},
-        {", 'barred': ['x'], 'promoted': true}, {'name': 'db', 'node': 'x'", "No. db (promoted) would"},
+        {", 'unmanaged': true}, {'name': 'db', 'node': 'x'", "Yes."},
+        {", 'unmanaged': true}, {'name': 'db', 'node': 'x', 'failed': true", "No. db would stop"},
+        {", 'unmanaged': true}, {'name': 'db', 'node': 'n2'", "No. db would stop"},
+        {", 'unmanaged': true, 'promoted': true}, {'name': 'db', 'node': 'x'", "No. db (promoted) would"},
     };
     struct stop_advice advice;
 

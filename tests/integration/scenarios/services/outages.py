@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Services and fencing break under a real Pacemaker."""
+"""Services and fencing break under a real Pacemaker. states.py has more cases, without a cluster."""
 
 import json
 
 from lab import admin, doctor, pacemaker
 from lab.pacemaker import FENCE_DEVICE, PLAIN, PROMOTABLE, Pacemaker
+from lab.programs import program
 from lab.services import WAIT_S, wait_says
-from lab.wait import check_equal, wait_for
+from lab.wait import check, check_equal, wait_for
 
 from .. import scenario
+
+_PROBE = "/usr/libexec/quorate-services"
 
 
 def _start(lab, *arguments):
@@ -72,7 +75,10 @@ def outage_without_fencing(lab):
 def outage_without_primary(lab):
     """The replica may not be promoted."""
     _, _, one, two = _start(lab, PROMOTABLE)
+    wait_says(two, "Yes.", "Another node can take db (promoted).", command="can-stop")
     _run(one, "crm_attribute -N n1 -l reboot -n master-db --update=-INFINITY")
+    wait_says(two, "No. db (promoted) would have nowhere to run", command="can-stop")
+    doctor.wait_finding(one, "no_takeover", "If n2 failed, db (promoted) would")
     _run(two, "crm_attribute -N n2 -n standby -v on")
     wait_says(one, "db is down.", "db is promoted nowhere")
 
@@ -84,7 +90,7 @@ def no_outage_while_moving(lab):
     _, manager, one, _ = _start(lab, f'<group id="g">{others}{PLAIN}</group>')
 
     def has_arrived(on):
-        issues = json.loads(one.host.run(["/usr/libexec/quorate-services"], ok=True).out)["issues"]
+        issues = json.loads(one.host.run([_PROBE], ok=True).out)["issues"]
         check_equal([issue for issue in issues if "node" not in issue], [], "outages")
         return manager.runs_on(on) and manager.is_idle([1, 2])
 
@@ -94,3 +100,28 @@ def no_outage_while_moving(lab):
             _run(one, f"crm_resource -r g --move -N n{on}")
             wait_for(f"db on n{on}", lambda on=on: has_arrived(on), WAIT_S)
         _run(one, "crm_resource -r fs -p op_sleep -v 1")
+
+
+@scenario()
+def forecast_changes_nothing(lab):
+    """A command that keeps running asks in the background. Only the doctor has a fence agent run."""
+    _, manager, one, _ = _start(lab, PLAIN + FENCE_DEVICE, {"stonith-enabled": "true"})
+    _run(one, "crm_resource -r fence -N n1 --ban")
+    wait_for("the fencer to notice", lambda: "fence\n" not in _run(one, "stonith_admin -L"), WAIT_S)
+    watch = one.host.start([program("quorate/quorate", "ours"), "watch"], log="watch")
+    wait_for("the forecast", lambda: "unfenceable" in one.host.run([_PROBE], ok=True).out, WAIT_S)
+    watch.kill()
+    doctor.wait_finding(one, "cannot_fence", "No fence device can fence n2")
+    _run(one, "crm_resource -r fence --clear")
+    doctor.wait_gone(one, "cannot_fence")
+
+    _run(one, "crm_resource -r fence -p pcmk_host_check -v dynamic-list")
+    _run(one, "crm_resource -r fence -d pcmk_host_list")
+    _run(one, "crm_resource --wait")
+    manager.wait_settled(2)
+    before = _run(one, "cibadmin --query")
+    for command in ("status", "metrics", "can-stop"):
+        doctor.quorate(one, command)
+    check("action=list" not in admin.root(one, "/run/fence_lab.log").read_text(), "no agent was asked")
+    doctor.wait_finding(one, "cannot_fence", "No fence device can fence n2")
+    check_equal(_run(one, "cibadmin --query"), before, "the CIB")

@@ -1,22 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Under a real Pacemaker. tests/bench/recovery.py repeats the partitions, also on four nodes, beside upstream."""
 
-import json
 import os
 import pathlib
 
 from lab import admin, doctor, pacemaker
 from lab.browser import Browser
 from lab.our_device import split
-from lab.pacemaker import PLAIN, PROMOTABLE, Pacemaker, tool
-from lab.programs import program
-from lab.services import FOLLOWS, PRIMARY, PRIORITY, WAIT_S, wait_says, wait_weight, wait_weights
+from lab.pacemaker import PLAIN, PROMOTABLE, Pacemaker, dummy, location, tool
+from lab.services import FOLLOWS, PRIMARY, WAIT_S, wait_says, wait_weight, wait_weights
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import ANY_CORE, scenario
 from ..quorate.serve import Serve
-
-GUEST = '<node_state id="b-0" uname="b-0" remote_node="true" in_ccm="true"/>'
 
 
 def _start(lab, *arguments):
@@ -38,7 +34,7 @@ def services_pacemaker(lab):
     cluster, manager, one, two = _start(lab)
     wait_weights(cluster, 1, 1001)
     wait_says(one, "this node; runs no services", "; runs db", "only n2 keeps quorum", FOLLOWS)
-    admin.quorate(two, "can-stop", says=["Another node can take db.", "not other constraints"])
+    admin.quorate(two, "can-stop", says=["Another node can take db.", "scheduler says so"])
     _check_db_survives(cluster, manager)
     wait_says(one, "The arbiter voted for n2, because it runs the services.", "The services here are stopped.")
 
@@ -47,8 +43,8 @@ def services_pacemaker(lab):
 def services_promoted(lab):
     """The promoted instance outweighs plain resources. With no-quorum-policy=freeze, the loser says that they go on."""
     cluster, manager, one, _ = _start(lab, PROMOTABLE, {"no-quorum-policy": "freeze"})
-    small = f'<group id="g">{_dummy("a")}{_dummy("b")}{_dummy("c")}</group>'
-    for section, xml in (("resources", small), ("constraints", _location("g", "n1", "INFINITY"))):
+    small = f'<group id="g">{dummy("a")}{dummy("b")}{dummy("c")}</group>'
+    for section, xml in (("resources", small), ("constraints", location("g", "n1", "INFINITY"))):
         one.host.run(["/usr/sbin/cibadmin", "--create", "-o", section, "-X", xml], ok=True)
     wait_weights(cluster, 4001, PRIMARY + 1)
     _check_db_survives(cluster, manager)
@@ -60,13 +56,13 @@ def services_nowhere_to_run(lab):
     """Whatever keeps n1 from taking db, can-stop says no, the doctor warns, and a partition leaves db running."""
     cluster, manager, one, two = _start(lab)
     for why, command, harm, cure in (
-        ("is in standby", "crm_attribute -N n1 -n standby", "-v on", "-D"),
-        ("is in maintenance mode", "crm_attribute -N n1 -n maintenance", "-v true", "-D"),
-        ("is in maintenance mode", "crm_attribute -n maintenance-mode", "-v true", "-D"),
-        ("is ruled out by a location", "crm_resource -r db -N n1", "--ban", "--clear"),
+        ("n1 is in standby", "crm_attribute -N n1 -n standby", "-v on", "-D"),
+        ("n1 is in maintenance mode", "crm_attribute -N n1 -n maintenance", "-v true", "-D"),
+        ("n1 is in maintenance mode", "crm_attribute -n maintenance-mode", "-v true", "-D"),
+        ("Pacemaker's scheduler", "crm_resource -r db -N n1", "--ban", "--clear"),
     ):
         tool(two, *f"{command} {harm}".split())
-        wait_says(two, f"No. db would have nowhere to run: n1 {why}", command="can-stop")
+        wait_says(two, f"No. db would have nowhere to run: {why}", command="can-stop")
         doctor.wait_finding(one, "no_takeover", why)
         admin.quorate(one, "can-stop")
         tool(two, *f"{command} {cure}".split())
@@ -74,7 +70,7 @@ def services_nowhere_to_run(lab):
     tool(two, "crm_resource", "-r", "db", "--meta", "-p", "migration-threshold", "-v", "1")
     manager.move(1)
     tool(one, "crm_resource", "-r", "db", "-N", "n1", "--fail")
-    wait_says(two, "No. db would have nowhere to run: n1 is ruled out", command="can-stop")
+    wait_says(two, "No. db would have nowhere to run: Pacemaker's scheduler", command="can-stop")
     manager.wait_settled(2)
     manager.daemons[1].stop()
     wait_says(two, "No. db would have nowhere to run: n1 is offline in Pacemaker.", command="can-stop")
@@ -122,107 +118,6 @@ def services_probe_cost(lab):
     check(used_s < passed_s / 100, f"{used_s:.2f} s in {passed_s:.0f} s")
 
 
-def _meta(owner, **values):
-    pairs = "".join(f'<nvpair id="{owner}-{name}" name="{name}" value="{value}"/>' for name, value in values.items())
-    return f'<meta_attributes id="{owner}-meta">{pairs}</meta_attributes>'
-
-
-def _dummy(name, **meta):
-    return f'<primitive id="{name}" class="ocf" provider="pacemaker" type="Dummy">{_meta(name, **meta)}</primitive>'
-
-
-def _probe(host, resources="", ids=(1,), then=(), **more):
-    """The probe's answer on n1, after Pacemaker's simulator has started these resources, and then these commands."""
-    host.path("etc", "cib.xml").write_text(pacemaker.cib(ids, resources, **more), encoding="ascii")
-    simulate = "/usr/sbin/crm_simulate -S --quorum=true -x /etc/corosync/cib.xml -O /run/cib.xml"
-    host.run([*simulate.split(), *(f"--node-up=n{i}" for i in ids)], ok=True)
-    # The simulator takes a guest node for a member of the cluster.
-    host.run(["/usr/bin/sed", "-i", '/<node id="b-0"/d', "/run/cib.xml"], ok=True)
-    environment = {"CIB_file": "/run/cib.xml", "QUORATE_NODE_ID": "1"}
-    for command in then:
-        host.run(f"/usr/sbin/{command}".split(), env=environment, ok=True)
-    return json.loads(host.run([program("probe/quorate-services", "ours")], env=environment, ok=True).out)
-
-
-@scenario()
-def services_pacemaker_configurations(lab):
-    """Priorities, fence devices and renamed options, in the output of the real crm_mon."""
-    host = lab.host("other-name", {})
-    template = _dummy("t", priority=4).replace("primitive", "template")
-    bundle = f"""<bundle id="b"><podman image="i"/><network control-port="3121"/>{_dummy("a", priority=2)}</bundle>"""
-    for resources, weight in (
-        (pacemaker.FENCE_DEVICE, 1),
-        (_dummy("a") + _dummy("b", **{"target-role": "Stopped"}), 1001),
-        (_dummy("a", priority=3) + _dummy("b", priority=-1), 2 * PRIORITY + 2001),
-        (_dummy("a", priority="INFINITY"), 999999 * PRIORITY + 1001),
-        (f'<group id="g">{_meta("g", priority=2)}{_dummy("a")}{_dummy("b", priority=5)}</group>', 7 * PRIORITY + 2001),
-        (f'<clone id="c"><group id="g">{_meta("g", priority=2)}{_dummy("a")}</group></clone>', 2 * PRIORITY + 1001),
-        (f'{template}<primitive id="a" template="t"/>', 4 * PRIORITY + 1001),
-    ):
-        check_equal(_probe(host, resources).get("weight"), weight, resources)
-    check_equal(_probe(host, bundle, status=GUEST)["weight"], 2 * PRIORITY + 3001, "a bundle counts for its host")
-
-    for resources, has_device in ((PLAIN, False), (pacemaker.FENCE_DEVICE, True)):
-        check_equal(_probe(host, resources)["fencing"]["device"], has_device, resources)
-
-    both = {"fencing-enabled": "true", "stonith-watchdog-timeout": "1min", "fencing-watchdog-timeout": "10s"}
-    for version, enabled, wait_s in (
-        ("2.1.5-a3f", False, 60),
-        ("3.0.1", False, 60),
-        ("3.0.2-1", True, 10),
-        ("3.0.10", True, 10),
-    ):
-        answer = _probe(host, options={**both, "dc-version": version, "no-quorum-policy": "suicide"})
-        check_equal(
-            answer["fencing"], {"enabled": enabled, "device": True, "wait_s": wait_s, "new_names": enabled}, version
-        )
-        check_equal(answer["without_quorum"], "fence" if enabled else "stop", version)
-
-
-@scenario()
-def services_that_stay(lab):
-    """On a node that cannot take services, those count that Pacemaker leaves there."""
-    host = lab.host("other-name", {})
-    standby, health = "crm_attribute -N n1 -n standby -v on", "crm_attribute -N n1 -n #health-disk -v"
-    tolerant = _dummy("a", **{"allow-unhealthy-nodes": "true"})
-    for resources, strategy, then, weight in (
-        (_dummy("a"), "none", [standby], 0),
-        (_dummy("a"), "none", [standby, "crm_resource -r a --meta -p is-managed -v false"], 1000),
-        (_dummy("a"), "none", ["crm_attribute -N n1 -n maintenance -v true"], 1000),
-        (_dummy("a"), "none", ["crm_attribute -n maintenance-mode -v true"], 1000),
-        (_dummy("a"), "none", [f"{health} red"], 1001),
-        (_dummy("a"), "migrate-on-red", [f"{health} yellow"], 1001),
-        (_dummy("a"), "only-green", [f"{health} yellow"], 0),
-        (tolerant + _dummy("b"), "migrate-on-red", [f"{health} red"], 1000),
-        (tolerant, "migrate-on-red", [f"{health} red", standby], 0),
-    ):
-        answer = _probe(host, resources, then=then, options={"node-health-strategy": strategy})
-        check_equal(answer["weight"], weight, f"{strategy}, {then}")
-
-
-def _location(resource, node, score):
-    return f'<rsc_location id="{resource}-{node}" rsc="{resource}" node="{node}" score="{score}"/>'
-
-
-@scenario()
-def services_barred(lab):
-    """An opt-in cluster bars the nodes that no constraint names. What runs in a guest moves with the guest."""
-    host = lab.host("other-name", {})
-    here, group = _location("g", "n1", 9), f'<group id="g">{_dummy("a")}</group>'
-    rule = '<rule id="r" score="1"><expression id="e" attribute="#uname" operation="defined"/></rule>'
-    for constraints, barred in (
-        (here, ["n2"]),
-        (here + _location("g", "n2", 0), []),
-        (here + f'<rsc_location id="l" rsc="g">{rule}</rsc_location>', []),
-        (here + '<rsc_location id="l" rsc-pattern="g" node="n2" score="0"/>', []),
-    ):
-        answer = _probe(host, group, (1, 2), constraints=constraints, options={"symmetric-cluster": "false"})
-        check_equal(answer["services"][0]["barred"], barred, constraints)
-    bans = "".join(_location("a", node, "-INFINITY") for node in ("n1", "n2"))
-    answer = _probe(host, _dummy("vm", **{"remote-node": "b-0"}) + _dummy("a"), (1, 2), constraints=bans, status=GUEST)
-    check_equal({one["name"]: one["barred"] for one in answer["services"]}, {"vm": [], "a": [], "b-0": []}, "a guest")
-
-
 @scenario()
 def services_failed(lab):
     """A resource that has failed and is left alone has no weight, but nobody says that it has stopped."""
@@ -242,8 +137,8 @@ def services_left_running(lab):
     two = lab.cluster().nodes[2]
     for resources, options, answer in (
         (PLAIN, {"maintenance-mode": "true"}, "unmanaged services may be"),
-        (_dummy("a", **{"is-managed": "true"}), {"maintenance-mode": "false"}, "Yes."),
-        (_dummy("a", **{"is-managed": "false"}), {}, "unmanaged services may be"),
+        (dummy("a", **{"is-managed": "true"}), {"maintenance-mode": "false"}, "Yes."),
+        (dummy("a", **{"is-managed": "false"}), {}, "unmanaged services may be"),
     ):
         pacemaker.install(two, pacemaker.cib([1, 2], resources, options=options))
         wait_says(two, answer, command="can-stop")

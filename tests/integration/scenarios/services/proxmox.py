@@ -119,6 +119,70 @@ def proxmox_can_stop(lab):
     wait_says(one, "Yes.", command="can-stop")
 
 
+_GUEST, _RULES, _JOBS = "nodes/n1/qemu-server/101.conf", "ha/rules.cfg", "replication.cfg"
+_RULE = "node-affinity: r\n\tresources vm:7,vm:101\n\tnodes "
+_GROUP = {"ha/resources.cfg": "vm: 101\n\tgroup g\n", "ha/groups.cfg": "group: g\n\tnodes n1:2\n\trestricted 1\n"}
+_REPLICATED = {_GUEST: "scsi0: tank:disk\n", _JOBS: "local: 101-0\n\ttarget n2\n\tsource n1\n"}
+_YES, _NO, _UNKNOWN = range(3)
+
+
+def _check_guest(proxmox, node, cases):
+    proxmox.start_guest(node, "vm:101", ha=True)
+    wait_says(node, "Another node can take vm:101.", command="can-stop")
+    for files, answer in cases:
+        before = {name: proxmox.files.get(name, "") for name in files}
+        node.lab.note(str(files))
+        proxmox.write(files)
+        admin.quorate(node, "can-stop", status=answer, says=["vm:101"])
+        proxmox.write(before)
+
+
+@scenario()
+def proxmox_bound_guests(lab):
+    """Rules, disks and devices tie a guest to its node. HA's state says whether it is down."""
+    _, proxmox, one, two = _start(lab)
+    cases = (
+        ({_RULES: f"{_RULE}n1,n22\n\tstrict 1\n"}, _NO),
+        ({_RULES: f"{_RULE}n1:2,n2:1\n\tstrict 1\n"}, _YES),
+        ({_RULES: f"{_RULE}n1\n\tstrict 0\n"}, _YES),
+        ({_RULES: f"{_RULE}n1\n\tstrict 1\n\tdisable\n"}, _YES),
+        ({_RULES: "resource-affinity: r\n\tresources vm:101,vm:7\n\taffinity negative\n"}, _UNKNOWN),
+        (_GROUP, _NO),
+        ({_GUEST: "scsi0: nas:disk\nefidisk0: thin:disk\n"}, _NO),
+        ({_GUEST: "ide2: none,media=cdrom\nscsihw: lsi\nunused0: thin:disk\n\n[old]\nscsi0: thin:disk\n"}, _YES),
+        ({_GUEST: "hostpci0: 0000:01:00\n"}, _UNKNOWN),
+        ({_GUEST: "scsi1: /dev/sdb\n"}, _UNKNOWN),
+        ({"storage.cfg": "nfs: nas\n\tnodes n1\n"}, _NO),
+        (_REPLICATED, _YES),
+        ({**_REPLICATED, _JOBS: ""}, _NO),
+        ({**_REPLICATED, _GUEST: "scsi0: tank:disk,replicate=0\n"}, _NO),
+        ({"datacenter.cfg": "ha: shutdown_policy=freeze\n"}, _NO),
+    )
+    _check_guest(proxmox, one, cases)
+    for state, wanted, is_down in (
+        ("error", "started", True),
+        ("recovery", "started", True),
+        ("recovery", "stopped", False),
+        ("relocate", "started", False),
+    ):
+        status = {"service_status": {"vm:101": {"node": "n1", "state": state}}}
+        proxmox.write({"ha/manager_status": status, "ha/resources.cfg": f"vm: 101\n\tstate {wanted}\n"})
+        check(("vm:101 runs nowhere" in doctor.quorate(two).out) == is_down, f"{state}, and should be {wanted}")
+
+
+@scenario()
+def proxmox_bound_guests_of_four(lab):
+    """HA may choose a node that has no replica, unless a rule leads it there."""
+    lab.arbiter()
+    cluster = lab.cluster(nodes=4, totem={"config_version": 7})
+    cases = (
+        (_REPLICATED, _UNKNOWN),
+        ({**_REPLICATED, _RULES: f"{_RULE}n1,n2\n"}, _YES),
+        ({**_REPLICATED, _RULES: f"{_RULE}n1,n3\n"}, _NO),
+    )
+    _check_guest(Proxmox(cluster), cluster.nodes[1], cases)
+
+
 @scenario()
 def proxmox_timeouts(lab):
     """After a long pause, the doctor does not advise a token timeout that HA cannot survive, and objects to one."""

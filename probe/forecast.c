@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The forecast says which services would be lost with a node. It is expensive, so the probe makes one only
+ * on request, and keeps it in a file. Every other run repeats it, and says whether a new one is due.
+ */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/os/clock.h"
+#include "common/os/file.h"
+#include "common/probe/probe.h"
+#include "probe/managers.h"
+
+#define KEPT SERVICES_DIRECTORY "/forecast"
+#define PAUSE_MS 60000
+#define PAUSE_FACTOR 20     /* times the duration, if that is longer */
+#define UNCHANGED_MS 900000 /* rules may depend on the time */
+
+bool forecast_is_for(const char *question)
+{
+    const char *asked = getenv(SERVICES_FORECAST_VARIABLE);
+
+    return asked != NULL && strcmp(asked, question) == 0;
+}
+
+static void keep(const json_t *forecast)
+{
+    char *text = json_dumps(forecast, 0), temporary[sizeof(KEPT) + 16];
+
+    snprintf(temporary, sizeof(temporary), KEPT ".%d", (int)getpid());
+    (void)mkdir(SERVICES_DIRECTORY, 0755);
+    if (text != NULL)
+        (void)file_replace(AT_FDCWD, KEPT, temporary, text, strlen(text));
+    free(text);
+}
+
+static uint64_t number(const json_t *forecast, const char *key)
+{
+    return (uint64_t)json_integer_value(json_object_get(forecast, key));
+}
+
+static void set_number(json_t *forecast, const char *key, uint64_t value)
+{
+    json_object_set_new(forecast, key, json_integer((json_int_t)value));
+}
+
+/* A forecast holds only for the same available nodes, or each reboot would end with a false alarm. */
+static json_t *load(json_t *nodes)
+{
+    json_t *forecast = json_load_file(KEPT, 0, NULL);
+
+    if (json_equal(json_object_get(forecast, "nodes"), nodes))
+        return forecast;
+    json_decref(forecast);
+    return json_pack("{s:O, s:I}", "nodes", nodes, "nodes_since_ms", (json_int_t)clock_monotonic_ms());
+}
+
+static void renew(json_t *forecast, uint64_t digest, forecast_function *function, const void *state)
+{
+    uint64_t start_ms = clock_monotonic_ms();
+    json_t *issues = json_array();
+
+    json_object_del(forecast, "problem");
+    answer_set(forecast, "problem", function(state, issues));
+    json_object_set_new(forecast, "issues", issues);
+    set_number(forecast, "digest", digest);
+    set_number(forecast, "due_ms",
+               start_ms + MAX(PAUSE_MS, PAUSE_FACTOR * (clock_monotonic_ms() - start_ms)));
+    if (!forecast_is_for("shutdown") && getenv("CIB_file") == NULL)
+        keep(forecast);
+}
+
+static const char *age_of(const json_t *forecast, uint64_t digest)
+{
+    bool is_unchanged = digest == number(forecast, "digest");
+    uint64_t now_ms = clock_monotonic_ms();
+
+    if (is_unchanged && digest != 0 && !set_has(forecast, "problem"))
+        return now_ms < number(forecast, "due_ms") + UNCHANGED_MS ? "current" : "due";
+    /* A node that has just returned cannot take over until its replicas run. Notice that without a pause. */
+    if (!is_unchanged && json_array_size(json_object_get(forecast, "issues")) > 0 &&
+        now_ms < number(forecast, "nodes_since_ms") + PAUSE_MS)
+        return "due";
+    return now_ms < number(forecast, "due_ms") ? "recent" : "due";
+}
+
+void forecast_describe(json_t *answer, uint64_t digest, forecast_function *function, const void *state)
+{
+    json_t *forecast = load(json_object_get(answer, "nodes"));
+
+    if (getenv(SERVICES_FORECAST_VARIABLE) != NULL)
+        renew(forecast, digest, function, state);
+    answer_set(answer, "forecast", age_of(forecast, digest));
+    json_array_extend(json_object_get(answer, "issues"), json_object_get(forecast, "issues"));
+    json_object_set(answer, "forecast_problem", json_object_get(forecast, "problem"));
+    json_decref(forecast);
+}

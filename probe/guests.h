@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the configuration of Proxmox VE says about its HA guests. It is read from /etc/pve at each call, into
+ * JSON objects.
+ */
+#ifndef QUORATE_PROBE_GUESTS_H
+#define QUORATE_PROBE_GUESTS_H
+
+#include "probe/managers.h"
+
+/* Its state is the answer, with "nodes" and "services". */
+forecast_function guests_forecast;
+
+/*
+ * Reads a file with sections, such as storage.cfg, into a new object: {ID: {"type": TYPE, KEY: VALUE}}. It is
+ * empty if the file is missing.
+ */
+json_t *read_sections(const char *path);
+
+/* "" if there is no such string. */
+static inline const char *text(const json_t *object, const char *key)
+{
+    const char *value = json_string_value(json_object_get(object, key));
+
+    return value != NULL ? value : "";
+}
+
+static inline bool has(const json_t *object, const char *key, const char *value)
+{
+    return strcmp(text(object, key), value) == 0;
+}
+
+/* "100" for "vm:100". */
+static inline const char *guest_id(const char *name)
+{
+    return name + strcspn(name, "0123456789");
+}
+
+#endif

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Asks Pacemaker's scheduler what would be left without a node. crm_simulate works on a copy of the CIB, so
+ * the cluster is never changed. The copy contains passwords, and therefore exists only in memory.
+ */
+#include <stdio.h>
+#include <sys/mman.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/probe/probe.h"
+#include "probe/pacemaker.h"
+
+#define TRANSITIONS_MAX 4 /* some moves take several, and a few configurations never settle */
+
+/*
+ * Runs transitions on the file until nothing is left to do. `fails` makes the node fail first. Returns the
+ * roles on the other nodes, as list_roles() does, or NULL.
+ */
+static json_t *settle(const char *path, const char *node, bool fails, int transitions)
+{
+    xmlNodeSet *resources;
+    xmlDoc *result = NULL;
+    json_t *roles;
+
+    for (int i = 0; i < transitions; i++) {
+        const char *argv[] = {"crm_simulate", "--output-as=xml",
+                              "--simulate",   "--xml-file",
+                              path,           "--save-output",
+                              path,           fails && i == 0 ? "--node-fail" : NULL,
+                              node,           NULL};
+
+        xmlFreeDoc(result);
+        if (run_tool(argv, SERVICES_FORECAST_TIMEOUT_MS, &result) != 0)
+            return NULL;
+        if (!exists(result, "/*/transition/rsc_action"))
+            break;
+    }
+    resources = select_all(result, "/*/revised_cluster_status/" SERVICES);
+    roles = exists(result, "/*/revised_cluster_status") ? list_roles(resources, node) : NULL;
+    xmlXPathFreeNodeSet(resources);
+    xmlFreeDoc(result);
+    return roles;
+}
+
+static void set_attribute(xmlNode *element, const char *name, const char *value)
+{
+    xmlSetProp(element, (const xmlChar *)name, (const xmlChar *)value);
+}
+
+/* The first child with this name, which is made if there is none. */
+static xmlNode *child_of(xmlNode *parent, const char *name)
+{
+    for (xmlNode *child = xmlFirstElementChild(parent); child != NULL; child = child->next) {
+        if (is_element(child, name))
+            return child;
+    }
+    return xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
+}
+
+/* Sets the attribute by which a node asks to shut down. --node-down would skip the stops, which may block. */
+static void request_shutdown(xmlDoc *cib, const char *node)
+{
+    xmlNodeSet *states = select_all(cib, "/cib/status/node_state");
+    xmlNode *set =
+        child_of(child_of(find(states, "uname", node), "transient_attributes"), "instance_attributes");
+    xmlNode *pair = xmlFirstElementChild(set);
+    char now[24];
+
+    snprintf(now, sizeof(now), "%lld", (long long)time(NULL));
+    while (pair != NULL && !has(pair, "name", "shutdown"))
+        pair = pair->next;
+    if (pair == NULL)
+        pair = xmlNewChild(set, NULL, (const xmlChar *)"nvpair", NULL);
+    set_attribute(set, "id", "quorate-set");
+    set_attribute(pair, "id", "quorate-shutdown");
+    set_attribute(pair, "name", "shutdown");
+    set_attribute(pair, "value", now);
+    xmlXPathFreeNodeSet(states);
+}
+
+static json_t *roles_without(const struct state *state, xmlDoc *cib, const char *path, const char *node)
+{
+    bool shuts_down = forecast_is_for("shutdown");
+    /* The simulator does not record a shutdown lock, so a second transition would ignore it. */
+    bool locks = shuts_down && is_true(option(state->options, "shutdown-lock"));
+    xmlDoc *copy = xmlCopyDoc(cib, true);
+    bool is_saved;
+
+    if (shuts_down)
+        request_shutdown(copy, node);
+    is_saved = xmlSaveFile(path, copy) > 0;
+    xmlFreeDoc(copy);
+    return is_saved ? settle(path, node, !shuts_down, locks ? 1 : TRANSITIONS_MAX) : NULL;
+}
+
+/* Nobody expects an unmanaged service to fail over, but it still stops at a shutdown. */
+static void add_losses(const struct state *state, json_t *before, const json_t *after, const char *node,
+                       json_t *issues)
+{
+    const char *name;
+    json_t *role;
+
+    json_object_foreach(before, name, role)
+    {
+        if (role_in(after, name) >= role_in(before, name))
+            continue;
+        if (forecast_is_for("shutdown") || !has(find(state->resources, "id", name), "managed", "false"))
+            issue_add(issues, name, "scheduler", node, role_in(after, name) == ROLE_STARTED);
+    }
+}
+
+/* What is starting or moving now is first allowed to arrive. */
+static bool try_each_node(const struct state *state, const char *path, json_t *issues)
+{
+    json_t *before = settle(path, "", false, TRANSITIONS_MAX);
+    xmlDoc *cib = xmlReadFile(path, NULL, PARSE_OPTIONS);
+    bool has_worked = before != NULL && cib != NULL;
+
+    /* Validating the copy again after each action would take most of the time. */
+    set_attribute(xmlDocGetRootElement(cib), "validate-with", "none");
+    for (int i = 0; has_worked && json_object_size(before) > 0 && i < state->nodes->nodeNr; i++) {
+        const xmlNode *node = state->nodes->nodeTab[i];
+        json_t *after;
+
+        if (!has(node, "type", "member") || !has(node, "online", "true"))
+            continue;
+        after = roles_without(state, cib, path, attribute(node, "name"));
+        has_worked = after != NULL;
+        if (has_worked)
+            add_losses(state, before, after, attribute(node, "name"), issues);
+        json_decref(after);
+    }
+    xmlFreeDoc(cib);
+    json_decref(before);
+    return has_worked;
+}
+
+bool simulate_losses(const struct state *state, json_t *issues)
+{
+    int fd = memfd_create("cib", MFD_CLOEXEC);
+    bool has_worked;
+    char path[64];
+    xmlDoc *cib;
+
+    if (fd < 0)
+        return false;
+    snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)getpid(), fd);
+    has_worked = run_tool((const char *[]){"cibadmin", "--query", NULL}, TOOL_TIMEOUT_MS, &cib) == 0 &&
+                 xmlSaveFile(path, cib) > 0 && try_each_node(state, path, issues);
+    xmlFreeDoc(cib);
+    close(fd);
+    return has_worked;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Whether the services would survive the loss of a node. Nothing here imitates a scheduler: they do unless
+ * no other node is available, or the probe's forecast names an obstacle. Pure.
+ */
+#ifndef QUORATE_QUORATE_LOGIC_TAKEOVER_H
+#define QUORATE_QUORATE_LOGIC_TAKEOVER_H
+
+#include "quorate/logic/facts/words.h"
+#include "quorate/logic/outlook/outlook.h"
+
+/*
+ * For the shutdown of a member. Appends sentences to `why`: the reason or, with a yes, what moves and what
+ * stops. A service may stop if no_takeover is silenced for it by name.
+ */
+enum can_stop takeover_find(const struct facts *facts, const struct node_facts *node, struct words *why);
+
+#endif
