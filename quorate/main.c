@@ -377,7 +377,7 @@ static const struct command commands[] = {
      .options = {{"--yes", "do not ask whether they are really off"},
                  {"--force", "like --yes, and force quorum if the arbiter is dead too"}},
      .notes = "If one of them is running, this causes split brain.\n"
-              "Exit status: 0 done, 3 failed, 4 confirmed but still without quorum."},
+              "Exit status: 0 done, 3 failed, 4 confirmed but quorum or fencing is lacking."},
     {"cancel", "", "call off a join, leave or set that waits here", run_cancel, 0, 0,
      .options = {{"--force", "forget an unfinished change that you have repaired by hand"}}},
 

@@ -10,7 +10,9 @@
 
 #include "common/control/client.h"
 #include "common/os/clock.h"
+#include "common/probe/probe.h"
 #include "quorate/gather/gather.h"
+#include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/rescue.h"
 #include "quorate/logic/facts/words.h"
 #include "quorate/setup/setup.h"
@@ -18,6 +20,8 @@
 #define POLL_MS 100
 #define ANSWER_MS 15000 /* for the arbiter and the disk */
 #define QUORUM_MS 15000 /* a node that has just connected waits for up to 10 s (qnetd/logic/arrival.c) */
+#define FENCING_MS 20000
+#define FENCING_POLL_MS 1000
 
 static void print_wrapped(const char *text)
 {
@@ -66,6 +70,38 @@ static enum q_err tell_device(const struct rescue *rescue, struct q_failure *why
     return err;
 }
 
+/* NULL: the resource manager does not wait for any node to be fenced. */
+static const struct services_node *find_unclean(void)
+{
+    static struct services_report report;
+
+    (void)services_probe_run(SERVICES_PROBE_TIMEOUT_MS, -1, &report);
+    if (report.problem[0] != '\0')
+        printf("%s So it is unknown whether the services run.\n", report.problem);
+    for (uint32_t i = 0; i < report.node_count; i++) {
+        if (report.nodes[i].is_unclean)
+            return &report.nodes[i];
+    }
+    return NULL;
+}
+
+/* Quorum is not enough for Pacemaker, which does not take our word that a node is off. */
+static enum q_err wait_for_fencing(struct q_failure *why)
+{
+    uint64_t until_ms = clock_monotonic_ms() + FENCING_MS;
+    const struct services_node *node;
+    struct finding advice = {0};
+
+    while ((node = find_unclean()) != NULL && !node->fencing_has_failed && clock_monotonic_ms() < until_ms)
+        poll(NULL, 0, FENCING_POLL_MS);
+    if (node == NULL)
+        return Q_OK;
+    say_how_to_fence(node->name, &advice);
+    return q_fail(why, Q_ERR_AGAIN,
+                  "But the services of %s are still down, because Pacemaker %s that node.\n%s", node->name,
+                  node->fencing_has_failed ? "cannot fence" : "has not yet fenced", advice.remedy.text);
+}
+
 static enum q_err wait_for_quorum(const struct setup_options *options, struct q_failure *why)
 {
     for (uint64_t until_ms = clock_monotonic_ms() + QUORUM_MS; clock_monotonic_ms() < until_ms;
@@ -76,7 +112,7 @@ static enum q_err wait_for_quorum(const struct setup_options *options, struct q_
         gather_free(facts);
         if (is_quorate) {
             puts("Confirmed. This node has quorum.");
-            return Q_OK;
+            return wait_for_fencing(why);
         }
     }
     return q_fail(why, Q_ERR_AGAIN, "Confirmed, but this node still has no quorum. Run quorate to see why.");

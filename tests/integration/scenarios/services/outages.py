@@ -66,8 +66,12 @@ def outage_without_fencing(lab):
     cluster.wait_quorate([1])
     wait_says(one, "db is down.", "db runs nowhere: Pacemaker cannot fence n2.")
     doctor.wait_finding(one, "cannot_fence")
+    admin.quorate(
+        one, "confirm-off", "n2", "--yes", status=4, says=["still down", "stonith_admin --confirm n2", "destroy data"]
+    )
     doctor.follow(one, doctor.wait_finding(one, "service_down"), "stonith_admin")
     manager.wait_settled(1, [1])
+    admin.quorate(one, "confirm-off", "n2", "--yes")
     doctor.wait_gone(one, "service_down")
 
 
