@@ -461,8 +461,11 @@ static struct {
 /* A device that is not connected says why by itself. */
 static void test_connection(struct facts *facts)
 {
-    if (facts->device.connected)
-        (void)test_each_host(facts);
+    if (!facts->device.connected)
+        return;
+    (void)test_each_host(facts);
+    if (facts->proxmox.is_here)
+        gather_route(facts);
 }
 
 static bool begin_examination(const struct facts *facts)

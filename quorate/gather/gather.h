@@ -60,6 +60,9 @@ void gather_arbiter(struct facts *facts); /* in the process itself, since its cl
 /* Renews the probe's forecast as far as `depth` needs it: now if `may_wait`, or else for a later call. */
 void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait);
 
+/* On Proxmox VE, sets facts->tested.guest if this arbiter is on our subnet, and has a guest's MAC address. */
+void gather_arbiter_guest(const char *host, struct facts *facts);
+
 /* Starts the process that records events, unless it is running. Waits so long for it to be ready. */
 void gather_keep_recording(uint64_t timeout_ms);
 

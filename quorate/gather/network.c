@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Finds the interfaces through which this node reaches the other nodes and its arbiter. */
+#include <glob.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/os/capture.h"
+#include "common/os/file.h"
 #include "quorate/gather/gather.h"
 
 static uint32_t mtu_of(const char *interface)
@@ -85,5 +90,88 @@ void gather_route(struct facts *facts)
         return;
     if (own_address_towards(found, address))
         find_interface(address, facts->arbiter_interface);
+    freeaddrinfo(found);
+    gather_arbiter_guest(host, facts);
+}
+
+/* ---- an arbiter in a guest ---- */
+
+#define MAC_SIZE 18
+#define NEIGHBOUR_TRIES 3
+#define NEIGHBOUR_MS 100
+#define GUEST_FILES PROXMOX "/nodes/*/{qemu-server,lxc}/*.conf"
+
+static bool find_neighbour(const char *address, uint64_t timeout_ms, char mac[MAC_SIZE])
+{
+    const char *argv[] = {"ip", "neighbour", "show", "to", address, NULL};
+    struct capture run = {.argv = argv, .timeout_ms = timeout_ms, .cancel_fd = -1};
+    bool found = capture_run(&run) == Q_OK;
+
+    q_buf_append_u8(&run.output, '\0');
+    found = found && !run.output.failed &&
+            sscanf((const char *)q_buf_bytes(&run.output), "%*s dev %*s lladdr %17s", mac) == 1;
+    q_buf_fini(&run.output);
+    return found;
+}
+
+/* Before a join, this node may never have talked to the arbiter. An empty datagram makes the kernel ask. */
+static bool find_mac(const struct addrinfo *to, uint64_t timeout_ms, char mac[MAC_SIZE])
+{
+    char address[NI_MAXHOST];
+
+    if (getnameinfo(to->ai_addr, to->ai_addrlen, address, sizeof(address), NULL, 0, NI_NUMERICHOST) != 0)
+        return false;
+    for (int i = 1; !find_neighbour(address, timeout_ms, mac); i++) {
+        int fd = socket(to->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        bool is_sent =
+            i < NEIGHBOUR_TRIES && sendto(fd, "", 0, MSG_DONTROUTE, to->ai_addr, to->ai_addrlen) == 0;
+
+        close(fd);
+        if (!is_sent)
+            return false;
+        poll(NULL, 0, NEIGHBOUR_MS);
+    }
+    return true;
+}
+
+/* Neither the guest's notes count, nor its snapshots, which follow in sections of their own. */
+static bool guest_has_mac(const char *path, const char *mac)
+{
+    struct q_buf file = {0};
+    char *rest = file_read_path(path, &file) ? (char *)file.data : NULL;
+    bool found = false;
+
+    for (const char *line; !found && (line = strsep(&rest, "\n")) != NULL && line[0] != '[';)
+        found = strncmp(line, "net", strlen("net")) == 0 && strcasestr(line, mac) != NULL;
+    q_buf_fini(&file);
+    return found;
+}
+
+void gather_arbiter_guest(const char *host, struct facts *facts)
+{
+    struct addrinfo hints = {.ai_socktype = SOCK_DGRAM}, *found;
+    struct guest_facts *guest = &facts->tested.guest;
+    glob_t files = {0};
+    char mac[MAC_SIZE];
+
+    if (!facts->proxmox.is_here || facts->services.problem[0] != '\0' ||
+        getaddrinfo(host, "5403", &hints, &found) != 0)
+        return;
+    for (const struct addrinfo *at = found; at != NULL; at = at->ai_next) {
+        if (find_mac(at, facts->timeout_ms, mac)) {
+            (void)glob(GUEST_FILES, GLOB_BRACE, NULL, &files);
+            break;
+        }
+    }
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        const char *path = files.gl_pathv[i];
+
+        if (!guest_has_mac(path, mac))
+            continue;
+        snprintf(guest->name, sizeof(guest->name), "%s:%d",
+                 strstr(path, "/qemu-server/") != NULL ? "vm" : "ct", atoi(strrchr(path, '/') + 1));
+        snprintf(guest->host, sizeof(guest->host), "%s", host);
+    }
+    globfree(&files);
     freeaddrinfo(found);
 }

@@ -20,7 +20,7 @@
 
 /* ---- the check ---- */
 
-const struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why)
+struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why)
 {
     static struct facts copy;
     const struct facts *facts = gather(options->timeout_ms, GATHER_NODE);
@@ -174,12 +174,15 @@ enum q_err setup_join(const struct setup_options *options, const char *host, str
                                          .port = options->port != 0 ? (uint16_t)options->port
                                                                     : ARBITER_PORT_DEFAULT,
                                          .replace = options->replace};
-    const struct facts *facts;
+    struct facts *facts;
 
     if (!conf_edit_is_host(host))
         return q_fail(why, Q_ERR_INVALID, "The arbiter must be given as a host name or an IP address.");
     facts = setup_check_node(options, why);
-    return facts != NULL ? change_node(options, &request, facts, why) : Q_ERR_INVALID;
+    if (facts == NULL)
+        return Q_ERR_INVALID;
+    gather_arbiter_guest(host, facts);
+    return change_node(options, &request, facts, why);
 }
 
 /* Whether the user accepts. */

@@ -31,7 +31,7 @@ bool setup_ask(const char *question);
 enum q_err setup_confirm(const struct setup_options *options, bool is_risky, struct q_failure *why);
 
 /* The facts, if root asks on a node whose corosync runs: a copy, which outlives a fork. NULL: see `why`. */
-const struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why);
+struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why);
 
 /* All of them block. With anything but Q_OK, `why` says what is wrong. */
 enum q_err setup_cancel(const struct setup_options *options, struct q_failure *why);

@@ -132,6 +132,7 @@ static const struct field fields[] = {
 
     FACT(proxmox.is_here), FACT(proxmox.files_differ), FACT(proxmox.shared_version), FACT(proxmox.spaced_key),
     FACT(proxmox.locked_s), FACT(proxmox.device_stops_early),
+    FACT(tested.guest.host), FACT(tested.guest.name),
 
     BOOT(BOOT_FILE_INVALID), BOOT(BOOT_KEY_MISSING), BOOT(BOOT_KEY_CHANGED), BOOT(BOOT_NAME), BOOT(BOOT_PORT),
     BOOT(BOOT_DIRECTORY), BOOT(BOOT_HEURISTIC), BOOT(BOOT_PROGRAM), BOOT(BOOT_MASKED), BOOT(BOOT_OPTIONS),

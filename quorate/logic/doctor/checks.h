@@ -54,7 +54,8 @@ check_function check_quorum_losses, check_vote_losses, check_reset;
 /* checks_host.c */
 check_function check_pauses, check_clock_behind, check_clock;
 /* checks_proxmox.c */
-check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, check_proxmox_order;
+check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, check_proxmox_order,
+    check_arbiter_in_guest;
 /* checks_services.c */
 check_function check_services_known, check_stale, check_forecast, check_fencing, check_fence_device,
     check_sbd, check_sbd_fence_wait, check_sbd_disk, check_ha_watchdog;

@@ -2,6 +2,7 @@
 /* Checks of Proxmox VE's shared configuration, and of its order of shutdown. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
 
@@ -55,5 +56,23 @@ bool check_proxmox_order(const struct facts *facts, struct finding *f)
                  "and its watchdog may reset it.");
     remedy_add(f, "Install quorate-device. Or run `systemctl edit corosync-qdevice`, and add "
                   "Before=pve-ha-crm.service pve-ha-lrm.service pve-guests.service to the section [Unit].");
+    return true;
+}
+
+bool check_arbiter_in_guest(const struct facts *facts, struct finding *f)
+{
+    const struct guest_facts *guest = &facts->tested.guest;
+    char host[FACTS_TEXT_SIZE];
+
+    facts_arbiter_host(facts, host);
+    if (host[0] == '\0' || strcmp(host, guest->host) != 0)
+        return false;
+    SAY(f->what,
+        "The arbiter runs in %s, a guest of this cluster. When that guest's node fails, the cluster loses "
+        "both votes, and no guest can start without quorum.",
+        guest->name);
+    SAY(f->evidence, "%s has that guest's MAC address.", host);
+    remedy_add(f, "Set up an arbiter on a machine outside the cluster, and run `quorate join HOST --replace` "
+                  "on every node.");
     return true;
 }

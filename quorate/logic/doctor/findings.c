@@ -47,6 +47,8 @@ static const struct check {
      .needs = NEEDS_CONNECTION | NEEDS_EXAMINATION},
     {"arbiter_on_node", check_arbiter_on_node, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true,
      .needs = NEEDS_CONNECTION},
+    {"arbiter_in_guest", check_arbiter_in_guest, SEVERITY_WARNING,
+     .needs = NEEDS_PROBE | NEEDS_CONNECTION | NEEDS_EXAMINATION},
     {"neighbour_disk", check_neighbour_disk, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true,
      .needs = NEEDS_CONNECTION},
     {"unequal_tokens", check_unequal_tokens, SEVERITY_WARNING, .subject = SUBJECT_NODE,

@@ -231,12 +231,19 @@ struct candidate_facts {
     char arbiter_id[32]; /* equal for one arbiter, for all in an etcd group, and for all of upstream's */
 };
 
+/* An arbiter that runs in a guest of this Proxmox VE cluster. */
+struct guest_facts {
+    char host[FACTS_TEXT_SIZE]; /* the arbiter's name or address; "": it is no guest, as far as is known */
+    char name[32];              /* "vm:105" */
+};
+
 /* The worst results of those attempts, over all hosts of the arbiter. */
 struct tested_facts {
     char failures[FACTS_WHY_SIZE];
     int64_t not_after; /* of an arbiter's certificate */
     int64_t ahead_s;   /* an arbiter's clock minus this node's; upstream's arbiter does not say */
     struct candidate_facts candidates[FACTS_CANDIDATES_MAX]; /* asked only if there are several */
+    struct guest_facts guest;
 };
 
 struct store_contents {

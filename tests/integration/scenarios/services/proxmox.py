@@ -183,6 +183,26 @@ def proxmox_bound_guests_of_four(lab):
     _check_guest(Proxmox(cluster), cluster.nodes[1], cases)
 
 
+def _mac(host):
+    return host.run(["/usr/bin/ip", "-brief", "link", "show", "arb"], ok=True).out.split()[2].upper()
+
+
+@scenario()
+def proxmox_arbiter_in_guest(lab):
+    """The status warns of it, and so does a join to a host that this node has never talked to."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(totem={"config_version": 7})
+    proxmox, one = Proxmox(cluster), cluster.nodes[1]
+    card = f"net0: virtio={_mac(arbiter.host)},bridge=vmbr0\n"
+    proxmox.write({"nodes/n2/qemu-server/105.conf": card})
+    doctor.wait_finding(one, "arbiter_in_guest")
+    wait_says(one, "The arbiter runs in vm:105", command="--format=json")
+    proxmox.write({"nodes/n2/qemu-server/105.conf": f"#{card}\n[snapshot]\n{card}"})
+    doctor.wait_gone(one, "arbiter_in_guest")
+    proxmox.write({"nodes/n1/lxc/106.conf": f"net0: name=eth0,hwaddr={_mac(lab.host('guest', {'arb': 106}))}\n"})
+    admin.quorate(one, "join", "10.2.0.106", "--replace", "--dry-run", says=["The arbiter runs in ct:106"])
+
+
 @scenario()
 def proxmox_timeouts(lab):
     """After a long pause, the doctor does not advise a token timeout that HA cannot survive, and objects to one."""
