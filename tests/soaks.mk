@@ -65,6 +65,7 @@ soak-accidents: test-build ## random accidents, beside upstream (MINUTES=, SEED=
 	    $(if $(ROUNDS),--rounds $(ROUNDS))
 
 soak-careless: test-build ## a careless administrator tests "healthy" (MINUTES=, SEED=, ROUNDS=): two hours
+	@.ci/packages pacemaker
 	@$(SCRIPT_ENV) tests/integration/soak_careless.py $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) \
 	    $(if $(ROUNDS),--rounds $(ROUNDS))
 

@@ -19,7 +19,7 @@ sys.dont_write_bytecode = True
 sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 # pylint: disable=wrong-import-position
-from careless import rounds, site  # noqa: E402
+from careless import rounds, services, site  # noqa: E402
 from careless.kinds import KINDS  # noqa: E402
 from lab import isolate, runner  # noqa: E402
 from lab.cluster import Lab  # noqa: E402
@@ -47,7 +47,7 @@ def seeds_of(arguments):
     if arguments.rounds:
         return iter(dict.fromkeys(arguments.rounds))
     end = time.monotonic() + 60 * arguments.minutes
-    each = [] if arguments.only_random else [f"{name}:{arguments.seed | 1}" for name in KINDS]
+    each = [] if arguments.only_random else [f"{name}:{arguments.seed | 1}" for name in KINDS] + list(services.KINDS)
     numbers = itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(arguments.seed))
     return itertools.chain(each, map(str, numbers))
 
@@ -55,14 +55,16 @@ def seeds_of(arguments):
 def run_round(scratch, seed):
     with Lab(scratch / seed, watcher=runner.watcher_path(scratch), witness=runner.witness_path(scratch)) as lab:
         try:
-            return rounds.run(site.Site(lab, scratch / "programs"), seed)
+            run = services.run if seed in services.KINDS else rounds.run
+            return run(site.Site(lab, scratch / "programs"), seed)
         finally:
             (lab.scratch / "timeline").write_text(lab.report())
 
 
 def report(scratch, seed, job):
     """Whether the round has passed."""
-    title = f"{seed} ({'; '.join(map(str, rounds.draw(seed)))}; {job.seconds:.0f} s)"
+    changes = ["with Pacemaker"] if seed in services.KINDS else rounds.draw(seed)
+    title = f"{seed} ({'; '.join(map(str, changes))}; {job.seconds:.0f} s)"
     try:
         say(f"ok - {title} # {job.result()}")
     except Failure as failure:
