@@ -294,6 +294,16 @@ static struct outage explain(const struct state *state, const xmlNode *resource)
     return (struct outage){"unplaced", NULL, false};
 }
 
+/* Then it is no excuse that the service refers to one that is disabled. */
+static bool is_broken_itself(const struct state *state, const xmlNode *resource)
+{
+    for (int i = 0; i < state->nodes->nodeNr; i++) {
+        if (is_over_threshold(failures_on(state, resource, state->nodes->nodeTab[i])))
+            return true;
+    }
+    return has_failed(resource) || has(node_of(state, resource), "unclean", "true");
+}
+
 /* An outage ends when the service runs, not when Pacemaker gets busy with something else. */
 static json_t *recall_outages(void)
 {
@@ -320,7 +330,8 @@ json_t *list_outages(const struct state *state, const json_t *confirmed, json_t 
         enum role role = role_in(roles, service.text);
         struct outage outage;
 
-        if (role >= wanted_role(state, resource) || (set_has(off, service.text) && !is_blocked(resource)))
+        if (role >= wanted_role(state, resource) ||
+            (set_has(off, service.text) && !is_broken_itself(state, resource)))
             continue;
         outage = explain(state, resource);
         if (outage.is_certain || set_has(confirmed, service.text) || set_has(earlier, service.text))

@@ -46,6 +46,15 @@ def outage_after_failures(lab):
 
 
 @scenario()
+def outage_with_endless_retries(lab):
+    """Pacemaker is never idle, and db is always "starting"."""
+    _, _, one, _ = _start(lab, PLAIN, {"start-failure-is-fatal": "false"})
+    _run(one, "crm_resource -r db -p op_sleep -v 1")
+    _run(one, "crm_resource -r db -p state -v /missing/state")
+    wait_says(one, "db runs nowhere: it has failed")
+
+
+@scenario()
 def outage_after_failed_stop(lab):
     """Without fencing, Pacemaker blocks db. In maintenance mode, that is no outage."""
     _, _, one, _ = _start(lab, _with_operation('name="stop" interval="0" timeout="1s"'))

@@ -18,6 +18,8 @@ FENCING = {"stonith-enabled": "true"}
 DB_AND_WEB = PLAIN + dummy("web")
 ORDER = '<rsc_order id="o" first="db" then="web"/>'
 COLOCATION = '<rsc_colocation id="c" rsc="web" with-rsc="db" score="INFINITY"/>'
+IN_SET = """<rsc_order id="o"><resource_set id="s"><resource_ref id="db"/><resource_ref id="web"/></resource_set>
+</rsc_order>"""
 DISABLE = "crm_resource -r db --meta -p target-role -v Stopped"
 
 
@@ -113,7 +115,8 @@ def _set(node, name, value):
 
 
 def _give_up(name, *ids):
-    return [*(_set(i, f"fail-count-{name}#start_0", "INFINITY") for i in ids), SETTLE]
+    failures = " ".join(f"-i {name}_start_0@n{i}=1" for i in ids)
+    return [f"{INJECT} {failures}", *(_set(i, f"fail-count-{name}#start_0", "INFINITY") for i in ids), SETTLE]
 
 
 def _ban(name, *ids):
@@ -131,6 +134,7 @@ def states_outages(lab):
     expect(["db* unplaced"], PROMOTABLE)
     expect(["web unplaced"], DB_AND_WEB, DISABLE, SETTLE, constraints=_ban("web", 1, 2))
     expect(["web failed"], DB_AND_WEB, DISABLE, *_give_up("web", 1, 2), constraints=COLOCATION.replace("INFINITY", "5"))
+    expect(["db failed"], DB_AND_WEB, DISABLE.replace("db", "web"), *_give_up("db", 1, 2), constraints=IN_SET)
     expect(["db unfenced n1"], PLAIN + FENCE_DEVICE, f"{INJECT} --node-fail n1", options=FENCING)
     expect(["fence fence_device n2"], FENCE_DEVICE, *_give_up("fence", 2), options=FENCING)
     expect(["n2 unfenceable n2"], FENCE_DEVICE.replace("n2", "n2.example"), options=FENCING)
@@ -140,8 +144,7 @@ def states_outages(lab):
 def states_no_outages(lab):
     """Services that are stopped on purpose or in maintenance, and a clone that has lost an instance."""
     expect = _checker(lab)
-    in_set = '<rsc_order id="o"><resource_set id="s"><resource_ref id="db"/><resource_ref id="web"/></resource_set></rsc_order>'
-    for constraints in (ORDER, COLOCATION, in_set):
+    for constraints in (ORDER, COLOCATION, IN_SET):
         expect([], DB_AND_WEB, DISABLE, SETTLE, constraints=constraints)
     expect([], f'<group id="g">{DB_AND_WEB}</group>', DISABLE, SETTLE)
     expect([], PROMOTABLE, "crm_resource -r db-clone --meta -p target-role -v Unpromoted")
