@@ -384,8 +384,13 @@ static uint64_t digest_of(const struct state *state)
     return digest;
 }
 
-static const char *make_forecast(const void *state, json_t *issues)
+static const char *make_forecast(const void *context, json_t *issues)
 {
+    const struct state *state = context;
+
+    /* Pacemaker may start nothing until it has probed that node. */
+    if (forecast_is_for("shutdown") && find(state->nodes, "pending", "true") != NULL)
+        return "A node has not joined Pacemaker yet.";
     if (!forecast_fencing(state, issues))
         return FENCER_SILENT;
     return simulate_losses(state, issues) ? NULL : "Pacemaker's crm_simulate has failed.";

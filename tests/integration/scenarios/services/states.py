@@ -2,6 +2,7 @@
 """The probe and Pacemaker's real tools, on small state files. No cluster runs."""
 
 import json
+import shlex
 
 from lab import pacemaker
 from lab.pacemaker import FENCE_DEVICE, PLAIN, PROMOTABLE, dummy, location, meta
@@ -32,7 +33,7 @@ def _probe(host, resources="", ids=(1,), then=(), forecast=None, **more):
     host.run(["/usr/bin/sed", "-i", '/<node id="b-0"/d', "/run/cib.xml"], ok=True)
     environment = {"CIB_file": "/run/cib.xml", "QUORATE_NODE_ID": "1"}
     for command in then:
-        host.run(f"/usr/sbin/{command}".split(), env=environment, ok=True)
+        host.run(shlex.split(f"/usr/sbin/{command}"), env=environment, ok=True)
     if forecast:
         environment["QUORATE_FORECAST"] = forecast
     return json.loads(host.run([program("probe/quorate-services", "ours")], env=environment, ok=True).out)
@@ -170,3 +171,7 @@ def states_forecasts(lab):
     expect([], PLAIN, _set(1, "shutdown", 0))
     expect([], PLAIN, constraints=_ban("db", 2, 3), ids=(1, 2, 3, 4))
     expect(["db scheduler n1"], PLAIN, *_give_up("db", 4), constraints=_ban("db", 2, 3), ids=(1, 2, 3, 4))
+    joining = '<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="pending" expected="down"/>'
+    then = [f"cibadmin --modify -o status -X '{joining}'"]
+    answer = _probe(lab.host("joined", {}), PLAIN + FENCE_DEVICE, (1, 2, 3), then, "shutdown", options=FENCING)
+    check_equal(answer.get("forecast_problem"), "A node has not joined Pacemaker yet.", "while n3 joins")
