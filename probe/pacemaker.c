@@ -360,7 +360,8 @@ static json_t *find_outages(struct state *state)
     json_t *suspects = json_object();
     json_t *outages = list_outages(state, NULL, suspects);
 
-    if (json_object_size(suspects) > 0 && is_idle(state) && ask_crm_mon(state->cib, true, state) == 0) {
+    if (json_object_size(suspects) > 0 && can_act(state) && is_idle(state) &&
+        ask_crm_mon(state->cib, true, state) == 0) {
         json_decref(outages);
         outages = list_outages(state, suspects, NULL);
     }
@@ -402,9 +403,7 @@ static void describe_state(struct state *state, json_t *answer)
 
     if (find(state->nodes, "unclean", "true") != NULL)
         (void)ask_crm_mon(state->cib, true, state);
-    /* Without quorum, the services may run in another partition. */
-    if (can_act(state))
-        json_object_set_new(answer, "issues", find_outages(state));
+    json_object_set_new(answer, "issues", find_outages(state));
     own = own_node(state);
     if (own != NULL)
         json_object_set_new(answer, "weight", json_integer(weigh(state, own)));

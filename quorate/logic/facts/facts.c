@@ -314,6 +314,8 @@ static unsigned lacking_on_node(const struct facts *facts)
     }
     if (facts->services.problem[0] != '\0')
         lacking |= NEEDS_PROBE;
+    if (facts->services.forecast == FORECAST_DUE || facts->services.forecast_problem[0] != '\0')
+        lacking |= NEEDS_FORECAST;
     if (!facts_device_is_configured(facts))
         return lacking;
     if (facts->device.state != SOURCE_ANSWERS)

@@ -444,7 +444,8 @@ enum need {
     NEEDS_CONNECTION = 1 << 5, /* of the device to its arbiter */
     NEEDS_CERTIFICATE = 1 << 6,
     NEEDS_ARBITER = 1 << 7, /* on this host */
-    NEEDS_EXAMINATION = 1 << 8
+    NEEDS_EXAMINATION = 1 << 8,
+    NEEDS_FORECAST = 1 << 9 /* of the probe */
 };
 
 /* Which of those this host should have, but lacks now. */
