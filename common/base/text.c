@@ -55,6 +55,30 @@ struct duration_text text_duration(uint64_t seconds)
     return result;
 }
 
+/*
+ * Civil date of a day number since 1970-01-01 in the proleptic Gregorian calendar. Written out because
+ * gmtime_r consults the time zone database of the machine. Counting years from March puts the leap day
+ * last, so that month lengths follow one formula.
+ */
+struct utc_text text_utc(int64_t seconds)
+{
+    int of_day_s = (int)((seconds % 86400 + 86400) % 86400);
+    long long days = (seconds - of_day_s) / 86400 + 719468; /* since 0000-03-01 */
+    long long era = (days >= 0 ? days : days - 146096) / 146097;
+    long long day_of_era = days - era * 146097;
+    long long year_of_era = (day_of_era - day_of_era / 1460 + day_of_era / 36524 - day_of_era / 146096) / 365;
+    long long day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
+    int month_from_march = (int)((5 * day_of_year + 2) / 153);
+    int day = (int)(day_of_year - (153 * month_from_march + 2) / 5 + 1);
+    int month = month_from_march < 10 ? month_from_march + 3 : month_from_march - 9;
+    struct utc_text utc;
+
+    snprintf(utc.date, sizeof(utc.date), "%04lld-%02d-%02d", year_of_era + era * 400 + (month <= 2), month,
+             day);
+    snprintf(utc.minute, sizeof(utc.minute), "%s %02d:%02d", utc.date, of_day_s / 3600, of_day_s / 60 % 60);
+    return utc;
+}
+
 bool text_starts_with(const char *text, const char *start)
 {
     return strncmp(text, start, strlen(start)) == 0;

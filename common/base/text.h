@@ -18,6 +18,14 @@ struct duration_text {
 /* "90 seconds", "4 minutes 40 seconds", "3 hours" or "2 days 1 hour": rounded to two units at most. */
 struct duration_text text_duration(uint64_t seconds);
 
+struct utc_text {
+    char date[32];   /* "2026-12-31" */
+    char minute[48]; /* "2026-12-31 23:59" */
+};
+
+/* `seconds` count from 1970, and may be negative. */
+struct utc_text text_utc(int64_t seconds);
+
 bool text_starts_with(const char *text, const char *start);
 
 /* These parse the whole text, ignoring case. False: it is not valid, and *value is unchanged. */
