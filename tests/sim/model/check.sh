@@ -53,6 +53,15 @@ for rule in LISTED_IS_ENOUGH ANY_AGE; do
     search 1 "$rule gives split brain" "-D$rule"
 done
 
+model=stale.pml
+for nodes in 2 4; do
+    search 0 "of $nodes nodes, the stale ones wait and no others" "-DN=$nodes"
+done
+search 1 "a stale node is refused" -DN=2 -DSEE_REFUSAL
+for rule in NO_GROWTH SHRINKS_AT_ONCE FORCED_REFUSED LEASE_BEFORE_RECORD NO_DOUBT OLD_RING_COUNTS REINSTALLED_COUNTS; do
+    search 1 "$rule loses data, or refuses a current node" -DN=2 "-D$rule"
+done
+
 model=model.pml
 search 0 "the rules hold for a disk that is reset at each boot" -DOVERLAY
 for rule in NOT_RENEWED UNCONFIRMED_ID; do
