@@ -38,6 +38,8 @@
 #define WIRE_STATE_CLAIM_MASK 0x03u
 #define WIRE_STATE_PROMISED 0x04u
 #define WIRE_STATE_ELECTED 0x08u
+#define WIRE_STATE_FORCED 0x10u
+#define WIRE_STATE_STALE_WAITS 0x20u
 
 /* Which lengths a value may have. */
 enum wire_length {

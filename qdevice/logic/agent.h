@@ -85,6 +85,7 @@ struct agent_config {
     bool keep_active_partition;
     bool wait_for_all; /* quorum.wait_for_all: only shown to the administrator, see docs/design/safety.md */
     uint32_t without_arbiter_s; /* the longest extended lease; WIRE_FOREVER_S: "always" */
+    bool stale_waits;           /* stale_node is "wait" */
     uint32_t election_delay_ms; /* "always": how long the arbiter must be away before a node is elected */
     enum agent_tls tls;
     const char *hosts[AGENT_HOSTS_MAX]; /* arbiters, used in turn */

@@ -43,7 +43,8 @@ const char *agent_check_confirm_off(const struct agent *agent, const struct agen
         if (node_set_has(&a->members, node_id))
             return "That node is not off: it is a member of the ring";
         /* A node that has been removed from the list may still be waited for. */
-        if (!is_listed(a, node_id) && node_id != a->waits_for && node_id != a->to_store.promised_to)
+        if (!is_listed(a, node_id) && node_id != a->waits_for && node_id != a->to_store.promised_to &&
+            !fields_has_id(a->cause, "current", node_id))
             return "The cluster has no such node";
     }
     if (request->force)

@@ -37,7 +37,9 @@ static struct wire_device_state present_state(const struct agent *a)
                                       .ring_change_ms = a->config.timing.ring_change_ms,
                                       .heuristics_ms = owes_report ? a->config.heuristics_ms : 0,
                                       .promised = election_has_promised(a),
-                                      .elected = a->elected};
+                                      .elected = a->elected,
+                                      .forced = a->override.is_forced,
+                                      .stale_waits = a->config.stale_waits};
 }
 
 void conversation_preinit(struct agent *a)
@@ -434,7 +436,8 @@ void conversation_state(struct agent *a)
     if (wire_agreement_equal(state.stored, told->stored) && state.setting_s == told->setting_s &&
         state.device_timeout_ms == told->device_timeout_ms && state.ring_change_ms == told->ring_change_ms &&
         state.heuristics_ms == told->heuristics_ms && state.promised == told->promised &&
-        state.elected == told->elected)
+        state.elected == told->elected && state.forced == told->forced &&
+        state.stale_waits == told->stale_waits)
         return;
     m = begin(a, WIRE_SET_OPTION, WIRE_HAS_DEVICE_STATE);
     m->u.set_option.state = a->told_state = state;

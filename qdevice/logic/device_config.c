@@ -197,6 +197,15 @@ static void read_without_arbiter(struct device_reading *r)
     r->config->agent.without_arbiter_s = (uint32_t)seconds;
 }
 
+static void read_stale_node(struct device_reading *r)
+{
+    const char *text = keys_text(r->keys, NET "stale_node");
+
+    r->config->agent.stale_waits = text != NULL && strcmp(text, "wait") == 0;
+    if (text != NULL && !r->config->agent.stale_waits && strcmp(text, "vote") != 0)
+        refuse_value(r, NET "stale_node", text, "wait or vote");
+}
+
 /* With these settings, the upstream device keeps its vote without the arbiter for good, which is unsafe. */
 static void check_outlives_arbiter(struct device_reading *r)
 {
@@ -522,6 +531,7 @@ static bool is_unknown(const char *name)
                                         "net.host",
                                         "net.keep_active_partition_tie_breaker",
                                         "net.port",
+                                        "net.stale_node",
                                         "net.tie_breaker",
                                         "net.tls",
                                         "net.without_arbiter",
@@ -585,6 +595,7 @@ enum q_err device_config_parse(const struct keys *keys, const struct device_limi
     read_tls(&r);
     read_keep_active(&r);
     read_without_arbiter(&r);
+    read_stale_node(&r);
     read_force_ip_version(&r);
     read_hosts(&r);
     read_port(&r);

@@ -126,11 +126,21 @@ static void heuristics_are_announced_only_while_they_hold_up_a_report(void **sta
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void a_reload_tells_stale_node(void **state)
+{
+    (void)state;
+    assert_false(d.state.stale_waits);
+    d.config.stale_waits = true;
+    agent_driver_config(&d);
+    assert_true(d.state.stale_waits);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(corosync_exits_slowly),
         TEST(corosync_hangs_and_is_killed),
+        TEST(a_reload_tells_stale_node),
         TEST(corosync_exits_while_the_arbiter_is_away),
         TEST(corosync_exits_slowly_while_the_device_stops),
         TEST(corosync_is_back_before_the_arbiter_has_answered),

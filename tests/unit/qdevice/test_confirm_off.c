@@ -172,6 +172,15 @@ static void an_unlisted_node_is_accepted_only_if_the_arbiter_waits_for_it(void *
     assert_non_null(strstr(confirm(NODES(3, 5)), "no such node"));
     agent_driver_vote_extended(&d, WIRE_VOTE_NACK, 8, (struct wire_extended){5, 300, 7});
     assert_string_equal(confirm(NODES(3, 5)), "");
+    assert_non_null(strstr(confirm(NODES(5, 6)), "no such node"));
+    d.message.type = WIRE_VOTE_INFO;
+    d.message.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_VOTE) |
+                        WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_REASON;
+    d.message.u.vote = (struct wire_vote_message){
+        .vote = WIRE_VOTE_NACK, .ring_id = {1, 8}, .reason = {(const uint8_t *)"stale", 5}};
+    wire_set_fields(&d.message, "wait=stale current=5,6");
+    agent_driver_message(&d);
+    assert_string_equal(confirm(NODES(5, 6)), "");
 }
 
 static void a_confirmation_does_not_overrule_an_upstream_arbiter(void **state)
@@ -240,6 +249,17 @@ static void a_forced_vote_outlasts_the_lease_without_another_warning(void **stat
     assert_int_equal(agent_driver_logged(&d, "lease ends"), 0);
 }
 
+static void a_forced_node_says_so_until_its_verdict(void **state)
+{
+    (void)state;
+    start(2, "1", 0);
+    assert_string_equal(force(NODE(2)), "");
+    agent_driver_reconnect(&d);
+    assert_true(d.state.forced);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    assert_false(d.state.forced);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -249,6 +269,7 @@ int main(void)
         TEST(a_request_ends_with_its_connection),
         TEST(an_answer_is_void_if_the_node_has_been_back_meanwhile),
         TEST(naming_other_nodes_does_not_end_a_promise),
+        TEST(a_forced_node_says_so_until_its_verdict),
         TEST(an_unlisted_node_is_accepted_only_if_the_arbiter_waits_for_it),
         TEST(a_confirmation_does_not_overrule_an_upstream_arbiter),
         TEST(nothing_is_forced_while_corosync_hangs_or_is_gone),

@@ -513,6 +513,23 @@ static void the_arbiter_waits_for_heuristics_but_less_than_sync_timeout(void **s
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void stale_node_takes_wait_or_vote(void **state)
+{
+    (void)state;
+    accept();
+    assert_false(config.agent.stale_waits);
+    device_config_fini(&config);
+    for (int waits = 0; waits <= 1; waits++) {
+        text(NET "stale_node", waits ? "wait" : "vote");
+        accept();
+        assert_int_equal(config.agent.stale_waits, waits);
+        device_config_fini(&config);
+        remove_key(NET "stale_node");
+    }
+    text(NET "stale_node", "yes");
+    refuse("wait or vote");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -525,6 +542,7 @@ int main(void)
         TEST(more_hosts_than_fit_are_refused),
         TEST(the_lease_follows_the_token),
         TEST(without_arbiter_takes_seconds_or_always),
+        TEST(stale_node_takes_wait_or_vote),
         TEST(those_who_outlived_the_arbiter_are_pointed_to_always),
         TEST(lms_needs_no_device_votes),
         TEST(ffsplit_needs_one_vote_on_every_node),
