@@ -30,6 +30,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/report.c \
 	qnetd/logic/services.c \
 	qnetd/logic/session.c \
+	qnetd/logic/stale.c \
 	qnetd/logic/verdict.c \
 	qnetd/logic/view.c
 

@@ -93,8 +93,10 @@ static void allow_for_foreign(struct arbiter *a, struct cluster *cluster, struct
     if (member->reported.reviewed_id == member->state.stored.id)
         return;
     member->reported.reviewed_id = member->state.stored.id;
-    if (member->state.stored.seconds == 0 || !note_seen(cluster, member->state.stored) ||
-        !is_foreign(cluster, member) || record_is_confirmed(cluster))
+    if (!note_seen(cluster, member->state.stored) || record_is_confirmed(cluster))
+        return;
+    stale_on_unknown_id(cluster, member->state.stored.id);
+    if (member->state.stored.seconds == 0)
         return;
     cluster->lacked_record = true;
     emit_cluster_note(a, LOG_WARNING, cluster, member->node_id,
@@ -185,8 +187,9 @@ struct survey {
     bool all_have_certificates;
     bool all_have_agreement;
     bool all_have_proposal;
-    bool all_are_exact; /* both of their lengths are the agreement's */
-    bool any_is_foreign;
+    bool all_are_exact;  /* both of their lengths are the agreement's */
+    bool all_say_wait;   /* in stale_node */
+    uint64_t foreign_id; /* of a member with a foreign agreement; 0: there is none */
 };
 
 /* The last 16 bits of an ID are a hash of the node list, which shows whether nodes have been added since. */
@@ -216,7 +219,9 @@ static void add_to_survey(const struct arbiter *a, const struct cluster *cluster
     survey->all_have_proposal &= has_stored(member, cluster->proposal.terms.id);
     survey->all_are_exact &=
         stored->seconds == cluster->agreement.seconds && stored->common_s == stored->seconds;
-    survey->any_is_foreign |= is_foreign(cluster, member);
+    survey->all_say_wait &= member->state.stale_waits;
+    if (is_foreign(cluster, member))
+        survey->foreign_id = stored->id;
 }
 
 /* False unless the configured nodes, and no others, report with our device or are confirmed off. */
@@ -230,7 +235,8 @@ static bool take_survey(const struct arbiter *a, const struct cluster *cluster, 
                               .all_have_certificates = true,
                               .all_have_agreement = true,
                               .all_have_proposal = true,
-                              .all_are_exact = true};
+                              .all_are_exact = true,
+                              .all_say_wait = true};
     if (cluster->connected_count == 0 || cluster->connected_count + off_count != cluster->config.count)
         return false;
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -249,7 +255,7 @@ static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster,
 
     /* In these two cases a new ID only replaces one that would make the nodes wait after every restart. */
     if (survey->is_partial)
-        return survey->any_is_foreign;
+        return survey->foreign_id != 0;
     if (!survey->all_have_certificates && survey->longest_stored_s == 0)
         return false;
     if (!survey->all_have_agreement)
@@ -259,7 +265,19 @@ static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster,
     if (cluster->proposal.was_adopted)
         return false;
     /* The ID is from an earlier run. etcd is never restored from a copy, so there it may stay. */
-    return !survey->all_are_exact || (!a->settings.shared && agreement->seconds > 0);
+    return !survey->all_are_exact ||
+           (!a->settings.shared && (agreement->seconds > 0 || agreement->stale_waits));
+}
+
+/*
+ * The ID that the nodes which are off will come back with. Usually it is the one that the others brought.
+ * But if those were left out of the present agreement themselves, the two sides have changed places.
+ */
+static uint64_t id_of_absent(const struct agreement *agreement, const struct survey *survey)
+{
+    if (!survey->is_partial)
+        return 0;
+    return survey->foreign_id == agreement->replaced_id ? agreement->id : survey->foreign_id;
 }
 
 /*
@@ -268,7 +286,7 @@ static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster,
  */
 static void prepare(struct arbiter *a, struct cluster *cluster, const struct survey *survey)
 {
-    bool is_resumed = cluster->agreement.next_id != 0 && !survey->any_is_foreign;
+    bool is_resumed = cluster->agreement.next_id != 0 && survey->foreign_id == 0;
     struct wire_agreement terms = {.id = cluster->agreement.next_id,
                                    .seconds = MAX(survey->wanted_s, survey->longest_stored_s)};
 
@@ -276,10 +294,12 @@ static void prepare(struct arbiter *a, struct cluster *cluster, const struct sur
         terms.id = with_node_list(cluster_new_number(a, cluster), &cluster->config);
     if (terms.id == with_node_list(terms.id, &cluster->config))
         terms.common_s = MIN(survey->wanted_s, survey->shortest_stored_s);
-    if (!survey->any_is_foreign)
+    if (survey->foreign_id == 0)
         cluster->agreement.next_id = terms.id;
-    cluster->proposal =
-        (struct cluster_proposal){.terms = terms, .step = PROPOSAL_SAVING, .is_resumed = is_resumed};
+    cluster->proposal = (struct cluster_proposal){.terms = terms,
+                                                  .step = PROPOSAL_SAVING,
+                                                  .replaced_id = id_of_absent(&cluster->agreement, survey),
+                                                  .is_resumed = is_resumed};
     cluster->durable.is_probing = true;
 }
 
@@ -295,14 +315,10 @@ static void adopt(struct arbiter *a, struct cluster *cluster, const struct surve
     struct agreement *agreement = &cluster->agreement;
     char length[WIRE_DURATION_TEXT_SIZE];
 
-    if (!node_set_equal(&agreement->nodes, &cluster->config)) /* its bits are positions in that list */
-        agreement->freshness = (struct freshness){0};
-    if (node_set_copy(&agreement->nodes, &cluster->config) != Q_OK) {
-        a->out->failed = true;
-        return;
-    }
+    cluster_copy_set(a, &agreement->nodes, &cluster->config);
     agreement->id = cluster->proposal.terms.id;
     agreement->next_id = 0;
+    agreement->replaced_id = cluster->proposal.replaced_id;
     agreement->seconds = survey->wanted_s;
     agreement->lease_ms = survey->longest_lease_ms;
     cluster->proposal.step = PROPOSAL_NONE;
@@ -353,6 +369,8 @@ void agreement_negotiate(struct arbiter *a, struct cluster *cluster)
         cluster->agreement.lease_ms = survey.longest_lease_ms;
         make_exact(a, cluster, &survey);
     }
+    if (survey.all_say_wait && cluster->agreement.seconds > 0) /* stale_review() ends this */
+        cluster->agreement.stale_waits = true;
 }
 
 void agreement_interrupt(struct cluster *cluster)

@@ -326,6 +326,7 @@ enum q_err arbiter_step(struct arbiter *arbiter, const struct arbiter_event *eve
 
     assert(event->now_ms >= a->now_ms);
     a->now_ms = event->now_ms;
+    a->wall_s = event->wall_s;
     a->out = out;
     dispatch(a, event);
     /* Ending one session makes its cluster decide again, which may end another session. */

@@ -115,7 +115,8 @@ enum arbiter_persist_result {
 struct arbiter_event {
     enum arbiter_event_type type;
     uint64_t now_ms;
-    uint64_t conn; /* where the type concerns a connection */
+    uint32_t wall_s; /* seconds since 1970, only for people to read; 0: not known */
+    uint64_t conn;   /* where the type concerns a connection */
     union {
         const struct grant_record *record; /* RESTORE */
         struct {

@@ -15,8 +15,6 @@
  */
 #include <sys/param.h>
 
-#include <sys/param.h>
-
 #include "qnetd/logic/machine.h"
 
 #define NEW_MS_MAX 10000

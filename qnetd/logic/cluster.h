@@ -60,8 +60,7 @@ struct member_vote {
     /* The extended lease that the newest VOTE_INFO granted; before the first, the one that INIT reported. */
     uint32_t extended_s;
     uint64_t claimed_number; /* of the one that INIT reported */
-    uint32_t waits_for;      /* the node whose extended lease the newest NACK named; 0: none */
-    uint64_t waits_until_ms; /* the end of that lease */
+    uint64_t wait_digest;    /* of the long wait that the newest NACK named */
     uint32_t available_s;    /* the extended lease that it was told it would get if it were alone */
     uint64_t weights_digest; /* of the weights that it was last sent */
     bool knows_of_dispute;   /* node lists differed when the newest VOTE_INFO was sent */
@@ -139,6 +138,7 @@ enum cluster_phase {
 struct cluster_grant {
     struct node_set nodes;  /* the partition (keep-active-partition) */
     struct node_set config; /* the configured nodes by which it won; empty: not known */
+    uint64_t since_ms;      /* when it went to these nodes, or this arbiter learned of that */
     bool is_exclusive;      /* it excluded all others (not a harmless strict majority) */
 };
 
@@ -178,8 +178,9 @@ enum proposal_step {
 struct cluster_proposal {
     struct wire_agreement terms;
     enum proposal_step step;
-    bool is_resumed;  /* it completes a renewal that was interrupted */
-    bool was_adopted; /* it became the cluster's agreement, whose length has not been lowered since */
+    uint64_t replaced_id; /* as in struct agreement */
+    bool is_resumed;      /* it completes a renewal that was interrupted */
+    bool was_adopted;     /* it became the cluster's agreement, whose length has not been lowered since */
 };
 
 struct cluster {
@@ -235,7 +236,8 @@ struct cluster {
     struct cluster_durable durable;
     uint64_t extend_from_ms; /* no extended lease begins earlier: the other node may be about to return */
     uint64_t steady_from_ms; /* nor earlier than this: the winners have only just regained the vote */
-    uint32_t waits_for;      /* nobody gets the vote because of this absent node's extended lease; 0: none */
+    uint32_t waits_for;      /* nobody gets the vote because of this absent node; 0: none */
+    bool waits_for_data;     /* because that node is current (stale.c), not for its extended lease */
 
     /* For status: the latest refusal of a second machine with a member's node ID. */
     struct {
@@ -263,7 +265,13 @@ bool cluster_is_idle(const struct cluster *cluster);
 /* GRANT_EXPIRING: when both the ordinary and the extended lease have ended; may be ARBITER_NEVER. */
 uint64_t grant_end_ms(const struct grant *grant);
 
-/* When the extended lease that keeps everybody from the vote ends; 0: there is none. */
+/* Whether "stale_node: wait" is in force. */
+bool cluster_refuses_stale(const struct cluster *cluster);
+
+/* If a listed node is stale, adds the fields "since" and "current". */
+void cluster_add_current(const struct cluster *cluster, char line[FIELDS_SIZE]);
+
+/* When the wait for cluster->waits_for ends; may be ARBITER_NEVER; 0: there is none. */
 uint64_t cluster_refusal_end_ms(const struct cluster *cluster);
 
 /* Whether this connected member has stored the cluster's agreement, and no renewal of it has begun. */

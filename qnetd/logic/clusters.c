@@ -80,7 +80,7 @@ static void cluster_free(struct cluster *cluster)
     node_set_fini(&cluster->record.config);
     node_set_fini(&cluster->granted.nodes);
     node_set_fini(&cluster->record.active);
-    node_set_fini(&cluster->agreement.nodes);
+    agreement_fini(&cluster->agreement);
     node_set_fini(&cluster->confirmed_off);
     node_set_fini(&cluster->unrivalled);
     free((void *)cluster->name.data);
@@ -104,6 +104,7 @@ static struct cluster *cluster_new(struct arbiter *a, struct wire_bytes name)
     cluster->since_ms = a->start_ms;
     cluster->restored_complete = a->restored_complete;
     cluster->extend_from_ms = a->now_ms + EXTENDED_DELAY_MS;
+    cluster->granted.since_ms = a->now_ms;
     cluster->phase = CLUSTER_EMPTY;
     cluster->verdict.winner = VERDICT_NOBODY;
     cluster->unstable_until_ms = ARBITER_NEVER;
@@ -261,6 +262,12 @@ void member_forget_connection(struct member *member)
     member->vote = (struct member_vote){0};
 }
 
+void cluster_copy_set(struct arbiter *a, struct node_set *set, const struct node_set *from)
+{
+    if (node_set_copy(set, from) != Q_OK)
+        a->out->failed = true;
+}
+
 uint64_t cluster_new_number(const struct arbiter *a, struct cluster *cluster)
 {
     const uint64_t parts[] = {a->settings.seed, cluster->id, ++cluster->number_count, a->now_ms};
@@ -278,6 +285,8 @@ uint64_t cluster_refusal_end_ms(const struct cluster *cluster)
     const struct member *holder =
         cluster->waits_for != 0 ? cluster_find_member(cluster, cluster->waits_for) : NULL;
 
+    if (cluster->waits_for_data)
+        return ARBITER_NEVER;
     return holder != NULL ? grant_end_ms(&holder->grant) : 0;
 }
 

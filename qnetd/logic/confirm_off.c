@@ -5,6 +5,7 @@
  *
  * Leases exist only in a device's memory, so such a node holds none until it connects again. Its grant ends,
  * the startup grace period does not wait for it, and the other nodes can make an agreement without it.
+ * Only a confirmation on a node also gives up the latest data (stale.c), since only quorate warns of that.
  */
 #include "qnetd/logic/machine.h"
 
@@ -40,7 +41,7 @@ void confirm_off_apply(struct arbiter *a, struct cluster *cluster, uint32_t node
 
 /* A device that has forced quorum asks before its first report, so the node list may not be known yet. */
 struct wire_numbers confirm_off_on_message(struct arbiter *a, struct cluster *cluster,
-                                           const struct wire_numbers *nodes)
+                                           const struct member *sender, const struct wire_numbers *nodes)
 {
     struct wire_numbers running = {0};
 
@@ -54,6 +55,7 @@ struct wire_numbers confirm_off_on_message(struct arbiter *a, struct cluster *cl
         return running;
     for (uint32_t i = 0; i < nodes->count; i++)
         confirm_off_apply(a, cluster, (uint32_t)nodes->values[i]);
+    stale_on_confirm_off(a, cluster, sender);
     delivery_evaluate(a, cluster);
     return running;
 }

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/base/hash.h"
 #include "common/base/mutation.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
@@ -88,6 +89,14 @@ bool delivery_is_due(const struct cluster *cluster, const struct member *member)
 
 /* ---- sending ---- */
 
+/* A NACK is repeated when the cause or the end of a long wait changes. */
+static uint64_t wait_digest(const struct cluster *cluster)
+{
+    const uint64_t wait[] = {cluster->waits_for, cluster->waits_for_data, cluster_refusal_end_ms(cluster)};
+
+    return hash_bytes(HASH_START, wait, sizeof(wait));
+}
+
 static void send_verdict(struct arbiter *a, const struct cluster *cluster, struct member *member,
                          enum wire_vote vote)
 {
@@ -113,6 +122,7 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
     member->vote.ring = member->reported.ring;
     member->vote.latest = vote;
     member->vote.is_due = false;
+    member->vote.wait_digest = wait_digest(cluster);
     member->vote.knows_of_dispute = cluster->config_disputed;
     member->vote.knows_of_split = cluster->is_split;
     member->vote.unconfirmed = true;
@@ -128,8 +138,7 @@ static void send_nacks(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next)
         if (member_is_reporting(cluster, m) && !in_winning_partition(cluster, m) &&
-            (!has_verdict(m, WIRE_VOTE_NACK) || m->vote.waits_for != cluster->waits_for ||
-             m->vote.waits_until_ms != cluster_refusal_end_ms(cluster)))
+            (!has_verdict(m, WIRE_VOTE_NACK) || m->vote.wait_digest != wait_digest(cluster)))
             send_verdict(a, cluster, m, WIRE_VOTE_NACK);
 }
 
@@ -185,6 +194,7 @@ static void conclude(struct arbiter *a, struct cluster *cluster)
         if (delivery_is_winner(cluster, m) && has_verdict(m, WIRE_VOTE_ACK) && needs_update(cluster, m))
             send_verdict(a, cluster, m, WIRE_VOTE_ACK);
     agreement_negotiate(a, cluster);
+    stale_follow_winner(a, cluster);
     durable_update(a, cluster);
     extended_announce(a, cluster);
     services_announce(a, cluster);
@@ -225,6 +235,8 @@ static void release(struct arbiter *a, struct cluster *cluster)
 {
     bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
 
+    if (changed)
+        cluster->granted.since_ms = a->now_ms;
     if (remember_grant(cluster, a->now_ms) != Q_OK) {
         a->out->failed = true;
         return;
@@ -244,7 +256,6 @@ static void release(struct arbiter *a, struct cluster *cluster)
         emit_decision(a, cluster, fields_of("decided=wait_over %s", cluster->verdict.cause).line,
                       "the wait is over: granting the vote to %s", nodes);
     }
-    services_on_grant(a, cluster);
     cluster->waited = false;
     set_phase(cluster, CLUSTER_SETTLED);
 }
@@ -469,29 +480,6 @@ static void deliver(struct arbiter *a, struct cluster *cluster, const struct vie
 
 /* ---- deciding ---- */
 
-static void warn_about_configuration(struct arbiter *a, struct cluster *cluster, const struct view *view)
-{
-    /* A disputed list may be odd only because a node that was removed has been switched on again. */
-    bool odd = algorithm_table[cluster->algorithm].single_vote && view->config->count % 2 == 1 &&
-               !view->config_disputed;
-    bool stray = cluster->tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID &&
-                 !node_set_has(view->config, cluster->tie_breaker.node_id);
-
-    if (odd && !cluster->warned_odd)
-        emit_cluster_note(a, LOG_WARNING, cluster, 0,
-                          "ffsplit with an odd number of nodes (%u): with the device's vote counted, a bare "
-                          "majority of the nodes is no longer quorate by itself. Use lms, or no device",
-                          view->config->count);
-    if (stray && !cluster->warned_tie_breaker)
-        emit_cluster_note(
-            a, LOG_WARNING, cluster, 0,
-            "the tie-breaker names node %u, which is not configured: ties go to the lowest node id. "
-            "Correct quorum.device.net.tie_breaker",
-            cluster->tie_breaker.node_id);
-    cluster->warned_odd = odd;
-    cluster->warned_tie_breaker = stray;
-}
-
 /* The winner as reported, to be compared with clients' reports. */
 static enum q_err set_winner(struct cluster *cluster, const struct view *view, int winner)
 {
@@ -507,25 +495,25 @@ static enum q_err set_winner(struct cluster *cluster, const struct view *view, i
     return node_set_copy(&cluster->winner, &member->reported.membership);
 }
 
-/* The wait for an extended lease takes minutes, so the rival gets a NACK that names its cause and its end. */
+/* These waits take minutes or have no end, so the winner gets a NACK that names their cause. */
 static void refuse_rivals(struct cluster *cluster, const struct view *view, struct verdict *verdict)
 {
-    const struct member *holder = NULL;
+    const struct view_partition *winner = &view->partitions[verdict->winner];
+    const struct member *holder =
+        extended_find_obstacle(cluster, cluster_find_member(cluster, winner->lowest_reporting));
 
-    if (verdict->winner != VERDICT_NOBODY)
-        holder = extended_find_obstacle(
-            cluster, cluster_find_member(cluster, view->partitions[verdict->winner].lowest_reporting));
-    if (holder == NULL)
+    cluster->waits_for_data = view_refuses(view, winner);
+    if (holder == NULL && !cluster->waits_for_data)
         return;
-    cluster->waits_for = holder->node_id;
     node_set_fini(&cluster->winner);
     *verdict = (struct verdict){.winner = VERDICT_NOBODY, .rank = VERDICT_NONE};
-    fields_add(verdict->cause, "wait=%s", holder->grant.number == 0 ? "no_record" : "extended_lease");
-    snprintf(verdict->reason, sizeof(verdict->reason),
-             "%snode %u may still be running with an extended lease. If it is off, run on a waiting node: "
-             "quorate confirm-off %u",
-             holder->grant.number == 0 ? "the arbiter is new or has lost its records, so " : "",
-             holder->node_id, holder->node_id);
+    if (cluster->waits_for_data) {
+        cluster->waits_for = node_set_lowest(&cluster->agreement.freshness.current);
+        stale_explain_refusal(cluster, verdict);
+    } else {
+        cluster->waits_for = holder->node_id;
+        extended_explain_refusal(holder, verdict);
+    }
 }
 
 /* False without memory. The previous verdict then remains, and does not fit this view. */
@@ -539,17 +527,19 @@ static bool decide(struct arbiter *a, struct cluster *cluster, const struct view
         a->out->failed = true;
         return false;
     }
-    refuse_rivals(cluster, view, &verdict);
+    if (verdict.winner != VERDICT_NOBODY)
+        refuse_rivals(cluster, view, &verdict);
     if (strcmp(verdict.reason, cluster->verdict.reason) != 0) /* do not log a line twice */
         emit_decision(a, cluster, fields_of("node=%u %s", cluster->waits_for, verdict.cause).line, "%s",
                       verdict.reason);
-    services_add_newer(cluster, &verdict);
+    stale_follow_winner(a, cluster);
+    stale_add_newer(cluster, &verdict);
     if (strcmp(verdict.cause, cluster->verdict.cause) != 0)
         cluster->decided_ms = a->now_ms;
     cluster->verdict = verdict;
     cluster->config_disputed = view->config_disputed;
     cluster->is_split = view->partition_count > 1;
-    warn_about_configuration(a, cluster, view);
+    view_warn(a, cluster, view);
     return true;
 }
 
@@ -574,7 +564,9 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
     }
     agreement_review(a, cluster);
     extended_review(a, cluster);
+    stale_review(a, cluster);
     cluster->waits_for = 0;
+    cluster->waits_for_data = false;
     switch (view_build(cluster, forced, a->now_ms, &storage)) {
     case VIEW_EMPTY:
         set_phase(cluster, CLUSTER_EMPTY);

@@ -18,13 +18,23 @@ static uint32_t seconds_to_record(const struct grant *grant)
     return grant->extended_s > grant->planned_s ? grant->extended_s : grant->planned_s;
 }
 
-/* 0 if there is nothing to record. A set of nodes changes only together with its ID or number. */
+/* The other fields change only together with these. */
+static uint64_t digest_of_agreement(const struct agreement *agreement)
+{
+    const struct node_set *current = &agreement->freshness.current;
+    const uint64_t terms[] = {
+        agreement->id,          agreement->next_id,     agreement->seconds,           agreement->lease_ms,
+        agreement->nodes.count, agreement->stale_waits, agreement->freshness.ring_seq};
+
+    return hash_bytes(hash_bytes(HASH_START, terms, sizeof(terms)), current->ids,
+                      current->count * sizeof(*current->ids));
+}
+
+/* 0 if there is nothing to record. A lease's half changes only together with its number. */
 static uint64_t digest_of(const struct cluster *cluster)
 {
     const struct agreement *agreement = &cluster->agreement;
-    const uint64_t terms[] = {agreement->id, agreement->next_id, agreement->seconds, agreement->lease_ms};
-    uint64_t digest =
-        agreement->id != 0 || agreement->next_id != 0 ? hash_bytes(HASH_START, terms, sizeof(terms)) : 0;
+    uint64_t digest = agreement->id != 0 || agreement->next_id != 0 ? digest_of_agreement(agreement) : 0;
 
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         const uint64_t lease[] = {m->node_id, seconds_to_record(&m->grant), m->grant.number,
@@ -33,8 +43,6 @@ static uint64_t digest_of(const struct cluster *cluster)
         if (lease[1] > 0)
             digest = hash_bytes(digest ^ HASH_START, lease, sizeof(lease));
     }
-    if (digest != 0 && agreement->freshness.behind != 0)
-        digest = hash_bytes(digest, &agreement->freshness, sizeof(agreement->freshness));
     return digest;
 }
 
@@ -102,8 +110,8 @@ void durable_on_written(struct arbiter *a, struct cluster *cluster, bool ok)
 
     if (!ok && !durable->failed)
         emit_cluster_note(a, LOG_ERR, cluster, 0,
-                          "the record cannot be saved to disk, so no extended lease is offered. Voting is "
-                          "not affected. Check the directory that durable_dir names");
+                          "the record cannot be saved to disk, so no extended lease is offered, and no "
+                          "stale node is refused. Check the directory that durable_dir names");
     if (ok && durable->failed)
         emit_cluster_note(a, LOG_NOTICE, cluster, 0, "the record is saved to disk again");
     durable->in_flight = false;
@@ -117,13 +125,10 @@ enum q_err durable_restore(struct arbiter *a, struct cluster *cluster, const str
 {
     if (record->agreement.id == 0 && record->agreement.next_id == 0 && record->extended_count == 0)
         return Q_OK;
-    if (node_set_copy(&cluster->agreement.nodes, &record->agreement.nodes) != Q_OK)
+    if (agreement_copy(&cluster->agreement, &record->agreement) != Q_OK)
         return Q_ERR_NO_MEMORY;
-    cluster->agreement.id = record->agreement.id;
-    cluster->agreement.next_id = record->agreement.next_id;
-    cluster->agreement.seconds = record->agreement.seconds;
-    cluster->agreement.lease_ms = record->agreement.lease_ms;
-    cluster->agreement.freshness = record->agreement.freshness;
+    /* A disk that cannot be written may name the wrong nodes as current. */
+    cluster->durable.is_probing = cluster->agreement.stale_waits && !a->settings.shared;
     for (uint32_t i = 0; i < record->extended_count; i++) {
         const struct extended_holder *holder = &record->extended[i];
         struct member *member = extended_inherit(a, cluster, holder);

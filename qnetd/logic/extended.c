@@ -15,6 +15,7 @@
  *  - its time has passed since the holder was last heard;
  *  - the holder has been removed from the cluster, or an administrator says that it is off.
  */
+#include <stdio.h>
 #include <sys/param.h>
 
 #include "qnetd/logic/lease.h"
@@ -22,12 +23,6 @@
 
 /* For the voter's hold time and for scheduling delays. Clock drift adds 1 %. */
 #define MARGIN_MS 1000
-
-static void copy_set(struct arbiter *a, struct node_set *set, const struct node_set *from)
-{
-    if (node_set_copy(set, from) != Q_OK)
-        a->out->failed = true;
-}
 
 static bool is_in_half(const struct cluster *cluster, const struct member *member)
 {
@@ -38,8 +33,7 @@ static bool is_in_half(const struct cluster *cluster, const struct member *membe
            node_set_is_subset(&report->membership, &report->config);
 }
 
-/* The lease that the member was given on this connection, or came with, if it is for its present ring. */
-static uint32_t running_s(const struct member *member)
+uint32_t extended_running_s(const struct member *member)
 {
     return node_set_equal(&member->grant.half, &member->reported.membership) ? member->vote.extended_s : 0;
 }
@@ -89,7 +83,7 @@ static void add_lease(struct arbiter *a, struct cluster *cluster, struct member 
     }
     if (grant->extended_s == 0) {
         renumber(grant, lease->number);
-        copy_set(a, &grant->half, &lease->half);
+        cluster_copy_set(a, &grant->half, &lease->half);
         grant->withdrawal_ms = lease->withdrawal_ms;
     } else if (grant->number != lease->number) {
         renumber(grant, 0);
@@ -147,7 +141,7 @@ void extended_on_reporting(struct arbiter *a, struct member *member)
     }
     if (grant->number != member->vote.claimed_number)
         renumber(grant, member->vote.claimed_number);
-    copy_set(a, &grant->half, &member->reported.membership);
+    cluster_copy_set(a, &grant->half, &member->reported.membership);
     grant->is_inherited = false;
 }
 
@@ -207,7 +201,7 @@ bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct 
 static void note_unrivalled(struct arbiter *a, struct cluster *cluster, const struct node_set *half)
 {
     if (!node_set_equal(&cluster->unrivalled, half))
-        copy_set(a, &cluster->unrivalled, half);
+        cluster_copy_set(a, &cluster->unrivalled, half);
     for (struct member *m = cluster->members; m != NULL && half->count == 1; m = m->next)
         if (m->grant.is_inherited && !node_set_has(half, m->node_id))
             extended_end(m);
@@ -273,7 +267,7 @@ void extended_review(struct arbiter *a, struct cluster *cluster)
 
         if (!member_is_reporting(cluster, m) || report->config.count == 0)
             continue;
-        if ((m->claim == WIRE_CLAIM_SOLE_HOLDER || running_s(m) > 0) && is_in_half(cluster, m))
+        if ((m->claim == WIRE_CLAIM_SOLE_HOLDER || extended_running_s(m) > 0) && is_in_half(cluster, m))
             note_unrivalled(a, cluster, &report->membership);
         if (node_set_is_subset(&report->config, &report->membership))
             end_unlisted(a, cluster, &report->config);
@@ -310,10 +304,23 @@ const struct member *extended_find_obstacle(const struct cluster *cluster, const
     return holder;
 }
 
+void extended_explain_refusal(const struct member *holder, struct verdict *verdict)
+{
+    fields_add(verdict->cause, "wait=%s", holder->grant.number == 0 ? "no_record" : "extended_lease");
+    snprintf(verdict->reason, sizeof(verdict->reason),
+             "%snode %u may still be running with an extended lease. If it is off, run on a waiting node: "
+             "quorate confirm-off %u",
+             holder->grant.number == 0 ? "the arbiter is new or has lost its records, so " : "",
+             holder->node_id, holder->node_id);
+}
+
 /* ---- offering leases ---- */
 
+/* A lease would be safe, but would keep that rival waiting if the winner failed. */
 static bool has_connected_rival(const struct cluster *cluster)
 {
+    if (stale_leaves_no_rival(cluster))
+        return false;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (m->conn != 0 && !node_set_has(&cluster->winner, m->node_id))
             return true;
@@ -347,10 +354,11 @@ static uint32_t wanted_s(const struct arbiter *a, const struct cluster *cluster,
      * arbiter with the agreement recorded it, and that arbiter will count it again when it returns.
      */
     if (!member_has_agreement(cluster, member))
-        return MIN(running_s(member), member->state.setting_s);
+        return MIN(extended_running_s(member), member->state.setting_s);
     /* The record has room for one lease of each node, so a new one begins only after the old one's end. */
-    if (running_s(member) == 0 && (member->grant.extended_s > 0 || a->now_ms < earliest_begin_ms(cluster) ||
-                                   delivery_is_due(cluster, member)))
+    if (extended_running_s(member) == 0 &&
+        (member->grant.extended_s > 0 || a->now_ms < earliest_begin_ms(cluster) ||
+         delivery_is_due(cluster, member)))
         return 0;
     return MIN(cluster->agreement.seconds, member->state.stored.seconds);
 }
@@ -366,7 +374,7 @@ void extended_plan(struct arbiter *a, struct cluster *cluster)
         if (seconds > 0 && grant->extended_s == 0 &&
             (grant->planned_s == 0 || !node_set_equal(&grant->half, &cluster->winner))) {
             renumber(grant, cluster_new_number(a, cluster));
-            copy_set(a, &grant->half, &cluster->winner);
+            cluster_copy_set(a, &grant->half, &cluster->winner);
         }
         grant->planned_s = seconds;
         if (member_is_reporting(cluster, m))
@@ -378,7 +386,7 @@ uint32_t extended_offer_s(const struct member *member)
 {
     uint32_t saved_s = member->grant.saved_s;
 
-    return MIN(member->grant.planned_s, MAX(saved_s, running_s(member)));
+    return MIN(member->grant.planned_s, MAX(saved_s, extended_running_s(member)));
 }
 
 void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct member *member,
@@ -398,10 +406,10 @@ void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct me
                       member->node_id, wire_duration_text(offer_s, length));
     }
     member->vote.extended_s = offer_s;
-    member->vote.waits_for = cluster->waits_for;
-    member->vote.waits_until_ms = end_ms;
     if (offer_s > 0) {
         message->u.vote.extended = (struct wire_extended){member->node_id, offer_s, member->grant.number};
+    } else if (cluster->waits_for_data) {
+        message->u.vote.extended = (struct wire_extended){cluster->waits_for, WIRE_FOREVER_S, 0};
     } else if (holder != NULL && member->has_state &&
                extended_excludes(cluster, holder, &member->reported.membership,
                                  member->reported.config.count)) {

@@ -85,6 +85,5 @@ void grace_note_reports(struct arbiter *a, struct cluster *cluster, const struct
         !(all_report_or_are_off(cluster, storage) || has_sole_holder(cluster) || MUTATION(accounted)) ||
         node_set_equal(&cluster->accounted, &storage->config))
         return;
-    if (node_set_copy(&cluster->accounted, &storage->config) != Q_OK)
-        a->out->failed = true; /* the startup grace period runs its full time */
+    cluster_copy_set(a, &cluster->accounted, &storage->config);
 }

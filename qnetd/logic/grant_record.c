@@ -12,7 +12,11 @@
  *   agreement 8c01d2e3f4a5b6c7 300 5807 1,2
  *                             ID, seconds, the longest ordinary lease in milliseconds, nodes; no line: none
  *   next 9d12e3f4a5b6c7d8     the ID of a renewal that is not complete; no line: none
- *   behind 2 0                struct freshness; no line: no node is behind
+ *   replaced 7bf0c1d2e3f4a5b6 the ID that nodes which were confirmed off still have; no line: none
+ *   stale_node wait           no line: vote
+ *   current 2 - 1798600000 000000000000001c
+ *                             the current nodes, the displaced ones, since when, and the ring if it is known;
+ *                             no line: not known
  *   extended 1 300 ae23f4a5b6c7d8e9 1,2
  *                             node id, extended lease in seconds, and if known its number and half;
  *                             ascending, one line each
@@ -30,6 +34,31 @@
 
 #define FIRST_LINE "quorate-grants 1\n"
 
+void freshness_fini(struct freshness *freshness)
+{
+    node_set_fini(&freshness->current);
+    node_set_fini(&freshness->displaced);
+    *freshness = (struct freshness){0};
+}
+
+void agreement_fini(struct agreement *agreement)
+{
+    node_set_fini(&agreement->nodes);
+    freshness_fini(&agreement->freshness);
+    *agreement = (struct agreement){0};
+}
+
+enum q_err agreement_copy(struct agreement *agreement, const struct agreement *from)
+{
+    agreement_fini(agreement);
+    *agreement = *from;
+    agreement->nodes = agreement->freshness.current = agreement->freshness.displaced = (struct node_set){0};
+    if (node_set_copy(&agreement->nodes, &from->nodes) != Q_OK ||
+        node_set_copy(&agreement->freshness.current, &from->freshness.current) != Q_OK)
+        return Q_ERR_NO_MEMORY;
+    return node_set_copy(&agreement->freshness.displaced, &from->freshness.displaced);
+}
+
 void grant_record_init(struct grant_record *record)
 {
     memset(record, 0, sizeof(*record));
@@ -41,7 +70,7 @@ void grant_record_fini(struct grant_record *record)
     node_set_fini(&record->active);
     node_set_fini(&record->config);
     free(record->holders);
-    node_set_fini(&record->agreement.nodes);
+    agreement_fini(&record->agreement);
     for (uint32_t i = 0; i < record->extended_count; i++)
         node_set_fini(&record->extended[i].half);
     free(record->extended);
@@ -94,6 +123,26 @@ static void put_set(struct q_buf *buf, const char *before, const struct node_set
         put_number(buf, i == 0 ? "" : ",", set->ids[i]);
 }
 
+static void put_id_line(struct q_buf *buf, const char *before, uint64_t id)
+{
+    if (id == 0)
+        return;
+    put_id(buf, before, id);
+    put(buf, "\n");
+}
+
+static void put_freshness(struct q_buf *buf, const struct freshness *freshness)
+{
+    if (freshness->current.count == 0 || freshness->current.count > GRANT_RECORD_HOLDERS_MAX)
+        return;
+    put_set(buf, "current ", &freshness->current);
+    put_set(buf, " ", &freshness->displaced);
+    put_number(buf, " ", freshness->since_s);
+    if (freshness->ring_seq != 0)
+        put_id(buf, " ", freshness->ring_seq);
+    put(buf, "\n");
+}
+
 static void put_durable(struct q_buf *buf, const struct grant_record *record)
 {
     const struct agreement *agreement = &record->agreement;
@@ -106,15 +155,11 @@ static void put_durable(struct q_buf *buf, const struct grant_record *record)
         put_set(buf, " ", &agreement->nodes);
         put(buf, "\n");
     }
-    if (agreement->next_id != 0) {
-        put_id(buf, "next ", agreement->next_id);
-        put(buf, "\n");
-    }
-    if (agreement->freshness.behind != 0) {
-        put_number(buf, "behind ", agreement->freshness.behind);
-        put_number(buf, " ", agreement->freshness.newer);
-        put(buf, "\n");
-    }
+    put_id_line(buf, "next ", agreement->next_id);
+    put_id_line(buf, "replaced ", agreement->replaced_id);
+    if (agreement->stale_waits)
+        put(buf, "stale_node wait\n");
+    put_freshness(buf, &agreement->freshness);
     for (uint32_t i = 0; i < record->extended_count; i++) {
         put_number(buf, "extended ", record->extended[i].node_id);
         put_number(buf, " ", record->extended[i].seconds);
@@ -304,11 +349,27 @@ static enum q_err take_agreement(struct cursor *cursor, struct agreement *agreem
     return err == Q_OK && !take(cursor, "\n") ? Q_ERR_INVALID : err;
 }
 
-static bool take_freshness(struct cursor *cursor, struct freshness *freshness)
+/* The line may be missing. */
+static bool take_id_line(struct cursor *cursor, const char *before, uint64_t *id)
 {
-    return !take(cursor, "behind ") ||
-           (take_number(cursor, &freshness->behind) && freshness->behind != 0 && take(cursor, " ") &&
-            take_number(cursor, &freshness->newer) && take(cursor, "\n"));
+    return !take(cursor, before) || (take_id(cursor, id) && take(cursor, "\n"));
+}
+
+static enum q_err take_freshness(struct cursor *cursor, struct freshness *freshness)
+{
+    enum q_err err;
+
+    if (!take(cursor, "current "))
+        return Q_OK;
+    err = take_set(cursor, &freshness->current);
+    if (err == Q_OK)
+        err = take(cursor, " ") ? take_set(cursor, &freshness->displaced) : Q_ERR_INVALID;
+    if (err != Q_OK)
+        return err;
+    if (freshness->current.count == 0 || !take(cursor, " ") || !take_number(cursor, &freshness->since_s) ||
+        (take(cursor, " ") && !take_id(cursor, &freshness->ring_seq)))
+        return Q_ERR_INVALID;
+    return take(cursor, "\n") ? Q_OK : Q_ERR_INVALID;
 }
 
 static enum q_err take_extended(struct cursor *cursor, struct grant_record *record)
@@ -371,12 +432,15 @@ static enum q_err decode(struct grant_record *record, const uint8_t *bytes, size
     err = take_holders(&cursor, record);
     if (err == Q_OK)
         err = take_agreement(&cursor, &record->agreement);
-    if (err == Q_OK && take(&cursor, "next ") &&
-        !(take_id(&cursor, &record->agreement.next_id) && take(&cursor, "\n")))
-        err = Q_ERR_INVALID;
+    if (err != Q_OK)
+        return err;
+    if (!take_id_line(&cursor, "next ", &record->agreement.next_id) ||
+        !take_id_line(&cursor, "replaced ", &record->agreement.replaced_id))
+        return Q_ERR_INVALID;
+    record->agreement.stale_waits = take(&cursor, "stale_node wait\n");
+    err = take_freshness(&cursor, &record->agreement.freshness);
     if (err == Q_OK)
-        err = take_freshness(&cursor, &record->agreement.freshness) ? take_extended(&cursor, record)
-                                                                    : Q_ERR_INVALID;
+        err = take_extended(&cursor, record);
     if (err != Q_OK)
         return err;
     snprintf(end, sizeof(end), "end %08x\n", crc32_ieee(bytes, (size_t)(cursor.at - bytes)));

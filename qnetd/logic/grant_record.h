@@ -38,20 +38,26 @@ struct extended_holder {
     uint32_t withdrawal_ms; /* how much longer that ring may take to withdraw the vote */
 };
 
-/* Which nodes have the latest data (services.c). Bit i stands for the agreement's node i, up to 32. */
+/* Which nodes have the latest data (stale.c). */
 struct freshness {
-    uint32_t behind; /* were not in the partition that got the vote last */
-    uint32_t newer;  /* that partition got it although these had run later */
+    struct node_set current; /* empty: not known, and then the other fields are 0 */
+    uint64_t ring_seq;       /* of their ring; an older one makes no node current */
+    uint32_t since_s; /* when they began to run without the others, in seconds since 1970; 0: unknown */
+    struct node_set displaced; /* were current until stale nodes took over, and have not rejoined */
 };
 
 /* What all nodes of a cluster have stored on their disks, and the arbiter has recorded (agreement.c). */
 struct agreement {
-    uint64_t id;                /* 0: there is none */
-    uint64_t next_id;           /* of a renewal that not all nodes have confirmed; 0: there is none */
-    uint32_t seconds;           /* of an extended lease; 0: none may be offered */
-    uint32_t lease_ms;          /* the longest ordinary lease of any node, margins included */
-    struct node_set nodes;      /* the configured nodes */
-    struct freshness freshness; /* only the arbiter keeps this */
+    uint64_t id;           /* 0: there is none */
+    uint64_t next_id;      /* of a renewal that not all nodes have confirmed; 0: there is none */
+    uint32_t seconds;      /* of an extended lease; 0: none may be offered */
+    uint32_t lease_ms;     /* the longest ordinary lease of any node, margins included */
+    struct node_set nodes; /* the configured nodes */
+
+    /* Only the arbiter keeps these. */
+    uint64_t replaced_id; /* of the nodes that were confirmed off when `id` was made; 0: there were none */
+    bool stale_waits;     /* all nodes have said "stale_node: wait", and none has said otherwise since */
+    struct freshness freshness;
 };
 
 struct grant_record {
@@ -66,6 +72,12 @@ struct grant_record {
     struct extended_holder *extended; /* ascending node id */
     uint32_t extended_count;
 };
+
+/* These two free the sets, and leave a zeroed struct. */
+void freshness_fini(struct freshness *freshness);
+void agreement_fini(struct agreement *agreement);
+/* After Q_ERR_NO_MEMORY, some of the sets are empty. */
+enum q_err agreement_copy(struct agreement *agreement, const struct agreement *from);
 
 void grant_record_init(struct grant_record *record);
 void grant_record_fini(struct grant_record *record);

@@ -82,6 +82,7 @@ struct arbiter {
     struct deadline_heap deadlines; /* members' sessions, and clusters */
 
     uint64_t now_ms;
+    uint32_t wall_s;
     struct actions *out;
     /* Scratch: too large to build on the stack for every message. */
     struct wire_message reply;
@@ -176,14 +177,13 @@ void cluster_remove_member(struct cluster *cluster, struct member *member);
 /* Forgets what was reported and what was sent on a former connection; the grant stays. */
 void member_forget_connection(struct member *member);
 
+/* Like node_set_copy(). Without memory, the step fails. */
+void cluster_copy_set(struct arbiter *a, struct node_set *set, const struct node_set *from);
+
 /* For agreements and extended leases: unique, but not secret. Never 0 or another small number. */
 uint64_t cluster_new_number(const struct arbiter *a, struct cluster *cluster);
 
 /* ---- services.c: what the nodes learn about each other's services ---- */
-/* Adds to the verdict's cause which absent nodes may have newer data than cluster->winner. */
-void services_add_newer(const struct cluster *cluster, struct verdict *verdict);
-/* cluster->winner gets the vote now. */
-void services_on_grant(struct arbiter *a, struct cluster *cluster);
 /* Sends each node what has changed since it was last told. */
 void services_announce(struct arbiter *a, struct cluster *cluster);
 
@@ -213,6 +213,8 @@ bool view_names_too_many(const struct cluster *cluster, const struct node_set *l
 enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t now_ms,
                            struct view_storage *storage);
 void view_fini(struct view_storage *storage);
+/* Logs, once, what is unwise about the cluster's configuration. */
+void view_warn(struct arbiter *a, struct cluster *cluster, const struct view *view);
 
 /* ---- delivery.c: from reports to votes ---- */
 
@@ -318,7 +320,7 @@ enum arbiter_node_off confirm_off_check(const struct cluster *cluster, uint32_t 
 void confirm_off_apply(struct arbiter *a, struct cluster *cluster, uint32_t node_id);
 /* A device's request. Returns those of the nodes that are running; if there are any, nothing has changed. */
 struct wire_numbers confirm_off_on_message(struct arbiter *a, struct cluster *cluster,
-                                           const struct wire_numbers *nodes);
+                                           const struct member *sender, const struct wire_numbers *nodes);
 /* How many of the configured nodes are confirmed off. */
 uint32_t cluster_count_off(const struct cluster *cluster);
 
@@ -332,6 +334,8 @@ uint32_t cluster_count_off(const struct cluster *cluster);
 /* An absent node may hold this lease from an earlier arbiter, counted from now. NULL without memory. */
 struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
                                 const struct extended_holder *lease);
+/* The lease that the member was given on this connection, or came with, if it is for its present ring. */
+uint32_t extended_running_s(const struct member *member);
 /* The member can no longer hold one. */
 void extended_end(struct member *member);
 /* The member has completed INIT. True if it holds an extended lease: the cluster must decide again. */
@@ -364,7 +368,30 @@ bool extended_excludes(const struct cluster *cluster, const struct member *holde
                        const struct node_set *partition, uint32_t node_count);
 /* The absent node whose lease keeps the vote from this member's partition for longest; NULL: none does. */
 const struct member *extended_find_obstacle(const struct cluster *cluster, const struct member *member);
+/* Fills in the reason and the cause of a verdict for nobody, because of this holder's lease. */
+void extended_explain_refusal(const struct member *holder, struct verdict *verdict);
 uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
+
+/* ---- stale.c: which nodes have the latest data ---- */
+
+/* Before a decision: takes note of nodes that do not say "wait", and drops a record that may be wrong. */
+void stale_review(struct arbiter *a, struct cluster *cluster);
+/* A node has come with an agreement that the record does not know. */
+void stale_on_unknown_id(struct cluster *cluster, uint64_t id);
+/* Whether this member's report shows no current node. A partition is stale if all of its reports do. */
+bool stale_applies_to(const struct cluster *cluster, const struct member *member);
+/* Whether every partition but cluster->winner would be refused as stale. */
+bool stale_leaves_no_rival(const struct cluster *cluster);
+/* Brings the set of current nodes into line with cluster->winner. May be called at any time. */
+void stale_follow_winner(struct arbiter *a, struct cluster *cluster);
+/* Whether this member has had the vote for long enough to make other nodes stale that are still current. */
+bool stale_is_due(const struct cluster *cluster, const struct member *member);
+/* An administrator's confirmation has come from this member, and is in cluster->confirmed_off. */
+void stale_on_confirm_off(struct arbiter *a, struct cluster *cluster, const struct member *sender);
+/* Fills in the reason and the cause of a verdict for nobody. */
+void stale_explain_refusal(const struct cluster *cluster, struct verdict *verdict);
+/* Adds to the verdict's cause which nodes may have newer data than cluster->winner. */
+void stale_add_newer(const struct cluster *cluster, struct verdict *verdict);
 
 /* ---- durable.c: what must survive a reboot ---- */
 

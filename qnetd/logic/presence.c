@@ -10,8 +10,10 @@
  *   local       by their own report, the arbiter runs on their machine
  *   read_only   by their own report, corosync cannot write its state, and will exit at the next ring
  *   long_token  their token timeout is longer than that of another node
+ *   current     those that have the latest data, if others are stale; with "since" (stale.c)
  *   connected
  *
+ * "stale_node=wait" says that this setting is in force.
  * "node_lists=differ" says that the nodes disagree about who belongs to the cluster.
  * "duplicate" and "from" are sent once for each refused connection of a node's copy.
  */
@@ -52,6 +54,8 @@ static void describe(const struct cluster *cluster, char line[FIELDS_SIZE])
 {
     const struct member *m;
 
+    if (cluster_refuses_stale(cluster))
+        fields_add(line, "stale_node=wait");
     if (cluster->config_disputed)
         fields_add(line, "node_lists=differ");
     for (m = cluster->members; m != NULL; m = m->next)
@@ -66,6 +70,7 @@ static void describe(const struct cluster *cluster, char line[FIELDS_SIZE])
     for (m = cluster->members; m != NULL; m = m->next)
         if (m->conn == 0 && m->grant.extended_s > 0)
             fields_add_id(line, "extended", m->node_id);
+    cluster_add_current(cluster, line);
     add_absent(cluster, line);
     add_long_token(cluster, line);
     for (m = cluster->members; m != NULL; m = m->next)

@@ -63,6 +63,8 @@ static int64_t key(const struct view *view, const struct view_partition *partiti
                    enum ranking_criterion criterion)
 {
     switch (criterion) {
+    case RANKING_NOT_REFUSED:
+        return view_refuses(view, partition) ? 0 : 1;
     case RANKING_RECOVERY:
         if (partition->excluded)
             return -1;
@@ -77,6 +79,8 @@ static int64_t key(const struct view *view, const struct view_partition *partiti
         return (int64_t)partition->reporting;
     case RANKING_KEEP_ACTIVE:
         return view->keep_active_partition && partition->incumbent ? 1 : 0;
+    case RANKING_NOT_STALE:
+        return partition->stale && view->tie_breaker.mode == WIRE_TIE_BREAKER_LOWEST ? 0 : 1;
     case RANKING_WEIGHT:
         return partition->weight > 0 && weights_apply(view) ? (int64_t)partition->weight : 0;
     case RANKING_TIE_BREAKER:
@@ -104,18 +108,23 @@ static enum ranking_criterion first_difference(const struct view *view, const st
 
 /*
  * That a rival has just arrived is true for a few seconds only, so a lasting reason is the better one to
- * give. And whoever wins a tie is the active partition from then on, which does not explain why it won.
+ * give. And whoever wins a tie becomes the active partition and makes its rival stale, neither of which
+ * explains why it won.
  */
 static enum ranking_criterion deciding_criterion(const struct view *view, const struct view_partition *winner,
                                                  const struct view_partition *rival)
 {
-    enum ranking_criterion first = first_difference(view, winner, rival, RANKING_RECOVERY);
+    enum ranking_criterion first = first_difference(view, winner, rival, RANKING_NOT_REFUSED);
     enum ranking_criterion lasting = first_difference(view, winner, rival, RANKING_SCORE);
     enum ranking_criterion tie = first_difference(view, winner, rival, RANKING_WEIGHT);
 
     if (first == RANKING_ARRIVAL && key(view, winner, lasting) > key(view, rival, lasting))
         first = lasting;
-    return first == RANKING_KEEP_ACTIVE && key(view, winner, tie) > key(view, rival, tie) ? tie : first;
+    if (first == RANKING_NOT_REFUSED && lasting < RANKING_KEEP_ACTIVE)
+        return first; /* it was no tie */
+    if (first != RANKING_KEEP_ACTIVE && first != RANKING_NOT_REFUSED && first != RANKING_NOT_STALE)
+        return first;
+    return winner->incumbent && key(view, winner, tie) > key(view, rival, tie) ? tie : first;
 }
 
 struct ranking_result ranking_best(const struct view *view, ranking_filter may_win)
@@ -132,7 +141,7 @@ struct ranking_result ranking_best(const struct view *view, ranking_filter may_w
             result.winner = (int)i;
             continue;
         }
-        difference = first_difference(view, &all[i], &all[result.winner], RANKING_RECOVERY);
+        difference = first_difference(view, &all[i], &all[result.winner], RANKING_NOT_REFUSED);
         if (difference < RANKING_NO_RIVAL &&
             key(view, &all[i], difference) > key(view, &all[result.winner], difference))
             result.winner = (int)i;
@@ -181,6 +190,10 @@ void ranking_text(const struct view *view, const struct ranking_result *result, 
         result->rival == VERDICT_NOBODY ? winner : &view->partitions[result->rival];
 
     switch (result->decided_by) {
+    case RANKING_NOT_REFUSED:
+    case RANKING_NOT_STALE:
+        snprintf(text, size, "the rival is stale");
+        return;
     case RANKING_RECOVERY:
         snprintf(text, size,
                  winner->resumes || rival->excluded ? "still holds the vote"
@@ -220,6 +233,9 @@ void ranking_text(const struct view *view, const struct ranking_result *result, 
 const char *ranking_rule(const struct view *view, const struct ranking_result *result)
 {
     switch (result->decided_by) {
+    case RANKING_NOT_REFUSED:
+    case RANKING_NOT_STALE:
+        return "ran_last";
     case RANKING_RECOVERY:
     case RANKING_ARRIVAL:
     case RANKING_KEEP_ACTIVE:

@@ -2,14 +2,16 @@
 /*
  * Chooses between rival partitions, for all algorithms. Pure. The first criterion that differs decides:
  *
- *  1. It held the vote before an outage. This counts only until all former holders are back.
- *  2. It has not only just connected (arrival.c).
- *  3. Score: reporting nodes, plus those whose heuristics pass, minus those whose heuristics fail.
- *  4. The number of reporting nodes.
- *  5. It is the active partition, if keep-active-partition is on.
- *  6. The weight of its services, if the tie-breaker is "lowest" and every reporting node has a weight.
- *  7. The tie-breaker.
- *  8. The lowest reporting node ID, if the tie-breaker names a node in neither.
+ *   1. It is not stale, under "stale_node: wait" (stale.c).
+ *   2. It held the vote before an outage. This counts only until all former holders are back.
+ *   3. It has not only just connected (arrival.c).
+ *   4. Score: reporting nodes, plus those whose heuristics pass, minus those whose heuristics fail.
+ *   5. The number of reporting nodes.
+ *   6. It is the active partition, if keep-active-partition is on.
+ *   7. It is not stale, if the tie-breaker is "lowest".
+ *   8. The weight of its services, if the tie-breaker is "lowest" and every reporting node has a weight.
+ *   9. The tie-breaker.
+ *  10. The lowest reporting node ID, if the tie-breaker names a node in neither.
  *
  * Two disjoint partitions therefore never compare equal.
  */
@@ -19,11 +21,13 @@
 #include "qnetd/logic/verdict.h"
 
 enum ranking_criterion {
+    RANKING_NOT_REFUSED,
     RANKING_RECOVERY,
     RANKING_ARRIVAL,
     RANKING_SCORE,
     RANKING_REPORTING,
     RANKING_KEEP_ACTIVE,
+    RANKING_NOT_STALE,
     RANKING_WEIGHT,
     RANKING_TIE_BREAKER,
     RANKING_LOWEST_NODE,

@@ -80,9 +80,8 @@ static void take_verdict(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next)
         m->grant.recorded_lease_ms = is_holder(cluster, m) ? lease_to_record(a, cluster, m) : 0;
-    if (node_set_copy(&cluster->record.active, &cluster->winner) != Q_OK ||
-        node_set_copy(&cluster->record.config, &cluster->config) != Q_OK)
-        a->out->failed = true;
+    cluster_copy_set(a, &cluster->record.active, &cluster->winner);
+    cluster_copy_set(a, &cluster->record.config, &cluster->config);
     cluster->record.identity = cluster->identity;
     cluster->record.incomplete = a->settings.shared && grace_is_early(a, cluster);
 }

@@ -357,7 +357,7 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
         extended_on_ended(a, session->cluster, member, &option->ended))
         delivery_evaluate(a, session->cluster);
     if ((message->present & WIRE_HAS_OFF) != 0)
-        reply->u.set_option.off = confirm_off_on_message(a, session->cluster, &option->off);
+        reply->u.set_option.off = confirm_off_on_message(a, session->cluster, member, &option->off);
     reply->type = WIRE_SET_OPTION_REPLY;
     reply->seq = message->seq;
     reply->present =

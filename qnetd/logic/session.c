@@ -394,7 +394,8 @@ void session_on_message(struct arbiter *a, struct session *session, const struct
         emit_close(a, session, "%s before INIT was answered", wire_type_name(message->type));
         return;
     }
-    if (session->member != NULL && arrival_on_message(session->member, a->now_ms))
+    if (session->member != NULL &&
+        (arrival_on_message(session->member, a->now_ms) || stale_is_due(session->cluster, session->member)))
         delivery_evaluate(a, session->cluster);
     if (wire_type_is_server_only(message->type))
         emit_error(a, session, WIRE_ERROR_UNEXPECTED_MESSAGE, message);

@@ -30,6 +30,16 @@ bool view_is_disputed(const struct view *view)
     return false;
 }
 
+/* A partition that is quorate without the vote runs anyway, and the record has to follow it. */
+bool view_refuses(const struct view *view, const struct view_partition *partition)
+{
+    uint32_t node_count = view->config->count;
+    uint32_t device_votes = algorithm_table[view->algorithm].single_vote ? 1 : node_count - 1;
+
+    return view->refuses_stale && partition->stale &&
+           2 * partition->members.count <= node_count + device_votes;
+}
+
 bool view_is_promised(const struct view *view)
 {
     for (size_t i = 0; i < view->partition_count; i++)

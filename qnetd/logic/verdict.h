@@ -40,6 +40,7 @@ struct view_partition {
     bool defers;    /* all its nodes have only just arrived (arrival.c) */
     bool excluded;  /* an absent node's extended lease keeps the vote from it (extended.c) */
     bool promised;  /* its only node has promised the vote to another one, and would not cast it */
+    bool stale;     /* other nodes have run without all of its nodes (stale.c) */
 };
 
 struct view {
@@ -51,6 +52,7 @@ struct view {
     bool config_disputed;
     /* holders known from before a restart have not all returned: they go first */
     bool recovering;
+    bool refuses_stale; /* "stale_node: wait" is in force */
     const struct view_partition *partitions;
     size_t partition_count;
 };
@@ -76,6 +78,9 @@ struct verdict {
 /* Whether the wait for agreement has run out: a disputed partition only wins with more than half of the
  * nodes. */
 bool view_is_disputed(const struct view *view);
+
+/* Whether the partition gets no vote because it is stale, even if the algorithm chooses it. */
+bool view_refuses(const struct view *view, const struct view_partition *partition);
 
 /* Whether every partition has promised the vote to another node (pre-election), and the reason to give. */
 bool view_is_promised(const struct view *view);

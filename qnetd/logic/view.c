@@ -42,7 +42,9 @@ static enum q_err add_report(struct view_storage *storage, const struct cluster 
         partition->lowest_reporting = member->node_id;
         partition->incumbent = node_set_overlap(&partition->members, &cluster->granted.nodes);
         partition->excluded = extended_find_obstacle(cluster, member) != NULL;
+        partition->stale = true;
     }
+    partition->stale = partition->stale && stale_applies_to(cluster, member);
     arrival_add_member(partition, cluster, member, now_ms);
     partition->promised =
         member->state.promised && partition->members.count == 1 && member->reported.config.count == 2;
@@ -257,6 +259,7 @@ enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t 
     storage->view.algorithm = cluster->algorithm;
     storage->view.tie_breaker = cluster->tie_breaker;
     storage->view.keep_active_partition = true;
+    storage->view.refuses_stale = cluster_refuses_stale(cluster);
     storage->view.partitions = storage->partitions;
     if (gather_config(storage, cluster) != Q_OK)
         return VIEW_NO_MEMORY;
@@ -281,4 +284,27 @@ void view_fini(struct view_storage *storage)
         node_set_fini(&storage->partitions[i].members);
     free(storage->partitions);
     node_set_fini(&storage->config);
+}
+
+void view_warn(struct arbiter *a, struct cluster *cluster, const struct view *view)
+{
+    /* A disputed list may be odd only because a node that was removed has been switched on again. */
+    bool odd = algorithm_table[cluster->algorithm].single_vote && view->config->count % 2 == 1 &&
+               !view->config_disputed;
+    bool stray = cluster->tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID &&
+                 !node_set_has(view->config, cluster->tie_breaker.node_id);
+
+    if (odd && !cluster->warned_odd)
+        emit_cluster_note(a, LOG_WARNING, cluster, 0,
+                          "ffsplit with an odd number of nodes (%u): with the device's vote counted, a bare "
+                          "majority of the nodes is no longer quorate by itself. Use lms, or no device",
+                          view->config->count);
+    if (stray && !cluster->warned_tie_breaker)
+        emit_cluster_note(
+            a, LOG_WARNING, cluster, 0,
+            "the tie-breaker names node %u, which is not configured: ties go to the lowest node id. "
+            "Correct quorum.device.net.tie_breaker",
+            cluster->tie_breaker.node_id);
+    cluster->warned_odd = odd;
+    cluster->warned_tie_breaker = stray;
 }

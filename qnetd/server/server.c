@@ -66,6 +66,7 @@ static void one_step(struct server *server, struct arbiter_event *event)
     assert(!server->stepping);
     server->stepping = true;
     event->now_ms = clock_monotonic_ms();
+    event->wall_s = (uint32_t)(clock_wall_ms() / 1000);
     history_before_step(&server->history, server->arbiter, event);
     /*
      * If memory has run out, some actions are missing and we cannot tell which. Aborting is safe: the grants

@@ -23,7 +23,7 @@ static void on_written(void *context, struct file_writer_tag tag, int error)
 
     condition_update(error != 0, "disk_unwritable", LOG_ERR,
                      "Cannot write to %s: %s. Make it writable for this daemon's user, or set durable_dir. "
-                     "Until then, no extended leases are offered",
+                     "Until then, no extended leases are offered, and no stale node is refused",
                      dir->path, strerror(error));
     dir->error = error;
     if (tag.id == 0) /* no cluster has this ID */

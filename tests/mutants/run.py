@@ -27,7 +27,8 @@ from pathlib import Path
 SRC = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("Q_BUILD", SRC / "build")).resolve()
 RULES = {
-    "qnetd": "agreement arrival confirm_off delivery durable extended ffsplit grace lease lms presence ranking record view",
+    "qnetd": "agreement arrival confirm_off delivery durable extended ffsplit grace lease lms presence ranking record"
+    " stale view",
     "qdevice": "confirm_off election vote voting without_arbiter",
 }
 SLOW = {"no_memory", "test_identity", "test_ffsplit", "test_lms"}

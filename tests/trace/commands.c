@@ -320,6 +320,21 @@ static bool run_saved(struct world *world, struct script_line *line)
     return false;
 }
 
+/* current 1,2: that disk names exactly these nodes as current; "current none" */
+static bool run_current(struct world *world, struct script_line *line)
+{
+    struct grant_record record;
+    char nodes[64];
+
+    (void)grant_record_decode(&record, q_buf_bytes(&world->disks.saved), world->disks.saved.size);
+    node_set_text(&record.agreement.freshness.current, nodes, sizeof(nodes));
+    grant_record_fini(&record);
+    if (strcmp(nodes, line->words[line->word_count - 1]) == 0)
+        return true;
+    printf("# current are: %s\n", nodes);
+    return false;
+}
+
 /* logged COUNT TEXT: so far, the arbiter has logged TEXT this many times */
 static bool run_logged(struct world *world, struct script_line *line)
 {
@@ -348,6 +363,7 @@ static void describe_status(const struct cluster *cluster, uint64_t now_ms, char
         fields_add(line, "wait_ms=%" PRIu64, cluster->waiting_until_ms - now_ms);
     fields_add(line, "duplicate=%u duplicate_ms_ago=%" PRIu64, cluster->duplicate.node_id,
                now_ms - cluster->duplicate.seen_ms);
+    fields_add(line, "newer=%u", fields_number(cluster->verdict.cause, "newer"));
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         fields_add(line, "n%u.latest=%s", m->node_id, wire_vote_name(m->vote.latest));
         fields_add(line, "n%u.restored=%d", m->node_id, m->grant.restored);
@@ -422,6 +438,7 @@ static const struct {
     {"disk", run_disk},         {"saved", run_saved},
     {"logged", run_logged},     {"show", run_show},
     {"status", run_status},     {"confirm-off", run_confirm_off},
+    {"current", run_current},
 };
 
 bool run_command(struct world *world, struct script_line *line)

@@ -84,6 +84,10 @@ static bool read_state_word(const char *word, struct wire_device_state *state)
         state->promised = true;
     else if (strcmp(word, "elected") == 0)
         state->elected = true;
+    else if (strcmp(word, "forced") == 0)
+        state->forced = true;
+    else if (value_of(word, "stale_node") != NULL)
+        state->stale_waits = strcmp(word, "stale_node=wait") == 0;
     else if (strcmp(word, "reinstalled") == 0)
         state->stored = (struct wire_agreement){0};
     else

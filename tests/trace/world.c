@@ -188,6 +188,8 @@ static void on_vote_info(struct world *world, struct world_conn *conn)
     if (lease->node_id != 0 && conn->vote == WIRE_VOTE_ACK) {
         conn->lease = *lease;
         snprintf(detail, sizeof(detail), " extended %us", lease->seconds);
+    } else if (lease->seconds == WIRE_FOREVER_S) {
+        snprintf(detail, sizeof(detail), " until %u returns", lease->node_id);
     } else if (lease->node_id != 0) {
         snprintf(detail, sizeof(detail), " while %u holds %us", lease->node_id, lease->seconds);
     }
@@ -269,7 +271,8 @@ static void on_sent(struct world *world, struct world_conn *conn, const uint8_t 
         on_option_reply(world, conn);
         break;
     case WIRE_ECHO_REPLY:
-        note(world, "echo %s", conn->label);
+        if (!world->timed) /* the routine ones are not shown */
+            note(world, "echo %s", conn->label);
         break;
     case WIRE_NODE_LIST_REPLY:
     case WIRE_ASK_FOR_VOTE_REPLY:
@@ -429,6 +432,7 @@ static void step(struct world *world, struct arbiter_event *event)
     enum q_err err;
 
     event->now_ms = world->now_ms;
+    event->wall_s = (uint32_t)(1000 + (world->now_ms - START_MS) / 1000);
     actions_reset(&world->actions);
     history_before_step(&world->history, world->arbiter, event);
     if (world_step_hook != NULL) {
@@ -682,12 +686,9 @@ static struct world_conn *next_echo(struct world *world)
 static void send_echo(struct world *world, struct world_conn *conn)
 {
     static const uint8_t echo[] = {0, WIRE_ECHO_REQUEST, 0, 0, 0, 8, 0, 0, 0, 4, 0, 0, 0, 1};
-    bool quiet = world->quiet;
 
     conn->echo_due_ms += echo_interval_ms(conn);
-    world->quiet = true;
     world_send_bytes(world, conn, echo, sizeof(echo));
-    world->quiet = quiet;
 }
 
 void world_pass_time(struct world *world, uint64_t duration_ms)

@@ -396,13 +396,20 @@ static void the_agreement_and_extended_leases_are_read_back(void **state)
     uint32_t nodes[] = {1, 2};
     struct extended_holder extended[] = {{1, 300, 7, {nodes, 2}, 10460},
                                          {.node_id = 2, .seconds = WIRE_FOREVER_S}};
-    const struct grant_record written = {
-        .name = {(const uint8_t *)"C", 1},
-        .agreement = {UINT64_C(0x8c01d2e3f4a5b6c7), 9, 300, 5807, {nodes, 2}, {2, 2}},
-        .extended = extended,
-        .extended_count = 2};
+    const struct grant_record written = {.name = {(const uint8_t *)"C", 1},
+                                         .agreement = {UINT64_C(0x8c01d2e3f4a5b6c7),
+                                                       9,
+                                                       300,
+                                                       5807,
+                                                       {nodes, 2},
+                                                       5,
+                                                       true,
+                                                       {{nodes, 1}, 28, 1000, {nodes + 1, 1}}},
+                                         .extended = extended,
+                                         .extended_count = 2};
     static const char lines[] =
-        "\nagreement 8c01d2e3f4a5b6c7 300 5807 1,2\nnext 0000000000000009\nbehind 2 2\n"
+        "\nagreement 8c01d2e3f4a5b6c7 300 5807 1,2\nnext 0000000000000009\nreplaced 0000000000000005\n"
+        "stale_node wait\ncurrent 1 2 1000 000000000000001c\n"
         "extended 1 300 0000000000000007 1,2\nwithdrawal 10460\nextended 2 4294967295\nend ";
     struct q_buf first = {0}, second = {0};
     struct grant_record read;

@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Which nodes have the latest data (docs/design/safety.md, "Stale nodes"; tests/sim/model/stale.pml).
+ *
+ * If n2 runs alone and n1 later gets quorum without n2, the writes that n2 has acknowledged are lost. There
+ * is no split brain, so fencing does not help. The arbiter therefore records the *current* nodes, and all
+ * others are *stale*. Under "stale_node: wait", a partition of stale nodes is refused. Otherwise it only
+ * loses a tie (ranking.h).
+ *
+ * The set follows the winning partition. It grows at once, so that nobody waits in a rolling reboot. It
+ * shrinks only when the winner has proved that it lasts, so that the loser can still take over from a winner
+ * that is fenced, or loses power, a moment after the partition.
+ *
+ * Whenever the record may be wrong, it is dropped, and all nodes count as current. Safety from split brain
+ * never depends on this file, and no vote waits for its record to be written.
+ */
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "qnetd/logic/machine.h"
+
+bool cluster_refuses_stale(const struct cluster *cluster)
+{
+    return cluster->agreement.stale_waits && !cluster->durable.failed;
+}
+
+/* ---- who is stale ---- */
+
+/*
+ * A node that has been paused still reports the ring in which it last saw a current node. The numbers of a
+ * node's rings grow, so that ring is older than the one in the record.
+ */
+static bool reports_current_ring(const struct cluster *cluster, const struct member *member)
+{
+    const struct freshness *freshness = &cluster->agreement.freshness;
+
+    if (node_set_has(&freshness->current, member->node_id))
+        return true;
+    return node_set_overlap(&member->reported.membership, &freshness->current) &&
+           member->reported.ring.seq >= freshness->ring_seq;
+}
+
+static bool votes_without_arbiter(const struct member *member)
+{
+    return extended_running_s(member) > 0 || member->state.elected || member->state.forced;
+}
+
+/* The services are running there, whatever the record says. A refusal could only stop them. */
+static bool is_running(const struct member *member)
+{
+    return member->claim == WIRE_CLAIM_SOLE_HOLDER || votes_without_arbiter(member);
+}
+
+bool stale_applies_to(const struct cluster *cluster, const struct member *member)
+{
+    return cluster->agreement.freshness.current.count > 0 && !reports_current_ring(cluster, member) &&
+           !is_running(member);
+}
+
+bool stale_leaves_no_rival(const struct cluster *cluster)
+{
+    return cluster_refuses_stale(cluster) &&
+           node_set_equal(&cluster->agreement.freshness.current, &cluster->winner);
+}
+
+/* ---- doubts ---- */
+
+/* The next winner starts a new record, with all listed nodes. */
+static void forget(struct cluster *cluster)
+{
+    freshness_fini(&cluster->agreement.freshness);
+}
+
+/* Upstream's device may vote without the arbiter. A disk that fails may keep an old set for the next run. */
+static bool can_keep_record(const struct cluster *cluster)
+{
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (member_is_reporting(cluster, m) && !m->has_state)
+            return false;
+    return cluster->agreement.id != 0 && !cluster->durable.failed;
+}
+
+void stale_on_unknown_id(struct cluster *cluster, uint64_t id)
+{
+    if (id != cluster->agreement.replaced_id)
+        forget(cluster);
+}
+
+/*
+ * The node has lost its disk, and is treated like one that has just been added to the node list. Since it
+ * leaves the agreement, this happens only once, even if the node stores no new ID for a long time.
+ */
+static void drop_reinstalled(struct arbiter *a, struct cluster *cluster, uint32_t node_id)
+{
+    struct agreement *agreement = &cluster->agreement;
+
+    node_set_remove(&agreement->nodes, node_id);
+    node_set_remove(&agreement->freshness.current, node_id);
+    if (agreement->freshness.current.count > 0)
+        return;
+    forget(cluster);
+    cluster_copy_set(a, &agreement->freshness.current, &agreement->nodes);
+}
+
+void stale_review(struct arbiter *a, struct cluster *cluster)
+{
+    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (!member_is_reporting(cluster, m))
+            continue;
+        if (!m->state.stale_waits || m->state.setting_s == 0)
+            cluster->agreement.stale_waits = false;
+        if (m->has_state && m->state.stored.id == 0 && node_set_has(&cluster->agreement.nodes, m->node_id))
+            drop_reinstalled(a, cluster, m->node_id);
+    }
+    if (!can_keep_record(cluster))
+        forget(cluster);
+}
+
+/* ---- following the winner ---- */
+
+/* Only the nodes of the member's ring are current from now on. */
+static void shrink_to(struct arbiter *a, struct cluster *cluster, const struct member *member)
+{
+    struct freshness *freshness = &cluster->agreement.freshness;
+    char nodes[64];
+
+    cluster_copy_set(a, &freshness->current, &member->reported.membership);
+    freshness->ring_seq = member->reported.ring.seq;
+    freshness->since_s = a->wall_s;
+    if (member->vote.verdict == WIRE_VOTE_ACK && node_set_equal(&cluster->granted.nodes, &freshness->current))
+        freshness->since_s -= MIN(a->wall_s, (uint32_t)((a->now_ms - cluster->granted.since_ms) / 1000));
+    node_set_text(&freshness->current, nodes, sizeof(nodes));
+    emit_cluster_note(a, LOG_INFO, cluster, 0, "all nodes except %s are stale from now on", nodes);
+}
+
+/* The member's ring takes over, although it is stale. */
+static void displace(struct arbiter *a, struct cluster *cluster, const struct member *member)
+{
+    struct freshness *freshness = &cluster->agreement.freshness;
+
+    emit_cluster_note(a, LOG_NOTICE, cluster, 0,
+                      "node %u ran later than the nodes that get the vote now, so its data may be newer",
+                      node_set_lowest(&freshness->current));
+    node_set_move(&freshness->displaced, &freshness->current);
+    shrink_to(a, cluster, member);
+}
+
+/* While a node is stale, each new ring is recorded. That node may have been in an unreported one before. */
+static void grow(struct arbiter *a, struct cluster *cluster)
+{
+    struct freshness *freshness = &cluster->agreement.freshness;
+
+    if (!node_set_is_subset(&cluster->config, &freshness->current))
+        freshness->ring_seq = cluster->winner_ring.seq;
+    if (node_set_is_subset(&cluster->winner, &freshness->current))
+        return;
+    node_set_intersect(&freshness->current, &cluster->config);
+    if (node_set_unite(&freshness->current, &cluster->winner) != Q_OK)
+        a->out->failed = true;
+    if (node_set_overlap(&freshness->displaced, &cluster->winner))
+        node_set_fini(&freshness->displaced);
+}
+
+/*
+ * This goes by the winner's messages and not by a timer, because the connection of a dead node stays open
+ * for seconds. The time runs on through new rings of the same nodes, and through new connections.
+ */
+bool stale_is_due(const struct cluster *cluster, const struct member *member)
+{
+    return cluster->agreement.freshness.current.count > cluster->winner.count &&
+           delivery_is_winner(cluster, member) && !delivery_is_due(cluster, member) &&
+           member->heard_ms >= MAX(cluster->granted.since_ms + EXTENDED_DELAY_MS, cluster->steady_from_ms);
+}
+
+/* A node that votes without the arbiter, or is about to, may never be heard again. */
+static void follow_member(struct arbiter *a, struct cluster *cluster, const struct member *member)
+{
+    const struct node_set *current = &cluster->agreement.freshness.current;
+    bool is_independent = member->grant.planned_s > 0 || votes_without_arbiter(member);
+
+    if (reports_current_ring(cluster, member)) {
+        grow(a, cluster);
+        if (stale_is_due(cluster, member) || (is_independent && current->count > cluster->winner.count))
+            shrink_to(a, cluster, member);
+    } else if (!node_set_overlap(&cluster->winner, current) &&
+               (is_running(member) || !delivery_is_due(cluster, member))) {
+        displace(a, cluster, member);
+    }
+}
+
+void stale_follow_winner(struct arbiter *a, struct cluster *cluster)
+{
+    struct node_set *current = &cluster->agreement.freshness.current;
+
+    if (cluster->winner.count == 0 || !can_keep_record(cluster))
+        return;
+    if (current->count == 0)
+        cluster_copy_set(a, current, &cluster->config);
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (delivery_is_winner(cluster, m))
+            follow_member(a, cluster, m);
+}
+
+/* Less than half of the nodes would get no vote from ffsplit, and so would only make the others stale. */
+void stale_on_confirm_off(struct arbiter *a, struct cluster *cluster, const struct member *sender)
+{
+    bool is_minority = algorithm_table[cluster->algorithm].single_vote &&
+                       2 * sender->reported.membership.count < sender->reported.config.count;
+
+    if (member_is_reporting(cluster, sender) && !is_minority && stale_applies_to(cluster, sender) &&
+        node_set_is_subset(&cluster->agreement.freshness.current, &cluster->confirmed_off))
+        displace(a, cluster, sender);
+}
+
+/* ---- telling the nodes ---- */
+
+void cluster_add_current(const struct cluster *cluster, char line[FIELDS_SIZE])
+{
+    const struct freshness *freshness = &cluster->agreement.freshness;
+
+    if (node_set_is_subset(&cluster->config, &freshness->current))
+        return;
+    if (freshness->since_s != 0)
+        fields_add(line, "since=%u", freshness->since_s);
+    for (uint32_t i = 0; i < freshness->current.count; i++)
+        fields_add_id(line, "current", freshness->current.ids[i]);
+}
+
+void stale_explain_refusal(const struct cluster *cluster, struct verdict *verdict)
+{
+    const struct node_set *current = &cluster->agreement.freshness.current;
+    char nodes[64], arguments[64];
+
+    node_set_text(current, nodes, sizeof(nodes));
+    node_set_join(current, ' ', arguments, sizeof(arguments));
+    fields_add(verdict->cause, "wait=stale");
+    cluster_add_current(cluster, verdict->cause);
+    snprintf(verdict->reason, sizeof(verdict->reason),
+             "the latest data is on %s %s. To continue without that data, run on a waiting node: "
+             "quorate confirm-off %s",
+             current->count == 1 ? "node" : "nodes", nodes, arguments);
+}
+
+void stale_add_newer(const struct cluster *cluster, struct verdict *verdict)
+{
+    const struct freshness *freshness = &cluster->agreement.freshness;
+    bool will_displace = !node_set_overlap(&cluster->winner, &freshness->current);
+    const struct node_set *newer = will_displace ? &freshness->current : &freshness->displaced;
+
+    for (uint32_t i = 0; i < newer->count && cluster->winner.count > 0; i++)
+        fields_add_id(verdict->cause, "newer", newer->ids[i]);
+}
