@@ -96,7 +96,7 @@ void status_review_clusters(const struct status_source *source)
 {
     const struct cluster *copied = NULL, *namesake = NULL, *shrunk = NULL, *late = NULL, *divided = NULL;
     const struct member *removed = NULL;
-    const struct cluster *forgotten = NULL;
+    const struct cluster *forgotten = NULL, *unprotected = NULL;
 
     for (const struct cluster *c = arbiter_first_cluster(source->arbiter); c != NULL;
          c = arbiter_next_cluster(c)) {
@@ -112,6 +112,8 @@ void status_review_clusters(const struct status_source *source)
             late = c;
         if (c->lacked_record)
             forgotten = c;
+        if (status_lacks_stale_rule(c))
+            unprotected = c;
     }
     condition_update(
         copied != NULL, "duplicate_node", LOG_CRIT,
@@ -131,6 +133,9 @@ void status_review_clusters(const struct status_source *source)
         "Node %u of cluster \"%s\" is connected from %s, but is not in the others' node list. If it "
         "was removed, disable corosync and corosync-qdevice there",
         removed->node_id, shrunk->label, removed->peer);
+    condition_update(unprotected != NULL, "stale_rule", LOG_NOTICE,
+                     "In cluster \"%s\", stale_node: wait is not in force. Run quorate doctor on its nodes",
+                     unprotected->label);
     condition_update(late != NULL, "vote_too_late", LOG_NOTICE, "In cluster \"%s\", %s", late->label,
                      late->warning);
     condition_update(

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
+#include "qnetd/logic/cluster.h"
 
 static const struct status_source *status_now(void *context)
 {
@@ -137,9 +138,16 @@ static void on_confirm_off(void *context, const struct control_request *request,
     struct filter filter = read_filter(request);
     struct arbiter_event event = {.type = ARBITER_EV_NODE_OFF,
                                   .u.node_off = {filter.cluster_name, (uint32_t)filter.node}};
+    const struct cluster *cluster;
 
     if (filter.cluster_name.data == NULL || filter.node == 0 || filter.node > UINT32_MAX) {
         reply->error = "A cluster and a node ID are required";
+        return;
+    }
+    cluster = arbiter_find_cluster(source->arbiter, filter.cluster_name);
+    if (cluster != NULL && cluster->waits_for_data) {
+        reply->error = "The waiting nodes are stale. Run quorate confirm-off on one of them, which says what "
+                       "would be lost";
         return;
     }
     reply->error =

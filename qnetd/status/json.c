@@ -330,9 +330,11 @@ static json_t *cluster_value(const struct status_source *source, const struct cl
                        "reason", text_or_null(cluster->verdict.reason), "decided",
                        moment_value(source, cluster->decided_ms)));
     object =
-        with(object, json_pack("{s:o, s:o}", "without_arbiter",
-                               text_value(status_without_arbiter(source, cluster, text)), "waits_for_node",
-                               cluster->waits_for == 0 ? json_null() : number(cluster->waits_for)));
+        with(object,
+             json_pack("{s:s, s:o, s:o, s:o}", "stale_node", cluster_refuses_stale(cluster) ? "wait" : "vote",
+                       "current_nodes", q_json_nodes(&cluster->agreement.freshness.current),
+                       "without_arbiter", text_value(status_without_arbiter(source, cluster, text)),
+                       "waits_for_node", cluster->waits_for == 0 ? json_null() : number(cluster->waits_for)));
     return with(object, json_pack("{s:o, s:o, s:o, s:o}", "winner", q_json_nodes(&cluster->winner),
                                   "last_granted", q_json_nodes(&cluster->granted.nodes), "partitions",
                                   partitions_value(cluster), "nodes", nodes));
@@ -412,24 +414,25 @@ static json_t *overview_node(const struct status_source *source, const struct cl
 /* The verdict's cause, or what the cluster waits for, as fields. */
 static json_t *overview_cause(const struct status_source *source, const struct cluster *cluster)
 {
-    const struct member *holder = cluster_find_member(cluster, cluster->waits_for);
-    uint64_t end_ms = holder != NULL ? grant_end_ms(&holder->grant) : cluster->waiting_until_ms;
+    uint64_t end_ms = cluster->waits_for != 0 ? cluster_refusal_end_ms(cluster) : cluster->waiting_until_ms;
     char cause[FIELDS_SIZE] = "";
 
-    if (holder != NULL)
-        fields_add(cause, "%s peers=%u", cluster->verdict.cause, holder->node_id);
+    if (cluster->waits_for != 0)
+        fields_add(cause, "%s peers=%u", cluster->verdict.cause, cluster->waits_for);
     else if (cluster->waiting_for[0] != '\0')
         fields_add(cause, "wait=%s",
                    cluster->phase == CLUSTER_UNSTABLE  ? "reports"
                    : cluster->phase == CLUSTER_WAITING ? cluster->waiting_code
                                                        : "disk");
     else
-        return text_or_null(cluster->verdict.cause);
-    if (end_ms == ARBITER_NEVER && holder != NULL)
+        fields_add(cause, "%s", cluster->verdict.cause);
+    if (cluster_refuses_stale(cluster) && !cluster->waits_for_data)
+        cluster_add_current(cluster, cause);
+    if (end_ms == ARBITER_NEVER && cluster->waits_for != 0)
         fields_add(cause, "left_s=%u", WIRE_FOREVER_S);
     if (end_ms != ARBITER_NEVER && end_ms > source->now_ms)
         fields_add(cause, "left_s=%u", (unsigned)((end_ms - source->now_ms + 999) / 1000));
-    return json_string(cause);
+    return text_or_null(cause);
 }
 
 static json_t *expected_votes_value(const struct cluster *cluster)

@@ -126,3 +126,11 @@ const char *status_without_arbiter(const struct status_source *source, const str
                      : "the nodes have not agreed to one; all must be connected, with writable disks");
     return text;
 }
+
+bool status_lacks_stale_rule(const struct cluster *cluster)
+{
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (member_is_reporting(cluster, m) && m->state.stale_waits)
+            return !cluster_refuses_stale(cluster);
+    return false;
+}

@@ -76,6 +76,9 @@ void status_review_clusters(const struct status_source *source);
  */
 const char *status_refusals(const struct status_source *source, char text[STATUS_WARNING_SIZE]);
 
+/* Whether a connected node says "stale_node: wait", but that is not in force. */
+bool status_lacks_stale_rule(const struct cluster *cluster);
+
 /* What happens to this cluster's vote if the arbiter fails, or why it is waiting: one or two sentences. */
 const char *status_without_arbiter(const struct status_source *source, const struct cluster *cluster,
                                    char text[STATUS_WARNING_SIZE]);

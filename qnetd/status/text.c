@@ -227,6 +227,11 @@ static void put_decision(const struct status_source *source, struct q_buf *out, 
     }
     if (cluster->config.count == 2)
         text_append(out, "    Without arbiter:\t%s\n", status_without_arbiter(source, cluster, text));
+    node_set_text(&cluster->agreement.freshness.current, text, sizeof(text));
+    if (cluster_refuses_stale(cluster))
+        text_append(out, "    Stale nodes:\twait (current: %s)\n", text);
+    if (status_lacks_stale_rule(cluster))
+        text_append(out, "    Stale nodes:\tvote (\"wait\" is not in force)\n");
 }
 
 static void put_cluster(const struct status_source *source, struct q_buf *out, const struct cluster *cluster,
