@@ -25,6 +25,11 @@ soak-halves: test-build ## as many of even clusters that lose their arbiter for 
 	@$(QSIM) --halves --seeds $(SEEDS)
 	@$(QSIM) --halves --several --seeds $$(($(SEEDS) / 10))
 
+soak-stale: test-build ## as many with stale_node: wait and a version of the data on each node: 20 minutes
+	@$(QSIM) --stale --cores model --seeds $(SEEDS)
+	@$(QSIM) --stale --cores model --several --seeds $$(($(SEEDS) / 10))
+	@$(QSIM) --stale --cores real --seeds $$(($(SEEDS) / 50))
+
 soak-several: test-build ## as many with several arbiters that share a store: 13 minutes
 	@$(QSIM) --several --seeds $(SEEDS)
 
@@ -38,7 +43,7 @@ soak-ring: test-build ## 110,000 seeds of the ring alone (RING_SEEDS=...): 13 mi
 soak-path: test-build ## 5,000 seeds of losses while a ring synchronises: minutes
 	@seq 0 500 4500 | xargs -I FIRST -P $(JOBS) build/tests/sim/pathsim FIRST 500
 
-soak-model: ## spin searches the model of the extended lease and the election: minutes
+soak-model: ## spin searches the model of the extended lease, the election and stale nodes: minutes
 	@.ci/packages build model
 	@tests/sim/model/check.sh
 

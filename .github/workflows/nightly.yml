@@ -20,6 +20,7 @@ jobs:
           - make soak NAME=accidents MINUTES=20
           - make soak NAME=sim
           - make soak NAME=halves
+          - make soak NAME=stale
           - make soak NAME=model
           - make soak NAME=static ARCHS=amd64
           - make soak NAME=image

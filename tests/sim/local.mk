@@ -22,10 +22,12 @@ CLEANFILES += libmutable_logic.a $(PATCHED_COPIES) $(PATCHED_COPIES:.c=.mutable.
 SIM_TESTS += tests/sim/qsim
 
 tests_sim_qsim_SOURCES = \
+	tests/sim/cluster/admin.c \
 	tests/sim/cluster/arbiter_host.c \
 	tests/sim/cluster/campaign.c \
 	tests/sim/cluster/canon.c \
 	tests/sim/cluster/check.c \
+	tests/sim/cluster/check_data.c \
 	tests/sim/cluster/check_recovery.c \
 	tests/sim/cluster/check_rights.c \
 	tests/sim/cluster/check_waits.c \

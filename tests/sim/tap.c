@@ -65,6 +65,15 @@ static void test_halves(uint64_t last, bool several)
            "in some of them an extended lease keeps quorum, in some an election", "they were not reached");
 }
 
+static void test_stale(uint64_t last)
+{
+    struct campaign campaign = {
+        .first = 1, .last = last, .jobs = 1, .cores = CORES_MODELLED, .halves = true, .stale_waits = true};
+
+    result(campaign_run(&campaign), "even clusters with stale_node: wait", campaign.failure);
+    result(campaign.runs_with[COUNT_STALE] > 0, "in some of them a stale node is refused", "none was");
+}
+
 static void test_ride(void)
 {
     for (size_t i = 0; i < ride_count(); i++) {
@@ -204,6 +213,14 @@ static void test_halves_mutation(const char *mutation, uint64_t first)
     run_mutation(mutation, &campaign);
 }
 
+static void test_stale_mutation(const char *mutation)
+{
+    struct campaign campaign = {
+        .first = 1, .last = 20000, .cores = CORES_MODELLED, .halves = true, .stale_waits = true};
+
+    run_mutation(mutation, &campaign);
+}
+
 static void test_mutation(const char *mutation, uint64_t within, bool only_safety)
 {
     test_mutation_from(mutation, CORES_MODELLED, 1, within, only_safety);
@@ -238,6 +255,11 @@ static void test_halves_mutations(void)
     test_halves_mutation("keeps_own_election", 2008);
     test_halves_mutation("any_promise", 1439);
     test_halves_mutation("arbiter_ends_promise", 1);
+    test_stale_mutation("no_growth");
+    test_stale_mutation("shrinks_at_once");
+    test_stale_mutation("never_shrinks");
+    test_stale_mutation("lease_before_record");
+    test_stale_mutation("old_ring_counts");
 }
 
 static void test_mutations(bool is_short)
@@ -290,6 +312,7 @@ int tap_run(void)
     test_several(slow ? 30 : is_short ? 100 : 400);
     test_halves(slow || is_short ? 120 : 600, false);
     test_halves(slow || is_short ? 100 : 200, true);
+    test_stale(slow || is_short ? 200 : 2000);
     test_ride();
     test_liveness_deadline();
     test_determinism(1, slow ? 10 : 60);

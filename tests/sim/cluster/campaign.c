@@ -75,6 +75,11 @@ static const struct {
     {"keeps_own_election", MUTATION_keeps_own_election},
     {"any_promise", MUTATION_any_promise},
     {"arbiter_ends_promise", MUTATION_arbiter_ends_promise},
+    {"no_growth", MUTATION_no_growth},
+    {"shrinks_at_once", MUTATION_shrinks_at_once},
+    {"never_shrinks", MUTATION_never_shrinks},
+    {"lease_before_record", MUTATION_lease_before_record},
+    {"old_ring_counts", MUTATION_old_ring_counts},
 };
 
 bool campaign_mutate(const char *name)
@@ -117,7 +122,15 @@ bool campaign_cores(const char *name, enum sim_cores *cores)
 static volatile uint64_t guarded_seed;
 static volatile enum sim_cores guarded_cores;
 static volatile bool guarded_several;
-static volatile bool guarded_halves;
+static const char *volatile guarded_kind;
+
+static const char *kind_option(const struct world *world)
+{
+    if (world->stale_waits) {
+        return " --stale";
+    }
+    return world->halves ? " --halves" : "";
+}
 
 static void on_abort(int number)
 {
@@ -126,7 +139,7 @@ static void on_abort(int number)
     int size = snprintf(
         text, sizeof text, "\nqsim: died in seed %llu; replay: qsim --seeds %llu..%llu --cores %s%s%s%s%s\n",
         (unsigned long long)guarded_seed, (unsigned long long)guarded_seed, (unsigned long long)guarded_seed,
-        cores_names[guarded_cores], guarded_several ? " --several" : "", guarded_halves ? " --halves" : "",
+        cores_names[guarded_cores], guarded_several ? " --several" : "", guarded_kind,
         mutation != NULL ? " --mutate " : "", mutation != NULL ? mutation : "");
 
     if (size > 0 && write(STDERR_FILENO, text, (size_t)size) < 0) {
@@ -139,7 +152,7 @@ static void on_abort(int number)
 void campaign_guard(const struct world *world, uint64_t seed)
 {
     guarded_several = world->several;
-    guarded_halves = world->halves;
+    guarded_kind = kind_option(world);
     guarded_seed = seed;
     guarded_cores = world->cores;
     (void)signal(SIGABRT, on_abort);
@@ -202,8 +215,7 @@ static void show_failure(struct world *world, uint64_t seed)
     }
     (void)printf("replay: qsim --seeds %llu..%llu --cores %s%s%s --verbose%s%s\n", (unsigned long long)seed,
                  (unsigned long long)seed, cores_names[world->cores], world->several ? " --several" : "",
-                 world->halves ? " --halves" : "", mutation != NULL ? " --mutate " : "",
-                 mutation != NULL ? mutation : "");
+                 kind_option(world), mutation != NULL ? " --mutate " : "", mutation != NULL ? mutation : "");
     (void)fflush(stdout);
 }
 
@@ -254,6 +266,7 @@ static void run_share(struct campaign *campaign, unsigned share)
     world.cores = campaign->cores;
     world.several = campaign->several;
     world.halves = campaign->halves;
+    world.stale_waits = campaign->stale_waits;
     for (uint64_t seed = campaign->first + share; seed <= campaign->last; seed += campaign->jobs) {
         campaign_guard(&world, seed);
         scenario_run(&world, seed, campaign->verbose);
@@ -366,6 +379,7 @@ static void print_counts(const struct campaign *campaign)
         [COUNT_REFUSED] = "a node refused because of it",
         [COUNT_ELECTED] = "an election",
         [COUNT_KEPT_ELECTED] = "quorum kept by it",
+        [COUNT_STALE] = "a stale node refused",
         [COUNT_CONFIRMED_OFF] = "a node confirmed to be off",
     };
 

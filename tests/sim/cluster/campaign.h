@@ -19,7 +19,8 @@ struct campaign {
     bool progress;    /* a line on stderr now and then */
     bool only_safety; /* see world.h */
     enum sim_cores cores;
-    bool several;    /* arbiters */
+    bool several; /* arbiters */
+    bool stale_waits;
     bool halves;     /* see world.h */
     bool quiet;      /* failures are counted, not shown */
     bool keep_going; /* otherwise each process stops at its first failure */

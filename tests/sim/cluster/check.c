@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "qnetd/logic/grant_record.h"
+#include "tests/sim/cluster/check_data.h"
 #include "tests/sim/cluster/check_rights.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/device.h"
@@ -346,10 +347,12 @@ void check_on_sent(struct conn *conn, const struct wire_message *message)
             ledger->verdict = WIRE_VOTE_UNDEFINED;
             ledger->ring = conn->init_ring;
             ledger->extended.waits_for = 0;
+            node->data.awaited = 0;
         }
         break;
     case WIRE_VOTE_INFO:
         on_verdict(conn, &message->u.vote, message->seq, true);
+        data_on_verdict(conn, message);
         rights_on_sent(conn, message);
         break;
     case WIRE_NODE_LIST_REPLY:
@@ -619,6 +622,9 @@ void check_safety(struct world *world)
             }
         }
         check_rights(cluster);
+        if (world->stale_waits) {
+            data_follow(cluster);
+        }
         if (!cluster->dirty) {
             continue;
         }

@@ -146,16 +146,18 @@ static const struct side *break_tie(const struct sim_cluster *cluster, const str
     return lowest;
 }
 
-/* Whether history distinguishes sides that tie so far: which was active, or weighed more, before. */
+/* Whether history distinguishes sides that tie so far: which was active, weighed more, or ran last. */
 static bool history_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
 {
+    bool has_agreement = cluster->nodes[__builtin_ctz(sides[0].reach)].disk.stored.agreement.id != 0;
     node_mask reporting = 0;
 
     for (unsigned i = 0; i < count; i++) {
         reporting |= sides[i].reach;
     }
     return cluster->settings.algorithm != WIRE_ALGORITHM_FFSPLIT ||
-           (cluster->settings.has_weights && cluster->settings.tie_breaker.mode == WIRE_TIE_BREAKER_LOWEST) ||
+           ((cluster->settings.has_weights || has_agreement) &&
+            cluster->settings.tie_breaker.mode == WIRE_TIE_BREAKER_LOWEST) ||
            !(reporting & ~cluster->settings.keep_active);
 }
 
@@ -192,7 +194,7 @@ bool check_winner(const struct sim_cluster *cluster, char *why, size_t size)
     int best = 0;
     char text[64];
 
-    if (count < 2 || cluster->settings.algorithm == WIRE_ALGORITHM_TEST ||
+    if (count < 2 || cluster->settings.algorithm == WIRE_ALGORITHM_TEST || cluster->world->stale_waits ||
         lease_decides(cluster, sides, count)) {
         return true;
     }

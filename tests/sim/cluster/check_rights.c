@@ -37,7 +37,8 @@ void rights_on_sent(const struct conn *conn, const struct wire_message *message)
     if (message->type != WIRE_VOTE_INFO) {
         return;
     }
-    is_refusal = message->u.vote.vote == WIRE_VOTE_NACK && (message->present & WIRE_HAS_EXTENDED) != 0;
+    is_refusal = message->u.vote.vote == WIRE_VOTE_NACK && (message->present & WIRE_HAS_EXTENDED) != 0 &&
+                 node->data.awaited == 0;
     ledger->waits_for = is_refusal ? message->u.vote.extended.node_id : 0;
     ledger->waits_until_ms = is_refusal ? end_of(node->world->now_ms, message->u.vote.extended.seconds) : 0;
     node->world->counts[COUNT_REFUSED] += is_refusal;

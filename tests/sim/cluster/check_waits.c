@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "tests/sim/cluster/check_waits.h"
 
+#include "tests/sim/cluster/check_data.h"
+
 #define LOOK_MS 1000
 #define EXCHANGE_LOOKS 10 /* enough for a few messages and writes, if none is held up on purpose */
 
@@ -76,6 +78,7 @@ static void on_look(const struct occurrence *occurrence)
         }
     }
     if (all_are_served) {
+        data_on_all_served(cluster);
         world->records_lost = world->image_is_current = false;
         for (unsigned i = 0; i < cluster->node_count; i++) {
             cluster->nodes[i].waits.was_removed &= !(cluster->config & node_bit(&cluster->nodes[i]));

@@ -244,6 +244,7 @@ static void give_config(struct agent_device *device, uint64_t now_ms)
         .tie_breaker = settings->tie_breaker,
         .keep_active_partition = (settings->keep_active & node_bit(device->node)) != 0,
         .without_arbiter_s = device->node->without_arbiter_s,
+        .stale_waits = device->node->world->stale_waits,
         .election_delay_ms = device->node->cluster->election_delay_ms,
         .tls = settings->tls ? AGENT_TLS_REQUIRED : AGENT_TLS_OFF,
         .hosts = {"arbiter", "second", "third"},

@@ -22,7 +22,7 @@ static void usage(FILE *out)
     (void)fprintf(
         out,
         "usage: qsim [--seeds N | --seeds A..B] [--jobs N] [--cores KIND] [--mutate RULE] [--only-safety] "
-        "[--several] [--halves] [--keep-going] [--verbose]\n"
+        "[--several] [--halves | --stale] [--keep-going] [--verbose]\n"
         "       qsim --canon [--mutate RULE]\n"
         "       qsim --ride\n"
         "       qsim --tap\n"
@@ -36,10 +36,12 @@ static void usage(FILE *out)
         "             with --several proof, overtaking, compare, unanswered, bare_forget, living_owner, "
         "expiring_grants,\n"
         "             given_back, former_stream;\n"
-        "             with --halves the names in tests/sim/mutations/without_arbiter.patch\n"
+        "             with --halves the names in tests/sim/mutations/without_arbiter.patch,\n"
+        "             and with --stale those in stale.patch\n"
         "  --only-safety  leave the ledger out: find only split brain\n"
         "  --several  in each run two or three arbiters share a store\n"
         "  --halves    each run has two, four or six nodes with our device, and long outages\n"
+        "  --stale    the same with stale_node: wait\n"
         "  --keep-going  do not stop at the first seed that fails\n"
         "  --canon    the canonical decisions, the arbiter killed at every point of each\n"
         "  --ride     what a fault of one of several arbiters costs the node that depends on its vote\n"
@@ -64,13 +66,21 @@ static bool parse_seeds(const char *text, uint64_t *first, uint64_t *last)
 int main(int argc, char *argv[])
 {
     static const struct option options[] = {
-        {"seeds", required_argument, NULL, 's'}, {"jobs", required_argument, NULL, 'j'},
-        {"cores", required_argument, NULL, 'k'}, {"mutate", required_argument, NULL, 'm'},
-        {"canon", no_argument, NULL, 'c'},       {"tap", no_argument, NULL, 't'},
-        {"verbose", no_argument, NULL, 'v'},     {"only-safety", no_argument, NULL, 'o'},
-        {"several", no_argument, NULL, 'e'},     {"ride", no_argument, NULL, 'r'},
-        {"halves", no_argument, NULL, 'p'},      {"keep-going", no_argument, NULL, 'g'},
-        {"help", no_argument, NULL, 'h'},        {NULL, 0, NULL, 0},
+        {"seeds", required_argument, NULL, 's'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"cores", required_argument, NULL, 'k'},
+        {"mutate", required_argument, NULL, 'm'},
+        {"canon", no_argument, NULL, 'c'},
+        {"tap", no_argument, NULL, 't'},
+        {"verbose", no_argument, NULL, 'v'},
+        {"only-safety", no_argument, NULL, 'o'},
+        {"several", no_argument, NULL, 'e'},
+        {"ride", no_argument, NULL, 'r'},
+        {"halves", no_argument, NULL, 'p'},
+        {"stale", no_argument, NULL, 'W'},
+        {"keep-going", no_argument, NULL, 'g'},
+        {"help", no_argument, NULL, 'h'},
+        {NULL, 0, NULL, 0},
     };
     struct campaign campaign = {.first = 1, .last = 1000, .jobs = 1, .progress = true};
     bool canon = false;
@@ -112,6 +122,9 @@ int main(int argc, char *argv[])
             break;
         case 'e':
             campaign.several = true;
+            break;
+        case 'W':
+            campaign.halves = campaign.stale_waits = true;
             break;
         case 'p':
             campaign.halves = true;

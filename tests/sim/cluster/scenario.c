@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tests/sim/cluster/admin.h"
 #include "tests/sim/cluster/arbiter_host.h"
 #include "tests/sim/cluster/check.h"
 #include "tests/sim/cluster/core.h"
@@ -105,7 +106,7 @@ static void on_look(const struct occurrence *occurrence)
     for (unsigned i = 0; i < world->cluster_count && !world->failed; i++) {
         struct sim_cluster *cluster = &world->clusters[i];
 
-        if (scenario_halves_attend(cluster)) {
+        if (admin_attend(cluster)) {
             world->healed_ms = cluster->healed_ms = world->now_ms;
             since_ms = 0;
         }

@@ -16,10 +16,5 @@ void scenario_halves_fault(struct sim_cluster *cluster, struct node *node);
 void scenario_halves_strike(struct node *node);
 /* The faults end. */
 void scenario_halves_calm(struct world *world);
-/*
- * After the last fault: true if a node waits for an absent one, which is the price of these features. The
- * administrator sits out a short wait. Otherwise the absent node is switched off, and that is confirmed.
- */
-bool scenario_halves_attend(struct sim_cluster *cluster);
 
 #endif

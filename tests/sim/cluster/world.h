@@ -218,6 +218,25 @@ struct waits {
     bool was_removed; /* with an agreement on its disk, and all nodes have not been served together since */
 };
 
+/* A node's copy of the replicated data (check_data.h). */
+struct node_data {
+    uint32_t version;
+    struct wire_ring_id ring;  /* in which it has replicated last, */
+    bool has_written;          /* and whether it has written there */
+    uint64_t current_until_ms; /* it must not be refused as stale before */
+    /* The ACK that made it current, until the record of that must have been written. */
+    const struct conn *joined_conn;
+    uint32_t joined_life;
+    uint64_t joined_ms;
+    node_mask awaited; /* the current nodes, as its newest verdict names them */
+};
+
+struct cluster_data {
+    uint32_t version;  /* of the newest protected write */
+    uint64_t acked_ms; /* of the newest ACK */
+    bool is_protected; /* "stale_node: wait" has come into force, and there has been no doubt since */
+};
+
 struct node_disk {
     struct agent_stored stored;
     struct agent_stored storing; /* of the newest write */
@@ -309,6 +328,7 @@ struct node {
     struct node_disk disk;
     struct rights rights;
     struct waits waits;
+    struct node_data data;
     struct group_member group;
     node_mask attended; /* those that the administrator has switched off to end its wait */
 
@@ -359,6 +379,7 @@ struct sim_cluster {
     bool dirty;       /* something the safety checker looks at has changed */
     uint32_t election_delay_ms;
     uint32_t group_late_permille;
+    struct cluster_data data;
     struct lan lan;
     node_mask client_nodes; /* those with a client of process groups, if they run the real core */
     bool reformed;          /* real cores were one ring when it was looked at last */
@@ -470,6 +491,7 @@ enum sim_count {
     COUNT_CONFIRMED_OFF,
     COUNT_REPLACED,
     COUNT_DISK_RESET,
+    COUNT_STALE, /* a node was refused that lacked a protected write */
     COUNT_KINDS
 };
 
@@ -501,6 +523,7 @@ struct world {
     enum sim_cores cores;
     bool several;     /* arbiters, in each run */
     bool halves;      /* each run has one cluster: two, four or six nodes with our agent */
+    bool stale_waits; /* and they say "stale_node: wait" */
     bool only_safety; /* the ledger is not looked at: what remains is what nodes themselves believe */
     bool tracing;
     char (*lines)[200];

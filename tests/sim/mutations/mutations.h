@@ -90,6 +90,13 @@ enum {
     MUTATION_keeps_own_election,
     MUTATION_any_promise,
     MUTATION_arbiter_ends_promise,
+
+    /* stale.patch */
+    MUTATION_no_growth,
+    MUTATION_shrinks_at_once,
+    MUTATION_never_shrinks,
+    MUTATION_lease_before_record,
+    MUTATION_old_ring_counts,
 };
 
 /* For lease_on_disk: the end of the extended lease that the starting device held before. */

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "tests/sim/cluster/admin.h"
+
+#include <string.h>
+
+#include "tests/sim/cluster/arbiter_host.h"
+#include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/check_data.h"
+#include "tests/sim/cluster/device.h"
+#include "tests/sim/cluster/disk.h"
+#include "tests/sim/cluster/node.h"
+
+#define ADMIN_WAIT_MS 60000 /* the administrator sits out a wait of this length */
+
+/* The administrator also confirms that earlier arbiters are gone for good. */
+static void note_confirmation(struct node *node)
+{
+    check_on_node_off(node);
+    disk_clear_spare(&node->world->hosts[0], node->cluster);
+    node->world->counts[COUNT_CONFIRMED_OFF]++;
+}
+
+void admin_confirm_off(struct node *node)
+{
+    const char *name = node->cluster->name;
+    struct arbiter_event event = {.type = ARBITER_EV_NODE_OFF,
+                                  .u.node_off = {{(const uint8_t *)name, strlen(name)}, node->id}};
+
+    for (unsigned i = 0; i < node->world->host_count && !node->up; i++) {
+        struct arbiter_host *host = &node->world->hosts[i];
+
+        if (host->arbiter != NULL && !host->paused &&
+            arbiter_check_node_off(host->arbiter, event.u.node_off.name, node->id) ==
+                ARBITER_NODE_OFF_ACCEPTED) {
+            note_confirmation(node);
+            arbiter_host_step(host, &event, NULL);
+        }
+    }
+}
+
+void admin_confirm_off_on(struct node *peer, struct node *node)
+{
+    struct device_event event = {.type = DEVICE_EV_CONFIRM_OFF, .node_id = node->id};
+    uint64_t until_ms;
+
+    if (peer->ops != &device_agent) {
+        admin_confirm_off(node);
+    } else if (!node->up && peer->device != NULL && !node_device_frozen(peer, &until_ms)) {
+        note_confirmation(node);
+        data_on_confirm_off(peer);
+        node_give(peer, &event);
+    }
+}
+
+/* Whether the node can renew a lease, or give it up. */
+static bool is_absent(const struct node *node)
+{
+    return !node_responds(node) || !node->path_to_arbiter || !node->path_to_device;
+}
+
+/* True at the first call for these two nodes. */
+static bool switch_off_for(struct node *node, struct node *absent)
+{
+    bool is_first = !(node->attended & node_bit(absent));
+
+    node->attended |= node_bit(absent);
+    node_crash(absent);
+    admin_confirm_off_on(node, absent);
+    return is_first;
+}
+
+/* A promise also outlives a longer node list, until all nodes of that list have been in one ring. */
+static bool attend_promise(struct node *node)
+{
+    struct sim_cluster *cluster = node->cluster;
+    bool is_pair = mask_count(cluster->config) == 2, waits = false;
+
+    for (unsigned i = 0; i < cluster->node_count && node->rights.promised && !is_absent(node); i++) {
+        struct node *other = &cluster->nodes[i];
+
+        if ((node_responds(other) && other->color == node->color) ||
+            (is_pair && !(cluster->config & node_bit(other)) && other->id != node->disk.stored.promised_to)) {
+            continue;
+        }
+        if (!is_pair || is_absent(other) || other->rights.promised) {
+            waits = switch_off_for(node, other) || waits;
+        }
+    }
+    return waits;
+}
+
+static bool attend_refusal(struct node *node)
+{
+    const struct extended_ledger *ledger = &node->ledger.extended;
+    int index = cluster_index_of(node->cluster, ledger->waits_for);
+    struct world *world = node->world;
+
+    if (index < 0 || is_absent(node) || node->ledger.now_conn == NULL ||
+        !is_absent(&node->cluster->nodes[index])) {
+        return false;
+    }
+    if (ledger->waits_until_ms < world->no_more_faults_ms + ADMIN_WAIT_MS) {
+        return world->now_ms < ledger->waits_until_ms;
+    }
+    return switch_off_for(node, &node->cluster->nodes[index]);
+}
+
+/* The current nodes may yet arrive. If they run but cannot win, they have to be stopped too. */
+static bool attend_stale(struct node *node)
+{
+    bool waits = false;
+
+    if (node->data.awaited == 0 || (node->data.awaited & node->members) || is_absent(node) ||
+        node->ledger.now_conn == NULL) {
+        return false;
+    }
+    if (node->world->now_ms < node->world->no_more_faults_ms + ADMIN_WAIT_MS) {
+        return true;
+    }
+    for (node_mask rest = node->data.awaited; rest != 0; rest &= rest - 1) {
+        waits = switch_off_for(node, &node->cluster->nodes[__builtin_ctz(rest)]) || waits;
+    }
+    return waits;
+}
+
+bool admin_attend(struct sim_cluster *cluster)
+{
+    bool waits = false;
+
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        struct node *node = &cluster->nodes[i];
+
+        waits = attend_refusal(node) || attend_promise(node) || attend_stale(node) || waits;
+    }
+    return waits;
+}

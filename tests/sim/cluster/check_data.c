@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "tests/sim/cluster/check_data.h"
+
+#include <sys/param.h>
+
+#include "common/base/fields.h"
+#include "common/base/printable.h"
+
+#define UNPROTECTED_MS 10000 /* after a partition has got the vote */
+#define RECORDED_MS 5000     /* more than an echo and a write take */
+
+static uint32_t version_of(const struct sim_cluster *cluster, node_mask nodes)
+{
+    uint32_t version = 0;
+
+    for (; nodes != 0; nodes &= nodes - 1) {
+        version = MAX(version, cluster->nodes[__builtin_ctz(nodes)].data.version);
+    }
+    return version;
+}
+
+static void give_version(struct sim_cluster *cluster, node_mask nodes, uint32_t version)
+{
+    for (; nodes != 0; nodes &= nodes - 1) {
+        cluster->nodes[__builtin_ctz(nodes)].data.version = version;
+    }
+}
+
+/* All members are still in the node's ring. */
+static bool ring_is_intact(const struct node *node)
+{
+    for (node_mask rest = node->members; rest != 0; rest &= rest - 1) {
+        const struct node *member = &node->cluster->nodes[__builtin_ctz(rest)];
+
+        if (!member->up || !wire_ring_id_equal(member->ring, node->ring)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* These nodes run, so the others may be refused from `stale_ms` on. */
+static void leave_others_out(struct sim_cluster *cluster, node_mask running, uint64_t stale_ms)
+{
+    for (node_mask rest = cluster_all(cluster) & ~running; rest != 0; rest &= rest - 1) {
+        struct node_data *data = &cluster->nodes[__builtin_ctz(rest)].data;
+
+        data->current_until_ms = MIN(data->current_until_ms, stale_ms);
+    }
+}
+
+static bool has_ack(const struct node *node)
+{
+    const struct ledger *ledger = &node->ledger;
+
+    return ledger->now_conn != NULL && ledger->verdict == WIRE_VOTE_ACK &&
+           wire_ring_id_equal(ledger->verdict_ring, node->ring);
+}
+
+/* One write for each ring is enough: the first that is protected. */
+static void write_data(struct node *node)
+{
+    struct sim_cluster *cluster = node->cluster;
+    bool has_lease = node->rights.extended_until_ms > 0 && node->rights.members == node->members;
+    bool has_lasted = has_ack(node) && node->rights.has_verdict &&
+                      node->ledger.now_conn->heard_ms > cluster->data.acked_ms + UNPROTECTED_MS + RECORDED_MS;
+
+    if (node->data.has_written || !node_serves(node) || !(has_lease || has_lasted) || !ring_is_intact(node)) {
+        return;
+    }
+    node->data.has_written = true;
+    give_version(cluster, node->members, ++cluster->data.version);
+    NOTE(node->world, node, "writes version %u", cluster->data.version);
+}
+
+static void replicate(struct node *node)
+{
+    struct sim_cluster *cluster = node->cluster;
+    bool needs_no_vote = 2 * mask_count(node->members) > mask_count(node->config) + 1;
+
+    if (wire_ring_id_equal(node->data.ring, node->ring)) {
+        return;
+    }
+    node->data.ring = node->ring;
+    node->data.has_written = false;
+    give_version(cluster, node->members,
+                 needs_no_vote ? cluster->data.version : version_of(cluster, node->members));
+}
+
+/* The design's doubts, and nodes that say otherwise. */
+static bool is_in_doubt(const struct sim_cluster *cluster)
+{
+    bool any = cluster->world->records_lost || cluster->world->hosts[0].disk_faults.has_been_bad;
+
+    for (node_mask rest = cluster->config; rest != 0; rest &= rest - 1) {
+        const struct node *node = &cluster->nodes[__builtin_ctz(rest)];
+
+        any = any || node->disk.damaged || node->waits.was_removed || node->without_arbiter_s == 0;
+    }
+    return any;
+}
+
+void data_follow(struct sim_cluster *cluster)
+{
+    struct world *world = cluster->world;
+
+    cluster->data.is_protected = cluster->data.is_protected && !is_in_doubt(cluster);
+    for (struct node *node = cluster->nodes; node < cluster->nodes + cluster->node_count; node++) {
+        struct node_data *data = &node->data;
+
+        if (node->up) {
+            replicate(node);
+            write_data(node);
+        }
+        if (node->device != NULL && (node->rights.elected || node->rights.extended_until_ms > 0)) {
+            leave_others_out(cluster, node->rights.members, 0);
+        }
+        if (node->ledger.now_conn != NULL &&
+            node->ledger.now_conn->heard_ms > data->joined_ms + RECORDED_MS) {
+            data->joined_conn = NULL;
+        }
+        /* Without a connected rival, the winner may get its extended lease at once. */
+        if (data->current_until_ms != SIM_NEVER && node->ledger.now_conn == NULL) {
+            data->current_until_ms = 0;
+        }
+        if (data->joined_conn != NULL &&
+            (data->joined_conn->host->life != data->joined_life || data->joined_conn->host->is_evicted)) {
+            data->current_until_ms = 0; /* the write may have been lost */
+        }
+        if (!(cluster->config & node_bit(node)) || world->records_lost ||
+            world->hosts[0].disk_faults.has_been_bad) {
+            data->current_until_ms = 0;
+        }
+    }
+}
+
+void data_on_all_served(struct sim_cluster *cluster)
+{
+    const struct arbiter_settings *arbiter = &cluster->world->hosts[0].settings;
+
+    if (cluster->world->stale_waits && cluster->settings.tls && arbiter->strict &&
+        arbiter->client_cert_required && cluster->settings.algorithm != WIRE_ALGORITHM_TEST &&
+        wire_has_halves(cluster->settings.algorithm, mask_count(cluster->config))) {
+        cluster->data.is_protected = true;
+    }
+}
+
+void data_on_confirm_off(struct node *node)
+{
+    give_version(node->cluster, node->members, node->cluster->data.version);
+    leave_others_out(node->cluster, node->members, 0);
+}
+
+static void on_ack(const struct conn *conn)
+{
+    struct node *node = conn->node;
+    struct sim_cluster *cluster = node->cluster;
+    const struct ledger *report = &node->ledger;
+    bool needs_vote = 2 * mask_count(report->membership) <= mask_count(report->config) + 1;
+
+    if (cluster->data.is_protected && needs_vote &&
+        version_of(cluster, report->membership) < cluster->data.version) {
+        world_fail(node->world, "STALE", "%s: node %u gets the vote with version %u of %u", cluster->name,
+                   node->id, node->data.version, cluster->data.version);
+    }
+    cluster->data.acked_ms = node->world->now_ms;
+    leave_others_out(cluster, report->membership, node->world->now_ms + UNPROTECTED_MS);
+    if (node->data.current_until_ms != SIM_NEVER && wire_ring_id_equal(report->ring, node->ring) &&
+        ring_is_intact(node)) {
+        node->data.current_until_ms = SIM_NEVER;
+        node->data.joined_ms = node->world->now_ms;
+        node->data.joined_conn = conn;
+        node->data.joined_life = conn->host->life;
+    }
+}
+
+void data_on_verdict(const struct conn *conn, const struct wire_message *message)
+{
+    struct node *node = conn->node;
+    struct sim_cluster *cluster = node->cluster;
+    char cause[FIELDS_SIZE];
+    const char *current;
+
+    printable_text(message->fields.data, message->fields.size, cause, sizeof(cause));
+    current = fields_find(cause, "current");
+    node->data.awaited = 0;
+    for (uint32_t id; (id = fields_next_id(&current)) != 0;) {
+        node->data.awaited |= 1u << cluster_index_of(cluster, id);
+    }
+    if (message->u.vote.vote == WIRE_VOTE_ACK) {
+        on_ack(conn);
+    }
+    /* Every loser is told why the best partition is refused, even one that could not win anyway. */
+    if (node->data.awaited == 0 ||
+        2 * mask_count(node->ledger.membership) < mask_count(node->ledger.config) ||
+        (node->data.awaited & node_bit(node) && (node->rights.promised || cluster->contradiction_ms != 0))) {
+        return;
+    }
+    node->world->counts[COUNT_STALE] +=
+        cluster->data.is_protected && node->data.version < cluster->data.version;
+    if (!node->world->stale_waits || node->world->now_ms < node->data.current_until_ms) {
+        world_fail(node->world, "CURRENT", "%s: node %u is refused as stale", cluster->name, node->id);
+    }
+}
