@@ -9,6 +9,7 @@
 #include "common/base/printable.h"
 #include "quorate/logic/facts/served.h"
 #include "quorate/logic/facts/services.h"
+#include "quorate/logic/facts/stale.h"
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/screen.h"
@@ -142,6 +143,8 @@ static json_t *services(const struct facts *facts)
             json_array_append_new(array, services_of(facts, &facts->core.nodes[i]));
     }
     services_rule(facts, rule, sizeof(rule));
+    if (facts->core.quorate)
+        stale_add_rule(facts, rule, sizeof(rule));
     return json_pack("{s:o, s:o, s:o, s:o}", "manager", text(facts->services.manager), "problem",
                      text(facts->services.problem), "rule", text(rule), "nodes", array);
 }

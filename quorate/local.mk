@@ -27,6 +27,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/facts/served.c \
 	quorate/logic/facts/services.c \
 	quorate/logic/facts/settings.c \
+	quorate/logic/facts/stale.c \
 	quorate/logic/facts/vote.c \
 	quorate/logic/facts/words.c \
 	quorate/logic/http/openmetrics.c \

@@ -361,7 +361,8 @@ static const struct command commands[] = {
                  {"--force", "do so even while this node is connected to it"}},
      .notes = "It reads the code of quorate invite from standard input. corosync need not run."},
     {"join", "HOST", "add the arbiter at HOST to the running cluster", run_join, 1, 1,
-     .options = {PORT, {"--replace", "move from another arbiter"}, CONFIRM, WAIT},
+     .options = {PORT, {"--replace", "move from another arbiter"},
+                 {"--stale-node=VALUE", "wait (default with a promotable resource) or vote"}, CONFIRM, WAIT},
      .notes = "It reads the code of quorate invite from standard input.\n" ON_EVERY_NODE},
     {"leave", "", "remove the arbiter from the running cluster", run_leave, 0, 0,
      .options = {{"--two-node", "set two_node instead, which needs fencing"}, CONFIRM, WAIT},
@@ -370,6 +371,7 @@ static const struct command commands[] = {
      .options = {CONFIRM, WAIT},
      .notes = "Settings and their values:\n"
               "    algorithm        ffsplit or lms\n"
+              "    stale_node       wait or vote: what a node does that has missed writes\n"
               "    tie_breaker      a node, lowest or highest\n"
               "    without_arbiter  a number of seconds, or always\n\n" ON_EVERY_NODE},
     {"confirm-off", "NODE...", "these nodes are switched off: get quorum without them", run_confirm_off,
@@ -460,6 +462,7 @@ static const struct command *parse(int argc, char **argv, struct call *call, str
         {0, "port", .number32 = &call->setup.port, .min = 1, .max = UINT16_MAX,
          .expected = "is not a port (1 to 65535)"},
         {0, "replace", .flag = &call->setup.replace},
+        {0, "stale-node", .text = &call->setup.stale_node},
         {0, "yes", .flag = &call->setup.yes},
         {0, "force", .flag = &call->setup.force},
         {0, "dry-run", .flag = &call->setup.dry_run},

@@ -67,8 +67,8 @@ static void describe_peers(const struct run *run, char text[FACTS_WHY_SIZE])
          peer++) {
         if (strcmp(peer->other_command, rollout->own.command) == 0 && !peer->other_is_over)
             words_add(text, FACTS_WHY_SIZE,
-                      "%s has another arbiter, algorithm or tie-breaker in corosync.conf, or another key for "
-                      "the ring; the files must agree. ",
+                      "%s has another arbiter, algorithm, tie-breaker or stale_node in corosync.conf, or "
+                      "another key for the ring; the files must agree. ",
                       name_of(run, peer));
         else if (peer->other_command[0] != '\0' && !peer->other_is_over)
             words_add(text, FACTS_WHY_SIZE, "The command on %s was \"%s\", but here it is \"%s\". ",

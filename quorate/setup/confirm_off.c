@@ -152,6 +152,10 @@ enum q_err setup_confirm_off(const struct setup_options *options, const char *co
     rescue_plan(facts, nodes, &rescue);
     if (rescue.way == RESCUE_REFUSED)
         return q_fail(why, Q_ERR_INVALID, "%s Nothing was changed.", rescue.text);
+    if (rescue.loss[0] != '\0') {
+        print_wrapped(rescue.loss);
+        putchar('\n');
+    }
     if (rescue.way == RESCUE_BY_HAND) {
         print_wrapped(rescue.text);
         return q_fail(why, Q_ERR_INVALID, "Nothing was changed.");

@@ -10,6 +10,7 @@
 #include "common/base/well_known.h"
 #include "common/os/terminal.h"
 #include "quorate/gather/gather.h"
+#include "quorate/logic/facts/stale.h"
 #include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
 #include "quorate/setup/cluster.h"
@@ -115,6 +116,12 @@ static enum q_err propose(const struct setup_options *options, struct change *ch
         SAY(why->text, " To move to the new one, add --replace.");
     if (err != Q_OK || check_version(file, facts, why) != Q_OK)
         return Q_ERR_INVALID;
+    if (options->stale_node != NULL &&
+        strcmp(options->stale_node, file->new_values.value[CONF_DEVICE_STALE_NODE]) != 0)
+        return q_fail(why, Q_ERR_INVALID,
+                      "join keeps the settings that corosync.conf has. Leave out --stale-node, and run "
+                      "quorate set stale_node %s.",
+                      options->stale_node);
     if (check_pending(change, facts, &is_risky, &out, why) != Q_OK)
         return Q_ERR_INVALID;
     if (file->edit.changes.size == 0) {
@@ -159,6 +166,8 @@ static enum q_err change_node(const struct setup_options *options, const struct 
 
     if (err == Q_OK && !options->dry_run) {
         name_command(&change, command);
+        if (options->stale_node != NULL)
+            SAY(command, " --stale-node=%s", options->stale_node);
         err = cluster_change(&change, command, facts, options, why);
     }
     change_fini(&change);
@@ -167,20 +176,66 @@ static enum q_err change_node(const struct setup_options *options, const struct 
 
 /* ---- the commands ---- */
 
+static bool is_one_of(const char *word, const char *const *choices)
+{
+    while (*choices != NULL && strcmp(*choices, word) != 0)
+        choices++;
+    return *choices != NULL;
+}
+
+/* Translates the user's word into the value for corosync.conf. */
+static enum q_err read_setting(const struct core_facts *core, const char *key, const char *word,
+                               char value[FACTS_TEXT_SIZE], struct q_failure *why)
+{
+    const struct node_facts *node = facts_find_node(core, word);
+    uint64_t seconds;
+
+    snprintf(value, FACTS_TEXT_SIZE, "%s", word);
+    if (strcmp(key, "algorithm") == 0) {
+        if (!is_one_of(word, (const char *[]){"ffsplit", "lms", NULL}))
+            return q_fail(why, Q_ERR_INVALID, "algorithm must be ffsplit or lms.");
+    } else if (strcmp(key, "tie_breaker") == 0) {
+        if (node != NULL)
+            snprintf(value, FACTS_TEXT_SIZE, "%" PRIu32, node->id);
+        else if (!is_one_of(word, (const char *[]){"lowest", "highest", NULL}))
+            return q_fail(why, Q_ERR_INVALID,
+                          "This cluster has no node \"%s\". tie_breaker must be a node, lowest or highest.",
+                          word);
+    } else if (strcmp(key, "stale_node") == 0) {
+        if (!is_one_of(word, (const char *[]){"wait", "vote", NULL}))
+            return q_fail(why, Q_ERR_INVALID, "stale_node must be wait or vote.");
+    } else if (strcmp(key, "without_arbiter") == 0) {
+        if (strcmp(word, "always") != 0 && !text_parse_number(word, 0, WITHOUT_ARBITER_MAX_S, &seconds))
+            return q_fail(why, Q_ERR_INVALID,
+                          "without_arbiter must be a number of seconds from 0 to %d, or always.",
+                          WITHOUT_ARBITER_MAX_S);
+    } else {
+        return q_fail(
+            why, Q_ERR_INVALID,
+            "There is no setting \"%s\". Choose algorithm, stale_node, tie_breaker or without_arbiter.", key);
+    }
+    return Q_OK;
+}
+
 enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why)
 {
-    const struct conf_request request = {.action = CONF_JOIN,
-                                         .host = host,
-                                         .port = options->port != 0 ? (uint16_t)options->port
-                                                                    : ARBITER_PORT_DEFAULT,
-                                         .replace = options->replace};
+    struct conf_request request = {.action = CONF_JOIN,
+                                   .stale_node = options->stale_node,
+                                   .host = host,
+                                   .port =
+                                       options->port != 0 ? (uint16_t)options->port : ARBITER_PORT_DEFAULT,
+                                   .replace = options->replace};
     struct facts *facts;
+    char value[FACTS_TEXT_SIZE];
 
     if (!conf_edit_is_host(host))
         return q_fail(why, Q_ERR_INVALID, "The arbiter must be given as a host name or an IP address.");
     facts = setup_check_node(options, why);
-    if (facts == NULL)
+    if (facts == NULL || (options->stale_node != NULL &&
+                          read_setting(&facts->core, "stale_node", options->stale_node, value, why) != Q_OK))
         return Q_ERR_INVALID;
+    if (options->stale_node == NULL && stale_rule_is_advisable(facts))
+        request.stale_node = "wait";
     gather_arbiter_guest(host, facts);
     return change_node(options, &request, facts, why);
 }
@@ -219,43 +274,6 @@ enum q_err setup_leave(const struct setup_options *options, struct q_failure *wh
     return change_node(options, &request, facts, why);
 }
 
-static bool is_one_of(const char *word, const char *const *choices)
-{
-    while (*choices != NULL && strcmp(*choices, word) != 0)
-        choices++;
-    return *choices != NULL;
-}
-
-/* Translates the user's word into the value for corosync.conf. */
-static enum q_err read_setting(const struct core_facts *core, const char *key, const char *word,
-                               char value[FACTS_TEXT_SIZE], struct q_failure *why)
-{
-    const struct node_facts *node = facts_find_node(core, word);
-    uint64_t seconds;
-
-    snprintf(value, FACTS_TEXT_SIZE, "%s", word);
-    if (strcmp(key, "algorithm") == 0) {
-        if (!is_one_of(word, (const char *[]){"ffsplit", "lms", NULL}))
-            return q_fail(why, Q_ERR_INVALID, "algorithm must be ffsplit or lms.");
-    } else if (strcmp(key, "tie_breaker") == 0) {
-        if (node != NULL)
-            snprintf(value, FACTS_TEXT_SIZE, "%" PRIu32, node->id);
-        else if (!is_one_of(word, (const char *[]){"lowest", "highest", NULL}))
-            return q_fail(why, Q_ERR_INVALID,
-                          "This cluster has no node \"%s\". tie_breaker must be a node, lowest or highest.",
-                          word);
-    } else if (strcmp(key, "without_arbiter") == 0) {
-        if (strcmp(word, "always") != 0 && !text_parse_number(word, 0, WITHOUT_ARBITER_MAX_S, &seconds))
-            return q_fail(why, Q_ERR_INVALID,
-                          "without_arbiter must be a number of seconds from 0 to %d, or always.",
-                          WITHOUT_ARBITER_MAX_S);
-    } else {
-        return q_fail(why, Q_ERR_INVALID,
-                      "There is no setting \"%s\". Choose algorithm, tie_breaker or without_arbiter.", key);
-    }
-    return Q_OK;
-}
-
 enum q_err setup_set(const struct setup_options *options, const char *key, const char *word,
                      struct q_failure *why)
 {
@@ -265,9 +283,10 @@ enum q_err setup_set(const struct setup_options *options, const char *key, const
 
     if (facts == NULL || read_setting(&facts->core, key, word, value, why) != Q_OK)
         return Q_ERR_INVALID;
-    if (strcmp(key, "without_arbiter") == 0 && facts->device.has_rules && !facts->device.is_ours)
+    if (is_one_of(key, (const char *[]){"stale_node", "without_arbiter", NULL}) && facts->device.has_rules &&
+        !facts->device.is_ours)
         return q_fail(why, Q_ERR_INVALID,
-                      "Upstream's corosync-qdevice ignores without_arbiter. Install quorate-device first.");
+                      "Upstream's corosync-qdevice ignores %s. Install quorate-device first.", key);
     return change_node(options, &request, facts, why);
 }
 

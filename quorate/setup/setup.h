@@ -15,8 +15,9 @@
 struct facts;
 
 struct setup_options {
-    const char *host; /* invite: how nodes reach this arbiter; NULL: guess */
-    uint32_t port;    /* 0: the default */
+    const char *host;       /* invite: how nodes reach this arbiter; NULL: guess */
+    uint32_t port;          /* 0: the default */
+    const char *stale_node; /* join: the value of that setting; NULL: choose by the services */
     bool yes, force, dry_run, replace, wait, two_node;
     uint32_t timeout_ms; /* for an answer from a daemon */
 };

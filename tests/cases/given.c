@@ -110,7 +110,8 @@ static const struct field fields[] = {
     NODE(has_registered_device), LINK(known), LINK(up), LINK(is_half_deaf), LINK(down_count), LINK(mtu),
     NODE(left_without_device), LINK(latency_us), LINK(address),
 
-    FACT(device.state), FACT(device.connected), FACT(device.is_ours), FACT(device.cause),
+    FACT(device.state), FACT(device.connected), FACT(device.is_ours), FACT(device.arbiter_is_ours),
+    FACT(device.cause),
     FACT(device.presence), FACT(device.presence_since), FACT(device.extended_left_s), FACT(device.promised),
     FACT(device.elected), FACT(device.votes_yes), FACT(device.was_closed_cleanly),
     FACT(device_unit.starts_at_boot),

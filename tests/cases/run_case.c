@@ -13,6 +13,7 @@
 #include "quorate/logic/doctor/rescue.h"
 #include "quorate/logic/facts/served.h"
 #include "quorate/logic/facts/settings.h"
+#include "quorate/logic/facts/stale.h"
 #include "quorate/logic/notify/notice.h"
 #include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
@@ -161,6 +162,8 @@ static void run_confirm_off(char **words)
     struct rescue rescue = {.text = "left over"};
 
     rescue_plan(&facts, (const char *const *)words, &rescue);
+    if (rescue.loss[0] != '\0')
+        words_wrap(&out, "", rescue.loss);
     if (rescue.text[0] != '\0')
         words_wrap(&out, "", rescue.text);
     text_append(&out, "[%s%s]\n", ways[rescue.way], rescue.way != RESCUE_REFUSED ? rescue.ids : "");
@@ -211,7 +214,10 @@ static void change(struct conf_request request)
 
 static void run_join(char **words)
 {
-    change((struct conf_request){.action = CONF_JOIN, .host = words[0], .replace = words[1] != NULL});
+    change((struct conf_request){.action = CONF_JOIN,
+                                 .host = words[0],
+                                 .replace = words[1] != NULL,
+                                 .stale_node = stale_rule_is_advisable(&facts) ? "wait" : NULL});
 }
 
 static void run_leave(char **words)

@@ -8,6 +8,7 @@
 #include "quorate/logic/facts/served.h"
 #include "quorate/logic/facts/services.h"
 #include "quorate/logic/facts/settings.h"
+#include "quorate/logic/facts/stale.h"
 
 /* "No" overrides "unknown", which overrides "yes". Among equals, the first reason stays. */
 static void object(struct stop_advice *advice, enum can_stop answer, const char *why)
@@ -126,6 +127,18 @@ static bool may_be_awaited(const struct facts *facts, const struct node_facts *n
     return voters > 0 && 2 * others <= facts_count_configured(&facts->core);
 }
 
+/* A single stale node matters only if it is a half of the cluster. */
+static void add_start_order(const struct facts *facts, const struct node_facts *node,
+                            struct stop_advice *advice)
+{
+    if (!stale_rule_is_in_force(facts) || !facts->core.quorate)
+        return;
+    if (advice->answer == CAN_STOP_YES && facts_peer(&facts->core) != NULL)
+        SAY(advice->text, " %s will be stale, and get no vote until it has rejoined.", node->name);
+    else if (advice->answer != CAN_STOP_YES && fields_find(facts->device.presence, "current") != NULL)
+        SAY(advice->text, " The missing nodes are stale, so start %s again before them.", node->name);
+}
+
 void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice)
 {
     const char *risk = node != NULL ? find_risk(facts, node) : NULL;
@@ -141,8 +154,10 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
             "find out, run quorate can-stop %s on another node.",
             words_shell(node->name).text);
     }
-    if (node != NULL && node->is_member)
+    if (node != NULL && node->is_member) {
         consider_services(facts, node, advice);
+        add_start_order(facts, node, advice);
+    }
 }
 
 /*

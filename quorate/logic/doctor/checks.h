@@ -57,8 +57,8 @@ check_function check_pauses, check_clock_behind, check_clock;
 check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, check_proxmox_order,
     check_arbiter_in_guest;
 /* checks_services.c */
-check_function check_services_known, check_stale, check_forecast, check_fencing, check_fence_device,
-    check_sbd, check_sbd_fence_wait, check_sbd_disk, check_ha_watchdog;
+check_function check_services_known, check_stale, check_stale_rule, check_stale_setting, check_forecast,
+    check_fencing, check_fence_device, check_sbd, check_sbd_fence_wait, check_sbd_disk, check_ha_watchdog;
 check_function check_service_down, check_fence_device_failed, check_cannot_fence;
 /* Adds to the remedy how to tell Pacemaker that this node is off, and the danger. */
 void say_how_to_fence(const char *node, struct finding *f);

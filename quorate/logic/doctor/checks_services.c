@@ -5,6 +5,7 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/facts/services.h"
+#include "quorate/logic/facts/stale.h"
 
 #define SYNC_TIMEOUT_MS 30000 /* quorum.device.sync_timeout, if it is not set */
 #define TOKEN_MS 3000         /* likewise */
@@ -113,12 +114,33 @@ bool check_stale(const struct facts *facts, struct finding *f)
     if (!core->quorate || newer.count == 0)
         return false;
     SAY(f->what, "This node may be stale: %s ran without it, and may have newer data.", newer.text);
-    remedy_add(f, "Bring %s back before you change anything. %s", newer.text,
+    remedy_add(f, "Bring %s back soon. %s", newer.text,
                facts->proxmox.is_here
                    ? "When the nodes meet, one copy of " PROXMOX
-                     " replaces the other, so first save /var/lib/pve-cluster/config.db there, with its "
-                     "network unplugged."
-                   : "If you cannot, check that replicated data and the configuration are current here.");
+                     " replaces the other, and this node's can win even if you change nothing. So first "
+                     "save /var/lib/pve-cluster/config.db there, with its network unplugged."
+                   : "First save its replicated data and its configuration, which this node's may replace.");
+    return true;
+}
+
+bool check_stale_rule(const struct facts *facts, struct finding *f)
+{
+    if (stale_rule_obstacle(facts) == NULL)
+        return false;
+    SAY(f->what, "stale_node: wait is not in force, because %s.", stale_rule_obstacle(facts));
+    remedy_add(f, "All nodes need the setting, and must be connected to the arbiter together once. They also "
+                  "need an extended lease: `corosync-qnetd-tool -l -v` on the arbiter says what that lacks.");
+    return true;
+}
+
+/* Whoever has written "vote" has made a choice. */
+bool check_stale_setting(const struct facts *facts, struct finding *f)
+{
+    if (!stale_rule_is_advisable(facts) || !facts->device.arbiter_is_ours ||
+        facts->core.running.value[CONF_DEVICE_STALE_NODE][0] != '\0')
+        return false;
+    SAY(f->what, "A node that has missed writes can get the vote and be promoted, which loses those writes.");
+    remedy_add(f, "Run `quorate set stale_node wait` on every node. It explains the price.");
     return true;
 }
 

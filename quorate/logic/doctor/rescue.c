@@ -4,11 +4,19 @@
 #include <inttypes.h>
 
 #include "common/base/text.h"
+#include "quorate/logic/facts/stale.h"
+#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/facts/words.h"
+
+/* The field of the device's cause with the nodes that it waits for. They may have left the node list. */
+static const char *awaited_key(const struct facts *facts)
+{
+    return vote_waits_for_data(facts->device.cause) ? "current" : "peers";
+}
 
 void rescue_add_command(const struct facts *facts, char *text, size_t size)
 {
-    uint32_t awaited = fields_number(facts->device.cause, "peers");
+    const char *awaited = fields_find(facts->device.cause, awaited_key(facts));
 
     words_add(text, size, "quorate confirm-off");
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
@@ -20,11 +28,13 @@ void rescue_add_command(const struct facts *facts, char *text, size_t size)
             words_add(text, size, " %s", node->name);
         else
             words_add(text, size, " %" PRIu32, node->id);
-        if (node->id == awaited)
-            awaited = 0;
     }
-    if (awaited != 0) /* it has been removed from the node list */
-        words_add(text, size, " %" PRIu32, awaited);
+    for (uint32_t id; (id = fields_next_id(&awaited)) != 0;) {
+        const struct node_facts *node = facts_node(&facts->core, id);
+
+        if (node == NULL || !node->is_configured)
+            words_add(text, size, " %" PRIu32, id);
+    }
 }
 
 static bool is_heard(const struct node_facts *node)
@@ -44,7 +54,7 @@ static bool add_node(const struct facts *facts, const char *word, struct word_li
     char unlisted[32] = "";
 
     if (node == NULL && !(text_parse_number(word, 1, UINT32_MAX, &id) &&
-                          fields_has_id(facts->device.cause, "peers", (uint32_t)id)))
+                          fields_has_id(facts->device.cause, awaited_key(facts), (uint32_t)id)))
         SAY(rescue->text, "This cluster has no node \"%s\". Run quorate to list its nodes.", word);
     else if (node != NULL && id == facts->core.own_id)
         SAY(rescue->text, "%s is this node. Name the nodes that are off.", node->name);
@@ -137,6 +147,8 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
             return;
     SAY(rescue->names, "%s", words_list(&names, "and").text);
     rescue->count = names.count;
+    if (!core->quorate)
+        stale_add_loss(facts, rescue->loss, sizeof(rescue->loss));
     for (uint32_t i = 0; i < core->node_count; i++)
         member_votes += core->nodes[i].is_member ? core->nodes[i].votes : 0;
     can_suffice = member_votes + core->device_votes >= core->quorum;

@@ -19,6 +19,7 @@ struct rescue {
     char ids[FACTS_WHY_SIZE];   /* each follows a space */
     char names[FACTS_WHY_SIZE]; /* "n3 and n4" */
     uint32_t count;
+    char loss[FACTS_WHY_SIZE];     /* which writes may be lost; "": none, as far as is known */
     char text[2 * FACTS_WHY_SIZE]; /* may have several lines */
 };
 

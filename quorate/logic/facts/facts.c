@@ -31,6 +31,7 @@ const char *const conf_key_names[CONF_KEY_COUNT] = {
     [CONF_DEVICE_TIE_BREAKER] = "quorum.device.net.tie_breaker",
     [CONF_DEVICE_HEURISTICS] = "quorum.device.heuristics.mode",
     [CONF_DEVICE_WITHOUT_ARBITER] = "quorum.device.net.without_arbiter",
+    [CONF_DEVICE_STALE_NODE] = "quorum.device.net.stale_node",
 };
 
 bool facts_is_member(const struct node_facts *node)

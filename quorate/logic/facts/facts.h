@@ -72,6 +72,7 @@ enum conf_key {
     CONF_DEVICE_TIE_BREAKER,
     CONF_DEVICE_HEURISTICS,
     CONF_DEVICE_WITHOUT_ARBITER,
+    CONF_DEVICE_STALE_NODE,
     CONF_KEY_COUNT
 };
 
@@ -195,6 +196,7 @@ struct device_facts {
     bool keeps_active;               /* keep_active_partition_tie_breaker is in force */
     struct wire_weight weight;       /* of this node's services */
     struct wire_weights weights;     /* of all nodes, as far as the arbiter has told the device */
+    bool is_planned;                 /* the arbiter has not seen this configuration yet */
     bool will_have_weights;          /* only in a plan: they will decide a tie, but are not known yet */
     enum wire_heuristics heuristics; /* the latest result */
     char without_arbiter[FACTS_WHY_SIZE]; /* all that in a sentence; an upstream device says nothing */

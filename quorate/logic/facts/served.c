@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "quorate/logic/facts/stale.h"
 #include "quorate/logic/facts/vote.h"
 
 #define CLUSTERS_NAMED_MAX 3
@@ -139,6 +140,16 @@ struct words served_voting(const struct cluster_facts *cluster)
     return name_nodes(cluster, is_voting);
 }
 
+static struct words name_field(const struct cluster_facts *cluster, const char *cause, const char *key)
+{
+    const char *ids = fields_find(cause, key);
+    struct word_list list = {0};
+
+    for (uint32_t id; (id = fields_next_id(&ids)) != 0;)
+        words_list_add(&list, served_name(cluster, id).text);
+    return words_list(&list, "and");
+}
+
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size)
 {
     struct words voting = name_nodes(cluster, is_voting), refused = name_nodes(cluster, is_refused);
@@ -166,6 +177,9 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
                   absent.count == 1 ? "is" : "are", voting.text, has);
     else
         words_add(text, size, "%s: every node is connected and has the arbiter's vote.", name);
+    if (voting.count > 0 && fields_find(cluster->cause, "current") != NULL)
+        words_add(text, size, " The latest data is only on %s.",
+                  name_field(cluster, cluster->cause, "current").text);
 }
 
 bool served_waits_for_absent(const struct cluster_facts *cluster)
@@ -183,7 +197,9 @@ void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
 {
     const char *cause = cluster->cause;
 
-    if (fields_find(cause, "peers") != NULL) {
+    if (fields_is(cause, "wait", "stale")) {
+        stale_add_reason(cause, name_field(cluster, cause, "current"), text, size);
+    } else if (fields_find(cause, "peers") != NULL) {
         words_add(text, size,
                   "%s may still be running with an extended lease, so the arbiter withholds its vote.",
                   served_name(cluster, fields_number(cause, "peers")).text);
@@ -242,16 +258,6 @@ void served_title(const struct cluster_facts *cluster, uint32_t count, char *tex
 
 /* ---- the log of decisions ---- */
 
-static struct words name_field(const struct cluster_facts *cluster, const char *cause, const char *key)
-{
-    const char *ids = fields_find(cause, key);
-    struct word_list list = {0};
-
-    for (uint32_t id; (id = fields_next_id(&ids)) != 0;)
-        words_list_add(&list, served_name(cluster, id).text);
-    return words_list(&list, "and");
-}
-
 bool served_decision(const struct cluster_facts *cluster, const char *cause, char *text, size_t size)
 {
     struct words node = name_field(cluster, cause, "node");
@@ -272,6 +278,8 @@ bool served_decision(const struct cluster_facts *cluster, const char *cause, cha
         words_add(text, size, "%s still reports quorum, and is told again that it has no vote.", node.text);
     else if (fields_is(cause, "decided", "wait_over"))
         words_add(text, size, "The wait is over, and the vote goes to %s.", winners.text);
+    else if (fields_is(cause, "wait", "stale"))
+        stale_add_reason(cause, name_field(cluster, cause, "current"), text, size);
     else if (fields_is(cause, "wait", "other_vote"))
         words_add(text, size, "The arbiter waits for the vote of %s to end.", node.text);
     else if (fields_is(cause, "rule", "promised"))

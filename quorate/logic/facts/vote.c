@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "quorate/logic/facts/stale.h"
 #include "quorate/logic/facts/words.h"
 
 /* ---- the arbiter's decision (verdict_set() in qnetd/logic/verdict.h) ---- */
@@ -81,6 +82,7 @@ static const struct {
     {"lowest_id", "it has the lowest node ID", "their side has the lowest node ID"},
     {"highest_id", "it has the highest node ID", "their side has the highest node ID"},
     {"named_node", "it is the tie-breaker node", "their side has the tie-breaker node"},
+    {"ran_last", "it ran last", "they ran last"},
     {"held_before", "it had the vote before", "they had the vote before"},
     {"score", "it scores higher in connected nodes and heuristics",
      "they score higher in connected nodes and heuristics"},
@@ -154,18 +156,6 @@ static const struct {
     {"", "This node does not have the arbiter's vote.", NULL},
 };
 
-static void add_peers(const struct core_facts *core, const char *cause, const char *rest, char *text,
-                      size_t size)
-{
-    bool is_peer[FACTS_NODES_MAX] = {false};
-    struct words names;
-
-    for (uint32_t i = 0; i < core->node_count; i++)
-        is_peer[i] = fields_has_id(cause, "peers", core->nodes[i].id);
-    names = words_chosen(core, is_peer, "and");
-    words_add(text, size, "%s%s", names.count > 0 ? names.text : "the other node", rest);
-}
-
 /* False: this node holds no extended lease. */
 static bool add_extended_lease(const char *cause, char *text, size_t size)
 {
@@ -201,8 +191,14 @@ void vote_add_wait(const char *cause, char *text, size_t size)
             words_continue(text, size, waits[i].sentence);
 }
 
+bool vote_waits_for_data(const char *cause)
+{
+    return fields_is(cause, "vote", "withheld") && fields_is(cause, "wait", "stale");
+}
+
 void vote_sentence(const struct core_facts *core, const char *cause, char *text, size_t size)
 {
+    struct words peers = words_field(core, cause, "peers");
     struct decision decision;
     size_t i = 0;
 
@@ -213,11 +209,15 @@ void vote_sentence(const struct core_facts *core, const char *cause, char *text,
         add_decision(core, cause, &decision, text, size);
         return;
     }
+    if (vote_waits_for_data(cause)) {
+        stale_add_reason(cause, words_field(core, cause, "current"), text, size);
+        return;
+    }
     while (i + 1 < ARRAY_COUNT(reasons) && !fields_is(cause, "vote", reasons[i].code))
         i++;
     words_add(text, size, "%s", reasons[i].sentence);
     if (reasons[i].after_peer != NULL)
-        add_peers(core, cause, reasons[i].after_peer, text, size);
+        words_add(text, size, "%s%s", peers.count > 0 ? peers.text : "the other node", reasons[i].after_peer);
     vote_add_wait(cause, text, size);
     if (fields_find(cause, "left_s") != NULL)
         words_add_wait(text, size, fields_number(cause, "left_s"));

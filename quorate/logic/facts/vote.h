@@ -39,4 +39,7 @@ struct unlisted {
 
 struct unlisted vote_unlisted(const struct core_facts *core, const char *cause);
 
+/* Whether the arbiter refuses the nodes that could win, because they are stale. */
+bool vote_waits_for_data(const char *cause);
+
 #endif

@@ -105,6 +105,21 @@ struct words words_nodes(const struct core_facts *core, bool (*wanted)(const str
     return words_chosen(core, chosen, "and");
 }
 
+struct words words_field(const struct core_facts *core, const char *fields, const char *key)
+{
+    const char *ids = fields_find(fields, key);
+    struct word_list list = {0};
+
+    for (uint32_t id; (id = fields_next_id(&ids)) != 0;) {
+        const struct node_facts *node = facts_node(core, id);
+        char number[32] = "";
+
+        SAY(number, "node %" PRIu32, id);
+        words_list_add(&list, node != NULL ? node->name : number);
+    }
+    return words_list(&list, "and");
+}
+
 bool words_is_plain(const char *name)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:/-";

@@ -46,6 +46,9 @@ struct words words_nodes(const struct core_facts *core, bool (*wanted)(const str
 /* The same for the nodes whose index is set in `chosen`, with "and" or "or". */
 struct words words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction);
 
+/* The same for the node IDs in a field (common/base/fields.h), which need not be in the node list. */
+struct words words_field(const struct core_facts *core, const char *fields, const char *key);
+
 /* Whether a name needs no quotes, neither in a sentence nor for a shell. */
 bool words_is_plain(const char *name);
 

@@ -9,6 +9,7 @@
 #include "qnetd/logic/ranking.h"
 #include "qnetd/logic/verdict.h"
 #include "quorate/logic/facts/services.h"
+#include "quorate/logic/facts/stale.h"
 #include "quorate/logic/facts/vote.h"
 
 /* Where a node is after the failure. */
@@ -274,13 +275,14 @@ static void add_side(const struct trial *trial, enum side side, struct arbiter_i
 {
     const struct core_facts *core = &trial->facts->core;
     size_t n = input->view.partition_count;
-    struct view_partition partition = {.incumbent = side != SIDE_MISSING};
+    struct view_partition partition = {.incumbent = side != SIDE_MISSING, .stale = true};
 
     ids_init(&input->members[n]);
     for (uint32_t i = 0; i < core->node_count; i++) {
         if (side_for_arbiter(trial, i) != side)
             continue;
         ids_add(&input->members[n], core->nodes[i].id);
+        partition.stale = partition.stale && stale_is_node(trial->facts, core->nodes[i].id);
         if (reports(trial, &core->nodes[i]))
             add_report(trial, &core->nodes[i], side, &partition);
     }
@@ -293,7 +295,7 @@ static void add_side(const struct trial *trial, enum side side, struct arbiter_i
 }
 
 /* The arbiter counts every node that is in the node list of any device. */
-static void add_removed_node(uint32_t id, struct arbiter_input *input)
+static void add_removed_node(uint32_t id, bool is_stale, struct arbiter_input *input)
 {
     size_t n = input->view.partition_count++;
 
@@ -301,8 +303,11 @@ static void add_removed_node(uint32_t id, struct arbiter_input *input)
     ids_add(&input->members[n], id);
     if (!node_set_has(&input->config.set, id))
         ids_add(&input->config, id);
-    input->partitions[n] = (struct view_partition){
-        .members = input->members[n].set, .reporting = 1, .lowest_reporting = id, .highest_reporting = id};
+    input->partitions[n] = (struct view_partition){.members = input->members[n].set,
+                                                   .stale = is_stale,
+                                                   .reporting = 1,
+                                                   .lowest_reporting = id,
+                                                   .highest_reporting = id};
     input->sides[n] = SIDE_DOWN;
     input->view.config_disputed = true;
 }
@@ -319,6 +324,7 @@ static void build_arbiter_input(const struct trial *trial, struct arbiter_input 
                                 .config = &input->config.set,
                                 .keep_active_partition = is_optional ? trial->facts->device.keeps_active
                                                                      : !is_upstream_arbiter(trial),
+                                .refuses_stale = stale_rule_is_in_force(trial->facts),
                                 .partitions = input->partitions};
     ids_init(&input->config);
     for (uint32_t i = 0; i < core->node_count; i++) {
@@ -328,7 +334,7 @@ static void build_arbiter_input(const struct trial *trial, struct arbiter_input 
     for (enum side side = SIDE_REST; side < SIDE_COUNT; side++)
         add_side(trial, side, input);
     if (removed_id != 0)
-        add_removed_node(removed_id, input);
+        add_removed_node(removed_id, stale_is_node(trial->facts, removed_id), input);
 }
 
 static bool any_partition(const struct view *view, const struct view_partition *partition)
@@ -380,7 +386,8 @@ static void ask_arbiter(struct trial *trial)
     if (algorithm->decide != NULL && input.view.partition_count > 0)
         algorithm->decide(&input.view, &verdict);
     if (verdict.winner != VERDICT_NOBODY &&
-        waits_for_lease(trial, &input.view, &input.partitions[verdict.winner].members))
+        (view_refuses(&input.view, &input.partitions[verdict.winner]) ||
+         waits_for_lease(trial, &input.view, &input.partitions[verdict.winner].members)))
         verdict.winner = VERDICT_NOBODY;
     for (uint32_t i = 0; i < core->node_count; i++) {
         bool wins = verdict.winner != VERDICT_NOBODY && trial->side[i] == input.sides[verdict.winner] &&

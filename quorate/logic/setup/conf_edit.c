@@ -28,6 +28,7 @@ enum item {
     TLS,
     ALGORITHM,
     TIE_BREAKER,
+    STALE_NODE,
     WITHOUT_ARBITER,
     DEVICE_VOTES,
     VERSION,
@@ -51,6 +52,7 @@ static const char *const item_paths[ITEM_COUNT] = {
     [TLS] = "quorum.device.net.tls",
     [ALGORITHM] = "quorum.device.net.algorithm",
     [TIE_BREAKER] = "quorum.device.net.tie_breaker",
+    [STALE_NODE] = "quorum.device.net.stale_node",
     [WITHOUT_ARBITER] = "quorum.device.net.without_arbiter",
     [DEVICE_VOTES] = "quorum.device.votes",
     [VERSION] = "totem.config_version",
@@ -288,6 +290,8 @@ static void put_net(const struct layout *layout, const struct conf_request *requ
         put_line(layout, 3, "tls: ", "required", out);
     if (!has(layout, ALGORITHM))
         put_line(layout, 3, "algorithm: ", new_algorithm(layout), out);
+    if (!has(layout, STALE_NODE) && request->stale_node != NULL)
+        put_line(layout, 3, "stale_node: ", request->stale_node, out);
 }
 
 static void put_section(const struct layout *layout, const struct conf_request *request, struct q_buf *out)

@@ -20,11 +20,12 @@ struct conf_request {
     enum conf_action action;
     const char *host; /* join: the arbiter */
     uint16_t port;
-    bool replace;       /* join: the address in an existing section may change */
-    bool two_node;      /* leave: set that option instead */
-    const char *key;    /* set: "algorithm", "tie_breaker" or "without_arbiter" */
-    const char *value;  /* set: as it is to be written; the caller has validated it */
-    bool raise_version; /* totem.config_version, if anything else changes */
+    bool replace;           /* join: the address in an existing section may change */
+    const char *stale_node; /* join: for a new section; NULL: leave the key out */
+    bool two_node;          /* leave: set that option instead */
+    const char *key;        /* set: "algorithm", "tie_breaker", "stale_node" or "without_arbiter" */
+    const char *value;      /* set: as it is to be written; the caller has validated it */
+    bool raise_version;     /* totem.config_version, if anything else changes */
 };
 
 struct conf_edit {

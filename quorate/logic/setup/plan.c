@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "core/services/votequorum/rules.h"
+#include "quorate/logic/facts/stale.h"
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/facts/services.h"
 #include "quorate/logic/outlook/outlook.h"
@@ -68,7 +69,7 @@ bool plan_same_quorum(const struct config_file_facts *one, const struct config_f
 uint64_t plan_digest(const struct config_file_facts *conf)
 {
     static const enum conf_key keys[] = {CONF_DEVICE_HOST, CONF_DEVICE_PORT, CONF_DEVICE_ALGORITHM,
-                                         CONF_DEVICE_TIE_BREAKER};
+                                         CONF_DEVICE_TIE_BREAKER, CONF_DEVICE_STALE_NODE};
     uint64_t hash = HASH_START + number(conf, CONF_TWO_NODE, 0);
 
     for (size_t i = 0; has_device(conf) && i < ARRAY_COUNT(keys); i++)
@@ -168,6 +169,7 @@ static void predict(const struct facts *facts, enum conf_action action, const st
         assume_devices(after, action == CONF_JOIN);
     if (plan->changes_config || action == CONF_JOIN)
         count_again(&after->core);
+    after->device.is_planned = true;
     after->device.will_have_weights = facts->services.has_weight && after->device.arbiter_is_ours &&
                                       after->device.weights.count == 0 &&
                                       facts_device_rules(after).tie_breaker.mode == WIRE_TIE_BREAKER_LOWEST;
@@ -204,12 +206,14 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
                       unlisted);
     if (!plan->changes_config || names.count == 0)
         return Q_OK;
-    if (!core->quorate && facts->change.state != CHANGE_UNFINISHED)
-        return q_fail(
-            why, Q_ERR_INVALID,
-            "This node has no quorum, so the services may be running on %s. Changing the votes here "
-            "could cause split brain. Run quorate doctor.",
-            names.text);
+    if (!core->quorate && facts->change.state != CHANGE_UNFINISHED) {
+        (void)q_fail(why, Q_ERR_INVALID,
+                     "This node has no quorum, so the services may be running on %s. Changing the votes here "
+                     "could cause split brain. Run quorate doctor.",
+                     names.text);
+        stale_add_loss(facts, why->text, sizeof(why->text));
+        return Q_ERR_INVALID;
+    }
     if (missing_node_is_connected(facts) || vote_tells_of_split(core, facts->device.cause))
         return q_fail(
             why, Q_ERR_INVALID,
@@ -356,6 +360,26 @@ static void compare_findings(const struct facts *facts, struct plan *plan, struc
     }
 }
 
+static void add_stale_rule(const struct facts *after, enum conf_action action, char *text, size_t size)
+{
+    const char *setting = after->file.value[CONF_DEVICE_STALE_NODE];
+    char rule[FACTS_WHY_SIZE] = "";
+
+    if (stale_rule_obstacle(after) != NULL) /* a warning follows */
+        return;
+    stale_add_rule(after, rule, sizeof(rule));
+    if (strcmp(setting, "wait") == 0)
+        words_continue(rule, sizeof(rule),
+                       "The price of stale_node: wait is that the node which stopped last has to start "
+                       "again. If it is dead, the others need quorate confirm-off.");
+    else if (setting[0] == '\0' && action == CONF_JOIN && after->proxmox.is_here &&
+             node_votes(&after->core) % 2 == 0)
+        SAY(rule, "A node that was off and starts alone can undo changes in " PROXMOX
+                  ". With --stale-node=wait it gets no vote, and its guests do not start.");
+    if (rule[0] != '\0')
+        words_add(text, size, "\n%s", rule);
+}
+
 enum q_err plan_make(const struct facts *facts, enum conf_action action, const struct config_file_facts *conf,
                      struct plan *plan, struct q_buf *out, struct q_failure *why)
 {
@@ -370,6 +394,7 @@ enum q_err plan_make(const struct facts *facts, enum conf_action action, const s
         if (facts->core.removed_id != 0 && plan->stops_device && facts_device_is_configured(facts))
             SAY(summary,
                 "\nA node that was removed must stay off, because the old arbiter would vote for it.");
+        add_stale_rule(&plan->after, action, summary, sizeof(summary));
         text_append(out, "\nAfterwards:\n");
         words_wrap(out, "  ", summary);
     }

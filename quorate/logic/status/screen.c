@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "quorate/logic/facts/served.h"
 #include "quorate/logic/facts/services.h"
+#include "quorate/logic/facts/stale.h"
 #include "quorate/logic/facts/vote.h"
 #include "quorate/logic/facts/words.h"
 #include "quorate/logic/outlook/outlook.h"
@@ -160,6 +161,8 @@ static void put_outlook(const struct facts *facts, struct q_buf *out)
 
     outlook_summary(facts, "\n", text, sizeof(text));
     services_rule(facts, rule, sizeof(rule));
+    if (facts->core.quorate)
+        stale_add_rule(facts, rule, sizeof(rule));
     if (rule[0] != '\0')
         SAY(text, "\n%s", rule);
     put_paragraph(text, out);

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/facts/stale.h"
+
+#include <string.h>
+
+static bool says_wait(const struct facts *facts)
+{
+    return strcmp(facts->core.running.value[CONF_DEVICE_STALE_NODE], "wait") == 0;
+}
+
+bool stale_rule_is_in_force(const struct facts *facts)
+{
+    return fields_is(facts->device.presence, "stale_node", "wait");
+}
+
+bool stale_is_node(const struct facts *facts, uint32_t id)
+{
+    return fields_find(facts->device.presence, "current") != NULL &&
+           !fields_has_id(facts->device.presence, "current", id);
+}
+
+static bool has_halves(const struct facts *facts)
+{
+    return wire_has_halves(facts_device_rules(facts).algorithm, facts_count_configured(&facts->core));
+}
+
+bool stale_rule_is_advisable(const struct facts *facts)
+{
+    return facts->services.has_promotable && has_halves(facts);
+}
+
+const char *stale_rule_obstacle(const struct facts *facts)
+{
+    if (!says_wait(facts) || !facts->device.connected ||
+        (stale_rule_is_in_force(facts) && !facts->device.is_planned))
+        return NULL;
+    if (!facts->device.is_ours)
+        return "this node's device is upstream's";
+    if (!facts->device.arbiter_is_ours)
+        return "the arbiter is upstream's";
+    if (!has_halves(facts))
+        return "it needs two nodes, or ffsplit with an even number";
+    if (facts_tls_is_off(facts))
+        return "TLS is off";
+    if (strcmp(facts->core.running.value[CONF_DEVICE_WITHOUT_ARBITER], "0") == 0)
+        return "without_arbiter is 0";
+    if (facts->device.is_planned || facts->device.presence[0] == '\0') /* the arbiter has yet to say */
+        return NULL;
+    return "not all nodes have agreed on it at the arbiter, or a disk cannot be written";
+}
+
+void stale_add_rule(const struct facts *facts, char *text, size_t size)
+{
+    struct words current = words_field(&facts->core, facts->device.presence, "current");
+    char rule[FACTS_WHY_SIZE] = "";
+
+    if (!facts->device.connected || stale_rule_obstacle(facts) != NULL)
+        return;
+    if (says_wait(facts) && current.count > 0)
+        SAY(rule, "Only %s %s the latest data. No other node gets the vote until it has rejoined.",
+            current.text, current.count == 1 ? "has" : "have");
+    else if (says_wait(facts))
+        SAY(rule, "A node that has missed writes gets no vote until it has rejoined.");
+    else if (stale_rule_is_advisable(facts))
+        SAY(rule, "A node that has missed writes can get the vote, because stale_node is not set to wait.");
+    words_continue(text, size, rule);
+}
+
+void stale_add_reason(const char *fields, struct words current, char *text, size_t size)
+{
+    uint32_t since_s = fields_number(fields, "since");
+    bool is_one = current.count == 1;
+
+    words_add(text, size, "The arbiter withholds its vote, because only %s %s the latest data.", current.text,
+              is_one ? "has" : "have");
+    if (since_s != 0)
+        words_add(text, size, " %s ran alone from %s UTC on.", is_one ? "That node" : "Those nodes",
+                  text_utc(since_s).minute);
+}
+
+/* The arbiter's time is that of its vote. The nodes parted before that, and long before if it was away. */
+void stale_add_loss(const struct facts *facts, char *text, size_t size)
+{
+    const struct device_facts *device = &facts->device;
+    struct words current = words_field(&facts->core, device->presence, "current");
+    uint32_t since_s = fields_number(device->presence, "since");
+    char loss[FACTS_WHY_SIZE] = "";
+
+    if (stale_is_node(facts, facts->core.own_id)) {
+        SAY(loss,
+            "If this node continues without %s, everything written there since the nodes parted may be lost.",
+            current.text);
+        if (since_s != 0)
+            SAY(loss, " That was at %s UTC, or earlier.", text_utc(since_s).minute);
+    } else if (says_wait(facts) && !stale_rule_is_in_force(facts)) {
+        SAY(loss, "It is unknown whether other nodes have run without this one. If they have, their writes "
+                  "may be lost.");
+    }
+    words_continue(text, size, loss);
+}
