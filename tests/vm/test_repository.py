@@ -140,7 +140,12 @@ def test_ansible(machines, tmp_path):
     allow_ssh(machines.values())
     inbox, node = Inbox(ADDRESS), machines["n1"]
     (tmp_path / "hosts").write_text("".join(f"{name} ansible_host={address}\n" for name, address in HOSTS.items()))
-    variables = {"url": URL, "quorate_notify": [inbox.url], "ansible_python_interpreter": "/usr/bin/python3"}
+    variables = {
+        "url": URL,
+        "quorate_stale_node": "wait",
+        "quorate_notify": [inbox.url],
+        "ansible_python_interpreter": "/usr/bin/python3",
+    }
     environment = {
         "PATH": "/usr/bin",
         "LC_ALL": "C.UTF-8",
@@ -172,6 +177,7 @@ def test_ansible(machines, tmp_path):
         logs = done.stdout + done.stderr + "".join(one.must("journalctl -o cat") for one in machines.values())
         secrets = re.findall(rf"{CODE}|{re.escape(inbox.url)}", logs)
         check(not secrets, "no log has a code or a URL", secrets)
+    node.says("quorate", "gets no vote")
     check(sum("Test" in one.title for one in inbox.messages) == len(machines), "one test message each", inbox.messages)
 
     for machine, package in ((node, "corosync-qdevice"), (machines["arbiter.example"], "corosync-qnetd")):

@@ -60,3 +60,28 @@
         msg:
           - "{{ quorate_join.stdout | default('') }}"
           - "{{ ansible_failed_result.stderr | default('Run quorate doctor on this node.', true) }}"
+
+- name: Set stale_node
+  when: quorate_stale_node != "" and not ansible_check_mode
+  block:
+    - name: Ask for its value
+      ansible.builtin.command: corosync-cmapctl quorum.device.net.stale_node
+      register: quorate_setting
+      failed_when: quorate_setting.rc > 1
+      changed_when: false
+
+    - name: Change it
+      when: quorate_stale_node not in quorate_setting.stdout.split()
+      ansible.builtin.command:
+        argv: [quorate, set, --timeout=20, --yes, stale_node, "{{ quorate_stale_node }}"]
+      register: quorate_set
+      failed_when: quorate_set.rc not in [0, 4]
+      throttle: 1
+
+    - name: Wait until it has changed
+      ansible.builtin.command: corosync-cmapctl quorum.device.net.stale_node
+      register: quorate_setting
+      until: quorate_stale_node in quorate_setting.stdout.split()
+      retries: 30
+      delay: 2
+      changed_when: false
