@@ -442,6 +442,8 @@ class Lab:
         self.wires = None
         self.devices = set()
         """Flavours of the devices that have been started."""
+        self.net_options = {}
+        """For the net section of every cluster."""
         self.safety_demanded = True
         self.frozen_allowed_ms = 0
         """How long a frozen belief (watch.py) may contradict the other side. Set by scenarios in which no arbiter can
@@ -507,6 +509,7 @@ class Lab:
 
     def cluster(self, wait=True, start=True, **options):
         """A cluster with `ClusterConfig(**options)`, started; waits until all are quorate and connected to the arbiter."""
+        options["net"] = self.net_options | options.get("net", {})
         cluster = Cluster(self, ClusterConfig(**options))
         self.clusters.append(cluster)
         if start:

@@ -2,6 +2,7 @@
 """The outages of lab/outages.py, with our device and arbiter at default timeouts: none may cost more than its row allows.
 
 `make check-all` runs one short case of most rows, and `make soak NAME=without-arbiter` all cases of the benchmark.
+The soak also repeats the short cases under "stale_node: wait".
 """
 
 from lab.outages import ROWS
@@ -35,9 +36,10 @@ _SHORT_CASES = {
 """For `make check-all`. The split's outage is a second shorter than in the benchmark, which leaves room for a busy machine."""
 
 
-def _register(name, row, case, mixes=ANY_CORE, soak=False):
+def _register(name, row, case, mixes=ANY_CORE, soak=False, **net):
     def run(lab):
         lab.device_flavour = row.device or "ours"
+        lab.net_options = net
         start = now_ns()
         result = row.run(lab, *case)
         check(not result.happened, row.mishap)
@@ -52,6 +54,7 @@ def _register(name, row, case, mixes=ANY_CORE, soak=False):
 for _row in ROWS:
     if _row.name in _SHORT_CASES:
         _register(_row.name, _row, _SHORT_CASES[_row.name])
+        _register(f"soak_wait_{_row.name}", _row, _SHORT_CASES[_row.name], soak=True, stale_node="wait")
     if _row.name == "pause":  # for longer than quorum.device.timeout, after which our core distrusts the device's polls
         for _mix in ANY_CORE:
             _register(f"pause_{_mix.core}_core", _row, (12,), (_mix,))

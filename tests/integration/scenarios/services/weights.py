@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Weights and stale nodes, with an administrator's own probe in place of a resource manager."""
+"""Weights, with an administrator's own probe in place of a resource manager."""
 
 import os
 import re
@@ -8,7 +8,6 @@ import textwrap
 
 from build_info import SRC
 from lab import admin, doctor
-from lab.group import Group
 from lab.host import wait_gone
 from lab.our_device import split, status
 from lab.services import FOLLOWS, set_probe, set_weight, wait_says, wait_weight, wait_weights
@@ -202,81 +201,3 @@ for _sides in (([1], [2]), ([1, 2], [3, 4])):
         "With the guide's heuristic, the active side loses if only the other one reaches the clients, and wins if neither does",
         lambda lab, sides=_sides: _unreachable(lab, *sides),
     )
-
-
-def _check_stale(cluster, restart_arbiter):
-    """The first half stops first, and later runs alone."""
-    nodes = list(cluster.nodes.values())
-    early, late = nodes[: len(nodes) // 2], nodes[len(nodes) // 2 :]
-    warning = f"This node may be stale: {' and '.join(node.host.name for node in late)} ran without it"
-
-    def start(some):
-        for node in some:
-            node.start()
-        cluster.wait_quorate([node.id for node in some])
-
-    def stop(some):
-        for node in some:
-            node.stop()
-
-    stop(early)
-    check("stale" not in wait_says(late[0], "has quorum", "MISSING"), "the survivor is not stale")
-    stop(late)
-    restart_arbiter()
-    start(early)
-    wait_says(early[0], warning, "back before you change anything")
-    stop(early)
-    restart_arbiter()
-    start(early)
-    wait_says(early[0], warning)
-    for node in late:
-        node.start()
-    cluster.wait_all()
-    wait_says(early[0], f"counts {len(nodes) + 1} of")
-    stop(late)
-    check("stale" not in wait_says(early[0], "has quorum", "MISSING"), "the nodes have met since")
-
-
-def _stale(lab, **config):
-    arbiter = lab.arbiter()
-    cluster = lab.cluster(**config)
-    records = arbiter.host.path("lib", "corosync-qnetd")
-    wait_for(
-        "the agreement",
-        lambda: any("\nagreement " in path.read_text() for path in records.glob("agreement-*.grants")),
-        30,
-    )
-
-    def reboot():
-        arbiter.stop()
-        arbiter.power_off()
-        arbiter.boot()
-
-    _check_stale(cluster, reboot)
-
-
-for _name, _config in (
-    ("2", {}),
-    ("4", {"nodes": 4}),
-    ("no_lease", {"algorithm": "lms", "net": {"without_arbiter": 0}}),
-):
-    register(
-        f"services_stale_{_name}",
-        "Nodes that run alone after others have are stale until they meet, also after reboots of the arbiter",
-        lambda lab, config=_config: _stale(lab, **config),
-    )
-
-
-@scenario()
-def services_stale_after_takeover(lab):
-    """The same with a group of arbiters."""
-    group = Group(lab, members=1).start()
-    cluster = group.cluster(host=group.host_list)
-    wait_for("the agreement", lambda: status(cluster.nodes[1])["without_arbiter"]["available"], 30)
-
-    def restart():
-        for arbiter in group.arbiters:
-            arbiter.stop()
-        group.repair()
-
-    _check_stale(cluster, restart)

@@ -1,0 +1,232 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Stale nodes, under "stale_node: wait" and without it. tests/bench/database.py counts the rows of a real database."""
+
+import re
+import time
+
+from lab import admin, doctor, pacemaker
+from lab.group import Group
+from lab.our_device import split, status, wait_extended
+from lab.services import WAIT_S, set_probe, wait_says
+from lab.wait import check, now_ns, wait_for
+
+from .. import register, scenario
+
+WAIT = {"stale_node": "wait"}
+
+
+def _wait_presence(node, field):
+    wait_for(field, lambda: field in (status(node).get("arbiter", {}).get("presence") or "").split(), WAIT_S)
+
+
+def _wait_current(nodes):
+    _wait_presence(nodes[0], "current=" + ",".join(str(node.id) for node in nodes))
+
+
+def _stop_in_turn(cluster):
+    """Returns the half that has stopped first, and the other one."""
+    nodes = list(cluster.nodes.values())
+    early, late = nodes[: len(nodes) // 2], nodes[len(nodes) // 2 :]
+    _wait_presence(nodes[0], "stale_node=wait")
+    for node in early:
+        node.stop()
+    wait_extended(late[0])
+    for node in late:
+        node.stop()
+    return early, late
+
+
+@scenario()
+def stale_standby_is_not_promoted(lab):
+    """join protects a promotable resource. The standby stops first and starts alone: it waits until n2 is confirmed off."""
+    site = admin.Site(lab)
+    one, two = site.nodes
+    manager = pacemaker.Pacemaker(site.cluster, 2, pacemaker.PROMOTABLE)
+    site.join()
+    _wait_presence(one, "stale_node=wait")
+    before = time.gmtime(time.time() - 1)
+    manager.daemons[1].stop()
+    admin.shut_down(one)
+    wait_extended(two)
+    manager.daemons[2].stop()
+    admin.shut_down(two)
+    admin.boot(one)
+    pacemaker.start(one)
+    for where in (one, site.arbiter):
+        since = re.search(r"from (\S+ \S+) UTC", wait_says(where, "only n2 has the latest data"))[1]
+        check(before[:5] <= time.strptime(since, "%Y-%m-%d %H:%M")[:5] <= time.gmtime()[:5], f"since {since}")
+    site.cluster.hold("a stale node", [], 6)
+    check(not manager.runs_on(1), "the standby was promoted")
+    check(site.arbiter.tool("-c", "alpha", "--confirm-off", "2", "--yes").status != 0, "the arbiter's tool refuses")
+    admin.quorate(one, "confirm-off", "n2", "--yes", says=["may be lost", "This node has quorum"])
+    manager.wait_settled(1, [1])
+
+
+@scenario()
+def stale_setting(lab):
+    """The option of join overrides its choice, and set changes the rule in both directions without a loss of quorum."""
+    site = admin.Site(lab)
+    one = site.nodes[0]
+    for node in site.nodes:
+        doctor.own_etc(node)
+        set_probe(node, """echo '{"weight": 1, "promotable": true}'""")
+    admin.quorate(one, *site.joining, "--stale-node=yes", status=admin.FAILED, says=["must be wait or vote"])
+    admin.in_turn(site.nodes, *site.joining, "--yes", "--stale-node=vote", votes=3, codes=site.invite())
+    admin.quorate(one, *site.joining, "--stale-node=wait", status=admin.FAILED, says=["quorate set stale_node wait"])
+    admin.in_turn(site.nodes, "set", "stale_node", "wait", "--yes", votes=3)
+    _wait_presence(one, "stale_node=wait")
+    check("wait (current: 1,2)" in site.arbiter.tool("-l", "-v").out, "the arbiter shows the rule")
+    admin.in_turn(site.nodes, "set", "stale_node", "vote", "--yes", votes=3)
+    wait_for("the end of the rule", lambda: "Stale nodes" not in site.arbiter.tool("-l", "-v").out, WAIT_S)
+    site.check_kept_quorum()
+
+
+@scenario()
+def stale_rival_gets_nothing(lab):
+    """The winner of a split keeps quorum while its line to the arbiter is silent."""
+    lab.arbiter()
+    cluster = lab.cluster(net=WAIT)
+    split(cluster, 1, 2)
+    wait_extended(cluster.nodes[1])
+    start = now_ns()
+    cluster.block_arbiter(1)
+    wait_says(cluster.nodes[2], "only n1 has the latest data")
+    cluster.heal_arbiter(1)
+    cluster.wait_votes({1: "ACK", 2: "NACK"})
+    cluster.check_quorate_since([1], start)
+    cluster.check_not_quorate_since([2], start)
+
+
+@scenario()
+def stale_but_forced(lab):
+    """Forced quorum on a stale node survives the arbiter's return, and makes the other node stale."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(net=WAIT)
+    (one,), (two,) = _stop_in_turn(cluster)
+    arbiter.power_off()
+    one.start()
+    wait_says(one, "quorate confirm-off n2")
+    admin.quorate(one, "confirm-off", "n2", "--force", says=["may be lost", "This node has quorum"])
+    cluster.wait_quorate([1])
+    start = now_ns()
+    arbiter.boot()
+    wait_extended(one)
+    cluster.check_quorate_since([1], start)
+    one.stop()
+    two.start()
+    wait_says(two, "only n1 has the latest data")
+
+
+@scenario()
+def stale_on_read_only_disk(lab):
+    """An arbiter that cannot write its record refuses nobody, and both sides say that the rule is not in force."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(net=WAIT)
+    (one,), _ = _stop_in_turn(cluster)
+    arbiter.stop()
+    arbiter.host.run(["/usr/bin/mount", "-o", "remount,bind,ro", "/var/lib"], ok=True)
+    arbiter.start()
+    one.start()
+    cluster.wait_quorate([1])
+    for where in (one, arbiter):
+        wait_says(where, "stale_node: wait is not in force", command="doctor")
+
+
+@scenario()
+def stale_site_with_etcd(lab):
+    """A group of arbiters keeps a stale half of four nodes waiting, until one current node joins it."""
+    group = Group(lab, members=1).start()
+    cluster = group.cluster(host=group.host_list, nodes=4, net=WAIT)
+    early, late = _stop_in_turn(cluster)
+    for arbiter in group.arbiters:
+        arbiter.stop()
+    group.repair()
+    for node in early:
+        node.start()
+    wait_says(early[0], "only n3 and n4 have the latest data")
+    late[0].start()
+    cluster.wait_quorate([1, 2, 3])
+    late[0].stop()
+    cluster.wait_quorate([1, 2])
+
+
+# ---- without the setting ----
+
+
+def _check_stale(cluster, restart_arbiter):
+    """The first half stops first, and later runs alone."""
+    nodes = list(cluster.nodes.values())
+    early, late = nodes[: len(nodes) // 2], nodes[len(nodes) // 2 :]
+    warning = f"This node may be stale: {' and '.join(node.host.name for node in late)} ran without it"
+
+    def start(some):
+        for node in some:
+            node.start()
+        cluster.wait_quorate([node.id for node in some])
+
+    def stop(some):
+        for node in some:
+            node.stop()
+
+    stop(early)
+    _wait_current(late)
+    check("stale" not in wait_says(late[0], "has quorum", "MISSING"), "the survivor is not stale")
+    stop(late)
+    restart_arbiter()
+    start(early)
+    wait_says(early[0], warning, "First save its replicated data")
+    stop(early)
+    restart_arbiter()
+    start(early)
+    wait_says(early[0], warning)
+    for node in late:
+        node.start()
+    cluster.wait_all()
+    wait_says(early[0], f"counts {len(nodes) + 1} of")
+    stop(late)
+    check("stale" not in wait_says(early[0], "has quorum", "MISSING"), "the nodes have met since")
+
+
+def _stale(lab, **config):
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(**config)
+    records = arbiter.host.path("lib", "corosync-qnetd")
+    wait_for(
+        "the agreement",
+        lambda: any("\nagreement " in path.read_text() for path in records.glob("agreement-*.grants")),
+        30,
+    )
+
+    def reboot():
+        arbiter.stop()
+        arbiter.power_off()
+        arbiter.boot()
+
+    _check_stale(cluster, reboot)
+
+
+for _name, _config in (
+    ("2", {}),
+    ("4", {"nodes": 4}),
+    ("no_lease", {"algorithm": "lms", "net": {"without_arbiter": 0}}),
+):
+    register(
+        f"services_stale_{_name}",
+        "Nodes that run alone after others have are stale until they meet, also after reboots of the arbiter",
+        lambda lab, config=_config: _stale(lab, **config),
+    )
+
+
+@scenario()
+def services_stale_after_takeover(lab):
+    """The same with a group of arbiters."""
+    group = Group(lab, members=1).start()
+    cluster = group.cluster(host=group.host_list)
+    wait_for("the agreement", lambda: status(cluster.nodes[1])["without_arbiter"]["available"], 30)
+
+    def restart():
+        for arbiter in group.arbiters:
+            arbiter.stop()
+        group.repair()
+
+    _check_stale(cluster, restart)
