@@ -81,6 +81,10 @@ soak-recovery: test-build ## a service under Pacemaker through power losses and 
 	@.ci/packages daemons
 	@$(SCRIPT_ENV) tests/bench/recovery.py
 
+soak-database: test-build ## the rows that PostgreSQL loses in nine accidents, beside upstream: 10 minutes
+	@.ci/packages database
+	@$(SCRIPT_ENV) tests/bench/database.py
+
 soak-etcd: test-build ## random faults of several arbiters and of etcd: an hour
 	@.ci/packages daemons
 	@Q_CHAOS_S=$${Q_CHAOS_S:-3600} Q_CHAOS_SEED=$${Q_CHAOS_SEED:-$$RANDOM} $(PYTEST) -rP --time-limit=0 -k several_chaos

@@ -48,7 +48,7 @@ _OVERLAID = ("etc", "usr/bin", "usr/sbin", "usr/lib", "usr/libexec", "usr/share"
 _SEARCHED = ("etc", "etc/default", "usr/bin", "usr/sbin", "usr/libexec", "usr/local/bin", "usr/local/sbin")
 """Where the machine's files are hidden if their names start with one of `_HIDDEN`."""
 _HIDDEN = ("corosync", "quorate")
-_ACCOUNTS = (("coroqnetd", "coroqnetd", 64998), ("hacluster", "haclient", 64999))
+_ACCOUNTS = (("coroqnetd", "coroqnetd", 64998), ("hacluster", "haclient", 64999), ("postgres", "postgres", 64997))
 """The users that the packages' maintainer scripts would create: name, group, and the ID of both."""
 _LAYERS = pathlib.Path("/sys")
 """A tmpfs for the overlays' upper layers is mounted here for a moment. This directory exists, and holds no clone."""

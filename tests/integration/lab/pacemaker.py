@@ -31,16 +31,18 @@ case $(tee -a /run/fence_lab.log) in
 *action=metadata*) echo '<resource-agent name="fence_lab"><parameters/><actions/></resource-agent>' ;;
 *password=wrong*) exit 1 ;;
 *action=list*) echo n1 ;;
-*action=reboot* | *action=off*) sleep {seconds} ;;
+*action=reboot* | *action=off*) sleep {seconds}; {command} ;;
 esac
 """
 
 
-def add_fence_agent(node, seconds):
-    """The agent of FENCE_DEVICE. It only reports success after that time, so the victim must be off already.
+def add_fence_agent(node, seconds, command="true"):
+    """The agent of FENCE_DEVICE. It reports success after that time and that shell command, and switches nothing off.
 
     It fails if the device has the parameter password=wrong."""
-    node.host.run(["/usr/bin/sh", "-ec", _ADD_FENCE_AGENT], stdin=_FENCE_AGENT.format(seconds=seconds), ok=True)
+    node.host.run(
+        ["/usr/bin/sh", "-ec", _ADD_FENCE_AGENT], stdin=_FENCE_AGENT.format(seconds=seconds, command=command), ok=True
+    )
 
 
 def meta(owner, **values):

@@ -1,0 +1,179 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""What accidents cost a real PostgreSQL, with upstream's daemons and ours. Needs root and Q_BUILD.
+
+Prints a Markdown table of acknowledged rows lost and seconds without service, and fails if ours cost more than promised.
+Corosync is upstream's, and the timeouts are the defaults. Ours have "stale_node: wait", as after `quorate join`.
+"""
+
+import argparse
+import dataclasses
+import functools
+import os
+import pathlib
+import shutil
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
+sys.dont_write_bytecode = True
+
+# pylint: disable=wrong-import-position
+from lab import isolate, runner  # noqa: E402
+from lab.postgres import CLIENT_ADDRESS, CLIENT_NET, Database  # noqa: E402
+from lab.programs import QUICK_START  # noqa: E402
+from lab.services import wait_says  # noqa: E402
+from lab.wait import Failure  # noqa: E402
+from recovery import MIXES, measure  # noqa: E402
+
+AFTERMATH_S = 30
+START_INTERVAL_S = 12
+
+SMALL = "".join(f'<primitive id="{name}" class="ocf" provider="pacemaker" type="Dummy"/>' for name in "abc")
+SMALL_ON_N2 = "".join(f'<rsc_location id="{name}-n2" rsc="{name}" node="n2" score="1000"/>' for name in "abc")
+PING = {"mode": "sync", "exec_clients": f"/usr/bin/ping -q -c 1 -w 3 {CLIENT_ADDRESS}"}
+
+
+def broken_link(database):
+    database.pull("lan", 1)
+
+
+def power_loss(database):
+    database.power_off(2)
+
+
+def shut_down_in_turn(database):
+    database.shut_down(1)
+    database.wait(30)
+    database.shut_down(2)
+
+
+def standby_starts_alone(database):
+    shut_down_in_turn(database)
+    database.boot(1)
+    database.wait(2)
+    if not database.wait(AFTERMATH_S, database.cluster.quorate):
+        wait_says(database.nodes[1], "n2 has the latest data")
+        database.boot(2)
+
+
+def silent_line(database):
+    """The primary is on n1, where upstream keeps it through the broken link too."""
+    broken_link(database)
+    database.wait(40)
+    database.cluster.block_arbiter(1)
+    database.wait(7)
+    database.cluster.heal_arbiter(1)
+
+
+def cold_start(database):
+    shut_down_in_turn(database)
+    database.lab.the_arbiter.power_off()
+    broken_link(database)
+    database.lab.the_arbiter.boot()
+    database.boot(1)
+    database.boot(2)
+
+
+def cut_off(database):
+    database.pull("lan", 2)
+    database.pull(CLIENT_NET, 2)
+
+
+@dataclasses.dataclass(frozen=True)
+class Row:
+    """`service` is what ours promise: it "continues", "returns", or "stops". They may lose no row, except that
+    asynchronous replication can lose the `in_flight` ones when the primary fails."""
+
+    title: str
+    accident: object
+    primary: int
+    service: str
+    runs: int = 1
+    in_flight: int = 0
+    others: tuple = ()
+    has_ping: bool = False
+
+
+ROWS = {
+    "link_1": Row("The link fails; the primary is on n1", broken_link, 1, "continues"),
+    "link_2": Row("The link fails; the primary is on n2", broken_link, 2, "continues", runs=3),
+    "small": Row(
+        "The link fails; the primary is on n1, and three small resources on n2",
+        broken_link,
+        1,
+        "continues",
+        others=(SMALL, SMALL_ON_N2),
+    ),
+    "silent": Row(
+        "The link has been down for 40 s; the primary's line to the arbiter is silent for 7 s",
+        silent_line,
+        1,
+        "continues",
+        runs=3,
+    ),
+    "alone": Row(
+        "The standby is shut down, and 30 s later the primary; the standby starts alone",
+        standby_starts_alone,
+        2,
+        "returns",
+        runs=3,
+    ),
+    "cold": Row("The same, but both start, with a broken link; the standby is n1", cold_start, 2, "returns"),
+    "power": Row("The primary loses power", power_loss, 2, "returns", in_flight=1),
+    "cut_off": Row("The primary, n2, loses its peer and its clients, but not the arbiter", cut_off, 2, "stops"),
+    "ping": Row(
+        "The same, with the heuristic that pings the clients", cut_off, 2, "returns", in_flight=1, has_ping=True
+    ),
+}
+
+
+def accident(lab, row):
+    lab.arbiter(quiet=True).know_all()
+    net = {"stale_node": "wait"} if lab.device_flavour == "ours" else {}
+    database = Database(lab.cluster(net=net, heuristics=PING if row.has_ping else {}), row.primary, *row.others)
+    row.accident(database)
+    database.wait(AFTERMATH_S)
+    return database.damage()
+
+
+def is_as_promised(row, lost, outage_s):
+    services = {"continues": outage_s == 0, "returns": outage_s is not None, "stops": True}
+    return lost <= row.in_flight and services[row.service]
+
+
+def print_table(rows, results):
+    print("| accident | rows lost: upstream | Quorate | seconds without service: upstream | Quorate |")
+    print("|---|---|---|---|---|")
+    for name, row in rows.items():
+        columns = [[one[which] for one in results[name, mix]] for which in (0, 1) for mix in MIXES]
+        cells = [", ".join("for good" if value is None else str(value) for value in column) for column in columns]
+        print(f"| {row.title} | {' | '.join(cells)} |")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("--only", choices=ROWS, nargs="+", help="only these rows, once each")
+    only = parser.parse_args().only
+    rows = {name: dataclasses.replace(ROWS[name], runs=1) for name in only} if only else ROWS
+    if lacking := runner.missing() if "Q_BUILD" in os.environ else "Q_BUILD, the directory of our build":
+        return f"database.py needs {lacking}"
+    cases = [
+        (name, mix, functools.partial(accident, row=row)) for name, row in rows.items() for mix in MIXES * row.runs
+    ]
+    scratch = runner.make_scratch()
+    try:
+        isolate.call(lambda: runner.prepare(scratch), 300)
+        results = measure(cases, scratch, START_INTERVAL_S)
+    except Failure as failure:
+        return f"{failure}\nThe logs are in {scratch}"
+    print_table(rows, results)
+    for name, row in rows.items():
+        if not all(is_as_promised(row, *result) for result in results[name, QUICK_START]):
+            return f"Worse than promised: {row.title}\nThe logs are in {scratch}"
+    shutil.rmtree(scratch)
+    return 0
+
+
+if __name__ == "__main__":
+    os.umask(0o022)
+    sys.exit(main())

@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""PostgreSQL on two nodes under Pacemaker and PAF, with asynchronous replication, fencing, and a client that writes.
+
+The client has a network of its own. Fencing is a real power cycle, which the lab carries out only during `Database.wait`.
+"""
+
+import glob
+import itertools
+import pathlib
+import subprocess
+import time
+
+from . import pacemaker
+from .net import Wires
+from .wait import check, pause_ms
+
+CLIENT_NET = "arb2"
+CLIENT_ADDRESS = Wires.address(CLIENT_NET, 100)
+
+_HOME = "/var/lib/postgresql"
+_BOOT_S = 5
+_GAP_S = 1
+"""A longer time between two acknowledged rows counts as an outage."""
+
+_RESOURCE = """<clone id="db-clone"><meta_attributes id="db-meta">
+<nvpair id="db-promotable" name="promotable" value="true"/><nvpair id="db-notify" name="notify" value="true"/>
+</meta_attributes><primitive id="db" class="ocf" provider="heartbeat" type="pgsqlms">
+<instance_attributes id="db-attributes"><nvpair id="db-bindir" name="bindir" value="{programs}"/>
+<nvpair id="db-pgdata" name="pgdata" value="{home}/data"/><nvpair id="db-pghost" name="pghost" value="{home}"/>
+</instance_attributes><operations>
+<op id="db-primary" name="monitor" interval="15s" role="Promoted"/>
+<op id="db-standby" name="monitor" interval="16s" role="Unpromoted"/>
+</operations></primitive></clone>"""
+
+_SETTINGS = """
+listen_addresses = '*'
+unix_socket_directories = '{home}'
+primary_conninfo = 'host=n{other} application_name=n{own}'
+shared_buffers = 16MB
+fsync = off # a host that loses power here keeps its page cache
+"""
+
+_ASK_FOR_FENCING = "touch /var/log/fence; while [ -e /var/log/fence ]; do sleep 0.1; done"
+
+
+class Database:
+    """Returns when the primary is on node `primary`, and the other node could take over."""
+
+    def __init__(self, cluster, primary, resources="", constraints=""):
+        self.lab, self.cluster, self.nodes = cluster.lab, cluster, cluster.nodes
+        self.programs = max(glob.glob("/usr/lib/postgresql/*/bin"))
+        self.managers = {}
+        """pacemakerd of each node that is on."""
+        self.boot_times = {}
+        self.broken = set()
+        """(net, node ID) of each cable that is pulled."""
+        self._create(self.nodes[primary], self.nodes[3 - primary])
+        resources += _RESOURCE.format(programs=self.programs, home=_HOME) + pacemaker.FENCE_DEVICE
+        cib = pacemaker.cib(self.nodes, resources, constraints, {"stonith-enabled": "true"})
+        for node in self.nodes.values():
+            self.lab.wires.plug(node.host, CLIENT_NET, node.id)
+            self._start_manager(node, cib)
+        script = pathlib.Path(__file__).with_name("postgres_client.py")
+        hosts = ",".join(Wires.address(CLIENT_NET, i) for i in self.nodes)
+        self.client = self.lab.host("client", {CLIENT_NET: 100}).start(["/usr/bin/python3", "-I", script, hosts])
+        score = 'name="master-db" value="1000"'
+        saved = self.nodes[3 - primary].host.path("lib", "pacemaker", "cib", "cib.xml")
+        check(self.wait(pacemaker.WAIT_S, lambda: score in saved.read_text() and self.serves()), "the standby is ready")
+        pacemaker.tool(self.nodes[primary], "crm_attribute", "-n", "startup-fencing", "-v", "true")
+        self.wait(10)  # for the weights
+        self.start_s = time.monotonic()
+
+    def _run(self, node, program, *words, **options):
+        user = ["/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"]
+        return node.host.run([*user, f"{self.programs}/{program}", *words], **options)
+
+    def _create(self, primary, standby):
+        primary.host.run(["/usr/bin/install", "-d", "-o", "postgres", _HOME], ok=True)
+        self._run(primary, "initdb", "--no-sync", "--no-locale", f"{_HOME}/data", ok=True)
+        self._run(
+            primary, "postgres", "--single", "-F", "-D", f"{_HOME}/data", stdin="CREATE TABLE written (id int)", ok=True
+        )
+        subprocess.run(["cp", "-a", primary.host.path("lib", "postgresql"), standby.host.path("lib")], check=True)
+        for node in (primary, standby):
+            data = node.host.path("lib", "postgresql", "data")
+            (data / "postgresql.conf").write_text(_SETTINGS.format(home=_HOME, own=node.id, other=3 - node.id))
+            (data / "pg_hba.conf").write_text("local all all trust\nhost all,replication all all trust\n")
+        # PAF first promotes the node that was shut down as a primary, so the other one must have run as a standby.
+        standby.host.run(["/usr/bin/install", "-o", "postgres", "/dev/null", f"{_HOME}/data/standby.signal"], ok=True)
+        for verb in ("start", "stop"):
+            self._run(standby, "pg_ctl", verb, "-D", f"{_HOME}/data", "-l", f"{_HOME}/log", ok=True)
+
+    def _start_manager(self, node, cib=None):
+        node.host.path("log", "fence").unlink(missing_ok=True)
+        node.host.run(["/usr/bin/mkdir", "/run/resource-agents"], ok=True)
+        pacemaker.add_fence_agent(node, 0, _ASK_FOR_FENCING)
+        self.managers[node.id] = pacemaker.start(node, cib)
+
+    # ---- what happens to the nodes ----
+
+    def pull(self, net, i):
+        """For good: the cable stays out when the node reboots."""
+        self.broken.add((net, i))
+        self.lab.wires.unplug(net, f"n{i}")
+
+    def power_off(self, i):
+        del self.managers[i]
+        self.nodes[i].power_off()
+
+    def shut_down(self, i):
+        self.managers[i].stop()
+        self.nodes[i].stop()
+        self.power_off(i)
+
+    def boot(self, i):
+        for net in Wires.NETS:
+            if (net, i) not in self.broken:
+                self.lab.wires.heal(net, f"n{i}")
+        self.nodes[i].restart_watcher()
+        self.nodes[i].start()
+        self._start_manager(self.nodes[i])
+
+    def _fence(self):
+        """A node that is off stays off."""
+        for i, node in self.nodes.items():
+            request = node.host.path("log", "fence")
+            if i in self.managers and request.exists():
+                if 3 - i in self.managers:
+                    self.power_off(3 - i)
+                    self.boot_times[3 - i] = time.monotonic() + _BOOT_S
+                request.unlink()
+            if i in self.boot_times and self.boot_times[i] < time.monotonic():
+                del self.boot_times[i]
+                self.boot(i)
+
+    def wait(self, seconds, condition=lambda: False):
+        """Let this time pass, or less if the condition comes true. Returns whether it has."""
+        end = time.monotonic() + seconds
+        while time.monotonic() < end:
+            if condition():
+                return True
+            self._fence()
+            pause_ms(200)
+        return False
+
+    # ---- what the client has seen ----
+
+    def _acknowledged(self):
+        return {int(row): float(at) for row, at in map(str.split, self.client.text().splitlines())}
+
+    def serves(self):
+        return max(self._acknowledged().values(), default=0) > time.monotonic() - _GAP_S
+
+    def damage(self):
+        """How many acknowledged rows the primary lacks, and the seconds without service; None if it has not returned."""
+        has_returned = self.wait(45, self.serves)
+        acknowledged = self._acknowledged()
+        query = ["-h", _HOME, "-Atc", "SELECT id FROM written WHERE NOT pg_is_in_recovery()"]
+        tables = [rows for i in self.managers if (rows := self._run(self.nodes[i], "psql", *query).out.split())]
+        check(len(tables) == 1, f"{len(tables)} primaries")
+        gaps = [after - before for before, after in itertools.pairwise(acknowledged.values()) if after > self.start_s]
+        outage_s = round(sum(gap for gap in gaps if gap > _GAP_S)) if has_returned else None
+        return len(acknowledged.keys() - set(map(int, tables[0]))), outage_s
