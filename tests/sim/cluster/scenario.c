@@ -769,7 +769,7 @@ void scenario_run(struct world *world, uint64_t seed, bool tracing)
                      &world->hosts[i], 0, 0, 0);
     }
     faults = prng_between(dice(world), 1, world->halves ? 20 : 6 + 4 * clusters);
-    at_ms = world->now_ms + prng_between(dice(world), 500, 25000);
+    at_ms = world->now_ms + prng_between(dice(world), world->stale_waits ? 12000 : 500, 25000);
     for (unsigned i = 0; i < faults; i++) {
         schedule_add(&world->schedule, at_ms, on_fault, world, 0, 0, 0);
         at_ms += pause_between_faults(world);

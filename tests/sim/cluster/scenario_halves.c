@@ -571,6 +571,41 @@ static void fault_within_half(struct node *node)
     later(node, prng_between(dice(node->world), 8000, 20000), on_fault_within_half, 0);
 }
 
+/* ---- a partition in time ---- */
+
+static void on_other_half_returns(const struct occurrence *occurrence)
+{
+    struct node *node = occurrence->who, *winner;
+
+    if (is_calm(node->world) || !scenario_has_halves(node->cluster) ||
+        !(node->cluster->config & node_bit(node))) {
+        return;
+    }
+    node->world->faults++;
+    winner = node_serves(node) ? node : peer_of(node);
+    split(winner);
+    for_each(node->cluster, rivals_of(winner), bring_back);
+    for_each(node->cluster, half_of(winner), fault_off);
+}
+
+/* One half runs without the other for a while. Then it stops, and the other half is back. */
+static void fault_take_turns(struct node *node)
+{
+    uint32_t alone_ms = prng_between(dice(node->world), 2000, 30000);
+    uint32_t roll = prng_below(dice(node->world), 3);
+
+    if (roll == 0) {
+        split(node);
+    } else if (roll == 1) {
+        for_each(node->cluster, rivals_of(node), fault_off);
+    } else {
+        for (node_mask rivals = rivals_of(node); rivals != 0; rivals &= rivals - 1) {
+            node_pause(&node->cluster->nodes[__builtin_ctz(rivals)], alone_ms + 10000);
+        }
+    }
+    later(node, alone_ms, on_other_half_returns, 0);
+}
+
 void scenario_halves_fault(struct sim_cluster *cluster, struct node *node)
 {
     struct world *world = cluster->world;
@@ -579,7 +614,9 @@ void scenario_halves_fault(struct sim_cluster *cluster, struct node *node)
     if (!(cluster->config & node_bit(node))) {
         node = peer_of(node);
     }
-    if (mask_count(cluster->config) > 2 && prng_chance(dice(world), 200)) {
+    if (world->stale_waits && prng_chance(dice(world), 250)) {
+        fault_take_turns(node);
+    } else if (mask_count(cluster->config) > 2 && prng_chance(dice(world), 200)) {
         fault_within_half(node);
     } else if (roll < 18) {
         for_each(cluster, half_of(node), fault_off);
