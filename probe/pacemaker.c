@@ -198,7 +198,10 @@ static json_t *list_services(const struct state *state)
 
 bool can_act(const struct state *state)
 {
-    return getenv("CIB_file") != NULL || exists(state->status, "/*/summary/current_dc[@with_quorum='true']");
+    if (getenv("CIB_file") == NULL)
+        return exists(state->status, "/*/summary/current_dc[@with_quorum='true']");
+    return is_true(attribute(xmlDocGetRootElement(state->cib), "have-quorum")) ||
+           find(state->summary, "no-quorum-policy", "ignore") != NULL;
 }
 
 static const char unhealthy[] = "is unhealthy by its #health attributes";

@@ -47,7 +47,7 @@ bool same_resource(const char *one, const char *other);
 const char *meta(const struct state *state, const xmlNode *resource, const char *name);
 #define META_ATTRIBUTES "priority allow-unhealthy-nodes is-managed maintenance promoted-max master-max"
 
-/* Whether Pacemaker has quorum and a designated controller. A state file is taken to have both. */
+/* Whether Pacemaker has quorum and a designated controller. A state file needs no controller. */
 bool can_act(const struct state *state);
 
 bool is_promoted(const xmlNode *resource);
