@@ -13,22 +13,15 @@
 
 #define TRANSITIONS_MAX 4 /* some moves take several, and a few configurations never settle */
 
-/*
- * Runs transitions on the file until nothing is left to do. `fails` makes the node fail first. Returns the
- * roles on the other nodes, as list_roles() does, or NULL.
- */
-static json_t *settle(const char *path, const char *node, bool fails, int transitions)
+/* Runs transitions on the file until nothing is left to do. Returns as list_roles() does, or NULL. */
+static json_t *settle(const char *path, const char *except, int transitions)
 {
     xmlNodeSet *resources;
     xmlDoc *result = NULL;
     json_t *roles;
 
     for (int i = 0; i < transitions; i++) {
-        const char *argv[] = {"crm_simulate", "--output-as=xml",
-                              "--simulate",   "--xml-file",
-                              path,           "--save-output",
-                              path,           fails && i == 0 ? "--node-fail" : NULL,
-                              node,           NULL};
+        const char *argv[] = {"crm_simulate", "--output-as=xml", "-S", "-x", path, "-O", path, NULL};
 
         xmlFreeDoc(result);
         if (run_tool(argv, SERVICES_FORECAST_TIMEOUT_MS, &result) != 0)
@@ -37,7 +30,7 @@ static json_t *settle(const char *path, const char *node, bool fails, int transi
             break;
     }
     resources = select_all(result, "/*/revised_cluster_status/" SERVICES);
-    roles = exists(result, "/*/revised_cluster_status") ? list_roles(resources, node) : NULL;
+    roles = exists(result, "/*/revised_cluster_status") ? list_roles(resources, except) : NULL;
     xmlXPathFreeNodeSet(resources);
     xmlFreeDoc(result);
     return roles;
@@ -59,11 +52,9 @@ static xmlNode *child_of(xmlNode *parent, const char *name)
 }
 
 /* Sets the attribute by which a node asks to shut down. --node-down would skip the stops, which may block. */
-static void request_shutdown(xmlDoc *cib, const char *node)
+static void request_shutdown(xmlNode *node_state)
 {
-    xmlNodeSet *states = select_all(cib, "/cib/status/node_state");
-    xmlNode *set =
-        child_of(child_of(find(states, "uname", node), "transient_attributes"), "instance_attributes");
+    xmlNode *set = child_of(child_of(node_state, "transient_attributes"), "instance_attributes");
     xmlNode *pair = xmlFirstElementChild(set);
     char now[24];
 
@@ -76,7 +67,6 @@ static void request_shutdown(xmlDoc *cib, const char *node)
     set_attribute(pair, "id", "quorate-shutdown");
     set_attribute(pair, "name", "shutdown");
     set_attribute(pair, "value", now);
-    xmlXPathFreeNodeSet(states);
 }
 
 static json_t *roles_without(const struct state *state, xmlDoc *cib, const char *path, const char *node)
@@ -85,13 +75,23 @@ static json_t *roles_without(const struct state *state, xmlDoc *cib, const char 
     /* The simulator does not record a shutdown lock, so a second transition would ignore it. */
     bool locks = shuts_down && is_true(option(state->options, "shutdown-lock"));
     xmlDoc *copy = xmlCopyDoc(cib, true);
-    bool is_saved;
+    xmlNodeSet *states = select_all(copy, "/cib/status/node_state");
+    json_t *roles = NULL;
 
     if (shuts_down)
-        request_shutdown(copy, node);
-    is_saved = xmlSaveFile(path, copy) > 0;
+        request_shutdown(find(states, "uname", node));
+    else /* as --node-fail does, with which Pacemaker 3.0 omits the result from its XML */
+        set_attribute(find(states, "uname", node), "in_ccm", "false");
+    /* Validating the copy after each action is slow, but Pacemaker 3 has deprecated the way around that. */
+    for (int i = 0; i < 2 && roles == NULL; i++) {
+        set_attribute(xmlDocGetRootElement(copy), "validate-with",
+                      i == 0 ? "none" : attribute(xmlDocGetRootElement(cib), "validate-with"));
+        if (xmlSaveFile(path, copy) > 0)
+            roles = settle(path, node, locks ? 1 : TRANSITIONS_MAX);
+    }
+    xmlXPathFreeNodeSet(states);
     xmlFreeDoc(copy);
-    return is_saved ? settle(path, node, !shuts_down, locks ? 1 : TRANSITIONS_MAX) : NULL;
+    return roles;
 }
 
 /* Nobody expects an unmanaged service to fail over, but it still stops at a shutdown. */
@@ -113,12 +113,10 @@ static void add_losses(const struct state *state, json_t *before, const json_t *
 /* What is starting or moving now is first allowed to arrive. */
 static bool try_each_node(const struct state *state, const char *path, json_t *issues)
 {
-    json_t *before = settle(path, "", false, TRANSITIONS_MAX);
+    json_t *before = settle(path, "", TRANSITIONS_MAX);
     xmlDoc *cib = xmlReadFile(path, NULL, PARSE_OPTIONS);
     bool has_worked = before != NULL && cib != NULL;
 
-    /* Validating the copy again after each action would take most of the time. */
-    set_attribute(xmlDocGetRootElement(cib), "validate-with", "none");
     for (int i = 0; has_worked && json_object_size(before) > 0 && i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i];
         json_t *after;

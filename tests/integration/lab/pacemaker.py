@@ -24,6 +24,7 @@ _ADD_FENCE_AGENT = """
 mount --mkdir --rbind /usr/sbin /run/sbin
 mount -t tmpfs -o mode=755 none /usr/sbin
 ln -s /run/sbin/* /usr/sbin
+ln -s /usr/bin /run/bin # for relative links
 install /dev/stdin /usr/sbin/fence_lab
 """
 _FENCE_AGENT = """#!/bin/sh
