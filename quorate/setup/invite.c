@@ -171,7 +171,8 @@ enum q_err setup_invite(const struct setup_options *options, const struct enrol_
                 enrol->expires != NULL ? enrol->expires : "an hour");
     if (err == Q_OK && options->host == NULL)
         fprintf(stderr,
-                "If the nodes reach this arbiter by another name or address, use that on all of them.\n");
+                "If the nodes reach this arbiter by another name or address, or have one in corosync.conf,\n"
+                "use that on all of them.\n");
     json_decref(status);
     return err;
 }

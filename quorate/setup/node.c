@@ -112,8 +112,6 @@ static enum q_err propose(const struct setup_options *options, struct change *ch
 
     if (err == Q_ERR_INVALID)
         return explain_refusal(change, facts, why);
-    if (err == Q_ERR_BUSY)
-        SAY(why->text, " To move to the new one, add --replace.");
     if (err != Q_OK || check_version(file, facts, why) != Q_OK)
         return Q_ERR_INVALID;
     if (options->stale_node != NULL &&

@@ -97,6 +97,10 @@ class Machine:
         # Without control groups of their own, the machines would share those of their units, and remove each other's.
         mounts = [pathlib.Path("/sys/fs/cgroup", part) for part in ("", "systemd", "unified")]
         self.cgroups = [mount / f"qr-{scenario}-{name}" for mount in mounts if (mount / "cgroup.procs").exists()]
+        self._make_tree(tree, config)
+
+    def _make_tree(self, tree, config):
+        name = self.name
         shutil.rmtree(self.directory, ignore_errors=True)
         for part in ("root", "changes", "work"):
             (self.directory / part).mkdir(parents=True)
@@ -252,6 +256,13 @@ class Machine:
             for directory, _, _ in os.walk(cgroup, topdown=False):
                 with contextlib.suppress(OSError):  # a machine that had to be killed may still have processes
                     os.rmdir(directory)
+
+    def replace(self, tree):
+        """Cut its power, and boot a new machine with the same name and address."""
+        os.kill(int(self._init()), signal.SIGKILL)
+        self.close(keep_files=False)
+        self._make_tree(tree, config=None)
+        reboot([self])
 
     def close(self, keep_files):
         self.shut_down()

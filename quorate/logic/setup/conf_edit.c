@@ -356,6 +356,25 @@ static enum q_err add_device(const struct layout *layout, const struct conf_requ
     return Q_OK;
 }
 
+/* The user may mean the same arbiter by another name, but the file must be the same on all nodes. */
+static enum q_err refuse_other_arbiter(const char *host, uint64_t port, struct q_failure *why)
+{
+    char option[32] = "";
+
+    if (!conf_edit_is_host(host))
+        return q_fail(why, Q_ERR_BUSY,
+                      "This cluster already has arbiters: %s. To move to a different one, add --replace. To "
+                      "get a certificate from one of them, use quorate enrol.",
+                      host);
+    if (port != ARBITER_PORT_DEFAULT)
+        snprintf(option, sizeof(option), " --port=%" PRIu64, port);
+    return q_fail(
+        why, Q_ERR_BUSY,
+        "This cluster already has an arbiter: %s, port %" PRIu64
+        ". To move to a different one, add --replace. If you mean the same one, run: quorate join %s%s",
+        host, port, host, option);
+}
+
 static enum q_err update_device(const struct layout *layout, const struct conf_request *request,
                                 struct splices *splices, struct q_failure *why)
 {
@@ -369,8 +388,7 @@ static enum q_err update_device(const struct layout *layout, const struct conf_r
     if (strcmp(layout->items[HOST].value, request->host) == 0 && port == request->port)
         return Q_OK;
     if (!request->replace)
-        return q_fail(why, Q_ERR_BUSY, "This cluster already has an arbiter: %s, port %" PRIu64 ".",
-                      layout->items[HOST].value, port);
+        return refuse_other_arbiter(layout->items[HOST].value, port, why);
     put_address(layout, request, replace_item(layout, HOST, splices));
     if (has(layout, PORT))
         replace_item(layout, PORT, splices);
