@@ -20,6 +20,8 @@ from lab.browser import Browser
 from lab.programs import program
 from lab.doctor import healthy_cluster, leave_alone, own_etc, quorate
 from lab.host import wait_gone
+from lab.pacemaker import Pacemaker
+from lab.services import wait_says, wait_weights
 from lab.wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
 
 from .. import scenario
@@ -411,6 +413,18 @@ _SEEN = """(() => {
             [tone(group), group.lastChild.textContent, ...[...group.querySelectorAll(".node")].map(node)])};
 })()"""
 
+_LAYOUT_PROBLEMS = r"""(() => {
+    const box = (selector) => document.querySelector(selector)?.getClientRects()[0];
+    const remedy = box("#remedy"), picture = box(".picture"), isStacked = remedy?.left < picture?.right;
+    const countdown = document.querySelector(".countdown h1"), time = countdown?.lastElementChild;
+    return [
+        isStacked && remedy.top > picture.top && "what to do comes after the picture",
+        !isStacked && picture?.bottom > innerHeight && "the picture is not on the first screen",
+        countdown && (/ \d/.test(countdown.firstChild.data) || time.getClientRects().length > 1) && "the countdown can break",
+        box("#rows th .state")?.bottom > box("#rows td")?.top && "the cluster's state is in the row of a node",
+    ].filter(Boolean);
+})()"""
+
 
 def _look(browser, serve, name, headline, arbiter, *groups):
     """Wait until the page shows this: `headline` is a tone and words, the rest as in _SEEN. Then check that it fits each screen."""
@@ -433,10 +447,7 @@ def _look(browser, serve, name, headline, arbiter, *groups):
     for screen, (width, height) in _SCREENS.items():
         browser.resize((width, height))
         check(browser.value("document.documentElement.scrollWidth") <= width, f"{name} is too wide for a {screen}")
-        check(
-            browser.value("document.querySelector('.picture')?.getBoundingClientRect().bottom ?? 0") <= height,
-            f"on a {screen}, the picture of {name} is not on the first screen",
-        )
+        check_equal(browser.value(_LAYOUT_PROBLEMS), [], f"the layout of {name} on a {screen}")
         for scheme in ("dark", "light") if os.environ.get("Q_SCREENSHOTS") else ():
             browser.dark(scheme == "dark")
             _keep_screenshot(browser, f"{name}-{screen}-{scheme}.png")
@@ -604,6 +615,32 @@ def page_states(lab):
         status, _, text = third.ask("health")
         check(
             status == 503 and "alpha: last seen" in text, f"health of an arbiter that misses a cluster: {status} {text}"
+        )
+        browser.check_clean()
+
+
+@scenario()
+def page_services(lab):
+    """The README's picture: the vote goes to the node that runs the service, although its ID is higher."""
+    lab.arbiter()
+    cluster = healthy_cluster(lab, links=1)
+    one = cluster.nodes[1]
+    own_etc(one)
+    quorate(one, "silence", "pauses")
+    serve = Serve(lab, one.host, "arb", 1)
+    Pacemaker(cluster, on=2)
+    with Browser(lab.host("viewer", {"arb": _GUEST + 1}), serve.url) as browser:
+        wait_weights(cluster, 1, 1001)
+        cluster.partition([1], [2])
+        wait_says(one, "voted for n2")
+        _look(
+            browser,
+            serve,
+            "node-services",
+            ("bad", "voted for n2, because it runs the services"),
+            "told",
+            ["bad", "Too few votes", "n1 bad: no vote"],
+            ["told", "Services probably run there", "n2 told: has vote"],
         )
         browser.check_clean()
 
