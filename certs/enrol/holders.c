@@ -86,7 +86,7 @@ static void note_devices(struct search *s)
     json_decref(roster);
 }
 
-static enum q_err judge(const struct search *s, const struct claim *claim, struct q_failure *why)
+static enum q_err check_claim(const struct search *s, const struct claim *claim, struct q_failure *why)
 {
     const struct claim_record wanted = record_of(s->wanted);
     const char *name = s->wanted->cluster;
@@ -127,7 +127,7 @@ enum q_err holders_check(const struct holders_sources *sources, const struct inv
         err = note_invitations(&s, all, why);
     if (err == Q_OK) {
         note_devices(&s);
-        err = judge(&s, claim, why);
+        err = check_claim(&s, claim, why);
     }
     free(s.records);
     invitations_free(all);

@@ -43,7 +43,10 @@ static bool cluster_may(struct note_log *log, uint64_t name_hash, const char *pr
     return may;
 }
 
-/* Each attempt comes from another port, which may be in the text too. */
+/*
+ * Lowers the priority of a message that repeats for one host. The comparison ignores the peer's port, also
+ * within the text, because each attempt comes from another one.
+ */
 static int demote_repeat(struct note_log *log, int priority, const char *peer, const char *text,
                          uint64_t now_ms)
 {

@@ -41,7 +41,7 @@ struct roster_node {
     char address[ROSTER_ADDRESS_SIZE]; /* without the port; "": never connected */
 
     /* From the certificate that it has shown since the arbiter's start. */
-    char *certified; /* its name there; NULL: none */
+    char *certified; /* the node's name in the certificate; NULL: none */
     struct cluster_identity identity;
 };
 

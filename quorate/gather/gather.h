@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Gathers the facts about this host. All sources are queried in parallel, each by its own process and with a
- * time limit. A daemon or disk that hangs is therefore reported, and blocks nothing else. Only the event log
- * is written.
+ * time limit. A daemon or disk that hangs is therefore reported, and blocks nothing else. It changes no
+ * configuration, but writes the event log, the notes of boot.c, and the services probe's latest answer.
  */
 #ifndef QUORATE_QUORATE_GATHER_GATHER_H
 #define QUORATE_QUORATE_GATHER_GATHER_H

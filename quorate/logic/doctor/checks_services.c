@@ -349,7 +349,7 @@ bool check_sbd_disk(const struct facts *facts, struct finding *f)
  */
 #define PROXMOX_USABLE_MS 45000
 #define PROXMOX_VOTE_MS 15000      /* enough for the vote of a dead node's upstream device to expire */
-#define PROXMOX_TOKEN_MS_MAX 13000 /* with the default consensus, this leaves that much */
+#define PROXMOX_TOKEN_MS_MAX 13000 /* this token and its default consensus leave PROXMOX_VOTE_MS */
 
 bool check_ha_watchdog(const struct facts *facts, struct finding *f)
 {

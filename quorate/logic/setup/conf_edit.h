@@ -13,7 +13,8 @@ enum conf_action {
     CONF_LEAVE,
     CONF_JOIN,
     CONF_SET,
-    CONF_REVERT /* for the text from before an edit that raised its version: raise it above that edit's */
+    /* Undoes an edit: takes the original text, and raises its config_version above that of the edit. */
+    CONF_REVERT
 };
 
 struct conf_request {

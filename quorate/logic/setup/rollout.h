@@ -23,7 +23,7 @@
 enum rollout_stage {
     ROLLOUT_NOT_STARTED,
     ROLLOUT_STAGED,  /* checked, confirmed and rehearsed; nothing has changed */
-    ROLLOUT_STOPPED, /* the device is stopped, unless it may keep running, or has to */
+    ROLLOUT_STOPPED, /* the device is stopped, if the change requires that and quorum allows it */
     ROLLOUT_WRITTEN, /* corosync.conf and the certificate are in place */
     ROLLOUT_LOADED,  /* corosync uses that file */
     ROLLOUT_VERIFIED /* the device is connected, or gone, whichever is wanted */

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Peers that break the protocol: wrong order, wrong lengths, damaged bytes, excessive lists. Each may harm only
-itself; a good client is served all the while, and afterwards the arbiter is as before (lab/target.py)."""
+itself; a good client is served all the while, and afterwards the arbiter is as before."""
 
 import random
 import struct
