@@ -13,8 +13,10 @@
 /* The process was root and has become another user, so messages must not advise running it as root. */
 extern bool certs_dropped_root;
 
-/* Describes a call that has just failed with errno: "WHAT PATH: REASON." and what to do about the usual
- * reasons. */
+/*
+ * Describes a call that has just failed with errno: "WHAT PATH: REASON." and what to do about the usual
+ * reasons. Returns Q_ERR_NOT_FOUND, Q_ERR_ACCESS, Q_ERR_NO_MEMORY or else Q_ERR_IO, to match errno.
+ */
 enum q_err certs_fail_errno(struct q_failure *why, const char *what, const char *path);
 
 /* Describes an OpenSSL error: "WHAT: REASON." Empties its error queue. */

@@ -23,7 +23,10 @@ struct daemon_request {
 enum q_err daemon_ask(const struct daemon_request *request, struct control_answer *answer,
                       struct q_failure *why);
 
-/* The caller owns *out, which is NULL after an error. Q_ERR_INVALID: the arbiter is upstream's. */
+/*
+ * The caller owns *out, which is NULL after an error. Q_ERR_INVALID: the arbiter is upstream's. Q_ERR_CLOSED,
+ * Q_ERR_ACCESS and Q_ERR_AGAIN are as above.
+ */
 enum q_err daemon_ask_json(const struct daemon_request *request, json_t **out, struct q_failure *why);
 
 #endif

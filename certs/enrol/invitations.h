@@ -47,7 +47,10 @@ void invitation_fini(struct invitation *invitation);
 /* Describes the resulting certificate for a revocation check. Borrows its names. */
 struct revocation_subject invitation_subject(const struct invitation *invitation);
 
-/* Opens the directory for change; makes it, for the arbiter's user, if it is missing. */
+/*
+ * Opens the directory for change; makes it, for the arbiter's user, if it is missing. Q_ERR_ACCESS: this user
+ * may not.
+ */
 enum q_err invitations_open(struct certs_directory *directory, struct q_failure *why);
 
 /* The part of invitations_open that needs root. Call it before opening a store, which may give up root. */

@@ -58,7 +58,8 @@ enum certs_access {
  * If run as root, new files get owner and group of the parent directory, as with the upstream script
  * (certificates.md 3.1); where that group is root's too and a group named reader_group exists (NULL: none),
  * they get that, so that the daemon can read them. Waits for the lock, and says so on stderr. Q_ERR_BUSY:
- * somebody holds it for longer than certs_directory_lock_timeout_ms; the sentence says who.
+ * somebody holds it for longer than certs_directory_lock_timeout_ms; the sentence says who. Q_ERR_NOT_FOUND:
+ * it is missing. Q_ERR_ACCESS: this user may not open it.
  */
 enum q_err certs_directory_open(struct certs_directory *directory, const char *path, enum certs_access access,
                                 const char *reader_group, struct q_failure *why);
@@ -89,8 +90,10 @@ const char *certs_directory_next(DIR *dir, const char *pattern);
 /* Whether there is a regular file of that name. */
 bool certs_directory_has(const struct certs_directory *directory, const char *name);
 
-/* The whole of a file, at most CERTS_FILE_SIZE_MAX bytes, on the heap, with a NUL after it that does not
- * count. */
+/*
+ * The whole of a file, at most CERTS_FILE_SIZE_MAX bytes, on the heap, with a NUL after it that does not
+ * count. Q_ERR_NOT_FOUND: there is no such file.
+ */
 enum q_err certs_directory_read(const struct certs_directory *directory, const char *name, char **bytes,
                                 size_t *size, struct q_failure *why);
 

@@ -19,7 +19,10 @@ enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failur
  */
 enum q_err chain_check_client(const struct certs_identity *identity, struct q_failure *why);
 
-/* The same as a device checks the arbiter: its name must be CERTS_SERVER_NAME. */
+/*
+ * The same as a device checks the arbiter: its name must be CERTS_SERVER_NAME. Q_ERR_INVALID and
+ * Q_ERR_EXPIRED are as above.
+ */
 enum q_err chain_check_server(const struct certs_identity *identity, struct q_failure *why);
 
 /* Whether the arbiter would take the certificate for this cluster's: Q_ERR_INVALID if not. */

@@ -3,6 +3,8 @@
  * Decodes certificates, requests and keys from untrusted bytes: DER, PEM (also after other text, as certutil
  * exports it), or PKCS #12 with an empty password. If the bytes are something else that it recognises, the
  * error says what. The caller frees the returned objects. No I/O.
+ *
+ * All return Q_ERR_INVALID if the bytes are at fault, and otherwise Q_ERR_NO_MEMORY.
  */
 #ifndef QUORATE_CERTS_DECODE_H
 #define QUORATE_CERTS_DECODE_H

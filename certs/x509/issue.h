@@ -58,7 +58,8 @@ enum q_err certs_request_new(EVP_PKEY *key, const char *common_name, const char 
 
 /*
  * The public key of a request, if its signature shows that the requester has the private one, and
- * certs_key_check accepts it. Nothing else of the request is looked at.
+ * certs_key_check accepts it. Nothing else of the request is looked at. Q_ERR_INVALID: the request is
+ * refused.
  */
 enum q_err certs_request_key(X509_REQ *request, EVP_PKEY **out, struct q_failure *why);
 

@@ -7,6 +7,8 @@
  * If people will read about a failure, the function also takes the caller's struct q_failure, and writes into
  * it what went wrong and what to do. It leaves the struct alone on success, unless its comment says
  * otherwise.
+ *
+ * A function's comment names the codes that callers may tell apart. Any other code just means failure.
  */
 #ifndef QUORATE_COMMON_BASE_ERR_H
 #define QUORATE_COMMON_BASE_ERR_H

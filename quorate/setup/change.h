@@ -36,7 +36,7 @@ enum q_err change_stage_certificate(struct change *change, const struct facts *f
 
 /*
  * Repeats the check for pending edits, if the rollout will reload. Another node may need a reload although
- * this one does not, and the files may change while the command waits. Errors: see pending_check.
+ * this one does not, and the files may change while the command waits. Q_ERR_BUSY: see pending_check.
  */
 enum q_err change_check_pending(const struct change *change, const struct rollout *rollout,
                                 const struct facts *facts, struct q_failure *why);
