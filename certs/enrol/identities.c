@@ -42,14 +42,12 @@ static void note(struct identities *to, const char *name, const struct cluster_i
 static void note_file(struct identities *to, const struct certs_directory *directory, const char *file)
 {
     struct cluster_identity identity;
-    char *name;
-    size_t size;
+    struct q_buf name = {0};
 
-    if (!cluster_identity_parse(file, strlen(file) - strlen(ENDING), &identity) ||
-        certs_directory_read(directory, file, &name, &size, NULL) != Q_OK)
-        return;
-    note(to, name, &identity);
-    free(name);
+    if (cluster_identity_parse(file, strlen(file) - strlen(ENDING), &identity) &&
+        certs_directory_read(directory, file, &name, NULL) == Q_OK)
+        note(to, (const char *)q_buf_bytes(&name), &identity);
+    q_buf_fini(&name);
 }
 
 static void note_certificate(struct identities *to, const X509 *cert)

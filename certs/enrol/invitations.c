@@ -134,24 +134,20 @@ static bool decode(const json_t *json, struct invitation *out)
 enum q_err invitation_read(const struct certs_directory *directory, const char *id, struct invitation *out,
                            struct q_failure *why)
 {
-    char name[FILE_SIZE], *text;
-    json_t *json;
-    size_t size;
-    enum q_err err = certs_directory_read(directory, file_of(id, name), &text, &size, why);
+    char name[FILE_SIZE];
+    struct q_buf text = {0};
+    enum q_err err = certs_directory_read(directory, file_of(id, name), &text, why);
+    json_t *json = json_loadb((const char *)q_buf_bytes(&text), text.size, 0, NULL);
 
     *out = (struct invitation){.used_s = 0};
-    if (err != Q_OK)
-        return err;
-    json = json_loadb(text, size, 0, NULL);
     copy(out->id, sizeof(out->id), id);
-    if (!decode(json, out)) {
+    if (err == Q_OK && !decode(json, out)) {
         invitation_fini(out);
         err =
             q_fail(why, Q_ERR_INVALID, "The invitation %s/%s is damaged: remove it.", directory->path, name);
     }
     json_decref(json);
-    explicit_bzero(text, size);
-    free(text);
+    certs_buf_clean(&text);
     return err;
 }
 

@@ -46,15 +46,14 @@ static enum q_err copy_file(const struct certs_directory *from, struct certs_dir
                             struct q_failure *why)
 {
     enum q_err err;
-    char *bytes;
-    size_t size;
+    struct q_buf bytes = {0};
 
     if (!certs_directory_has(from, name))
         return certs_directory_remove(to, name, why);
-    err = certs_directory_read(from, name, &bytes, &size, why);
+    err = certs_directory_read(from, name, &bytes, why);
     if (err == Q_OK)
-        err = certs_directory_write(to, name, bytes, size, CERTS_MODE_SHARED, why);
-    free(bytes);
+        err = certs_directory_write(to, name, q_buf_bytes(&bytes), bytes.size, CERTS_MODE_SHARED, why);
+    q_buf_fini(&bytes);
     return err;
 }
 

@@ -351,57 +351,38 @@ const char *certs_directory_next(DIR *dir, const char *pattern)
     return NULL;
 }
 
-/* All of it, and a zero behind; takes over fd. False with errno. */
-static bool read_all(int fd, size_t limit, char **bytes, size_t *size)
-{
-    struct q_buf file = {0};
-    bool good = file_read(fd, limit, &file);
-
-    q_buf_append(&file, "", 1);
-    if (!good || file.failed) {
-        q_buf_fini(&file);
-        return false;
-    }
-    *bytes = (char *)file.data; /* nothing was taken from its front */
-    *size = file.size - 1;
-    return true;
-}
-
 static enum q_err read_up_to(const struct certs_directory *directory, const char *name, size_t limit,
-                             char **bytes, size_t *size, struct q_failure *why)
+                             struct q_buf *bytes, struct q_failure *why)
 {
     int fd = openat(directory->fd, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK | directory->no_follow);
 
-    *bytes = NULL;
-    if (fd >= 0 && read_all(fd, limit, bytes, size))
+    if (fd >= 0 && file_read(fd, limit, bytes))
         return Q_OK;
     return fail_at(directory, "Cannot read", name, why);
 }
 
-enum q_err certs_directory_read(const struct certs_directory *directory, const char *name, char **bytes,
-                                size_t *size, struct q_failure *why)
+enum q_err certs_directory_read(const struct certs_directory *directory, const char *name,
+                                struct q_buf *bytes, struct q_failure *why)
 {
-    return read_up_to(directory, name, CERTS_FILE_SIZE_MAX, bytes, size, why);
+    return read_up_to(directory, name, CERTS_FILE_SIZE_MAX, bytes, why);
 }
 
 enum q_err certs_directory_read_pem(const struct certs_directory *directory, const char *name,
                                     STACK_OF(X509) * *certs, EVP_PKEY **key, struct q_failure *why)
 {
-    char path[CERTS_PATH_SIZE], *bytes;
-    size_t size = 0;
+    char path[CERTS_PATH_SIZE];
+    struct q_buf bytes = {0};
     enum q_err err;
 
     if (!certs_directory_has(directory, name))
         return Q_OK;
     certs_path(directory->path, name, path);
-    err = certs_directory_read(directory, name, &bytes, &size, why);
+    err = certs_directory_read(directory, name, &bytes, why);
     if (err == Q_OK && certs != NULL)
-        err = certs_decode_certificates(path, bytes, size, certs, why);
+        err = certs_decode_certificates(path, q_buf_bytes(&bytes), bytes.size, certs, why);
     if (err == Q_OK && key != NULL)
-        err = certs_decode_key(path, bytes, size, key, why);
-    if (bytes != NULL)
-        explicit_bzero(bytes, size);
-    free(bytes);
+        err = certs_decode_key(path, q_buf_bytes(&bytes), bytes.size, key, why);
+    certs_buf_clean(&bytes);
     return err;
 }
 
@@ -470,18 +451,15 @@ enum q_err certs_directory_write_pem(struct certs_directory *directory, const ch
 enum q_err certs_directory_stage_copy(const struct certs_directory *directory, const char *name,
                                       struct q_failure *why)
 {
-    char *bytes;
-    size_t size;
+    struct q_buf bytes = {0};
     enum q_err err;
 
     if (!certs_directory_has(directory, name))
         return Q_OK;
-    err = read_up_to(directory, name, DATABASE_SIZE_MAX, &bytes, &size, why);
-    if (err == Q_OK && !file_write(directory->stage, leaf(name), bytes, size))
+    err = read_up_to(directory, name, DATABASE_SIZE_MAX, &bytes, why);
+    if (err == Q_OK && !file_write(directory->stage, leaf(name), q_buf_bytes(&bytes), bytes.size))
         err = fail_at(directory, "Cannot write", name, why);
-    if (bytes != NULL)
-        explicit_bzero(bytes, size);
-    free(bytes);
+    certs_buf_clean(&bytes);
     return err;
 }
 

@@ -20,6 +20,7 @@
 #include "certs/failure.h"
 #include "certs/store/place.h"
 #include "certs/x509/identity.h"
+#include "common/base/buf.h"
 
 #define CERTS_STAGE ".new"
 
@@ -90,12 +91,9 @@ const char *certs_directory_next(DIR *dir, const char *pattern);
 /* Whether there is a regular file of that name. */
 bool certs_directory_has(const struct certs_directory *directory, const char *name);
 
-/*
- * The whole of a file, at most CERTS_FILE_SIZE_MAX bytes, on the heap, with a NUL after it that does not
- * count. Q_ERR_NOT_FOUND: there is no such file.
- */
-enum q_err certs_directory_read(const struct certs_directory *directory, const char *name, char **bytes,
-                                size_t *size, struct q_failure *why);
+/* Like file_read(), up to CERTS_FILE_SIZE_MAX bytes. Q_ERR_NOT_FOUND: there is no such file. */
+enum q_err certs_directory_read(const struct certs_directory *directory, const char *name,
+                                struct q_buf *bytes, struct q_failure *why);
 
 /* Decodes a file's certificates and key (NULL: not wanted). Leaves both untouched if there is no file. */
 enum q_err certs_directory_read_pem(const struct certs_directory *directory, const char *name,

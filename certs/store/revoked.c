@@ -10,23 +10,23 @@
 enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failure *why)
 {
     struct certs_directory directory;
-    char path[CERTS_PATH_SIZE], *bytes = NULL;
-    size_t size = 0;
+    char path[CERTS_PATH_SIZE];
+    struct q_buf bytes = {0};
     enum q_err err = certs_directory_open(&directory, dir, CERTS_READ, NULL, why);
 
     *out = (struct revocations){0};
     if (err == Q_OK)
-        err = certs_directory_read(&directory, CERTS_REVOKED, &bytes, &size, why);
+        err = certs_directory_read(&directory, CERTS_REVOKED, &bytes, why);
     certs_directory_close(&directory);
     if (err == Q_OK) {
-        err = revocations_decode((const uint8_t *)bytes, size, out);
+        err = revocations_decode(q_buf_bytes(&bytes), bytes.size, out);
         if (err != Q_OK)
             q_fail(why, err,
                    "The list of revoked certificates, %s, cannot be read: %s. Restore it from a backup, or "
                    "remove it: in that case, repeat every quorate revoke.",
                    certs_path(dir, CERTS_REVOKED, path), q_err_text(err));
     }
-    free(bytes);
+    q_buf_fini(&bytes);
     return err == Q_ERR_NOT_FOUND ? Q_OK : err;
 }
 

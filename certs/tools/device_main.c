@@ -193,14 +193,12 @@ static int import_packed(const struct node_certutil *call)
     struct certs_identity identity;
     struct q_failure why;
     enum q_err err;
-    char *bytes;
-    size_t size;
+    struct q_buf bytes = {0};
 
-    if (!tool_read_file(call->file, &bytes, &size))
+    if (!tool_read_file(call->file, &bytes))
         return TOOL_ARGUMENT;
-    err = certs_decode_pkcs12(call->file, bytes, size, &identity, &why);
-    explicit_bzero(bytes, size);
-    free(bytes);
+    err = certs_decode_pkcs12(call->file, q_buf_bytes(&bytes), bytes.size, &identity, &why);
+    certs_buf_clean(&bytes);
     if (err != Q_OK)
         return tool_fail(&why, TOOL_NOT_PKCS12);
     err = certs_node_exists(&call->place, &why);

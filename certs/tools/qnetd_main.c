@@ -224,21 +224,20 @@ static int sign_request(const struct qnetd_certutil *call)
     X509_REQ *request = NULL;
     EVP_PKEY *key = NULL;
     enum q_err err;
-    char *bytes;
-    size_t size;
+    struct q_buf bytes = {0};
     int status;
 
-    if (!tool_read_file(call->file, &bytes, &size) || !tool_check_name(call->name)) {
-        free(bytes);
+    if (!tool_read_file(call->file, &bytes) || !tool_check_name(call->name)) {
+        q_buf_fini(&bytes);
         return TOOL_ARGUMENT;
     }
-    err = certs_decode_request(call->file, bytes, size, &request, &why);
+    err = certs_decode_request(call->file, q_buf_bytes(&bytes), bytes.size, &request, &why);
     if (err == Q_OK)
         err = certs_request_key(request, &key, &why);
     status = err == Q_OK ? sign_key(call, key) : tool_fail(&why, TOOL_CONTENT);
     EVP_PKEY_free(key);
     X509_REQ_free(request);
-    free(bytes);
+    q_buf_fini(&bytes);
     return status;
 }
 

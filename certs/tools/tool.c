@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "certs/logic/name.h"
+#include "certs/x509/encode.h"
 #include "common/os/file.h"
 
 void tool_init(struct certutil_options *call, const struct option_row *own, int argc, char **argv)
@@ -58,28 +59,23 @@ void tool_stored(const char *label, const char *path)
     printf("%s stored in %s\n", label, path);
 }
 
-bool tool_read_file(const char *path, char **bytes, size_t *size)
+bool tool_read_file(const char *path, struct q_buf *bytes)
 {
     struct q_failure why;
-    struct q_buf file = {0};
     struct stat st;
 
-    *bytes = NULL;
     if (path == NULL || path[0] == '\0' || stat(path, &st) != 0 || !S_ISREG(st.st_mode)) {
         fprintf(stderr, "Can't open certificate file %s\n", path != NULL ? path : "");
         if (path == NULL)
             fputs("Name the file with option -c.\n", stderr);
         return false;
     }
-    if (st.st_size > (off_t)CERTS_FILE_SIZE_MAX) {
+    if (st.st_size > (off_t)CERTS_FILE_SIZE_MAX)
         errno = EFBIG;
-    } else if (file_read_path(path, &file)) {
-        *bytes = (char *)file.data;
-        *size = file.size;
+    else if (file_read_path(path, bytes))
         return true;
-    }
     (void)certs_fail_errno(&why, "Can't open certificate file", path);
-    q_buf_fini(&file);
+    q_buf_fini(bytes);
     fprintf(stderr, "%s\n", why.text);
     return false;
 }
@@ -88,15 +84,13 @@ int tool_decode_file(const char *path, STACK_OF(X509) * *certs, EVP_PKEY **key)
 {
     struct q_failure why;
     enum q_err err;
-    char *bytes;
-    size_t size;
+    struct q_buf bytes = {0};
 
-    if (!tool_read_file(path, &bytes, &size))
+    if (!tool_read_file(path, &bytes))
         return TOOL_ARGUMENT;
-    err = certs != NULL ? certs_decode_certificates(path, bytes, size, certs, &why)
-                        : certs_decode_key(path, bytes, size, key, &why);
-    explicit_bzero(bytes, size);
-    free(bytes);
+    err = certs != NULL ? certs_decode_certificates(path, q_buf_bytes(&bytes), bytes.size, certs, &why)
+                        : certs_decode_key(path, q_buf_bytes(&bytes), bytes.size, key, &why);
+    certs_buf_clean(&bytes);
     return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_CONTENT);
 }
 

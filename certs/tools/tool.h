@@ -12,6 +12,7 @@
 
 #include "certs/failure.h"
 #include "certs/x509/decode.h"
+#include "common/base/buf.h"
 #include "common/os/options.h"
 
 /* Exit statuses. The first three are the upstream scripts'; so are the last two, which come from the tools
@@ -55,7 +56,7 @@ int tool_fail_text(int status, const char *format, ...) __attribute__((format(pr
 void tool_stored(const char *label, const char *path);
 
 /* The file of option -c, at most CERTS_FILE_SIZE_MAX bytes; false: said why. Free *bytes. */
-bool tool_read_file(const char *path, char **bytes, size_t *size);
+bool tool_read_file(const char *path, struct q_buf *bytes);
 
 /* Reads and decodes a file's certificates or, if `certs` is NULL, its key. Returns the exit status. */
 int tool_decode_file(const char *path, STACK_OF(X509) * *certs, EVP_PKEY **key);

@@ -31,6 +31,8 @@ bool file_read(int fd, size_t limit, struct q_buf *bytes)
         got = room != NULL ? read(fd, room, CHUNK_SIZE) : -1;
         if (got > 0)
             q_buf_commit(bytes, (size_t)got);
+        if (got == 0)
+            *room = '\0';
         if (bytes->size - before > limit) {
             errno = EFBIG;
             got = -1;
@@ -42,14 +44,8 @@ bool file_read(int fd, size_t limit, struct q_buf *bytes)
 bool file_read_path(const char *path, struct q_buf *bytes)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    uint8_t *end;
 
-    if (fd < 0 || !file_read(fd, FILE_SIZE_MAX, bytes))
-        return false;
-    end = q_buf_reserve(bytes, 1);
-    if (end != NULL)
-        *end = '\0';
-    return end != NULL;
+    return fd >= 0 && file_read(fd, FILE_SIZE_MAX, bytes);
 }
 
 /* The owner of the directory could replace the name with a link at any time, so it is opened only once. */

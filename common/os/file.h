@@ -9,13 +9,13 @@
 
 #include "common/base/buf.h"
 
-/* Appends what an open file holds, and closes it. EFBIG: more than `limit` bytes. */
+/*
+ * Appends what an open file holds, and closes it. EFBIG: more than `limit` bytes. On success, the bytes are
+ * followed by a terminator, which their size does not count. Free the buffer after a failure too.
+ */
 bool file_read(int fd, size_t limit, struct q_buf *bytes);
 
-/*
- * The same for a path, up to 16 MiB. On success, the bytes are followed by a terminator, which their size
- * does not count.
- */
+/* The same for a path, up to 16 MiB. */
 bool file_read_path(const char *path, struct q_buf *bytes);
 
 /* Makes a new file of mode 0600. It never writes to an existing one, which another user may own. */

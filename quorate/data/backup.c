@@ -157,32 +157,31 @@ static json_t *parse(const struct q_buf *text)
 static enum q_err add_file(const struct certs_directory *directory, const char *name, void *files,
                            struct q_failure *why)
 {
-    char *bytes, *text;
-    size_t size;
-    enum q_err err = certs_directory_read(directory, name, &bytes, &size, why);
+    struct q_buf bytes = {0};
+    enum q_err err = certs_directory_read(directory, name, &bytes, why);
+    size_t size = 2 * bytes.size + 2;
+    char *text = calloc(size, 1);
 
-    if (err != Q_OK) /* a running arbiter may forget a cluster at any time */
-        return err == Q_ERR_NOT_FOUND ? Q_OK : err;
-    text = calloc(size + 1, 2);
-    if (text == NULL || OPENSSL_buf2hexstr_ex(text, 2 * size + 2, NULL, (uint8_t *)bytes, size, '\0') != 1 ||
-        json_object_set_new(files, name, json_string(text)) != 0)
+    if (err == Q_OK && (text == NULL ||
+                        OPENSSL_buf2hexstr_ex(text, size, NULL, q_buf_bytes(&bytes), bytes.size, '\0') != 1 ||
+                        json_object_set_new(files, name, json_string(text)) != 0))
         err =
             q_fail(why, Q_ERR_INVALID, "Cannot encode %s/%s. Its name must be UTF-8.", directory->path, name);
     free(text);
-    free(bytes);
-    return err;
+    q_buf_fini(&bytes);
+    return err == Q_ERR_NOT_FOUND ? Q_OK : err; /* a running arbiter may forget a cluster at any time */
 }
 
 static enum q_err add_options(const struct certs_directory *directory, const char *name, void *json,
                               struct q_failure *why)
 {
-    char *text;
-    size_t size;
-    enum q_err err = certs_directory_read(directory, name, &text, &size, why);
+    struct q_buf text = {0};
+    enum q_err err = certs_directory_read(directory, name, &text, why);
 
-    if (err == Q_OK && json_object_set_new(json, "options", json_string(text)) != 0)
+    if (err == Q_OK &&
+        json_object_set_new(json, "options", json_string((const char *)q_buf_bytes(&text))) != 0)
         err = q_fail(why, Q_ERR_INVALID, "%s/%s is not UTF-8 text.", directory->path, name);
-    free(text);
+    q_buf_fini(&text);
     return err;
 }
 
