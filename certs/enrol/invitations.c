@@ -62,40 +62,30 @@ static const char *file_of(const char *id, char name[FILE_SIZE])
     return name;
 }
 
-static enum q_err encode(const struct invitation *one, struct q_buf *pem, char **text, struct q_failure *why)
+enum q_err invitation_write(struct certs_directory *directory, const struct invitation *one,
+                            struct q_failure *why)
 {
-    char identity[CLUSTER_IDENTITY_TEXT_SIZE];
-    enum q_err err = one->certificate == NULL ? Q_OK : certs_encode_pem(one->certificate, pem, why);
+    char name[FILE_SIZE], identity[CLUSTER_IDENTITY_TEXT_SIZE];
+    struct q_buf pem = {0}, text = {0};
+    enum q_err err = one->certificate == NULL ? Q_OK : certs_encode_pem(one->certificate, &pem, why);
     json_t *json;
 
-    if (err != Q_OK)
-        return err;
-    q_buf_append_u8(pem, 0);
+    q_buf_append_u8(&pem, 0);
     cluster_identity_text(&one->identity, identity);
     json = json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:b, s:s, s:s}", "code", one->code,
                      "cluster", one->cluster, "identity", identity, "node", one->node, "created",
                      (json_int_t)one->created_ms, "expires", (json_int_t)one->expires_s, "used",
                      (json_int_t)one->used_s, "used_from", one->used_from, "certificate",
-                     (const char *)q_buf_bytes(pem), "vouched", one->is_vouched, "ring_addresses",
-                     one->ring.addresses, "ring_key", one->ring.key);
-    *text = json == NULL ? NULL : json_dumps(json, JSON_INDENT(2));
-    json_decref(json);
-    return *text == NULL ? certs_fail_memory(why) : Q_OK;
-}
-
-enum q_err invitation_write(struct certs_directory *directory, const struct invitation *invitation,
-                            struct q_failure *why)
-{
-    char name[FILE_SIZE], *text = NULL;
-    struct q_buf pem = {0};
-    enum q_err err;
-
-    err = encode(invitation, &pem, &text, why);
+                     pem.failed ? NULL : (const char *)q_buf_bytes(&pem), "vouched", one->is_vouched,
+                     "ring_addresses", one->ring.addresses, "ring_key", one->ring.key);
+    q_json_write(json, JSON_INDENT(2), &text);
+    if (err == Q_OK && text.failed)
+        err = certs_fail_memory(why);
     if (err == Q_OK)
-        err = certs_directory_write(directory, file_of(invitation->id, name), text, strlen(text),
+        err = certs_directory_write(directory, file_of(one->id, name), q_buf_bytes(&text), text.size,
                                     CERTS_MODE_SECRET, why);
     q_buf_fini(&pem);
-    free(text);
+    q_buf_fini(&text);
     return err;
 }
 

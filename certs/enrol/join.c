@@ -123,7 +123,7 @@ static enum q_err refused(struct joining *j, const struct ask_answer *answer)
                       "The arbiter could not issue the certificate. Check its log, then retry.");
     remove_key(j);
     if (j->present.cert != NULL)
-        certs_name_field(X509_get_subject_name(j->present.cert), NID_commonName, own, sizeof(own));
+        tls_name_field(X509_get_subject_name(j->present.cert), NID_commonName, own, sizeof(own));
     if (j->params->code == NULL || own[0] == '\0')
         return q_fail(j->why, Q_ERR_ACCESS, "The arbiter refuses: %s%s", answer->reason, ended ? "" : ".");
     return q_fail(j->why, Q_ERR_ACCESS,
@@ -160,8 +160,8 @@ static enum q_err install(struct joining *j, struct ask_answer *answer, char *cl
             j->params->place->dir);
     if (err == Q_OK) {
         puts("Saving the certificate");
-        certs_name_field(X509_get_subject_name(identity.cert), NID_commonName, cluster,
-                         CERTS_CLUSTER_NAME_LENGTH_MAX + 1);
+        tls_name_field(X509_get_subject_name(identity.cert), NID_commonName, cluster,
+                       CERTS_CLUSTER_NAME_LENGTH_MAX + 1);
         err = certs_node_install(j->params->place, &identity, CERTS_REPLACE_CA_CERTS, j->why);
     }
     if (err == Q_OK) {
@@ -189,8 +189,8 @@ static enum q_err read_store(struct joining *j)
     if (params->code != NULL && params->cluster[0] != '\0')
         snprintf(j->cluster, sizeof(j->cluster), "%s", params->cluster);
     else if (err == Q_OK && complete && !params->replace)
-        certs_name_field(X509_get_subject_name(j->present.cert), NID_commonName, j->cluster,
-                         sizeof(j->cluster));
+        tls_name_field(X509_get_subject_name(j->present.cert), NID_commonName, j->cluster,
+                       sizeof(j->cluster));
     return err;
 }
 

@@ -101,8 +101,8 @@ static enum q_err find_invitation(struct enrol_session *v, const struct certs_di
 
     if (err != Q_OK)
         return err == Q_ERR_NOT_FOUND ? REFUSE(v, "the code has just been withdrawn") : err;
-    certs_name_field(says, NID_commonName, cluster, sizeof(cluster));
-    certs_name_field(says, NID_organizationalUnitName, node, sizeof(node));
+    tls_name_field(says, NID_commonName, cluster, sizeof(cluster));
+    tls_name_field(says, NID_organizationalUnitName, node, sizeof(node));
     if (one->node[0] == '\0' && certs_node_name_problem(node) == NULL)
         memcpy(one->node, node, sizeof(node));
     set_who(v, one->cluster, one->node);

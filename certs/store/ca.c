@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include <openssl/err.h>
 #include <openssl/rand.h>
 
 #include "certs/logic/name.h"
@@ -225,8 +224,7 @@ bool certs_ca_trusts(const struct certs_ca *ca, X509 *cert)
     bool found = false;
 
     for (int i = 0; !found && i < sk_X509_num(trusted); i++)
-        found = X509_verify(cert, X509_get0_pubkey(sk_X509_value(trusted, i))) == 1;
-    ERR_clear_error();
+        found = certs_is_signed_by(cert, sk_X509_value(trusted, i));
     return found;
 }
 

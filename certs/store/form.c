@@ -3,8 +3,6 @@
 
 #include <errno.h>
 
-#include <openssl/err.h>
-
 enum q_err store_exists(const struct certs_place *place, const struct store_owner *owner,
                         struct q_failure *why)
 {
@@ -70,9 +68,8 @@ STACK_OF(X509) * store_exported(const struct store_material *material)
     STACK_OF(X509) *list = sk_X509_dup(material->own.ca_certs);
 
     for (int i = 1; material->own.cert != NULL && i < sk_X509_num(list); i++) {
-        if (X509_verify(material->own.cert, X509_get0_pubkey(sk_X509_value(list, i))) == 1)
+        if (certs_is_signed_by(material->own.cert, sk_X509_value(list, i)))
             sk_X509_unshift(list, sk_X509_delete(list, i)); /* there is room for it */
     }
-    ERR_clear_error();
     return list;
 }

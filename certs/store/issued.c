@@ -8,6 +8,7 @@
 #include "certs/x509/encode.h"
 #include "certs/x509/identity.h"
 #include "certs/logic/name.h"
+#include "common/tls/peer_names.h"
 
 #define ISSUED "issued"
 #define ENDING ".crt"
@@ -125,7 +126,7 @@ enum q_err issued_check_case(const struct certs_directory *directory, const char
     enum q_err err = issued_all(directory, &issued, NULL, why);
 
     for (int i = 0; err == Q_OK && i < sk_X509_num(issued); i++) {
-        certs_name_field(X509_get_subject_name(sk_X509_value(issued, i)), NID_commonName, name, sizeof(name));
+        tls_name_field(X509_get_subject_name(sk_X509_value(issued, i)), NID_commonName, name, sizeof(name));
         if (certs_name_same(name, cluster_name) && strcmp(name, cluster_name) != 0)
             err = q_fail(why, Q_ERR_INVALID,
                          "There is a certificate for the cluster \"%s\", whose name differs from \"%s\" only "

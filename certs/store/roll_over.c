@@ -4,19 +4,16 @@
 #include <assert.h>
 #include <string.h>
 
-#include <openssl/err.h>
-
 #include "certs/logic/name.h"
 #include "certs/store/ca_internal.h"
+#include "common/tls/peer_names.h"
 
 bool roll_over_has_begun(const struct certs_ca *a)
 {
     X509 *own = a->store.material.own.cert;
-    bool begun = a->store.material.ca_key != NULL && own != NULL &&
-                 X509_verify(own, X509_get0_pubkey(certs_ca_certificate(a))) != 1;
 
-    ERR_clear_error();
-    return begun;
+    return a->store.material.ca_key != NULL && own != NULL &&
+           !certs_is_signed_by(own, certs_ca_certificate(a));
 }
 
 static enum q_err save(struct certs_ca *a, struct q_failure *why)
@@ -68,8 +65,7 @@ static void drop_former(STACK_OF(X509) * ca_certs)
     char name[sizeof(CERTS_CA_NAME)];
 
     for (int i = sk_X509_num(ca_certs) - 1; i > 0; i--) {
-        certs_name_field(X509_get_subject_name(sk_X509_value(ca_certs, i)), NID_commonName, name,
-                         sizeof(name));
+        tls_name_field(X509_get_subject_name(sk_X509_value(ca_certs, i)), NID_commonName, name, sizeof(name));
         if (strcmp(name, CERTS_CA_NAME) == 0)
             X509_free(sk_X509_delete(ca_certs, i));
     }

@@ -7,7 +7,6 @@
 
 #include <jansson.h>
 #include <openssl/bn.h>
-#include <openssl/err.h>
 #include <openssl/evp.h>
 
 #include "certs/store/revoked.h"
@@ -53,10 +52,9 @@ static void issuer_fingerprint(const struct listing *listing, X509 *cert, char t
         X509 *ca = sk_X509_value(listing->ca_certs, i);
 
         if (X509_NAME_cmp(X509_get_issuer_name(cert), X509_get_subject_name(ca)) == 0 &&
-            X509_verify(cert, X509_get0_pubkey(ca)) == 1)
+            certs_is_signed_by(cert, ca))
             fingerprint(ca, text);
     }
-    ERR_clear_error();
 }
 
 static void iso_time(time_t at, char text[32])
@@ -110,7 +108,7 @@ static void add_json(struct listing *listing, const char *role, X509 *cert, cons
 
     fingerprint(cert, digest);
     issuer_fingerprint(listing, cert, by);
-    certs_name_field(X509_get_issuer_name(cert), NID_commonName, issuer, sizeof(issuer));
+    tls_name_field(X509_get_issuer_name(cert), NID_commonName, issuer, sizeof(issuer));
     iso_time(tls_time(X509_get0_notBefore(cert)), from);
     iso_time(after, until);
     if (holder->revoked_s != 0)
@@ -131,7 +129,7 @@ void listing_add(struct listing *listing, const char *role, X509 *cert)
 
     if (cert == NULL)
         return;
-    certs_name_field(X509_get_subject_name(cert), NID_commonName, name, sizeof(name));
+    tls_name_field(X509_get_subject_name(cert), NID_commonName, name, sizeof(name));
     serial_text(cert, serial, sizeof(serial));
     find_holder(listing, cert, &holder);
     if (listing->array != NULL) {

@@ -23,6 +23,7 @@
 #include "certs/x509/identity.h"
 #include "common/base/text.h"
 #include "common/os/data_dir.h"
+#include "common/tls/peer_names.h"
 
 #define SERVER_NAMES_MAX 16
 #define SERVER_NAME_SIZE 300
@@ -174,7 +175,7 @@ static enum q_err note_other_key(const struct certs_ca *ca, const char *cluster,
     for (int i = 0; i < sk_X509_num(issued); i++) {
         X509 *cert = sk_X509_value(issued, i);
 
-        certs_name_field(X509_get_subject_name(cert), NID_commonName, name, sizeof(name));
+        tls_name_field(X509_get_subject_name(cert), NID_commonName, name, sizeof(name));
         if (strcmp(name, cluster) == 0 && X509_get_ext_by_NID(cert, NID_subject_alt_name, -1) < 0)
             other = EVP_PKEY_eq(X509_get0_pubkey(cert), key) != 1;
     }

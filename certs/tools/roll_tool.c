@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #include "certs/enrol/invitations.h"
@@ -24,10 +23,9 @@ struct record {
 
 static void sort_one(struct record *record, X509 *cert)
 {
-    bool current = X509_verify(cert, X509_get0_pubkey(certs_ca_certificate(record->ca))) == 1;
+    bool current = certs_is_signed_by(cert, certs_ca_certificate(record->ca));
     struct tls_peer_names *names;
 
-    ERR_clear_error();
     if (X509_cmp_current_time(X509_get0_notAfter(cert)) < 0 ||
         (!current && !certs_ca_trusts(record->ca, cert)) || tls_peer_names_new(cert, &names, NULL) != Q_OK)
         return;

@@ -5,8 +5,6 @@
 
 #include <openssl/err.h>
 
-#include "common/base/printable.h"
-
 void certs_identity_fini(struct certs_identity *identity)
 {
     X509_free(identity->cert);
@@ -45,20 +43,10 @@ int certs_count_on_list(const STACK_OF(X509) * certs, const STACK_OF(X509) * lis
     return count;
 }
 
-void certs_name_field(const X509_NAME *name, int nid, char *text, size_t size)
+bool certs_is_signed_by(X509 *cert, const X509 *ca)
 {
-    unsigned char *utf8 = NULL;
-    int last = -1, length = -1;
+    bool is_signed = X509_verify(cert, X509_get0_pubkey(ca)) == 1;
 
-    for (int at = -1; (at = X509_NAME_get_index_by_NID(name, nid, at)) >= 0;)
-        last = at;
-    if (last >= 0)
-        length = ASN1_STRING_to_UTF8(&utf8, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, last)));
-    text[0] = '\0';
-    if (length > 0 && (size_t)length < size && printable_is_plain(utf8, (size_t)length)) {
-        memcpy(text, utf8, (size_t)length);
-        text[length] = '\0';
-    }
-    OPENSSL_free(utf8);
     ERR_clear_error();
+    return is_signed;
 }

@@ -30,8 +30,7 @@ bool certs_on_list(const X509 *cert, const STACK_OF(X509) * list);
 /* How many of `certs` are on the list. */
 int certs_count_on_list(const STACK_OF(X509) * certs, const STACK_OF(X509) * list);
 
-/* The last field of that kind in a name, as NSS takes it, in UTF-8; "" if there is none, or if it does not
- * fit or is not plain text. */
-void certs_name_field(const X509_NAME *name, int nid, char *text, size_t size);
+/* Whether `cert` is signed with the key of `ca`. Names and times are not checked. */
+bool certs_is_signed_by(X509 *cert, const X509 *ca);
 
 #endif

@@ -78,16 +78,16 @@ static const ASN1_STRING *last_of(const X509_NAME *name, int nid)
     return last < 0 ? NULL : X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, last));
 }
 
-/* The node's name is ignored unless it is plain text. */
-static void note_node(struct finder *f, const X509_NAME *name)
+void tls_name_field(const X509_NAME *name, int nid, char *text, size_t size)
 {
-    const ASN1_STRING *string = last_of(name, NID_commonName);
+    const ASN1_STRING *string = last_of(name, nid);
     unsigned char *bytes = NULL;
     int length = string == NULL ? -1 : ASN1_STRING_to_UTF8(&bytes, string);
 
-    if (length > 0 && length < NODE_SIZE && printable_is_plain(bytes, (size_t)length)) {
-        memcpy(f->node, bytes, (size_t)length);
-        f->node[length] = '\0';
+    text[0] = '\0';
+    if (length > 0 && (size_t)length < size && printable_is_plain(bytes, (size_t)length)) {
+        memcpy(text, bytes, (size_t)length);
+        text[length] = '\0';
     }
     OPENSSL_free(bytes);
     ERR_clear_error();
@@ -109,7 +109,7 @@ static enum q_err find_alternative_names(struct finder *f, const X509 *cert)
         else if (name->type == GEN_URI)
             note_identity(f, name->d.uniformResourceIdentifier);
         else if (name->type == GEN_DIRNAME)
-            note_node(f, name->d.directoryName);
+            tls_name_field(name->d.directoryName, NID_commonName, f->node, sizeof(f->node));
     }
     GENERAL_NAMES_free(all);
     return err;

@@ -18,6 +18,7 @@
 #define TLS_PEER_NAME_COUNT_MAX 64
 
 struct asn1_string_st;
+struct X509_name_st;
 struct x509_st;
 
 struct tls_peer_names {
@@ -41,6 +42,12 @@ enum q_err tls_peer_names_new(const struct x509_st *cert, struct tls_peer_names 
 
 /* NULL is allowed. */
 void tls_peer_names_free(struct tls_peer_names *names);
+
+/*
+ * The last field of that kind in a name, as NSS takes it, in UTF-8; "" if there is none, or if it does not
+ * fit or is not plain text.
+ */
+void tls_name_field(const struct X509_name_st *name, int nid, char *text, size_t size);
 
 /* Seconds since 1970 of an ASN1_TIME; 0 if it is invalid. */
 time_t tls_time(const struct asn1_string_st *time);

@@ -14,6 +14,7 @@
 #include "certs/store/issued.h"
 #include "certs/logic/conf_value.h"
 #include "certs/logic/name.h"
+#include "common/tls/peer_names.h"
 
 static struct q_failure why;
 
@@ -31,7 +32,7 @@ static void certificates(const uint8_t *bytes, size_t size)
     identity.ca_certs = list;
     (void)chain_check_client(&identity, &why);
     (void)chain_check_server(&identity, &why);
-    certs_name_field(X509_get_subject_name(identity.cert), NID_commonName, name, sizeof(name));
+    tls_name_field(X509_get_subject_name(identity.cert), NID_commonName, name, sizeof(name));
     q_buf_init(&out);
     (void)certs_encode_exported(identity.cert, &out, &why);
     q_buf_fini(&out);
