@@ -21,22 +21,10 @@ static void fail(struct control_answer *answer, enum control_outcome outcome, co
     snprintf(answer->error_text, sizeof(answer->error_text), "%s", text);
 }
 
-/* Waits for readiness. False: timed out. */
+/* Waits for readiness, or a signal. False: timed out. */
 static bool wait_for(int fd, short events, uint64_t deadline_ms)
 {
-    for (;;) {
-        struct pollfd poll_fd = {.fd = fd, .events = events};
-        uint64_t now_ms = clock_monotonic_ms();
-        int ready;
-
-        if (now_ms >= deadline_ms)
-            return false;
-        ready = poll(&poll_fd, 1, deadline_ms - now_ms > INT32_MAX ? INT32_MAX : (int)(deadline_ms - now_ms));
-        if (ready > 0)
-            return true;
-        if (ready < 0 && errno != EINTR)
-            return true; /* the next call reports the error */
-    }
+    return clock_poll_until(fd, events, deadline_ms) || clock_monotonic_ms() < deadline_ms;
 }
 
 /* Returns the connected descriptor, or -1 after filling the answer. */
@@ -168,7 +156,6 @@ void control_ask(const char *path, const char *request, size_t size, uint64_t ti
     int fd;
 
     *answer = (struct control_answer){.outcome = CONTROL_OK};
-    q_buf_init(&answer->body);
     fd = connect_to(path, deadline_ms, answer);
     if (fd < 0)
         return;

@@ -143,10 +143,7 @@ void syslog_socket_drain(struct syslog_socket *log, uint64_t wait_ms)
     uint64_t until_ms = clock_monotonic_ms() + wait_ms;
 
     while (syslog_socket_flush(log) && log->fd >= 0) {
-        struct pollfd poll_fd = {.fd = log->fd, .events = POLLOUT};
-        uint64_t now_ms = clock_monotonic_ms();
-
-        if (now_ms >= until_ms || poll(&poll_fd, 1, (int)(until_ms - now_ms)) <= 0)
+        if (!clock_poll_until(log->fd, POLLOUT, until_ms))
             return;
     }
 }

@@ -163,13 +163,11 @@ void file_writer_free(struct file_writer *writer)
         return;
     qb_loop_poll_del(writer->loop, writer->done_fd);
     while (writer->job != NULL) {
-        struct pollfd done = {.fd = writer->done_fd, .events = POLLIN};
-        uint64_t now_ms = clock_monotonic_ms();
         struct file_writer_tag tag;
 
-        if (now_ms >= until_ms)
+        if (clock_monotonic_ms() >= until_ms)
             return; /* the thread still uses the writer, and the process is about to exit */
-        if (poll(&done, 1, (int)(until_ms - now_ms)) == 1) {
+        if (clock_poll_until(writer->done_fd, POLLIN, until_ms)) {
             (void)finish_job(writer, &tag);
             start_next(writer);
         }

@@ -108,12 +108,8 @@ static void print_decisions(json_t *answer)
 
     json_array_foreach(json_object_get(answer, "decisions"), index, decision)
     {
-        json_t *node = json_object_get(decision, "node_id");
-
-        printf("%s cluster \"%s\"", q_json_string(decision, "time"), q_json_string(decision, "cluster"));
-        if (json_is_integer(node))
-            printf(" node %" JSON_INTEGER_FORMAT, json_integer_value(node));
-        printf(": %s\n", q_json_string(decision, "text"));
+        printf("%s cluster \"%s\": %s\n", q_json_string(decision, "time"), q_json_string(decision, "cluster"),
+               q_json_string(decision, "text"));
     }
 }
 
