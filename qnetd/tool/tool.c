@@ -17,7 +17,7 @@
 #define USAGE "usage: " TOOL_PROGRAM " [-Hhlsv] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
 
 static const char help[] = USAGE
-    "       " TOOL_PROGRAM " --decisions | --history [-c cluster_name]\n"
+    "       " TOOL_PROGRAM " --history | --decisions [-c cluster_name]\n"
     "       " TOOL_PROGRAM " -c cluster_name --confirm-off NODE_ID [--yes]\n"
     "\n"
     "Shows and controls the running arbiter, corosync-qnetd.\n"
