@@ -90,7 +90,7 @@ void cfg_tell_rings(const struct cfg *cfg, uint64_t conn, struct outbox *out)
 
         if (!own->links[link].exists)
             continue;
-        (void)snprintf(name, RINGS_NAME_SIZE, "%zu %s", link, own->links[link].source);
+        (void)snprintf(name, RINGS_NAME_SIZE, "%zu %.100s", link, own->links[link].source);
         put_ring_status(cfg, link, status);
         count++;
     }
