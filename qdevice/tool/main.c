@@ -47,7 +47,7 @@ static enum tool_exit run(const struct control_tool *options)
     snprintf(words, sizeof(words), "%s%s", word, options->json ? " json" : "");
     control_tool_ask(options, words, options->verbose && !options->json, &answer);
     status = control_tool_explain(options, &answer);
-    if (status == TOOL_EXIT_OK && options->json && !is_json(&answer)) {
+    if (status == TOOL_EXIT_OK && options->operation == TOOL_STATUS && options->json && !is_json(&answer)) {
         fprintf(stderr, PROGRAM ": This device cannot answer in JSON (the upstream corosync-qdevice cannot); "
                                 "use --format=text\n");
         status = TOOL_EXIT_REFUSED;

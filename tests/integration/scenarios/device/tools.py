@@ -138,6 +138,7 @@ def device_tool_exits(lab):
         lab.device_flavour = device
         node.start_device()
         cluster.wait_all()
-        check_equal(_tool(node, tool, "-H").status, 0, f"the {tool} tool shuts the {device} device down")
+        options = ["--format=json"] if tool == "ours" else []
+        check_equal(_tool(node, tool, "-H", *options).status, 0, f"the {tool} tool shuts the {device} device down")
         check_equal(node.device.wait(10), 0, f"exit status of the {device} device")
     compare("without a device")
