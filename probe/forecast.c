@@ -56,7 +56,7 @@ static json_t *load(json_t *nodes)
     if (json_equal(json_object_get(forecast, "nodes"), nodes))
         return forecast;
     json_decref(forecast);
-    return json_pack("{s:O, s:I}", "nodes", nodes, "nodes_since_ms", (json_int_t)clock_monotonic_ms());
+    return json_pack("{s:O}", "nodes", nodes);
 }
 
 static void renew(json_t *forecast, uint64_t digest, forecast_function *function, const void *state)
@@ -81,10 +81,6 @@ static const char *age_of(const json_t *forecast, uint64_t digest)
 
     if (is_unchanged && digest != 0 && !set_has(forecast, "problem"))
         return now_ms < number(forecast, "due_ms") + UNCHANGED_MS ? "current" : "due";
-    /* A node that has just returned cannot take over until its replicas run. Notice that without a pause. */
-    if (!is_unchanged && json_array_size(json_object_get(forecast, "issues")) > 0 &&
-        now_ms < number(forecast, "nodes_since_ms") + PAUSE_MS)
-        return "due";
     return now_ms < number(forecast, "due_ms") ? "recent" : "due";
 }
 
