@@ -6,6 +6,7 @@ n1 has our device, the sender and the page. n2, in the same cluster, has only up
 """
 
 import argparse
+import ctypes
 import os
 import pathlib
 import statistics
@@ -23,6 +24,7 @@ from lab.cluster import Lab  # noqa: E402
 from lab.doctor import add_hook, healthy_cluster, own_etc, wait_gone  # noqa: E402
 from lab.pacemaker import Pacemaker  # noqa: E402
 
+PR_SET_CHILD_SUBREAPER = 36
 SETTLE_S = 10
 RESOURCES = "".join(
     f'<primitive id="{name}" class="ocf" provider="pacemaker" type="Dummy">'
@@ -41,6 +43,11 @@ def cpu_s(pid):
     return sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK") + sum(map(cpu_s, children.split()))
 
 
+def adopt_orphans():
+    """So that cpu_s() also finds what a program has put into the background."""
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+
+
 def measure(lab, seconds):
     """Percent of a core for each of `processes`."""
     lab.arbiter()
@@ -54,9 +61,9 @@ def measure(lab, seconds):
     managers = Pacemaker(cluster, 1, RESOURCES).daemons
     own_etc(one)
     add_hook(one, "nothing", "")
-    sender = one.host.start(command("notify", "--run"))
+    sender = one.host.start(command("notify", "--run"), preexec_fn=adopt_orphans)
     wait_gone(one, "notify_sender")
-    page = one.host.start(command("serve", "--user=nobody"))
+    page = one.host.start(command("serve", "--user=nobody"), preexec_fn=adopt_orphans)
     processes = [one.device, sender, page, one.corosync, managers[1], two.device, two.corosync, managers[2]]
     time.sleep(SETTLE_S)
     before = [cpu_s(process.pid) for process in processes]
