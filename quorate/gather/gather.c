@@ -33,6 +33,7 @@
 #define COLLECT_MS 100
 #define CERTIFICATE_S 60
 #define EXAMINE_MS 60000
+#define STALE_MS 120000        /* older results from the background are not used */
 #define EXAMINE_AGAIN_MS 10000 /* after a problem, so that its end shows soon */
 
 typedef void gatherer(struct facts *facts);
@@ -492,7 +493,7 @@ static void end_examination(void)
                   found->tested.failures[0] != '\0' || facts_rival_arbiter(found, NULL) != NULL ||
                   found->store.contents.problem[0] != '\0' ||
                   found->arbiter.store.contents.problem[0] != '\0';
-    examination.stale_ms = examination.began_ms + 2 * EXAMINE_MS;
+    examination.stale_ms = examination.began_ms + STALE_MS;
     examination.due_ms = examination.began_ms + (has_problem ? EXAMINE_AGAIN_MS : EXAMINE_MS);
     if (examination.latest != NULL)
         munmap(examination.latest, sizeof(*found));
@@ -529,7 +530,8 @@ static bool examine(struct facts *facts)
 
 const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
 {
-    static bool is_repeated;
+    static uint64_t stale_ms;
+    bool is_repeated = clock_monotonic_ms() < stale_ms;
     gatherer *const gatherers[] = {gather_device, gather_files,
                                    is_repeated ? gather_recent_services : gather_services,
                                    gather_certificate};
@@ -575,7 +577,7 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
     facts->is_thorough = depth == GATHER_THOROUGH;
     if (started)
         gather_forecast(facts, depth, !is_repeated);
-    is_repeated = true;
+    stale_ms = clock_monotonic_ms() + STALE_MS;
     if (started && (depth == GATHER_HOST || depth == GATHER_SHUTDOWN))
         started = examine(facts);
     if (started && depth == GATHER_THOROUGH)
