@@ -176,7 +176,9 @@ bool stale_is_due(const struct cluster *cluster, const struct member *member)
 static void follow_member(struct arbiter *a, struct cluster *cluster, const struct member *member)
 {
     const struct node_set *current = &cluster->agreement.freshness.current;
-    bool is_independent = member->grant.planned_s > 0 || votes_without_arbiter(member);
+    bool has_planned_lease =
+        member->grant.planned_s > 0 && node_set_equal(&member->grant.half, &cluster->winner);
+    bool is_independent = has_planned_lease || votes_without_arbiter(member);
 
     if (reports_current_ring(cluster, member)) {
         grow(a, cluster);
