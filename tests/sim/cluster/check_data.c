@@ -193,7 +193,8 @@ void data_on_verdict(const struct conn *conn, const struct wire_message *message
     /* Every loser is told why the best partition is refused, even one that could not win anyway. */
     if (node->data.awaited == 0 ||
         2 * mask_count(node->ledger.membership) < mask_count(node->ledger.config) ||
-        (node->data.awaited & node_bit(node) && (node->rights.promised || cluster->contradiction_ms != 0))) {
+        (node->data.awaited & node_bit(node) &&
+         (node->rights.promised || node->device == NULL || cluster->contradiction_ms != 0))) {
         return;
     }
     node->world->counts[COUNT_STALE] +=
