@@ -19,8 +19,8 @@ struct duration_text {
 struct duration_text text_duration(uint64_t seconds);
 
 struct utc_text {
-    char date[32];   /* "2026-12-31" */
-    char minute[48]; /* "2026-12-31 23:59" */
+    char date[48];   /* "2026-12-31" */
+    char minute[80]; /* "2026-12-31 23:59" */
 };
 
 /* `seconds` count from 1970, and may be negative. */
