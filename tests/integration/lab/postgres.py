@@ -40,7 +40,8 @@ shared_buffers = 16MB
 fsync = off # a host that loses power here keeps its page cache
 """
 
-_ASK_FOR_FENCING = "touch /var/log/fence; while [ -e /var/log/fence ]; do sleep 0.1; done"
+_ASK_FOR_FENCING = """sed -n s/^nodename=n//p /run/fence_lab.log | tail -n 1 >/var/log/victim
+mv /var/log/victim /var/log/fence; while [ -e /var/log/fence ]; do sleep 0.1; done"""
 
 
 class Database:
@@ -121,13 +122,14 @@ class Database:
         self._start_manager(self.nodes[i])
 
     def _fence(self):
-        """A node that is off stays off."""
+        """A node that is off stays off. Even without quorum, a node fences itself if it cannot stop the database."""
         for i, node in self.nodes.items():
             request = node.host.path("log", "fence")
             if i in self.managers and request.exists():
-                if 3 - i in self.managers:
-                    self.power_off(3 - i)
-                    self.boot_times[3 - i] = time.monotonic() + _BOOT_S
+                victim = int(request.read_text())
+                if victim in self.managers:
+                    self.power_off(victim)
+                    self.boot_times[victim] = time.monotonic() + _BOOT_S
                 request.unlink()
             if i in self.boot_times and self.boot_times[i] < time.monotonic():
                 del self.boot_times[i]
