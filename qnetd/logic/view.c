@@ -46,8 +46,7 @@ static enum q_err add_report(struct view_storage *storage, const struct cluster 
     }
     partition->stale = partition->stale && stale_applies_to(cluster, member);
     arrival_add_member(partition, cluster, member, now_ms);
-    partition->promised =
-        member->state.promised && partition->members.count == 1 && member->reported.config.count == 2;
+    partition->promised = member->state.promised && partition->members.count == 1;
     partition->reporting++;
     partition->highest_reporting = member->node_id;
     partition->weighed += member->reported.ring_weight.is_known;
