@@ -233,6 +233,7 @@ struct cluster {
     uint64_t number_count;         /* of cluster_new_number */
     struct node_set confirmed_off; /* by an administrator, and not seen since */
     struct node_set unrivalled;    /* a half that no inherited lease can exclude */
+    struct node_set superseded;    /* a later ring has ended their last extended lease, unknown to them */
     struct cluster_durable durable;
     uint64_t extend_from_ms; /* no extended lease begins earlier: the other node may be about to return */
     uint64_t steady_from_ms; /* nor earlier than this: the winners have only just regained the vote */

@@ -83,6 +83,7 @@ static void cluster_free(struct cluster *cluster)
     agreement_fini(&cluster->agreement);
     node_set_fini(&cluster->confirmed_off);
     node_set_fini(&cluster->unrivalled);
+    node_set_fini(&cluster->superseded);
     free((void *)cluster->name.data);
     free(cluster);
 }

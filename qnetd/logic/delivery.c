@@ -726,8 +726,10 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
     extended_on_departure(a, cluster, member, how);
     start_expiry(a, cluster, member, how);
     member->conn = 0;
-    if (--cluster->connected_count == 0) /* the nodes may now be with a spare host */
+    if (--cluster->connected_count == 0) { /* the nodes may now be with a spare host */
         node_set_fini(&cluster->confirmed_off);
+        node_set_fini(&cluster->superseded);
+    }
     if (grant_end_ms(&member->grant) <= a->now_ms) {
         cluster->expiring_count -= member->grant.state == GRANT_EXPIRING;
         cluster_remove_member(cluster, member);

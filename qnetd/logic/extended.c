@@ -118,6 +118,11 @@ bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member 
     node_set_remove(&cluster->confirmed_off, member->node_id);
     if (!a->settings.strict || lease.seconds == 0)
         return false;
+    /* The node has been paused, and has yet to notice that its ring is gone. */
+    if (node_set_has(&cluster->superseded, member->node_id)) {
+        member->claim = WIRE_CLAIM_NONE;
+        return false;
+    }
     member->vote.extended_s = lease.seconds;
     member->vote.claimed_number = lease.number;
     add_lease(a, cluster, member, &lease);
@@ -253,6 +258,8 @@ static void end_superseded(struct arbiter *a, struct cluster *cluster, const str
             continue;
         if (m->grant.half.count > 0 && !node_set_has(&m->grant.half, witness->node_id))
             continue;
+        if (node_set_add(&cluster->superseded, m->node_id) != Q_OK)
+            a->out->failed = true;
         extended_end(m);
         emit_decision(a, cluster, fields_of("decided=lease_ended node=%u", m->node_id).line,
                       "node %u no longer holds an extended lease: most nodes are in a later ring",
@@ -375,6 +382,7 @@ void extended_plan(struct arbiter *a, struct cluster *cluster)
             (grant->planned_s == 0 || !node_set_equal(&grant->half, &cluster->winner))) {
             renumber(grant, cluster_new_number(a, cluster));
             cluster_copy_set(a, &grant->half, &cluster->winner);
+            node_set_remove(&cluster->superseded, m->node_id);
         }
         grant->planned_s = seconds;
         if (member_is_reporting(cluster, m))
