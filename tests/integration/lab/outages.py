@@ -263,6 +263,13 @@ def _failover(lab, how, late_ms=0):
 # ---- two failures in a row ----
 
 
+def _death_in_silence(lab, seconds, late_ms):
+    cluster = _healthy(lab)
+    pause_ms(late_ms)
+    cluster.nodes[1].power_off()
+    return Result(_lost_s(cluster, [2], _unplug(lab, seconds, "arbiter")))
+
+
 def _split_brain(lab, seconds):
     pause_ms(seconds * 1000)
     worst_ms = lab.worst_ms()
@@ -534,6 +541,13 @@ ROWS = [
         _failover,
         [(how, late_ms) for how in ("dies", "isolated") for late_ms in (0, 250)],
         wanted_s=0.7,
+    ),
+    Row(
+        "double",
+        "a node dies, and the arbiter is silent for 6 s at the same time",
+        _death_in_silence,
+        [(6, late_ms) for late_ms in (0, 250, 2000, 4000)],
+        wanted_s=8,
     ),
     Row(
         "rejoin_split",
