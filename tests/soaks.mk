@@ -81,7 +81,7 @@ soak-recovery: test-build ## a service under Pacemaker through power losses and 
 	@.ci/packages daemons
 	@$(SCRIPT_ENV) tests/bench/recovery.py
 
-soak-database: test-build ## the rows that PostgreSQL loses in nine accidents, beside upstream: 10 minutes
+soak-database: test-build ## the rows that PostgreSQL loses in nine accidents, beside upstream: 20 minutes
 	@.ci/packages database
 	@$(SCRIPT_ENV) tests/bench/database.py
 

@@ -26,7 +26,9 @@ from lab.wait import Failure  # noqa: E402
 from recovery import MIXES, measure  # noqa: E402
 
 AFTERMATH_S = 30
-START_INTERVAL_S = 12
+START_INTERVAL_S = 5
+JOBS = 2 * len(os.sched_getaffinity(0))
+"""With more clusters at a time, the resource agent is short of CPU, and a promotion takes minutes."""
 
 SMALL = "".join(f'<primitive id="{name}" class="ocf" provider="pacemaker" type="Dummy"/>' for name in "abc")
 SMALL_ON_N2 = "".join(f'<rsc_location id="{name}-n2" rsc="{name}" node="n2" score="1000"/>' for name in "abc")
@@ -163,7 +165,7 @@ def main():
     scratch = runner.make_scratch()
     try:
         isolate.call(lambda: runner.prepare(scratch), 300)
-        results = measure(cases, scratch, START_INTERVAL_S)
+        results = measure(cases, scratch, START_INTERVAL_S, JOBS)
     except Failure as failure:
         return f"{failure}\nThe logs are in {scratch}"
     print_table(rows, results)

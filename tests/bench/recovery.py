@@ -9,6 +9,7 @@ partitions interrupt it. Corosync is upstream's. Clusters run side by side, each
 import argparse
 import functools
 import itertools
+import math
 import multiprocessing
 import os
 import pathlib
@@ -103,12 +104,12 @@ def in_lab(lab, function):
         return function(lab)
 
 
-def measure(cases, scratch, interval_s=START_INTERVAL_S):
+def measure(cases, scratch, interval_s=START_INTERVAL_S, jobs=math.inf):
     """`cases` are (row, mix, function). Returns {(row, mix): [results]}, and raises `Failure` if one has failed."""
     results, active = {}, {}
     try:
         while cases or active:
-            if cases:
+            if cases and len(active) < jobs:
                 row, mix, function = cases.pop()
                 lab = runner.make_lab(scratch, f"{function.func.__name__}-{mix.name}-{len(cases)}", mix)
                 active[isolate.Job(functools.partial(in_lab, lab, function), _LAB_S)] = row, mix, lab.scratch.name
