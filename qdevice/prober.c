@@ -21,6 +21,7 @@
 #define RESTART_MS 2000
 #define SILENCE_MS (SERVICES_PROBE_TIMEOUT_MS + 5000)
 #define END_MS 200
+#define SPEEDUP_MAX 8
 
 struct result {
     struct wire_weight weight;
@@ -30,19 +31,28 @@ struct result {
 
 /* ---- the helper: it ends when the daemon closes the socket, or dies ---- */
 
+/*
+ * Changes come in series, such as demote, stop and promote, and the probe is at its most expensive in
+ * between. So the pause is short after a change, and then doubles until it has its usual length.
+ */
 static _Noreturn void probe_for_ever(int fd, uint32_t node_id)
 {
     static struct services_report report;
     struct result result = {0};
+    uint32_t speedup = 1;
     char id[16];
 
     snprintf(id, sizeof(id), "%u", node_id);
     setenv("QUORATE_NODE_ID", id, true);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     do {
+        uint32_t previous = report.digest;
+
         while (waitpid(-1, NULL, WNOHANG) > 0)
             continue;
         result.pause_ms = services_probe_run(SERVICES_PROBE_TIMEOUT_MS, fd, &report);
+        speedup = report.digest != previous ? SPEEDUP_MAX : MAX(speedup / 2, 1);
+        result.pause_ms = MAX(result.pause_ms / speedup, SERVICES_PAUSE_MS_MIN);
         result.weight = (struct wire_weight){report.has_weight, report.weight};
         memcpy(result.problem, report.problem, sizeof(result.problem));
         (void)!write(fd, &result, sizeof(result));

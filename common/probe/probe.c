@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/hash.h"
 #include "common/base/text.h"
 #include "common/os/capture.h"
 #include "common/os/clock.h"
@@ -16,7 +17,6 @@
 
 /* The pause is this many times the probe's processor time. The daemons that it asks need some too. */
 #define PAUSE_FACTOR 200
-#define PAUSE_MS_MIN 2000
 #define PAUSE_MS_MAX 60000
 #define OVERDUE_MS 2000
 
@@ -89,7 +89,7 @@ uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_
     uint64_t start_ms = clock_monotonic_ms();
     enum q_err err = capture_run(&run);
     uint64_t took_ms = clock_monotonic_ms() - start_ms;
-    uint64_t pause_ms = MIN(MAX(run.cpu_us * PAUSE_FACTOR / 1000, PAUSE_MS_MIN), PAUSE_MS_MAX);
+    uint64_t pause_ms = MIN(MAX(run.cpu_us * PAUSE_FACTOR / 1000, SERVICES_PAUSE_MS_MIN), PAUSE_MS_MAX);
 
     if (err == Q_ERR_AGAIN && timeout_ms < SERVICES_PROBE_TIMEOUT_MS && services_probe_recall(report)) {
         q_buf_fini(&run.output);
@@ -98,6 +98,7 @@ uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_
     if (err != Q_OK || run.status != 0)
         describe_failure(&run, err);
     services_decode(q_buf_bytes(&run.output), run.output.size, report);
+    report->digest = hash_bytes_32(q_buf_bytes(&run.output), run.output.size);
     remember(&run.output, clock_monotonic_ms() + pause_ms + took_ms + OVERDUE_MS);
     q_buf_fini(&run.output);
     return (uint32_t)pause_ms;

@@ -63,6 +63,17 @@ def services_win_after_takeover(lab):
     split(cluster, 2, 1)
 
 
+@scenario()
+def services_series_of_changes(lab):
+    """A probe that is expensive enough for a minute's pause is repeated sooner while its answer changes."""
+    lab.arbiter()
+    node = lab.cluster().nodes[1]
+    doctor.own_etc(node)
+    busy = "/usr/bin/python3 -c 'import time\nwhile time.process_time() < 0.3: pass'"
+    set_probe(node, busy + """; echo >>/run/runs; printf '{"weight": %d}' $(head -n 3 /run/runs | wc -l)""")
+    wait_weight(node, 3)
+
+
 @scenario(ANY_CORE)
 def services_later_change(lab):
     """Even without keep_active_partition, new weights and restarts do not move the vote during a partition."""
