@@ -13,6 +13,7 @@ import os
 import pathlib
 import shutil
 import sys
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 sys.dont_write_bytecode = True
@@ -26,6 +27,7 @@ from lab.wait import Failure  # noqa: E402
 from recovery import MIXES, measure  # noqa: E402
 
 AFTERMATH_S = 30
+HEARTBEAT_S = 8
 START_INTERVAL_S = 5
 JOBS = 2 * len(os.sched_getaffinity(0))
 """With more clusters at a time, the resource agent is short of CPU, and a promotion takes minutes."""
@@ -129,10 +131,14 @@ ROWS = {
 }
 
 
-def accident(lab, row):
+def accident(lab, row, phase):
+    """`phase`, from 0 to 1, is that of upstream's heartbeat, on which it depends whether a silence is noticed."""
     lab.arbiter(quiet=True).know_all()
     net = {"stale_node": "wait"} if lab.device_flavour == "ours" else {}
-    database = Database(lab.cluster(net=net, heuristics=PING if row.has_ping else {}), row.primary, *row.others)
+    cluster = lab.cluster(net=net, heuristics=PING if row.has_ping else {})
+    start_s = time.monotonic()
+    database = Database(cluster, row.primary, *row.others)
+    database.wait((start_s + phase * HEARTBEAT_S - time.monotonic()) % HEARTBEAT_S)
     row.accident(database)
     database.wait(AFTERMATH_S)
     return database.damage()
@@ -160,7 +166,10 @@ def main():
     if lacking := runner.missing() if "Q_BUILD" in os.environ else "Q_BUILD, the directory of our build":
         return f"database.py needs {lacking}"
     cases = [
-        (name, mix, functools.partial(accident, row=row)) for name, row in rows.items() for mix in MIXES * row.runs
+        (name, mix, functools.partial(accident, row=row, phase=run / row.runs))
+        for name, row in rows.items()
+        for run in range(row.runs)
+        for mix in MIXES
     ]
     scratch = runner.make_scratch()
     try:

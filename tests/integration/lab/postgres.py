@@ -10,9 +10,10 @@ import pathlib
 import subprocess
 import time
 
-from . import pacemaker
+from . import our_device, pacemaker
 from .net import Wires
-from .wait import check, pause_ms
+from .services import PRIMARY, WAIT_S
+from .wait import check, pause_ms, wait_for
 
 CLIENT_NET = "arb2"
 CLIENT_ADDRESS = Wires.address(CLIENT_NET, 100)
@@ -68,7 +69,9 @@ class Database:
         saved = self.nodes[3 - primary].host.path("lib", "pacemaker", "cib", "cib.xml")
         check(self.wait(pacemaker.WAIT_S, lambda: score in saved.read_text() and self.serves()), "the standby is ready")
         pacemaker.tool(self.nodes[primary], "crm_attribute", "-n", "startup-fencing", "-v", "true")
-        self.wait(10)  # for the weights
+        if self.lab.device_flavour == "ours":
+            wait_for("the weight", lambda: (our_device.status(self.nodes[primary])["weight"] or 0) > PRIMARY, WAIT_S)
+        self.wait(2)
         self.start_s = time.monotonic()
 
     def _run(self, node, program, *words, **options):
