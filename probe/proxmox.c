@@ -99,6 +99,17 @@ static void drop_incoming(struct state *state)
     }
 }
 
+/* Without quorum, HA's state is not updated. After a reset, it still has this node's guests as started. */
+static bool is_started_by_ha(const struct state *state, const json_t *guest)
+{
+    const json_t *quorate = json_object_get(json_object_get(state->members, "cluster"), "quorate");
+
+    if (quorate != NULL && json_integer_value(quorate) == 0)
+        return false;
+    return has(guest, "state", "started") || has(guest, "state", "migrate") ||
+           has(guest, "state", "relocate");
+}
+
 static json_t *list_services(const struct state *state)
 {
     json_t *services = json_array(), *guest;
@@ -117,8 +128,7 @@ static json_t *list_services(const struct state *state)
             runs = json_object_get(state->running_here, id) != NULL;
         else
             runs = json_object_get(state->reported_running, id) != NULL;
-        runs = runs || has(ha, "state", "started") || has(ha, "state", "migrate") ||
-               has(ha, "state", "relocate");
+        runs = runs || is_started_by_ha(state, ha);
         if (runs && json_object_get(json_object_get(state->members, "nodelist"), node) != NULL)
             json_array_append_new(
                 services, json_pack("{s:s, s:s, s:b}", "name", name, "node", node, "unmanaged", ha == NULL));

@@ -138,12 +138,13 @@ class Proxmox:
     def _status_files(self, copy):
         members, guests = copy.watch.update().members, list(self._guests)
         nodes = {f"n{i}": {"id": i, "online": int(i in members)} for i in self._copies}
+        cluster = {"nodes": len(nodes), "quorate": int(bool(copy.watch.quorate))}
         kinds = {"vm": "qemu", "ct": "lxc"}
         ids = {name[3:]: {"node": node, "type": kinds[name[:2]], "version": 1} for name, node, _ in guests}
         managed = {name: {"node": node, "state": "started", "running": 1} for name, node, ha in guests if ha}
         lrm = {"mode": "active", "state": "wait_for_agent_lock", "timestamp": int(time.time()) // 10 * 10}
         return {
-            ".members": {"nodename": copy.node.host.name, "version": 1, "nodelist": nodes},
+            ".members": {"nodename": copy.node.host.name, "version": 1, "cluster": cluster, "nodelist": nodes},
             ".vmlist": {"version": 1, **({"ids": ids} if ids else {})},
             ".rrd": "".join(f"pve-vm-9.0/{number}:55:guest:running:0\n" for number in ids),
             "ha/manager_status": {"service_status": managed},

@@ -92,6 +92,18 @@ def proxmox_watchdog_counts_down(lab):
 
 
 @scenario()
+def proxmox_after_reset(lab):
+    """HA still has the guest as started on a node that has come back without quorum, but it does not run there."""
+    cluster, proxmox, _, two = _start(lab)
+    split(cluster, 1, 2)
+    guest = proxmox.start_guest(two, "vm:100", ha=True)
+    proxmox.lrm[2] = {}
+    wait_says(two, "runs vm:100")
+    guest.kill()
+    wait_says(two, "No services run here")
+
+
+@scenario()
 def proxmox_can_stop(lab):
     """Only HA guests fail over, and only to a node whose HA works."""
     _, proxmox, one, two = _start(lab)
