@@ -56,7 +56,9 @@ void stale_add_rule(const struct facts *facts, char *text, size_t size)
 
     if (!facts->device.connected || stale_rule_obstacle(facts) != NULL)
         return;
-    if (says_wait(facts) && current.count > 0)
+    if (says_wait(facts) && fields_find(facts->device.cause, "newer") != NULL)
+        SAY(rule, "The missing nodes get no vote until they have rejoined.");
+    else if (says_wait(facts) && current.count > 0)
         SAY(rule, "Only %s %s the latest data. No other node gets the vote until it has rejoined.",
             current.text, current.count == 1 ? "has" : "have");
     else if (says_wait(facts))
