@@ -474,6 +474,7 @@ bool pacemaker_describe(json_t *answer)
         if (access(CIB_DIRECTORY, F_OK) != 0)
             return false;
         /* It is installed, but has never run here. Perhaps it does on the other nodes. */
+        json_object_set_new(answer, "stopped", json_true());
         json_object_set_new(answer, "weight", json_integer(0));
         return true;
     }

@@ -79,7 +79,7 @@ struct service {
 struct services_report {
     char manager[SERVICES_NAME_SIZE]; /* "Pacemaker"; "": none, or not known */
     char problem[SERVICES_TEXT_SIZE]; /* why it is not known what runs where, as a sentence */
-    bool is_stopped;                  /* the problem is that the manager does not run here */
+    bool is_stopped;                  /* the manager does not run here; without a problem, it never has */
     bool is_cached;                   /* an earlier answer, which may be a minute old */
     uint32_t digest;                  /* of the probe's output; only services_probe_run sets it */
     bool has_promotable;              /* such a resource is configured, even if the manager is stopped */

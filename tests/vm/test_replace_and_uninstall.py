@@ -33,6 +33,7 @@ def replace_node(arbiter, nodes, tree):
     follow(new, page["sh", "install"] + "\n".join(prepare))
     new.says(f"! quorate join --yes {HOSTS[arbiter.name]}", "run: quorate join arbiter.example$")
     new.says(in_turn(command, True, code=re.search(CODE, invitation)[0]), "The cluster has 3 of 3 votes.")
+    new.wait_says("quorate", "has never run on this one")
     new.must(page["sh", "start"])
     new.wait_says("crm_mon -1", r"Online: \[ n1 n2 \]", "service.*Started n1")
     new.must("systemctl is-enabled corosync-qdevice")

@@ -13,13 +13,25 @@
 
 /* ---- services ---- */
 
+static bool any_node_has_weight(const struct facts *facts)
+{
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        if (services_weight(facts, facts->core.nodes[i].id).value > 0)
+            return true;
+    }
+    return false;
+}
+
 bool check_services_known(const struct facts *facts, struct finding *f)
 {
     const struct services_report *report = &facts->services;
+    const char *problem = report->problem;
 
-    if (report->problem[0] == '\0')
+    if (problem[0] == '\0' && report->is_stopped && any_node_has_weight(facts))
+        problem = "The resource manager runs on other nodes, but has never run on this one.";
+    if (problem[0] == '\0')
         return false;
-    SAY(f->what, "%s %s", report->problem,
+    SAY(f->what, "%s %s", problem,
         report->is_stopped ? "So this node cannot take services."
                            : "So it is unknown where services run, and whether they can fail over.");
     if (report->is_stopped)

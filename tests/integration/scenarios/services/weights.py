@@ -64,6 +64,19 @@ def services_win_after_takeover(lab):
 
 
 @scenario()
+def services_manager_never_started(lab):
+    """A new node is not healthy before Pacemaker has run there, unless no node uses it."""
+    lab.arbiter()
+    one, two = lab.cluster().nodes.values()
+    two.host.path("lib", "pacemaker", "cib").mkdir(parents=True)
+    wait_weight(two, 0)
+    wait_says(two, "is healthy")
+    doctor.own_etc(one)
+    set_weight(one, 1001)
+    wait_says(two, "has never run on this one", "systemctl start pacemaker")
+
+
+@scenario()
 def services_series_of_changes(lab):
     """A probe that is expensive enough for a minute's pause is repeated sooner while its answer changes."""
     lab.arbiter()
