@@ -24,7 +24,9 @@ _FAULTS = {
     "hung": Fault("corosync silent", "corosync runs on this node but does not", "corosync is back", "", _PROMPT_S),
     "key": Fault("key_is_public = yes", "The cluster's secret key can be read", "", "", _WARNING_S),
     "condition": Fault("condition qdevice x warning -1s X is broken", "X is broken", "", "hung", _WARNING_S),
-    "beta": Fault("cluster beta a off b off", "Cluster beta has vanished", "Cluster beta is back", "", _PROMPT_S),
+    "beta": Fault(
+        "cluster beta a off b off", "Cluster beta has vanished", "Cluster beta is connected again", "", _PROMPT_S
+    ),
     "gamma": Fault(
         "cluster gamma a votes b off", "The arbiter has lost b of gamma", "of gamma are back", "", _PROMPT_S
     ),

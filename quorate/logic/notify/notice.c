@@ -23,7 +23,7 @@ static struct words title_of(const struct alert *alert)
                 {"arbiter_daemon", "The arbiter is back"},
                 {"clusters_partly", "All nodes of %s are back"},
                 {"clusters_split", "Cluster %s is no longer split"},
-                {"clusters_vanished", "Cluster %s is back"},
+                {"clusters_vanished", "Cluster %s is connected again"},
                 {"clusters_without_vote", "Cluster %s has the vote again"},
                 {"corosync", "corosync is back"},
                 {"device", "corosync-qdevice is back"},
