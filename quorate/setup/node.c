@@ -34,7 +34,7 @@ struct facts *setup_check_node(const struct setup_options *options, struct q_fai
     else if (geteuid() != 0)
         problem = "Run this command with sudo.";
     else if (facts->core.state != SOURCE_ANSWERS)
-        problem = "corosync must be running on this node. Run quorate doctor.";
+        problem = "corosync must be running: use this command on a node. If this is one, run quorate doctor.";
     else if (!facts->core.counts_votes)
         problem = "corosync counts no votes: set provider: corosync_votequorum in the quorum section, and "
                   "restart it.";
