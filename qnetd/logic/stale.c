@@ -238,7 +238,7 @@ void stale_explain_refusal(const struct cluster *cluster, struct verdict *verdic
     fields_add(verdict->cause, "wait=stale");
     cluster_add_current(cluster, verdict->cause);
     snprintf(verdict->reason, sizeof(verdict->reason),
-             "the latest data is on %s %s. To continue without that data, run on a waiting node: "
+             "%s %s may have newer data. To continue without that data, run on a waiting node: "
              "quorate confirm-off %s",
              current->count == 1 ? "node" : "nodes", nodes, arguments);
 }

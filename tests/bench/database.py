@@ -56,7 +56,7 @@ def standby_starts_alone(database):
     database.boot(1)
     database.wait(2)
     if not database.wait(AFTERMATH_S, database.cluster.quorate):
-        wait_says(database.nodes[1], "n2 has the latest data")
+        wait_says(database.nodes[1], "n2 had quorum last")
         database.boot(2)
 
 

@@ -101,10 +101,13 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
 bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
 {
     struct words name = words_name(f->subject.name);
+    char reason[sizeof(f->evidence)] = "";
 
     (void)facts;
     describe_cluster(f);
     SAY(f->what, "In cluster %s, no connected node has this arbiter's vote.", name.text);
+    served_reason(f->subject.cluster, reason, sizeof(reason));
+    words_continue(f->evidence, sizeof(f->evidence), reason);
     if (served_waits_for_absent(f->subject.cluster))
         remedy_add(f,
                    "Switch the missing nodes of %s on. Only if you have seen for yourself that they are off, "

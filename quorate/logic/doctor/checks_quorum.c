@@ -211,7 +211,7 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     } else if (fields_has_id(facts->device.cause, "current", core->own_id) && !facts->device.promised) {
         say_what_helps(facts, lacking, f); /* others are refused as stale; this partition is too small */
     } else if (vote_waits_for_data(facts->device.cause)) {
-        remedy_add(f, "Switch %s on, or fix the network. Any other way loses the latest writes.",
+        remedy_add(f, "Switch %s on, or fix the network. Any other way can lose the latest writes.",
                    words_field(core, facts->device.cause, "current").text);
         say_way_out(facts, f);
     } else if (facts->device.promised || fields_is(facts->device.cause, "vote", "withheld")) {

@@ -130,7 +130,7 @@ static void explain_vote(const char *why, char cause[EVENTS_CAUSE_SIZE])
         {"vote", "promised", "This node had promised the vote to the other node."},
         {"vote", "promised_to_member", "This node had promised the vote to the other node."},
         {"vote", "promised_earlier", "This node had promised the vote to another node."},
-        {"wait", "stale", "Other nodes had the latest data."},
+        {"wait", "stale", "Other nodes had run without this one."},
         {"vote", "withheld", "The other node might still have held the vote under an extended lease."},
         {"vote", "corosync_hung", "corosync did not answer on this node."},
         {"vote", "undecided", "The arbiter did not decide before the vote's lease ended."},

@@ -178,7 +178,7 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
     else
         words_add(text, size, "%s: every node is connected and has the arbiter's vote.", name);
     if (voting.count > 0 && fields_find(cluster->cause, "current") != NULL)
-        words_add(text, size, " The latest data is only on %s.",
+        words_add(text, size, " Other nodes get no vote until they have rejoined %s.",
                   name_field(cluster, cluster->cause, "current").text);
 }
 

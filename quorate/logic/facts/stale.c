@@ -56,11 +56,8 @@ void stale_add_rule(const struct facts *facts, char *text, size_t size)
 
     if (!facts->device.connected || stale_rule_obstacle(facts) != NULL)
         return;
-    if (says_wait(facts) && fields_find(facts->device.cause, "newer") != NULL)
-        SAY(rule, "The missing nodes get no vote until they have rejoined.");
-    else if (says_wait(facts) && current.count > 0)
-        SAY(rule, "Only %s %s the latest data. No other node gets the vote until it has rejoined.",
-            current.text, current.count == 1 ? "has" : "have");
+    if (says_wait(facts) && current.count > 0)
+        SAY(rule, "Other nodes get no vote until they have rejoined %s.", current.text);
     else if (says_wait(facts))
         SAY(rule, "A node that has missed writes gets no vote until it has rejoined.");
     else if (stale_rule_is_advisable(facts))
@@ -71,13 +68,13 @@ void stale_add_rule(const struct facts *facts, char *text, size_t size)
 void stale_add_reason(const char *fields, struct words current, char *text, size_t size)
 {
     uint32_t since_s = fields_number(fields, "since");
-    bool is_one = current.count == 1;
 
-    words_add(text, size, "The arbiter withholds its vote, because only %s %s the latest data.", current.text,
-              is_one ? "has" : "have");
+    words_add(text, size,
+              "The arbiter withholds its vote, because %s had quorum last, and may have newer data.",
+              current.text);
     if (since_s != 0)
-        words_add(text, size, " %s ran alone from %s UTC on.", is_one ? "That node" : "Those nodes",
-                  text_utc(since_s).minute);
+        words_add(text, size, " %s ran alone from %s UTC on.",
+                  current.count == 1 ? "That node" : "Those nodes", text_utc(since_s).minute);
 }
 
 /* The arbiter's time is that of its vote. The nodes parted before that, and long before if it was away. */

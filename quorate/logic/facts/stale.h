@@ -21,7 +21,7 @@ const char *stale_rule_obstacle(const struct facts *facts);
 /* What happens to a stale node. Nothing if that is of no concern to this cluster, or there is an obstacle. */
 void stale_add_rule(const struct facts *facts, char *text, size_t size);
 
-/* That the `current` nodes of these fields have the latest data, and since when. */
+/* That the `current` nodes of these fields had quorum last, and since when. */
 void stale_add_reason(const char *fields, struct words current, char *text, size_t size);
 
 /* Which writes may be lost if this node gets quorum without the missing ones. */

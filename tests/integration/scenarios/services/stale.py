@@ -53,7 +53,7 @@ def stale_standby_is_not_promoted(lab):
     admin.boot(one)
     pacemaker.start(one)
     for where in (one, site.arbiter):
-        since = re.search(r"from (\S+ \S+) UTC", wait_says(where, "only n2 has the latest data"))[1]
+        since = re.search(r"from (\S+ \S+) UTC", wait_says(where, "n2 had quorum last"))[1]
         check(before[:5] <= time.strptime(since, "%Y-%m-%d %H:%M")[:5] <= time.gmtime()[:5], f"since {since}")
     site.cluster.hold("a stale node", [], 6)
     check(not manager.runs_on(1), "the standby was promoted")
@@ -90,7 +90,7 @@ def stale_rival_gets_nothing(lab):
     wait_extended(cluster.nodes[1])
     start = now_ns()
     cluster.block_arbiter(1)
-    wait_says(cluster.nodes[2], "only n1 has the latest data")
+    wait_says(cluster.nodes[2], "n1 had quorum last")
     cluster.heal_arbiter(1)
     cluster.wait_votes({1: "ACK", 2: "NACK"})
     cluster.check_quorate_since([1], start)
@@ -114,7 +114,7 @@ def stale_but_forced(lab):
     cluster.check_quorate_since([1], start)
     one.stop()
     two.start()
-    wait_says(two, "only n1 has the latest data")
+    wait_says(two, "n1 had quorum last")
 
 
 @scenario()
@@ -143,7 +143,7 @@ def stale_site_with_etcd(lab):
     group.repair()
     for node in early:
         node.start()
-    wait_says(early[0], "only n3 and n4 have the latest data")
+    wait_says(early[0], "n3 and n4 had quorum last")
     late[0].start()
     cluster.wait_quorate([1, 2, 3])
     late[0].stop()
