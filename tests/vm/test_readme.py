@@ -163,7 +163,7 @@ def look(readme, machines):
         second, readme["sh", "status"], readme["text", "split"].replace("has the lowest node ID", "runs the services")
     )
     holds("n1 keeps quorum", lambda: quorate(first), lambda: first.run("corosync-quorumtool -s")[1])
-    arbiter.says(readme["sh", "decisions"], "n1 gets the vote, n2 does not")
+    arbiter.says(readme["sh", "decisions"], "voted for n1, because .* It refused n2")
     follow(second, readme["sh", "repair"])
     wait_three_votes((first, second), "when the network is repaired")
     second.wait_says(readme["sh", "can-stop"], "^Yes")

@@ -3,7 +3,6 @@
 
 from lab import doctor
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
-from lab.programs import program
 from lab.wait import check, check_equal
 
 from .. import scenario

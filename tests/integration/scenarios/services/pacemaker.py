@@ -109,12 +109,13 @@ def services_probe_cost(lab):
     _, _, _, two = _start(lab, PLAIN + "".join(PLAIN.replace("db", f"r{i}") for i in range(99)))
     wait_weight(two, 50001)
     answer, samples = admin.root(two, "/run/quorate/services"), []
-    for _ in range(6):
+    for _ in range(8):
         before = answer.stat().st_mtime_ns
         wait_for("the next run", lambda before=before: answer.stat().st_mtime_ns != before, 2 * WAIT_S)
         samples.append((_cpu_s(two, "qdevice-prober", "pacemaker-based"), now_ns() / 1e9))
-    used_s, passed_s = (last - first for first, last in zip(samples[0], samples[-1]))
-    lab.note(f"the probe uses {used_s / passed_s:.2%}, and runs every {passed_s / 5:.0f} s")
+    # The first runs after a change come sooner.
+    used_s, passed_s = (last - first for first, last in zip(samples[4], samples[-1]))
+    lab.note(f"the probe uses {used_s / passed_s:.2%}, and runs every {passed_s / 3:.0f} s")
     check(used_s < passed_s / 100, f"{used_s:.2f} s in {passed_s:.0f} s")
 
 

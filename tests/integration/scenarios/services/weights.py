@@ -8,6 +8,7 @@ import textwrap
 
 from build_info import SRC
 from lab import admin, doctor
+from lab.group import Group
 from lab.host import wait_gone
 from lab.our_device import split, status
 from lab.services import FOLLOWS, set_probe, set_weight, wait_says, wait_weight, wait_weights
