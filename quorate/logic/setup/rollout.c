@@ -100,7 +100,7 @@ bool rollout_awaits(const struct rollout *rollout, const struct rollout_peer *pe
         return true;
     if (!takes_part(rollout, peer) || (own->is_undoing && cannot_have_written(peer)))
         return false;
-    if (cannot_have_written(peer) && !is_running(peer))
+    if (cannot_have_written(peer) && (!is_running(peer) || peer->report.failure[0] != '\0'))
         return true;
     return peer->report.is_undoing != own->is_undoing || peer->report.stage < own->stage + writes_first;
 }

@@ -202,6 +202,22 @@ static void one_failure_is_undone_everywhere(void **state)
     assert_true(undone > SEEDS / 2);
 }
 
+/* A run reports its failure a moment before it reports that it undoes. */
+static void a_peer_that_has_failed_is_not_ready(void **state)
+{
+    static struct rollout rollout = {.own_id = 1, .own.needs_all = true, .is_delivered = true};
+    struct rollout_peer *peer = rollout_peer(&rollout, 2);
+    struct rollout_report report = rollout.own;
+
+    (void)state;
+    peer->is_present = peer->is_required = true;
+    rollout_hear(&rollout, peer, &report);
+    assert_int_equal(rollout_next(&rollout), ROLLOUT_ACT);
+    strcpy(report.failure, "It has failed.");
+    rollout_hear(&rollout, peer, &report);
+    assert_int_equal(rollout_next(&rollout), ROLLOUT_WAIT);
+}
+
 static void one_repeated_command_finishes_after_a_kill(void **state)
 {
     (void)state;
@@ -233,6 +249,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_failure_is_undone_everywhere),
+        cmocka_unit_test(a_peer_that_has_failed_is_not_ready),
         cmocka_unit_test(one_repeated_command_finishes_after_a_kill),
         cmocka_unit_test(several_faults_are_safe_and_can_be_repaired),
     };
