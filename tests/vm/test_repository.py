@@ -177,7 +177,7 @@ def test_ansible(machines, tmp_path):
         logs = done.stdout + done.stderr + "".join(one.must("journalctl -o cat") for one in machines.values())
         secrets = re.findall(rf"{CODE}|{re.escape(inbox.url)}", logs)
         check(not secrets, "no log has a code or a URL", secrets)
-    node.says("quorate", "gets no vote")
+    node.wait_says("quorate", "gets no vote")
     check(sum("Test" in one.title for one in inbox.messages) == len(machines), "one test message each", inbox.messages)
 
     for machine, package in ((node, "corosync-qdevice"), (machines["arbiter.example"], "corosync-qnetd")):

@@ -71,6 +71,6 @@ TIERS = {"check": _CHECK.split(), "ci": _CI.split(), "sanitized": _SANITIZED.spl
 
 BUSY = """
     certs_* hostile_* core_group_* core_groups_?[op][op]_* core_options_* core_tools_* page_* setup_killed_* setup_failing_*
-    device_starved device_reload_under_load* doctor_lossy_network
+    device_starved device_reload_under_load* doctor_lossy_network services_probe_cost
 """.split()
 """Patterns for the scenarios that keep a processor busy. Only a few of them run at a time (tests/conftest.py)."""

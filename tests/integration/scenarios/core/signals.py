@@ -71,6 +71,7 @@ def _check_clean_stops(lab, cluster):
         stop("device", node.device, number)
         node.start_device()
         node.wait_device_answers()
+    arbiter.kill()  # upstream's can crash if the nodes vanish while one of them connects
     node.kill_device()
     cluster.nodes[2].kill()
     for number in _TABLE["core"][1]:
