@@ -295,8 +295,8 @@ static void test_mutations(bool is_short)
         test_core_mutation("device_gone", 1000);
         test_core_mutation("consensus_wait", 2000);
         /* One seed in thousands shows these: the search begins where it last found one. */
-        test_mutation_from("told_ring", CORES_MODELLED, 10540, 30000, false);
-        test_mutation_from("lease_start", CORES_MODELLED, 1795, 10000, true);
+        test_mutation_from("told_ring", CORES_MODELLED, 12235, 30000, false);
+        test_mutation_from("lease_start", CORES_MODELLED, 11061, 30000, true);
         test_mutation("lease_end", 1000, true);
         test_mutation("losers_first", 1000, true);
         test_mutation("lease_wait", 1000, true);
