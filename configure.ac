@@ -65,7 +65,8 @@ AC_PROG_SED
 AC_PROG_MKDIR_P
 AC_PROG_LN_S
 PKG_PROG_PKG_CONFIG([0.29])
-AC_PATH_PROGS([PYTHON3], [python3], [python3])
+# The system's Python comes first, because that is the one for which the distribution installs pytest.
+AC_PATH_PROGS([PYTHON3], [python3], [python3], [/usr/bin$PATH_SEPARATOR$PATH])
 
 # Certificates are valid for a hundred years.
 AC_COMPUTE_INT([q_time_size], [sizeof(time_t)], [#include <time.h>])
