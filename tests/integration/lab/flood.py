@@ -149,7 +149,10 @@ class FloodTarget:
             time.sleep(1)
             return process.cpu_s() - before <= IDLE_SHARE * (time.monotonic() - start)
 
-        wait_for("an idle arbiter", calm, SETTLED_S)
+        # It may have handshakes to work off, so the time in which it has no processor does not count.
+        end_s = time.monotonic() - kept_waiting_s(process.pid) + SETTLED_S
+        while not calm():
+            check(time.monotonic() - kept_waiting_s(process.pid) < end_s, f"the arbiter is busy after {SETTLED_S} s")
 
     def unharmed(self, last=True):
         """Check everything that must be true after an attack whose connections have been closed."""
