@@ -205,7 +205,8 @@ def relapse_repaired(lab):
     withdrawn vote on again (docs/spec/observed.md). The arbiter sees this and repeats its NACK: the relapse ends at once, not
     at the device's next poll."""
     arbiter = lab.arbiter()
-    cluster = lab.cluster(net={"connect_timeout": 1000})
+    # The devices have to be back before the new rings form, which takes 13 s. Upstream's first sleeps for up to 4.5 s.
+    cluster = lab.cluster(token_ms=6000)
     arbiter.stop()
     cluster.partition([1], [2])
     arbiter.start()
