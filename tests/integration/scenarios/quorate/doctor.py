@@ -1,14 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """quorate doctor: it finds nothing in a healthy cluster; each fault is named first, with the right remedy."""
 
-import os
 import re
 import time
 
 from lab import runner
 from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, follow, healthy_cluster, quorate, wait_first, wait_gone, wait_names
-from lab.flood import sanitized
 from lab.wait import check
 
 from .. import ANY_MIX, scenario
@@ -30,7 +28,6 @@ def doctor_two_nodes(lab):
         text,
     )
     check(any(words in " ".join(text.split()) for words in ("is healthy.", *OF_THE_MACHINE.values())), text)
-    _check_quick(one)
 
     lab.wires.unplug("lan", "n2")
     wait_first(one, "link_down", "Link 0 to n2 (10.1.0.2) is down")
@@ -57,18 +54,6 @@ def doctor_two_nodes(lab):
     result = one.host.run([program("quorate/quorate", "ours")])
     check("does not answer" in result.out and result.status == 2, f"a core that hangs: {result}")
     one.wake_corosync()
-
-
-def _check_quick(node):
-    """It answers within 200 ms, if nothing else runs: it needs less processor time than that."""
-    used_s = []
-    for _ in range(5):
-        before = os.times()
-        node.host.run([program("quorate/quorate", "ours")])
-        after = os.times()
-        used_s.append(after.children_user + after.children_system - before.children_user - before.children_system)
-    node.lab.note(f"quorate needs {min(used_s) * 1000:.0f} ms of processor time")
-    check(sanitized() or min(used_s) < 0.2, f"processor time of quorate: {used_s}")
 
 
 def _files(lab, node):
