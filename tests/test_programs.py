@@ -15,11 +15,17 @@ from build_info import BUILD, SRC
 
 _SIMULATOR_ARGUMENTS = {"qsim": ["--tap"], "ringsim": ["--tap"], "pathsim": ["0", "60"], "shrinksim": []}
 _SLOW = """
-    test_votequorum_matrix qsim pathsim ringsim test_tls_nss test_transport_knet test_certs_roll shrinksim
+    qsim pathsim ringsim no_memory test_tls_nss test_transport_knet test_certs_roll shrinksim
     test_stack_overdue test_tls_handshake test_identity test_certs_store
 """.split()
 """Too slow for `make check`; CI runs them with sanitizers. They start first, so that no run ends waiting for them."""
 _TIMEOUT_S = 1800
+
+
+def _tier(name):
+    if name == "test_votequorum_matrix":  # five times as slow with sanitizers, which test_votequorum_rules runs under
+        return pytest.mark.ci
+    return pytest.mark.sanitized if name in _SLOW else pytest.mark.quick
 
 
 def _programs():
@@ -30,9 +36,7 @@ def _programs():
     found = []
     for suite, path in map(str.split, listing.read_text(encoding="utf-8").splitlines()):
         name = os.path.basename(path)
-        found.append(
-            pytest.param(suite, path, id=name, marks=pytest.mark.sanitized if name in _SLOW else pytest.mark.quick)
-        )
+        found.append(pytest.param(suite, path, id=name, marks=_tier(name)))
     return sorted(found, key=lambda program: [*_SLOW, program.id].index(program.id))
 
 
