@@ -35,6 +35,8 @@ PREFIX ?= /usr
 CONFIGURE_FLAGS ?= --prefix=$(PREFIX) --sysconfdir=/etc --localstatedir=/var --runstatedir=/run --enable-werror
 CC_MAIN ?= gcc
 CC_ASAN ?= clang
+# -g1 is enough for backtraces, and builds faster. To see variables in a debugger: make clean; make CFLAGS='-O0 -g'
+CFLAGS ?= -O2 -g1
 SUB := $(MAKE) --no-print-directory -j$(JOBS)
 PYTEST := /usr/bin/python3 -B -m pytest -q
 PYTEST_MANY := $(PYTEST) -n $(WORKERS) --dist loadgroup
@@ -132,7 +134,8 @@ configure: configure.ac Makefile.am autogen.sh $(wildcard */local.mk */*/local.m
 	@touch $@
 
 build/Makefile: configure
-	@(mkdir -p build && cd build && ../configure -q CC='$(CC_MAIN)' $(CONFIGURE_FLAGS)) || $(DEPS_HINT)
+	@(mkdir -p build && cd build && ../configure -q CC='$(CC_MAIN)' CFLAGS='$(CFLAGS)' $(CONFIGURE_FLAGS)) || \
+	    $(DEPS_HINT)
 
 build-asan/Makefile: configure
 	@mkdir -p build-asan && cd build-asan && \
