@@ -22,6 +22,7 @@ AM_CPPFLAGS += -MMD -MP
 -include $(shell find . \( -path './static/*' -o -path ./upstream -o -path ./guest \) -type d -prune -o -name '*.d' -type f -print)
 clean-local:
 	find . -name '*.d' -type f ! -path './upstream/*' ! -path './guest/*' -delete
+	rm -rf pycache
 
 # Optimising the tests' own code takes far longer than running it.
 tests/unit/%.o tests/trace/%.o tests/cases/%.o tests/fuzz/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
