@@ -11,10 +11,12 @@
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/facts/events.h"
 #include "quorate/logic/facts/served.h"
+#include "quorate/logic/facts/services.h"
 #include "quorate/logic/facts/settings.h"
 
 #define NOW 1800000000 /* 2027-01-15T08:00:00Z */
 #define DAY_S 86400
+#define EXTENDED_S 299 /* whole seconds that are left of a lease of five minutes */
 #define SERVED_MAX 1000
 #define SERVED_NODES_MAX 4
 
@@ -114,6 +116,7 @@ static const struct field fields[] = {
     FACT(device.cause),
     FACT(device.presence), FACT(device.presence_since), FACT(device.extended_left_s), FACT(device.promised),
     FACT(device.elected), FACT(device.votes_yes), FACT(device.was_closed_cleanly),
+    FACT(device.has_agreement), FACT(device.weight.is_known), FACT(device.weights.count),
     FACT(device_unit.starts_at_boot),
 
     FACT(certificate.not_before), FACT(certificate.not_after), FACT(store.exposed),
@@ -291,19 +294,21 @@ static void add_node(uint32_t id)
 static void add_device(const char *algorithm)
 {
     bool is_lms = strcmp(algorithm, "lms") == 0;
+    uint32_t count = facts.core.node_count;
 
     configure("quorum.device.model", "net");
     configure("quorum.device.net.host", "arbiter.example");
     configure("quorum.device.net.algorithm", algorithm);
     if (!is_lms)
         configure("quorum.device.votes", "1");
-    facts.core.device_votes = is_lms ? facts.core.node_count - 1 : 1;
+    facts.core.device_votes = is_lms ? count - 1 : 1;
     facts.device = (struct device_facts){.state = SOURCE_ANSWERS,
                                          .is_ours = true,
                                          .arbiter_is_ours = true,
                                          .connected = true,
                                          .votes_yes = true,
                                          .keeps_active = true,
+                                         .has_agreement = count == 2 || (!is_lms && count % 2 == 0),
                                          .lease_ms = 5500,
                                          .presence_since = NOW,
                                          .cause = "vote=granted",
@@ -353,12 +358,17 @@ static void on_missing(char *rest)
         node->links[0].up = node->links[1].up = false;
     }
     count_votes();
+    if (facts.device.has_agreement && 2 * words_missing(&facts.core).count == facts.core.node_count) {
+        facts.device.has_agreement = false;
+        facts.device.extended_left_s = EXTENDED_S;
+    }
 }
 
 static void on_no_vote(char *rest)
 {
     SET(facts.device.cause, "%s", rest);
-    facts.device.votes_yes = false;
+    facts.device.votes_yes = facts.device.has_agreement = false;
+    facts.device.extended_left_s = 0;
     for (uint32_t i = 0; i < facts.core.node_count; i++)
         facts.core.nodes[i].has_device_vote = false;
     count_votes();
@@ -369,6 +379,7 @@ static void on_no_arbiter(char *rest)
     on_no_vote(rest);
     SET(facts.device.cause, "vote=unreachable obstacle=%s", rest);
     facts.device.connected = facts.device.arbiter_is_ours = false;
+    facts.device.weights.count = 0;
 }
 
 static void on_device(char *rest)
@@ -404,6 +415,43 @@ static void on_candidate(char *rest)
     SET(candidate->arbiter_id, "%s", word(&rest));
 }
 
+/* Returns the weight that the probe on this node would give (docs/reference/services-probe.md). */
+static uint64_t weight_of(const struct node_facts *node)
+{
+    const struct services_report *report = &facts.services;
+    const struct services_node *place = services_node(&facts, node);
+    uint64_t weight;
+
+    if (place == NULL)
+        return report->weight;
+    weight = place->unavailable[0] == '\0';
+    for (const struct service *one = report->services; one < report->services + report->service_count;
+         one++) {
+        if (&report->nodes[one->node] == place && !one->has_failed)
+            weight += one->is_promoted ? 10000000 : 1000;
+    }
+    return weight;
+}
+
+/* Lets each device pass its probe's weight to the arbiter, which tells all of them. */
+static void share_weights(void)
+{
+    struct wire_weights *all = &facts.device.weights;
+
+    if (!facts.device.is_ours || (!facts.services.has_weight && facts.services.node_count == 0))
+        return;
+    facts.device.weight = (struct wire_weight){true, weight_of(&facts.core.nodes[0])};
+    all->count = 0;
+    for (const struct node_facts *node = facts.core.nodes; node->id != 0; node++) {
+        bool is_seen = node->id == facts.core.own_id || services_node(&facts, node) != NULL;
+
+        if (!facts.device.arbiter_is_ours || !node->has_device || !is_seen)
+            continue;
+        all->node_ids[all->count] = node->id;
+        all->values[all->count++] = weight_of(node);
+    }
+}
+
 static void on_probe(char *rest)
 {
     static char answer[GIVEN_TEXT_SIZE];
@@ -411,6 +459,7 @@ static void on_probe(char *rest)
     SAY(members, "%s", rest);
     SET(answer, "{%s}", members);
     services_decode(answer, strlen(answer), &facts.services);
+    share_weights();
 }
 
 static void on_event(char *rest)

@@ -31,6 +31,25 @@ def _read(path):
     return head, [(title, facts, re.findall(r"(?m)^\$ (.*)", rest)) for title, facts, rest in parts]
 
 
+def _paragraphs(output):
+    """Splits at empty lines, and before each message, bullet, labelled part of a finding, or result."""
+    return re.split(r"(?m)^\n|^(?=\[|  - |  (?:seen|do|check)  )", output)
+
+
+def _difference(plain, other):
+    """The paragraphs of `other` that differ, with "..." for the others. Those that it lacks are counted."""
+    old, new = [list(filter(None, _paragraphs(output))) for output in (plain, other)]
+    text = ""
+    for kind, begin, end, new_begin, new_end in difflib.SequenceMatcher(None, old, new, autojunk=False).get_opcodes():
+        if kind == "equal":
+            text += "...\n"
+        elif kind == "delete":
+            text += f"[{end - begin} left out]\n"
+        else:
+            text += "".join(new[new_begin:new_end])
+    return text
+
+
 def _regenerate(path):
     text, cases = _read(path)
     for title, facts, commands in cases:
@@ -39,7 +58,7 @@ def _regenerate(path):
             plain, proxmox = _run(facts, command), _run("proxmox.is_here = yes\n" + facts, command)
             text += f"$ {command}\n{plain}"
             if proxmox != plain:
-                text += f"--- on Proxmox VE\n{proxmox}"
+                text += f"--- on Proxmox VE\n{_difference(plain, proxmox)}"
         text += "\n"
     return text[:-1]
 
