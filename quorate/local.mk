@@ -57,7 +57,7 @@ libquorate_logic_a_SOURCES += \
 
 # Its directory has the name that it is installed by, so it is built there.
 bin_PROGRAMS += quorate/quorate
-quorate_quorate_SOURCES = $(quorate_anywhere) quorate/report.c
+quorate_quorate_SOURCES = $(quorate_anywhere) quorate/commands/report.c
 if BUILD_NODE
 quorate_quorate_SOURCES += $(quorate_on_nodes)
 else
@@ -65,24 +65,33 @@ quorate_quorate_SOURCES += quorate/no_node.c
 endif
 # These need Corosync's libraries.
 quorate_on_nodes = \
+	quorate/commands/change.c \
+	quorate/commands/cluster.c \
+	quorate/commands/conf_file.c \
+	quorate/commands/confirm_off.c \
+	quorate/commands/describe.c \
+	quorate/commands/enrol.c \
+	quorate/commands/node.c \
+	quorate/commands/peers.c \
 	quorate/gather/core.c \
-	quorate/gather/recorder.c \
-	quorate/setup/change.c \
-	quorate/setup/cluster.c \
-	quorate/setup/conf_file.c \
-	quorate/setup/describe.c \
-	quorate/setup/enrol.c \
-	quorate/setup/confirm_off.c \
-	quorate/setup/node.c \
-	quorate/setup/peers.c
+	quorate/gather/recorder.c
 quorate_anywhere = \
 	certs/tools/connect_test.c \
 	quorate/child.c \
 	quorate/command.c \
+	quorate/commands/arbiter.c \
+	quorate/commands/confirm.c \
+	quorate/commands/invite.c \
+	quorate/commands/notify.c \
+	quorate/commands/restore.c \
+	quorate/commands/revoke.c \
+	quorate/commands/serve.c \
+	quorate/commands/silence.c \
+	quorate/commands/unit.c \
+	quorate/commands/watch.c \
 	quorate/data/areas.c \
 	quorate/data/backup.c \
 	quorate/data/data.c \
-	quorate/data/restore.c \
 	quorate/data/swap.c \
 	quorate/gather/arbiter.c \
 	quorate/gather/boot.c \
@@ -92,6 +101,7 @@ quorate_anywhere = \
 	quorate/gather/history.c \
 	quorate/gather/network.c \
 	quorate/gather/services.c \
+	quorate/gather/silenced.c \
 	quorate/gather/stores.c \
 	quorate/job.c \
 	quorate/json.c \
@@ -101,21 +111,12 @@ quorate_anywhere = \
 	quorate/notify/store.c \
 	quorate/notify/test.c \
 	quorate/programs.c \
-	quorate/sender.c \
-	quorate/serve.c \
-	quorate/silence.c \
-	quorate/setup/arbiter.c \
-	quorate/setup/confirm.c \
-	quorate/setup/invite.c \
-	quorate/setup/notify.c \
-	quorate/setup/revoke.c \
-	quorate/setup/unit.c \
-	quorate/watch.c
+	quorate/sender.c
 # `quorate report` runs this.
 bin_SCRIPTS += quorate/quorate-report
 CLEANFILES += quorate/quorate-report
-quorate/quorate-report: quorate/report.sh
-	$(AM_V_GEN)$(MKDIR_P) $(@D) && cp $(srcdir)/quorate/report.sh $@ && chmod 755 $@
+quorate/quorate-report: quorate/commands/report.sh
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && cp $(srcdir)/quorate/commands/report.sh $@ && chmod 755 $@
 quorate_quorate_LDADD = libquorate_logic.a $(CERTS_LIBS) $(COROSYNC_LIBS) $(CURL_LIBS)
 
 # The HTTP process of `quorate serve`, a program of its own, so that quorate does without its library.

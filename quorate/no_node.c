@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* In a build for arbiters only, this replaces the parts of quorate that talk to corosync. */
+#include "quorate/commands/enrol.h"
+#include "quorate/commands/report.h"
+#include "quorate/commands/setup.h"
 #include "quorate/gather/gather.h"
-#include "quorate/report.h"
-#include "quorate/setup/enrol.h"
-#include "quorate/setup/setup.h"
 
 void gather_core(struct facts *facts)
 {

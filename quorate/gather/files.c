@@ -14,9 +14,8 @@
 #include "common/os/file.h"
 #include "quorate/gather/gather.h"
 #include "quorate/job.h"
-#include "quorate/notify/store.h"
 #include "quorate/logic/facts/settings.h"
-#include "quorate/silence.h"
+#include "quorate/notify/store.h"
 
 #define LINE_SIZE 1024
 
@@ -142,7 +141,7 @@ static void gather_node_files(struct facts *facts)
 
 void gather_files(struct facts *facts)
 {
-    silence_read(facts);
+    gather_silenced(facts);
     notify_read_facts(&facts->notify);
     if (gather_wants_node())
         gather_node_files(facts);

@@ -54,6 +54,7 @@ void gather_services(struct facts *facts);
 void gather_recent_services(struct facts *facts); /* runs the probe only if nobody else has lately */
 void gather_boot(struct facts *facts);            /* after the daemons and the files */
 void gather_route(struct facts *facts);
+void gather_silenced(struct facts *facts);
 void gather_history(struct facts *facts); /* in the process itself, after the core */
 void gather_arbiter(struct facts *facts); /* in the process itself, since its clusters are on the heap */
 
@@ -62,6 +63,9 @@ void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait
 
 /* On Proxmox VE, sets facts->tested.guest if this arbiter is on our subnet, and has a guest's MAC address. */
 void gather_arbiter_guest(const char *host, struct facts *facts);
+
+/* Returns the directory that has a file for each silenced check, in a static buffer. */
+const char *gather_silenced_directory(void);
 
 /* Starts the process that records events, unless it is running. Waits so long for it to be ready. */
 void gather_keep_recording(uint64_t timeout_ms);

@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/commands/arbiter.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "certs/enrol/daemon.h"
+#include "certs/enrol/revoke.h"
+#include "certs/logic/name.h"
+#include "common/base/printable.h"
+#include "quorate/gather/gather.h"
+#include "quorate/logic/facts/served.h"
+
+enum q_err setup_check_names(const struct enrol_options *enrol, const char *const *names,
+                             struct q_failure *why)
+{
+    if (certs_name_problem(names[0]) != NULL)
+        return q_fail(why, Q_ERR_INVALID, "The cluster name %s.", certs_name_problem(names[0]));
+    for (size_t i = 1; names[i] != NULL; i++)
+        if (certs_node_name_problem(names[i]) != NULL)
+            return q_fail(why, Q_ERR_INVALID, "The node name %s.", certs_node_name_problem(names[i]));
+    return enrol->identity != NULL ? revoke_check_identity(enrol->identity, why) : Q_OK;
+}
+
+enum q_err setup_find_arbiter(const struct setup_options *options, json_t **status, struct certs_place *place,
+                              struct q_failure *why)
+{
+    const struct daemon_request request = {.words = "status json", .timeout_ms = options->timeout_ms};
+    enum q_err err = daemon_ask_json(&request, status, why);
+    bool uses_pem = strcmp(q_json_string(*status, "certificate_directory"), CERTS_ARBITER_PEM) == 0;
+
+    certs_place_choose(uses_pem, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, place);
+    return err;
+}
+
+/* This never costs a vote: the arbiter refuses while a node is connected, and keeps its grants. */
+enum q_err setup_forget(const struct setup_options *options, const char *cluster, struct q_failure *why)
+{
+    const struct daemon_request request = {NULL, "forget", cluster, options->timeout_ms};
+    struct control_answer answer;
+    enum q_err err = daemon_ask(&request, &answer, why);
+
+    if (err == Q_OK && answer.body.size > 0) {
+        printable_disarm(answer.body.data + answer.body.start, answer.body.size, true);
+        fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
+        printf("Its certificates stay valid, and keep its name reserved, unless you run quorate revoke %s.\n",
+               words_shell(cluster).text);
+    }
+    control_answer_fini(&answer);
+    return err;
+}
+
+/* ---- log ---- */
+
+/* A cluster that the arbiter no longer lists has no nodes. */
+static const struct cluster_facts *find_cluster(const struct arbiter_facts *arbiter, const char *name)
+{
+    static const struct cluster_facts unknown;
+
+    for (uint32_t i = 0; i < arbiter->cluster_count; i++)
+        if (strcmp(arbiter->clusters[i].name, name) == 0)
+            return &arbiter->clusters[i];
+    return &unknown;
+}
+
+static void print_decision(const struct arbiter_facts *arbiter, json_t *decision, bool json)
+{
+    const char *name = q_json_string(decision, "cluster");
+    const struct cluster_facts *cluster = find_cluster(arbiter, name);
+    char text[4096] = "";
+
+    if (!served_decision(cluster, q_json_string(decision, "cause"), text, sizeof(text)))
+        SAY(text, "%s", q_json_string(decision, "text"));
+    if (json) {
+        json_object_set_new(decision, "text", json_string(text));
+        (void)q_json_print(json_incref(decision), JSON_COMPACT);
+    } else {
+        printf("%s  %s: %s\n", q_json_string(decision, "time"), words_name(name).text, text);
+    }
+}
+
+static enum q_err print_log(const struct arbiter_facts *arbiter, json_t *decisions, const char *cluster,
+                            bool json, struct q_failure *why)
+{
+    if (cluster != NULL && find_cluster(arbiter, cluster)->node_count == 0 && json_array_size(decisions) == 0)
+        return q_fail(why, Q_ERR_NOT_FOUND,
+                      "The arbiter knows no cluster \"%s\". Run quorate to see its clusters.", cluster);
+    if (json_array_size(decisions) == 0)
+        fputs("There are no recent decisions. Older ones are in the arbiter's own log.\n", stderr);
+    for (size_t i = 0; i < json_array_size(decisions); i++)
+        print_decision(arbiter, json_array_get(decisions, i), json);
+    return Q_OK;
+}
+
+enum q_err setup_log(const struct setup_options *options, const char *cluster, bool json,
+                     struct q_failure *why)
+{
+    const struct daemon_request request = {NULL, "decisions json", cluster, options->timeout_ms};
+    const struct facts *facts;
+    json_t *answer;
+    enum q_err err = daemon_ask_json(&request, &answer, why);
+
+    if (err != Q_OK)
+        return err;
+    facts = gather(options->timeout_ms, GATHER_DAEMONS);
+    err = facts != NULL ? print_log(&facts->arbiter, json_object_get(answer, "decisions"), cluster, json, why)
+                        : q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons.");
+    gather_free(facts);
+    json_decref(answer);
+    return err;
+}

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * `quorate confirm-off`: asks the user, tells the device, and waits for quorum. logic/doctor/rescue.h decides
+ * how.
+ */
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/control/client.h"
+#include "common/os/clock.h"
+#include "common/probe/probe.h"
+#include "quorate/commands/setup.h"
+#include "quorate/gather/gather.h"
+#include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/rescue.h"
+#include "quorate/logic/facts/words.h"
+
+#define POLL_MS 100
+#define ANSWER_MS 15000 /* for the arbiter and the disk */
+#define QUORUM_MS 15000 /* a node that has just connected waits for up to 10 s (qnetd/logic/arrival.c) */
+#define FENCING_MS 20000
+#define FENCING_POLL_MS 1000
+
+static void print_wrapped(const char *text)
+{
+    struct q_buf out = {0};
+
+    words_wrap(&out, "", text);
+    if (!out.failed)
+        fwrite(q_buf_bytes(&out), 1, out.size, stdout);
+    q_buf_fini(&out);
+}
+
+/* Q_ERR_AGAIN: the outcome is not known yet. */
+static enum q_err ask_device(const char *request, struct q_failure *why)
+{
+    struct control_answer answer;
+    enum q_err err = Q_OK;
+    const char *body;
+
+    control_ask(DEVICE_SOCKET, request, strlen(request), ANSWER_MS, &answer);
+    q_buf_append_u8(&answer.body, '\0');
+    body = answer.body.failed ? "" : (const char *)q_buf_bytes(&answer.body);
+    if (answer.outcome == CONTROL_REFUSED)
+        err = q_fail(why, Q_ERR_INVALID, "%.*s.", (int)strcspn(body, "\n"), body);
+    else if (answer.outcome != CONTROL_OK)
+        err = q_fail(why, Q_ERR_IO, "corosync-qdevice does not answer: %s.", answer.error_text);
+    else if (strcmp(body, "done\n") != 0)
+        err = Q_ERR_AGAIN;
+    control_answer_fini(&answer);
+    return err;
+}
+
+static enum q_err tell_device(const struct rescue *rescue, struct q_failure *why)
+{
+    uint64_t until_ms = clock_monotonic_ms() + ANSWER_MS;
+    char request[sizeof(rescue->ids) + 32];
+    enum q_err err;
+
+    snprintf(request, sizeof(request), "confirm-off%s%s\n", rescue->way == RESCUE_FORCE ? " force" : "",
+             rescue->ids);
+    for (err = ask_device(request, why); err == Q_ERR_AGAIN; err = ask_device("confirm-off-result\n", why)) {
+        if (clock_monotonic_ms() >= until_ms)
+            return q_fail(why, Q_ERR_IO,
+                          "The arbiter or this node's disk has not answered yet. Run quorate doctor.");
+        poll(NULL, 0, POLL_MS);
+    }
+    return err;
+}
+
+/* NULL: the resource manager does not wait for any node to be fenced. */
+static const struct services_node *find_unclean(void)
+{
+    static struct services_report report;
+
+    (void)services_probe_run(SERVICES_PROBE_TIMEOUT_MS, -1, &report);
+    if (report.problem[0] != '\0')
+        printf("%s So it is unknown whether the services run.\n", report.problem);
+    for (uint32_t i = 0; i < report.node_count; i++) {
+        if (report.nodes[i].is_unclean)
+            return &report.nodes[i];
+    }
+    return NULL;
+}
+
+/* Quorum is not enough for Pacemaker, which does not take our word that a node is off. */
+static enum q_err wait_for_fencing(struct q_failure *why)
+{
+    uint64_t until_ms = clock_monotonic_ms() + FENCING_MS;
+    const struct services_node *node;
+    struct finding advice = {0};
+
+    while ((node = find_unclean()) != NULL && !node->fencing_has_failed && clock_monotonic_ms() < until_ms)
+        poll(NULL, 0, FENCING_POLL_MS);
+    if (node == NULL)
+        return Q_OK;
+    say_how_to_fence(node->name, &advice);
+    return q_fail(why, Q_ERR_AGAIN,
+                  "But the services of %s are still down, because Pacemaker %s that node.\n%s", node->name,
+                  node->fencing_has_failed ? "cannot fence" : "has not yet fenced", advice.remedy.text);
+}
+
+static enum q_err wait_for_quorum(const struct setup_options *options, struct q_failure *why)
+{
+    for (uint64_t until_ms = clock_monotonic_ms() + QUORUM_MS; clock_monotonic_ms() < until_ms;
+         poll(NULL, 0, POLL_MS)) {
+        const struct facts *facts = gather(options->timeout_ms, GATHER_NODE);
+        bool is_quorate = facts != NULL && facts->core.quorate;
+
+        gather_free(facts);
+        if (is_quorate) {
+            puts("Confirmed. This node has quorum.");
+            return wait_for_fencing(why);
+        }
+    }
+    return q_fail(why, Q_ERR_AGAIN, "Confirmed, but this node still has no quorum. Run quorate to see why.");
+}
+
+static enum q_err ask_user(const struct setup_options *options, const struct rescue *rescue,
+                           struct q_failure *why)
+{
+    char text[sizeof(rescue->text)] = "";
+    enum q_err err = Q_OK;
+
+    words_add(
+        text, sizeof(text),
+        "You confirm that %s %s switched off or fenced, and that any arbiter which this cluster used "
+        "before its present one is gone for good. Otherwise this causes split brain and can destroy data.",
+        rescue->names, rescue->count == 1 ? "is" : "are");
+    print_wrapped(text);
+    /* Without a terminal, do not ask for --yes where only --force will do. */
+    if (rescue->way != RESCUE_FORCE || isatty(STDIN_FILENO) == 1)
+        err = setup_confirm(options, false, why);
+    if (err != Q_OK || rescue->way != RESCUE_FORCE)
+        return err;
+    putchar('\n');
+    print_wrapped(rescue->text);
+    return setup_confirm(options, true, why);
+}
+
+enum q_err setup_confirm_off(const struct setup_options *options, const char *const *nodes,
+                             struct q_failure *why)
+{
+    const struct facts *facts = setup_check_node(options, why);
+    struct rescue rescue;
+    enum q_err err;
+
+    if (facts == NULL)
+        return Q_ERR_INVALID;
+    rescue_plan(facts, nodes, &rescue);
+    if (rescue.way == RESCUE_REFUSED)
+        return q_fail(why, Q_ERR_INVALID, "%s Nothing was changed.", rescue.text);
+    if (rescue.loss[0] != '\0') {
+        print_wrapped(rescue.loss);
+        putchar('\n');
+    }
+    if (rescue.way == RESCUE_BY_HAND) {
+        print_wrapped(rescue.text);
+        return q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
+    }
+    err = ask_user(options, &rescue, why);
+    if (err == Q_OK)
+        err = tell_device(&rescue, why);
+    return err == Q_OK ? wait_for_quorum(options, why) : err;
+}

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/commands/describe.h"
+
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <openssl/sha.h>
+
+#include "certs/enrol/join.h"
+#include "certs/logic/conf_value.h"
+#include "certs/x509/encode.h"
+#include "common/base/conf_reader.h"
+#include "common/base/text.h"
+#include "common/base/well_known.h"
+#include "common/os/file.h"
+#include "quorate/logic/facts/settings.h"
+
+/* ---- addresses ---- */
+
+/* Loopback addresses are left out, because they are the same on all hosts. */
+static void add_address(char list[CLAIM_LIST_SIZE], const struct sockaddr *address)
+{
+    socklen_t size = address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+    char text[NI_MAXHOST];
+
+    if (getnameinfo(address, size, text, sizeof(text), NULL, 0, NI_NUMERICHOST) == 0 &&
+        strncmp(text, "127.", 4) != 0 && strcmp(text, "::1") != 0)
+        claim_list_add(list, text);
+}
+
+static void add_resolved(char list[CLAIM_LIST_SIZE], const char *host)
+{
+    struct addrinfo *found;
+
+    if (host[0] == '\0' ||
+        getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_DGRAM}, &found) != 0)
+        return;
+    for (const struct addrinfo *one = found; one != NULL; one = one->ai_next)
+        add_address(list, one->ai_addr);
+    freeaddrinfo(found);
+}
+
+static bool is_local(const char *host)
+{
+    char addresses[CLAIM_LIST_SIZE] = "";
+    struct ifaddrs *all;
+    bool found = false;
+
+    if (getifaddrs(&all) != 0)
+        return false;
+    add_resolved(addresses, host);
+    for (const struct ifaddrs *one = all; one != NULL && !found; one = one->ifa_next) {
+        char own[CLAIM_LIST_SIZE] = "";
+
+        if (one->ifa_addr != NULL)
+            add_address(own, one->ifa_addr);
+        found = claim_lists_overlap(own, addresses);
+    }
+    freeifaddrs(all);
+    return found;
+}
+
+/* ---- the nodes ---- */
+
+static void add_node(const struct node_facts *node, bool is_own, struct claim *claim)
+{
+    char *names = is_own ? claim->names : claim->other_names;
+
+    claim_list_add(names, node->name);
+    for (int link = 0; link < FACTS_LINKS_MAX; link++) {
+        claim_list_add(names, node->links[link].address);
+        add_resolved(claim->ring.addresses, node->links[link].address);
+    }
+}
+
+/* This node is the one with a local address or, while its network is not up, with the host's name. */
+static void add_nodes_of_file(const struct q_buf *text, struct claim *claim, char name[FACTS_TEXT_SIZE])
+{
+    struct conf_reader reader;
+    struct node_facts node;
+    int own = -1, best = CERTS_MATCH_NONE;
+
+    conf_reader_init(&reader, q_buf_bytes(text), text->size);
+    for (int i = 0; settings_read_node(&reader, &node); i++) {
+        const char *address = node.links[0].address;
+        int score = (int)certs_node_match(node.name, name) + (is_local(address) ? CERTS_MATCH_FULL + 1 : 0);
+
+        if (score > best) {
+            best = score;
+            own = i;
+        }
+    }
+    conf_reader_init(&reader, q_buf_bytes(text), text->size);
+    for (int i = 0; settings_read_node(&reader, &node); i++) {
+        add_node(&node, i == own, claim);
+        if (i == own)
+            memcpy(name, node.name, FACTS_TEXT_SIZE);
+    }
+}
+
+static void add_running_nodes(const struct core_facts *core, struct claim *claim, char name[FACTS_TEXT_SIZE])
+{
+    for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
+        add_node(node, node->id == core->own_id, claim);
+        if (node->id == core->own_id)
+            memcpy(name, node->name, FACTS_TEXT_SIZE);
+        claim->is_served |= claim->has_device && node->has_device_vote;
+    }
+}
+
+/* ---- the ring's key ---- */
+
+static void digest(const void *key, size_t size, char text[CLAIM_KEY_SIZE])
+{
+    unsigned char bytes[SHA256_DIGEST_LENGTH] = {0};
+
+    SHA256(key, size, bytes);
+    for (size_t i = 0; i < CLAIM_KEY_SIZE / 2; i++)
+        snprintf(text + 2 * i, 3, "%02x", bytes[i]);
+}
+
+/* A key that the ring does not use may differ between its nodes. */
+void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[CLAIM_KEY_SIZE])
+{
+    const char *hash = file->value[CONF_HASH], *path = file->value[CONF_KEYFILE];
+    char value[CONF_VALUE_SIZE];
+    struct q_buf key = {0};
+
+    out[0] = '\0';
+    if (hash[0] != '\0' ? strcmp(hash, "none") == 0 : strcmp(file->value[CONF_SECAUTH], "on") != 0)
+        return;
+    if (path[0] == '\0' && conf_value(q_buf_bytes(text), text->size, "totem.key", value))
+        digest(value, strlen(value), out);
+    else if (file_read_path(path[0] != '\0' ? path : Q_CONFDIR "/authkey", &key))
+        digest(q_buf_bytes(&key), key.size, out);
+    certs_buf_clean(&key);
+}
+
+/* ---- all of it ---- */
+
+const struct config_file_facts *describe_config(const struct facts *facts)
+{
+    return facts->core.state == SOURCE_ANSWERS ? &facts->core.running : &facts->file;
+}
+
+uint16_t describe_arbiter_port(const struct facts *facts, const char *host)
+{
+    const struct config_file_facts *config = describe_config(facts);
+    char hosts[FACTS_TEXT_SIZE], *rest = hosts, configured[CLAIM_LIST_SIZE] = "", given[CLAIM_LIST_SIZE] = "";
+    uint64_t port = ARBITER_PORT_DEFAULT;
+
+    memcpy(hosts, config->value[CONF_DEVICE_HOST], sizeof(hosts));
+    for (const char *one; (one = strsep(&rest, ", \t")) != NULL;) {
+        claim_list_add(configured, one);
+        add_resolved(configured, one);
+    }
+    claim_list_add(given, host);
+    add_resolved(given, host);
+    (void)text_parse_number(config->value[CONF_DEVICE_PORT], 1, UINT16_MAX, &port);
+    return facts_device_is_configured(facts) && claim_lists_overlap(configured, given) ? (uint16_t)port : 0;
+}
+
+void describe_node(const struct facts *facts, const char *host, uint16_t port, struct claim *claim,
+                   char name[FACTS_TEXT_SIZE])
+{
+    struct q_buf text = {0};
+
+    *claim = (struct claim){.has_device = describe_arbiter_port(facts, host) == port};
+    memcpy(name, facts->host, FACTS_TEXT_SIZE);
+    claim_list_add(claim->host_name, facts->host);
+    (void)file_read_path(COROSYNC_CONF, &text);
+    if (facts->core.state == SOURCE_ANSWERS)
+        add_running_nodes(&facts->core, claim, name);
+    else
+        add_nodes_of_file(&text, claim, name);
+    describe_key(&facts->file, &text, claim->ring.key);
+    q_buf_fini(&text);
+}

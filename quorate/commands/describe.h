@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Describes this node and its cluster for enrolment (certs/logic/claim.h). The source is the running
+ * corosync, or else corosync.conf, or else only the host's name. Blocks while it looks up names.
+ */
+#ifndef QUORATE_QUORATE_COMMANDS_DESCRIBE_H
+#define QUORATE_QUORATE_COMMANDS_DESCRIBE_H
+
+#include "certs/logic/claim.h"
+#include "common/base/buf.h"
+#include "quorate/logic/facts/facts.h"
+
+/* `host` and `port` are the arbiter's. `name` becomes what the node calls itself. */
+void describe_node(const struct facts *facts, const char *host, uint16_t port, struct claim *claim,
+                   char name[FACTS_TEXT_SIZE]);
+
+/*
+ * A digest of the ring's key as it is on disk, for the values and the text of a corosync.conf. "": the ring
+ * uses no key, or the key cannot be read.
+ */
+void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[CLAIM_KEY_SIZE]);
+
+/* The running configuration, or else the file's. */
+const struct config_file_facts *describe_config(const struct facts *facts);
+
+/* The port at which the cluster is configured to use the arbiter at `host`; 0: it does not use that host. */
+uint16_t describe_arbiter_port(const struct facts *facts, const char *host);
+
+#endif

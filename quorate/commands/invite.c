@@ -1,0 +1,178 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "certs/enrol/invite.h"
+#include "common/base/well_known.h"
+#include "common/control/json.h"
+#include "quorate/commands/arbiter.h"
+#include "quorate/logic/setup/conf_edit.h"
+
+#define HOST_SIZE 256
+#define INVITE_EXAMPLE "Separate the names with spaces: quorate invite mycluster n1 n2"
+
+struct line {
+    const char *host;
+    char guessed[HOST_SIZE], port[32];
+};
+
+/*
+ * The address of the default route's interface; unlike a name, it needs no DNS on the nodes. Connecting a UDP
+ * socket sends nothing. Without such a route, the host's name is the best guess.
+ */
+static const char *guess_host(char host[HOST_SIZE])
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(9)};
+    socklen_t size = sizeof(address);
+    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool has_route = inet_pton(AF_INET, "198.51.100.1", &address.sin_addr) == 1 &&
+                     connect(fd, (struct sockaddr *)&address, size) == 0 &&
+                     getsockname(fd, (struct sockaddr *)&address, &size) == 0;
+
+    close(fd);
+    if (has_route)
+        return inet_ntop(AF_INET, &address.sin_addr, host, HOST_SIZE);
+    return gethostname(host, HOST_SIZE - 1) == 0 ? host : "";
+}
+
+static void print_line(void *context, const struct invitation *invitation)
+{
+    const struct line *line = context;
+
+    printf("%s:  sudo quorate join %s%s    code %s\n",
+           invitation->node[0] != '\0' ? invitation->node : "any node", line->host, line->port,
+           invitation->code);
+}
+
+enum scope { SCOPE_ANY, SCOPE_ONE, SCOPE_LOOPBACK };
+
+/* What the arbiter's option -l means. Debian resolves a host's own name to a loopback address. */
+static enum scope scope_of(const char *address)
+{
+    char text[NI_MAXHOST] = "";
+    struct addrinfo *found;
+
+    if (address[0] != '\0' && getaddrinfo(address, NULL, NULL, &found) == 0) {
+        (void)getnameinfo(found->ai_addr, found->ai_addrlen, text, sizeof(text), NULL, 0, NI_NUMERICHOST);
+        freeaddrinfo(found);
+    }
+    if (address[0] == '\0' || strcmp(text, "0.0.0.0") == 0 || strcmp(text, "::") == 0)
+        return SCOPE_ANY;
+    return strncmp(text, "127.", 4) == 0 || strcmp(text, "::1") == 0 ? SCOPE_LOOPBACK : SCOPE_ONE;
+}
+
+/* --host and --port take precedence, because a router or a container may forward the connections. */
+static enum q_err choose_address(const struct setup_options *options, const json_t *status, struct line *line,
+                                 struct q_failure *why)
+{
+    const char *address = q_json_string(status, "address");
+    unsigned own_port = (unsigned)json_integer_value(json_object_get(status, "port"));
+    unsigned port = options->port != 0 ? options->port : own_port;
+    enum scope scope = scope_of(address);
+
+    if (options->host == NULL && scope == SCOPE_LOOPBACK)
+        return q_fail(why, Q_ERR_INVALID,
+                      "The arbiter listens only on %s, which other hosts cannot reach. Change its option -l, "
+                      "or name a host that forwards to it with --host.",
+                      address);
+    line->host = options->host != NULL ? options->host
+                 : scope == SCOPE_ONE  ? address
+                                       : guess_host(line->guessed);
+    if (!conf_edit_is_host(line->host))
+        return q_fail(why, Q_ERR_INVALID, "Use --host to give the name or address of this arbiter.");
+    if (port != 0 && port != ARBITER_PORT_DEFAULT)
+        snprintf(line->port, sizeof(line->port), " --port=%u", port);
+    if (status != NULL && (port != own_port || (scope != SCOPE_ANY && strcmp(line->host, address) != 0)))
+        fprintf(stderr,
+                "Note: the arbiter listens on %s, port %u. Make sure that %s, port %u, leads there.\n",
+                scope == SCOPE_ANY ? "all addresses" : address, own_port, line->host, port);
+    return Q_OK;
+}
+
+/* NULL: none is known. */
+static const char *enrolment_problem(const json_t *status)
+{
+    const char *program = q_json_string(status, "enrol_program");
+
+    if (strcmp(q_json_string(json_object_get(status, "tls"), "mode"), "off") == 0)
+        return "it runs without TLS (-s off)";
+    if (program[0] == '\0')
+        return "it runs with -S enrolment=off";
+    return access(program, X_OK) != 0 ? "its program corosync-qnetd-enrol is missing" : NULL;
+}
+
+static enum q_err check_arbiter(const struct setup_options *options, json_t **status,
+                                struct certs_place *place, struct q_failure *why)
+{
+    enum q_err err = setup_find_arbiter(options, status, place, why);
+    const char *problem = err == Q_OK ? enrolment_problem(*status) : NULL;
+
+    if (problem != NULL)
+        err = q_fail(why, Q_ERR_INVALID,
+                     "The arbiter cannot enrol nodes, because %s. Change that, and restart it.", problem);
+    if (err == Q_OK || !options->force)
+        return err;
+    fprintf(stderr, "Warning: the codes do not work yet. %s\n", why->text);
+    return Q_OK;
+}
+
+/* A code for "n1,n2" would work on no node. Only new names are checked, so any old one can be revoked. */
+static enum q_err check_single_names(const char *const *names, struct q_failure *why)
+{
+    if (names[1] == NULL && strchr(names[0], ',') != NULL)
+        return q_fail(why, Q_ERR_INVALID, "\"%s\" looks like a list. " INVITE_EXAMPLE, names[0]);
+    for (size_t i = 1; names[i] != NULL; i++) {
+        if (!certs_names_one_node(names[i]))
+            return q_fail(why, Q_ERR_INVALID,
+                          "\"%s\" is not the name or address of one node. " INVITE_EXAMPLE, names[i]);
+    }
+    return Q_OK;
+}
+
+enum q_err setup_invite(const struct setup_options *options, const struct enrol_options *enrol,
+                        const char *const *names, struct q_failure *why)
+{
+    struct line line = {0};
+    struct certs_place place;
+    struct invite_params params = {.place = &place,
+                                   .cluster = names[0],
+                                   .identity = enrol->identity,
+                                   .another = enrol->another,
+                                   .nodes = names + 1,
+                                   .valid_s = INVITE_VALID_DEFAULT_S,
+                                   .show = print_line,
+                                   .context = &line};
+    json_t *status = NULL;
+    enum q_err err = setup_check_names(enrol, names, why);
+
+    if (enrol->another && enrol->identity != NULL)
+        return q_fail(
+            why, Q_ERR_INVALID,
+            "--another creates a cluster and --identity selects an existing one: use only one of them.");
+    if (enrol->expires != NULL && invite_parse_time(enrol->expires, &params.valid_s) != Q_OK)
+        return q_fail(why, Q_ERR_INVALID, "\"%s\" is not a time from 1s to 30d, such as 30m, 2h or 7d.",
+                      enrol->expires);
+    while (params.nodes[params.node_count] != NULL)
+        params.node_count++;
+    if (err == Q_OK)
+        err = check_single_names(names, why);
+    if (err == Q_OK)
+        err = check_arbiter(options, &status, &place, why);
+    if (err == Q_OK)
+        err = choose_address(options, status, &line, why);
+    if (err == Q_OK)
+        err = invite_nodes(&params, why);
+    fflush(stdout);
+    if (err == Q_OK)
+        fprintf(stderr, "\nRun each command on its node within %s, and enter the code when asked.\n",
+                enrol->expires != NULL ? enrol->expires : "an hour");
+    if (err == Q_OK && options->host == NULL)
+        fprintf(stderr,
+                "If the nodes reach this arbiter by another name or address, or have one in corosync.conf,\n"
+                "use that on all of them.\n");
+    json_decref(status);
+    return err;
+}

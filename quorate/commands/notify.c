@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/commands/notify.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/base/hash.h"
+#include "common/daemon/pid_lock.h"
+#include "common/os/arbiter_paths.h"
+#include "common/os/file.h"
+#include "common/os/kept_text.h"
+#include "quorate/commands/unit.h"
+#include "quorate/notify/store.h"
+#include "quorate/notify/test.h"
+
+#define UNIT "quorate-notify"
+#define START_MS 10000
+#define LOOK_MS 50
+#define NO_TARGETS "Nobody is notified from this host. Run quorate help notify."
+
+static bool sender_has_unit(void)
+{
+    return arbiter_data_dir() == NULL && unit_exists(UNIT);
+}
+
+static bool has_own_settings(void)
+{
+    for (char **variable = environ; *variable != NULL; variable++) {
+        if (strcasestr(*variable, "_proxy=") != NULL)
+            return true;
+    }
+    return getenv("SSL_CERT_FILE") != NULL;
+}
+
+/* A sender that is started only for a test that fails is stopped again, so the next one has new settings. */
+static enum q_err send_test(const struct target *target, bool has_targets, struct q_failure *why)
+{
+    enum q_err err = test_through_sender(target, why);
+
+    if (err == Q_ERR_NOT_FOUND && sender_has_unit()) {
+        if (unit_control("start", UNIT, why) != Q_OK)
+            return Q_ERR_IO;
+        for (int waited_ms = 0; err == Q_ERR_NOT_FOUND && waited_ms < START_MS; waited_ms += LOOK_MS) {
+            (void)poll(NULL, 0, LOOK_MS);
+            err = test_through_sender(target, why);
+        }
+        if (err != Q_OK && !has_targets)
+            (void)unit_control("stop", UNIT, NULL);
+    } else if (err == Q_ERR_NOT_FOUND) {
+        puts("No sender is running, so this command sends the test message itself. When one runs,\n"
+             "repeat the test with quorate notify --test.");
+        err = test_directly(target, why);
+    }
+    notify_note_failure(target, err == Q_OK ? NULL : why->text);
+    if (err == Q_OK)
+        printf("Sent a test message to %s.\n", target->label);
+    else if (has_own_settings() && sender_has_unit())
+        puts("The sender does not share this shell's proxy or SSL_CERT_FILE. Set them in\n"
+             "/etc/default/quorate, and run systemctl try-restart quorate quorate-notify.");
+    return err;
+}
+
+static enum q_err ensure_sender(struct q_failure *why)
+{
+    bool has_unit = sender_has_unit();
+
+    if (has_unit && (unit_control("enable", UNIT, why) != Q_OK || unit_control("start", UNIT, why) != Q_OK))
+        return Q_ERR_IO;
+    for (int waited_ms = 0; waited_ms < START_MS; waited_ms += LOOK_MS) {
+        if (pid_lock_is_held(notify_path(NOTIFY_PATH_LOCK)))
+            return Q_OK;
+        (void)poll(NULL, 0, LOOK_MS);
+    }
+    return q_fail(why, Q_ERR_IO, "The settings are saved, but nothing is sending messages. %s",
+                  has_unit                     ? "Run journalctl -u " UNIT " to see why."
+                  : arbiter_data_dir() != NULL ? "Start or restart quorate arbiter."
+                                               : "Let your init system run quorate notify --run.");
+}
+
+/* By its URL or its name. NULL: there is none. */
+static const struct notify_entry *find(const struct notify_list *list, const char *word)
+{
+    struct target target;
+    bool is_url = target_parse(word, &target);
+
+    for (const struct notify_entry *entry = list->entries; entry < list->entries + list->count; entry++) {
+        if (is_url ? entry->target.kind == target.kind && strcmp(entry->target.address, target.address) == 0
+                   : entry->target.kind != TARGET_HOOK && strcmp(entry->name, word) == 0)
+            return entry;
+    }
+    return NULL;
+}
+
+static enum q_err save(const char *url, struct q_failure *why)
+{
+    const char *directory = notify_path(NOTIFY_PATH_TARGETS), *line = kept_text("%s\n", url);
+    const char *name = kept_text("%08" PRIx32, hash_bytes_32(url, strlen(url)));
+    enum q_err err = Q_OK;
+    int fd;
+
+    if (arbiter_data_dir() == NULL)
+        (void)mkdir(Q_SYSCONFDIR "/quorate", 0755);
+    fd = mkdir(directory, 0700) == 0 || errno == EEXIST ? open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+                                                        : -1;
+    if (fd < 0 || !file_replace_durably(fd, name, kept_text(".%s", name), line, strlen(line)))
+        err = q_fail(why, Q_ERR_IO, "Cannot save the URL in %s: %s.", directory, strerror(errno));
+    if (fd >= 0)
+        close(fd);
+    return err;
+}
+
+static enum q_err add(const struct notify_list *list, const char *url, struct q_failure *why)
+{
+    struct q_failure cause;
+    struct target target;
+
+    if (!target_parse(url, &target))
+        return q_fail(why, Q_ERR_INVALID, "That is not one of the URLs that quorate help notify lists.");
+    if (find(list, url) != NULL) {
+        printf("This host already notifies %s. For a test message, run quorate notify --test.\n",
+               target.label);
+        return ensure_sender(why);
+    }
+    if (list->count == NOTIFY_TARGETS_MAX)
+        return q_fail(why, Q_ERR_INVALID, "There can be only %d targets and hooks.", NOTIFY_TARGETS_MAX);
+    if (send_test(&target, list->count > 0, &cause) != Q_OK)
+        return q_fail(why, Q_ERR_IO, "%s The URL was not saved.", cause.text);
+    if (save(url, why) != Q_OK || ensure_sender(why) != Q_OK)
+        return Q_ERR_IO;
+    puts("This host now reports each problem, and its end. A dead host cannot, so run this\n"
+         "command on every node and on the arbiter.");
+    return Q_OK;
+}
+
+static enum q_err remove_target(const struct notify_entry *entry, struct q_failure *why)
+{
+    if (entry == NULL)
+        return q_fail(why, Q_ERR_NOT_FOUND,
+                      "Give the URL or the name of a target. Run quorate notify to list them.");
+    if (unlink(kept_text("%s/%s", notify_path(NOTIFY_PATH_TARGETS), entry->name)) != 0)
+        return q_fail(why, Q_ERR_IO, "Cannot remove %s: %s.", entry->name, strerror(errno));
+    printf("This host no longer notifies %s.\n", entry->target.label);
+    return Q_OK;
+}
+
+static enum q_err test_all(const struct notify_list *list, struct q_failure *why)
+{
+    unsigned failed = 0;
+
+    for (unsigned i = 0; i < list->count; i++) {
+        if (send_test(&list->entries[i].target, true, why) == Q_OK)
+            continue;
+        fprintf(stderr, "%s\n", why->text);
+        failed++;
+    }
+    if (list->ignored[0] != '\0')
+        return q_fail(why, Q_ERR_INVALID, "%s", list->ignored);
+    if (failed > 0)
+        return q_fail(why, Q_ERR_IO, "%u of %u test messages failed.", failed, list->count);
+    return list->count > 0 ? ensure_sender(why) : q_fail(why, Q_ERR_NOT_FOUND, NO_TARGETS);
+}
+
+enum q_err setup_notify(const struct notify_options *options, const char *word, struct q_failure *why)
+{
+    const struct notify_list *list = notify_list();
+    char line[TARGET_URL_SIZE + 1];
+
+    if (geteuid() != 0 && arbiter_data_dir() == NULL)
+        return q_fail(why, Q_ERR_ACCESS, "Run this command with sudo.");
+    if (word != NULL && strcmp(word, "-") == 0) {
+        if (fgets(line, sizeof(line), stdin) == NULL)
+            return q_fail(why, Q_ERR_INVALID, "There is no URL on standard input.");
+        line[strcspn(line, "\r\n")] = '\0';
+        word = line;
+    }
+    if (options->remove)
+        return remove_target(word != NULL ? find(list, word) : NULL, why);
+    if (options->test)
+        return test_all(list, why);
+    if (word != NULL)
+        return add(list, word, why);
+    for (unsigned i = 0; i < list->count; i++)
+        printf("%-8s  %s\n", list->entries[i].name, list->entries[i].target.label);
+    if (list->count == 0)
+        puts(NO_TARGETS);
+    return Q_OK;
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* quorate notify: adds, lists, tests and removes targets, and makes sure that a sender runs. */
+#ifndef QUORATE_QUORATE_COMMANDS_NOTIFY_H
+#define QUORATE_QUORATE_COMMANDS_NOTIFY_H
+
+#include <stdbool.h>
+
+#include "common/base/err.h"
+
+struct notify_options {
+    bool test, remove, run;
+};
+
+/* `word` is a URL, "-" for a URL on standard input, a target's name, or NULL. Not for `run`. */
+enum q_err setup_notify(const struct notify_options *options, const char *word, struct q_failure *why);
+
+#endif

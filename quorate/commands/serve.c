@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/commands/serve.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <jansson.h>
+
+#include "common/base/text.h"
+#include "common/os/arbiter_paths.h"
+#include "common/os/clock.h"
+#include "quorate/gather/gather.h"
+#include "quorate/json.h"
+#include "quorate/logic/http/openmetrics.h"
+#include "quorate/logic/http/snapshot.h"
+#include "quorate/logic/status/metrics.h"
+#include "quorate/logic/status/screen.h"
+#include "quorate/programs.h"
+#include "quorate/sender.h"
+
+#define FAILED 3                /* exit status */
+#define CHANNEL_TIMEOUT_MS 5000 /* an HTTP process that reads nothing for this long is hung */
+
+struct collector {
+    const struct facts *facts; /* of the latest look; NULL: it has failed */
+    json_t *json;              /* the same, without the time */
+    uint64_t version;
+};
+
+/* ---- one snapshot ---- */
+
+/* The version changes if more than the time has changed. */
+static void put_json(struct collector *collector, const struct findings *findings, struct q_buf *out)
+{
+    json_t *json = json_from(collector->facts, findings);
+
+    q_json_write(json_incref(json), JSON_COMPACT, out);
+    json_object_del(json, "time");
+    if (!json_equal(json, collector->json))
+        collector->version = (uint64_t)clock_wall_ms();
+    json_decref(collector->json);
+    collector->json = json;
+}
+
+static void put_summary(const struct facts *facts, struct q_buf *out)
+{
+    char summary[1024];
+
+    screen_summary(facts, summary, sizeof(summary));
+    text_append(out, "%s\n", summary);
+}
+
+/* False: there is no memory. */
+static bool put_snapshot(struct collector *collector, const struct findings *findings, struct q_buf *out)
+{
+    const struct facts *now = collector->facts;
+    struct q_buf parts[SNAPSHOT_PARTS];
+    struct snapshot snapshot;
+
+    for (int i = 0; i < SNAPSHOT_PARTS; i++)
+        q_buf_init(&parts[i]);
+    put_json(collector, findings, &parts[SNAPSHOT_JSON]);
+    metrics_put(now, findings, false, &parts[SNAPSHOT_METRICS]);
+    openmetrics_put(&parts[SNAPSHOT_METRICS], &parts[SNAPSHOT_OPENMETRICS]);
+    put_summary(now, &parts[SNAPSHOT_SUMMARY]);
+
+    snapshot.version = collector->version;
+    snapshot.problem = findings_worst(findings) == SEVERITY_PROBLEM;
+    q_buf_reset(out);
+    for (int i = 0; i < SNAPSHOT_PARTS; i++) {
+        snapshot.parts[i] = (struct snapshot_text){.bytes = q_buf_bytes(&parts[i]), .size = parts[i].size};
+        out->failed = out->failed || parts[i].failed;
+    }
+    snapshot_write(&snapshot, out);
+    for (int i = 0; i < SNAPSHOT_PARTS; i++)
+        q_buf_fini(&parts[i]);
+    return !out->failed;
+}
+
+/* ---- the HTTP process ---- */
+
+/* False: it has ended, or hangs. */
+static bool pass_on(int channel, struct q_buf *out)
+{
+    struct pollfd wait = {.fd = channel, .events = POLLOUT};
+
+    while (out->size > 0) {
+        ssize_t written = write(channel, q_buf_bytes(out), out->size);
+
+        if (written > 0)
+            q_buf_consume(out, (size_t)written);
+        else if (errno != EAGAIN || poll(&wait, 1, CHANNEL_TIMEOUT_MS) <= 0)
+            return false;
+    }
+    return true;
+}
+
+/* Returns the channel to it; -1, with errno: there is none. */
+static int start_http(const char *program, const struct serve_options *options, pid_t *http)
+{
+    /* Only root can change to another user. Without a data directory nobody else can ask the daemons. */
+    const char *user = arbiter_data_dir() != NULL && geteuid() != 0 ? "" : options->user;
+    const char *const argv[] = {"quorate-http", options->listen, user, options->is_public ? "public" : NULL,
+                                NULL};
+    char *const environment[] = {NULL};
+    posix_spawn_file_actions_t actions;
+    int ends[2];
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+        return -1;
+    posix_spawn_file_actions_init(&actions);
+    errno = posix_spawn_file_actions_adddup2(&actions, ends[0], STDIN_FILENO);
+    if (errno == 0)
+        errno = posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+    if (errno == 0)
+        errno = posix_spawn(http, program, &actions, NULL, (char *const *)(uintptr_t)argv, environment);
+    posix_spawn_file_actions_destroy(&actions);
+    close(ends[0]);
+    return errno != 0 || fcntl(ends[1], F_SETFL, O_NONBLOCK) != 0 ? -1 : ends[1];
+}
+
+/* Reports a crash or hang; the process prints its own start-up errors. */
+static int end_http(pid_t http)
+{
+    int status;
+
+    kill(http, SIGKILL);
+    if (waitpid(http, &status, 0) != http || !WIFEXITED(status))
+        fprintf(stderr, "quorate: The HTTP process has crashed, or hung.\n");
+    return FAILED;
+}
+
+int serve_run(const struct serve_options *options, uint64_t timeout_ms)
+{
+    static struct collector collector;
+    static struct findings findings;
+    bool is_asked = false;
+    struct q_buf out;
+    pid_t http;
+    int channel;
+
+    /* As our daemons do. The HTTP process inherits this. */
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGUSR2, SIG_IGN);
+    channel = start_http(PROGRAM_HTTP, options, &http);
+    if (channel < 0) {
+        fprintf(stderr, "quorate: Cannot start %s: %s\n", PROGRAM_HTTP, strerror(errno));
+        return FAILED;
+    }
+    gather_follow_events();
+    q_buf_init(&out);
+    for (;;) {
+        if (poll(&(struct pollfd){.fd = channel, .events = POLLIN}, 1, SENDER_TICK_MS) > 0) {
+            if (read(channel, &(char){0}, 1) != 1)
+                break;
+            is_asked = true;
+        }
+        if (sender_tick(true) || is_asked) {
+            gather_free(collector.facts);
+            collector.facts = gather(timeout_ms, GATHER_HOST);
+            sender_look(collector.facts, &findings);
+        } else if (collector.facts != NULL && facts_is_node(collector.facts)) {
+            gather_keep_recording(timeout_ms);
+        }
+        if (!is_asked || collector.facts == NULL || !put_snapshot(&collector, &findings, &out))
+            continue;
+        is_asked = false;
+        if (!pass_on(channel, &out))
+            break;
+    }
+    q_buf_fini(&out);
+    return end_http(http);
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/commands/silence.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/os/arbiter_paths.h"
+#include "quorate/gather/gather.h"
+#include "quorate/logic/doctor/findings.h"
+
+enum q_err silence_add(const char *name, const char *subject, struct q_failure *why)
+{
+    char path[PATH_MAX], id[FACTS_WHY_SIZE] = "";
+    int fd = -1;
+
+    if (findings_can_silence(name, subject, why) != Q_OK)
+        return Q_ERR_INVALID;
+    snprintf(path, sizeof(path), "%s/%s", gather_silenced_directory(),
+             findings_silence_key(name, subject).text);
+    if (arbiter_data_dir() == NULL)
+        (void)mkdir(Q_SYSCONFDIR "/quorate", 0755);
+    if (mkdir(gather_silenced_directory(), 0755) == 0 || errno == EEXIST)
+        fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+    if (fd < 0)
+        return q_fail(why, Q_ERR_IO, "Cannot create %s: %s.", path, strerror(errno));
+    close(fd);
+    SAY(id, "%s", name);
+    if (subject != NULL)
+        SAY(id, " %s", words_shell(subject).text);
+    printf("The check %s is silenced on this host. To undo this, run quorate unsilence %s.\n", id, id);
+    return Q_OK;
+}
+
+/* It also removes a name that is not a check's, which somebody may have created by hand. */
+enum q_err silence_remove(const char *name, const char *subject, struct q_failure *why)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof(path), "%s/%s", gather_silenced_directory(),
+             findings_silence_key(name, subject).text);
+    if (unlink(path) == 0) {
+        printf("Removed %s.\n", path);
+        return Q_OK;
+    }
+    if (errno != ENOENT)
+        return q_fail(why, Q_ERR_IO, "Cannot remove %s: %s.", path, strerror(errno));
+    if (findings_can_silence(name, subject, why) != Q_OK)
+        return Q_ERR_INVALID;
+    printf("Nothing was silenced with exactly these arguments. %s lists what is.\n",
+           gather_silenced_directory());
+    return Q_OK;
+}
