@@ -107,11 +107,11 @@ quorate_anywhere = \
 	quorate/json.c \
 	quorate/main.c \
 	quorate/notify/queue.c \
+	quorate/notify/sample.c \
 	quorate/notify/send.c \
+	quorate/notify/sender.c \
 	quorate/notify/store.c \
-	quorate/notify/test.c \
-	quorate/programs.c \
-	quorate/sender.c
+	quorate/programs.c
 # `quorate report` runs this.
 bin_SCRIPTS += quorate/quorate-report
 CLEANFILES += quorate/quorate-report

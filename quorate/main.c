@@ -32,7 +32,6 @@
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
-#include "quorate/sender.h"
 
 #define PROGRAM "quorate"
 #define DEFAULT_TIMEOUT_MS 2000 /* until a daemon is reported as hung */
@@ -174,7 +173,7 @@ static int run_notify(const struct call *call)
         return conclude(q_fail(&why, Q_ERR_INVALID, "--test and --run take no URL and no other action."),
                         &why);
     if (options->run)
-        sender_run(call->timeout_ms);
+        notify_run_sender(call->timeout_ms);
     return conclude(setup_notify(options, call->words[1], &why), &why);
 }
 
@@ -225,7 +224,7 @@ static int run_arbiter(const struct call *call)
                                "Unexpected argument \"%s\". Run " PROGRAM " help arbiter for the usage.",
                                call->words[1]),
                         &why);
-    sender_start(call->timeout_ms);
+    notify_start_sender(call->timeout_ms);
     return conclude(data_run_arbiter(call->setup.port, call->words + 1, &why), &why);
 }
 

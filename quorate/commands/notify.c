@@ -5,9 +5,11 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -17,8 +19,10 @@
 #include "common/os/file.h"
 #include "common/os/kept_text.h"
 #include "quorate/commands/unit.h"
+#include "quorate/gather/gather.h"
+#include "quorate/notify/sample.h"
+#include "quorate/notify/sender.h"
 #include "quorate/notify/store.h"
-#include "quorate/notify/test.h"
 
 #define UNIT "quorate-notify"
 #define START_MS 10000
@@ -42,21 +46,21 @@ static bool has_own_settings(void)
 /* A sender that is started only for a test that fails is stopped again, so the next one has new settings. */
 static enum q_err send_test(const struct target *target, bool has_targets, struct q_failure *why)
 {
-    enum q_err err = test_through_sender(target, why);
+    enum q_err err = sample_send_through_sender(target, why);
 
     if (err == Q_ERR_NOT_FOUND && sender_has_unit()) {
         if (unit_control("start", UNIT, why) != Q_OK)
             return Q_ERR_IO;
         for (int waited_ms = 0; err == Q_ERR_NOT_FOUND && waited_ms < START_MS; waited_ms += LOOK_MS) {
             (void)poll(NULL, 0, LOOK_MS);
-            err = test_through_sender(target, why);
+            err = sample_send_through_sender(target, why);
         }
         if (err != Q_OK && !has_targets)
             (void)unit_control("stop", UNIT, NULL);
     } else if (err == Q_ERR_NOT_FOUND) {
         puts("No sender is running, so this command sends the test message itself. When one runs,\n"
              "repeat the test with quorate notify --test.");
-        err = test_directly(target, why);
+        err = sample_send_directly(target, why);
     }
     notify_note_failure(target, err == Q_OK ? NULL : why->text);
     if (err == Q_OK)
@@ -165,6 +169,40 @@ static enum q_err test_all(const struct notify_list *list, struct q_failure *why
     if (failed > 0)
         return q_fail(why, Q_ERR_IO, "%u of %u test messages failed.", failed, list->count);
     return list->count > 0 ? ensure_sender(why) : q_fail(why, Q_ERR_NOT_FOUND, NO_TARGETS);
+}
+
+void notify_run_sender(uint64_t timeout_ms)
+{
+    static struct findings findings;
+
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGUSR2, SIG_IGN);
+    gather_follow_events();
+    for (;;) {
+        if (sender_tick(false)) {
+            const struct facts *facts = gather(timeout_ms, GATHER_HOST);
+
+            sender_look(facts, &findings);
+            gather_free(facts);
+        }
+        (void)poll(NULL, 0, SENDER_TICK_MS);
+    }
+}
+
+void notify_start_sender(uint64_t timeout_ms)
+{
+    pid_t parent = getpid(), child = fork();
+
+    if (child < 0)
+        fprintf(stderr, "Cannot start the sender of notifications: %s.\n", strerror(errno));
+    if (child != 0)
+        return;
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (getppid() != parent)
+        _exit(0);
+    signal(SIGHUP, SIG_IGN); /* it is meant for the arbiter */
+    closefrom(STDERR_FILENO + 1);
+    notify_run_sender(timeout_ms);
 }
 
 enum q_err setup_notify(const struct notify_options *options, const char *word, struct q_failure *why)

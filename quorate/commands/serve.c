@@ -24,8 +24,8 @@
 #include "quorate/logic/http/snapshot.h"
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
+#include "quorate/notify/sender.h"
 #include "quorate/programs.h"
-#include "quorate/sender.h"
 
 #define FAILED 3                /* exit status */
 #define CHANNEL_TIMEOUT_MS 5000 /* an HTTP process that reads nothing for this long is hung */

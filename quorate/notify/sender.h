@@ -3,8 +3,8 @@
  * Sends a message when alerts change (logic/notify/alerts.h), and runs the hooks. `quorate notify
  * --run`, `quorate serve` and `quorate arbiter` all can; a lock decides which of them does.
  */
-#ifndef QUORATE_QUORATE_SENDER_H
-#define QUORATE_QUORATE_SENDER_H
+#ifndef QUORATE_QUORATE_NOTIFY_SENDER_H
+#define QUORATE_QUORATE_NOTIFY_SENDER_H
 
 #include "quorate/logic/doctor/findings.h"
 
@@ -18,11 +18,5 @@ bool sender_tick(bool is_page);
 
 /* Call it after each gather(), whether it was due or not, and even with NULL. It fills in the findings. */
 void sender_look(const struct facts *facts, struct findings *findings);
-
-/* Does both for ever. `timeout_ms` is as for gather(). */
-_Noreturn void sender_run(uint64_t timeout_ms);
-
-/* The same in a child process, which ends with this one, also if that runs another program. */
-void sender_start(uint64_t timeout_ms);
 
 #endif

@@ -1,24 +1,22 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/sender.h"
+#include "quorate/notify/sender.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/daemon/pid_lock.h"
+#include "common/os/arbiter_paths.h"
 #include "common/os/clock.h"
 #include "common/os/data_dir.h"
 #include "common/os/event_log.h"
 #include "common/os/file.h"
-#include "quorate/gather/gather.h"
 #include "quorate/logic/facts/events.h"
 #include "quorate/notify/queue.h"
-#include "quorate/notify/test.h"
+#include "quorate/notify/sample.h"
 
 /* For what the event log does not show: services, links, and the connections of device and arbiter. */
 #define IDLE_MS 5000
@@ -92,9 +90,9 @@ static bool claim(bool is_page)
         err = pid_lock_take(&lock, notify_path(NOTIFY_PATH_LOCK), NULL);
         if (err != Q_OK)
             return err != Q_ERR_BUSY && !is_page;
-        listener = test_listen();
+        listener = sample_listen();
     }
-    test_serve(listener);
+    sample_answer(listener);
     return true;
 }
 
@@ -170,38 +168,4 @@ void sender_look(const struct facts *facts, struct findings *findings)
     }
     if (is_sending)
         update_alerts(facts != NULL ? facts : &unknown, findings);
-}
-
-void sender_run(uint64_t timeout_ms)
-{
-    static struct findings findings;
-
-    signal(SIGPIPE, SIG_IGN);
-    signal(SIGUSR2, SIG_IGN);
-    gather_follow_events();
-    for (;;) {
-        if (sender_tick(false)) {
-            const struct facts *facts = gather(timeout_ms, GATHER_HOST);
-
-            sender_look(facts, &findings);
-            gather_free(facts);
-        }
-        (void)poll(NULL, 0, SENDER_TICK_MS);
-    }
-}
-
-void sender_start(uint64_t timeout_ms)
-{
-    pid_t parent = getpid(), child = fork();
-
-    if (child < 0)
-        fprintf(stderr, "Cannot start the sender of notifications: %s.\n", strerror(errno));
-    if (child != 0)
-        return;
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent)
-        _exit(0);
-    signal(SIGHUP, SIG_IGN); /* it is meant for the arbiter */
-    closefrom(STDERR_FILENO + 1);
-    sender_run(timeout_ms);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/notify/test.h"
+#include "quorate/notify/sample.h"
 
 #include <string.h>
 #include <sys/socket.h>
@@ -15,7 +15,7 @@
 
 #define ANSWER_S 45 /* a look at the host, and one attempt */
 
-enum q_err test_directly(const struct target *target, struct q_failure *why)
+enum q_err sample_send_directly(const struct target *target, struct q_failure *why)
 {
     struct notice notice = {.time_ms = clock_wall_ms(),
                             .priority = PRIORITY_DEFAULT,
@@ -28,7 +28,7 @@ enum q_err test_directly(const struct target *target, struct q_failure *why)
     return notify_send(target, &notice, why);
 }
 
-enum q_err test_through_sender(const struct target *target, struct q_failure *why)
+enum q_err sample_send_through_sender(const struct target *target, struct q_failure *why)
 {
     struct control_answer answer;
     enum q_err err = Q_OK;
@@ -45,7 +45,7 @@ enum q_err test_through_sender(const struct target *target, struct q_failure *wh
     return err;
 }
 
-int test_listen(void)
+int sample_listen(void)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     const char *path = notify_path(NOTIFY_PATH_SOCKET);
@@ -69,14 +69,14 @@ static _Noreturn void answer(int client)
     alarm(ANSWER_S);
     if (recv(client, &target, sizeof(target), MSG_WAITALL) != (ssize_t)sizeof(target))
         _exit(1);
-    if (test_directly(&target, &why) == Q_OK)
+    if (sample_send_directly(&target, &why) == Q_OK)
         dprintf(client, "OK\n");
     else
         dprintf(client, "Error\n%s", why.text);
     _exit(0);
 }
 
-void test_serve(int listener)
+void sample_answer(int listener)
 {
     static pid_t child;
     int client;

@@ -4,20 +4,20 @@
  * sender shows that alerts will arrive. The request is a struct target, on a socket that only the sender's
  * user can open. The answer is that of a control socket.
  */
-#ifndef QUORATE_QUORATE_NOTIFY_TEST_H
-#define QUORATE_QUORATE_NOTIFY_TEST_H
+#ifndef QUORATE_QUORATE_NOTIFY_SAMPLE_H
+#define QUORATE_QUORATE_NOTIFY_SAMPLE_H
 
 #include "common/base/err.h"
 #include "quorate/logic/notify/target.h"
 
 /* Both block, and fail as notify_send() does. Q_ERR_NOT_FOUND: no sender listens. */
-enum q_err test_through_sender(const struct target *target, struct q_failure *why);
-enum q_err test_directly(const struct target *target, struct q_failure *why);
+enum q_err sample_send_through_sender(const struct target *target, struct q_failure *why);
+enum q_err sample_send_directly(const struct target *target, struct q_failure *why);
 
 /* For the holder of the sender's lock. Returns the socket, or -1. */
-int test_listen(void);
+int sample_listen(void);
 
 /* Answers a request, if one is waiting, in a child process. Never blocks. Call it about every second. */
-void test_serve(int listener);
+void sample_answer(int listener);
 
 #endif
