@@ -7,12 +7,12 @@
 #include <jansson.h>
 
 #include "common/base/printable.h"
-#include "quorate/logic/facts/served.h"
-#include "quorate/logic/facts/services.h"
-#include "quorate/logic/facts/stale.h"
-#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/screen.h"
+#include "quorate/logic/words/served.h"
+#include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
+#include "quorate/logic/words/vote.h"
 
 /* null for "". Names come from the configuration and may be any bytes. */
 static json_t *text(const char *bytes)

@@ -11,8 +11,8 @@
 #include "common/base/buf.h"
 #include "common/control/json.h"
 #include "quorate/logic/doctor/findings.h"
-#include "quorate/logic/facts/events.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/events.h"
 
 /* The object itself; the caller owns it. NULL: no memory. */
 json_t *json_from(const struct facts *facts, const struct findings *findings);

@@ -21,15 +21,9 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/doctor/findings.c \
 	quorate/logic/doctor/rescue.c \
 	quorate/logic/doctor/takeover.c \
-	quorate/logic/facts/events.c \
 	quorate/logic/facts/facts.c \
 	quorate/logic/facts/redact.c \
-	quorate/logic/facts/served.c \
-	quorate/logic/facts/services.c \
 	quorate/logic/facts/settings.c \
-	quorate/logic/facts/stale.c \
-	quorate/logic/facts/vote.c \
-	quorate/logic/facts/words.c \
 	quorate/logic/http/openmetrics.c \
 	quorate/logic/http/site.c \
 	quorate/logic/http/snapshot.c \
@@ -45,7 +39,13 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/setup/rollout.c \
 	quorate/logic/status/headline.c \
 	quorate/logic/status/metrics.c \
-	quorate/logic/status/screen.c
+	quorate/logic/status/screen.c \
+	quorate/logic/words/events.c \
+	quorate/logic/words/served.c \
+	quorate/logic/words/services.c \
+	quorate/logic/words/stale.c \
+	quorate/logic/words/vote.c \
+	quorate/logic/words/words.c
 
 # The code that really votes, for forecast.c and plan.c. It is listed here because a build may lack the core.
 libquorate_logic_a_SOURCES += \

@@ -28,10 +28,10 @@
 #include "quorate/json.h"
 #include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/doctor/findings.h"
-#include "quorate/logic/facts/words.h"
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
+#include "quorate/logic/words/words.h"
 
 #define PROGRAM "quorate"
 #define DEFAULT_TIMEOUT_MS 2000 /* until a daemon is reported as hung */

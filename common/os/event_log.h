@@ -3,7 +3,7 @@
  * The node's event log: what votequorum has notified, and what became of the arbiter's vote. It is how
  * quorate(8) learns of changes that are over before it looks. Whoever is running writes it: the device,
  * and the recorder process of `quorate serve` and `quorate watch`. It is under /run, so writing never waits
- * for a disk; quorate/logic/facts/events.h turns it into events.
+ * for a disk; quorate/logic/words/events.h turns it into events.
  *
  * So that a fenced node can say why, a thread of each writer also appends its lines to a file on the disk,
  * and flushes them. There each line starts with the result of event_log_boot_ms() and a blank. Readers use

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Why this node has or lacks the vote, for programs: "vote=CODE", then the details (common/base/fields.h).
- * vote_explain() says the same to people, and quorate/logic/facts/vote.c has a sentence for each code.
+ * vote_explain() says the same to people, and quorate/logic/words/vote.c has a sentence for each code.
  */
 #include "qdevice/logic/agent_machine.h"
 

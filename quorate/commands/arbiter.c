@@ -9,7 +9,7 @@
 #include "certs/logic/name.h"
 #include "common/base/printable.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/facts/served.h"
+#include "quorate/logic/words/served.h"
 
 enum q_err setup_check_names(const struct enrol_options *enrol, const char *const *names,
                              struct q_failure *why)

@@ -15,9 +15,9 @@
 #include "quorate/commands/enrol.h"
 #include "quorate/commands/unit.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
+#include "quorate/logic/words/vote.h"
 #include "quorate/programs.h"
 
 #define UNIT "corosync-qdevice"

@@ -11,8 +11,8 @@
 #include "quorate/commands/peers.h"
 #include "quorate/gather/gather.h"
 #include "quorate/job.h"
-#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/setup/plan.h"
+#include "quorate/logic/words/vote.h"
 
 #define LOOK_MS 200
 #define LONG_LOOK_MS 1000

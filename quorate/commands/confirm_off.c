@@ -15,7 +15,7 @@
 #include "quorate/gather/gather.h"
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/rescue.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 #define POLL_MS 100
 #define ANSWER_MS 15000 /* for the arbiter and the disk */

@@ -13,9 +13,9 @@
 #include "quorate/commands/describe.h"
 #include "quorate/gather/gather.h"
 #include "quorate/job.h"
-#include "quorate/logic/facts/stale.h"
 #include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
+#include "quorate/logic/words/stale.h"
 
 #define WITHOUT_ARBITER_MAX_S 86400 /* corosync-qdevice(8) */
 

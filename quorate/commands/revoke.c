@@ -9,7 +9,7 @@
 #include "certs/enrol/invitations.h"
 #include "common/tls/peer_names.h"
 #include "quorate/commands/arbiter.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 struct plan {
     struct revoke_params params;

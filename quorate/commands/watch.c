@@ -9,9 +9,9 @@
 #include "common/os/terminal.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
-#include "quorate/logic/facts/events.h"
-#include "quorate/logic/facts/words.h"
 #include "quorate/logic/status/screen.h"
+#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/words.h"
 
 #define INTERVAL_MS 1000
 

@@ -17,7 +17,7 @@
 #include "common/base/printable.h"
 #include "common/control/json.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/facts/served.h"
+#include "quorate/logic/words/served.h"
 
 #define ARBITER_SOCKET arbiter_path(ARBITER_PATH_SOCKET)
 #define PAGE_SIZE 250                    /* clusters per answer */

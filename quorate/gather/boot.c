@@ -24,7 +24,7 @@
 #include "common/os/kept_text.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/facts/settings.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 #include "quorate/programs.h"
 
 #define CORE_PID_FILE Q_RUNDIR "/corosync.pid"

@@ -25,7 +25,7 @@
 #include "common/os/kept_text.h"
 #include "quorate/child.h"
 #include "quorate/logic/facts/settings.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 #define CONNECT_TEST_MS 3000
 #define GREETING_MS 1500

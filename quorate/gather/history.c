@@ -12,7 +12,7 @@
 #include "common/os/file.h"
 #include "quorate/child.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/facts/events.h"
+#include "quorate/logic/words/events.h"
 
 /* ---- reading ---- */
 

@@ -15,7 +15,7 @@
 #include "common/os/file.h"
 #include "common/probe/probe.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 #define COPY_S 3 /* Proxmox has copied a new shared file by then */
 #define DEVICE_UNIT_FILES "{/etc,/run,/lib,/usr/lib}/systemd/system/corosync-qdevice.service{,.d/*.conf}"

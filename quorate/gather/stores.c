@@ -16,7 +16,7 @@
 #include "common/base/printable.h"
 #include "quorate/child.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 #define CHILD_LIFE_S 30
 

@@ -14,7 +14,7 @@
 #include "common/os/data_dir.h"
 #include "common/os/event_log.h"
 #include "common/os/file.h"
-#include "quorate/logic/facts/events.h"
+#include "quorate/logic/words/events.h"
 #include "quorate/notify/queue.h"
 #include "quorate/notify/sample.h"
 

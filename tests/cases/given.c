@@ -9,10 +9,10 @@
 #include "common/base/array.h"
 #include "common/probe/probe.h"
 #include "quorate/logic/doctor/findings.h"
-#include "quorate/logic/facts/events.h"
-#include "quorate/logic/facts/served.h"
-#include "quorate/logic/facts/services.h"
 #include "quorate/logic/facts/settings.h"
+#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/served.h"
+#include "quorate/logic/words/services.h"
 
 #define NOW 1800000000 /* 2027-01-15T08:00:00Z */
 #define DAY_S 86400

@@ -11,15 +11,15 @@
 #include "quorate/json.h"
 #include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/doctor/rescue.h"
-#include "quorate/logic/facts/served.h"
 #include "quorate/logic/facts/settings.h"
-#include "quorate/logic/facts/stale.h"
 #include "quorate/logic/notify/notice.h"
 #include "quorate/logic/setup/pending.h"
 #include "quorate/logic/setup/plan.h"
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
+#include "quorate/logic/words/served.h"
+#include "quorate/logic/words/stale.h"
 #include "tests/cases/given.h"
 
 static struct findings findings;

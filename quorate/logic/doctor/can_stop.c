@@ -5,10 +5,10 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/takeover.h"
-#include "quorate/logic/facts/served.h"
-#include "quorate/logic/facts/services.h"
 #include "quorate/logic/facts/settings.h"
-#include "quorate/logic/facts/stale.h"
+#include "quorate/logic/words/served.h"
+#include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
 
 /* "No" overrides "unknown", which overrides "yes". Among equals, the first reason stays. */
 static void object(struct stop_advice *advice, enum can_stop answer, const char *why)

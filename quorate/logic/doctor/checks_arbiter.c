@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "quorate/logic/doctor/checks.h"
-#include "quorate/logic/facts/served.h"
+#include "quorate/logic/words/served.h"
 
 bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
 {

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
-#include "quorate/logic/facts/events.h"
-#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/vote.h"
 
 #define DAY_S 86400
 #define WARN_DAYS 30

@@ -7,8 +7,8 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/facts/settings.h"
-#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/vote.h"
 
 /* Whether the condition's own text asks for an edit of corosync.conf. */
 static bool asks_for_edit(const struct condition_facts *condition)

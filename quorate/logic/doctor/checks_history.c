@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
-#include "quorate/logic/facts/events.h"
+#include "quorate/logic/words/events.h"
 
 #define HOUR_S 3600
 #define WEEK_S (7 * 24 * HOUR_S)

@@ -5,10 +5,10 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/doctor/rescue.h"
-#include "quorate/logic/facts/events.h"
-#include "quorate/logic/facts/services.h"
-#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/services.h"
+#include "quorate/logic/words/vote.h"
 
 static bool has_device(const struct node_facts *node)
 {

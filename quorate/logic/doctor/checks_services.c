@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "quorate/logic/doctor/checks.h"
-#include "quorate/logic/facts/services.h"
-#include "quorate/logic/facts/stale.h"
+#include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
 
 #define SYNC_TIMEOUT_MS 30000 /* quorum.device.sync_timeout, if it is not set */
 #define TOKEN_MS 3000         /* likewise */

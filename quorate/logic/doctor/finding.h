@@ -6,7 +6,7 @@
 #ifndef QUORATE_QUORATE_FINDING_H
 #define QUORATE_QUORATE_FINDING_H
 
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 /* Advice changes neither the status nor the exit status. */
 enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };

@@ -6,10 +6,10 @@
 
 #include "common/base/array.h"
 #include "common/base/text.h"
-#include "quorate/logic/facts/events.h"
-#include "quorate/logic/facts/served.h"
-#include "quorate/logic/facts/services.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/served.h"
+#include "quorate/logic/words/services.h"
 
 #define CAUSES_MAX 4
 #define DAY_S 86400

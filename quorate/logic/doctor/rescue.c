@@ -4,9 +4,9 @@
 #include <inttypes.h>
 
 #include "common/base/text.h"
-#include "quorate/logic/facts/stale.h"
-#include "quorate/logic/facts/vote.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/stale.h"
+#include "quorate/logic/words/vote.h"
+#include "quorate/logic/words/words.h"
 
 /* The field of the device's cause with the nodes that it waits for. They may have left the node list. */
 static const char *awaited_key(const struct facts *facts)

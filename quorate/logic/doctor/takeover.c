@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/findings.h"
-#include "quorate/logic/facts/services.h"
+#include "quorate/logic/words/services.h"
 
 #define NAMED_MAX 4
 

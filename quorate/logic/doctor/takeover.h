@@ -6,8 +6,8 @@
 #ifndef QUORATE_QUORATE_LOGIC_TAKEOVER_H
 #define QUORATE_QUORATE_LOGIC_TAKEOVER_H
 
-#include "quorate/logic/facts/words.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/words.h"
 
 /*
  * For the shutdown of a member. Appends sentences to `why`: the reason or, with a yes, what moves and what

@@ -8,7 +8,6 @@
 #include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
-#include "quorate/logic/facts/words.h"
 
 #define DEPTH_MAX 16
 
@@ -100,21 +99,24 @@ void settings_read_file(const void *text, size_t size, struct settings_facts *se
             settings->is_complete = false;
             return;
         }
-        path[ends[depth]] = '\0';
-        words_add(path, sizeof(path), "%s", reader.name);
+        snprintf(path + ends[depth], sizeof(path) - ends[depth], "%s", reader.name);
         if (event == CONF_EVENT_END) {
             depth--;
         } else if (event == CONF_EVENT_SECTION) {
+            char *end = path + strlen(path);
+            size_t room = sizeof(path) - strlen(path);
+
             if (strcmp(path, "nodelist.node") == 0) {
-                SAY(path, ".%u", nodes++);
+                snprintf(end, room, ".%u.", nodes++);
             } else if (strcmp(path, "totem.interface") == 0) {
                 find_label(reader, is_link_number, label);
-                SAY(path, ".%lu", strtoul(label, NULL, 10));
+                snprintf(end, room, ".%lu.", strtoul(label, NULL, 10));
             } else if (strcmp(path, "logging.logger_subsys") == 0) {
                 find_label(reader, is_subsystem, label);
-                SAY(path, ".%s", label);
+                snprintf(end, room, ".%s.", label);
+            } else {
+                snprintf(end, room, ".");
             }
-            words_add(path, sizeof(path), ".");
             ends[++depth] = strlen(path);
         } else if (!is_link_number(reader.name) && strcmp(reader.name, "memberaddr") != 0) {
             settings_add(settings, path, reader.value);

@@ -7,7 +7,7 @@
 #include <sys/param.h>
 
 #include "common/base/array.h"
-#include "quorate/logic/facts/events.h"
+#include "quorate/logic/words/events.h"
 
 #define FOR_MS 8000           /* longer than a node that starts alone waits for the vote */
 #define WARNING_FOR_MS 120000 /* a node that shuts down or boots passes through several warnings */

@@ -5,10 +5,10 @@
 #include <sys/param.h>
 
 #include "common/base/array.h"
-#include "quorate/logic/facts/served.h"
-#include "quorate/logic/facts/services.h"
-#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/served.h"
+#include "quorate/logic/words/services.h"
+#include "quorate/logic/words/vote.h"
 
 #define CHANGES_SHOWN_MAX 8
 #define NODES_SHOWN_MAX 4

@@ -8,9 +8,9 @@
 #include "core/services/votequorum/wire.h"
 #include "qnetd/logic/ranking.h"
 #include "qnetd/logic/verdict.h"
-#include "quorate/logic/facts/services.h"
-#include "quorate/logic/facts/stale.h"
-#include "quorate/logic/facts/vote.h"
+#include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
+#include "quorate/logic/words/vote.h"
 
 /* Where a node is after the failure. */
 enum side { SIDE_REST, SIDE_CUT_OFF, SIDE_MISSING, SIDE_COUNT, SIDE_DOWN = SIDE_COUNT };

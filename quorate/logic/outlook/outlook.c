@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "quorate/logic/facts/services.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/services.h"
+#include "quorate/logic/words/words.h"
 
 /* In a larger cluster, a row for each node that could be cut off is only noise. */
 #define CUT_OFF_MEMBERS_MAX 16

@@ -5,7 +5,7 @@
 
 #include "common/base/text.h"
 #include "quorate/logic/facts/settings.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 static bool may_be_pending(const char *key)
 {

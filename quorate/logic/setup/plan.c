@@ -11,10 +11,10 @@
 #include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "core/services/votequorum/rules.h"
-#include "quorate/logic/facts/stale.h"
-#include "quorate/logic/facts/vote.h"
-#include "quorate/logic/facts/services.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
+#include "quorate/logic/words/vote.h"
 
 /* ---- counting votes (docs/spec/votequorum.md, sections 1.2 and 3.2) ---- */
 

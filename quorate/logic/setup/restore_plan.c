@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "quorate/logic/facts/served.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/served.h"
+#include "quorate/logic/words/words.h"
 
 #define WARNING "Warning: "
 

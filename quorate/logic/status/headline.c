@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "quorate/logic/facts/served.h"
-#include "quorate/logic/facts/services.h"
-#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/served.h"
+#include "quorate/logic/words/services.h"
+#include "quorate/logic/words/vote.h"
 
 const char *const headline_state_names[] = {"ok", "degraded", "down", "unknown"};
 

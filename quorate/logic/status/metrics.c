@@ -5,7 +5,7 @@
 
 #include "common/base/array.h"
 #include "common/base/text.h"
-#include "quorate/logic/facts/served.h"
+#include "quorate/logic/words/served.h"
 
 #define VANISHED_MAX 100 /* clusters that are named */
 

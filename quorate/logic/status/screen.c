@@ -6,13 +6,13 @@
 #include <string.h>
 
 #include "common/base/text.h"
-#include "quorate/logic/facts/served.h"
-#include "quorate/logic/facts/services.h"
-#include "quorate/logic/facts/stale.h"
-#include "quorate/logic/facts/vote.h"
-#include "quorate/logic/facts/words.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/status/headline.h"
+#include "quorate/logic/words/served.h"
+#include "quorate/logic/words/services.h"
+#include "quorate/logic/words/stale.h"
+#include "quorate/logic/words/vote.h"
+#include "quorate/logic/words/words.h"
 
 #define NODES_SHOWN_MAX 16
 #define CLUSTERS_SHOWN_MAX 12

@@ -5,7 +5,7 @@
 
 #include "common/base/array.h"
 #include "quorate/logic/doctor/findings.h"
-#include "quorate/logic/facts/events.h"
+#include "quorate/logic/words/events.h"
 #include "tests/unit/support/unit.h"
 
 #define NOW 1800000000

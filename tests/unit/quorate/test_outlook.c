@@ -8,10 +8,10 @@
 
 #include "common/base/array.h"
 #include "qnetd/logic/verdict.h"
-#include "quorate/logic/facts/vote.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/screen.h"
+#include "quorate/logic/words/vote.h"
 #include "tests/unit/support/unit.h"
 
 #define STOPS "the cluster loses quorum and services stop."

@@ -2,7 +2,7 @@
 /* quorate: the helpers for text, and the status of upstream's device. tests/cases has the findings. */
 #include <string.h>
 
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 #include "tests/unit/support/unit.h"
 
 static void durations(void **state)

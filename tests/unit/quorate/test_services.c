@@ -7,9 +7,9 @@
 #include "common/probe/probe.h"
 #include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/doctor/findings.h"
-#include "quorate/logic/facts/events.h"
-#include "quorate/logic/facts/services.h"
 #include "quorate/logic/outlook/outlook.h"
+#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/services.h"
 #include "tests/unit/support/unit.h"
 
 #define NODES                                                                                                \

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/logic/facts/vote.h"
+#include "quorate/logic/words/vote.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "common/base/array.h"
-#include "quorate/logic/facts/stale.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/stale.h"
+#include "quorate/logic/words/words.h"
 
 /* ---- the arbiter's decision (verdict_set() in qnetd/logic/verdict.h) ---- */
 

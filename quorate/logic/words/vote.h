@@ -3,8 +3,8 @@
  * Why this node has or lacks the arbiter's vote, in whole sentences and with the names of nodes. Our device
  * gives the cause as fields (qdevice/logic/cause.c), including those of the arbiter's verdict. Pure.
  */
-#ifndef QUORATE_QUORATE_VOTE_H
-#define QUORATE_QUORATE_VOTE_H
+#ifndef QUORATE_QUORATE_LOGIC_WORDS_VOTE_H
+#define QUORATE_QUORATE_LOGIC_WORDS_VOTE_H
 
 #include <stddef.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/logic/facts/stale.h"
+#include "quorate/logic/words/stale.h"
 
 #include <string.h>
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The clusters of the arbiter on this host: what state each is in, and how to say that. Pure. */
-#ifndef QUORATE_QUORATE_SERVED_H
-#define QUORATE_QUORATE_SERVED_H
+#ifndef QUORATE_QUORATE_LOGIC_WORDS_SERVED_H
+#define QUORATE_QUORATE_LOGIC_WORDS_SERVED_H
 
 #include <stddef.h>
 
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 /* For programs: "healthy". */
 extern const char *const served_state_names[CLUSTER_STATE_COUNT];

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/logic/facts/served.h"
+#include "quorate/logic/words/served.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/array.h"
-#include "quorate/logic/facts/stale.h"
-#include "quorate/logic/facts/vote.h"
+#include "quorate/logic/words/stale.h"
+#include "quorate/logic/words/vote.h"
 
 #define CLUSTERS_NAMED_MAX 3
 #define DIGEST_FACTOR 1000003

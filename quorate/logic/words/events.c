@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/logic/facts/events.h"
+#include "quorate/logic/words/events.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -10,9 +10,9 @@
 #include "common/base/array.h"
 #include "common/base/conf_reader.h"
 #include "common/base/printable.h"
-#include "quorate/logic/facts/served.h"
 #include "quorate/logic/facts/settings.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/served.h"
+#include "quorate/logic/words/words.h"
 
 #define DAY_S 86400
 #define CERTIFICATE_DAYS 30

@@ -2,12 +2,12 @@
 /*
  * What the services probe and the nodes' weights mean, in sentences. Pure. Each function appends to `text`.
  */
-#ifndef QUORATE_QUORATE_LOGIC_SERVICES_H
-#define QUORATE_QUORATE_LOGIC_SERVICES_H
+#ifndef QUORATE_QUORATE_LOGIC_WORDS_SERVICES_H
+#define QUORATE_QUORATE_LOGIC_WORDS_SERVICES_H
 
 #include <stddef.h>
 
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 /* What the probe says about a member; NULL if it says nothing, or the node is missing. */
 const struct services_node *services_node(const struct facts *facts, const struct node_facts *node);

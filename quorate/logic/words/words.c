@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -3,10 +3,10 @@
  * What this node knows about stale nodes (qnetd/logic/stale.c), and about the setting stale_node. Pure. The
  * functions that take a text append whole sentences to it, or nothing.
  */
-#ifndef QUORATE_QUORATE_STALE_H
-#define QUORATE_QUORATE_STALE_H
+#ifndef QUORATE_QUORATE_LOGIC_WORDS_STALE_H
+#define QUORATE_QUORATE_LOGIC_WORDS_STALE_H
 
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/words.h"
 
 /* As the arbiter has told our device. */
 bool stale_rule_is_in_force(const struct facts *facts);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/logic/facts/services.h"
+#include "quorate/logic/words/services.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "quorate/logic/facts/events.h"
-#include "quorate/logic/facts/words.h"
+#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/words.h"
 
 /* ---- what runs where ---- */
 

@@ -3,8 +3,8 @@
  * Helpers for text that people read: sentences in fixed buffers, lists of node names, and wrapped paragraphs.
  * Pure. Text that does not fit is truncated, and is always NUL-terminated.
  */
-#ifndef QUORATE_QUORATE_WORDS_H
-#define QUORATE_QUORATE_WORDS_H
+#ifndef QUORATE_QUORATE_LOGIC_WORDS_WORDS_H
+#define QUORATE_QUORATE_LOGIC_WORDS_WORDS_H
 
 #include <stddef.h>
 

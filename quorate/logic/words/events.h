@@ -7,8 +7,8 @@
  * of links; they, certificates and the clusters of an arbiter are found by comparing one look at the
  * host with the next.
  */
-#ifndef QUORATE_QUORATE_EVENTS_H
-#define QUORATE_QUORATE_EVENTS_H
+#ifndef QUORATE_QUORATE_LOGIC_WORDS_EVENTS_H
+#define QUORATE_QUORATE_LOGIC_WORDS_EVENTS_H
 
 #include "quorate/logic/facts/facts.h"
 
