@@ -161,7 +161,7 @@ static json_t *prediction(const struct facts *facts, struct failure failure)
     outlook_find(facts, failure, &outlook);
     outlook_sentence(facts, &outlook, sentence, sizeof(sentence));
     for (uint32_t i = 0; i < core->node_count; i++)
-        cut_off[i] = forecast_is_hit(core, failure, &core->nodes[i]);
+        cut_off[i] = trial_is_hit(core, failure, &core->nodes[i]);
     return json_pack("{s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "failure", kinds[failure.kind], "node",
                      text(failure.node != NULL ? failure.node->name : ""), "cut_off",
                      failure.kind == FAILURE_PARTITION ? names(core, cut_off) : json_null(), "outcome",

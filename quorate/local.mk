@@ -30,8 +30,8 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/notify/alerts.c \
 	quorate/logic/notify/notice.c \
 	quorate/logic/notify/target.c \
-	quorate/logic/outlook/forecast.c \
 	quorate/logic/outlook/outlook.c \
+	quorate/logic/outlook/trial.c \
 	quorate/logic/setup/conf_edit.c \
 	quorate/logic/setup/pending.c \
 	quorate/logic/setup/plan.c \
@@ -47,7 +47,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/words/vote.c \
 	quorate/logic/words/words.c
 
-# The code that really votes, for forecast.c and plan.c. It is listed here because a build may lack the core.
+# The code that really votes, for trial.c and plan.c. It is listed here because a build may lack the core.
 libquorate_logic_a_SOURCES += \
 	core/services/votequorum/rules.c \
 	qnetd/logic/ffsplit.c \

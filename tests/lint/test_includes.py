@@ -56,7 +56,7 @@ C_HEADERS = {
 # quorate predicts with the code that really votes.
 BORROWED = {
     "quorate/logic/setup/plan.c": ("core/services/votequorum/rules.h",),
-    "quorate/logic/outlook/forecast.c": (
+    "quorate/logic/outlook/trial.c": (
         "core/services/votequorum/rules.h",
         "core/services/votequorum/wire.h",
         "qnetd/logic/ranking.h",

@@ -60,11 +60,11 @@ size_t outlook_failures(const struct facts *facts, struct failure failures[OUTLO
 
 /* ---- what is known about one ---- */
 
-static enum outcome outcome_of(const struct forecast *forecast)
+static enum outcome outcome_of(const struct trial_result *result)
 {
-    if (forecast->quorate_sides != 1)
-        return forecast->quorate_sides == 0 ? OUTCOME_STOPS : OUTCOME_SPLIT_BRAIN;
-    return forecast->lasts_s > 0 ? OUTCOME_STOPS_LATER : OUTCOME_CONTINUES;
+    if (result->quorate_sides != 1)
+        return result->quorate_sides == 0 ? OUTCOME_STOPS : OUTCOME_SPLIT_BRAIN;
+    return result->lasts_s > 0 ? OUTCOME_STOPS_LATER : OUTCOME_CONTINUES;
 }
 
 /* The subsets of `all`, in turn. It begins with 0, and comes back to 0 after the last one. */
@@ -79,10 +79,10 @@ static bool makes_difference(const struct facts *facts, const struct outlook *ou
     unsigned assumed = 0;
 
     do {
-        struct forecast without, with;
+        struct trial_result without, with;
 
-        forecast_run(facts, outlook->failure, assumed, &without);
-        forecast_run(facts, outlook->failure, assumed | assumption, &with);
+        trial_run(facts, outlook->failure, assumed, &without);
+        trial_run(facts, outlook->failure, assumed | assumption, &with);
         if (outlook->outcome == OUTCOME_UNKNOWN
                 ? outcome_of(&without) != outcome_of(&with)
                 : memcmp(without.quorate, with.quorate, sizeof(with.quorate)) != 0)
@@ -94,21 +94,21 @@ static bool makes_difference(const struct facts *facts, const struct outlook *ou
 
 void outlook_find(const struct facts *facts, struct failure failure, struct outlook *outlook)
 {
-    unsigned open = forecast_open_questions(facts, failure);
-    struct forecast forecast;
+    unsigned open = trial_open_questions(facts, failure);
+    struct trial_result result;
 
-    forecast_run(facts, failure, ASSUME_NOTHING, &forecast);
+    trial_run(facts, failure, ASSUME_NOTHING, &result);
     *outlook =
-        (struct outlook){.failure = failure, .outcome = outcome_of(&forecast), .after_s = forecast.lasts_s};
-    memcpy(outlook->surely, forecast.quorate, sizeof(forecast.quorate));
-    memcpy(outlook->possibly, forecast.quorate, sizeof(forecast.quorate));
+        (struct outlook){.failure = failure, .outcome = outcome_of(&result), .after_s = result.lasts_s};
+    memcpy(outlook->surely, result.quorate, sizeof(result.quorate));
+    memcpy(outlook->possibly, result.quorate, sizeof(result.quorate));
     for (unsigned assumed = next_subset(0, open); assumed != 0; assumed = next_subset(assumed, open)) {
-        forecast_run(facts, failure, assumed, &forecast);
-        if (outcome_of(&forecast) != outlook->outcome)
+        trial_run(facts, failure, assumed, &result);
+        if (outcome_of(&result) != outlook->outcome)
             outlook->outcome = OUTCOME_UNKNOWN;
         for (uint32_t i = 0; i < facts->core.node_count; i++) {
-            outlook->surely[i] = outlook->surely[i] && forecast.quorate[i];
-            outlook->possibly[i] = outlook->possibly[i] || forecast.quorate[i];
+            outlook->surely[i] = outlook->surely[i] && result.quorate[i];
+            outlook->possibly[i] = outlook->possibly[i] || result.quorate[i];
         }
     }
     if (outlook->outcome != OUTCOME_UNKNOWN &&
@@ -126,7 +126,7 @@ static bool spares_all(const struct core_facts *core, struct failure failure, co
     uint32_t spared = 0;
 
     for (uint32_t i = 0; i < core->node_count; i++) {
-        if (!core->nodes[i].is_member || forecast_is_hit(core, failure, &core->nodes[i]))
+        if (!core->nodes[i].is_member || trial_is_hit(core, failure, &core->nodes[i]))
             continue;
         if (!quorate[i])
             return false;
@@ -250,7 +250,7 @@ static void add_partition(const struct core_facts *core, struct failure failure,
     struct words names;
 
     for (uint32_t i = 0; i < core->node_count; i++)
-        cut_off[i] = is_pair ? core->nodes[i].is_member : forecast_is_hit(core, failure, &core->nodes[i]);
+        cut_off[i] = is_pair ? core->nodes[i].is_member : trial_is_hit(core, failure, &core->nodes[i]);
     names = words_chosen(core, cut_off, "and");
     if (is_pair)
         words_add(text, size, "If %s lose contact with each other, ", names.text);

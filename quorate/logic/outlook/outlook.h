@@ -2,7 +2,7 @@
 /*
  * Predicts and describes what happens if one part of the cluster fails. Pure.
  *
- * Some inputs cannot be checked from this host, so each failure is simulated (forecast.h) under every
+ * Some inputs cannot be checked from this host, so each failure is simulated (trial.h) under every
  * combination of assumptions about them. If all results agree, that is the prediction. Otherwise it is
  * "unknown", and the text names the command that would settle the deciding assumption.
  */
@@ -11,7 +11,7 @@
 
 #include <stddef.h>
 
-#include "quorate/logic/outlook/forecast.h"
+#include "quorate/logic/outlook/trial.h"
 
 #define OUTLOOK_TEXT_SIZE 2048
 #define OUTLOOK_FAILURES_MAX (2 * FACTS_NODES_MAX + 2)

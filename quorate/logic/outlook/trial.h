@@ -6,8 +6,8 @@
  * Where the facts are not enough, the caller says what to assume. Pure; called by outlook.c.
  * Preconditions: corosync answers, and this node is quorate.
  */
-#ifndef QUORATE_QUORATE_FORECAST_H
-#define QUORATE_QUORATE_FORECAST_H
+#ifndef QUORATE_QUORATE_LOGIC_OUTLOOK_TRIAL_H
+#define QUORATE_QUORATE_LOGIC_OUTLOOK_TRIAL_H
 
 #include "quorate/logic/facts/facts.h"
 
@@ -46,19 +46,19 @@ enum assumption {
 };
 
 /* The assumptions that the facts neither prove nor rule out, as far as they can matter to this failure. */
-unsigned forecast_open_questions(const struct facts *facts, struct failure failure);
+unsigned trial_open_questions(const struct facts *facts, struct failure failure);
 
-struct forecast {
+struct trial_result {
     unsigned quorate_sides;        /* more than one: split brain */
     bool quorate[FACTS_NODES_MAX]; /* by index in core.nodes */
     uint32_t lasts_s;              /* 0: for good; otherwise quorum ends with an extended lease */
 };
 
 /* `assumed` is a subset of the open questions. The others of them are taken to be false. */
-void forecast_run(const struct facts *facts, struct failure failure, unsigned assumed,
-                  struct forecast *result);
+void trial_run(const struct facts *facts, struct failure failure, unsigned assumed,
+               struct trial_result *result);
 
 /* Whether the failure takes this node down, or separates it from the rest. */
-bool forecast_is_hit(const struct core_facts *core, struct failure failure, const struct node_facts *node);
+bool trial_is_hit(const struct core_facts *core, struct failure failure, const struct node_facts *node);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/logic/outlook/forecast.h"
+#include "quorate/logic/outlook/trial.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -143,7 +143,7 @@ static unsigned questions_about_device(const struct facts *facts, struct failure
     return open;
 }
 
-unsigned forecast_open_questions(const struct facts *facts, struct failure failure)
+unsigned trial_open_questions(const struct facts *facts, struct failure failure)
 {
     const struct core_facts *core = &facts->core;
     bool has_device = core->device_votes > 0;
@@ -170,7 +170,7 @@ unsigned forecast_open_questions(const struct facts *facts, struct failure failu
 
 /* ---- who is where ---- */
 
-bool forecast_is_hit(const struct core_facts *core, struct failure failure, const struct node_facts *node)
+bool trial_is_hit(const struct core_facts *core, struct failure failure, const struct node_facts *node)
 {
     uint32_t members = 0, lower = 0;
 
@@ -191,7 +191,7 @@ static enum side side_of(const struct trial *trial, const struct node_facts *nod
     if (trial->failure.kind != FAILURE_ARBITER &&
         fields_has_id(trial->facts->device.presence, "read_only", node->id))
         return SIDE_DOWN;
-    if (!forecast_is_hit(&trial->facts->core, trial->failure, node))
+    if (!trial_is_hit(&trial->facts->core, trial->failure, node))
         return SIDE_REST;
     return trial->failure.kind == FAILURE_PARTITION ? SIDE_CUT_OFF : SIDE_DOWN;
 }
@@ -574,7 +574,7 @@ static bool is_quorate(const struct trial *trial, struct core_input *input, size
     return votequorum_decide(&input->view, (struct votequorum_question){downscales, downscales}).quorate;
 }
 
-static void count_side(const struct trial *trial, enum side side, struct forecast *result)
+static void count_side(const struct trial *trial, enum side side, struct trial_result *result)
 {
     const struct core_facts *core = &trial->facts->core;
     struct core_input input;
@@ -593,15 +593,15 @@ static void count_side(const struct trial *trial, enum side side, struct forecas
 
 /* ---- all ---- */
 
-static void count_outcome(struct trial *trial, struct forecast *result)
+static void count_outcome(struct trial *trial, struct trial_result *result)
 {
-    *result = (struct forecast){0};
+    *result = (struct trial_result){0};
     for (enum side side = SIDE_REST; side < SIDE_COUNT; side++)
         count_side(trial, side, result);
 }
 
-void forecast_run(const struct facts *facts, struct failure failure, unsigned assumed,
-                  struct forecast *result)
+void trial_run(const struct facts *facts, struct failure failure, unsigned assumed,
+               struct trial_result *result)
 {
     const struct device_facts *device = &facts->device;
     struct trial trial = {.facts = facts,
@@ -611,7 +611,7 @@ void forecast_run(const struct facts *facts, struct failure failure, unsigned as
                           .arbiter_withholds = arbiter_withholds(facts)};
     bool is_renewed =
         device->connected && (!hits_arbiter(facts, failure) || assumes(&trial, ASSUME_SPARE_ARBITER));
-    struct forecast later;
+    struct trial_result later;
 
     for (uint32_t i = 0; i < facts->core.node_count; i++)
         trial.side[i] = side_of(&trial, &facts->core.nodes[i]);
