@@ -18,6 +18,7 @@ libcommon_a_SOURCES = \
 	common/base/actions.c \
 	common/base/array.c \
 	common/base/buf.c \
+	common/base/cause.c \
 	common/base/cert_names.c \
 	common/base/cluster_identity.c \
 	common/base/conf_reader.c \

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "common/base/cause.h"
 #include "common/daemon/real_time.h"
 #include "common/daemon/systemd.h"
 #include "common/log/condition.h"
@@ -191,10 +192,10 @@ enum agent_cast device_carried_out(const struct device *device, const struct age
     return voter->report.accepted;
 }
 
-static void overrule(struct agent_status *status, const char *code, const char *why)
+static void overrule(struct agent_status *status, enum cause_vote vote, const char *why)
 {
     snprintf(status->why, sizeof(status->why), "No: %.500s", why);
-    snprintf(status->cause, sizeof(status->cause), "vote=%s", code);
+    snprintf(status->cause, sizeof(status->cause), "vote=%s", cause_vote_names[vote]);
 }
 
 /* The node may lack the vote although the agent wants to cast it. */
@@ -204,16 +205,16 @@ void device_get_status(const struct device *device, struct agent_status *status)
 
     agent_get_status(device->agent, status);
     if (core_refusal(device->core) != NULL)
-        overrule(status, "not_registered", core_refusal(device->core));
+        overrule(status, VOTE_NOT_REGISTERED, core_refusal(device->core));
     else if (status->cast != AGENT_CAST_YES)
         return;
     else if (report->refused)
-        overrule(status, "not_registered",
+        overrule(status, VOTE_NOT_REGISTERED,
                  "the arbiter granted it, but the device is not registered with corosync; registering again");
     else if (report->accepted != AGENT_CAST_YES)
-        overrule(status, "not_accepted", "the arbiter granted it, but corosync has not accepted it yet");
+        overrule(status, VOTE_NOT_ACCEPTED, "the arbiter granted it, but corosync has not accepted it yet");
     else if (report->has_no_votes)
-        overrule(status, "zero_votes",
+        overrule(status, VOTE_ZERO_VOTES,
                  "the arbiter granted it, but corosync gives the device 0 votes; check quorum.device.votes");
 }
 

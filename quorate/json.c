@@ -109,9 +109,9 @@ static json_t *arbiter(const struct facts *facts)
     return json_pack(
         "{s:o, s:b, s:b, s:o, s:o, s:b, s:o, s:o, s:o, s:o}", "address", text(device->arbiter), "connected",
         device->connected, "vote", device->votes_yes, "vote_text", text(sentence), "vote_holders",
-        vote_went_elsewhere(&facts->core, device->cause, holders) ? names(&facts->core, holders)
-                                                                  : json_null(),
-        "saw_split", vote_tells_of_split(&facts->core, device->cause), "vote_lasts_s", vote_lasts(device),
+        vote_went_elsewhere(&facts->core, &device->cause, holders) ? names(&facts->core, holders)
+                                                                   : json_null(),
+        "saw_split", vote_tells_of_split(&facts->core, &device->cause), "vote_lasts_s", vote_lasts(device),
         "algorithm", text(device->has_rules ? wire_algorithm_name(device->rules.algorithm) : ""), "why",
         text(device->why), "without_arbiter", text(device->without_arbiter));
 }

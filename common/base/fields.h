@@ -3,7 +3,7 @@
  * A line of fields in the style of logfmt: "vote=refused rule=lowest_id winners=1 losers=2,3". This is how
  * our programs tell each other of causes, on the wire, in JSON and in the event log, so that none of them
  * has to search another's sentences. A reader ignores keys that it does not know. Values contain no spaces.
- * docs/reference/json.md lists the keys. Pure.
+ * docs/reference/json.md lists the keys, and cause.h the codes. Pure.
  */
 #ifndef QUORATE_COMMON_BASE_FIELDS_H
 #define QUORATE_COMMON_BASE_FIELDS_H

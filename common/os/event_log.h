@@ -15,7 +15,7 @@
  *   TIME begin             a writer has started, and there was none before: changes may have been missed
  *   TIME members ID...     of a new ring
  *   TIME quorum 0|1
- *   TIME vote 0|1 [WHY]    WHY is the device's cause (common/base/fields.h)
+ *   TIME vote 0|1 [WHY]    WHY is the device's cause (common/base/cause.h)
  *   TIME closed            the arbiter has closed the connection cleanly, as it does when it is stopped
  *   TIME stopped           corosync has ended
  *   TIME exited            and has done so cleanly

@@ -1,62 +1,64 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Why this node has or lacks the vote, for programs: "vote=CODE", then the details (common/base/fields.h).
+ * Why this node has or lacks the vote, for programs: "vote=CODE", then the details (common/base/cause.h).
  * vote_explain() says the same to people, and quorate/logic/words/vote.c has a sentence for each code.
  */
+#include "common/base/cause.h"
 #include "qdevice/logic/agent_machine.h"
 
-static const char *vote_code(const struct agent *a, const struct agent_status *status)
+static enum cause_vote vote_code(const struct agent *a, const struct agent_status *status)
 {
     bool is_connected = a->link == AGENT_READY;
 
     if (!a->has_ring)
-        return "no_ring";
+        return VOTE_NO_RING;
     if (status->promised && election_promised_to(a) == 0)
-        return "promised_earlier";
+        return VOTE_PROMISED_EARLIER;
     if (status->promised)
-        return node_set_has(&a->members, election_promised_to(a)) ? "promised_to_member" : "promised";
+        return node_set_has(&a->members, election_promised_to(a)) ? VOTE_PROMISED_TO_MEMBER : VOTE_PROMISED;
     if (a->cast == AGENT_CAST_NOTHING && without_arbiter_may_vote(a))
-        return "new_ring";
+        return VOTE_NEW_RING;
     if (a->cast == AGENT_CAST_YES && a->override.is_forced)
-        return "forced";
+        return VOTE_FORCED;
     if (a->cast == AGENT_CAST_YES && a->elected)
-        return "elected";
+        return VOTE_ELECTED;
     if (a->cast == AGENT_CAST_YES)
-        return is_connected ? "granted" : "on_lease";
+        return is_connected ? VOTE_GRANTED : VOTE_ON_LEASE;
     if (a->hung)
-        return "corosync_hung";
+        return VOTE_COROSYNC_HUNG;
     if (status->verdict == WIRE_VOTE_NACK && (is_connected || a->waits_for == 0))
-        return a->waits_for != 0 ? "withheld" : "refused";
+        return a->waits_for != 0 ? VOTE_WITHHELD : VOTE_REFUSED;
     if (is_connected)
-        return "undecided";
-    return a->refused ? "denied" : "unreachable";
+        return VOTE_UNDECIDED;
+    return a->refused ? VOTE_DENIED : VOTE_UNREACHABLE;
 }
 
-/* When the wait for the vote ends at the latest; 0: there is none, or its end is not known. */
-static uint64_t wait_end_ms(const struct agent *a, const char *cause)
+/* Returns when the wait for the vote ends at the latest, or 0 if there is none or its end is unknown. */
+static uint64_t wait_end_ms(const struct agent *a, enum cause_vote vote)
 {
-    if (fields_is(cause, "vote", "promised") || fields_is(cause, "vote", "promised_earlier"))
+    if (vote == VOTE_PROMISED || vote == VOTE_PROMISED_EARLIER)
         return AGENT_NEVER;
-    if (fields_is(cause, "vote", "withheld"))
+    if (vote == VOTE_WITHHELD)
         return a->waits_until_ms;
-    return fields_is(cause, "vote", "undecided") && a->reason[0] != '\0'
-               ? a->cause_ms + fields_number(a->cause, "wait_ms")
-               : 0;
+    if (vote == VOTE_UNDECIDED && a->reason[0] != '\0')
+        return a->cause_ms + fields_number(a->cause, "wait_ms");
+    return 0;
 }
 
 void cause_of_vote(const struct agent *a, struct agent_status *status)
 {
+    enum cause_vote vote = vote_code(a, status);
     char *cause = status->cause;
     uint64_t end_ms;
 
-    fields_add(cause, "vote=%s", vote_code(a, status));
+    fields_add(cause, "vote=%s", cause_vote_names[vote]);
     if (status->promised && election_promised_to(a) != 0)
         fields_add_id(cause, "peers", election_promised_to(a));
-    if (fields_is(cause, "vote", "withheld"))
+    if (vote == VOTE_WITHHELD)
         fields_add_id(cause, "peers", a->waits_for);
     if (a->cast == AGENT_CAST_YES && !a->elected && !a->override.is_forced && a->extended_s > 0)
         fields_add(cause, "extended_s=%u", extended_left_s(a));
-    end_ms = wait_end_ms(a, cause);
+    end_ms = wait_end_ms(a, vote);
     if (end_ms > a->now_ms)
         fields_add(cause, "left_s=%u",
                    end_ms == AGENT_NEVER ? WIRE_FOREVER_S : (uint32_t)((end_ms - a->now_ms + 999) / 1000));

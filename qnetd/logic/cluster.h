@@ -215,7 +215,7 @@ struct cluster {
     uint64_t unstable_until_ms;
     /* CLUSTER_WAITING: latest end of what is waited for; ARBITER_NEVER if unknown */
     uint64_t waiting_until_ms;
-    const char *waiting_code; /* CLUSTER_WAITING: the cause, for programs */
+    enum cause_wait waiting_code; /* CLUSTER_WAITING: the cause, for programs */
     /* what is being waited for, in words; "": nothing, or only the record being written */
     char waiting_for[VERDICT_REASON_SIZE];
     bool waited;                       /* it had to wait for a lease: its delivery is logged */

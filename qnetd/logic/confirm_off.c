@@ -27,7 +27,8 @@ void confirm_off_apply(struct arbiter *a, struct cluster *cluster, uint32_t node
 {
     struct member *member = cluster_find_member(cluster, node_id);
 
-    emit_decision(a, cluster, fields_of("decided=confirmed_off node=%u", node_id).line,
+    emit_decision(a, cluster,
+                  fields_of("decided=%s node=%u", cause_decided_names[DECIDED_CONFIRMED_OFF], node_id).line,
                   "an administrator has confirmed that node %u is off: its grant has ended", node_id);
     if (member != NULL) {
         cluster->expiring_count--;

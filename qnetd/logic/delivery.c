@@ -253,8 +253,10 @@ static void release(struct arbiter *a, struct cluster *cluster)
         char nodes[64];
 
         node_set_text(&cluster->winner, nodes, sizeof(nodes));
-        emit_decision(a, cluster, fields_of("decided=wait_over %s", cluster->verdict.cause).line,
-                      "the wait is over: granting the vote to %s", nodes);
+        emit_decision(
+            a, cluster,
+            fields_of("decided=%s %s", cause_decided_names[DECIDED_WAIT_OVER], cluster->verdict.cause).line,
+            "the wait is over: granting the vote to %s", nodes);
     }
     cluster->waited = false;
     set_phase(cluster, CLUSTER_SETTLED);
@@ -309,8 +311,8 @@ void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t 
 
 struct obstacles {
     uint64_t until_ms; /* when the last of them ends at the latest; ARBITER_NEVER if no deadline is known */
-    const char *code;  /* for programs; NULL: there are none */
-    uint32_t node_id;  /* one of those whose vote has to end; 0: none */
+    enum cause_wait code; /* WAIT_NONE: there are none */
+    uint32_t node_id;     /* one of those whose vote has to end; 0: none */
     char text[VERDICT_REASON_SIZE];
 };
 
@@ -340,7 +342,7 @@ static void add_obstacle(const struct arbiter *a, const struct cluster *cluster,
     } else if (member->grant.state == GRANT_EXPIRING) {
         snprintf(text, room, "%snode %u (disconnected, may hold a vote for another %.1f s)", comma,
                  member->node_id, (double)(end_ms - MIN(a->now_ms, end_ms)) / 1000.0);
-        if (obstacles->code == NULL || end_ms > obstacles->until_ms)
+        if (obstacles->code == WAIT_NONE || end_ms > obstacles->until_ms)
             obstacles->until_ms = end_ms;
     } else {
         snprintf(text, room,
@@ -349,7 +351,7 @@ static void add_obstacle(const struct arbiter *a, const struct cluster *cluster,
                  comma, member->node_id);
         obstacles->until_ms = ARBITER_NEVER;
     }
-    obstacles->code = "other_vote";
+    obstacles->code = WAIT_OTHER_VOTE;
     obstacles->node_id = member->node_id;
 }
 
@@ -406,10 +408,10 @@ static void find_obstacles(const struct arbiter *a, const struct cluster *cluste
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (is_obstacle(a, cluster, m))
             add_obstacle(a, cluster, obstacles, m);
-    if (obstacles->code != NULL || !may_be_unknown || nobody_is_missing(cluster, storage) ||
+    if (obstacles->code != WAIT_NONE || !may_be_unknown || nobody_is_missing(cluster, storage) ||
         !grace_applies(a, cluster))
         return;
-    obstacles->code = "grace_period";
+    obstacles->code = WAIT_GRACE_PERIOD;
     obstacles->until_ms = grace_end_ms(a, cluster);
     snprintf(obstacles->text, sizeof(obstacles->text),
              "votes granted before the arbiter started, of which it has no record, to expire in %.1f s",
@@ -424,15 +426,15 @@ static void find_delays(const struct arbiter *a, const struct cluster *cluster,
     uint64_t until_ms = arrival_wait_until_ms(cluster, winner, a->now_ms);
 
     if (until_ms != 0) {
-        obstacles->code = "arrival";
+        obstacles->code = WAIT_ARRIVAL;
         obstacles->until_ms = until_ms;
         snprintf(obstacles->text, sizeof(obstacles->text), "the other nodes, which may be about to return");
     } else if (arrival_rival_due_ms(cluster, winner) > a->now_ms) {
-        obstacles->code = "heuristics";
+        obstacles->code = WAIT_HEURISTICS;
         obstacles->until_ms = arrival_rival_due_ms(cluster, winner);
         snprintf(obstacles->text, sizeof(obstacles->text), "the heuristics of another node");
     } else if (durable_is_awaited(cluster, a->now_ms)) {
-        obstacles->code = "disk";
+        obstacles->code = WAIT_DISK;
         obstacles->until_ms = ARBITER_NEVER;
         snprintf(obstacles->text, sizeof(obstacles->text), "the arbiter's disk");
     }
@@ -450,8 +452,10 @@ static void wait_for(struct arbiter *a, struct cluster *cluster, const struct ob
     memcpy(cluster->waiting_for, obstacles->text, sizeof(cluster->waiting_for));
     if (changed && obstacles->until_ms != ARBITER_NEVER) {
         cluster->waited = true;
-        emit_decision(a, cluster, fields_of("wait=%s node=%u", obstacles->code, obstacles->node_id).line,
-                      "waiting for %s", obstacles->text);
+        emit_decision(
+            a, cluster,
+            fields_of("wait=%s node=%u", cause_wait_names[obstacles->code], obstacles->node_id).line,
+            "waiting for %s", obstacles->text);
     }
 }
 
@@ -466,9 +470,9 @@ static void deliver(struct arbiter *a, struct cluster *cluster, const struct vie
         return;
     }
     find_obstacles(a, cluster, storage, &obstacles);
-    if (obstacles.code == NULL && a->settings.strict)
+    if (obstacles.code == WAIT_NONE && a->settings.strict)
         find_delays(a, cluster, storage, &obstacles);
-    if (obstacles.code != NULL)
+    if (obstacles.code != WAIT_NONE)
         wait_for(a, cluster, &obstacles);
     else if (!a->settings.strict || MUTATION(persist_first) || record_is_in_place(a, cluster))
         release(a, cluster);
@@ -679,9 +683,12 @@ void delivery_on_relapse(struct arbiter *a, struct session *session)
         session->member->grant.state = GRANT_HELD;
     /* Logged once: a node with more votes than the others may be quorate without ours. */
     if (!session->member->vote.relapsed)
-        emit_decision(a, cluster, fields_of("decided=nack_again node=%u", session->member->node_id).line,
-                      "node %u reports that it is quorate although it was sent NACK: sending NACK again",
-                      session->member->node_id);
+        emit_decision(
+            a, cluster,
+            fields_of("decided=%s node=%u", cause_decided_names[DECIDED_NACK_AGAIN], session->member->node_id)
+                .line,
+            "node %u reports that it is quorate although it was sent NACK: sending NACK again",
+            session->member->node_id);
     session->member->vote.relapsed = true;
     session->member->vote.is_due = true;
     delivery_evaluate(a, cluster);

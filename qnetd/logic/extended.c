@@ -173,8 +173,10 @@ bool extended_on_confirmation(struct arbiter *a, struct cluster *cluster, struct
     member->grant.extended_until_ms = 0;
     if (member->grant.extended_s == 0) {
         extended_end(member);
-        emit_decision(a, cluster, fields_of("decided=lease_ended node=%u", member->node_id).line,
-                      "node %u no longer holds an extended lease", member->node_id);
+        emit_decision(
+            a, cluster,
+            fields_of("decided=%s node=%u", cause_decided_names[DECIDED_LEASE_ENDED], member->node_id).line,
+            "node %u no longer holds an extended lease", member->node_id);
     }
     return true;
 }
@@ -190,9 +192,10 @@ bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct 
         if (m->grant.extended_s == 0 || !wire_numbers_have(ended, m->grant.number))
             continue;
         extended_end(m);
-        emit_decision(a, cluster, fields_of("decided=lease_ended node=%u", m->node_id).line,
-                      "node %u no longer holds an extended lease, as node %u reports", m->node_id,
-                      reporter->node_id);
+        emit_decision(
+            a, cluster,
+            fields_of("decided=%s node=%u", cause_decided_names[DECIDED_LEASE_ENDED], m->node_id).line,
+            "node %u no longer holds an extended lease, as node %u reports", m->node_id, reporter->node_id);
         changed = true;
     }
     return changed;
@@ -219,7 +222,8 @@ static void end_unlisted(struct arbiter *a, struct cluster *cluster, const struc
         if (m->conn != 0 || m->grant.extended_s == 0 || node_set_has(listed, m->node_id))
             continue;
         extended_end(m);
-        emit_decision(a, cluster, fields_of("decided=removed node=%u", m->node_id).line,
+        emit_decision(a, cluster,
+                      fields_of("decided=%s node=%u", cause_decided_names[DECIDED_REMOVED], m->node_id).line,
                       "node %u has been removed from the cluster: its extended lease has ended", m->node_id);
     }
 }
@@ -261,9 +265,10 @@ static void end_superseded(struct arbiter *a, struct cluster *cluster, const str
         if (node_set_add(&cluster->superseded, m->node_id) != Q_OK)
             a->out->failed = true;
         extended_end(m);
-        emit_decision(a, cluster, fields_of("decided=lease_ended node=%u", m->node_id).line,
-                      "node %u no longer holds an extended lease: most nodes are in a later ring",
-                      m->node_id);
+        emit_decision(
+            a, cluster,
+            fields_of("decided=%s node=%u", cause_decided_names[DECIDED_LEASE_ENDED], m->node_id).line,
+            "node %u no longer holds an extended lease: most nodes are in a later ring", m->node_id);
     }
 }
 
@@ -313,7 +318,8 @@ const struct member *extended_find_obstacle(const struct cluster *cluster, const
 
 void extended_explain_refusal(const struct member *holder, struct verdict *verdict)
 {
-    fields_add(verdict->cause, "wait=%s", holder->grant.number == 0 ? "no_record" : "extended_lease");
+    fields_add(verdict->cause, "wait=%s",
+               cause_wait_names[holder->grant.number == 0 ? WAIT_NO_RECORD : WAIT_EXTENDED_LEASE]);
     snprintf(verdict->reason, sizeof(verdict->reason),
              "%snode %u may still be running with an extended lease. If it is off, run on a waiting node: "
              "quorate confirm-off %u",
@@ -409,7 +415,9 @@ void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct me
     if (offer_s > member->grant.extended_s) {
         member->grant.extended_s = offer_s;
         emit_decision(a, cluster,
-                      fields_of("decided=lease node=%u extended_s=%u", member->node_id, offer_s).line,
+                      fields_of("decided=%s node=%u extended_s=%u", cause_decided_names[DECIDED_LEASE],
+                                member->node_id, offer_s)
+                          .line,
                       "node %u has an extended lease: it keeps the vote %s even if the arbiter fails",
                       member->node_id, wire_duration_text(offer_s, length));
     }

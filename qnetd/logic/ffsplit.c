@@ -35,12 +35,12 @@ void ffsplit_decide(const struct view *view, struct verdict *verdict)
          * others' count.
          */
         verdict_set(verdict, view, best.winner, view->config_disputed ? VERDICT_EXCLUSIVE : VERDICT_MAJORITY,
-                    "majority", why);
+                    RULE_MAJORITY, why);
         return;
     }
     best = ranking_best(view, has_half);
     if (best.winner == VERDICT_NOBODY && view_is_promised(view)) {
-        verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE, "promised", VERDICT_PROMISED);
+        verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE, RULE_PROMISED, VERDICT_PROMISED);
         return;
     }
     if (best.winner == VERDICT_NOBODY) {
@@ -48,7 +48,7 @@ void ffsplit_decide(const struct view *view, struct verdict *verdict)
                  view_is_disputed(view) ? "nodes do not agree on the membership, " : "",
                  view_is_disputed(view) ? "more than " : "", view->config->count);
         verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE,
-                    view_is_disputed(view) ? "disputed" : "no_half", why);
+                    view_is_disputed(view) ? RULE_DISPUTED : RULE_NO_HALF, why);
         return;
     }
     ranking_text(view, &best, tie, sizeof(tie));

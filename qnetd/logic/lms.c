@@ -40,7 +40,7 @@ void lms_decide(const struct view *view, struct verdict *verdict)
         best = ranking_best(view, may_win);
     if (best.winner == VERDICT_NOBODY) {
         verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE,
-                    view_is_promised(view) ? "promised" : "disputed",
+                    view_is_promised(view) ? RULE_PROMISED : RULE_DISPUTED,
                     view_is_promised(view)
                         ? VERDICT_PROMISED
                         : "nodes do not agree on the membership, no partition has more than half of them");

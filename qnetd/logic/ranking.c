@@ -230,30 +230,30 @@ void ranking_text(const struct view *view, const struct ranking_result *result, 
     }
 }
 
-const char *ranking_rule(const struct view *view, const struct ranking_result *result)
+enum cause_rule ranking_rule(const struct view *view, const struct ranking_result *result)
 {
     switch (result->decided_by) {
     case RANKING_NOT_REFUSED:
     case RANKING_NOT_STALE:
-        return "ran_last";
+        return RULE_RAN_LAST;
     case RANKING_RECOVERY:
     case RANKING_ARRIVAL:
     case RANKING_KEEP_ACTIVE:
-        return "held_before";
+        return RULE_HELD_BEFORE;
     case RANKING_SCORE:
-        return "score";
+        return RULE_SCORE;
     case RANKING_REPORTING:
-        return "more_connected";
+        return RULE_MORE_CONNECTED;
     case RANKING_WEIGHT:
-        return runs_services(&view->partitions[result->winner]) ? "services" : "available";
+        return runs_services(&view->partitions[result->winner]) ? RULE_SERVICES : RULE_AVAILABLE;
     case RANKING_TIE_BREAKER:
         if (view->tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID)
-            return "named_node";
-        return view->tie_breaker.mode == WIRE_TIE_BREAKER_HIGHEST ? "highest_id" : "lowest_id";
+            return RULE_NAMED_NODE;
+        return view->tie_breaker.mode == WIRE_TIE_BREAKER_HIGHEST ? RULE_HIGHEST_ID : RULE_LOWEST_ID;
     case RANKING_LOWEST_NODE:
-        return "lowest_id";
+        return RULE_LOWEST_ID;
     case RANKING_NO_RIVAL:
         break;
     }
-    return "no_rival";
+    return RULE_NO_RIVAL;
 }

@@ -48,7 +48,7 @@ struct ranking_result ranking_best(const struct view *view, ranking_filter may_w
 /* "score 3 against 2", "tie-breaker lowest=1", ...; for RANKING_NO_RIVAL "no rival reports". */
 void ranking_text(const struct view *view, const struct ranking_result *result, char *text, size_t size);
 
-/* The same as a code, for the field "rule" of a verdict's cause. */
-const char *ranking_rule(const struct view *view, const struct ranking_result *result);
+/* Returns the rule that decided, for a verdict's cause. */
+enum cause_rule ranking_rule(const struct view *view, const struct ranking_result *result);
 
 #endif

@@ -37,7 +37,7 @@ static const char *reason_for(const struct cluster *cluster, const struct member
 static void describe_wait(const struct arbiter *a, const struct cluster *cluster, char fields[FIELDS_SIZE])
 {
     if (cluster->phase == CLUSTER_WAITING)
-        fields_add(fields, "wait=%s", cluster->waiting_code);
+        fields_add(fields, "wait=%s", cause_wait_names[cluster->waiting_code]);
     if (cluster->waiting_until_ms != ARBITER_NEVER && cluster->waiting_until_ms > a->now_ms)
         fields_add(fields, "wait_ms=%u", (uint32_t)(cluster->waiting_until_ms - a->now_ms));
 }

@@ -235,7 +235,7 @@ void stale_explain_refusal(const struct cluster *cluster, struct verdict *verdic
 
     node_set_text(current, nodes, sizeof(nodes));
     node_set_join(current, ' ', arguments, sizeof(arguments));
-    fields_add(verdict->cause, "wait=stale");
+    fields_add(verdict->cause, "wait=%s", cause_wait_names[WAIT_STALE]);
     cluster_add_current(cluster, verdict->cause);
     snprintf(verdict->reason, sizeof(verdict->reason),
              "%s %s may have newer data. To continue without that data, run on a waiting node: "

@@ -101,10 +101,10 @@ static void add_members(struct verdict *verdict, const char *key, const struct v
         fields_add_id(verdict->cause, key, partition->members.ids[i]);
 }
 
-static void set_cause(struct verdict *verdict, const struct view *view, const char *rule)
+static void set_cause(struct verdict *verdict, const struct view *view, enum cause_rule rule)
 {
     verdict->cause[0] = '\0';
-    fields_add(verdict->cause, "rule=%s", rule);
+    fields_add(verdict->cause, "rule=%s", cause_rule_names[rule]);
     if (algorithm_table[view->algorithm].needs_config)
         fields_add(verdict->cause, "nodes=%u", view->config->count);
     if (verdict->winner != VERDICT_NOBODY)
@@ -115,7 +115,7 @@ static void set_cause(struct verdict *verdict, const struct view *view, const ch
 }
 
 void verdict_set(struct verdict *verdict, const struct view *view, int winner, enum verdict_rank rank,
-                 const char *rule, const char *why)
+                 enum cause_rule rule, const char *why)
 {
     size_t used = 0;
 

@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/base/fields.h"
+#include "common/base/cause.h"
 #include "common/base/node_set.h"
 #include "common/wire/wire.h"
 
@@ -93,7 +93,7 @@ bool view_is_promised(const struct view *view);
  * `why`.
  */
 void verdict_set(struct verdict *verdict, const struct view *view, int winner, enum verdict_rank rank,
-                 const char *rule, const char *why);
+                 enum cause_rule rule, const char *why);
 
 /* Preconditions: at least one partition, each with reporting > 0; disjoint unless disputed. */
 void ffsplit_decide(const struct view *view, struct verdict *verdict);

@@ -411,7 +411,14 @@ static json_t *overview_node(const struct status_source *source, const struct cl
         !is_connected && node->is_before_restart, (json_int_t)node->certificate_expires_s, node->was_stopped);
 }
 
-/* The verdict's cause, or what the cluster waits for, as fields. */
+static enum cause_wait awaited(const struct cluster *cluster)
+{
+    if (cluster->phase == CLUSTER_UNSTABLE)
+        return WAIT_REPORTS;
+    return cluster->phase == CLUSTER_WAITING ? cluster->waiting_code : WAIT_DISK;
+}
+
+/* Returns the verdict's cause, or what the cluster waits for, as fields. */
 static json_t *overview_cause(const struct status_source *source, const struct cluster *cluster)
 {
     uint64_t end_ms = cluster->waits_for != 0 ? cluster_refusal_end_ms(cluster) : cluster->waiting_until_ms;
@@ -420,10 +427,7 @@ static json_t *overview_cause(const struct status_source *source, const struct c
     if (cluster->waits_for != 0)
         fields_add(cause, "%s peers=%u", cluster->verdict.cause, cluster->waits_for);
     else if (cluster->waiting_for[0] != '\0')
-        fields_add(cause, "wait=%s",
-                   cluster->phase == CLUSTER_UNSTABLE  ? "reports"
-                   : cluster->phase == CLUSTER_WAITING ? cluster->waiting_code
-                                                       : "disk");
+        fields_add(cause, "wait=%s", cause_wait_names[awaited(cluster)]);
     else
         fields_add(cause, "%s", cluster->verdict.cause);
     if (cluster_refuses_stale(cluster) && !cluster->waits_for_data)

@@ -67,9 +67,10 @@ static void print_decision(const struct arbiter_facts *arbiter, json_t *decision
 {
     const char *name = q_json_string(decision, "cluster");
     const struct cluster_facts *cluster = find_cluster(arbiter, name);
+    const struct cause cause = cause_read(q_json_string(decision, "cause"));
     char text[4096] = "";
 
-    if (!served_decision(cluster, q_json_string(decision, "cause"), text, sizeof(text)))
+    if (!served_decision(cluster, &cause, text, sizeof(text)))
         SAY(text, "%s", q_json_string(decision, "text"));
     if (json) {
         json_object_set_new(decision, "text", json_string(text));

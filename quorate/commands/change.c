@@ -266,7 +266,7 @@ static enum q_err verify_device(struct device_state wanted, const struct facts *
 
     if (!wanted.is_connected || facts->device.connected)
         return Q_OK;
-    vote_sentence(&facts->core, facts->device.cause, reason, sizeof(reason));
+    vote_sentence(&facts->core, &facts->device.cause, reason, sizeof(reason));
     return q_fail(why, Q_ERR_AGAIN, UNIT " has not connected to the arbiter. %s",
                   facts->device.is_ours ? reason : "journalctl -u " UNIT " shows why.");
 }

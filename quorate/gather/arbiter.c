@@ -136,7 +136,7 @@ static void read_cluster(const json_t *object, struct cluster_facts *cluster, st
     json_t *one;
 
     take_text(object, "name", cluster->name, sizeof(cluster->name));
-    take_text(object, "cause", cluster->cause, sizeof(cluster->cause));
+    cluster->cause = cause_read(q_json_string(object, "cause"));
     cluster->expected_votes = (uint32_t)json_integer_value(json_object_get(object, "expected_votes"));
     take_text(object, "decision", cluster->decision, sizeof(cluster->decision));
     json_array_foreach(json_object_get(object, "nodes"), index, one)

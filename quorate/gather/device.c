@@ -52,12 +52,12 @@ static void read_vote(const json_t *status, struct device_facts *device)
 
     device->votes_yes = strcmp(q_json_string(vote, "cast"), "yes") == 0;
     snprintf(device->why, sizeof(device->why), "%s", q_json_string(vote, "why"));
-    snprintf(device->cause, sizeof(device->cause), "%s", q_json_string(vote, "cause"));
+    device->cause = cause_read(q_json_string(vote, "cause"));
     snprintf(device->without_arbiter, sizeof(device->without_arbiter), "%s", q_json_string(without, "text"));
     device->lease_ms = number(json_object_get(status, "timing"), "lease_ms");
     device->lease_left_ms = number(vote, "lease_left_ms");
     device->extended_left_s = lease_s(without, "extended_left");
-    if (fields_is(device->cause, "vote", "forced")) /* it outlasts the arbiter, and ends with the ring */
+    if (device->cause.vote == VOTE_FORCED) /* it outlasts the arbiter, and ends with the ring */
         device->extended_left_s = WIRE_FOREVER_S;
     device->elected = json_is_true(json_object_get(without, "elected"));
     device->promised = !device->elected && json_is_true(json_object_get(without, "promised"));

@@ -113,7 +113,7 @@ static const struct field fields[] = {
     NODE(left_without_device), LINK(latency_us), LINK(address),
 
     FACT(device.state), FACT(device.connected), FACT(device.is_ours), FACT(device.arbiter_is_ours),
-    FACT(device.cause),
+    FIELD("device.cause", facts.device.cause.line),
     FACT(device.presence), FACT(device.presence_since), FACT(device.extended_left_s), FACT(device.promised),
     FACT(device.elected), FACT(device.votes_yes), FACT(device.was_closed_cleanly),
     FACT(device.has_agreement), FACT(device.weight.is_known), FACT(device.weights.count),
@@ -163,6 +163,7 @@ static void assign(const char *name, char *value)
         *(uint32_t *)field->place = (uint32_t)number(value);
     else
         *(int64_t *)field->place = number(value);
+    facts.device.cause = cause_read(facts.device.cause.line);
 }
 
 /* ---- corosync.conf ---- */
@@ -311,7 +312,7 @@ static void add_device(const char *algorithm)
                                          .has_agreement = count == 2 || (!is_lms && count % 2 == 0),
                                          .lease_ms = 5500,
                                          .presence_since = NOW,
-                                         .cause = "vote=granted",
+                                         .cause = cause_read("vote=granted"),
                                          .arbiter = "arbiter.example:5403",
                                          .address = "192.0.2.9:5403"};
     facts.device_unit = (struct unit_facts){.known = true, .starts_at_boot = true};
@@ -366,7 +367,7 @@ static void on_missing(char *rest)
 
 static void on_no_vote(char *rest)
 {
-    SET(facts.device.cause, "%s", rest);
+    facts.device.cause = cause_read(rest);
     facts.device.votes_yes = facts.device.has_agreement = false;
     facts.device.extended_left_s = 0;
     for (uint32_t i = 0; i < facts.core.node_count; i++)
@@ -377,7 +378,7 @@ static void on_no_vote(char *rest)
 static void on_no_arbiter(char *rest)
 {
     on_no_vote(rest);
-    SET(facts.device.cause, "vote=unreachable obstacle=%s", rest);
+    facts.device.cause = cause_read(fields_of("vote=unreachable obstacle=%s", rest).line);
     facts.device.connected = facts.device.arbiter_is_ours = false;
     facts.device.weights.count = 0;
 }
@@ -517,7 +518,7 @@ static void on_cluster(char *rest)
         if (node->connected)
             node->partition = node->has_vote ? 1 : node->id;
     }
-    SET(cluster->cause, "%s", rest);
+    cluster->cause = cause_read(rest);
 }
 
 static void on_clusters(char *rest)

@@ -132,9 +132,10 @@ static void run_silence(char **words)
 
 static void run_log(char **words)
 {
+    const struct cause cause = cause_read(words[0]);
     char text[FACTS_WHY_SIZE] = "";
 
-    if (!served_decision(&facts.arbiter.clusters[0], words[0], text, sizeof(text)))
+    if (!served_decision(&facts.arbiter.clusters[0], &cause, text, sizeof(text)))
         SAY(text, "[the arbiter's own words]");
     words_wrap(&out, "", text);
 }

@@ -73,8 +73,7 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
 
     /* While votequorum waits for the vote, it still shows its answer for the previous ring. */
     if (!node->is_member)
-        return fields_is(facts->device.cause, "vote", "undecided") ? "The arbiter has not decided yet."
-                                                                   : NULL;
+        return facts->device.cause.vote == VOTE_UNDECIDED ? "The arbiter has not decided yet." : NULL;
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         const struct node_facts *one = &facts->core.nodes[i];
 

@@ -245,7 +245,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     else
         SAY(f->title, "%s has lost the arbiter", facts->host);
     say_obstacle(facts, obstacle, f);
-    vote_sentence(&facts->core, device->cause, vote, sizeof(vote));
+    vote_sentence(&facts->core, &device->cause, vote, sizeof(vote));
     if (!device->votes_yes)
         SAY(f->what, " This node lacks the arbiter's vote.");
     else if (!device->elected && device->extended_left_s == 0)

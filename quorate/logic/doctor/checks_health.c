@@ -139,7 +139,7 @@ bool check_node_lists(const struct facts *facts, struct finding *f)
 {
     /* A removed node that still runs has its old list, but that does not change how the members count. */
     if (!fields_is(facts->device.presence, "node_lists", "differ") ||
-        vote_unlisted(&facts->core, facts->device.cause).count > 0)
+        vote_unlisted(&facts->core, &facts->device.cause).count > 0)
         return false;
     SAY(f->what, "The nodes have different node lists, so one failure can cost all of them quorum.");
     remedy_add(f, "Correct the node list in corosync.conf.");

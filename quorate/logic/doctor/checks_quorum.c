@@ -165,7 +165,7 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
 {
     bool holders[FACTS_NODES_MAX];
     struct words names;
-    uint32_t unlisted = vote_unlisted(&facts->core, facts->device.cause).id;
+    uint32_t unlisted = vote_unlisted(&facts->core, &facts->device.cause).id;
 
     if (unlisted != 0) {
         remedy_add(f,
@@ -173,7 +173,7 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
                    " is not in the node list, but talks to the arbiter. If it was removed from the cluster, "
                    "run `systemctl disable --now corosync-qdevice corosync` there.",
                    unlisted);
-    } else if (vote_went_elsewhere(&facts->core, facts->device.cause, holders)) {
+    } else if (vote_went_elsewhere(&facts->core, &facts->device.cause, holders)) {
         names = words_chosen(&facts->core, holders, "and");
         remedy_add(f,
                    "The arbiter's vote went to %s, so look for the services there. Do not force quorum on "
@@ -208,13 +208,13 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
                    "If the nodes that had those votes are switched off for good, run `corosync-quorumtool -e "
                    "%" PRIu32 "`.",
                    core->expected_votes - removed);
-    } else if (fields_has_id(facts->device.cause, "current", core->own_id) && !facts->device.promised) {
+    } else if (fields_has_id(facts->device.cause.line, "current", core->own_id) && !facts->device.promised) {
         say_what_helps(facts, lacking, f); /* others are refused as stale; this partition is too small */
-    } else if (vote_waits_for_data(facts->device.cause)) {
+    } else if (vote_waits_for_data(&facts->device.cause)) {
         remedy_add(f, "Switch %s on, or fix the network. Any other way can lose the latest writes.",
-                   words_field(core, facts->device.cause, "current").text);
+                   words_field(core, facts->device.cause.line, "current").text);
         say_way_out(facts, f);
-    } else if (facts->device.promised || fields_is(facts->device.cause, "vote", "withheld")) {
+    } else if (facts->device.promised || facts->device.cause.vote == VOTE_WITHHELD) {
         if (missing.count > 0)
             remedy_add(
                 f,
@@ -239,7 +239,7 @@ bool check_quorum(const struct facts *facts, struct finding *f)
 
     if (core->state != SOURCE_ANSWERS || !core->counts_votes || core->quorate)
         return false;
-    f->is_outage = !vote_went_elsewhere(core, facts->device.cause, (bool[FACTS_NODES_MAX]){0});
+    f->is_outage = !vote_went_elsewhere(core, &facts->device.cause, (bool[FACTS_NODES_MAX]){0});
     SAY(f->title, f->is_outage ? "%s has no quorum" : "%s is cut off, and has no quorum", facts->host);
     SAY(f->what, "This node has no quorum.");
     if (missing.count > 0)
@@ -269,7 +269,7 @@ bool check_missing(const struct facts *facts, struct finding *f)
     SAY(f->what, "%s is missing.", name);
     if (facts_vote_is_forced(facts))
         remedy_add(f, "Switch %s on only when the network to this node works.", name);
-    else if (fields_has_id(facts->device.cause, "losers", f->subject.node->id))
+    else if (fields_has_id(facts->device.cause.line, "losers", f->subject.node->id))
         remedy_add(f,
                    "Fix the network between this node and %s, which the arbiter could still reach when the "
                    "cluster split. By default, corosync uses UDP port 5405.",
@@ -287,7 +287,7 @@ bool check_missing(const struct facts *facts, struct finding *f)
 
 bool check_removed(const struct facts *facts, struct finding *f)
 {
-    uint32_t id = vote_unlisted(&facts->core, facts->device.cause).id;
+    uint32_t id = vote_unlisted(&facts->core, &facts->device.cause).id;
 
     if (id == 0 || !facts->core.quorate)
         return false;

@@ -121,7 +121,7 @@ bool check_stale(const struct facts *facts, struct finding *f)
 
     for (uint32_t i = 0; i < core->node_count; i++)
         is_newer[i] =
-            !core->nodes[i].is_member && fields_has_id(facts->device.cause, "newer", core->nodes[i].id);
+            !core->nodes[i].is_member && fields_has_id(facts->device.cause.line, "newer", core->nodes[i].id);
     newer = words_chosen(core, is_newer, "and");
     if (!core->quorate || newer.count == 0)
         return false;

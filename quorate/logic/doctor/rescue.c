@@ -11,12 +11,12 @@
 /* The field of the device's cause with the nodes that it waits for. They may have left the node list. */
 static const char *awaited_key(const struct facts *facts)
 {
-    return vote_waits_for_data(facts->device.cause) ? "current" : "peers";
+    return vote_waits_for_data(&facts->device.cause) ? "current" : "peers";
 }
 
 void rescue_add_command(const struct facts *facts, char *text, size_t size)
 {
-    const char *awaited = fields_find(facts->device.cause, awaited_key(facts));
+    const char *awaited = fields_find(facts->device.cause.line, awaited_key(facts));
 
     words_add(text, size, "quorate confirm-off");
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
@@ -54,7 +54,7 @@ static bool add_node(const struct facts *facts, const char *word, struct word_li
     char unlisted[32] = "";
 
     if (node == NULL && !(text_parse_number(word, 1, UINT32_MAX, &id) &&
-                          fields_has_id(facts->device.cause, awaited_key(facts), (uint32_t)id)))
+                          fields_has_id(facts->device.cause.line, awaited_key(facts), (uint32_t)id)))
         SAY(rescue->text, "This cluster has no node \"%s\". Run quorate to list its nodes.", word);
     else if (node != NULL && id == facts->core.own_id)
         SAY(rescue->text, "%s is this node. Name the nodes that are off.", node->name);

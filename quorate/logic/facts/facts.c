@@ -80,7 +80,7 @@ bool facts_is_encrypted(const struct config_file_facts *conf)
 
 enum obstacle facts_obstacle(const struct facts *facts)
 {
-    enum obstacle reported = obstacle_in_fields(facts->device.cause);
+    enum obstacle reported = obstacle_in_fields(facts->device.cause.line);
 
     /* A test connection ends before it would name a node. */
     if (facts->connect_test.has_passed)
@@ -188,7 +188,7 @@ uint32_t facts_all_votes(const struct core_facts *core)
 
 bool facts_vote_is_forced(const struct facts *facts)
 {
-    return fields_is(facts->device.cause, "vote", "forced");
+    return facts->device.cause.vote == VOTE_FORCED;
 }
 
 uint32_t facts_count_configured(const struct core_facts *core)

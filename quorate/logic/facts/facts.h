@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/base/fields.h"
+#include "common/base/cause.h"
 #include "common/base/obstacle.h"
 #include "common/base/services_report.h"
 #include "common/base/well_known.h"
@@ -202,7 +202,7 @@ struct device_facts {
     char without_arbiter[FACTS_WHY_SIZE]; /* all that in a sentence; an upstream device says nothing */
     char arbiter[FACTS_TEXT_SIZE];        /* host:port */
     char why[FACTS_WHY_SIZE];   /* "No: the arbiter refused it (...)"; an upstream device says nothing */
-    char cause[FIELDS_SIZE];    /* the same as fields: base all conclusions on these */
+    struct cause cause;         /* the same as fields: base all conclusions on these */
     char presence[FIELDS_SIZE]; /* what our arbiter sees (qnetd/logic/presence.c); "": not known */
     int64_t presence_since;
     int64_t configured_ms; /* when our device last read the configuration, */
@@ -296,7 +296,7 @@ enum cluster_state {
 struct cluster_facts {
     char name[FACTS_TEXT_SIZE];
     char decision[FACTS_TEXT_SIZE]; /* "ffsplit: 1 against 1, ..."; an upstream arbiter does not say */
-    char cause[FACTS_TEXT_SIZE];    /* the same as fields; see overview_cause() in qnetd/status/json.c */
+    struct cause cause;             /* the same as fields; see overview_cause() in qnetd/status/json.c */
     char last_seen[32];             /* if it has vanished: "16:07", with the date unless that was today */
     uint32_t expected_votes;        /* the most that any of our devices reports */
     uint32_t node_count;

@@ -86,7 +86,7 @@ static void locate_services(const struct facts *facts, const struct alert *leade
         SAY(notice->body, "This host cannot see where the services run.");
     else if (facts->core.quorate)
         locate_with_quorum(facts, notice);
-    else if (vote_went_elsewhere(&facts->core, facts->device.cause, holders))
+    else if (vote_went_elsewhere(&facts->core, &facts->device.cause, holders))
         SAY(notice->body, "Services can run on %s, but not here.",
             words_chosen(&facts->core, holders, "and").text);
     else

@@ -97,7 +97,7 @@ static bool votes_without_arbiter(const struct device_facts *device)
  */
 static bool removed_nodes_are_known(const struct facts *facts, const struct device_rules *rules)
 {
-    uint32_t count = vote_unlisted(&facts->core, facts->device.cause).count;
+    uint32_t count = vote_unlisted(&facts->core, &facts->device.cause).count;
 
     if (!arbiter_is_known(facts) || !facts->device.arbiter_is_ours)
         return facts->core.removed_id == 0;
@@ -315,7 +315,7 @@ static void add_removed_node(uint32_t id, bool is_stale, struct arbiter_input *i
 static void build_arbiter_input(const struct trial *trial, struct arbiter_input *input)
 {
     const struct core_facts *core = &trial->facts->core;
-    uint32_t removed_id = vote_unlisted(core, trial->facts->device.cause).id;
+    uint32_t removed_id = vote_unlisted(core, &trial->facts->device.cause).id;
     bool is_optional = algorithm_table[trial->rules.algorithm].keeps_active;
 
     /* With the lms algorithms our arbiter always prefers the active partition, and upstream's never does. */

@@ -192,7 +192,7 @@ static bool missing_node_is_connected(const struct facts *facts)
 static enum q_err refuse(const struct facts *facts, const struct plan *plan, struct q_failure *why)
 {
     const struct core_facts *core = &facts->core;
-    uint32_t unlisted = vote_unlisted(core, facts->device.cause).id;
+    uint32_t unlisted = vote_unlisted(core, &facts->device.cause).id;
     struct words names = words_missing(core);
 
     if (has_device(&plan->after.file) && (core->auto_tie_breaker || core->allow_downscale))
@@ -214,7 +214,7 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
         stale_add_loss(facts, why->text, sizeof(why->text));
         return Q_ERR_INVALID;
     }
-    if (missing_node_is_connected(facts) || vote_tells_of_split(core, facts->device.cause))
+    if (missing_node_is_connected(facts) || vote_tells_of_split(core, &facts->device.cause))
         return q_fail(
             why, Q_ERR_INVALID,
             "The cluster is split, and %s would keep the old configuration. That could cause split "

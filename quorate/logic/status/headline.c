@@ -127,7 +127,7 @@ static void find_for_node(const struct facts *facts, const struct findings *find
             SAY(headline->text, "has quorum only because it was forced");
         else
             SAY(headline->text, "has quorum, but needs attention");
-        if (vote_tells_of_split(core, facts->device.cause)) {
+        if (vote_tells_of_split(core, &facts->device.cause)) {
             say_vote(facts, headline);
         } else if (missing.count > 0 && (findings->problems == 0 || is_first(findings, "node_missing"))) {
             SAY(headline->cause, "%s %s missing.", missing.text, missing.count == 1 ? "is" : "are");

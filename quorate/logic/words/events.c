@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "common/base/cause.h"
 #include "common/base/conf_reader.h"
 #include "common/base/printable.h"
 #include "quorate/logic/facts/settings.h"
@@ -120,47 +121,94 @@ static bool contains(const uint32_t *ids, uint32_t count, uint32_t id)
 
 /* ---- causes ---- */
 
-/* The device's cause (qdevice/logic/cause.c) as a sentence about the past. */
-static void explain_vote(const char *why, char cause[EVENTS_CAUSE_SIZE])
+static const char *explain_refusal(enum cause_rule rule)
 {
-    static const struct {
-        const char *key, *value, *sentence;
-    } reasons[] = {
-        {"vote", "stopped", "corosync-qdevice was stopped on this node."},
-        {"vote", "promised", "This node had promised the vote to the other node."},
-        {"vote", "promised_to_member", "This node had promised the vote to the other node."},
-        {"vote", "promised_earlier", "This node had promised the vote to another node."},
-        {"wait", "stale", "Other nodes had run without this one."},
-        {"vote", "withheld", "The other node might still have held the vote under an extended lease."},
-        {"vote", "corosync_hung", "corosync did not answer on this node."},
-        {"vote", "undecided", "The arbiter did not decide before the vote's lease ended."},
-        {"vote", "not_registered", "corosync had dropped the device's registration."},
-        {"vote", "zero_votes", "corosync gave the device no votes."},
-        {"vote", "denied", "The arbiter did not accept this node's connection."},
-        {"obstacle", "network", "The arbiter did not answer."},
-        {"obstacle", "port", "corosync-qnetd was not running, or its port was closed."},
-        {"vote", "unreachable", "The connection to the arbiter was lost."},
-        {"rule", "services", "The cluster was split, and the other side ran more of the services."},
-        {"rule", "available", "The cluster was split, and more nodes on the other side could take services."},
-        {"rule", "ran_last", "The cluster was split, and the other side had run last."},
-        {"rule", "held_before", "The cluster was split, and the other side already had the vote."},
-        {"rule", "more_connected", "The cluster was split, and the other side had more connected nodes."},
-        {"rule", "majority", "The cluster was split, and the other side was the majority."},
-        {"rule", "lowest_id", "The cluster was split, and the tie-breaker favoured the other side."},
-        {"rule", "highest_id", "The cluster was split, and the tie-breaker favoured the other side."},
-        {"rule", "named_node", "The cluster was split, and the tie-breaker favoured the other side."},
-        {"rule", "score",
-         "The cluster was split, and the other side scored higher in connected nodes and heuristics."},
-        {"vote", "refused", "The arbiter decided against this node's partition."},
-    };
-
-    for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
-        if (fields_is(why, reasons[i].key, reasons[i].value)) {
-            snprintf(cause, EVENTS_CAUSE_SIZE, "%s", reasons[i].sentence);
-            return;
-        }
+    switch (rule) {
+    case RULE_SERVICES:
+        return "The cluster was split, and the other side ran more of the services.";
+    case RULE_AVAILABLE:
+        return "The cluster was split, and more nodes on the other side could take services.";
+    case RULE_RAN_LAST:
+        return "The cluster was split, and the other side had run last.";
+    case RULE_HELD_BEFORE:
+        return "The cluster was split, and the other side already had the vote.";
+    case RULE_MORE_CONNECTED:
+        return "The cluster was split, and the other side had more connected nodes.";
+    case RULE_MAJORITY:
+        return "The cluster was split, and the other side was the majority.";
+    case RULE_LOWEST_ID:
+    case RULE_HIGHEST_ID:
+    case RULE_NAMED_NODE:
+        return "The cluster was split, and the tie-breaker favoured the other side.";
+    case RULE_SCORE:
+        return "The cluster was split, and the other side scored higher in connected nodes and heuristics.";
+    case RULE_NO_RIVAL:
+    case RULE_DISPUTED:
+    case RULE_NO_HALF:
+    case RULE_PROMISED:
+    case RULE_NONE:
+    case RULE_OTHER:
+        break;
     }
-    snprintf(cause, EVENTS_CAUSE_SIZE, "The device's status was \"%.512s\".", why);
+    return "The arbiter decided against this node's partition.";
+}
+
+/* Returns why the vote was lost, as a sentence about the past, or NULL if the cause is not that of a loss. */
+static const char *explain_loss(const struct cause *why)
+{
+    switch (why->vote) {
+    case VOTE_UNREACHABLE:
+        if (obstacle_in_fields(why->line) == OBSTACLE_NETWORK)
+            return "The arbiter did not answer.";
+        if (obstacle_in_fields(why->line) == OBSTACLE_PORT)
+            return "corosync-qnetd was not running, or its port was closed.";
+        return "The connection to the arbiter was lost.";
+    case VOTE_WITHHELD:
+        if (why->wait == WAIT_STALE)
+            return "Other nodes had run without this one.";
+        return "The other node might still have held the vote under an extended lease.";
+    case VOTE_REFUSED:
+        return explain_refusal(why->rule);
+    case VOTE_STOPPED:
+        return "corosync-qdevice was stopped on this node.";
+    case VOTE_PROMISED:
+    case VOTE_PROMISED_TO_MEMBER:
+        return "This node had promised the vote to the other node.";
+    case VOTE_PROMISED_EARLIER:
+        return "This node had promised the vote to another node.";
+    case VOTE_COROSYNC_HUNG:
+        return "corosync did not answer on this node.";
+    case VOTE_UNDECIDED:
+        return "The arbiter did not decide before the vote's lease ended.";
+    case VOTE_NOT_REGISTERED:
+        return "corosync had dropped the device's registration.";
+    case VOTE_NOT_ACCEPTED:
+        return "corosync had not accepted the vote yet.";
+    case VOTE_ZERO_VOTES:
+        return "corosync gave the device no votes.";
+    case VOTE_DENIED:
+        return "The arbiter did not accept this node's connection.";
+    case VOTE_NO_RING:
+        return "corosync had not formed a ring yet.";
+    case VOTE_NEW_RING:
+        return "The other node had to be given time to notice a new ring.";
+    case VOTE_GRANTED:
+    case VOTE_ON_LEASE:
+    case VOTE_ELECTED:
+    case VOTE_FORCED:
+    case VOTE_NONE:
+    case VOTE_OTHER:
+        break;
+    }
+    return NULL;
+}
+
+static void explain_vote(const struct cause *why, char cause[EVENTS_CAUSE_SIZE])
+{
+    if (explain_loss(why) != NULL)
+        snprintf(cause, EVENTS_CAUSE_SIZE, "%s", explain_loss(why));
+    else
+        snprintf(cause, EVENTS_CAUSE_SIZE, "The device's status was \"%s\".", why->line);
     printable_disarm(cause, strlen(cause), false);
 }
 
@@ -273,12 +321,13 @@ static struct event *read_quorum(struct history *history, int64_t time_ms, bool 
 }
 
 /* The recorder may log the loss first; the device's line then adds the cause. */
-static void read_vote_lost(struct history *history, int64_t time_ms, const char *why)
+static void read_vote_lost(struct history *history, int64_t time_ms, const char *line)
 {
+    const struct cause why = cause_read(line);
     const char *name = own_name(history);
     struct event *loss, *quorum_loss;
     bool arbiter_was_stopped =
-        fields_is(why, "vote", "unreachable") && llabs(time_ms - history->closed_ms) < LONGEST_LEASE_MS;
+        why.vote == VOTE_UNREACHABLE && llabs(time_ms - history->closed_ms) < LONGEST_LEASE_MS;
 
     if (history->vote.state == POSSESSION_HELD) {
         add(history, time_ms, "vote_lost", name, "%s lost the arbiter's vote.", name);
@@ -288,9 +337,9 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
         history->vote_cause[0] = '\0';
     history->vote.state = POSSESSION_LACKING;
     history->vote_is_forced = false;
-    if (why[0] != '\0') {
-        explain_vote(why, history->vote_cause);
-        history->device_was_stopped = fields_is(why, "vote", "stopped");
+    if (line[0] != '\0') {
+        explain_vote(&why, history->vote_cause);
+        history->device_was_stopped = why.vote == VOTE_STOPPED;
     }
     if (arbiter_was_stopped)
         snprintf(history->vote_cause, sizeof(history->vote_cause), "The arbiter was stopped.");
@@ -326,16 +375,17 @@ static void read_vote_forced(struct history *history, int64_t time_ms)
     history->vote.state = POSSESSION_LACKING;
 }
 
-static void read_vote_granted(struct history *history, int64_t time_ms, const char *why)
+static void read_vote_granted(struct history *history, int64_t time_ms, const char *line)
 {
+    const struct cause why = cause_read(line);
     const char *name = own_name(history);
     char after[48];
 
-    if (fields_is(why, "vote", "forced")) {
+    if (why.vote == VOTE_FORCED) {
         read_vote_forced(history, time_ms);
         return;
     }
-    if (history->vote_is_forced && why[0] == '\0')
+    if (history->vote_is_forced && line[0] == '\0')
         return;
     if (history->vote.state == POSSESSION_LACKING) {
         say_how_long(latest_loss(history, &history->vote), time_ms, after);

@@ -140,9 +140,9 @@ struct words served_voting(const struct cluster_facts *cluster)
     return name_nodes(cluster, is_voting);
 }
 
-static struct words name_field(const struct cluster_facts *cluster, const char *cause, const char *key)
+static struct words name_field(const struct cluster_facts *cluster, const char *fields, const char *key)
 {
-    const char *ids = fields_find(cause, key);
+    const char *ids = fields_find(fields, key);
     struct word_list list = {0};
 
     for (uint32_t id; (id = fields_next_id(&ids)) != 0;)
@@ -177,17 +177,17 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
                   absent.count == 1 ? "is" : "are", voting.text, has);
     else
         words_add(text, size, "%s: every node is connected and has the arbiter's vote.", name);
-    if (voting.count > 0 && fields_find(cluster->cause, "current") != NULL)
+    if (voting.count > 0 && fields_find(cluster->cause.line, "current") != NULL)
         words_add(text, size, " Other nodes get no vote until they have rejoined %s.",
-                  name_field(cluster, cluster->cause, "current").text);
+                  name_field(cluster, cluster->cause.line, "current").text);
 }
 
 bool served_waits_for_absent(const struct cluster_facts *cluster)
 {
-    return fields_find(cluster->cause, "peers") != NULL || fields_is(cluster->cause, "rule", "promised");
+    return fields_find(cluster->cause.line, "peers") != NULL || cluster->cause.rule == RULE_PROMISED;
 }
 
-static void add_wait(const char *cause, char *text, size_t size)
+static void add_wait(const struct cause *cause, char *text, size_t size)
 {
     words_add(text, size, "The arbiter cannot give its vote yet.");
     vote_add_wait(cause, text, size);
@@ -195,34 +195,34 @@ static void add_wait(const char *cause, char *text, size_t size)
 
 void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
 {
-    const char *cause = cluster->cause;
+    const struct cause *cause = &cluster->cause;
 
-    if (fields_is(cause, "wait", "stale")) {
-        stale_add_reason(cause, name_field(cluster, cause, "current"), text, size);
-    } else if (fields_find(cause, "peers") != NULL) {
+    if (cause->wait == WAIT_STALE) {
+        stale_add_reason(cause->line, name_field(cluster, cause->line, "current"), text, size);
+    } else if (fields_find(cause->line, "peers") != NULL) {
         words_add(text, size,
                   "%s may still be running with an extended lease, so the arbiter withholds its vote.",
-                  served_name(cluster, fields_number(cause, "peers")).text);
-        if (fields_is(cause, "wait", "no_record"))
+                  served_name(cluster, fields_number(cause->line, "peers")).text);
+        if (cause->wait == WAIT_NO_RECORD)
             words_add(text, size, " The arbiter is new or has lost its records.");
-    } else if (fields_is(cause, "rule", "promised")) {
+    } else if (cause->rule == RULE_PROMISED) {
         words_add(text, size,
                   "%s has promised the vote to the other node, which may be running without the arbiter.",
                   name_nodes(cluster, is_refused).text);
         words_add_wait(text, size, WIRE_FOREVER_S);
-    } else if (fields_find(cause, "wait") != NULL) {
+    } else if (cause->wait != WAIT_NONE) {
         add_wait(cause, text, size);
-    } else if (cluster->state == CLUSTER_SPLIT && fields_find(cause, "losers") != NULL &&
+    } else if (cluster->state == CLUSTER_SPLIT && fields_find(cause->line, "losers") != NULL &&
                cluster->voting < cluster->connected) {
-        vote_add_winners(cause, name_nodes(cluster, is_voting).text, cluster->voting, text, size);
+        vote_add_winners(cause->rule, name_nodes(cluster, is_voting).text, cluster->voting, text, size);
     }
 }
 
 void served_explain(const struct cluster_facts *cluster, char *text, size_t size)
 {
     served_reason(cluster, text, size);
-    if (fields_number(cluster->cause, "left_s") > 0)
-        words_add_wait(text, size, fields_number(cluster->cause, "left_s"));
+    if (fields_number(cluster->cause.line, "left_s") > 0)
+        words_add_wait(text, size, fields_number(cluster->cause.line, "left_s"));
 }
 
 void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size)
@@ -258,44 +258,67 @@ void served_title(const struct cluster_facts *cluster, uint32_t count, char *tex
 
 /* ---- the log of decisions ---- */
 
-bool served_decision(const struct cluster_facts *cluster, const char *cause, char *text, size_t size)
+/* Appends the sentence for the code `decided`. Returns false if there is none. */
+static bool add_decided(const struct cluster_facts *cluster, const struct cause *cause, char *text,
+                        size_t size)
 {
-    struct words node = name_field(cluster, cause, "node");
-    struct words winners = name_field(cluster, cause, "winners"),
-                 losers = name_field(cluster, cause, "losers");
+    struct words node = name_field(cluster, cause->line, "node");
+    struct words winners = name_field(cluster, cause->line, "winners");
     char length[WIRE_DURATION_TEXT_SIZE];
 
-    if (fields_is(cause, "decided", "lease"))
+    switch (cause->decided) {
+    case DECIDED_LEASE:
         words_add(text, size, "%s has an extended lease: it keeps the vote %s even if the arbiter fails.",
-                  node.text, wire_duration_text(fields_number(cause, "extended_s"), length));
-    else if (fields_is(cause, "decided", "lease_ended"))
+                  node.text, wire_duration_text(fields_number(cause->line, "extended_s"), length));
+        return true;
+    case DECIDED_LEASE_ENDED:
         words_add(text, size, "%s no longer holds an extended lease.", node.text);
-    else if (fields_is(cause, "decided", "removed"))
+        return true;
+    case DECIDED_REMOVED:
         words_add(text, size, "%s was removed from the cluster, so its extended lease has ended.", node.text);
-    else if (fields_is(cause, "decided", "confirmed_off"))
+        return true;
+    case DECIDED_CONFIRMED_OFF:
         words_add(text, size, "An administrator has confirmed that %s is off.", node.text);
-    else if (fields_is(cause, "decided", "nack_again"))
+        return true;
+    case DECIDED_NACK_AGAIN:
         words_add(text, size, "%s still reports quorum, and is told again that it has no vote.", node.text);
-    else if (fields_is(cause, "decided", "wait_over"))
+        return true;
+    case DECIDED_WAIT_OVER:
         words_add(text, size, "The wait is over, and the vote goes to %s.", winners.text);
-    else if (fields_is(cause, "wait", "stale"))
-        stale_add_reason(cause, name_field(cluster, cause, "current"), text, size);
-    else if (fields_is(cause, "wait", "other_vote"))
+        return true;
+    case DECIDED_NONE:
+    case DECIDED_OTHER:
+        break;
+    }
+    return false;
+}
+
+bool served_decision(const struct cluster_facts *cluster, const struct cause *cause, char *text, size_t size)
+{
+    struct words node = name_field(cluster, cause->line, "node");
+    struct words winners = name_field(cluster, cause->line, "winners"),
+                 losers = name_field(cluster, cause->line, "losers");
+
+    if (add_decided(cluster, cause, text, size))
+        return true;
+    if (cause->wait == WAIT_STALE)
+        stale_add_reason(cause->line, name_field(cluster, cause->line, "current"), text, size);
+    else if (cause->wait == WAIT_OTHER_VOTE)
         words_add(text, size, "The arbiter waits for the vote of %s to end.", node.text);
-    else if (fields_is(cause, "rule", "promised"))
+    else if (cause->rule == RULE_PROMISED)
         words_add(text, size, "The arbiter withholds its vote, which is promised to an absent node.");
-    else if (fields_is(cause, "wait", "extended_lease") || fields_is(cause, "wait", "no_record"))
+    else if (cause->wait == WAIT_EXTENDED_LEASE || cause->wait == WAIT_NO_RECORD)
         words_add(text, size, "The arbiter withholds its vote, because %s may hold an extended lease.",
                   node.text);
-    else if (fields_find(cause, "wait") != NULL)
+    else if (cause->wait != WAIT_NONE)
         add_wait(cause, text, size);
-    else if (fields_find(cause, "rule") != NULL)
-        vote_add_winners(cause, winners.text, winners.count, text, size);
+    else if (cause->rule != RULE_NONE)
+        vote_add_winners(cause->rule, winners.text, winners.count, text, size);
     else
         return false;
-    if (fields_is(cause, "wait", "no_record"))
+    if (cause->wait == WAIT_NO_RECORD)
         vote_add_wait(cause, text, size);
-    if (losers.count > 0 && fields_find(cause, "decided") == NULL)
+    if (losers.count > 0 && cause->decided == DECIDED_NONE)
         words_add(text, size, " It refused %s.", losers.text);
     return true;
 }

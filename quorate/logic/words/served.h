@@ -41,7 +41,7 @@ void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
 void served_explain(const struct cluster_facts *cluster, char *text, size_t size);
 
 /* A decision in the arbiter's log, from its fields. False: it is of an unknown kind. */
-bool served_decision(const struct cluster_facts *cluster, const char *cause, char *text, size_t size);
+bool served_decision(const struct cluster_facts *cluster, const struct cause *cause, char *text, size_t size);
 
 /* How many clusters the arbiter serves, and what is wrong with the worst. */
 void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size);

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "common/base/array.h"
 #include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/words.h"
 
@@ -33,24 +32,25 @@ static void read_nodes(const struct core_facts *core, const char *list, bool are
 }
 
 /* False: the cause is not a decision. */
-static bool read_decision(const struct core_facts *core, const char *cause, struct decision *decision)
+static bool read_decision(const struct core_facts *core, const struct cause *cause, struct decision *decision)
 {
-    *decision = (struct decision){.is_refusal = fields_is(cause, "vote", "refused")};
-    if ((!decision->is_refusal && !fields_is(cause, "vote", "granted")) || fields_find(cause, "rule") == NULL)
+    *decision = (struct decision){.is_refusal = cause->vote == VOTE_REFUSED};
+    if ((!decision->is_refusal && cause->vote != VOTE_GRANTED) || cause->rule == RULE_NONE)
         return false;
-    read_nodes(core, fields_find(cause, "winners"), true, decision);
-    read_nodes(core, fields_find(cause, "losers"), false, decision);
+    read_nodes(core, fields_find(cause->line, "winners"), true, decision);
+    read_nodes(core, fields_find(cause->line, "losers"), false, decision);
     return true;
 }
 
-bool vote_tells_of_split(const struct core_facts *core, const char *cause)
+bool vote_tells_of_split(const struct core_facts *core, const struct cause *cause)
 {
     struct decision decision;
 
     return read_decision(core, cause, &decision) && decision.loser_count > 0;
 }
 
-bool vote_went_elsewhere(const struct core_facts *core, const char *cause, bool holders[FACTS_NODES_MAX])
+bool vote_went_elsewhere(const struct core_facts *core, const struct cause *cause,
+                         bool holders[FACTS_NODES_MAX])
 {
     struct decision decision;
 
@@ -61,9 +61,9 @@ bool vote_went_elsewhere(const struct core_facts *core, const char *cause, bool 
 }
 
 /* Ffsplit also counts nodes that are off, if they are in the list of a connected node. */
-struct unlisted vote_unlisted(const struct core_facts *core, const char *cause)
+struct unlisted vote_unlisted(const struct core_facts *core, const struct cause *cause)
 {
-    uint32_t listed = facts_count_configured(core), counted = fields_number(cause, "nodes");
+    uint32_t listed = facts_count_configured(core), counted = fields_number(cause->line, "nodes");
     struct decision decision;
 
     (void)read_decision(core, cause, &decision);
@@ -72,50 +72,72 @@ struct unlisted vote_unlisted(const struct core_facts *core, const char *cause)
     return decision.unlisted;
 }
 
-/* The codes of ranking_rule() and of the algorithms. */
-static const struct {
-    const char *code;
-    const char *one, *several; /* by the number of winners; `one` is NULL if there are none */
-} rules[] = {
-    {"services", "it runs the services", "they run the services"},
-    {"available", "the other side cannot take services", "more of them can take services"},
-    {"lowest_id", "it has the lowest node ID", "their side has the lowest node ID"},
-    {"highest_id", "it has the highest node ID", "their side has the highest node ID"},
-    {"named_node", "it is the tie-breaker node", "their side has the tie-breaker node"},
-    {"ran_last", "it ran last", "they ran last"},
-    {"held_before", "it had the vote before", "they had the vote before"},
-    {"score", "it scores higher in connected nodes and heuristics",
-     "they score higher in connected nodes and heuristics"},
-    {"more_connected", "its side has more connected nodes", "their side has more connected nodes"},
-    {"majority", "it is the majority", "they are the majority"},
-    {"disputed", NULL, "the nodes disagree about the membership"},
-    {"no_half", NULL, "no partition has half of the nodes"},
-};
-
-void vote_add_winners(const char *cause, const char *names, uint32_t count, char *text, size_t size)
+/* Returns why `count` nodes have won, as a clause that follows "because", or NULL if there is none. */
+static const char *clause_of_rule(enum cause_rule rule, uint32_t count)
 {
-    words_add(text, size, "The arbiter voted for %s", count > 0 ? names : "nobody");
-    for (size_t i = 0; i < ARRAY_COUNT(rules); i++) {
-        if (fields_is(cause, "rule", rules[i].code) && (rules[i].one == NULL) == (count == 0))
-            words_add(text, size, ", because %s", count == 1 ? rules[i].one : rules[i].several);
+    bool is_one = count == 1;
+
+    switch (rule) {
+    case RULE_SERVICES:
+        return is_one ? "it runs the services" : "they run the services";
+    case RULE_AVAILABLE:
+        return is_one ? "the other side cannot take services" : "more of them can take services";
+    case RULE_LOWEST_ID:
+        return is_one ? "it has the lowest node ID" : "their side has the lowest node ID";
+    case RULE_HIGHEST_ID:
+        return is_one ? "it has the highest node ID" : "their side has the highest node ID";
+    case RULE_NAMED_NODE:
+        return is_one ? "it is the tie-breaker node" : "their side has the tie-breaker node";
+    case RULE_RAN_LAST:
+        return is_one ? "it ran last" : "they ran last";
+    case RULE_HELD_BEFORE:
+        return is_one ? "it had the vote before" : "they had the vote before";
+    case RULE_SCORE:
+        return is_one ? "it scores higher in connected nodes and heuristics"
+                      : "they score higher in connected nodes and heuristics";
+    case RULE_MORE_CONNECTED:
+        return is_one ? "its side has more connected nodes" : "their side has more connected nodes";
+    case RULE_MAJORITY:
+        return is_one ? "it is the majority" : "they are the majority";
+    case RULE_DISPUTED:
+        return "the nodes disagree about the membership";
+    case RULE_NO_HALF:
+        return "no partition has half of the nodes";
+    case RULE_NO_RIVAL:
+    case RULE_PROMISED:
+    case RULE_NONE:
+    case RULE_OTHER:
+        break;
     }
+    return NULL;
+}
+
+void vote_add_winners(enum cause_rule rule, const char *names, uint32_t count, char *text, size_t size)
+{
+    bool nobody_wins = rule == RULE_DISPUTED || rule == RULE_NO_HALF;
+    const char *clause = clause_of_rule(rule, count);
+
+    words_add(text, size, "The arbiter voted for %s", count > 0 ? names : "nobody");
+    if (clause != NULL && nobody_wins == (count == 0))
+        words_add(text, size, ", because %s", clause);
     words_add(text, size, ".");
 }
 
-static void add_winners(const struct core_facts *core, const char *cause, const struct decision *decision,
-                        char *text, size_t size)
+static void add_winners(const struct core_facts *core, const struct cause *cause,
+                        const struct decision *decision, char *text, size_t size)
 {
     struct words names = words_chosen(core, decision->wins, "and");
 
-    if (names.count == 0 && fields_find(cause, "winners") != NULL)
+    if (names.count == 0 && fields_find(cause->line, "winners") != NULL)
         words_add(text, size, "The arbiter voted for a node that is no longer in the node list.");
+    else if (names.count == 0 || decision->loser_count > 0)
+        vote_add_winners(cause->rule, names.text, names.count, text, size);
     else
-        vote_add_winners(names.count == 0 || decision->loser_count > 0 ? cause : "", names.text, names.count,
-                         text, size);
+        vote_add_winners(RULE_NONE, names.text, names.count, text, size);
 }
 
-static void add_decision(const struct core_facts *core, const char *cause, const struct decision *decision,
-                         char *text, size_t size)
+static void add_decision(const struct core_facts *core, const struct cause *cause,
+                         const struct decision *decision, char *text, size_t size)
 {
     bool has_winner = memchr(decision->wins, true, core->node_count) != NULL;
 
@@ -131,40 +153,82 @@ static void add_decision(const struct core_facts *core, const char *cause, const
 
 /* ---- the device's own reasons (qdevice/logic/cause.c) ---- */
 
-/* The last is the default. With `after_peer`, the other nodes' names come between the two parts. */
-static const struct {
-    const char *code;
-    const char *sentence, *after_peer;
-} reasons[] = {
-    {"no_ring", "This node has no vote, because corosync has not formed a ring yet.", NULL},
-    {"promised_earlier",
-     "This node has no vote, because it promised the vote to another node before the node list changed.",
-     NULL},
-    {"promised_to_member", "This node has promised the vote to ",
-     ", which was elected to continue without the arbiter."},
-    {"promised", "This node has promised the vote to ", ", which may be running without the arbiter."},
-    {"new_ring", "This node gets the vote as soon as ", " has had time to notice the new ring."},
-    {"elected", "This node has the vote, because it was elected to continue without the arbiter.", NULL},
-    {"forced", "This node has the vote only because an administrator has forced it.", NULL},
-    {"withheld", "The arbiter withholds its vote, because ", " may still be running with an extended lease."},
-    {"corosync_hung", "This node has no vote, because corosync does not answer.", NULL},
-    {"undecided", "The arbiter has not decided yet.", NULL},
-    {"on_lease", "This node has lost the arbiter, and keeps its vote for a few more seconds.", NULL},
-    {"denied", "This node has no vote, because the arbiter denies it access.", NULL},
-    {"unreachable", "This node has no vote, because it cannot reach the arbiter.", NULL},
-    {"granted", "This node has the arbiter's vote.", NULL},
-    {"", "This node does not have the arbiter's vote.", NULL},
-};
+/* Appends the sentence for a code. `peers` names the nodes that this one waits for. */
+static void add_vote(enum cause_vote vote, const char *peers, char *text, size_t size)
+{
+    switch (vote) {
+    case VOTE_GRANTED:
+        words_add(text, size, "This node has the arbiter's vote.");
+        break;
+    case VOTE_ON_LEASE:
+        words_add(text, size, "This node has lost the arbiter, and keeps its vote for a few more seconds.");
+        break;
+    case VOTE_ELECTED:
+        words_add(text, size,
+                  "This node has the vote, because it was elected to continue without the arbiter.");
+        break;
+    case VOTE_FORCED:
+        words_add(text, size, "This node has the vote only because an administrator has forced it.");
+        break;
+    case VOTE_WITHHELD:
+        words_add(text, size,
+                  "The arbiter withholds its vote, because %s may still be running with an extended lease.",
+                  peers);
+        break;
+    case VOTE_UNDECIDED:
+        words_add(text, size, "The arbiter has not decided yet.");
+        break;
+    case VOTE_UNREACHABLE:
+        words_add(text, size, "This node has no vote, because it cannot reach the arbiter.");
+        break;
+    case VOTE_DENIED:
+        words_add(text, size, "This node has no vote, because the arbiter denies it access.");
+        break;
+    case VOTE_PROMISED:
+        words_add(text, size,
+                  "This node has promised the vote to %s, which may be running without the arbiter.", peers);
+        break;
+    case VOTE_PROMISED_TO_MEMBER:
+        words_add(text, size,
+                  "This node has promised the vote to %s, which was elected to continue without the arbiter.",
+                  peers);
+        break;
+    case VOTE_PROMISED_EARLIER:
+        words_add(text, size,
+                  "This node has no vote, because it promised the vote to another node before the node list "
+                  "changed.");
+        break;
+    case VOTE_NO_RING:
+        words_add(text, size, "This node has no vote, because corosync has not formed a ring yet.");
+        break;
+    case VOTE_NEW_RING:
+        words_add(text, size, "This node gets the vote as soon as %s has had time to notice the new ring.",
+                  peers);
+        break;
+    case VOTE_COROSYNC_HUNG:
+        words_add(text, size, "This node has no vote, because corosync does not answer.");
+        break;
+    case VOTE_REFUSED:
+    case VOTE_NOT_REGISTERED:
+    case VOTE_NOT_ACCEPTED:
+    case VOTE_ZERO_VOTES:
+    case VOTE_STOPPED:
+    case VOTE_NONE:
+    case VOTE_OTHER:
+        words_add(text, size, "This node does not have the arbiter's vote.");
+        break;
+    }
+}
 
 /* False: this node holds no extended lease. */
-static bool add_extended_lease(const char *cause, char *text, size_t size)
+static bool add_extended_lease(const struct cause *cause, char *text, size_t size)
 {
     char length[WIRE_DURATION_TEXT_SIZE];
 
-    if (fields_find(cause, "extended_s") == NULL)
+    if (fields_find(cause->line, "extended_s") == NULL)
         return false;
-    wire_duration_text(fields_number(cause, "extended_s"), length);
-    if (fields_is(cause, "vote", "granted"))
+    wire_duration_text(fields_number(cause->line, "extended_s"), length);
+    if (cause->vote == VOTE_GRANTED)
         words_add(text, size, "This node has the arbiter's vote, and keeps it %s if the arbiter fails.",
                   length);
     else
@@ -172,62 +236,69 @@ static bool add_extended_lease(const char *cause, char *text, size_t size)
     return true;
 }
 
-void vote_add_wait(const char *cause, char *text, size_t size)
+static const char *sentence_of_wait(enum cause_wait wait)
 {
-    static const struct {
-        const char *code, *sentence;
-    } waits[] = {
-        {"no_record", "The arbiter is new or has lost its records, so it cannot rule that out."},
-        {"other_vote", "It waits for another node's vote to end."},
-        {"grace_period", "It has just started, and waits for earlier votes to expire."},
-        {"arrival", "It gives the other nodes a moment to return."},
-        {"reports", "It waits for the nodes to agree on the membership."},
-        {"heuristics", "It waits for the heuristics of another node."},
-        {"disk", "It waits for its disk."},
-    };
-
-    for (size_t i = 0; i < ARRAY_COUNT(waits); i++)
-        if (fields_is(cause, "wait", waits[i].code))
-            words_continue(text, size, waits[i].sentence);
+    switch (wait) {
+    case WAIT_NO_RECORD:
+        return "The arbiter is new or has lost its records, so it cannot rule that out.";
+    case WAIT_OTHER_VOTE:
+        return "It waits for another node's vote to end.";
+    case WAIT_GRACE_PERIOD:
+        return "It has just started, and waits for earlier votes to expire.";
+    case WAIT_ARRIVAL:
+        return "It gives the other nodes a moment to return.";
+    case WAIT_REPORTS:
+        return "It waits for the nodes to agree on the membership.";
+    case WAIT_HEURISTICS:
+        return "It waits for the heuristics of another node.";
+    case WAIT_DISK:
+        return "It waits for its disk.";
+    case WAIT_EXTENDED_LEASE: /* the sentence before has said so */
+    case WAIT_STALE:
+    case WAIT_NONE:
+    case WAIT_OTHER:
+        break;
+    }
+    return "";
 }
 
-bool vote_waits_for_data(const char *cause)
+void vote_add_wait(const struct cause *cause, char *text, size_t size)
 {
-    return fields_is(cause, "vote", "withheld") && fields_is(cause, "wait", "stale");
+    words_continue(text, size, sentence_of_wait(cause->wait));
 }
 
-void vote_sentence(const struct core_facts *core, const char *cause, char *text, size_t size)
+bool vote_waits_for_data(const struct cause *cause)
 {
-    struct words peers = words_field(core, cause, "peers");
+    return cause->vote == VOTE_WITHHELD && cause->wait == WAIT_STALE;
+}
+
+void vote_sentence(const struct core_facts *core, const struct cause *cause, char *text, size_t size)
+{
+    struct words peers = words_field(core, cause->line, "peers");
     struct decision decision;
-    size_t i = 0;
 
     text[0] = '\0';
-    if (cause[0] == '\0' || add_extended_lease(cause, text, size))
+    if (cause->line[0] == '\0' || add_extended_lease(cause, text, size))
         return;
     if (read_decision(core, cause, &decision)) {
         add_decision(core, cause, &decision, text, size);
         return;
     }
     if (vote_waits_for_data(cause)) {
-        stale_add_reason(cause, words_field(core, cause, "current"), text, size);
+        stale_add_reason(cause->line, words_field(core, cause->line, "current"), text, size);
         return;
     }
-    while (i + 1 < ARRAY_COUNT(reasons) && !fields_is(cause, "vote", reasons[i].code))
-        i++;
-    words_add(text, size, "%s", reasons[i].sentence);
-    if (reasons[i].after_peer != NULL)
-        words_add(text, size, "%s%s", peers.count > 0 ? peers.text : "the other node", reasons[i].after_peer);
+    add_vote(cause->vote, peers.count > 0 ? peers.text : "the other node", text, size);
     vote_add_wait(cause, text, size);
-    if (fields_find(cause, "left_s") != NULL)
-        words_add_wait(text, size, fields_number(cause, "left_s"));
+    if (fields_find(cause->line, "left_s") != NULL)
+        words_add_wait(text, size, fields_number(cause->line, "left_s"));
 }
 
 void vote_describe(const struct facts *facts, char *text, size_t size)
 {
     const struct device_facts *device = &facts->device;
 
-    vote_sentence(&facts->core, device->cause, text, size);
+    vote_sentence(&facts->core, &device->cause, text, size);
     if (device->state != SOURCE_ANSWERS || device->is_ours)
         return;
     if (device->votes_yes)

@@ -12,24 +12,25 @@
 
 /*
  * "The cluster is split. The arbiter voted for n1, because it has the lowest node ID." `cause` is what our
- * device says, now or earlier (device_facts.cause). "" if `cause` is "".
+ * device says, now or earlier (device_facts.cause). "" if its line is empty.
  */
-void vote_sentence(const struct core_facts *core, const char *cause, char *text, size_t size);
+void vote_sentence(const struct core_facts *core, const struct cause *cause, char *text, size_t size);
 
 /* The same for the present moment, also if the device is upstream's. "" if no device answers. */
 void vote_describe(const struct facts *facts, char *text, size_t size);
 
-/* Appends "The arbiter voted for n1, because ...", by the rule in `cause`. There are `count` names. */
-void vote_add_winners(const char *cause, const char *names, uint32_t count, char *text, size_t size);
+/* Appends "The arbiter voted for n1, because ...", by this rule. There are `count` names. */
+void vote_add_winners(enum cause_rule rule, const char *names, uint32_t count, char *text, size_t size);
 
 /* After a sentence about the arbiter, appends what it waits for, if `cause` says. */
-void vote_add_wait(const char *cause, char *text, size_t size);
+void vote_add_wait(const struct cause *cause, char *text, size_t size);
 
 /* Whether the arbiter's decision in `cause` refuses configured nodes, which were thus running. */
-bool vote_tells_of_split(const struct core_facts *core, const char *cause);
+bool vote_tells_of_split(const struct core_facts *core, const struct cause *cause);
 
 /* Whether `cause` says that the arbiter voted for other nodes. If so, sets their indexes in `holders`. */
-bool vote_went_elsewhere(const struct core_facts *core, const char *cause, bool holders[FACTS_NODES_MAX]);
+bool vote_went_elsewhere(const struct core_facts *core, const struct cause *cause,
+                         bool holders[FACTS_NODES_MAX]);
 
 /* Nodes that the arbiter's decision in `cause` counts, but that are not in this node's list. */
 struct unlisted {
@@ -37,9 +38,9 @@ struct unlisted {
     uint32_t id; /* one of them that is connected; 0: none is */
 };
 
-struct unlisted vote_unlisted(const struct core_facts *core, const char *cause);
+struct unlisted vote_unlisted(const struct core_facts *core, const struct cause *cause);
 
 /* Whether the arbiter refuses the nodes that could win, because they are stale. */
-bool vote_waits_for_data(const char *cause);
+bool vote_waits_for_data(const struct cause *cause);
 
 #endif

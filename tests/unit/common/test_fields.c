@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <string.h>
 
-#include "common/base/fields.h"
+#include "common/base/cause.h"
+#include "common/os/event_log.h"
 #include "tests/unit/support/unit.h"
 
 static void only_whole_keys_and_values_match(void **state)
@@ -30,11 +31,38 @@ static void a_full_line_cuts_no_number(void **state)
         assert_int_equal(fields_next_id(&list), id);
 }
 
+static void every_code_of_a_cause_is_read_back(void **state)
+{
+    (void)state;
+    for (int code = 1; code < VOTE_OTHER; code++)
+        assert_int_equal(cause_read(fields_of("vote=%s", cause_vote_names[code]).line).vote, code);
+    for (int code = 1; code < WAIT_OTHER; code++)
+        assert_int_equal(cause_read(fields_of("wait=%s", cause_wait_names[code]).line).wait, code);
+    for (int code = 1; code < RULE_OTHER; code++)
+        assert_int_equal(cause_read(fields_of("rule=%s", cause_rule_names[code]).line).rule, code);
+    for (int code = 1; code < DECIDED_OTHER; code++)
+        assert_int_equal(cause_read(fields_of("decided=%s", cause_decided_names[code]).line).decided, code);
+    assert_int_equal(cause_read(EVENT_LOG_DEVICE_STOPPED).vote, VOTE_STOPPED);
+    assert_int_equal(cause_read(EVENT_LOG_GRANTED).vote, VOTE_GRANTED);
+    assert_int_equal(cause_read(EVENT_LOG_FORCED).vote, VOTE_FORCED);
+}
+
+static void a_new_code_differs_from_a_missing_one(void **state)
+{
+    const struct cause cause = cause_read("vote=undecided wait=full_moon");
+
+    (void)state;
+    assert_int_equal(cause.wait, WAIT_OTHER);
+    assert_int_equal(cause.rule, RULE_NONE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_whole_keys_and_values_match),
         cmocka_unit_test(a_full_line_cuts_no_number),
+        cmocka_unit_test(every_code_of_a_cause_is_read_back),
+        cmocka_unit_test(a_new_code_differs_from_a_missing_one),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

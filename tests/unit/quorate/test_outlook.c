@@ -56,7 +56,7 @@ static void with_device(uint32_t count)
     facts.device.state = SOURCE_ANSWERS;
     facts.device.is_ours = facts.device.connected = facts.device.votes_yes = true;
     facts.device.arbiter_is_ours = true;
-    strcpy(facts.device.cause, "vote=granted");
+    facts.device.cause = cause_read("vote=granted");
 }
 
 static void lose(uint32_t id)
@@ -194,11 +194,11 @@ static void what_cannot_be_known_is_unknown(void **state)
 
     /* The removed node's list has nodes that this host has never heard of. */
     with_device(4);
-    strcpy(facts.device.cause, "vote=granted rule=majority nodes=7 winners=1,2,3,4 losers=7");
-    assert_int_equal(vote_unlisted(&facts.core, facts.device.cause).count, 3);
+    facts.device.cause = cause_read("vote=granted rule=majority nodes=7 winners=1,2,3,4 losers=7");
+    assert_int_equal(vote_unlisted(&facts.core, &facts.device.cause).count, 3);
     with_device(2);
     set(CONF_DEVICE_ALGORITHM, "lms");
-    strcpy(facts.device.cause, "vote=granted rule=held_before winners=1,2 losers=3,4");
+    facts.device.cause = cause_read("vote=granted rule=held_before winners=1,2 losers=3,4");
     assert_contains(if_fails(FAILURE_NODE, 2), "unknown. A node that was removed");
     assert_contains(finding("removed_node"), "Node 4 is not in the node list");
 }
@@ -254,11 +254,13 @@ static void a_decision_becomes_sentences(void **state)
         struct view view = {.algorithm = i % 2 == 0 ? WIRE_ALGORITHM_FFSPLIT : WIRE_ALGORITHM_LMS,
                             .tie_breaker = samples[i / 2].tie_breaker,
                             .keep_active_partition = samples[i / 2].keeps_active};
+        struct cause cause;
         char wanted[256];
 
         snprintf(wanted, sizeof(wanted), "The cluster is split. The arbiter voted for %s",
                  samples[i / 2].words);
-        vote_sentence(&facts.core, refusal(view, samples[i / 2].passes), text, sizeof(text));
+        cause = cause_read(refusal(view, samples[i / 2].passes));
+        vote_sentence(&facts.core, &cause, text, sizeof(text));
         assert_string_equal(text, wanted);
     }
 }
@@ -287,7 +289,9 @@ static void other_reasons_become_sentences(void **state)
     (void)state;
     with_device(4);
     for (size_t i = 0; i < ARRAY_COUNT(samples); i++) {
-        vote_sentence(&facts.core, samples[i][0], text, sizeof(text));
+        const struct cause cause = cause_read(samples[i][0]);
+
+        vote_sentence(&facts.core, &cause, text, sizeof(text));
         assert_string_equal(text, samples[i][1]);
     }
 }
@@ -305,10 +309,8 @@ static void the_losing_side_of_a_split(void **state)
     lose(2);
     facts.core.quorate = facts.core.nodes[0].has_device_vote = false;
     facts.core.total_votes = 1;
-    snprintf(facts.device.cause, sizeof(facts.device.cause), "%.500s",
-             refusal((struct view){.algorithm = WIRE_ALGORITHM_FFSPLIT,
-                                   .tie_breaker = {WIRE_TIE_BREAKER_HIGHEST, 0}},
-                     0));
+    facts.device.cause = cause_read(refusal(
+        (struct view){.algorithm = WIRE_ALGORITHM_FFSPLIT, .tie_breaker = {WIRE_TIE_BREAKER_HIGHEST, 0}}, 0));
     findings_find(&facts, &findings);
     headline_find(&facts, &findings, &headline);
     assert_int_equal(headline.state, HEADLINE_DOWN);
