@@ -17,11 +17,13 @@
 /* null for "". Names come from the configuration and may be any bytes. */
 static json_t *text(const char *bytes)
 {
-    char plain[4 * FACTS_WHY_SIZE];
+    char unmarked[4 * FACTS_WHY_SIZE] = "", plain[4 * FACTS_WHY_SIZE];
 
     if (bytes[0] == '\0')
         return json_null();
-    printable_text(bytes, strlen(bytes), plain, sizeof(plain));
+    SAY(unmarked, "%s", bytes);
+    words_unmark(unmarked);
+    printable_text(unmarked, strlen(unmarked), plain, sizeof(plain));
     return json_string(plain);
 }
 
@@ -241,27 +243,20 @@ static json_t *served_clusters(const struct arbiter_facts *arbiter)
     return array;
 }
 
-static json_t *part(const struct remedy *remedy, size_t start, size_t end)
-{
-    char plain[4 * sizeof(remedy->text)];
-
-    printable_text(remedy->text + start, end - start, plain, sizeof(plain));
-    return json_string(plain);
-}
-
-/* Prose and commands take turns. */
+/* Splits the remedy at its marks, so that prose and commands take turns. */
 static json_t *remedy_parts(const struct remedy *remedy)
 {
     json_t *array = json_array();
-    size_t at = 0;
 
-    for (unsigned i = 0; i < remedy->command_count; i++) {
-        json_array_append_new(array, part(remedy, at, remedy->commands[i].start));
-        at = remedy->commands[i].end;
-        json_array_append_new(array, part(remedy, remedy->commands[i].start, at));
+    for (const char *start = remedy->text, *end;; start = end + 1) {
+        char plain[4 * sizeof(remedy->text)];
+
+        end = strchrnul(start, WORDS_MARK);
+        printable_text(start, (size_t)(end - start), plain, sizeof(plain));
+        json_array_append_new(array, json_string(plain));
+        if (*end == '\0')
+            return array;
     }
-    json_array_append_new(array, part(remedy, at, strlen(remedy->text)));
-    return array;
 }
 
 static json_t *all_findings(const struct findings *findings, const struct headline *top)

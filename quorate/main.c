@@ -121,7 +121,7 @@ static int run_can_stop(const struct call *call)
     if (call->json)
         json_put_stop_advice(node, &advice, &out);
     else
-        text_append(&out, "%s\n", advice.text);
+        text_append(&out, "%s\n", words_unmark(advice.text));
     return print(&out, (int)advice.answer);
 }
 
@@ -509,5 +509,7 @@ int main(int argc, char **argv)
         return print_help(call.words[0]);
     if (command == NULL || use_data(command, call.data, &why) != Q_OK)
         return conclude(Q_ERR_INVALID, &why);
+    if (terminal_has_colour())
+        words_set_command_style("\033[1m", "\033[22m");
     return command->run(&call);
 }

@@ -99,7 +99,8 @@ static enum q_err wait_for_fencing(struct q_failure *why)
     say_how_to_fence(node->name, &advice);
     return q_fail(why, Q_ERR_AGAIN,
                   "But the services of %s are still down, because Pacemaker %s that node.\n%s", node->name,
-                  node->fencing_has_failed ? "cannot fence" : "has not yet fenced", advice.remedy.text);
+                  node->fencing_has_failed ? "cannot fence" : "has not yet fenced",
+                  words_unmark(advice.remedy.text));
 }
 
 static enum q_err wait_for_quorum(const struct setup_options *options, struct q_failure *why)

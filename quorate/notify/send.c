@@ -37,9 +37,10 @@ static void write_letter(const struct notice *notice, struct letter *letter)
     *letter = (struct letter){0};
     SAY(letter->subject, "[%s] %s", notice->host, notice->title);
     clock_text_s(notice->time_ms / 1000, time);
-    if (clock_wall_ms() - notice->time_ms > LATE_MS)
+    if (strcmp(notice->event, NOTICE_EVENT) == 0 && clock_wall_ms() - notice->time_ms > LATE_MS)
         SAY(letter->body, "This message is from %s, and was delayed.\n", time);
     SAY(letter->body, "%s", notice->body);
+    words_unmark(letter->body);
     printable_disarm(letter->subject, strlen(letter->subject), false);
     printable_disarm(letter->body, strlen(letter->body), true);
 }
@@ -195,14 +196,11 @@ static enum q_err run(const char *const *argv, const char *input, const char *na
 static enum q_err send_mail(const char *address, const struct letter *letter, struct q_failure *why)
 {
     char mail[2 * PIPE_BUF] = "";
-    struct q_buf body = {0};
 
-    words_wrap(&body, "", letter->body);
     SAY(mail,
         "To: %s\nSubject: %s\nAuto-Submitted: auto-generated\nMIME-Version: 1.0\n"
-        "Content-Type: text/plain; charset=UTF-8\nContent-Transfer-Encoding: 8bit\n\n%.*s",
-        address, letter->subject, (int)body.size, (const char *)q_buf_bytes(&body));
-    q_buf_fini(&body);
+        "Content-Type: text/plain; charset=UTF-8\nContent-Transfer-Encoding: 8bit\n\n%s\n",
+        address, letter->subject, letter->body);
     return run((const char *[]){SENDMAIL, "-i", "-t", NULL}, mail, SENDMAIL, why);
 }
 
@@ -221,7 +219,7 @@ enum q_err notify_send(const struct target *target, const struct notice *notice,
         err = send_json(target, notice, &letter, &cause);
     else
         err = run(
-            (const char *[]){target->address, notice->event, notice->host, notice->title, notice->body, NULL},
+            (const char *[]){target->address, notice->event, notice->host, notice->title, letter.body, NULL},
             "", "it", &cause);
     return err == Q_OK ? Q_OK : q_fail(why, err, "Cannot notify %s: %s.", target->label, cause.text);
 }

@@ -39,27 +39,9 @@ static void run_status(char **words)
     text_append(&out, "[exit %d]\n", headline_exit_status(&facts, &findings));
 }
 
-/* So that the cases show what gets a Copy button on the page. */
-static void mark_commands(struct remedy *remedy)
-{
-    const struct remedy plain = *remedy;
-    unsigned at = 0;
-
-    remedy->text[0] = '\0';
-    for (unsigned i = 0; i < plain.command_count; at = plain.commands[i++].end) {
-        unsigned start = plain.commands[i].start;
-
-        SAY(remedy->text, "%.*s", (int)(start - at), plain.text + at);
-        SAY(remedy->text, "`%.*s`", (int)(plain.commands[i].end - start), plain.text + start);
-    }
-    SAY(remedy->text, "%s", plain.text + at);
-}
-
 static void run_doctor(char **words)
 {
     (void)words;
-    for (unsigned i = 0; i < findings.count; i++)
-        mark_commands(&findings.list[i].remedy);
     screen_put_doctor(&facts, &findings, false, &out);
     text_append(&out, "[exit %d]\n", findings_exit_status(&findings));
 }
@@ -249,6 +231,7 @@ int main(int argc, char **argv)
                     {"join", run_join},      {"leave", run_leave},       {"set", run_set},
                     {"restore", run_restore}};
 
+    words_set_command_style("`", "`");
     given_init();
     first_wait = given_read(stdin);
     findings_find(&facts, &findings);

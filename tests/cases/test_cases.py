@@ -110,7 +110,22 @@ def test_every_refusal_has_a_case():
 
 def test_screens_fit_the_terminal():
     screens = re.findall(r"(?ms)^\$ (?:status|doctor)$(.*?)(?=^\$ |^=== |^# |\Z)", _all_cases())
-    assert max(len(line) for screen in screens for line in screen.split("\n")) <= 80
+    lines = [line for screen in screens for line in screen.split("\n")]
+    lines = [line for line in lines if not re.fullmatch(r" *(?:do +|- )?`[^`]*`\W?", line)]  # a command may be longer
+    assert max(len(line.replace("`", "")) for line in lines) <= 80
+
+
+def test_no_command_is_broken():
+    """What is in backticks stays on one line, and no command lacks them. Refusals are not wrapped in real life."""
+    names = "|".join(re.findall(r'(?m)^    \{"([a-z-]+)", "', (SRC / "quorate/main.c").read_text(encoding="utf-8")))
+    bare = (
+        rf"[Rr]un\s+quorate|quorate\s+(?:{names})\s+[-A-Z]|quorate\s+doctor|systemctl|journalctl|(?:tool|crm_\w+)\s+-"
+    )
+    for output in re.findall(r"(?ms)^\$ (?!json|metrics).*?$(.*?)(?=^\$ |^=== |^# |\Z)", _all_cases()):
+        if "[refused]" not in output:
+            assert [line for line in output.split("\n") if line.count("`") % 2 != 0] == []
+            prose = re.sub(r'`[^`]*`|"[^"]*"|(?m:^    corosync-.*)', "", output)
+            assert not re.search(bare, prose), output
 
 
 if __name__ == "__main__":

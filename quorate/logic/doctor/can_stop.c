@@ -49,7 +49,7 @@ static void consider_services(const struct facts *facts, const struct node_facts
     if (answer != CAN_STOP_YES) {
         object(advice, answer, why.text);
     } else if (may_run_unseen_services(facts, node)) {
-        SAY(why.text, "This node cannot see which services run on %s. Run quorate can-stop there.",
+        SAY(why.text, "This node cannot see which services run on %s. Run `quorate can-stop` there.",
             node->name);
         object(advice, CAN_STOP_UNKNOWN, why.text);
     } else if (advice->answer == CAN_STOP_YES) {
@@ -145,12 +145,12 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
     outlook_can_stop(facts, node, advice);
     if (risk != NULL && advice->answer == CAN_STOP_YES) {
         *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate doctor"};
-        SAY(advice->text, "Unknown. %s Run quorate doctor.", risk);
+        SAY(advice->text, "Unknown. %s Run `quorate doctor`.", risk);
     } else if (advice->answer == CAN_STOP_YES && may_be_awaited(facts, node)) {
         *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate can-stop"};
         SAY(advice->text,
             "Unknown. This node is not connected to the arbiter, which may make the others wait for it. To "
-            "find out, run quorate can-stop %s on another node.",
+            "find out, run `quorate can-stop %s` on another node.",
             words_shell(node->name).text);
     }
     if (node != NULL && node->is_member) {
@@ -191,7 +191,7 @@ static void consider_clusters(const struct arbiter_facts *arbiter, struct stop_a
             continue;
         SAY(why, "A cluster %s on this arbiter. ", answer == CAN_STOP_NO ? "depends" : "may depend");
         served_describe(&arbiter->clusters[i], why, sizeof(why));
-        SAY(why, " To see how long it would last, run quorate can-stop arbiter on one of its nodes.");
+        SAY(why, " To see how long it would last, run `quorate can-stop arbiter` on one of its nodes.");
         object(advice, answer, why);
     }
 }

@@ -257,7 +257,7 @@ static const struct {
     [BOOT_PROGRAM] = {.what = "A running daemon could not be started again.",
                       .remedy = "Reinstall its package."},
     [BOOT_MASKED] = {.what = "A running daemon would not start at boot.",
-                     .remedy = "Undo that with systemctl unmask."},
+                     .remedy = "Undo that with `systemctl unmask UNIT`."},
     [BOOT_OPTIONS] =
         {.what = "A daemon would start differently from how it runs now.",
          .remedy = "Undo the change, or restart the daemon now, while you can watch it. Ask `%s` first.",

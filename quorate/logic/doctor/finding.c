@@ -1,39 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/doctor/finding.h"
 
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-
-/* Each round formats one more piece of the format, and so finds the offset of the backtick that follows. */
 void remedy_add(struct finding *f, const char *format, ...)
 {
-    struct remedy *remedy = &f->remedy;
-    char pieces[sizeof(remedy->text)] = "";
-    unsigned used = (unsigned)strlen(remedy->text), start = used;
+    va_list arguments;
 
-    if (used > 0)
-        SAY(pieces, " ");
-    for (bool is_command = false; *format != '\0'; is_command = !is_command) {
-        int length = (int)strcspn(format, "`");
-        va_list arguments;
-        unsigned end;
-
-        SAY(pieces, "%.*s", length, format);
-        va_start(arguments, format);
-        end = used + (unsigned)vsnprintf(remedy->text + used, sizeof(remedy->text) - used, pieces, arguments);
-        va_end(arguments);
-        if (is_command && end >= sizeof(remedy->text)) /* half a command could do harm */
-            remedy->text[start] = '\0';
-        if (end >= sizeof(remedy->text))
-            return;
-        if (is_command && remedy->command_count < REMEDY_COMMANDS_MAX) {
-            remedy->commands[remedy->command_count].start = start;
-            remedy->commands[remedy->command_count++].end = end;
-        }
-        start = end;
-        format += length + (format[length] == '`');
-    }
+    if (f->remedy.text[0] != '\0')
+        SAY(f->remedy.text, " ");
+    va_start(arguments, format);
+    words_vadd(f->remedy.text, sizeof(f->remedy.text), format, arguments);
+    va_end(arguments);
 }
 
 /* Proxmox VE distributes and reloads the shared file, but only with quorum. Advice can wait for that. */

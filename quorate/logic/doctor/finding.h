@@ -38,15 +38,9 @@ enum remedy_action {
     REMEDY_STOP_CLUSTER /* an edit that takes effect only after corosync was stopped on all nodes */
 };
 
-#define REMEDY_COMMANDS_MAX 8
-
 struct remedy {
     enum remedy_action action;
     char text[FACTS_WHY_SIZE];
-    unsigned command_count;
-    struct {
-        unsigned start, end; /* offsets into `text`, in bytes */
-    } commands[REMEDY_COMMANDS_MAX];
 };
 
 struct finding {
@@ -65,10 +59,7 @@ struct finding {
     bool is_outage;  /* services are down, or about to be */
 };
 
-/*
- * Adds whole sentences to the remedy. Backticks in `format` enclose a command. Those in an argument mean
- * nothing, so no name can pose as a command. Pass each name in a command through words_shell().
- */
+/* Adds whole sentences to the remedy. Backticks enclose a command, as in words_add(). */
 void remedy_add(struct finding *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Sets the action, and adds to the remedy how it is done on this platform. */

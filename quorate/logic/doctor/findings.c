@@ -606,7 +606,7 @@ static void put_recording(const struct facts *facts, struct q_buf *out)
     since_ms = events_known_since_ms(facts->history);
     if (since_ms == 0) {
         SAY(text, "Recent losses of quorum are unknown, because nothing records them on this node. To record "
-                  "them, run systemctl enable --now quorate.");
+                  "them, run `systemctl enable --now quorate`.");
     } else if (since_ms / 1000 > facts->now - DAY_S) {
         facts->history->time_text(since_ms, time);
         SAY(text, "Every loss of quorum since %.8s is recorded. Whether there were others before is unknown.",
@@ -647,7 +647,10 @@ void findings_put_all(const struct facts *facts, const struct findings *findings
         } else {
             text_append(out, "\n");
             if (i == findings->problems) {
-                words_wrap(out, "", "The rest is advice. To accept a point, run quorate silence CHECK.");
+                char text[128] = "";
+
+                SAY(text, "The rest is advice. To accept a point, run `quorate silence CHECK`.");
+                words_wrap(out, "", text);
                 text_append(out, "\n");
             }
             findings_put(finding, colour, out);

@@ -116,7 +116,7 @@ static void plan_emergency(const struct facts *facts, uint32_t member_votes, str
             member_votes + core->device_votes, core->quorum);
     } else if (!facts->device.is_ours) {
         SAY(rescue->text, "Quorate's corosync-qdevice does not run on this node. If you can, start it and "
-                          "try again; quorate doctor says how.");
+                          "try again; `quorate doctor` says how.");
     } else {
         rescue->way = RESCUE_FORCE;
         SAY(rescue->text,

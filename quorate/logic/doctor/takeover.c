@@ -228,7 +228,7 @@ enum can_stop takeover_find(const struct facts *facts, const struct node_facts *
     }
     answer = find_obstacles(facts, node, why);
     if (answer == CAN_STOP_YES && stopping.count > 0)
-        SAY(why->text, "%s will stop, which you have accepted with quorate silence.", stopping.text);
+        SAY(why->text, "%s will stop, which you have accepted with `quorate silence`.", stopping.text);
     if (answer == CAN_STOP_YES && moving.count > 0) {
         SAY(why->text, "%sAnother node can take %s.", stopping.count > 0 ? " " : "", moving.text);
         words_continue(why->text, sizeof(why->text), facts->services.checked);

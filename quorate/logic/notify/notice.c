@@ -114,7 +114,7 @@ static void add_others(const struct alerts *alerts, const struct alert *leader, 
         }
     }
     if (count > limit)
-        SAY(notice->body, " And %u more; run quorate doctor.", count - limit);
+        SAY(notice->body, " And %u more; run `quorate doctor`.", count - limit);
 }
 
 static void add_details(const struct finding *f, struct notice *notice)

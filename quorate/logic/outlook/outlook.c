@@ -239,7 +239,7 @@ static void add_doubt(const struct outlook *outlook, char *text, size_t size)
         return;
     words_add(text, size, " %s", doubt->sentence);
     if (doubt->command != NULL)
-        words_add(text, size, " To find out, run %s %s.", doubt->command, doubt->where);
+        words_add(text, size, " To find out, run `%s` %s.", doubt->command, doubt->where);
 }
 
 /* ---- sentences ---- */
@@ -433,7 +433,7 @@ void outlook_summary(const struct facts *facts, const char *separator, char *tex
                   summary.arbiter_is_harmless ? " or the arbiter" : "");
     words_add(text, size, "%s", summary.rest + (text[0] == '\0' && summary.said > 0 ? strlen(separator) : 0));
     if (summary.left_out > 0)
-        words_add(text, size, "%squorate --format=json lists all failures.", separator);
+        words_add(text, size, "%s`quorate --format=json` lists all failures.", separator);
 }
 
 /* ---- may a node be stopped? ---- */
@@ -442,7 +442,7 @@ void outlook_summary(const struct facts *facts, const char *separator, char *tex
 static enum can_stop without_quorum(const struct core_facts *core, char *text, size_t size)
 {
     if (core->state == SOURCE_ANSWERS && core->counts_votes) {
-        words_add(text, size, "No. This node has no quorum. Run quorate to see why.");
+        words_add(text, size, "No. This node has no quorum. Run `quorate` to see why.");
         return CAN_STOP_NO;
     }
     words_add(text, size, "Unknown. %s",

@@ -238,7 +238,8 @@ warn(struct plan *plan, struct q_buf *out, const char *format, ...)
     va_list arguments;
 
     va_start(arguments, format);
-    vsnprintf(text, sizeof(text), format, arguments);
+    text[0] = '\0';
+    words_vadd(text, sizeof(text), format, arguments);
     va_end(arguments);
     text_append(out, "\n");
     words_wrap(out, "WARNING  ", text);
@@ -323,11 +324,12 @@ static void warn_of_transition(const struct facts *facts, struct plan *plan, str
     struct words names = words_missing(core);
 
     if (core->quorate && plan_needs_vote(&plan->after.core) && plan->stops_device)
-        warn(plan, out,
-             "Quorum will be interrupted, because the running nodes depend on the arbiter's vote. Without "
-             "quorum, %s. A new arbiter can take 5 minutes or more to vote; quorate doctor then says how to "
-             "shorten that.",
-             services_consequence(facts));
+        warn(
+            plan, out,
+            "Quorum will be interrupted, because the running nodes depend on the arbiter's vote. Without "
+            "quorum, %s. A new arbiter can take 5 minutes or more to vote; `quorate doctor` then says how to "
+            "shorten that.",
+            services_consequence(facts));
     else if (plan_needs_vote(&plan->after.core) && plan->changes_config && !facts->device.connected)
         warn(plan, out,
              "Quorum may be interrupted, because this node has the vote only by a lease that the arbiter "
@@ -371,7 +373,7 @@ static void add_stale_rule(const struct facts *after, enum conf_action action, c
     if (strcmp(setting, "wait") == 0)
         words_continue(rule, sizeof(rule),
                        "The price of stale_node: wait is that the node which stopped last has to start "
-                       "again. If it is dead, the others need quorate confirm-off.");
+                       "again. If it is dead, the others need `quorate confirm-off`.");
     else if (setting[0] == '\0' && action == CONF_JOIN && after->proxmox.is_here &&
              node_votes(&after->core) % 2 == 0)
         SAY(rule, "A node that was off and starts alone can undo changes in " PROXMOX

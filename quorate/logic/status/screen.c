@@ -215,10 +215,10 @@ static void put_findings(const struct findings *findings, const struct headline 
     for (unsigned i = shown; i < findings->count; i++)
         more += !findings->list[i].silenced;
     if (shown < findings->problems)
-        SAY(hint, "quorate doctor shows %u more problem%s.", findings->problems - shown,
+        SAY(hint, "`quorate doctor` shows %u more problem%s.", findings->problems - shown,
             words_plural(findings->problems - shown));
     else if (more > 0 && findings_worst(findings) != SEVERITY_PROBLEM)
-        SAY(hint, "quorate doctor has advice on %u point%s.", more, words_plural(more));
+        SAY(hint, "`quorate doctor` has advice on %u point%s.", more, words_plural(more));
     put_paragraph(hint, out);
 }
 

@@ -234,7 +234,7 @@ void services_rule(const struct facts *facts, char *text, size_t size)
     else if (!device->weight.is_known)
         words_add(text, size, NOT_FOLLOWED "this node's services probe gives no weight.");
     else if (names.count > 0)
-        words_add(text, size, NOT_FOLLOWED "the arbiter does not know what runs on %s. Run quorate there.",
+        words_add(text, size, NOT_FOLLOWED "the arbiter does not know what runs on %s. Run `quorate` there.",
                   names.text);
     else
         words_add(text, size, "In a tie, the arbiter votes for the side that runs the services.");

@@ -2,7 +2,6 @@
 #include "quorate/logic/words/words.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,20 +15,64 @@
 #define COLUMNS_MAX 120
 
 static size_t line_columns = 80;
+static const char *command_style[2] = {"", ""};
 
 void words_set_columns(unsigned columns)
 {
     line_columns = columns < COLUMNS_MIN ? COLUMNS_MIN : columns > COLUMNS_MAX ? COLUMNS_MAX : columns;
 }
 
-void words_add(char *text, size_t size, const char *format, ...)
+void words_set_command_style(const char *before, const char *after)
+{
+    command_style[0] = before;
+    command_style[1] = after;
+}
+
+static size_t count_marks(const char *text)
+{
+    size_t count = 0;
+
+    for (; *text != '\0'; text++)
+        count += *text == WORDS_MARK;
+    return count;
+}
+
+void words_vadd(char *text, size_t size, const char *format, va_list args)
 {
     size_t used = strlen(text);
+    char marked[FACTS_WHY_SIZE];
+
+    if (strchr(format, '`') != NULL) {
+        snprintf(marked, sizeof(marked), "%s", format);
+        for (char *at = marked; (at = strchr(at, '`')) != NULL;)
+            *at = WORDS_MARK;
+        format = marked;
+    }
+    /* Half a command could do harm. */
+    if ((size_t)vsnprintf(text + used, size - used, format, args) >= size - used &&
+        count_marks(text) % 2 != 0)
+        *strrchr(text, WORDS_MARK) = '\0';
+}
+
+void words_add(char *text, size_t size, const char *format, ...)
+{
     va_list args;
 
     va_start(args, format);
-    vsnprintf(text + used, size - used, format, args);
+    words_vadd(text, size, format, args);
     va_end(args);
+}
+
+char *words_unmark(char *text)
+{
+    char *to = text;
+
+    for (const char *from = text; *from != '\0'; from++) {
+        if (*from != WORDS_MARK)
+            *to++ = *from;
+    }
+    *to = '\0';
+    return text;
 }
 
 void words_continue(char *text, size_t size, const char *sentences)
@@ -41,9 +84,12 @@ struct words words_title(const char *text)
 {
     static const char *const ends[] = {". ",         ": ",     "; ",       ", so ",
                                        ", because ", ", and ", ", which ", ", before "};
-    size_t length = strlen(text);
-    struct words title = {0};
+    struct words plain = {0}, title = {0};
+    size_t length;
 
+    SAY(plain.text, "%s", text);
+    text = words_unmark(plain.text);
+    length = strlen(text);
     if (length > 0 && text[length - 1] == '.')
         length--;
     for (size_t i = 0; i < ARRAY_COUNT(ends); i++) {
@@ -207,8 +253,34 @@ static size_t width(const char *text, size_t size)
     size_t columns = 0;
 
     for (size_t i = 0; i < size; i++)
-        columns += ((unsigned char)text[i] & 0xc0) != 0x80;
+        columns += ((unsigned char)text[i] & 0xc0) != 0x80 && text[i] != WORDS_MARK;
     return columns;
+}
+
+/* Returns the bytes up to the next place where a line may end. */
+static size_t word_length(const char *text)
+{
+    size_t length = strspn(text, " ");
+
+    for (bool is_command = false; text[length] != '\0' && text[length] != '\n'; length++) {
+        if (text[length] == WORDS_MARK)
+            is_command = !is_command;
+        if (text[length] == ' ' && !is_command)
+            break;
+    }
+    return length;
+}
+
+static void put_word(struct q_buf *out, const char *text, size_t length)
+{
+    size_t marks = 0;
+
+    for (size_t i = 0; i < length; i++) {
+        if (text[i] == WORDS_MARK)
+            text_append(out, "%s", command_style[marks++ % 2]);
+        else
+            q_buf_append_u8(out, (uint8_t)text[i]);
+    }
 }
 
 void words_wrap(struct q_buf *out, const char *first, const char *text)
@@ -219,7 +291,7 @@ void words_wrap(struct q_buf *out, const char *first, const char *text)
 
     text_append(out, "%s", first);
     while (text[0] != '\0') {
-        size_t blanks = strspn(text, " "), length = blanks + strcspn(text + blanks, " \n");
+        size_t length = word_length(text);
         size_t columns = width(text, length);
 
         if (column > indent && column + !is_start + columns > line_columns) {
@@ -229,7 +301,7 @@ void words_wrap(struct q_buf *out, const char *first, const char *text)
             text_append(out, " ");
             column++;
         }
-        q_buf_append(out, text, length);
+        put_word(out, text, length);
         column = text[length] == '\n' ? line_columns : column + columns;
         is_start = false;
         text += length + strspn(text + length, text[length] == '\n' ? "\n" : " ");

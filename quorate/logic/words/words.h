@@ -6,17 +6,30 @@
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_WORDS_H
 #define QUORATE_QUORATE_LOGIC_WORDS_WORDS_H
 
+#include <stdarg.h>
 #include <stddef.h>
 
 #include "common/base/text.h"
 #include "quorate/logic/facts/facts.h"
 
-/* Appends to a terminated text in a buffer of `size` bytes. */
+/* Stands before and after each command in a text. Only words_wrap() and words_unmark() remove it. */
+#define WORDS_MARK '\001'
+
+/*
+ * Appends to a terminated text in a buffer of `size` bytes. Backticks in `format` enclose a command, and
+ * become WORDS_MARK. Those in an argument mean nothing, so no name can pose as a command. Pass each name in a
+ * command through words_shell(). A command that does not fit is left out as a whole.
+ */
 void words_add(char *text, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
+void words_vadd(char *text, size_t size, const char *format, va_list args)
+    __attribute__((format(printf, 3, 0)));
 #define SAY(array, ...) words_add(array, sizeof(array), __VA_ARGS__)
 
 /* The same for whole sentences, which may be "". A blank separates them from earlier ones. */
 void words_continue(char *text, size_t size, const char *sentences);
+
+/* Removes the marks around commands, in place, and returns `text`. */
+char *words_unmark(char *text);
 
 /* A few words. They are returned by value, so that words_missing(core).text can be an argument. */
 struct words {
@@ -84,10 +97,13 @@ const char *words_plural(uint64_t count);
 /* The width of the terminal, for all paragraphs from now on. It is 80 until this is called. */
 void words_set_columns(unsigned columns);
 
+/* Sets what words_wrap() puts around commands from now on; at first, nothing. The texts are not copied. */
+void words_set_command_style(const char *before, const char *after);
+
 /*
  * Appends the text in lines that fit the terminal: `first` before the first line, and as many blanks before
  * the others, or fewer if the terminal is narrow. A newline in the text begins a new line, and the
- * blanks after it are kept.
+ * blanks after it are kept. A command is never broken, even if it is longer than a line.
  */
 void words_wrap(struct q_buf *out, const char *first, const char *text);
 
