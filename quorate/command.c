@@ -54,15 +54,10 @@ enum q_err command_check(const struct command *command, const struct option_row 
     return Q_OK;
 }
 
-static void print_entry(const char *term, const char *text)
-{
-    printf("  %-22s  %s\n", term, text);
-}
-
 static void print_options(const struct command_option *options)
 {
     for (size_t i = 0; i < COMMAND_OPTIONS_MAX && options[i].form != NULL; i++)
-        print_entry(options[i].form, options[i].help);
+        printf("  %-22s  %s\n", options[i].form, options[i].help);
 }
 
 void command_print_list(const struct command *table)
@@ -74,7 +69,7 @@ void command_print_list(const struct command *table)
     for (const struct command *command = table; command->name != NULL; command++) {
         if (command->heading != NULL)
             printf("\n%s\n", command->heading);
-        print_entry(kept_text("%s %s", command->name, command->arguments), command->summary);
+        printf("  %-25s  %s\n", kept_text("%s %s", command->name, command->arguments), command->summary);
     }
     puts("\nFor the options of a command, run quorate COMMAND --help.");
 }

@@ -309,23 +309,17 @@ static int run_help(const struct call *call);
 #define EXIT_BY_FINDINGS "Exit status: 0 all is well, 1 warnings, 2 problems, 3 wrong usage or error."
 
 static const struct command commands[] = {
-    {"status", "", "the state, its cause, and what happens next (default)", run_status, 0, 0,
+    {"status", "", "the state, its cause, and the outlook (default)", run_status, 0, 0,
      .heading = "On any host:",
      .options = {FORMAT, DATA},
      .notes = EXIT_BY_FINDINGS},
     {"doctor", "", "problems, recent losses of quorum, and what to do", run_doctor, 0, 0,
      .options = {FORMAT, DATA},
      .notes = EXIT_BY_FINDINGS},
-    {"silence", "CHECK [SUBJECT]", "stop counting this advice or warning here", run_silence, 1, 2,
-     .options = {DATA},
-     .notes = "SUBJECT is a node, service, cluster or file. quorate doctor shows both words."},
-    {"unsilence", "CHECK [SUBJECT]", "count a silenced check again", run_unsilence, 1, 2,
-     .options = {DATA}},
-    {"metrics", "", "the state for Prometheus", run_metrics, 0, 0,
-     .options = {DATA},
-     .notes = EXIT_BY_FINDINGS},
-    {"watch", "", "live status and events, until Ctrl-C", run_watch, 0, 0,
-     .options = {FORMAT, DATA}},
+    {"can-stop", "[NODE]", "whether this host, or NODE, can be shut down now", run_can_stop, 0, 1,
+     .options = {FORMAT, DATA},
+     .notes = "NODE may also be the word arbiter.\n"
+              "Exit status: 0 yes, 1 no, 2 unknown, 3 wrong usage or error."},
     {"notify", "[URL]", "send a message when a problem begins or ends", run_notify, 0, 1,
      .options = {{"--test", "send a test message to all targets and hooks"},
                  {"--remove", "stop notifying the target with this URL or name"},
@@ -336,6 +330,16 @@ static const struct command commands[] = {
               "    ntfy+https://HOST/TOPIC  your own ntfy server\n"
               "    https://HOST/PATH        Discord, Gotify, Slack, Telegram, or any webhook\n"
               "    mailto:ADDRESS           mail, through sendmail"},
+    {"silence", "CHECK [SUBJECT]", "stop counting this advice or warning here", run_silence, 1, 2,
+     .options = {DATA},
+     .notes = "SUBJECT is a node, service, cluster or file. quorate doctor shows both words."},
+    {"unsilence", "CHECK [SUBJECT]", "count a silenced check again", run_unsilence, 1, 2,
+     .options = {DATA}},
+    {"metrics", "", "the state for Prometheus", run_metrics, 0, 0,
+     .options = {DATA},
+     .notes = EXIT_BY_FINDINGS},
+    {"watch", "", "live status and events, until Ctrl-C", run_watch, 0, 0,
+     .options = {FORMAT, DATA}},
     {"serve", "", "a live page, metrics and JSON over HTTP", run_serve, 0, 0,
      .options = {{"--listen=ADDRESS:PORT", "where to listen (default: " SERVE_LISTEN ")"},
                  {"--public", "allow access from other hosts"},
@@ -345,10 +349,6 @@ static const struct command commands[] = {
      .notes = "The archive goes into the current directory."},
     {"help", "[COMMAND]", "list the commands, or the options of one", run_help, 0, 1,
      .notes = "The manual page is quorate(8)."},
-    {"can-stop", "[NODE]", "whether this host, or NODE, can be shut down now", run_can_stop, 0, 1,
-     .options = {FORMAT, DATA},
-     .notes = "NODE may also be the word arbiter.\n"
-              "Exit status: 0 yes, 1 no, 2 unknown, 3 wrong usage or error."},
 
     {"enrol", "HOST", "only get a certificate from the arbiter at HOST", run_enrol, 1, 1,
      .heading = "On a node:",
@@ -371,9 +371,10 @@ static const struct command commands[] = {
      .notes = "Settings and their values:\n"
               "    algorithm        ffsplit or lms\n"
               "    stale_node       wait or vote: what a node does that has missed writes\n"
-              "    tie_breaker      a node, lowest or highest\n"
+              "    tie_breaker      lowest (default): the side with the services, then the\n"
+              "                     lowest ID. Or highest, or a node: always that side\n"
               "    without_arbiter  a number of seconds, or always\n\n" ON_EVERY_NODE},
-    {"confirm-off", "NODE...", "these nodes are switched off: get quorum without them", run_confirm_off,
+    {"confirm-off", "NODE...", "these nodes are off: get quorum without them", run_confirm_off,
      1, FACTS_NODES_MAX,
      .options = {{"--yes", "do not ask whether they are really off"},
                  {"--force", "like --yes, and force quorum if the arbiter is dead too"}},

@@ -71,6 +71,18 @@ static void restart(struct alerts *alerts, uint64_t now_ms)
     q_buf_fini(&saved);
 }
 
+/* Lists the changes that the message only counts, unless there are very many. */
+static void put_counted(const struct alerts *alerts, const struct notice *notice)
+{
+    for (size_t i = 0; i < alerts->count && alerts->count < 100; i++) {
+        struct words title = notice_title(&alerts->list[i], facts.host);
+
+        if (alerts->list[i].news != PRIORITY_NONE && strstr(notice->title, title.text) == NULL &&
+            strstr(notice->body, title.text) == NULL)
+            text_append(&out, "  [counted: %s]\n", title.text);
+    }
+}
+
 /* The sender has run for a while, and looks every second. The last facts stay for a quarter of an hour. */
 static void run_notify(char **words)
 {
@@ -94,6 +106,7 @@ static void run_notify(char **words)
             text_append(&out, "[after %u s: %s] %s\n", s, notice_priority_names[notice.priority],
                         notice.title);
             words_wrap(&out, "  ", notice.body);
+            put_counted(&alerts, &notice);
         }
         if (wait == GIVEN_END)
             break;

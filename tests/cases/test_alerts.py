@@ -16,19 +16,19 @@ pytestmark = pytest.mark.quick
 Fault = collections.namedtuple("Fault", "lines title end hidden_by limit_s")
 _PROMPT_S, _WARNING_S, _STARTUP_S = 15, 127, 20
 _FAULTS = {
-    "link": Fault("n2.links[1].up = no", "A network between this node and n2 is down", "", "n2 hung", _WARNING_S),
+    "link": Fault("n2.links[1].up = no", "A network between n1 and n2 is down", "", "n2 hung", _WARNING_S),
     "n2": Fault("missing n2", "n2 has crashed, or is cut off", "n2 is back", "quorum hung", _PROMPT_S),
     "n3": Fault("missing n3\nn3.left_without_device = yes", "n3 was shut down", "n3 is back", "quorum hung", _PROMPT_S),
     "arbiter": Fault("no-arbiter network", "n1 has lost the arbiter", "The arbiter is back", "hung", _PROMPT_S),
     "quorum": Fault("", "n1 has no quorum", "Quorum is back", "hung", _PROMPT_S),
-    "hung": Fault("corosync silent", "corosync runs on this node but does not", "corosync is back", "", _PROMPT_S),
+    "hung": Fault("corosync silent", "corosync runs on n1 but does not", "corosync is back", "", _PROMPT_S),
     "key": Fault("key_is_public = yes", "The cluster's secret key can be read", "", "", _WARNING_S),
     "condition": Fault("condition qdevice x warning -1s X is broken", "X is broken", "", "hung", _WARNING_S),
     "beta": Fault(
         "cluster beta a off b off", "Cluster beta has vanished", "Cluster beta is connected again", "", _PROMPT_S
     ),
     "gamma": Fault(
-        "cluster gamma a votes b off", "The arbiter has lost b of gamma", "of gamma are back", "", _PROMPT_S
+        "cluster gamma a votes b off", "The arbiter has lost b of gamma", "of gamma have the vote again", "", _PROMPT_S
     ),
 }
 

@@ -128,6 +128,19 @@ def test_no_command_is_broken():
             assert not re.search(bare, prose), output
 
 
+@pytest.mark.parametrize("path", _FILES, ids=lambda path: path.stem)
+def test_alerts_are_short_and_name_hosts(path):
+    """Every case is also run as a timeline, whether it has the command notify or not."""
+    for _, facts, _ in _read(path)[1]:
+        output = _run(facts, "notify") + _run("proxmox.is_here = yes\n" + facts, "notify")
+        output = re.sub(r"(?m)^(  \[counted: .*|\[no message\])\n", "", output)
+        for text in re.findall(r"(?s)\[after \d+ s: \w+\] (.*?)(?=\n\[after |\Z)", output):
+            text = " ".join(text.split())
+            assert len(text.replace("`", "")) <= 300 + 1, text  # the blank after the title
+            assert not re.search(r"(?i)\bthis (node|host|machine|one)\b|\bhere\b", text), text
+            assert text.count("`") % 2 == 0, text
+
+
 if __name__ == "__main__":
     for file in _FILES:
         file.write_text(_regenerate(file), encoding="utf-8")

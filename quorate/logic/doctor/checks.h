@@ -17,6 +17,8 @@
     "While the arbiter is away, do not reboot this node, or restart corosync or corosync-qdevice on it: it " \
     "would lose the vote."
 
+#define NODE_HAS_CRASHED "%s has crashed, or is cut off"
+
 typedef bool check_function(const struct facts *facts, struct finding *f);
 
 /* checks_health.c. A condition of "corosync", "qdevice" or "qnetd" also sets the name and the severity. */
@@ -29,6 +31,8 @@ bool check_boot(const struct facts *facts, enum boot_problem problem, uint32_t i
 /* checks_quorum.c */
 check_function check_two_node_with_device, check_core, check_quorum, check_missing, check_removed, check_even,
     check_odd, check_unequal_votes;
+/* Returns the systemd units that make this host a working node: "corosync corosync-qdevice pacemaker". */
+struct words node_units(const struct facts *facts);
 /* Adds quorate confirm-off to the remedy, with its precondition. */
 void say_way_out(const struct facts *facts, struct finding *f);
 /* If the cluster is whole and better off without its arbiter, begins the remedy with that. */

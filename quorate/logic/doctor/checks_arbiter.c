@@ -26,7 +26,10 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
         f->is_planned = arbiter->was_stopped;
         SAY(f->title, f->is_planned ? "The arbiter was shut down" : "The arbiter is not running");
         SAY(f->what, "corosync-qnetd is not running on this host, so its clusters have no third vote. "
-                     "Services keep running in those whose nodes all see each other.");
+                     "Those whose nodes all see each other keep quorum.");
+        SAY(f->short_what, "Clusters whose nodes all see each other keep quorum.");
+        if (!arbiter->has_data_dir)
+            SAY(f->short_remedy, "Run `systemctl enable --now corosync-qnetd` here.");
         if (arbiter->has_data_dir)
             remedy_add(
                 f,
@@ -71,6 +74,7 @@ static void describe_cluster(struct finding *f)
         SAY(f->title, "The arbiter has lost %s of %s", absent.text, name.text);
     else
         served_title(cluster, 1, f->title, sizeof(f->title));
+    served_reason(cluster, f->short_what, sizeof(f->short_what));
 }
 
 /* No node can find this out, so the administrator must not just be sent there. */
@@ -89,8 +93,16 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
     struct words name = words_name(f->subject.name);
 
     describe_cluster(f);
+    if (f->is_planned) {
+        SAY(f->what, "Cluster %s was shut down.", name.text);
+        SAY(f->short_remedy, "Start its nodes when you need it again.");
+        remedy_add(f, "Start its nodes. If the cluster no longer uses this arbiter, run `quorate forget %s`.",
+                   words_shell(f->subject.name).text);
+        return true;
+    }
     say_where_it_listens(&facts->arbiter, f);
     SAY(f->what, "Cluster %s has vanished: none of its nodes is connected to this arbiter.", name.text);
+    SAY(f->short_remedy, "Check that they are switched on, and can reach this host.");
     remedy_add(f,
                "Check that the nodes of %s are switched on, and run `quorate doctor` on one of them. If the "
                "cluster no longer uses this arbiter, run `quorate forget %s`.",
@@ -108,6 +120,7 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
     SAY(f->what, "In cluster %s, no connected node has this arbiter's vote.", name.text);
     served_reason(f->subject.cluster, reason, sizeof(reason));
     words_continue(f->evidence, sizeof(f->evidence), reason);
+    SAY(f->short_remedy, "Run `quorate` on a node of %s that is running.", name.text);
     if (served_waits_for_absent(f->subject.cluster))
         remedy_add(f,
                    "Switch the missing nodes of %s on. Only if you have seen for yourself that they are off, "
@@ -128,6 +141,7 @@ bool check_clusters_split(const struct facts *facts, struct finding *f)
     (void)facts;
     describe_cluster(f);
     SAY(f->what, "Cluster %s is split: its nodes reach this arbiter, but not each other.", name.text);
+    SAY(f->short_remedy, "Check the network between the nodes.");
     remedy_add(f,
                "Repair the network between the nodes of %s. To see which link is down, run `quorate doctor` "
                "on one of them.",
@@ -137,15 +151,25 @@ bool check_clusters_split(const struct facts *facts, struct finding *f)
 
 bool check_clusters_partly(const struct facts *facts, struct finding *f)
 {
-    struct words name = words_name(f->subject.name);
+    struct words name = words_name(f->subject.name), absent = served_absent(f->subject.cluster);
 
     describe_cluster(f);
+    if (f->is_planned) {
+        SAY(f->what, "%s.", f->title);
+        SAY(f->short_remedy, "Start %s.", absent.text);
+        remedy_add(f, "Start %s. To accept that %s lacks nodes, run `quorate silence %s`.", absent.text,
+                   name.text, finding_id(f).text);
+        return true;
+    }
+    if (absent.count > 0)
+        SAY(f->short_remedy, "Check that %s %s switched on and connected.", absent.text,
+            absent.count == 1 ? "is" : "are");
     say_where_it_listens(&facts->arbiter, f);
     SAY(f->what, "In cluster %s, a node is not connected to this arbiter, or does not have its vote.",
         name.text);
     remedy_add(f,
                "Check that all nodes of %s are switched on, and run `quorate doctor` on one that lacks the "
-               "vote. `corosync-qnetd-tool -s` shows whether the arbiter refuses its certificate.",
+               "vote.",
                name.text);
     return true;
 }

@@ -17,6 +17,11 @@ static void say_what_follows(const struct facts *facts, struct finding *f)
     if (f->is_outage)
         SAY(f->title, ", and quorum is about to end");
     if (f->is_outage && words_missing(&facts->core).count > 0) {
+        f->short_remedy[0] = '\0';
+        SAY(f->short_remedy, "Bring the arbiter or %s back, and do not reboot this node.",
+            words_missing(&facts->core).text);
+    }
+    if (f->is_outage && words_missing(&facts->core).count > 0) {
         remedy_add(f, "As a last resort, you can force quorum.");
         say_way_out(facts, f);
     }
@@ -89,6 +94,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
     switch (obstacle) {
     case OBSTACLE_NETWORK:
         SAY(f->what, "This node cannot reach its arbiter, %s.", arbiter);
+        SAY(f->short_remedy, "Check that the arbiter's host is up and connected.");
         remedy_add(f, "Make sure that the arbiter's host is up, and that no firewall drops this node's "
                       "packets to that port.");
         break;
@@ -103,9 +109,11 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_PORT:
         SAY(f->what, "This node finds no arbiter at %s.", arbiter);
-        remedy_add(f, "If host and port are right, run `systemctl enable --now corosync-qnetd` on that host. "
-                      "If it is running already, `corosync-qnetd-tool -s` there shows on which address and "
-                      "port it listens: see its options -l and -p.");
+        remedy_add(
+            f,
+            "If host and port are right, run `systemctl enable --now corosync-qnetd` on that host. "
+            "If it is running already, `quorate doctor` there shows on which address and port it listens.");
+        SAY(f->short_remedy, "Run `quorate doctor` on the arbiter's host.");
         break;
     case OBSTACLE_NO_CERTIFICATE:
         SAY(f->what, "This node has no usable certificate, so it cannot connect to its arbiter, %s.",
@@ -137,10 +145,11 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
             "The arbiter, %s, considers this node's certificate expired, although it is valid by this "
             "machine's clock. One of the two clocks is wrong.",
             arbiter);
-        remedy_add(f,
-                   "Here, today is %s. If that is right, set the clock of the arbiter's host. If not, set "
-                   "this machine's clock.",
-                   facts->today);
+        remedy_add(
+            f,
+            "On this node, today is %s. If that is right, set the clock of the arbiter's host. If not, set "
+            "this machine's clock.",
+            facts->today);
         break;
     case OBSTACLE_REFUSED:
         SAY(f->what, "This node and its arbiter, %s, do not accept each other's certificates.", arbiter);
@@ -203,7 +212,10 @@ bool check_device(const struct facts *facts, struct finding *f)
         return true;
     }
     f->is_planned = facts->history != NULL && facts->history->device_was_stopped;
-    SAY(f->title, f->is_planned ? "corosync-qdevice was stopped" : "corosync-qdevice is not running");
+    SAY(f->title, f->is_planned ? "corosync-qdevice was stopped on this node"
+                                : "corosync-qdevice is not running on this node");
+    SAY(f->short_what, "So this node lacks the arbiter's vote.");
+    SAY(f->short_remedy, "Run `systemctl enable --now corosync-qdevice` here.");
     SAY(f->what, "corosync-qdevice is not running on this node, so the node lacks the arbiter's vote.");
     if (facts->device_unit.known && !facts->device_unit.starts_at_boot)
         SAY(f->evidence, "It is not started at boot either.");
@@ -240,11 +252,16 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
         return false;
     /* The arbiter also closes the connection cleanly when it refuses a node. */
     f->is_planned = device->was_closed_cleanly && obstacle >= OBSTACLE_NETWORK && obstacle <= OBSTACLE_PORT;
-    if (f->is_planned)
+    if (f->is_planned) {
         SAY(f->title, "The arbiter was shut down");
-    else
+        SAY(f->what, "The arbiter, %s, was shut down.", device->arbiter);
+        SAY(f->short_remedy, "Start it again.");
+        remedy_add(f, "Start it again. If it is running already, run `quorate doctor` on its host.");
+    } else {
         SAY(f->title, "%s has lost the arbiter", facts->host);
-    say_obstacle(facts, obstacle, f);
+        say_obstacle(facts, obstacle, f);
+    }
+    SAY(f->short_what, "%s", f->what);
     vote_sentence(&facts->core, &device->cause, vote, sizeof(vote));
     if (!device->votes_yes)
         SAY(f->what, " This node lacks the arbiter's vote.");
@@ -271,6 +288,7 @@ bool check_neighbours(const struct facts *facts, struct finding *f)
     if (!node->has_device && !node->has_registered_device) {
         SAY(f->what, "corosync-qdevice is not running on %s, so the arbiter's vote does not count there.",
             node->name);
+        SAY(f->short_remedy, "Run `quorate doctor` on %s.", node->name);
         remedy_add(f,
                    "If %s has a certificate and its corosync.conf does not set two_node, run `systemctl "
                    "enable --now corosync-qdevice` there. If in doubt, run `quorate doctor` there.",

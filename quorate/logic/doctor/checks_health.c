@@ -36,6 +36,7 @@ bool check_condition(const struct facts *facts, const char *daemon, const struct
     SAY(f->what, "%s%s reports: %s%s", prefix, daemon, condition->text,
         length > 0 && condition->text[length - 1] == '.' ? "" : ".");
     SAY(f->title, "%s", words_title(condition->text).text);
+    SAY(f->short_what, "%s", f->what + strcspn(f->what, ":") + strlen(": "));
     if (minutes >= 2)
         SAY(f->evidence, "This began %s ago.", text_duration((uint64_t)minutes * 60).text);
     if (asks_for_edit(condition))
@@ -184,9 +185,9 @@ bool check_core_boot(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "corosync is not started at boot, so after a reboot this node stays out of the cluster.");
     remedy_add(f,
-               "Run `systemctl enable corosync%s`. If you start the cluster by hand on purpose, run `quorate "
+               "Run `systemctl enable %s`. If you start the cluster by hand on purpose, run `quorate "
                "silence %s`.",
-               facts_device_is_configured(facts) ? " corosync-qdevice" : "", f->name);
+               node_units(facts).text, f->name);
     return true;
 }
 

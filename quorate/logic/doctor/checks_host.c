@@ -13,7 +13,7 @@ bool check_pauses(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what,
         "corosync was not scheduled for %" PRIu32 " ms, and after %" PRIu32
-        " ms the other nodes declare this one dead.",
+        " ms the other nodes declare this node dead.",
         ring->pause_ms, ring->token_ms);
     remedy_add(
         f, "Find out what pauses this machine: snapshots and migration of a virtual machine, or overload.");

@@ -55,6 +55,7 @@ bool check_link_down(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "A network between this node and %s is down. A node is lost when its last link fails.",
         node->name);
+    SAY(f->short_remedy, "Check its cable, switch and interface.");
     remedy_add(f, "Check the cable, switch and interface of that network: ping that link's address. corosync "
                   "uses the link again by itself.");
     return true;
@@ -225,7 +226,7 @@ bool check_priority(const struct facts *facts, struct finding *f)
     if (!facts->without_real_time)
         return false;
     SAY(f->what, "corosync runs without real-time priority: on a busy machine it answers late, and the other "
-                 "nodes declare this one dead.");
+                 "nodes declare this node dead.");
     remedy_add(f, "If corosync.conf has sched_rr: no, remove it. In a container, allow real-time priority "
                   "(CAP_SYS_NICE). " AT_NEXT_START);
     remedy_act(facts, REMEDY_EDIT, f);
@@ -237,7 +238,7 @@ bool check_memory(const struct facts *facts, struct finding *f)
     if (!facts->without_locked_memory)
         return false;
     SAY(f->what, "corosync's memory is not locked: when this machine swaps, corosync answers late, and the "
-                 "other nodes declare this one dead.");
+                 "other nodes declare this node dead.");
     remedy_add(f, "Let it lock memory: LimitMEMLOCK=infinity in its systemd unit; in a container, "
                   "CAP_IPC_LOCK and CAP_SYS_RESOURCE, too. " AT_NEXT_START);
     return true;

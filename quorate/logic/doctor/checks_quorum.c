@@ -40,7 +40,7 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
     remedy_add(f, "Remove the two_node line from the quorum section.");
     if (facts->core.state == SOURCE_ABSENT) {
         remedy_act(facts, REMEDY_EDIT, f);
-        remedy_add(f, "Then run `systemctl start corosync`.");
+        remedy_add(f, "Then run `systemctl start %s`.", node_units(facts).text);
     } else {
         remedy_act(facts, REMEDY_EDIT_AND_RELOAD, f);
     }
@@ -48,6 +48,17 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
 }
 
 /* ---- corosync itself ---- */
+
+struct words node_units(const struct facts *facts)
+{
+    struct words units = {.text = "corosync"};
+
+    if (facts_device_is_configured(facts))
+        SAY(units.text, " corosync-qdevice");
+    if (strcmp(facts->services.manager, "Pacemaker") == 0)
+        SAY(units.text, " pacemaker");
+    return units;
+}
 
 bool check_core(const struct facts *facts, struct finding *f)
 {
@@ -65,11 +76,16 @@ bool check_core(const struct facts *facts, struct finding *f)
         return true;
     case SOURCE_ABSENT:
         f->is_planned = facts->history != NULL && facts->history->core_was_stopped;
-        SAY(f->title, f->is_planned ? "corosync was stopped" : "corosync is not running");
+        SAY(f->title,
+            f->is_planned ? "corosync was stopped on this node" : "corosync is not running on this node");
         SAY(f->what, "corosync is not running on this node, so no services can be started here. Only another "
                      "node can tell whether they run elsewhere.");
-        remedy_add(f, "Run `systemctl start corosync`. If it does not stay up, `journalctl -u corosync -n "
-                      "30` shows why.");
+        SAY(f->short_what, "No services can be started there.");
+        SAY(f->short_remedy, "Run `systemctl start %s` here.", node_units(facts).text);
+        remedy_add(f,
+                   "Run `systemctl start %s`. If corosync does not stay up, `journalctl -u corosync -n 30` "
+                   "shows why.",
+                   node_units(facts).text);
         if (facts->proxmox.is_here)
             remedy_add(
                 f,
@@ -87,6 +103,7 @@ bool check_core(const struct facts *facts, struct finding *f)
     SAY(f->what,
         "corosync runs on this node but does not answer: it is hung, or this machine is overloaded.");
     SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->timeout_ms);
+    SAY(f->short_what, "It is hung, or the machine is overloaded.");
     remedy_add(f,
                "Look at the load of this machine with top, and run `quorate` on the other nodes. If the load "
                "is low and they have quorum without this node, run `systemctl restart corosync` here.");
@@ -137,6 +154,8 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
 {
     const struct core_facts *core = &facts->core;
     struct word_list helpful = {0};
+    struct words missing = words_missing(core), nodes = {0};
+    bool is_planned = facts_missing_were_shut_down(facts);
     const char *or_arbiter = "";
 
     for (uint32_t i = 0; i < core->node_count; i++) {
@@ -146,17 +165,20 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
     if (reaches_nobody(facts))
         remedy_add(
             f, "This node cannot reach any other host, not even the arbiter: check its own network first.");
-    remedy_add(f, "Run `quorate` on the missing nodes. If they have quorum, the services run there, and only "
-                  "the network to this node needs repair.");
+    if (!is_planned)
+        remedy_add(f,
+                   "Run `quorate` on %s. If %s quorum, the services run there, and only the network to this "
+                   "node needs repair.",
+                   missing.text, missing.count == 1 ? "it has" : "they have");
     if (core->device_votes >= lacking && !facts->device.connected)
         or_arbiter = ", or get the arbiter's vote back";
     if (lacking == 0)
-        remedy_add(f, "If they are off, switch them on.");
+        SAY(nodes.text, "%s", missing.text);
     else if (helpful.count > 0)
-        remedy_add(f, "If they are off, switch %s on%s.", words_list(&helpful, "or").text, or_arbiter);
+        SAY(nodes.text, "%s", words_list(&helpful, "or").text);
     else
-        remedy_add(f, "If they are off, switch them on until %" PRIu32 " more vote%s here%s.", lacking,
-                   lacking == 1 ? " is" : "s are", or_arbiter);
+        SAY(nodes.text, "nodes until %" PRIu32 " more vote%s here", lacking, lacking == 1 ? " is" : "s are");
+    remedy_add(f, "%s %s%s.", is_planned ? "Start" : "Otherwise start", nodes.text, or_arbiter);
     if (lacking > 0) /* confirm-off can only add votes */
         say_way_out(facts, f);
 }
@@ -180,7 +202,7 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
                    "this node: fix the network between the nodes, and it rejoins by itself.",
                    names.text);
     } else {
-        remedy_add(f, "The missing nodes may have the vote and run the services: `corosync-qnetd-tool -l` on "
+        remedy_add(f, "The missing nodes may have the vote and run the services: `quorate` on "
                       "the arbiter's host shows who has it. Do not force quorum on this node. Switch the "
                       "missing nodes on, or fix the network to them.");
     }
@@ -231,6 +253,46 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     }
 }
 
+/* Says in short why the missing nodes and the arbiter do not help, and what to do first. */
+static void say_briefly_why_no_quorum(const struct facts *facts, struct finding *f)
+{
+    const struct device_facts *device = &facts->device;
+    struct words missing = words_missing(&facts->core);
+    bool lacks_arbiter = device->state == SOURCE_ANSWERS && !device->connected;
+    bool is_planned = facts_missing_were_shut_down(facts);
+
+    if (missing.count == 0) {
+        SAY(f->short_what, "%s", f->evidence);
+        return;
+    }
+    if (vote_waits_for_data(&device->cause) &&
+        !fields_has_id(device->cause.line, "current", facts->core.own_id)) {
+        struct words current = words_field(&facts->core, device->cause.line, "current");
+
+        SAY(f->short_what, "The arbiter waits for %s, which ran last.", current.text);
+        SAY(f->short_remedy, "Start %s.", current.text);
+        return;
+    }
+    if (!f->is_outage) {
+        vote_describe(facts, f->short_what, sizeof(f->short_what));
+        SAY(f->short_remedy, "Fix the network between the nodes.");
+        return;
+    }
+    if (is_planned)
+        SAY(f->short_what, "%s%s.", words_shut_down(&facts->core).text,
+            lacks_arbiter ? ", and this node cannot reach the arbiter" : "");
+    else if (lacks_arbiter)
+        SAY(f->short_what, "This node reaches neither the arbiter nor %s.", missing.text);
+    else
+        SAY(f->short_what, "This node has no contact with %s.", missing.text);
+    if (device->promised || device->cause.vote == VOTE_WITHHELD)
+        SAY(f->short_what, " It waits, because the vote may still count there.");
+    if (is_planned)
+        SAY(f->short_remedy, "Start %s.", missing.text);
+    else
+        SAY(f->short_remedy, "Run `quorate` on %s to see whether the services run there.", missing.text);
+}
+
 bool check_quorum(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
@@ -242,7 +304,9 @@ bool check_quorum(const struct facts *facts, struct finding *f)
     f->is_outage = !vote_went_elsewhere(core, &facts->device.cause, (bool[FACTS_NODES_MAX]){0});
     SAY(f->title, f->is_outage ? "%s has no quorum" : "%s is cut off, and has no quorum", facts->host);
     SAY(f->what, "This node has no quorum.");
-    if (missing.count > 0)
+    if (facts_missing_were_shut_down(facts))
+        SAY(f->what, " %s.", words_shut_down(&facts->core).text);
+    else if (missing.count > 0)
         SAY(f->what, " This node has no contact with %s.", missing.text);
     SAY(f->what, " ");
     services_without_quorum(facts, f->what, sizeof(f->what));
@@ -250,6 +314,7 @@ bool check_quorum(const struct facts *facts, struct finding *f)
     vote_describe(facts, vote, sizeof(vote));
     words_continue(f->evidence, sizeof(f->evidence), vote);
     say_why_no_quorum(facts, f);
+    say_briefly_why_no_quorum(facts, f);
     if (facts->proxmox.is_here)
         remedy_add(f, "Until quorum is back, writes to " PROXMOX " fail with \"Permission denied\".");
     if (facts->proxmox.is_here && facts_device_is_configured(facts))
@@ -264,9 +329,25 @@ bool check_missing(const struct facts *facts, struct finding *f)
 
     if (facts->core.state != SOURCE_ANSWERS || !facts->core.quorate || !facts_is_missing(f->subject.node))
         return false;
-    f->is_planned = facts_device_is_configured(facts) && f->subject.node->left_without_device;
-    SAY(f->title, f->is_planned ? "%s was shut down" : "%s has crashed, or is cut off", name);
+    f->is_planned = facts_was_shut_down(facts, f->subject.node);
+    if (f->is_planned) {
+        SAY(f->title, "%s was shut down", name);
+        SAY(f->what, "%s was shut down.", name);
+        SAY(f->short_what, "The cluster runs without it.");
+        SAY(f->short_remedy, "Start %s, or run `quorate silence %s` here.", name, finding_id(f).text);
+        remedy_add(f, "Start %s. If it stays off on purpose, run `quorate silence %s`.", name,
+                   finding_id(f).text);
+        if (facts_vote_is_forced(facts))
+            remedy_add(f, "Start it only when the network to this node works.");
+        return true;
+    }
+    SAY(f->title, NODE_HAS_CRASHED, name);
     SAY(f->what, "%s is missing.", name);
+    SAY(f->short_what, "This node has no contact with it.");
+    if (fields_has_id(facts->device.cause.line, "losers", f->subject.node->id))
+        SAY(f->short_remedy, "Check the network between the nodes.");
+    else if (!facts_vote_is_forced(facts))
+        SAY(f->short_remedy, "Check that %s is switched on and connected.", name);
     if (facts_vote_is_forced(facts))
         remedy_add(f, "Switch %s on only when the network to this node works.", name);
     else if (fields_has_id(facts->device.cause.line, "losers", f->subject.node->id))
@@ -373,6 +454,7 @@ bool check_unequal_votes(const struct facts *facts, struct finding *f)
             "%s has %" PRIu32
             " votes, but the arbiter's algorithm ffsplit works only if every node has exactly 1.",
             node->name, node->votes);
+        SAY(f->title, "%s has %" PRIu32 " votes instead of 1", node->name, node->votes);
         (void)outlook_weakness(facts, f->evidence, sizeof(f->evidence));
         remedy_add(f, facts->proxmox.is_here ? "Set quorum_votes: 1 for every node in corosync.conf."
                                              : "Remove quorum_votes from corosync.conf.");

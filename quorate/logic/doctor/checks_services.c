@@ -139,6 +139,7 @@ bool check_stale_rule(const struct facts *facts, struct finding *f)
 {
     if (stale_rule_obstacle(facts) == NULL)
         return false;
+    SAY(f->title, "stale_node: wait is not in force");
     SAY(f->what, "stale_node: wait is not in force, because %s.", stale_rule_obstacle(facts));
     remedy_add(f, "All nodes need the setting, and must be connected to the arbiter together once. They also "
                   "need an extended lease: `corosync-qnetd-tool -l -v` on the arbiter says what that lacks.");

@@ -52,8 +52,11 @@ struct finding {
     char evidence[FACTS_WHY_SIZE + 512]; /* "": `what` says all */
     struct remedy remedy;
 
-    /* For alerts. */
-    char title[FACTS_TEXT_SIZE]; /* "": the first clause of `what` will do */
+    /* For alerts, which are short (notice.h). They put the host's name for "this node" and "here". */
+    char title[FACTS_TEXT_SIZE];     /* "": the first clause of `what` will do */
+    char short_what[FACTS_WHY_SIZE]; /* what the title leaves out of the cause; "": `what` and `evidence` */
+    char short_remedy
+        [FACTS_WHY_SIZE]; /* one action; "": the remedy if it is one sentence, or else the doctor */
     bool costs_vote;
     bool is_planned; /* the cause is a clean shutdown */
     bool is_outage;  /* services are down, or about to be */

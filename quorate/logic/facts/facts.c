@@ -123,6 +123,23 @@ const struct node_facts *facts_find_node(const struct core_facts *core, const ch
     return found;
 }
 
+bool facts_was_shut_down(const struct facts *facts, const struct node_facts *node)
+{
+    return facts_is_missing(node) && node->left_without_device && facts_device_is_configured(facts);
+}
+
+bool facts_missing_were_shut_down(const struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+    uint32_t missing = 0, shut_down = 0;
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        missing += facts_is_missing(&core->nodes[i]);
+        shut_down += facts_was_shut_down(facts, &core->nodes[i]);
+    }
+    return missing > 0 && shut_down == missing;
+}
+
 const struct node_facts *facts_arbiter_node(const struct facts *facts)
 {
     const struct core_facts *core = &facts->core;

@@ -521,6 +521,12 @@ const struct node_facts *facts_node(const struct core_facts *core, uint32_t id);
 bool facts_is_member(const struct node_facts *node);
 bool facts_is_missing(const struct node_facts *node);
 
+/* Whether a node has left by a clean shutdown. Only its device shows that, so it is unknown without one. */
+bool facts_was_shut_down(const struct facts *facts, const struct node_facts *node);
+
+/* Whether nodes are missing, and all of them were shut down cleanly. */
+bool facts_missing_were_shut_down(const struct facts *facts);
+
 /* The node that a user means. A name takes precedence over an ID. NULL: there is no such node. */
 const struct node_facts *facts_find_node(const struct core_facts *core, const char *word);
 

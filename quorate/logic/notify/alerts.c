@@ -293,7 +293,9 @@ static void set_title(struct alert *alert)
     const struct finding *f = alert->finding;
 
     alert->title[0] = '\0';
-    if (f->title[0] == '\0' || (f->is_planned && alert->is_crash))
+    if (f->is_planned && alert->is_crash)
+        SAY(alert->title, NODE_HAS_CRASHED, alert->subject);
+    else if (f->title[0] == '\0')
         SAY(alert->title, "%s", words_title(f->what).text);
     else if (f->is_planned && alert->seen == PRIORITY_HIGH)
         SAY(alert->title, "%s more than %s ago", f->title, text_duration(PLANNED_MS / 1000).text);

@@ -1,27 +1,81 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/notify/notice.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "common/base/array.h"
+#include "common/base/printable.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/vote.h"
 
-#define CHANGES_SHOWN_MAX 8
-#define NODES_SHOWN_MAX 4
+#define TITLE_MAX 120 /* bytes */
+#define PLACES_MAX 100
+#define COUNT_SIZE sizeof("And 99999 more.")
 
 const char *const notice_priority_names[] = {"min", "low", "default", "high", "urgent"};
 
-static struct words title_of(const struct alert *alert)
+/* ---- words for a phone ---- */
+
+static bool is_in_word(char c)
+{
+    return isalnum((unsigned char)c) || c == '-' || c == '_' || c == '/';
+}
+
+/* Puts the host's name for "this node" and the like, because the reader is not on that node. */
+static struct words name_host(const char *text, const char *host)
+{
+    static const struct {
+        const char *words, *format; /* of the host */
+    } phrases[] = {{"this node", "%s"}, {"this machine", "%s"}, {"this host", "%s"}, {"here", "on %s"}};
+    struct words named = {0};
+    bool is_literal = false;
+
+    for (const char *at = text; *at != '\0';) {
+        size_t length = 0;
+
+        for (size_t i = 0; i < ARRAY_COUNT(phrases) && length == 0; i++) {
+            size_t size = strlen(phrases[i].words);
+
+            if (is_literal || (at > text && is_in_word(at[-1])))
+                break;
+            if (strncasecmp(at, phrases[i].words, size) == 0 && !is_in_word(at[size])) {
+                SAY(named.text, phrases[i].format, host);
+                length = size;
+            }
+        }
+        if (length == 0) {
+            is_literal ^= *at == WORDS_MARK || *at == '"';
+            SAY(named.text, "%c", *at++);
+        }
+        at += length;
+    }
+    return named;
+}
+
+/* Returns the bytes of the first sentence. One does not end within a command. */
+static size_t sentence_length(const char *text)
+{
+    size_t length = 0;
+
+    for (bool is_command = false; text[length] != '\0'; length++) {
+        is_command ^= text[length] == WORDS_MARK;
+        if (!is_command && text[length] == '.' && text[length + 1] == ' ')
+            return length + 1;
+    }
+    return length;
+}
+
+struct words notice_title(const struct alert *alert, const char *host)
 {
     static const struct {
         const char *check, *format; /* of the subject */
     } ends[] = {{"arbiter", "The arbiter is back"},
                 {"arbiter_daemon", "The arbiter is back"},
-                {"clusters_partly", "All nodes of %s are back"},
+                {"clusters_partly", "All nodes of %s have the vote again"},
                 {"clusters_split", "Cluster %s is no longer split"},
                 {"clusters_vanished", "Cluster %s is connected again"},
                 {"clusters_without_vote", "Cluster %s has the vote again"},
@@ -43,103 +97,267 @@ static struct words title_of(const struct alert *alert)
         SAY(title.text, ends[i].format, words_name(alert->subject).text);
     else
         SAY(title.text, "Resolved: %s", alert->title);
+    title = name_host(title.text, host);
+    if (strlen(title.text) > TITLE_MAX) {
+        strcpy(title.text + TITLE_MAX - strlen("..."), "...");
+        printable_disarm(title.text, TITLE_MAX, false); /* the cut may be within a character */
+    }
     return title;
 }
 
-/* ---- where the services run ---- */
+/* ---- where the services run, or who has the vote ---- */
 
-static void locate_with_quorum(const struct facts *facts, struct notice *notice)
+static bool runs_services(const struct facts *facts, const struct node_facts *node)
+{
+    return services_on(facts, node).count > 0;
+}
+
+static void locate_with_quorum(const struct facts *facts, struct words *line)
 {
     const struct core_facts *core = &facts->core;
-    unsigned shown = 0;
+    struct words members = words_nodes(core, facts_is_member), places = {0};
+    bool is_busy[FACTS_NODES_MAX] = {0};
 
-    for (uint32_t i = 0; i < core->node_count && facts->services.problem[0] == '\0'; i++) {
-        struct words names = services_on(facts, &core->nodes[i]);
-
-        if (names.count > 0 && shown++ < NODES_SHOWN_MAX)
-            SAY(notice->body, "%s%s runs %s.", shown > 1 ? " " : "", core->nodes[i].name, names.text);
+    if (outlook_countdown_s(facts) > 0)
+        SAY(line->text, "In %s, %s. ", text_duration(outlook_countdown_s(facts)).text,
+            services_consequence(facts));
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        is_busy[i] = runs_services(facts, &core->nodes[i]);
+        if (is_busy[i])
+            SAY(places.text, "%s%s runs %s.", places.count++ > 0 ? " " : "", core->nodes[i].name,
+                services_on(facts, &core->nodes[i]).text);
     }
     if (facts->services.problem[0] != '\0')
-        SAY(notice->body, "This node has quorum, but it is unknown where the services run.");
-    else if (shown == 0)
-        SAY(notice->body,
-            facts->services.manager[0] != '\0' ? "No services run on %s." : "Services can run on %s.",
-            words_nodes(core, facts_is_member).text);
-    if (outlook_countdown_s(facts) > 0)
-        SAY(notice->body, " In %s, %s.", text_duration(outlook_countdown_s(facts)).text,
-            services_consequence(facts));
+        SAY(line->text, "This node has quorum, but it is unknown where the services run.");
+    else if (strlen(places.text) > PLACES_MAX)
+        SAY(line->text, "Services run on %s.", words_chosen(core, is_busy, "and").text);
+    else if (places.count > 0)
+        SAY(line->text, "%s", places.text);
+    else if (facts->services.manager[0] != '\0')
+        SAY(line->text, "No services run on %s.", members.text);
+    else if (outlook_countdown_s(facts) == 0)
+        SAY(line->text, "Services can run on %s.", members.text);
 }
 
-static void locate_services(const struct facts *facts, const struct alert *leader, struct notice *notice)
+static struct words locate_services(const struct facts *facts)
 {
-    const struct cluster_facts *cluster = NULL;
     bool holders[FACTS_NODES_MAX];
+    struct words line = {0};
 
-    if (strncmp(leader->name, "clusters_", strlen("clusters_")) == 0)
-        cluster = served_find(&facts->arbiter, leader->subject);
-    if (cluster != NULL && cluster->voting > 0)
-        SAY(notice->body, "The services of %s can run on %s.", words_name(cluster->name).text,
-            served_voting(cluster).text);
-    else if (cluster != NULL)
-        SAY(notice->body, "The services of %s may be down.", words_name(cluster->name).text);
-    else if (!facts->core.counts_votes)
-        SAY(notice->body, "This host cannot see where the services run.");
+    if (!facts->core.counts_votes)
+        SAY(line.text, "This node cannot see where the services run.");
     else if (facts->core.quorate)
-        locate_with_quorum(facts, notice);
+        locate_with_quorum(facts, &line);
     else if (vote_went_elsewhere(&facts->core, &facts->device.cause, holders))
-        SAY(notice->body, "Services can run on %s, but not here.",
+        SAY(line.text, "Services can run on %s, but not here.",
             words_chosen(&facts->core, holders, "and").text);
     else
-        services_without_quorum(facts, notice->body, sizeof(notice->body));
+        services_without_quorum(facts, line.text, sizeof(line.text));
+    return line;
 }
 
-/* ---- the rest ---- */
-
-/* One line with the titles of the other changes, or of the alerts that have not changed. */
-static void add_others(const struct alerts *alerts, const struct alert *leader, bool are_news,
-                       struct notice *notice)
+static bool is_about_cluster(const struct alert *alert)
 {
-    const char *separator = are_news ? "\nAlso: " : "\nStill open: ";
-    unsigned count = 0, limit = are_news ? CHANGES_SHOWN_MAX : FINDINGS_SHOWN_MAX;
+    return strncmp(alert->name, "clusters_", strlen("clusters_")) == 0;
+}
 
-    for (enum priority priority = PRIORITY_URGENT; priority != PRIORITY_NONE; priority--) {
-        for (const struct alert *one = alerts->list; one < alerts->list + alerts->count; one++) {
-            bool is_open = one->news == PRIORITY_NONE && one->told == priority && !one->is_event;
-            bool is_wanted = are_news ? one != leader && one->news == priority : is_open;
+/* Says who has the vote. An arbiter knows nothing about services. */
+static struct words locate_vote(const struct arbiter_facts *arbiter, const struct alert *leader)
+{
+    const struct cluster_facts *cluster =
+        is_about_cluster(leader) ? served_find(arbiter, leader->subject) : NULL;
+    uint32_t lacking = arbiter->in_state[CLUSTER_WITHOUT_VOTE] + arbiter->in_state[CLUSTER_VANISHED];
+    uint32_t voting = arbiter->cluster_count - lacking;
+    struct words line = {0};
 
-            if (!is_wanted || count++ >= limit)
-                continue;
-            SAY(notice->body, "%s%s.", separator, title_of(one).text);
-            separator = " ";
+    if (arbiter->state == SOURCE_ABSENT)
+        SAY(line.text, "No cluster gets a vote from this host.");
+    else if (arbiter->state != SOURCE_ANSWERS)
+        SAY(line.text, "It is unknown which clusters have the vote.");
+    else if (arbiter->cluster_count == 0)
+        SAY(line.text, "No cluster is connected.");
+    else if (cluster == NULL)
+        SAY(line.text, "%u of %u cluster%s %s the vote.", voting, arbiter->cluster_count,
+            words_plural(arbiter->cluster_count), voting == 1 ? "has" : "have");
+    else if (cluster->connected == 0)
+        SAY(line.text, "None of its nodes is connected.");
+    else if (cluster->voting == 0)
+        SAY(line.text, "No connected node has the vote.");
+    else
+        SAY(line.text, "%s %s the vote.", served_voting(cluster).text, cluster->voting == 1 ? "has" : "have");
+    return line;
+}
+
+/* ---- the body ---- */
+
+/* The parts of a body, which are filled in the order of their importance. */
+struct draft {
+    const char *host;
+    size_t room; /* in bytes */
+    struct words place, cause, action, others;
+};
+
+/* Adds the text to a part if there is room for it, and for one separator. */
+static bool fit(struct draft *draft, struct words *part, const char *text)
+{
+    struct words named = name_host(text, draft->host);
+
+    if (strlen(named.text) + 1 > draft->room)
+        return false;
+    draft->room -= strlen(named.text) + 1;
+    words_continue(part->text, sizeof(part->text), named.text);
+    return true;
+}
+
+/* Adds sentences from the start of the text, as long as they fit. */
+static void fit_sentences(struct draft *draft, struct words *part, const char *text)
+{
+    while (*text != '\0') {
+        size_t length = sentence_length(text);
+        struct words sentence = {0};
+
+        SAY(sentence.text, "%.*s", (int)length, text);
+        if (!fit(draft, part, sentence.text))
+            return;
+        text += length + strspn(text + length, " ");
+    }
+}
+
+/* Adds one action. A remedy is never cut, because its last sentence may be a warning. */
+static void fit_action(struct draft *draft, const struct finding *f)
+{
+    const char *action = f->short_remedy;
+    struct words doctor = {0};
+
+    if (action[0] == '\0' && sentence_length(f->remedy.text) == strlen(f->remedy.text))
+        action = f->remedy.text;
+    SAY(doctor.text, "Run `quorate doctor` here.");
+    if (action[0] == '\0' || !fit(draft, &draft->action, action))
+        (void)fit(draft, &draft->action, doctor.text);
+}
+
+/* Appends the text without its first clause, if that is the title and the rest can stand alone. */
+static void add_beyond_title(struct words *rest, const char *text, const char *title)
+{
+    static const char *const joints[][2] = {{". ", ""},
+                                            {", so ", "So "},
+                                            {", because ", "That is because "},
+                                            {": it ", "It "},
+                                            {": its ", "Its "},
+                                            {": no ", "No "},
+                                            {": after ", "After "},
+                                            {": one ", "One "},
+                                            {".", ""}};
+    size_t length = strlen(title);
+
+    for (size_t i = 0; i < ARRAY_COUNT(joints) && strncmp(text, title, length) == 0; i++) {
+        if (strncmp(text + length, joints[i][0], strlen(joints[i][0])) == 0) {
+            SAY(rest->text, "%s%s", joints[i][1], text + length + strlen(joints[i][0]));
+            return;
         }
     }
-    if (count > limit)
-        SAY(notice->body, " And %u more; run `quorate doctor`.", count - limit);
+    SAY(rest->text, "%s", text);
 }
 
-static void add_details(const struct finding *f, struct notice *notice)
+static void fit_cause(struct draft *draft, const struct alert *alert)
 {
-    char text[sizeof(notice->body)] = "";
+    const struct finding *f = alert->finding;
+    struct words text = {0};
 
-    /* Otherwise the title and the evidence say it all. */
-    if (f->subject.kind != SUBJECT_CLUSTER &&
-        (f->title[0] != '\0' || strlen(f->what) > strlen(words_title(f->what).text) + 1))
-        SAY(text, "%s", f->what);
-    words_continue(text, sizeof(text), f->evidence);
-    words_continue(text, sizeof(text), f->remedy.text);
-    if (text[0] != '\0')
-        SAY(notice->body, "\n%s", text);
+    if (f->short_what[0] != '\0') {
+        add_beyond_title(&text, f->short_what, alert->title);
+    } else if (f->subject.kind != SUBJECT_CLUSTER) { /* there the first line says it all */
+        add_beyond_title(&text, f->what, alert->title);
+        words_continue(text.text, sizeof(text.text), f->evidence);
+    }
+    fit_sentences(draft, &draft->cause, text.text);
+}
+
+/* Whether the alert belongs under "Also", or else under "Still open". The latter needs a present finding. */
+static bool is_listed(const struct alert *alert, enum priority priority, bool as_news)
+{
+    if (as_news)
+        return alert->news == priority;
+    return alert->news == PRIORITY_NONE && alert->told == priority && alert->finding != NULL &&
+           !alert->is_event;
+}
+
+/* Adds a line with the titles of other alerts, the worst first. Those without room are counted. */
+static void fit_others(struct draft *draft, const struct alerts *alerts, const struct alert *leader,
+                       bool as_news)
+{
+    const char *label = as_news ? "\nAlso:" : "\nStill open:";
+    struct words titles = {0};
+    unsigned left_out = 0;
+    size_t reserved = strlen(label) + COUNT_SIZE;
+
+    if (draft->room < reserved)
+        return;
+    draft->room -= reserved;
+    for (enum priority priority = PRIORITY_URGENT; priority != PRIORITY_NONE; priority--) {
+        for (const struct alert *one = alerts->list; one < alerts->list + alerts->count; one++) {
+            struct words title = {0};
+
+            if (one == leader || !is_listed(one, priority, as_news))
+                continue;
+            if (left_out == 0 && titles.count++ < FINDINGS_SHOWN_MAX)
+                SAY(title.text, "%s.", notice_title(one, draft->host).text);
+            if (title.text[0] == '\0' || !fit(draft, &titles, title.text))
+                left_out++;
+        }
+    }
+    draft->room += reserved;
+    if (titles.count == 0)
+        return;
+    draft->room -= strlen(label);
+    if (left_out > 0) {
+        struct words count = {0};
+
+        SAY(count.text, titles.text[0] != '\0' ? "And %u more." : "%u more.", left_out);
+        (void)fit(draft, &titles, count.text);
+    }
+    SAY(draft->others.text, "%s %s", label, titles.text);
+}
+
+static void write_body(const struct alerts *alerts, const struct alert *leader, const struct facts *facts,
+                       struct notice *notice)
+{
+    struct draft draft = {.host = facts->host, .room = NOTICE_LENGTH_MAX - strlen(notice->title)};
+    bool is_arbiter = is_about_cluster(leader) || (!facts_is_node(facts) && facts->arbiter.is_set_up);
+    bool needs_action = leader->finding != NULL && leader->told != PRIORITY_LOW;
+    size_t reserved = strlen("\nAlso:") + COUNT_SIZE; /* no news may go uncounted */
+
+    draft.room -= reserved;
+    if (needs_action)
+        fit_action(&draft, leader->finding);
+    if (is_arbiter)
+        fit_sentences(&draft, &draft.place, locate_vote(&facts->arbiter, leader).text);
+    else
+        fit_sentences(&draft, &draft.place, locate_services(facts).text);
+    draft.room += reserved;
+    fit_others(&draft, alerts, leader, true);
+    if (needs_action)
+        fit_cause(&draft, leader);
+    if (leader->finding != NULL && alert_is_flapping(leader))
+        (void)fit(&draft, &draft.cause, "This keeps happening, so more news waits until it has calmed down.");
+    fit_others(&draft, alerts, leader, false);
+    if (!is_arbiter && leader->finding == NULL && notice->worst == PRIORITY_NONE)
+        (void)fit(&draft, &draft.cause, "No problems remain.");
+    words_continue(draft.cause.text, sizeof(draft.cause.text), draft.action.text);
+    SAY(notice->body, "%s", draft.place.text);
+    if (draft.place.text[0] != '\0' && draft.cause.text[0] != '\0')
+        SAY(notice->body, "\n");
+    SAY(notice->body, "%s%s", draft.cause.text, draft.others.text);
 }
 
 void notice_write(const struct alerts *alerts, const struct alert *leader, const struct facts *facts,
                   struct notice *notice)
 {
-    const struct finding *f = leader->finding;
     unsigned alike = 0;
 
     *notice = (struct notice){.time_ms = facts->now * 1000,
                               .priority = leader->news,
-                              .is_good_news = f == NULL,
+                              .is_good_news = leader->finding == NULL,
                               .event = NOTICE_EVENT};
     for (const struct alert *one = alerts->list; one < alerts->list + alerts->count; one++) {
         alike += one != leader && one->news != PRIORITY_NONE && one->told == leader->told &&
@@ -148,16 +366,8 @@ void notice_write(const struct alerts *alerts, const struct alert *leader, const
             notice->worst = MAX(notice->worst, MAX(one->seen, one->told));
     }
     SAY(notice->host, "%s", facts->host);
-    SAY(notice->title, "%s", title_of(leader).text);
+    SAY(notice->title, "%s", notice_title(leader, facts->host).text);
     if (alike > 0)
         SAY(notice->title, " (and %u more)", alike);
-    locate_services(facts, leader, notice);
-    add_others(alerts, leader, true, notice);
-    add_others(alerts, leader, false, notice);
-    if (f != NULL && alert_is_flapping(leader))
-        SAY(notice->body, "\nThis keeps happening, so there is no more news of it until it has calmed down.");
-    if (f != NULL && leader->told != PRIORITY_LOW)
-        add_details(f, notice);
-    if (f == NULL && notice->worst == PRIORITY_NONE)
-        SAY(notice->body, "\nNo problems remain.");
+    write_body(alerts, leader, facts, notice);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The message about alerts that have changed. Pure. A lock screen shows only its title and a line or two. So
- * the title is the cause, and the first line says where the services run.
+ * the title is the cause. The first line says where the services run or, on an arbiter, who has the vote. The
+ * second has details and one action, and the rest names other alerts. Details give way if there is no room.
  */
 #ifndef QUORATE_QUORATE_NOTICE_H
 #define QUORATE_QUORATE_NOTICE_H
@@ -9,6 +10,7 @@
 #include "quorate/logic/notify/alerts.h"
 
 #define NOTICE_EVENT "state_changed"
+#define NOTICE_LENGTH_MAX 300 /* bytes of title and body together */
 
 extern const char *const notice_priority_names[]; /* for programs, and as in ntfy: "urgent" */
 
@@ -21,10 +23,13 @@ struct notice {
     char event[32];
     char host[FACTS_TEXT_SIZE];
     char title[2 * FACTS_TEXT_SIZE];
-    char body[3 * FACTS_WHY_SIZE];
+    char body[3 * FACTS_WHY_SIZE]; /* commands have their WORDS_MARK */
 };
 
-/* `leader` is what alerts_step() has just returned for these facts. */
+/* Words the latest change of an alert on this host, without a full stop: "n2 is back". */
+struct words notice_title(const struct alert *alert, const char *host);
+
+/* Writes the message. `leader` is what alerts_step() has just returned for these facts. */
 void notice_write(const struct alerts *alerts, const struct alert *leader, const struct facts *facts,
                   struct notice *notice);
 

@@ -290,6 +290,17 @@ static uint32_t spare_votes(const struct core_facts *core, uint32_t total)
     return total < core->quorum ? 0 : MIN(total - core->quorum, votes_of(core, facts_is_member) - 1);
 }
 
+static struct words count_nodes(uint32_t count)
+{
+    struct words words = {0};
+
+    if (count <= 1)
+        SAY(words.text, count == 0 ? "no node" : "one node");
+    else
+        SAY(words.text, "%" PRIu32 " nodes", count);
+    return words;
+}
+
 /* The outlook covers single failures. Counting the spare votes covers several at once. */
 static void compare_outlooks(const struct facts *facts, struct plan *plan, struct q_buf *out)
 {
@@ -300,21 +311,19 @@ static void compare_outlooks(const struct facts *facts, struct plan *plan, struc
 
     if (find_worse_outcome(facts, &plan->after, &worse)) {
         outlook_sentence(&plan->after, &worse, sentence, sizeof(sentence));
-        warn(plan, out, "The cluster will survive less than it does now. %s", sentence);
+        warn(plan, out, "This change makes the cluster more fragile. %s", sentence);
     } else if (spare_votes(new, new->total_votes) < spare_votes(old, old->total_votes)) {
-        warn(plan, out,
-             "The cluster will survive less than it does now. It can lose %" PRIu32
-             " of its nodes today, and %" PRIu32 " afterwards.",
-             spare_votes(old, old->total_votes), spare_votes(new, new->total_votes));
+        warn(plan, out, "Today the cluster survives the loss of %s. Afterwards it survives the loss of %s.",
+             count_nodes(spare_votes(old, old->total_votes)).text,
+             count_nodes(spare_votes(new, new->total_votes)).text);
     } else if (spare_votes(new, members) < spare_votes(old, members) && !can_have_split_brain(facts)) {
-        warn(
-            plan, out,
-            "The cluster will survive less than it does now. Without the arbiter's vote, it can lose %" PRIu32
-            " of its nodes today, and %" PRIu32 " afterwards.%s",
-            spare_votes(old, members), spare_votes(new, members),
-            node_votes(new) % 2 != 0
-                ? " A cluster with an odd number of nodes is better off without an arbiter."
-                : "");
+        warn(plan, out,
+             "Today the cluster survives the loss of %s. Afterwards it does so only while the arbiter is "
+             "up.%s",
+             count_nodes(spare_votes(old, members)).text,
+             node_votes(new) % 2 != 0
+                 ? " A cluster with an odd number of nodes is better off without an arbiter."
+                 : "");
     }
 }
 

@@ -53,11 +53,17 @@ static void say_why_no_quorum(const struct facts *facts, const struct findings *
     } else if (device->promised || (device->connected && !device->votes_yes && device->is_ours)) {
         say_vote(facts, headline);
     } else if (missing.count > 0) {
-        SAY(headline->cause, "This node has no contact with %s.", missing.text);
+        if (facts_missing_were_shut_down(facts))
+            SAY(headline->cause, "%s.", words_shut_down(&facts->core).text);
+        else
+            SAY(headline->cause, "This node has no contact with %s.", missing.text);
         headline->tells_vote = device->state == SOURCE_ANSWERS && !device->votes_yes;
-        if (headline->tells_vote)
-            SAY(headline->cause,
-                device->connected ? " The arbiter does not give it the vote." : " It has no arbiter either.");
+        if (headline->tells_vote && device->connected)
+            SAY(headline->cause, " The arbiter does not give this node the vote.");
+        else if (headline->tells_vote && facts_missing_were_shut_down(facts))
+            SAY(headline->cause, " This node cannot reach the arbiter.");
+        else if (headline->tells_vote)
+            SAY(headline->cause, " It cannot reach the arbiter either.");
     }
     services_without_quorum(facts, fate, sizeof(fate));
     words_continue(headline->cause, sizeof(headline->cause), fate);
@@ -127,7 +133,11 @@ static void find_for_node(const struct facts *facts, const struct findings *find
             SAY(headline->text, "has quorum only because it was forced");
         else
             SAY(headline->text, "has quorum, but needs attention");
-        if (vote_tells_of_split(core, &facts->device.cause)) {
+        if (facts_missing_were_shut_down(facts) &&
+            (findings->problems == 0 || is_first(findings, "node_missing"))) {
+            SAY(headline->cause, "%s.", words_shut_down(core).text);
+            cover(findings, "node_missing", headline);
+        } else if (vote_tells_of_split(core, &facts->device.cause) && !facts_missing_were_shut_down(facts)) {
             say_vote(facts, headline);
         } else if (missing.count > 0 && (findings->problems == 0 || is_first(findings, "node_missing"))) {
             SAY(headline->cause, "%s %s missing.", missing.text, missing.count == 1 ? "is" : "are");
@@ -199,7 +209,7 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
     if (arbiter->cluster_count == 0)
         SAY(headline->text, "No cluster is connected");
     else if (arbiter->in_state[CLUSTER_WHOLE] == 0)
-        SAY(headline->text, "The arbiter is healthy");
+        SAY(headline->text, "The arbiter is running");
     else
         served_title(&arbiter->clusters[arbiter->cluster_count - 1], arbiter->in_state[CLUSTER_WHOLE],
                      headline->text, sizeof(headline->text));
@@ -222,7 +232,7 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
         find_for_node(facts, findings, headline);
     for (unsigned i = 0; i < findings->problems && i < HEADLINE_FINDINGS_MAX; i++) {
         /* A stale node must not be overlooked if the headline has another cause, such as a countdown. */
-        if (headline->cause[0] == '\0' || strcmp(findings->list[i].name, "stale_node") == 0)
+        if (headline->cause[0] == '\0' || strcmp(findings->list[i].name, "may_be_stale") == 0)
             tell(findings, i, headline);
         /* A condition's evidence is only its age, which does not help with what to do. */
         if (strchr(findings->list[i].name, '.') != NULL)

@@ -40,7 +40,7 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
         return;
     }
     if (core->state != SOURCE_ANSWERS) {
-        words_add(text, size, "This node cannot tell whether the cluster is quorate: corosync %s.",
+        words_add(text, size, "This node cannot tell whether the cluster has quorum: corosync %s.",
                   failures[core->state]);
         return;
     }
@@ -55,7 +55,7 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
     else if (facts->device.votes_yes)
         with_vote = facts->device.connected ? ", with the arbiter," : ", with the absent arbiter's vote,";
     words_add(text, size, "%s: %s%s %s %" PRIu32 " of %" PRIu32 " votes; %" PRIu32 " %s needed.",
-              core->quorate ? "is quorate" : "is NOT QUORATE on this node", members.text, with_vote,
+              core->quorate ? "has quorum" : "has no quorum on this node", members.text, with_vote,
               members.count > 1 ? "have" : "has", core->total_votes, facts_all_votes(core), core->quorum,
               core->quorum == 1 ? "is" : "are");
 }
@@ -172,7 +172,7 @@ static void put_outlook(const struct facts *facts, struct q_buf *out)
 
 static void put_clusters(const struct arbiter_facts *arbiter, struct q_buf *out)
 {
-    static const char *const states[CLUSTER_STATE_COUNT] = {"healthy", "degraded", "SPLIT", "NO VOTE",
+    static const char *const states[CLUSTER_STATE_COUNT] = {"has vote", "degraded", "SPLIT", "NO VOTE",
                                                             "VANISHED"};
     uint32_t shown = 0;
 
@@ -236,8 +236,6 @@ static void put_headline(const struct headline *headline, bool colour, struct q_
     words_wrap(out, "", sentence);
     if (colour)
         text_append(out, "\033[0m");
-    if (headline->cause[0] != '\0' && !headline->is_about_clusters) /* their list follows */
-        words_wrap(out, "", headline->cause);
 }
 
 static void put_cluster(const struct facts *facts, struct q_buf *out)
@@ -258,6 +256,8 @@ void screen_put(const struct facts *facts, const struct findings *findings, bool
 
     headline_find(facts, findings, &headline);
     put_headline(&headline, colour, out);
+    if (headline.cause[0] != '\0' && !headline.is_about_clusters) /* their list follows */
+        words_wrap(out, "", headline.cause);
     /* Evidence belongs next to its cause, and not under "What to do". */
     if (headline.tells_what[0] && !headline.tells_evidence[0] && findings->list[0].evidence[0] != '\0') {
         words_wrap(out, "", findings->list[0].evidence);
@@ -277,11 +277,9 @@ void screen_put(const struct facts *facts, const struct findings *findings, bool
 void screen_put_doctor(const struct facts *facts, const struct findings *findings, bool colour,
                        struct q_buf *out)
 {
-    char summary[1024];
+    struct headline headline;
 
-    screen_summary(facts, summary, sizeof(summary));
-    if (outlook_countdown_s(facts) > 0)
-        SAY(summary, " This node loses quorum in %s.", text_duration(outlook_countdown_s(facts)).text);
-    words_wrap(out, "", summary);
+    headline_find(facts, findings, &headline);
+    put_headline(&headline, colour, out);
     findings_put_all(facts, findings, colour, out);
 }

@@ -244,7 +244,7 @@ void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size
 void served_title(const struct cluster_facts *cluster, uint32_t count, char *text, size_t size)
 {
     static const char *const predicates[CLUSTER_STATE_COUNT][2] = {
-        [CLUSTER_WHOLE] = {"is healthy", "are healthy"},
+        [CLUSTER_WHOLE] = {"has the vote", "have the vote"},
         [CLUSTER_PARTLY] = {"is degraded", "are degraded"},
         [CLUSTER_SPLIT] = {"is split", "are split"},
         [CLUSTER_WITHOUT_VOTE] = {"does not have the vote", "do not have the vote"},

@@ -2,6 +2,7 @@
 #include "quorate/logic/words/vote.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "quorate/logic/words/stale.h"
@@ -298,7 +299,12 @@ void vote_describe(const struct facts *facts, char *text, size_t size)
 {
     const struct device_facts *device = &facts->device;
 
-    vote_sentence(&facts->core, &device->cause, text, size);
+    /* A node that shuts down is still connected for a moment, which the arbiter takes for a split. */
+    if (facts_missing_were_shut_down(facts) && device->votes_yes &&
+        vote_tells_of_split(&facts->core, &device->cause))
+        snprintf(text, size, "This node has the arbiter's vote.");
+    else
+        vote_sentence(&facts->core, &device->cause, text, size);
     if (device->state != SOURCE_ANSWERS || device->is_ours)
         return;
     if (device->votes_yes)

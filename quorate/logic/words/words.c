@@ -131,6 +131,14 @@ struct words words_missing(const struct core_facts *core)
     return words_nodes(core, facts_is_missing);
 }
 
+struct words words_shut_down(const struct core_facts *core)
+{
+    struct words words = words_missing(core);
+
+    SAY(words.text, " %s shut down", words.count == 1 ? "was" : "were");
+    return words;
+}
+
 struct words words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction)
 {
     struct word_list list = {0};

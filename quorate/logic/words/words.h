@@ -53,7 +53,10 @@ struct words words_list(const struct word_list *list, const char *conjunction);
 /* Such a list of the configured nodes that are not in this node's ring. */
 struct words words_missing(const struct core_facts *core);
 
-/* The same for the nodes that `wanted` accepts. */
+/* Says of those nodes "n2 was shut down" or "n3 and n4 were shut down". */
+struct words words_shut_down(const struct core_facts *core);
+
+/* Lists the nodes that `wanted` accepts. */
 struct words words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *));
 
 /* The same for the nodes whose index is set in `chosen`, with "and" or "or". */

@@ -188,7 +188,7 @@ static void what_cannot_be_known_is_unknown(void **state)
     facts.device.connected = false;
     outlook_can_stop(&facts, &facts.core.nodes[0], &advice);
     assert_int_equal(advice.answer, CAN_STOP_UNKNOWN);
-    assert_string_equal(advice.command, "corosync-qnetd-tool -l -v");
+    assert_string_equal(advice.command, "quorate");
     outlook_can_stop(&facts, &facts.core.nodes[1], &advice);
     assert_int_equal(advice.answer, CAN_STOP_NO);
 
