@@ -289,6 +289,8 @@ static void on_core_event(void *context, struct agent_event *event)
     step(device, event);
     if (event->type == AGENT_EV_CORE_NODELIST) {
         event_log_members(event->u.nodelist.members, event->u.nodelist.member_count);
+        /* A node that is shut down hands its primary over first, and the arbiter must know (stale.c). */
+        prober_hurry(&device->prober);
     } else if (event->type == AGENT_EV_CORE_QUORUM) {
         event_log_quorum(event->u.quorum.quorate);
     } else if (event->type == AGENT_EV_CORE_LOST) {

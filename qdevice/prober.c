@@ -25,11 +25,29 @@
 
 struct result {
     struct wire_weight weight;
+    bool is_promoted;
     uint32_t pause_ms;
     char problem[SERVICES_TEXT_SIZE];
 };
 
 /* ---- the helper: it ends when the daemon closes the socket, or dies ---- */
+
+static bool runs_promoted(const struct services_report *report, uint32_t node_id)
+{
+    for (uint32_t i = 0; i < report->service_count; i++)
+        if (report->services[i].is_promoted && report->nodes[report->services[i].node].id == node_id)
+            return true;
+    return false;
+}
+
+/* Waits for that long, or until the daemon sends a byte. False if the daemon has closed the socket. */
+static bool pause_for(int fd, uint32_t pause_ms)
+{
+    char byte;
+
+    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)pause_ms) <= 0 ||
+           read(fd, &byte, 1) > 0;
+}
 
 /*
  * Changes come in series, such as demote, stop and promote, and the probe is at its most expensive in
@@ -54,22 +72,25 @@ static _Noreturn void probe_for_ever(int fd, uint32_t node_id)
         speedup = report.digest != previous ? SPEEDUP_MAX : MAX(speedup / 2, 1);
         result.pause_ms = MAX(result.pause_ms / speedup, SERVICES_PAUSE_MS_MIN);
         result.weight = (struct wire_weight){report.has_weight, report.weight};
+        result.is_promoted = runs_promoted(&report, node_id);
         memcpy(result.problem, report.problem, sizeof(result.problem));
         (void)!write(fd, &result, sizeof(result));
-    } while (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)result.pause_ms) <= 0);
+    } while (pause_for(fd, result.pause_ms));
     _exit(0);
 }
 
 /* ---- the daemon ---- */
 
-static void deliver(struct prober *prober, struct wire_weight weight, const char *problem)
+static void deliver(struct prober *prober, const struct result *result)
 {
-    if (weight.is_known || problem[0] == '\0')
+    struct agent_event event = {.type = AGENT_EV_WEIGHT, .u.measured = {result->weight, result->is_promoted}};
+
+    if (result->weight.is_known || result->problem[0] == '\0')
         condition_clear("services_probe");
     else
         condition_set("services_probe", LOG_NOTICE,
-                      "%s Until that is fixed, the vote does not follow the services", problem);
-    prober->on_event(prober->context, &(struct agent_event){.type = AGENT_EV_WEIGHT, .u.weight = weight});
+                      "%s Until that is fixed, the vote does not follow the services", result->problem);
+    prober->on_event(prober->context, &event);
 }
 
 static void hang_up(struct prober *prober)
@@ -90,11 +111,11 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *data)
     (void)revents;
     if (size == (ssize_t)sizeof(result)) {
         loop_timer_set(&prober->timer, clock_monotonic_ms() + result.pause_ms + SILENCE_MS);
-        deliver(prober, result.weight, result.problem);
+        deliver(prober, &result);
     } else if (size >= 0 || (errno != EAGAIN && errno != EINTR)) {
         hang_up(prober);
         loop_timer_set(&prober->timer, clock_monotonic_ms() + RESTART_MS);
-        deliver(prober, (struct wire_weight){0}, "The process that runs the services probe has died.");
+        deliver(prober, &(struct result){.problem = "The process that runs the services probe has died."});
     }
     return 0;
 }
@@ -118,7 +139,7 @@ static void on_timer(void *data)
 
     loop_timer_set(&prober->timer, clock_monotonic_ms() + SILENCE_MS);
     if (prober->fd >= 0)
-        deliver(prober, (struct wire_weight){0}, "The services probe hangs.");
+        deliver(prober, &(struct result){.problem = "The services probe hangs."});
     else if (prober->pid == 0 || helper_reap(prober->pid, 0))
         start_helper(prober);
 }
@@ -132,6 +153,12 @@ void prober_start(struct prober *prober, qb_loop_t *loop, uint32_t node_id,
     else
         condition_set("services_probe", LOG_NOTICE, "The services probe cannot be started: %s",
                       strerror(errno));
+}
+
+void prober_hurry(const struct prober *prober)
+{
+    if (prober->on_event != NULL && prober->fd >= 0)
+        (void)send(prober->fd, "", 1, MSG_NOSIGNAL);
 }
 
 void prober_stop(struct prober *prober)

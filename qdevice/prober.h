@@ -24,6 +24,8 @@ struct prober {
 /* Events come from the loop, never from within this call. A failure is logged, and costs only the weight. */
 void prober_start(struct prober *prober, qb_loop_t *loop, uint32_t node_id,
                   void (*on_event)(void *context, struct agent_event *event), void *context);
+/* Makes the probe run now, or again as soon as it has finished. Never blocks. */
+void prober_hurry(const struct prober *prober);
 void prober_stop(struct prober *prober);
 
 #endif

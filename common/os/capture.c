@@ -52,7 +52,7 @@ static bool has_exited(pid_t pid)
 
 static enum q_err collect(struct capture *capture, pid_t pid, int fd)
 {
-    struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, {.fd = capture->cancel_fd, .events = POLLIN}};
+    struct pollfd fds[] = {{.fd = fd, .events = POLLIN}, {.fd = capture->cancel_fd}};
     uint64_t end_ms = clock_monotonic_ms() + capture->timeout_ms;
 
     while (clock_monotonic_ms() < end_ms && fds[1].revents == 0) {

@@ -30,7 +30,7 @@ struct capture {
     const char *input;       /* at most 8 KiB, so that it fits into a pipe; NULL: none */
     enum capture_mode mode;
     uint64_t timeout_ms;
-    int cancel_fd; /* if it becomes readable, the time is up; -1: none */
+    int cancel_fd; /* if its other end is closed, the time is up; -1: none */
 
     /* The results. */
     struct q_buf output; /* the caller frees it, after a failure too */

@@ -19,7 +19,7 @@
 #define SERVICES_FORECAST_TIMEOUT_MS 600000
 
 /*
- * Blocks for up to `timeout_ms`, or until `cancel_fd` (-1: none) is readable, and then kills all processes
+ * Blocks for up to `timeout_ms`, or until `cancel_fd` (-1: none) is hung up, and then kills all processes
  * of the probe. Returns the milliseconds to pause before the next run, which limits the processor time.
  * If a shorter timeout than the usual one runs out, a recent answer takes the place of this one.
  */

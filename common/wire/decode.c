@@ -226,6 +226,7 @@ static struct wire_device_state device_state(const struct values *values)
                                       .elected = (value.data[36] & WIRE_STATE_ELECTED) != 0,
                                       .forced = (value.data[36] & WIRE_STATE_FORCED) != 0,
                                       .stale_waits = (value.data[36] & WIRE_STATE_STALE_WAITS) != 0,
+                                      .promoted = (value.data[36] & WIRE_STATE_PROMOTED) != 0,
                                       .ring_change_ms = (uint32_t)big_endian(value.data + 37, 4),
                                       .heuristics_ms = (uint32_t)big_endian(value.data + 41, 4)};
 }

@@ -108,7 +108,8 @@ static void append_device_state(struct q_buf *buf, const struct wire_device_stat
     q_buf_append_u8(
         buf, (uint8_t)((state->claim & WIRE_STATE_CLAIM_MASK) | (state->promised ? WIRE_STATE_PROMISED : 0) |
                        (state->elected ? WIRE_STATE_ELECTED : 0) | (state->forced ? WIRE_STATE_FORCED : 0) |
-                       (state->stale_waits ? WIRE_STATE_STALE_WAITS : 0)));
+                       (state->stale_waits ? WIRE_STATE_STALE_WAITS : 0) |
+                       (state->promoted ? WIRE_STATE_PROMOTED : 0)));
     q_buf_append_u32(buf, state->ring_change_ms);
     q_buf_append_u32(buf, state->heuristics_ms);
 }

@@ -40,6 +40,7 @@
 #define WIRE_STATE_ELECTED 0x08u
 #define WIRE_STATE_FORCED 0x10u
 #define WIRE_STATE_STALE_WAITS 0x20u
+#define WIRE_STATE_PROMOTED 0x40u
 
 /* Which lengths a value may have. */
 enum wire_length {

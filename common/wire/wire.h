@@ -90,8 +90,8 @@ enum wire_tlv {
      *        device is to store this on disk and then report it in DEVICE_STATE.
      * DEVICE_STATE struct wire_device_state as the agreement, u32 setting_s, u32 device_timeout_ms,
      *        u32 extended_s, u64 extended_number, u8 flags (bits 0 and 1: claim; 2: promised; 3: elected;
-     *        4: forced; 5: stale_waits), u32 ring_change_ms, u32 heuristics_ms. In INIT, and in SET_OPTION
-     *        whenever it has changed.
+     *        4: forced; 5: stale_waits; 6: promoted), u32 ring_change_ms, u32 heuristics_ms. In INIT, and in
+     *        SET_OPTION whenever it has changed.
      * EXTENDED u32 node ID, u32 seconds, u64 number, in VOTE_INFO. With ACK: the node is granted an extended
      *        lease of that length. With NACK: the receiver waits that long for that node's lease or data.
      *        Any other VOTE_INFO ends the receiver's extended lease. In a SET_OPTION_REPLY that answers no
@@ -255,6 +255,7 @@ struct wire_device_state {
     bool elected;                 /* pre-election: it casts YES whatever the arbiter says */
     bool forced;                  /* an administrator has forced its vote, until the next verdict */
     bool stale_waits;             /* quorum.device.net.stale_node is "wait" */
+    bool promoted;                /* the services probe last saw a promoted resource on this node */
 };
 
 struct wire_extended {

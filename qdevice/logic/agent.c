@@ -372,7 +372,7 @@ static void dispatch(struct agent *a, const struct agent_event *event)
         on_heuristics(a, event);
         return;
     case AGENT_EV_WEIGHT:
-        weight_on_measured(a, event->u.weight);
+        weight_on_measured(a, event->u.measured.weight, event->u.measured.is_promoted);
         return;
     case AGENT_EV_GROUP:
         election_on_group(a, event->u.group.members, event->u.group.member_count);
@@ -464,7 +464,7 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     status->heuristics_membership = a->heuristics_by_run[AGENT_RUN_MEMBERSHIP];
     status->heuristics_connect = a->heuristics_by_run[AGENT_RUN_CONNECT];
     status->heuristics_regular = a->heuristics_by_run[AGENT_RUN_REGULAR];
-    status->weight = weight_now(a);
+    status->weight = a->weighing.now;
     status->weights = a->link == AGENT_READY && status->weight.is_known && a->weighing.all.count > 0
                           ? &a->weighing.all
                           : NULL;

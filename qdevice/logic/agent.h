@@ -161,7 +161,10 @@ struct agent_event {
     uint64_t conn;
     union {
         const struct agent_config *config;
-        struct wire_weight weight;
+        struct {
+            struct wire_weight weight;
+            bool is_promoted; /* a promoted resource runs on this node */
+        } measured;
         struct {
             struct agent_stored stored;
             bool damaged; /* there is a file, but it cannot be read: `stored` means nothing */

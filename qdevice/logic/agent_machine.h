@@ -45,14 +45,12 @@ struct election {
     bool has_logged_failure;
 };
 
-#define WEIGHT_CHANGES_MAX 32
-
 struct weighing {
-    struct weight_change {
-        uint64_t at_ms;
-        struct wire_weight weight;
-    } changes[WEIGHT_CHANGES_MAX]; /* the newest first */
-    uint32_t change_count;
+    bool has_measured;
+    struct wire_weight now; /* unknown while the probe fails */
+    struct wire_weight newest_known;
+    bool is_promoted;           /* as of newest_known */
+    uint64_t failing_since_ms;  /* when the weight last became unknown */
     struct wire_weight of_ring; /* goes with every report of the present ring */
     struct wire_weight told;    /* in this session */
     struct wire_weights all;    /* from the arbiter, in this session */
@@ -331,10 +329,9 @@ uint64_t vote_deadline_ms(const struct agent *a);
 void vote_explain(const struct agent *a, char *text, size_t size);
 
 /* ---- weight.c: what this node's services weigh ---- */
-void weight_on_measured(struct agent *a, struct wire_weight weight);
+void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_promoted);
 /* There is a new ring; a->in_sync is still that of the previous one. */
 void weight_on_ring(struct agent *a);
-struct wire_weight weight_now(const struct agent *a);
 bool weight_equal(struct wire_weight one, struct wire_weight other);
 
 /* ---- store.c: what is kept on disk ---- */

@@ -39,7 +39,8 @@ static struct wire_device_state present_state(const struct agent *a)
                                       .promised = election_has_promised(a),
                                       .elected = a->elected,
                                       .forced = a->override.is_forced,
-                                      .stale_waits = a->config.stale_waits};
+                                      .stale_waits = a->config.stale_waits,
+                                      .promoted = a->weighing.is_promoted};
 }
 
 void conversation_preinit(struct agent *a)
@@ -437,7 +438,7 @@ void conversation_state(struct agent *a)
         state.device_timeout_ms == told->device_timeout_ms && state.ring_change_ms == told->ring_change_ms &&
         state.heuristics_ms == told->heuristics_ms && state.promised == told->promised &&
         state.elected == told->elected && state.forced == told->forced &&
-        state.stale_waits == told->stale_waits)
+        state.stale_waits == told->stale_waits && state.promoted == told->promoted)
         return;
     m = begin(a, WIRE_SET_OPTION, WIRE_HAS_DEVICE_STATE);
     m->u.set_option.state = a->told_state = state;
@@ -448,10 +449,10 @@ void conversation_weight(struct agent *a)
 {
     struct wire_message *m;
 
-    if (!talks(a) || !a->ours || weight_equal(a->weighing.told, weight_now(a)))
+    if (!talks(a) || !a->ours || weight_equal(a->weighing.told, a->weighing.now))
         return;
     m = begin(a, WIRE_SET_OPTION, WIRE_HAS_WEIGHT);
-    m->u.set_option.weight = a->weighing.told = weight_now(a);
+    m->u.set_option.weight = a->weighing.told = a->weighing.now;
     agent_act_send(a, m);
 }
 

@@ -2,23 +2,15 @@
 /*
  * Chooses the weight that goes with the report of a ring (qnetd/logic/ranking.h).
  *
- * The partitions must be compared as they were before the network failed. Afterwards, resource managers stop
- * and start services because of the vote, and probes may hang. A ring forms token + consensus after the
- * failure, so it gets the weight from that long ago. It keeps that weight, also for an arbiter that has
- * restarted, so that a later change never moves the vote.
+ * The partitions must be compared as they were before the vote was decided, because resource managers then
+ * stop and start services because of it. So a ring gets the newest weight from before it formed. It keeps
+ * that weight, also for an arbiter that has restarted, so that a later change never moves the vote.
  */
-#include <string.h>
-
 #include "qdevice/logic/agent_machine.h"
 
 bool weight_equal(struct wire_weight one, struct wire_weight other)
 {
     return one.is_known == other.is_known && one.value == other.value;
-}
-
-struct wire_weight weight_now(const struct agent *a)
-{
-    return a->weighing.changes[0].weight;
 }
 
 /*
@@ -33,29 +25,31 @@ static void take_first(struct agent *a, struct wire_weight weight)
         conversation_membership_list(a);
 }
 
-void weight_on_measured(struct agent *a, struct wire_weight weight)
+void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_promoted)
 {
     struct weighing *w = &a->weighing;
 
-    if (w->change_count == 0)
+    if (!w->has_measured)
         take_first(a, weight);
-    else if (weight_equal(weight, weight_now(a)))
-        return;
-    if (w->change_count < WEIGHT_CHANGES_MAX)
-        w->change_count++;
-    memmove(&w->changes[1], &w->changes[0], (w->change_count - 1) * sizeof(w->changes[0]));
-    w->changes[0] = (struct weight_change){a->now_ms, weight};
+    w->has_measured = true;
+    if (weight.is_known) {
+        w->newest_known = weight;
+        w->is_promoted = is_promoted;
+    } else if (w->now.is_known) {
+        w->failing_since_ms = a->now_ms;
+    }
+    w->now = weight;
 }
 
-/* If no measurement is old enough, the oldest is the best there is. */
+/*
+ * A ring forms token + consensus after the failure that caused it. If the probe began to fail within that
+ * time, the cause may be the same, so its last answer still counts.
+ */
 void weight_on_ring(struct agent *a)
 {
     struct weighing *w = &a->weighing;
-    uint32_t i = 0;
 
     if (a->in_sync) /* one failure can cause several rings in a row */
         return;
-    while (i + 1 < w->change_count && w->changes[i].at_ms + a->config.timing.ring_change_ms > a->now_ms)
-        i++;
-    w->of_ring = w->changes[i].weight;
+    w->of_ring = a->now_ms < w->failing_since_ms + a->config.timing.ring_change_ms ? w->newest_known : w->now;
 }

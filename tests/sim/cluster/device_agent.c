@@ -267,8 +267,10 @@ static void give_config(struct agent_device *device, uint64_t now_ms)
 static void weigh(struct agent_device *device, uint64_t now_ms)
 {
     uint32_t value = device_random(device->node, 10);
+    bool is_promoted = device->node->world->stale_waits && value >= 7;
+    struct agent_event event = {.type = AGENT_EV_WEIGHT, .u.measured = {{value > 0, value / 2}, is_promoted}};
 
-    step(device, &(struct agent_event){.type = AGENT_EV_WEIGHT, .u.weight = {value > 0, value / 2}}, now_ms);
+    step(device, &event, now_ms);
 }
 
 static void on_nodelist(struct agent_device *device, const struct device_event *from)

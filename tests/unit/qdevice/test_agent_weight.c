@@ -17,11 +17,17 @@ static void begin(bool ours)
     agent_driver_quorum(&d, true);
 }
 
-static const char *measure(int value)
+static const char *measure_role(int value, bool is_promoted)
 {
     struct wire_weight weight = {value != UNKNOWN, value != UNKNOWN ? (uint64_t)value : 0};
 
-    return agent_driver_step(&d, &(struct agent_event){.type = AGENT_EV_WEIGHT, .u.weight = weight});
+    return agent_driver_step(
+        &d, &(struct agent_event){.type = AGENT_EV_WEIGHT, .u.measured = {weight, is_promoted}});
+}
+
+static const char *measure(int value)
+{
+    return measure_role(value, false);
 }
 
 static int reported(void)
@@ -29,13 +35,13 @@ static int reported(void)
     return d.list_weight.is_known ? (int)d.list_weight.value : UNKNOWN;
 }
 
-static void a_ring_has_the_weight_from_before_the_failure(void **state)
+static void a_ring_has_the_newest_weight_unless_the_probe_has_just_failed(void **state)
 {
     static const struct {
         int first, second, age_ms, wanted;
     } cases[] = {
-        {5, 9, RING_CHANGE_MS - 1, 5},         {5, 9, RING_CHANGE_MS, 9},       {5, UNKNOWN, 1000, 5},
-        {5, UNKNOWN, RING_CHANGE_MS, UNKNOWN}, {UNKNOWN, 0, RING_CHANGE_MS, 0},
+        {5, 9, 0, 9},       {5, UNKNOWN, RING_CHANGE_MS - 1, 5}, {5, UNKNOWN, RING_CHANGE_MS, UNKNOWN},
+        {UNKNOWN, 0, 0, 0}, {UNKNOWN, UNKNOWN, 0, UNKNOWN},
     };
 
     (void)state;
@@ -55,8 +61,7 @@ static void rings_in_a_row_share_one_weight(void **state)
 {
     (void)state;
     begin(true);
-    for (int value = 100; value >= 5; value--)
-        measure(value);
+    measure(5);
     agent_driver_pass_answered(&d, RING_CHANGE_MS);
     agent_driver_nodelist(&d, "1", 12);
     measure(1);
@@ -82,6 +87,34 @@ static void only_the_first_measurement_changes_the_report_of_a_ring(void **state
     agent_driver_fini(&d);
 }
 
+static void a_probe_that_keeps_failing_gives_no_weight(void **state)
+{
+    (void)state;
+    begin(true);
+    measure(5);
+    measure(UNKNOWN);
+    agent_driver_pass_answered(&d, RING_CHANGE_MS);
+    measure(UNKNOWN);
+    agent_driver_nodelist(&d, "1", 12);
+    assert_int_equal(reported(), UNKNOWN);
+    agent_driver_fini(&d);
+}
+
+static void a_node_is_promoted_until_the_probe_says_otherwise(void **state)
+{
+    (void)state;
+    begin(true);
+    measure(5);
+    assert_false(d.state.promoted);
+    measure_role(5, true);
+    assert_true(d.state.promoted);
+    measure(UNKNOWN);
+    assert_true(d.state.promoted);
+    measure(5);
+    assert_false(d.state.promoted);
+    agent_driver_fini(&d);
+}
+
 static void an_upstream_arbiter_is_told_nothing(void **state)
 {
     (void)state;
@@ -95,9 +128,11 @@ static void an_upstream_arbiter_is_told_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_ring_has_the_weight_from_before_the_failure),
+        cmocka_unit_test(a_ring_has_the_newest_weight_unless_the_probe_has_just_failed),
         cmocka_unit_test(rings_in_a_row_share_one_weight),
         cmocka_unit_test(only_the_first_measurement_changes_the_report_of_a_ring),
+        cmocka_unit_test(a_probe_that_keeps_failing_gives_no_weight),
+        cmocka_unit_test(a_node_is_promoted_until_the_probe_says_otherwise),
         cmocka_unit_test(an_upstream_arbiter_is_told_nothing),
     };
 
