@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -228,6 +229,8 @@ static void add_up(struct campaign *sum, const struct world *world)
     sum->votes += world->votes;
     sum->excused += world->excused > 0;
     sum->core_defects += world->core_defects > 0;
+    sum->overlap_runs += world->overlap_ms > 0;
+    sum->longest_overlap_ms = MAX(sum->longest_overlap_ms, world->overlap_ms);
     sum->faults += world->faults;
     sum->virtual_ms += world->now_ms - START_MS;
     sum->real_runs += world->rings > 0;
@@ -306,6 +309,8 @@ static void merge(struct campaign *sum, const struct campaign *part)
     sum->votes += part->votes;
     sum->excused += part->excused;
     sum->core_defects += part->core_defects;
+    sum->overlap_runs += part->overlap_runs;
+    sum->longest_overlap_ms = MAX(sum->longest_overlap_ms, part->longest_overlap_ms);
     sum->faults += part->faults;
     sum->virtual_ms += part->virtual_ms;
     sum->real_runs += part->real_runs;
@@ -412,6 +417,10 @@ bool campaign_run(struct campaign *campaign)
             (unsigned long long)campaign->deliveries,
             (unsigned long long)(campaign->slowest_reform_permille / 10),
             (unsigned long long)campaign->failures);
+        (void)printf("runs in which a dropped node showed quorum beside a rival, serving or not: %llu, for "
+                     "%llu ms at most\n",
+                     (unsigned long long)campaign->overlap_runs,
+                     (unsigned long long)campaign->longest_overlap_ms);
         print_counts(campaign);
     }
     return campaign->failures == 0;

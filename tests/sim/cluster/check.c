@@ -500,11 +500,12 @@ void check_on_record(const struct sim_cluster *cluster)
 
 /*
  * votequorum itself has just turned a withdrawn vote on again (docs/spec/observed.md). No arbiter can prevent
- * it; the next poll ends it, at most half a device timeout later.
+ * it; the next poll ends it.
  */
 static bool has_relapsed(const struct node *node)
 {
-    return node->view.relapsed && node_needs_device(node);
+    return node->view.relapsed && node_needs_device(node) &&
+           node->world->now_ms <= node->view.relapse_until_ms;
 }
 
 /*
@@ -591,22 +592,57 @@ static void check_frozen(struct sim_cluster *cluster, struct node *node)
 }
 
 /*
- * A node whose NO is stuck in a broken ring is still quorate. Two cases are known gaps
- * (docs/design/safety.md): a core that has been paused, and a ring that breaks before it has had a verdict.
+ * A node whose NO is stuck in a broken ring is still quorate, until its next ring is due. The known gaps
+ * (docs/design/safety.md) are only counted: a core that has been paused, a ring that breaks before it has had
+ * a verdict, and a rival that has upstream's device, has relapsed, or comes from the same ring.
  */
 static void check_stuck(const struct sim_cluster *cluster, const struct node *node)
 {
     const struct node *rival;
 
     if (cluster->world->now_ms >= node->model.stuck_until_ms || !node_responds(node) ||
-        node->model.has_paused || node->ledger.acked != node->members || model_totem_delivers(node)) {
+        model_totem_delivers(node)) {
         return;
     }
     rival = arbiters_choice_beside(cluster, node);
-    if (rival != NULL && rival->ops->voter && !has_relapsed(rival) && !(rival->members & node->members)) {
-        world_fail(cluster->world, "STUCK",
-                   "%s: node %u is quorate before the ring of node %u has delivered its NO", cluster->name,
-                   rival->id, node->id);
+    if (rival == NULL) {
+        return;
+    }
+    if (node->model.has_paused || node->ledger.acked != node->members || !rival->ops->voter ||
+        has_relapsed(rival) || (rival->members & node->members)) {
+        cluster->world->core_defects++;
+        return;
+    }
+    world_fail(cluster->world, "STUCK",
+               "%s: node %u is quorate before the ring of node %u has delivered its NO", cluster->name,
+               rival->id, node->id);
+}
+
+static bool shows_quorum_beside_rival(const struct sim_cluster *cluster, const struct node *node)
+{
+    if (!node->view.quorate || !node_responds(node)) {
+        return false;
+    }
+    for (const struct node *other = cluster->nodes; other < cluster->nodes + cluster->node_count; other++) {
+        if (!(other->members & node_bit(node)) && node_serves(other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Measures every overlap as clients see it, whichever rule allows or excuses it. */
+static void measure_overlap(const struct sim_cluster *cluster, struct node *node)
+{
+    struct world *world = cluster->world;
+
+    if (node->shown_since_ms != 0) {
+        world->overlap_ms = later(world->overlap_ms, world->now_ms - node->shown_since_ms);
+    }
+    if (!shows_quorum_beside_rival(cluster, node)) {
+        node->shown_since_ms = 0;
+    } else if (node->shown_since_ms == 0) {
+        node->shown_since_ms = world->now_ms;
     }
 }
 
@@ -616,6 +652,7 @@ void check_safety(struct world *world)
         struct sim_cluster *cluster = &world->clusters[i];
 
         for (unsigned j = 0; j < cluster->node_count && !promises_nothing(cluster); j++) {
+            measure_overlap(cluster, &cluster->nodes[j]);
             if (cluster->nodes[j].ops->voter) {
                 check_frozen(cluster, &cluster->nodes[j]);
                 check_stuck(cluster, &cluster->nodes[j]);

@@ -4,6 +4,8 @@
 #include "tests/sim/cluster/model_totem.h"
 #include "tests/sim/cluster/node.h"
 
+#define AGENT_RELAPSE_MS 100
+
 uint32_t model_votequorum_device_votes(const struct node *node)
 {
     return node->cluster->settings.algorithm == WIRE_ALGORITHM_FFSPLIT ? 1 : mask_count(node->config) - 1;
@@ -143,6 +145,18 @@ void model_votequorum_on_ring(struct node *node)
     }
 }
 
+/*
+ * Our agent repeats its poll as soon as it is told of the relapse. Any other device may miss a poll, and then
+ * votequorum drops the vote.
+ */
+static uint32_t relapse_limit_ms(const struct node *node)
+{
+    if (node->ops->voter && node->device != NULL && !node->device_paused) {
+        return AGENT_RELAPSE_MS;
+    }
+    return node->cluster->settings.timeout_ms;
+}
+
 /* The old flag comes back over the new ring. a: boot, b: ring seq */
 static void on_late_flag(const struct occurrence *occurrence)
 {
@@ -158,6 +172,7 @@ static void on_late_flag(const struct occurrence *occurrence)
         NOTE(node->world, node, "votequorum relapses to %s", model->queued_cast ? "ACK" : "NACK");
         node->view.cast = model->queued_cast;
         node->view.relapsed = true;
+        node->view.relapse_until_ms = node_clock_reaches(node, node_clock(node) + relapse_limit_ms(node));
         refresh(node, false);
     }
 }

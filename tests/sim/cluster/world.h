@@ -109,6 +109,7 @@ struct quorum_view {
     bool sync_waiting; /* the synchronisation waits for the device's vote on the new ring */
     /* the modelled core: a withdrawn vote has come back, until the next poll (docs/spec/observed.md) */
     bool relapsed;
+    uint64_t relapse_until_ms; /* that poll is due by then */
 };
 
 /* Only for the modelled core (model_totem.h, model_votequorum.h). */
@@ -293,6 +294,7 @@ struct node {
     struct quorum_view view;
     struct model_core model;
     struct stack_host *host;  /* of the real core (core_stack.c); NULL: it has never run */
+    uint64_t shown_since_ms;  /* it shows quorum beside a serving node that has dropped it; 0: not so */
     uint64_t frozen_since_ms; /* beside another quorate partition (check.h); 0: not so */
 
     /* The voter of our agent, and an older one that its agent has left behind (voter.h). */
@@ -544,6 +546,7 @@ struct world {
     uint64_t rings;           /* that real cores formed, counted at each member */
     uint64_t reform_permille; /* the slowest ring after the last fault, of its bound */
     uint64_t core_defects;    /* the same, but votequorum itself is to blame */
+    uint64_t overlap_ms;      /* the longest time for which a dropped node has shown quorum beside a rival */
     uint64_t faults;
     uint64_t counts[COUNT_KINDS];
     uint32_t strike_permille; /* scenario_halves_strike */
