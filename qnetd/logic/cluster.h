@@ -142,6 +142,14 @@ struct cluster_grant {
     bool is_exclusive;      /* it excluded all others (not a harmless strict majority) */
 };
 
+/* What the newest winner gives back if it shuts down cleanly right after its vote (stale.c). */
+struct cluster_handback {
+    uint64_t until_ms;       /* 0: it gives nothing back */
+    struct node_set current; /* as in struct freshness, when it got the vote */
+    uint32_t since_s;
+    struct node_set left; /* the nodes that have shut down cleanly since, and have not returned */
+};
+
 /* What the grant record on disk says, or will say; also grant.recorded_lease_ms of each member. */
 struct cluster_record {
     bool is_written;
@@ -222,6 +230,7 @@ struct cluster {
     char warning[VERDICT_REASON_SIZE]; /* what went wrong in the newest wait, and what to set; "": nothing */
 
     struct cluster_grant granted;
+    struct cluster_handback handback;
     struct cluster_record record;
     /* nodes whose votes from before the start are known, since all of them reported at once */
     struct node_set accounted;

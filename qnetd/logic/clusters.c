@@ -79,6 +79,8 @@ static void cluster_free(struct cluster *cluster)
     node_set_fini(&cluster->accounted);
     node_set_fini(&cluster->record.config);
     node_set_fini(&cluster->granted.nodes);
+    node_set_fini(&cluster->handback.current);
+    node_set_fini(&cluster->handback.left);
     node_set_fini(&cluster->record.active);
     agreement_fini(&cluster->agreement);
     node_set_fini(&cluster->confirmed_off);

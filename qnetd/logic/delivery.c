@@ -235,11 +235,13 @@ static void release(struct arbiter *a, struct cluster *cluster)
 {
     bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
 
-    if (changed)
-        cluster->granted.since_ms = a->now_ms;
     if (remember_grant(cluster, a->now_ms) != Q_OK) {
         a->out->failed = true;
         return;
+    }
+    if (changed) {
+        cluster->granted.since_ms = a->now_ms;
+        stale_on_grant(a, cluster);
     }
     extended_plan(a, cluster);
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -568,7 +570,7 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
     }
     agreement_review(a, cluster);
     extended_review(a, cluster);
-    stale_review(a, cluster);
+    stale_review(cluster);
     cluster->waits_for = 0;
     cluster->waits_for_data = false;
     switch (view_build(cluster, forced, a->now_ms, &storage)) {
@@ -731,6 +733,8 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
 {
     agreement_interrupt(cluster);
     extended_on_departure(a, cluster, member, how);
+    if (how == ARBITER_GONE_CLOSE_NOTIFY)
+        stale_on_shutdown(a, cluster, member);
     start_expiry(a, cluster, member, how);
     member->conn = 0;
     if (--cluster->connected_count == 0) { /* the nodes may now be with a spare host */

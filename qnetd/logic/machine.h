@@ -375,7 +375,7 @@ uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 /* ---- stale.c: which nodes have the latest data ---- */
 
 /* Before a decision: takes note of nodes that do not say "wait", and drops a record that may be wrong. */
-void stale_review(struct arbiter *a, struct cluster *cluster);
+void stale_review(struct cluster *cluster);
 /* A node has come with an agreement that the record does not know. */
 void stale_on_unknown_id(struct cluster *cluster, uint64_t id);
 /* Whether this member's report shows no current node. A partition is stale if all of its reports do. */
@@ -384,6 +384,10 @@ bool stale_applies_to(const struct cluster *cluster, const struct member *member
 bool stale_leaves_no_rival(const struct cluster *cluster);
 /* Brings the set of current nodes into line with cluster->winner. May be called at any time. */
 void stale_follow_winner(struct arbiter *a, struct cluster *cluster);
+/* The vote has gone to other nodes than before, which are in cluster->granted. */
+void stale_on_grant(struct arbiter *a, struct cluster *cluster);
+/* The member's connection has ended with a clean shutdown. */
+void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct member *member);
 /* Whether this member has had the vote for long enough to make other nodes stale that are still current. */
 bool stale_is_due(const struct cluster *cluster, const struct member *member);
 /* An administrator's confirmation has come from this member, and is in cluster->confirmed_off. */

@@ -9,7 +9,8 @@
  *
  * The set follows the winning partition. It grows at once, so that nobody waits in a rolling reboot. It
  * shrinks only when the winner has proved that it lasts, so that the loser can still take over from a winner
- * that is fenced, or loses power, a moment after the partition.
+ * that is fenced, or loses power, a moment after the partition. A winner that gets an extended lease must be
+ * recorded sooner, and hands the earlier set back if it turns out to be shutting down too.
  *
  * Whenever the record may be wrong, it is dropped, and all nodes count as current. Safety from split brain
  * never depends on this file, and no vote waits for its record to be written.
@@ -69,6 +70,7 @@ bool stale_leaves_no_rival(const struct cluster *cluster)
 static void forget(struct cluster *cluster)
 {
     freshness_fini(&cluster->agreement.freshness);
+    cluster->handback.until_ms = 0;
 }
 
 /* Upstream's device may vote without the arbiter. A disk that fails may keep an old set for the next run. */
@@ -87,22 +89,23 @@ void stale_on_unknown_id(struct cluster *cluster, uint64_t id)
 }
 
 /*
- * The node has lost its disk, and is treated like one that has just been added to the node list. Since it
- * leaves the agreement, this happens only once, even if the node stores no new ID for a long time.
+ * The node has lost its state file, and is treated like one that has just been added to the node list. Since
+ * it leaves the agreement, this happens only once, even if the node stores no new ID for a long time.
+ *
+ * If it was the last current node, all nodes are current. Its data may be intact, or gone with its disk.
  */
-static void drop_reinstalled(struct arbiter *a, struct cluster *cluster, uint32_t node_id)
+static void drop_reinstalled(struct cluster *cluster, uint32_t node_id)
 {
     struct agreement *agreement = &cluster->agreement;
 
     node_set_remove(&agreement->nodes, node_id);
     node_set_remove(&agreement->freshness.current, node_id);
-    if (agreement->freshness.current.count > 0)
-        return;
-    forget(cluster);
-    cluster_copy_set(a, &agreement->freshness.current, &agreement->nodes);
+    node_set_remove(&cluster->handback.current, node_id);
+    if (agreement->freshness.current.count == 0)
+        forget(cluster);
 }
 
-void stale_review(struct arbiter *a, struct cluster *cluster)
+void stale_review(struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!member_is_reporting(cluster, m))
@@ -110,10 +113,61 @@ void stale_review(struct arbiter *a, struct cluster *cluster)
         if (!m->state.stale_waits || m->state.setting_s == 0)
             cluster->agreement.stale_waits = false;
         if (m->has_state && m->state.stored.id == 0 && node_set_has(&cluster->agreement.nodes, m->node_id))
-            drop_reinstalled(a, cluster, m->node_id);
+            drop_reinstalled(cluster, m->node_id);
     }
     if (!can_keep_record(cluster))
         forget(cluster);
+}
+
+/* ---- a winner that is shutting down too ---- */
+
+/*
+ * When a whole cluster is stopped, some node happens to end last. It has the vote for a moment, gets an
+ * extended lease at once because the others have shut down cleanly, and so makes them stale. If it is the
+ * standby, the primary would then wait for it at the next start.
+ *
+ * So a winner whose nodes all shut down cleanly within EXTENDED_DELAY_MS of its vote hands the earlier set
+ * back. That much time is not protected after a split either. It hands nothing back if it has reported a
+ * promoted resource, because a primary may have acknowledged writes in those seconds.
+ */
+void stale_on_grant(struct arbiter *a, struct cluster *cluster)
+{
+    struct cluster_handback *handback = &cluster->handback;
+
+    handback->until_ms = a->now_ms + EXTENDED_DELAY_MS;
+    cluster_copy_set(a, &handback->current, &cluster->agreement.freshness.current);
+    handback->since_s = cluster->agreement.freshness.since_s;
+    node_set_fini(&handback->left);
+}
+
+/* Takes note of the winner's nodes that have returned, or run a primary. */
+static void review_handback(struct cluster *cluster)
+{
+    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (m->conn == 0 || !node_set_has(&cluster->granted.nodes, m->node_id))
+            continue;
+        node_set_remove(&cluster->handback.left, m->node_id);
+        if (m->state.promoted)
+            cluster->handback.until_ms = 0;
+    }
+}
+
+void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct member *member)
+{
+    struct cluster_handback *handback = &cluster->handback;
+    struct freshness *freshness = &cluster->agreement.freshness;
+
+    if (a->now_ms >= handback->until_ms || node_set_is_subset(&handback->current, &freshness->current))
+        return;
+    if (node_set_add(&handback->left, member->node_id) != Q_OK)
+        a->out->failed = true;
+    if (!node_set_is_subset(&cluster->granted.nodes, &handback->left))
+        return;
+    if (node_set_unite(&freshness->current, &handback->current) != Q_OK)
+        a->out->failed = true;
+    freshness->since_s = handback->since_s;
+    emit_cluster_note(a, LOG_INFO, cluster, member->node_id,
+                      "it has shut down right after the other nodes, so they are current again");
 }
 
 /* ---- following the winner ---- */
@@ -142,6 +196,7 @@ static void displace(struct arbiter *a, struct cluster *cluster, const struct me
                       "node %u ran later than the nodes that get the vote now, so its data may be newer",
                       node_set_lowest(&freshness->current));
     node_set_move(&freshness->displaced, &freshness->current);
+    cluster->handback.until_ms = 0;
     shrink_to(a, cluster, member);
 }
 
@@ -194,6 +249,7 @@ void stale_follow_winner(struct arbiter *a, struct cluster *cluster)
 {
     struct node_set *current = &cluster->agreement.freshness.current;
 
+    review_handback(cluster);
     if (cluster->winner.count == 0 || !can_keep_record(cluster))
         return;
     if (current->count == 0)

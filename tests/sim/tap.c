@@ -260,6 +260,10 @@ static void test_halves_mutations(void)
     test_stale_mutation("never_shrinks");
     test_stale_mutation("lease_before_record");
     test_stale_mutation("old_ring_counts");
+    test_stale_mutation("no_handback");
+    test_stale_mutation("late_handback");
+    test_stale_mutation("primary_hands_back");
+    test_stale_mutation("one_hands_back");
 }
 
 static void test_mutations(bool is_short)

@@ -86,6 +86,8 @@ static bool read_state_word(const char *word, struct wire_device_state *state)
         state->elected = true;
     else if (strcmp(word, "forced") == 0)
         state->forced = true;
+    else if (strcmp(word, "promoted") == 0 || strcmp(word, "demoted") == 0)
+        state->promoted = strcmp(word, "promoted") == 0;
     else if (value_of(word, "stale_node") != NULL)
         state->stale_waits = strcmp(word, "stale_node=wait") == 0;
     else if (strcmp(word, "reinstalled") == 0)

@@ -81,6 +81,10 @@ static const struct {
     {"never_shrinks", MUTATION_never_shrinks},
     {"lease_before_record", MUTATION_lease_before_record},
     {"old_ring_counts", MUTATION_old_ring_counts},
+    {"no_handback", MUTATION_no_handback},
+    {"late_handback", MUTATION_late_handback},
+    {"primary_hands_back", MUTATION_primary_hands_back},
+    {"one_hands_back", MUTATION_one_hands_back},
 };
 
 bool campaign_mutate(const char *name)
@@ -385,6 +389,7 @@ static void print_counts(const struct campaign *campaign)
         [COUNT_ELECTED] = "an election",
         [COUNT_KEPT_ELECTED] = "quorum kept by it",
         [COUNT_STALE] = "a stale node refused",
+        [COUNT_HANDED_BACK] = "the current nodes handed back",
         [COUNT_CONFIRMED_OFF] = "a node confirmed to be off",
     };
 

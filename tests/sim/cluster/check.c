@@ -155,6 +155,7 @@ void check_on_received(struct conn *conn, const struct wire_message *message)
     }
     if (!conn->host->is_evicted) {
         rights_on_received(conn, message);
+        data_on_received(conn, message);
     }
     switch ((int)message->type) {
     case WIRE_INIT:
@@ -387,6 +388,7 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
         ledger->clean_shutdown = ledger->held;
         ledger->extended.seconds = 0;
         ledger->extended.ended_life = ledger->reported ? conn->host->life : 0;
+        data_on_shutdown(conn);
     }
     if (ledger->now_conn == conn) {
         ledger->now_conn = NULL;
@@ -538,6 +540,7 @@ static void check_pair(struct sim_cluster *cluster, const struct node *one, cons
     }
     if (has_relapsed(one) || has_relapsed(other) || has_stand_in(one, other) || has_stand_in(other, one)) {
         cluster->world->core_defects++;
+        cluster->dirty = true; /* the excuse ends with time alone */
         return;
     }
     if (is_excused(one) || is_excused(other)) {

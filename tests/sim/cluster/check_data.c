@@ -149,7 +149,89 @@ void data_on_confirm_off(struct node *node)
 {
     give_version(node->cluster, node->members, node->cluster->data.version);
     leave_others_out(node->cluster, node->members, 0);
+    node->cluster->data.winner.current = 0;
 }
+
+/* The arbiter may yet lose the write that makes this node current. */
+static void make_current(struct node *node, const struct conn *conn)
+{
+    node->data.current_until_ms = SIM_NEVER;
+    node->data.joined_ms = node->world->now_ms;
+    node->data.joined_conn = conn;
+    node->data.joined_life = conn->host->life;
+}
+
+/* ---- a winner that is shut down right after its vote ---- */
+
+static void note_winner(const struct conn *conn)
+{
+    struct sim_cluster *cluster = conn->node->cluster;
+    struct newest_winner *winner = &cluster->data.winner;
+    node_mask nodes = conn->node->ledger.membership;
+    bool is_other = nodes != winner->nodes;
+    bool has_forgotten = conn->host != winner->host || conn->host->life != winner->life;
+
+    if (!is_other && !has_forgotten) {
+        return;
+    }
+    *winner = (struct newest_winner){.nodes = nodes,
+                                     .host = conn->host,
+                                     .life = conn->host->life,
+                                     .acked_ms = cluster->world->now_ms,
+                                     .version = cluster->data.version};
+    for (const struct node *node = cluster->nodes; node < cluster->nodes + cluster->node_count; node++) {
+        if ((nodes & node_bit(node)) && node->ledger.now_conn != NULL && node->data.is_promoted) {
+            winner->was_promoted = true;
+        }
+        if (is_other && !has_forgotten && node->data.current_until_ms == SIM_NEVER &&
+            node->data.joined_conn == NULL) {
+            winner->current |= node_bit(node);
+        }
+    }
+}
+
+void data_on_received(const struct conn *conn, const struct wire_message *message)
+{
+    struct node *node = conn->node;
+    struct newest_winner *winner = &node->cluster->data.winner;
+
+    if ((message->present & WIRE_HAS_DEVICE_STATE) == 0) {
+        return;
+    }
+    node->data.is_promoted =
+        message->type == WIRE_INIT ? message->u.init.state.promoted : message->u.set_option.state.promoted;
+    winner->left &= ~node_bit(node);
+    if ((winner->nodes & node_bit(node)) && node->data.is_promoted) {
+        winner->was_promoted = true;
+    }
+}
+
+void data_on_shutdown(const struct conn *conn)
+{
+    struct sim_cluster *cluster = conn->node->cluster;
+    struct newest_winner *winner = &cluster->data.winner;
+    struct world *world = cluster->world;
+
+    if (world->now_ms >= winner->acked_ms + UNPROTECTED_MS || winner->was_promoted) {
+        return;
+    }
+    winner->left |= node_bit(conn->node);
+    if ((winner->nodes & ~winner->left) != 0) {
+        return;
+    }
+    for (struct node *node = cluster->nodes; node < cluster->nodes + cluster->node_count; node++) {
+        if (node->data.version >= winner->version) {
+            node->data.version = cluster->data.version;
+        }
+        if ((winner->current & ~winner->nodes & node_bit(node)) && conn->host == winner->host &&
+            conn->host->life == winner->life) {
+            make_current(node, conn);
+            world->counts[COUNT_HANDED_BACK] += cluster->data.is_protected;
+        }
+    }
+}
+
+/* ---- verdicts ---- */
 
 static void on_ack(const struct conn *conn)
 {
@@ -163,14 +245,12 @@ static void on_ack(const struct conn *conn)
         world_fail(node->world, "STALE", "%s: node %u gets the vote with version %u of %u", cluster->name,
                    node->id, node->data.version, cluster->data.version);
     }
+    note_winner(conn);
     cluster->data.acked_ms = node->world->now_ms;
     leave_others_out(cluster, report->membership, node->world->now_ms + UNPROTECTED_MS);
     if (node->data.current_until_ms != SIM_NEVER && wire_ring_id_equal(report->ring, node->ring) &&
         ring_is_intact(node)) {
-        node->data.current_until_ms = SIM_NEVER;
-        node->data.joined_ms = node->world->now_ms;
-        node->data.joined_conn = conn;
-        node->data.joined_life = conn->host->life;
+        make_current(node, conn);
     }
 }
 

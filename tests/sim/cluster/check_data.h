@@ -16,5 +16,8 @@ void data_on_all_served(struct sim_cluster *cluster);
 void data_on_confirm_off(struct node *node);
 /* The arbiter sends a VOTE_INFO. */
 void data_on_verdict(const struct conn *conn, const struct wire_message *message);
+/* The arbiter has received this message, or the clean shutdown of this connection. */
+void data_on_received(const struct conn *conn, const struct wire_message *message);
+void data_on_shutdown(const struct conn *conn);
 
 #endif

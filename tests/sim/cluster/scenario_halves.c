@@ -606,6 +606,40 @@ static void fault_take_turns(struct node *node)
     later(node, alone_ms, on_other_half_returns, 0);
 }
 
+/* Corosync follows its device at once. */
+static void on_stop(const struct occurrence *occurrence)
+{
+    struct node *node = occurrence->who;
+
+    if (is_calm(node->world) || !node_responds(node)) {
+        return;
+    }
+    if (prng_chance(dice(node->world), 900)) {
+        node_device_stop(node);
+    }
+    later(node, 200, on_power_off, node->boot);
+}
+
+/* All nodes are stopped within seconds, the node's half first, and only that half starts again. */
+static void fault_stop_all(struct node *node)
+{
+    struct sim_cluster *cluster = node->cluster;
+    uint32_t ring_ms = cluster->settings.token_ms + cluster->settings.consensus_ms;
+    node_mask first = half_of(node);
+
+    NOTE(node->world, node, "and its half are stopped, and then the other nodes");
+    for (node_mask rest = cluster->config; rest != 0; rest &= rest - 1) {
+        struct node *one = &cluster->nodes[__builtin_ctz(rest)];
+
+        if (first & node_bit(one)) {
+            later(one, prng_below(dice(node->world), 500), on_stop, 0);
+            later(one, ring_ms + 15000, on_boot, 0);
+        } else {
+            later(one, ring_ms + prng_below(dice(node->world), 14000), on_stop, 0);
+        }
+    }
+}
+
 void scenario_halves_fault(struct sim_cluster *cluster, struct node *node)
 {
     struct world *world = cluster->world;
@@ -616,6 +650,8 @@ void scenario_halves_fault(struct sim_cluster *cluster, struct node *node)
     }
     if (world->stale_waits && prng_chance(dice(world), 250)) {
         fault_take_turns(node);
+    } else if (world->stale_waits && prng_chance(dice(world), 150)) {
+        fault_stop_all(node);
     } else if (mask_count(cluster->config) > 2 && prng_chance(dice(world), 200)) {
         fault_within_half(node);
     } else if (roll < 18) {

@@ -229,10 +229,24 @@ struct node_data {
     const struct conn *joined_conn;
     uint32_t joined_life;
     uint64_t joined_ms;
+    bool is_promoted;  /* as the arbiter has heard last */
     node_mask awaited; /* the current nodes, as its newest verdict names them */
 };
 
+/* The partition that got the vote last, which may yet hand the earlier current nodes back. */
+struct newest_winner {
+    node_mask nodes;
+    const struct arbiter_host *host; /* that gave it the vote, */
+    uint32_t life;                   /* in this life, */
+    uint64_t acked_ms;               /* at this time */
+    uint32_t version;                /* of the data then */
+    node_mask current;               /* the nodes that had to be served then */
+    node_mask left;                  /* with a clean shutdown */
+    bool was_promoted;
+};
+
 struct cluster_data {
+    struct newest_winner winner;
     uint32_t version;  /* of the newest protected write */
     uint64_t acked_ms; /* of the newest ACK */
     bool is_protected; /* "stale_node: wait" has come into force, and there has been no doubt since */
@@ -493,7 +507,8 @@ enum sim_count {
     COUNT_CONFIRMED_OFF,
     COUNT_REPLACED,
     COUNT_DISK_RESET,
-    COUNT_STALE, /* a node was refused that lacked a protected write */
+    COUNT_STALE,       /* a node was refused that lacked a protected write */
+    COUNT_HANDED_BACK, /* a winner that was shut down at once had to hand the earlier current nodes back */
     COUNT_KINDS
 };
 

@@ -58,9 +58,11 @@ for nodes in 2 4; do
     search 0 "of $nodes nodes, the stale ones wait and no others" "-DN=$nodes"
 done
 search 1 "a stale node is refused" -DN=2 -DSEE_REFUSAL
-for rule in NO_GROWTH SHRINKS_AT_ONCE FORCED_REFUSED LEASE_BEFORE_RECORD NO_DOUBT OLD_RING_COUNTS REINSTALLED_COUNTS; do
+for rule in NO_GROWTH SHRINKS_AT_ONCE FORCED_REFUSED LEASE_BEFORE_RECORD NO_DOUBT OLD_RING_COUNTS REINSTALLED_COUNTS \
+    LAST_REINSTALLED_WAITS NO_HANDBACK LATE_HANDBACK PRIMARY_HANDS_BACK REINSTALLED_GETS_BACK; do
     search 1 "$rule loses data, or refuses a current node" -DN=2 "-D$rule"
 done
+search 1 "ONE_HANDS_BACK loses data" -DN=4 -DONE_HANDS_BACK
 
 model=model.pml
 search 0 "the rules hold for a disk that is reset at each boot" -DOVERLAY

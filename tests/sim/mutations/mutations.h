@@ -97,6 +97,10 @@ enum {
     MUTATION_never_shrinks,
     MUTATION_lease_before_record,
     MUTATION_old_ring_counts,
+    MUTATION_no_handback,
+    MUTATION_late_handback,
+    MUTATION_primary_hands_back,
+    MUTATION_one_hands_back,
 };
 
 /* For lease_on_disk: the end of the extended lease that the starting device held before. */
