@@ -72,6 +72,8 @@ class Record:  # pylint: disable=too-many-instance-attributes
     stalls: list = dataclasses.field(default_factory=list)
     exits: list = dataclasses.field(default_factory=list)
     """(host, daemon, exit status) of each daemon that exited by itself."""
+    votes: list = dataclasses.field(default_factory=list)
+    """(time, node, whether it casts the vote from then on), as our device has logged it."""
     not_healed: str = ""
 
     @property
@@ -92,6 +94,13 @@ class Record:  # pylint: disable=too-many-instance-attributes
 
     def is_paused(self, node, at_ns):
         return any(outage.covers(at_ns) for outage in self.outages_of((node, "core"), "paused"))
+
+    def casts_vote(self, node, at_ns):
+        """Whether our device does. While its main process is away, its voter casts NO, and nothing is logged."""
+        votes = [is_cast for since_ns, voter, is_cast in self.votes if voter == node and since_ns <= at_ns]
+        return (
+            bool(votes) and votes[-1] and not any(outage.covers(at_ns) for outage in self.outages_of((node, "device")))
+        )
 
     def stalled_ns(self, start_ns, end_ns):
         """For how long in this period the programs could not run because the machine was busy."""
@@ -194,14 +203,15 @@ def _is_frozen(record, node, at_ns):
 
 def _kept_gathering(record, node, began_ns, at_ns):
     """The node has not replaced its broken ring, because it hears only some members, or because the LAN or its members changed again
-    within the last token + consensus. Our core must give up its quorum once the ring is overdue, or after a long pause.
+    within the last token + consensus. Our core must give up its quorum once the ring is overdue.
+    After a long pause it must do so at once, and our device must give up its vote.
     """
     breaks = _ring_breaks(record, node, at_ns)
-    if (
-        not breaks
-        or record.core == "ours"
-        and (_long_pauses(record, node, at_ns) or not _within(record, node, began_ns, _OVERDUE, at_ns))
-    ):
+    if not breaks:
+        return False
+    if _long_pauses(record, node, at_ns) and (record.core == "ours" or record.casts_vote(node, at_ns)):
+        return False
+    if record.core == "ours" and not _within(record, node, began_ns, _OVERDUE, at_ns):
         return False
     changes = [
         change_ns
@@ -226,11 +236,11 @@ def _upstream_core_half_deaf(record, node, _, at_ns):
 
 def _upstream_core_woke(record, node, _, at_ns):
     """Upstream's core shows its old quorum when it wakes from a long pause. It may first wait for the token, and then gathers for one
-    consensus timeout, or two if a node is missing."""
+    consensus timeout, or two if a node is missing. That is no excuse for our device, whose lease has run out."""
+    if record.core == "ours" or record.casts_vote(node, at_ns):
+        return False
     limit_ns = record.ring_change_ns + record.config.consensus_ms * MS
-    return record.core != "ours" and any(
-        _within(record, node, pause.end_ns, limit_ns, at_ns) for pause in _long_pauses(record, node, at_ns)
-    )
+    return any(_within(record, node, pause.end_ns, limit_ns, at_ns) for pause in _long_pauses(record, node, at_ns))
 
 
 def _upstream_device_killed(record, node, _, at_ns):

@@ -337,6 +337,17 @@ class _Round:
         return ""
 
 
+def _logged_votes(cluster):
+    """From the copy of the event log that outlasts a power loss (common/os/event_log.h)."""
+    offset_ns = now_ns() - time.time_ns()
+    votes = []
+    for i, node in cluster.nodes.items():
+        path = node.host.path("lib", "quorate", "events")
+        for at_ms, vote in re.findall(r"^\d+ (\d+) vote ([01])", path.read_text() if path.exists() else "", re.M):
+            votes.append((int(at_ms) * 10**6 + offset_ns, i, vote == "1"))
+    return votes
+
+
 def run(lab, plan, arbiter):
     """Start a cluster, run the plan's accidents, and wait for the cluster to heal. Returns the `Record`."""
     lab.note(
@@ -356,5 +367,6 @@ def run(lab, plan, arbiter):
         record.not_healed = round_.wait_healthy()
     record.end_ns = now_ns()
     record.watches = cluster.watches()
+    record.votes = _logged_votes(cluster)
     record.stalls = stalls.read(lab.scratch / STALLS)
     return record

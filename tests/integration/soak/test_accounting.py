@@ -105,6 +105,12 @@ def examples():
         False,
         {"an upstream core that wakes from a pause": 11.2, "split_brain_s": 2.4},
     )
+    yield (
+        "but only once our device has withdrawn its vote",
+        record(paused, winner, alone(2, 45, False), core=UPSTREAM, votes=[(ns(1), 2, True), (ns(42), 2, False)]),
+        False,
+        {"an upstream core that wakes from a pause": 3, "split_brain_s": 2},
+    )
     whole, without_2, healed = (
         ring(at, members) + answer(at, members, True) for at, members in ((2, "1,2,3"), (16.6, "1,3"), (53, "1,2,3"))
     )
