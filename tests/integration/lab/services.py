@@ -2,7 +2,7 @@
 """An administrator's own services probe, and waiting for what the weights lead to."""
 
 from . import admin, our_device
-from .wait import Failure, pause_ms, wait_for
+from .wait import Failure, wait_for
 
 PRIMARY, PRIORITY = 10**7, 10**9  # the upper steps of a weight
 WAIT_S = 60
@@ -27,10 +27,8 @@ def wait_weight(node, weight):
 
 
 def wait_weights(cluster, *weights):
-    """Until they count. A ring forms up to a fifth of the token timeout sooner than the device allows for."""
     for node, weight in zip(cluster.nodes.values(), weights, strict=True):
         wait_weight(node, weight)
-    pause_ms(cluster.config.token_timeout_ms / 2)
 
 
 def wait_says(node, *phrases, command="status"):
