@@ -439,6 +439,17 @@ static json_t *overview_cause(const struct status_source *source, const struct c
     return text_or_null(cause);
 }
 
+/* All that is known about a cluster without connections: which nodes had quorum last. */
+static json_t *vanished_cause(const struct cluster *cluster)
+{
+    const struct node_set *current = &cluster->agreement.freshness.current;
+    char cause[FIELDS_SIZE] = "";
+
+    for (uint32_t i = 0; i < current->count && !node_set_is_subset(&cluster->agreement.nodes, current); i++)
+        fields_add_id(cause, "current", current->ids[i]);
+    return text_or_null(cause);
+}
+
 static json_t *expected_votes_value(const struct cluster *cluster)
 {
     uint32_t highest = 0;
@@ -451,16 +462,20 @@ static json_t *expected_votes_value(const struct cluster *cluster)
 static json_t *overview_value(const struct status_source *source, const struct roster_cluster *entry)
 {
     const struct cluster *cluster = arbiter_find_cluster(source->arbiter, entry->name);
-    json_t *nodes = json_array();
+    json_t *nodes = json_array(), *cause = json_null();
     const char *decision = NULL;
 
     for (const struct roster_node *node = entry->nodes; node != NULL; node = node->next)
         q_json_append(&nodes, overview_node(source, cluster, node));
-    if (cluster != NULL && entry->connections > 0)
+    if (cluster != NULL && entry->connections > 0) {
         decision = cluster->waiting_for[0] != '\0' ? cluster->waiting_for : cluster->verdict.reason;
+        cause = overview_cause(source, cluster);
+    } else if (cluster != NULL) {
+        cause = vanished_cause(cluster);
+    }
     return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", name_value(entry->name), "expected_votes",
-                     expected_votes_value(cluster), "decision", text_or_null(decision), "cause",
-                     decision != NULL ? overview_cause(source, cluster) : json_null(), "nodes", nodes);
+                     expected_votes_value(cluster), "decision", text_or_null(decision), "cause", cause,
+                     "nodes", nodes);
 }
 
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,

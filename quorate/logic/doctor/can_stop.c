@@ -130,12 +130,15 @@ static bool may_be_awaited(const struct facts *facts, const struct node_facts *n
 static void add_start_order(const struct facts *facts, const struct node_facts *node,
                             struct stop_advice *advice)
 {
-    if (!stale_rule_is_in_force(facts) || !facts->core.quorate)
+    struct words current = words_field(&facts->core, facts->device.presence, "current");
+
+    if (!facts->core.quorate)
         return;
-    if (advice->answer == CAN_STOP_YES && facts_peer(&facts->core) != NULL)
+    if (advice->answer != CAN_STOP_YES && 2 * current.count <= facts_count_configured(&facts->core))
+        stale_add_start_order(current, advice->text, sizeof(advice->text));
+    else if (advice->answer == CAN_STOP_YES && stale_rule_is_in_force(facts) &&
+             facts_peer(&facts->core) != NULL)
         SAY(advice->text, " %s will be stale, and get no vote until it has rejoined.", node->name);
-    else if (advice->answer != CAN_STOP_YES && fields_find(facts->device.presence, "current") != NULL)
-        SAY(advice->text, " The missing nodes are stale, so start %s again before them.", node->name);
 }
 
 void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice)

@@ -4,6 +4,7 @@
 
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/words/served.h"
+#include "quorate/logic/words/stale.h"
 
 bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
 {
@@ -90,23 +91,26 @@ static void say_where_it_listens(const struct arbiter_facts *arbiter, struct fin
 
 bool check_clusters_vanished(const struct facts *facts, struct finding *f)
 {
-    struct words name = words_name(f->subject.name);
+    struct words name = words_name(f->subject.name), current = served_current(f->subject.cluster);
 
     describe_cluster(f);
     if (f->is_planned) {
         SAY(f->what, "Cluster %s was shut down.", name.text);
-        SAY(f->short_remedy, "Start its nodes when you need it again.");
-        remedy_add(f, "Start its nodes. If the cluster no longer uses this arbiter, run `quorate forget %s`.",
-                   words_shell(f->subject.name).text);
-        return true;
+        if (current.count == 0) {
+            SAY(f->short_remedy, "Start its nodes when you need it again.");
+            remedy_add(f, "Start its nodes.");
+        }
+    } else {
+        say_where_it_listens(&facts->arbiter, f);
+        SAY(f->what, "Cluster %s has vanished: none of its nodes is connected to this arbiter.", name.text);
+        SAY(f->short_remedy, "Check that they are switched on, and can reach this host.");
+        remedy_add(f, "Check that the nodes of %s are switched on, and run `quorate doctor` on one of them.",
+                   name.text);
     }
-    say_where_it_listens(&facts->arbiter, f);
-    SAY(f->what, "Cluster %s has vanished: none of its nodes is connected to this arbiter.", name.text);
-    SAY(f->short_remedy, "Check that they are switched on, and can reach this host.");
-    remedy_add(f,
-               "Check that the nodes of %s are switched on, and run `quorate doctor` on one of them. If the "
-               "cluster no longer uses this arbiter, run `quorate forget %s`.",
-               name.text, words_shell(f->subject.name).text);
+    stale_add_start_order(current, f->short_remedy, sizeof(f->short_remedy));
+    stale_add_start_order(current, f->remedy.text, sizeof(f->remedy.text));
+    remedy_add(f, "If the cluster no longer uses this arbiter, run `quorate forget %s`.",
+               words_shell(f->subject.name).text);
     return true;
 }
 
@@ -121,7 +125,9 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
     served_reason(f->subject.cluster, reason, sizeof(reason));
     words_continue(f->evidence, sizeof(f->evidence), reason);
     SAY(f->short_remedy, "Run `quorate` on a node of %s that is running.", name.text);
-    if (served_waits_for_absent(f->subject.cluster))
+    if (f->subject.cluster->cause.wait == WAIT_STALE)
+        remedy_add(f, "Run `quorate` on a node that is connected. It says how to go on without losing data.");
+    else if (served_waits_for_absent(f->subject.cluster))
         remedy_add(f,
                    "Switch the missing nodes of %s on. Only if you have seen for yourself that they are off, "
                    "run `quorate confirm-off NODE` on a node that is connected.",

@@ -208,6 +208,21 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
     }
 }
 
+static void say_how_to_end_stale_wait(const struct facts *facts, struct finding *f)
+{
+    struct words current = words_field(&facts->core, facts->device.cause.line, "current");
+
+    if (facts->services.has_promotable)
+        remedy_add(f,
+                   "Stop Pacemaker and corosync on this node, or it may be promoted when the nodes meet. "
+                   "Switch %s on, and rejoin when the services run there.",
+                   current.text);
+    else
+        remedy_add(f, "Switch %s on, or fix the network.", current.text);
+    remedy_add(f, "Going on without %s loses the latest writes, if any service ran there.", current.text);
+    say_way_out(facts, f);
+}
+
 static void say_why_no_quorum(const struct facts *facts, struct finding *f)
 {
     struct words missing = words_missing(&facts->core);
@@ -233,9 +248,7 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     } else if (fields_has_id(facts->device.cause.line, "current", core->own_id) && !facts->device.promised) {
         say_what_helps(facts, lacking, f); /* others are refused as stale; this partition is too small */
     } else if (vote_waits_for_data(&facts->device.cause)) {
-        remedy_add(f, "Switch %s on, or fix the network. Any other way can lose the latest writes.",
-                   words_field(core, facts->device.cause.line, "current").text);
-        say_way_out(facts, f);
+        say_how_to_end_stale_wait(facts, f);
     } else if (facts->device.promised || facts->device.cause.vote == VOTE_WITHHELD) {
         if (missing.count > 0)
             remedy_add(
@@ -269,8 +282,11 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
         !fields_has_id(device->cause.line, "current", facts->core.own_id)) {
         struct words current = words_field(&facts->core, device->cause.line, "current");
 
-        SAY(f->short_what, "The arbiter waits for %s, which ran last.", current.text);
-        SAY(f->short_remedy, "Start %s.", current.text);
+        SAY(f->short_what, "The arbiter waits for %s, which had quorum last.", current.text);
+        if (facts->services.has_promotable)
+            SAY(f->short_remedy, "Stop Pacemaker and corosync here, and then start %s.", current.text);
+        else
+            SAY(f->short_remedy, "Start %s.", current.text);
         return;
     }
     if (!f->is_outage) {

@@ -121,9 +121,9 @@ static void plan_emergency(const struct facts *facts, uint32_t member_votes, str
         rescue->way = RESCUE_FORCE;
         SAY(rescue->text,
             "The arbiter cannot be reached either. This node can force quorum, but nothing then prevents "
-            "split "
-            "brain: keep %s off until %s can reach this node. The forced quorum ends when the arbiter or "
-            "another node returns, or when corosync or corosync-qdevice restarts.",
+            "split brain: keep %s off until %s can reach this node. The forced quorum ends when the arbiter "
+            "or another node returns, or when corosync or corosync-qdevice restarts. The arbiter may never "
+            "learn of this run, and may then give its vote to a node that lacks these writes.",
             rescue->names, rescue->count == 1 ? "it" : "they");
         if (member_votes > facts_node(core, core->own_id)->votes)
             SAY(rescue->text, " Run this command on each of the running nodes.");

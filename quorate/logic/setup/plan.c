@@ -387,6 +387,8 @@ static void add_stale_rule(const struct facts *after, enum conf_action action, c
              node_votes(&after->core) % 2 == 0)
         SAY(rule, "A node that was off and starts alone can undo changes in " PROXMOX
                   ". With --stale-node=wait it gets no vote, and its guests do not start.");
+    if (action == CONF_JOIN && strcmp(setting, "wait") == 0 && after->services.has_promotable)
+        SAY(rule, " If the promotable resource holds no data, as with conntrackd, add `--stale-node=vote`.");
     if (rule[0] != '\0')
         words_add(text, size, "\n%s", rule);
 }

@@ -150,6 +150,11 @@ static struct words name_field(const struct cluster_facts *cluster, const char *
     return words_list(&list, "and");
 }
 
+struct words served_current(const struct cluster_facts *cluster)
+{
+    return name_field(cluster, cluster->cause.line, "current");
+}
+
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size)
 {
     struct words voting = name_nodes(cluster, is_voting), refused = name_nodes(cluster, is_refused);
@@ -179,7 +184,7 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
         words_add(text, size, "%s: every node is connected and has the arbiter's vote.", name);
     if (voting.count > 0 && fields_find(cluster->cause.line, "current") != NULL)
         words_add(text, size, " Other nodes get no vote until they have rejoined %s.",
-                  name_field(cluster, cluster->cause.line, "current").text);
+                  served_current(cluster).text);
 }
 
 bool served_waits_for_absent(const struct cluster_facts *cluster)
@@ -198,7 +203,7 @@ void served_reason(const struct cluster_facts *cluster, char *text, size_t size)
     const struct cause *cause = &cluster->cause;
 
     if (cause->wait == WAIT_STALE) {
-        stale_add_reason(cause->line, name_field(cluster, cause->line, "current"), text, size);
+        stale_add_reason(cause->line, served_current(cluster), text, size);
     } else if (fields_find(cause->line, "peers") != NULL) {
         words_add(text, size,
                   "%s may still be running with an extended lease, so the arbiter withholds its vote.",

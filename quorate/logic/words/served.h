@@ -20,6 +20,9 @@ const struct cluster_facts *served_find(const struct arbiter_facts *arbiter, con
 struct words served_absent(const struct cluster_facts *cluster);
 struct words served_voting(const struct cluster_facts *cluster);
 
+/* The names of the nodes that had quorum last. None, unless the arbiter knows that others are stale. */
+struct words served_current(const struct cluster_facts *cluster);
+
 /* The node that the arbiter heard last; NULL: there are no nodes. */
 const struct served_node *served_last_heard(const struct cluster_facts *cluster);
 

@@ -73,8 +73,20 @@ void stale_add_reason(const char *fields, struct words current, char *text, size
               "The arbiter withholds its vote, because %s had quorum last, and may have newer data.",
               current.text);
     if (since_s != 0)
-        words_add(text, size, " %s ran alone from %s UTC on.",
+        words_add(text, size, " %s had quorum alone from %s UTC on.",
                   current.count == 1 ? "That node" : "Those nodes", text_utc(since_s).minute);
+}
+
+/* Nodes that start together need no vote, and the resource manager may then promote a stale one. */
+void stale_add_start_order(struct words current, char *text, size_t size)
+{
+    struct words order = {0};
+
+    if (current.count == 0)
+        return;
+    SAY(order.text, "To keep the latest data, start %s first, and the other nodes when the services run.",
+        current.text);
+    words_continue(text, size, order.text);
 }
 
 /* The arbiter's time is that of its vote. The nodes parted before that, and long before if it was away. */
@@ -91,6 +103,8 @@ void stale_add_loss(const struct facts *facts, char *text, size_t size)
             current.text);
         if (since_s != 0)
             SAY(loss, " That was at %s UTC, or earlier.", text_utc(since_s).minute);
+        SAY(loss, " The arbiter knows only who had quorum. If no service ran there, as in standby, nothing "
+                  "is lost.");
     } else if (says_wait(facts) && !stale_rule_is_in_force(facts)) {
         SAY(loss, "It is unknown whether other nodes have run without this one. If they have, their writes "
                   "may be lost.");

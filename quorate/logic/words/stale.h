@@ -24,6 +24,9 @@ void stale_add_rule(const struct facts *facts, char *text, size_t size);
 /* That the `current` nodes of these fields had quorum last, and since when. */
 void stale_add_reason(const char *fields, struct words current, char *text, size_t size);
 
+/* In which order to start a cluster that has stopped. Nothing if there are no `current` nodes. */
+void stale_add_start_order(struct words current, char *text, size_t size);
+
 /* Which writes may be lost if this node gets quorum without the missing ones. */
 void stale_add_loss(const struct facts *facts, char *text, size_t size);
 

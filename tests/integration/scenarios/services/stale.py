@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Stale nodes, under "stale_node: wait" and without it. tests/bench/database.py counts the rows of a real database."""
 
+import json
 import re
 import time
 
 from lab import admin, doctor, pacemaker
 from lab.group import Group
 from lab.our_device import split, status, wait_extended
-from lab.services import WAIT_S, set_probe, wait_says
+from lab.services import WAIT_S, set_probe, wait_says, wait_weight
 from lab.wait import check, now_ns, wait_for
 
 from .. import register, scenario
 
 WAIT = {"stale_node": "wait"}
+HANDBACK_S = 10
+"""A winner without a primary that is shut down sooner makes nobody stale."""
 
 
 def _wait_presence(node, field):
@@ -23,6 +26,11 @@ def _wait_current(nodes):
     _wait_presence(nodes[0], "current=" + ",".join(str(node.id) for node in nodes))
 
 
+def _run_alone(cluster, nodes):
+    wait_extended(nodes[0])
+    cluster.hold("the remaining nodes", [node.id for node in nodes], HANDBACK_S)
+
+
 def _stop_in_turn(cluster):
     """Returns the half that has stopped first, and the other one."""
     nodes = list(cluster.nodes.values())
@@ -30,7 +38,7 @@ def _stop_in_turn(cluster):
     _wait_presence(nodes[0], "stale_node=wait")
     for node in early:
         node.stop()
-    wait_extended(late[0])
+    _run_alone(cluster, late)
     for node in late:
         node.stop()
     return early, late
@@ -50,6 +58,7 @@ def stale_standby_is_not_promoted(lab):
     wait_extended(two)
     manager.daemons[2].stop()
     admin.shut_down(two)
+    wait_says(site.arbiter, "n2 first")
     admin.boot(one)
     pacemaker.start(one)
     for where in (one, site.arbiter):
@@ -60,6 +69,31 @@ def stale_standby_is_not_promoted(lab):
     check(site.arbiter.tool("-c", "alpha", "--confirm-off", "2", "--yes").status != 0, "the arbiter's tool refuses")
     admin.quorate(one, "confirm-off", "n2", "--yes", says=["may be lost", "This node has quorum"])
     manager.wait_settled(1, [1])
+
+
+@scenario()
+def stale_unless_all_stop(lab):
+    """n1 is shut down right after n2. That makes n2 stale only if n1 has been promoted, even just before."""
+    lab.arbiter()
+    cluster = lab.cluster(net=WAIT)
+    one, two = cluster.nodes.values()
+    doctor.own_etc(one)
+    _wait_presence(one, "stale_node=wait")
+    two.stop()
+    wait_extended(one)
+    one.stop()
+    two.start()
+    cluster.wait_quorate([2])
+    one.start()
+    cluster.wait_all()
+    nodes, services = [{"id": 1, "name": "n1"}], [{"name": "db", "node": "n1", "promoted": True}]
+    set_probe(one, f"echo '{json.dumps({'weight': 7, 'nodes': nodes, 'services': services})}'")
+    two.stop()
+    wait_extended(one)
+    wait_weight(one, 7)
+    one.stop()
+    two.start()
+    wait_says(two, "n1 had quorum last")
 
 
 @scenario()
@@ -106,7 +140,7 @@ def stale_but_forced(lab):
     arbiter.power_off()
     one.start()
     wait_says(one, "quorate confirm-off n2")
-    admin.quorate(one, "confirm-off", "n2", "--force", says=["may be lost", "This node has quorum"])
+    admin.quorate(one, "confirm-off", "n2", "--force", says=["may be lost", "may never learn", "This node has quorum"])
     cluster.wait_quorate([1])
     start = now_ns()
     arbiter.boot()
@@ -171,6 +205,7 @@ def _check_stale(cluster, restart_arbiter):
     stop(early)
     _wait_current(late)
     check("stale" not in wait_says(late[0], "has quorum", "MISSING"), "the survivor is not stale")
+    cluster.hold("the remaining nodes", [node.id for node in late], HANDBACK_S)
     stop(late)
     restart_arbiter()
     start(early)
