@@ -213,10 +213,10 @@ static void test_halves_mutation(const char *mutation, uint64_t first)
     run_mutation(mutation, &campaign);
 }
 
-static void test_stale_mutation(const char *mutation)
+static void test_stale_mutation(const char *mutation, uint64_t first)
 {
     struct campaign campaign = {
-        .first = 1, .last = 20000, .cores = CORES_MODELLED, .halves = true, .stale_waits = true};
+        .first = first, .last = 20000, .cores = CORES_MODELLED, .halves = true, .stale_waits = true};
 
     run_mutation(mutation, &campaign);
 }
@@ -255,15 +255,15 @@ static void test_halves_mutations(void)
     test_halves_mutation("keeps_own_election", 2008);
     test_halves_mutation("any_promise", 1439);
     test_halves_mutation("arbiter_ends_promise", 1);
-    test_stale_mutation("no_growth");
-    test_stale_mutation("shrinks_at_once");
-    test_stale_mutation("never_shrinks");
-    test_stale_mutation("lease_before_record");
-    test_stale_mutation("old_ring_counts");
-    test_stale_mutation("no_handback");
-    test_stale_mutation("late_handback");
-    test_stale_mutation("primary_hands_back");
-    test_stale_mutation("one_hands_back");
+    test_stale_mutation("no_growth", 1);
+    test_stale_mutation("shrinks_at_once", 1);
+    test_stale_mutation("never_shrinks", 1);
+    test_stale_mutation("lease_before_record", 1);
+    test_stale_mutation("old_ring_counts", 1);
+    test_stale_mutation("no_handback", 1);
+    test_stale_mutation("late_handback", 1);
+    test_stale_mutation("primary_hands_back", 1);
+    test_stale_mutation("one_hands_back", 3351);
 }
 
 static void test_mutations(bool is_short)
