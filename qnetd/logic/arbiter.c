@@ -412,6 +412,13 @@ const struct cluster *arbiter_find_cluster(const struct arbiter *arbiter, struct
     return cluster != NULL && !cluster_is_idle(cluster) ? cluster : NULL;
 }
 
+const struct agreement *arbiter_find_agreement(const struct arbiter *arbiter, struct wire_bytes name)
+{
+    const struct cluster *cluster = clusters_find(arbiter, name);
+
+    return cluster != NULL ? &cluster->agreement : NULL;
+}
+
 const struct member *arbiter_member(const struct arbiter *arbiter, uint64_t conn,
                                     const struct cluster **cluster)
 {

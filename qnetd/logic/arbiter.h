@@ -248,6 +248,9 @@ const struct cluster *arbiter_first_cluster(const struct arbiter *arbiter);
 const struct cluster *arbiter_next_cluster(const struct cluster *cluster);
 const struct cluster *arbiter_find_cluster(const struct arbiter *arbiter, struct wire_bytes name);
 
+/* Also finds that of an idle cluster, except in a group of arbiters. NULL: the cluster is not known. */
+const struct agreement *arbiter_find_agreement(const struct arbiter *arbiter, struct wire_bytes name);
+
 /*
  * The member on this connection, and *cluster, unless that is NULL; NULL: INIT has not been accepted on
  * it.

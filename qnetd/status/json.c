@@ -440,13 +440,14 @@ static json_t *overview_cause(const struct status_source *source, const struct c
 }
 
 /* All that is known about a cluster without connections: which nodes had quorum last. */
-static json_t *vanished_cause(const struct cluster *cluster)
+static json_t *vanished_cause(const struct agreement *agreement)
 {
-    const struct node_set *current = &cluster->agreement.freshness.current;
     char cause[FIELDS_SIZE] = "";
 
-    for (uint32_t i = 0; i < current->count && !node_set_is_subset(&cluster->agreement.nodes, current); i++)
-        fields_add_id(cause, "current", current->ids[i]);
+    if (agreement == NULL || node_set_is_subset(&agreement->nodes, &agreement->freshness.current))
+        return json_null();
+    for (uint32_t i = 0; i < agreement->freshness.current.count; i++)
+        fields_add_id(cause, "current", agreement->freshness.current.ids[i]);
     return text_or_null(cause);
 }
 
@@ -462,7 +463,7 @@ static json_t *expected_votes_value(const struct cluster *cluster)
 static json_t *overview_value(const struct status_source *source, const struct roster_cluster *entry)
 {
     const struct cluster *cluster = arbiter_find_cluster(source->arbiter, entry->name);
-    json_t *nodes = json_array(), *cause = json_null();
+    json_t *nodes = json_array(), *cause;
     const char *decision = NULL;
 
     for (const struct roster_node *node = entry->nodes; node != NULL; node = node->next)
@@ -470,8 +471,8 @@ static json_t *overview_value(const struct status_source *source, const struct r
     if (cluster != NULL && entry->connections > 0) {
         decision = cluster->waiting_for[0] != '\0' ? cluster->waiting_for : cluster->verdict.reason;
         cause = overview_cause(source, cluster);
-    } else if (cluster != NULL) {
-        cause = vanished_cause(cluster);
+    } else {
+        cause = vanished_cause(arbiter_find_agreement(source->arbiter, entry->name));
     }
     return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", name_value(entry->name), "expected_votes",
                      expected_votes_value(cluster), "decision", text_or_null(decision), "cause", cause,
