@@ -157,11 +157,12 @@ void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct 
     struct cluster_handback *handback = &cluster->handback;
     struct freshness *freshness = &cluster->agreement.freshness;
 
-    if (a->now_ms >= handback->until_ms || node_set_is_subset(&handback->current, &freshness->current))
+    if (a->now_ms >= handback->until_ms || !node_set_has(&cluster->granted.nodes, member->node_id))
         return;
     if (node_set_add(&handback->left, member->node_id) != Q_OK)
         a->out->failed = true;
-    if (!node_set_is_subset(&cluster->granted.nodes, &handback->left))
+    if (!node_set_is_subset(&cluster->granted.nodes, &handback->left) ||
+        node_set_is_subset(&handback->current, &freshness->current))
         return;
     if (node_set_unite(&freshness->current, &handback->current) != Q_OK)
         a->out->failed = true;
