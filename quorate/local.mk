@@ -20,6 +20,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/doctor/finding.c \
 	quorate/logic/doctor/findings.c \
 	quorate/logic/doctor/rescue.c \
+	quorate/logic/doctor/silences.c \
 	quorate/logic/doctor/takeover.c \
 	quorate/logic/facts/facts.c \
 	quorate/logic/facts/redact.c \

@@ -142,9 +142,12 @@ static int run_metrics(const struct call *call)
 
 static int run_silence(const struct call *call)
 {
+    const struct facts *facts = ask(call, GATHER_HOST);
     struct q_failure why;
 
-    return conclude(silence_add(call->words[1], call->words[2], &why), &why);
+    if (facts == NULL)
+        return EXIT_NOT_DONE;
+    return conclude(silence_add(facts, call->words[1], call->words[2], &why), &why);
 }
 
 static int run_unsilence(const struct call *call)

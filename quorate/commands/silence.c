@@ -11,14 +11,18 @@
 
 #include "common/os/arbiter_paths.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/doctor/silences.h"
 
-enum q_err silence_add(const char *name, const char *subject, struct q_failure *why)
+enum q_err silence_add(const struct facts *facts, const char *name, const char *subject,
+                       struct q_failure *why)
 {
+    static struct findings findings;
+    struct words limit;
     char path[PATH_MAX], id[FACTS_WHY_SIZE] = "";
     int fd = -1;
 
-    if (findings_can_silence(name, subject, why) != Q_OK)
+    findings_find(facts, &findings);
+    if (silences_check(facts, &findings, name, subject, &limit, why) != Q_OK)
         return Q_ERR_INVALID;
     snprintf(path, sizeof(path), "%s/%s", gather_silenced_directory(),
              findings_silence_key(name, subject).text);
@@ -33,6 +37,8 @@ enum q_err silence_add(const char *name, const char *subject, struct q_failure *
     if (subject != NULL)
         SAY(id, " %s", words_shell(subject).text);
     printf("The check %s is silenced on this host. To undo this, run quorate unsilence %s.\n", id, id);
+    if (limit.text[0] != '\0')
+        puts(limit.text);
     return Q_OK;
 }
 

@@ -7,12 +7,14 @@
 #define QUORATE_QUORATE_COMMANDS_SILENCE_H
 
 #include "common/base/err.h"
+#include "quorate/logic/facts/facts.h"
 
 /*
  * quorate silence and quorate unsilence. `subject` may be NULL. Both print their success. Q_ERR_INVALID: see
- * findings_can_silence(). Q_ERR_IO.
+ * silences_check(). Q_ERR_IO.
  */
-enum q_err silence_add(const char *name, const char *subject, struct q_failure *why);
+enum q_err silence_add(const struct facts *facts, const char *name, const char *subject,
+                       struct q_failure *why);
 enum q_err silence_remove(const char *name, const char *subject, struct q_failure *why);
 
 #endif

@@ -200,9 +200,11 @@ static void read_own_address(cmap_handle_t cmap, struct core_facts *core)
 static void read_votes_of(votequorum_handle_t votequorum, struct node_facts *node)
 {
     struct votequorum_info info;
+    cs_error_t result = votequorum_getinfo(votequorum, node->id, &info);
 
-    if (votequorum_getinfo(votequorum, node->id, &info) != CS_OK)
-        return; /* never seen */
+    node->is_unseen = result == CS_ERR_NOT_EXIST;
+    if (result != CS_OK)
+        return;
     node->votes = info.node_votes;
     node->is_member = info.node_state == VOTEQUORUM_NODESTATE_MEMBER;
     node->has_device = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_ALIVE) != 0;

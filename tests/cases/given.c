@@ -100,6 +100,7 @@ struct field {
 static const struct field fields[] = {
     FACT(host), FACT(core_is_manual), FACT(key_is_public), FACT(without_real_time), FACT(clock_is_free),
     FACT(without_locked_memory), FACT(arbiter_interface), FACT(examination_timed_out),
+    FACT(silenced_count),
 
     FACT(core.quorate), FACT(core.quorum), FACT(core.expected_votes), FACT(core.waits_for_all),
     FACT(core.counts_votes), FACT(core.auto_tie_breaker), FACT(core.two_node), FACT(core.loopback_name),
@@ -110,13 +111,13 @@ static const struct field fields[] = {
 
     NODE(name), NODE(votes), NODE(config_version), NODE(has_device), NODE(has_device_vote),
     NODE(has_registered_device), LINK(known), LINK(up), LINK(is_half_deaf), LINK(down_count), LINK(mtu),
-    NODE(left_without_device), LINK(latency_us), LINK(address),
+    NODE(left_without_device), NODE(is_unseen), LINK(latency_us), LINK(address),
 
     FACT(device.state), FACT(device.connected), FACT(device.is_ours), FACT(device.arbiter_is_ours),
     FIELD("device.cause", facts.device.cause.line),
     FACT(device.presence), FACT(device.presence_since), FACT(device.extended_left_s), FACT(device.promised),
     FACT(device.elected), FACT(device.votes_yes), FACT(device.was_closed_cleanly),
-    FACT(device.has_agreement), FACT(device.weight.is_known), FACT(device.weights.count),
+    FACT(device.arbiter_is_local), FACT(device.has_agreement), FACT(device.weight.is_known), FACT(device.weights.count),
     FACT(device_unit.starts_at_boot),
 
     FACT(certificate.not_before), FACT(certificate.not_after), FACT(store.exposed),

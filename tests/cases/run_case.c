@@ -11,6 +11,7 @@
 #include "quorate/json.h"
 #include "quorate/logic/doctor/can_stop.h"
 #include "quorate/logic/doctor/rescue.h"
+#include "quorate/logic/doctor/silences.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/notify/notice.h"
 #include "quorate/logic/setup/pending.h"
@@ -118,11 +119,15 @@ static void run_notify(char **words)
 static void run_silence(char **words)
 {
     struct q_failure why;
+    struct words limit;
 
-    if (findings_can_silence(words[0], words[1], &why) == Q_OK)
-        text_append(&out, "[create %s]\n", findings_silence_key(words[0], words[1]).text);
-    else
+    if (silences_check(&facts, &findings, words[0], words[1], &limit, &why) != Q_OK) {
         put_refusal(&why);
+        return;
+    }
+    if (limit.text[0] != '\0')
+        words_wrap(&out, "", limit.text);
+    text_append(&out, "[create %s]\n", findings_silence_key(words[0], words[1]).text);
 }
 
 static void run_log(char **words)

@@ -346,6 +346,8 @@ bool check_missing(const struct facts *facts, struct finding *f)
     if (facts->core.state != SOURCE_ANSWERS || !facts->core.quorate || !facts_is_missing(f->subject.node))
         return false;
     f->is_planned = facts_was_shut_down(facts, f->subject.node);
+    /* A node that is kept off must stay accepted when this one reboots, and forgets how it has left. */
+    f->is_acceptable = f->is_planned || (f->subject.node->is_unseen && facts_device_is_configured(facts));
     if (f->is_planned) {
         SAY(f->title, "%s was shut down", name);
         SAY(f->what, "%s was shut down.", name);

@@ -48,6 +48,7 @@ struct finding {
     struct subject subject;
     enum severity severity;
     bool silenced;                       /* by the administrator: it is listed, but does not count */
+    bool is_acceptable;                  /* it can be silenced even if it is a problem */
     char what[FACTS_WHY_SIZE];           /* the cause */
     char evidence[FACTS_WHY_SIZE + 512]; /* "": `what` says all */
     struct remedy remedy;

@@ -200,25 +200,47 @@ static bool is_condition(const char *name)
             strcmp(daemon, "qnetd") == 0);
 }
 
+/* Returns NULL if there is no such row, as for a condition. */
+static const struct check *find_row(const char *name)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
+        if (strcmp(checks[i].name, name) == 0)
+            return &checks[i];
+    }
+    return NULL;
+}
+
 /* A problem cannot be silenced: a status of "all is well" must never hide it. */
 enum q_err findings_can_silence(const char *name, const char *subject, struct q_failure *why)
 {
-    bool is_known = is_condition(name), has_subjects = false;
+    const struct check *check = find_row(name);
 
-    for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
-        if (strcmp(checks[i].name, name) == 0 && checks[i].severity != SEVERITY_PROBLEM) {
-            is_known = true;
-            has_subjects = checks[i].subject != SUBJECT_NONE;
-        }
-    }
-    if (!is_known)
+    if (check == NULL && !is_condition(name))
         return q_fail(why, Q_ERR_INVALID,
                       "\"%s\" is not a check that can be silenced. Name a warning or a piece of advice, as "
                       "quorate doctor shows it under each.",
                       name);
-    if (subject != NULL && !has_subjects)
+    if (check != NULL && check->severity == SEVERITY_PROBLEM)
+        return q_fail(why, Q_ERR_INVALID, "%s is always a problem, and a problem cannot be silenced.", name);
+    if (subject != NULL && (check == NULL || check->subject == SUBJECT_NONE))
         return q_fail(why, Q_ERR_INVALID, "The check %s has no subjects. Name only the check.", name);
     return Q_OK;
+}
+
+struct check_scope findings_scope(const char *name)
+{
+    const struct check *check = find_row(name);
+
+    if (check == NULL) {
+        bool is_arbiters = strncmp(name, "qnetd.", strlen("qnetd.")) == 0;
+
+        return (struct check_scope){.needs_node = !is_arbiters, .needs_arbiter = is_arbiters};
+    }
+    return (struct check_scope){.subject = check->subject,
+                                .needs_node = check->costs_vote || check->subject == SUBJECT_NODE ||
+                                              check->subject == SUBJECT_SERVICE,
+                                .needs_arbiter =
+                                    (check->needs & NEEDS_ARBITER) != 0 || check->subject == SUBJECT_CLUSTER};
 }
 
 struct words findings_silence_key(const char *name, const char *subject)
@@ -249,15 +271,21 @@ static bool check_silenced_names(const struct facts *facts, struct finding *f)
     return false;
 }
 
-static bool is_silenced(const struct facts *facts, const struct finding *finding)
+bool findings_is_silenced(const struct facts *facts, const char *name, const char *subject)
 {
-    struct words key = findings_silence_key(finding->name, finding->subject.name);
+    struct words key = findings_silence_key(name, subject);
 
     for (uint32_t i = 0; i < facts->silenced_count; i++) {
-        if (strcmp(facts->silenced[i], finding->name) == 0 || strcmp(facts->silenced[i], key.text) == 0)
-            return finding->severity != SEVERITY_PROBLEM;
+        if (strcmp(facts->silenced[i], name) == 0 || strcmp(facts->silenced[i], key.text) == 0)
+            return true;
     }
     return false;
+}
+
+static bool is_silenced(const struct facts *facts, const struct finding *f)
+{
+    return (f->severity != SEVERITY_PROBLEM || f->is_acceptable) &&
+           findings_is_silenced(facts, f->name, f->subject.name);
 }
 
 /* ---- all checks ---- */
@@ -274,8 +302,8 @@ const struct finding *findings_get(const struct findings *findings, const char *
 }
 
 /*
- * A silenced cause hides nothing: its effects would then be reported nowhere. A cause on one node hides no
- * effect on another.
+ * A silenced warning hides nothing: its effects would then be reported nowhere. Whoever accepts a problem has
+ * accepted its effects too. A cause on one node hides no effect on another.
  */
 static bool is_explained(const struct check *check, const struct subject *subject,
                          const struct findings *findings)
@@ -285,7 +313,7 @@ static bool is_explained(const struct check *check, const struct subject *subjec
 
         if (cause != NULL && cause->subject.node != NULL && subject->node != NULL)
             cause = findings_get(findings, check->follows[k], subject->name);
-        if (cause != NULL && !cause->silenced)
+        if (cause != NULL && (!cause->silenced || cause->severity == SEVERITY_PROBLEM))
             return true;
     }
     return false;
@@ -488,10 +516,8 @@ static struct check find_check(const char *name)
 {
     struct check condition = {.check = check_core, .severity = SEVERITY_WARNING};
 
-    for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
-        if (strcmp(checks[i].name, name) == 0)
-            return checks[i];
-    }
+    if (find_row(name) != NULL)
+        return *find_row(name);
     if (strncmp(name, "qdevice.", strlen("qdevice.")) == 0)
         condition.needs = NEEDS_DEVICE;
     if (strncmp(name, "qnetd.", strlen("qnetd.")) == 0)
@@ -519,8 +545,8 @@ static enum absence absence_of_service(const struct services_report *report, con
     return ABSENCE_REMOVED;
 }
 
-enum absence findings_absence(const struct facts *facts, const struct findings *findings, const char *name,
-                              const char *subject)
+static enum absence find_absence(const struct facts *facts, const struct findings *findings, const char *name,
+                                 const char *subject)
 {
     const struct check check = find_check(name);
     struct finding f = {.severity = check.severity};
@@ -532,8 +558,6 @@ enum absence findings_absence(const struct facts *facts, const struct findings *
         f.subject.node = facts_find_node(&facts->core, subject);
     if ((needs & NEEDS_EXAMINATION) != 0)
         lacking |= facts->examination_lacked;
-    if (is_silenced(facts, &f))
-        return ABSENCE_REMOVED;
     if (findings->has_failed || (needs & lacking) != 0 || is_explained(&check, &f.subject, findings) ||
         find_explanation(name, findings) != NULL)
         return ABSENCE_UNKNOWN;
@@ -553,6 +577,20 @@ enum absence findings_absence(const struct facts *facts, const struct findings *
     if ((check.check == check_no_reserve || check.check == check_unproven) && check.check(facts, &f))
         return ABSENCE_UNKNOWN;
     return ABSENCE_FIXED;
+}
+
+enum absence findings_absence(const struct facts *facts, const struct findings *findings, const char *name,
+                              const char *subject)
+{
+    const struct finding *present = findings_get(findings, name, subject);
+    enum absence absence = find_absence(facts, findings, name, subject);
+
+    if (present != NULL && present->silenced)
+        return ABSENCE_REMOVED;
+    if (absence == ABSENCE_UNKNOWN && find_check(name).severity != SEVERITY_PROBLEM &&
+        findings_is_silenced(facts, name, subject))
+        return ABSENCE_REMOVED;
+    return absence;
 }
 
 /* ---- output ---- */

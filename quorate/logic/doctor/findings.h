@@ -59,6 +59,17 @@ bool findings_is_surplus(const struct findings *findings, unsigned index);
  */
 enum q_err findings_can_silence(const char *name, const char *subject, struct q_failure *why);
 
+/* Whether the administrator has silenced this subject of the check, or the whole check. */
+bool findings_is_silenced(const struct facts *facts, const char *name, const char *subject);
+
+struct check_scope {
+    enum subject_kind subject;
+    bool needs_node, needs_arbiter; /* on a host that is no such thing, the check finds nothing */
+};
+
+/* Describes where a check or a condition applies. */
+struct check_scope findings_scope(const char *name);
+
 /* "CHECK" or "CHECK:SUBJECT", which is the name of a file. A slash becomes %2F. */
 struct words findings_silence_key(const char *name, const char *subject);
 

@@ -124,13 +124,7 @@ bool check_takeover(const struct facts *facts, struct finding *f)
 
 static bool may_stop(const struct facts *facts, const struct service *service)
 {
-    struct words key = findings_silence_key("no_takeover", service->name);
-
-    for (uint32_t i = 0; i < facts->silenced_count; i++) {
-        if (strcmp(facts->silenced[i], key.text) == 0)
-            return true;
-    }
-    return false;
+    return findings_is_silenced(facts, "no_takeover", service->name);
 }
 
 static bool is_stranded(const struct facts *facts, const struct service *service)

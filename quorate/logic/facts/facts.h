@@ -112,6 +112,7 @@ struct node_facts {
     bool has_device_vote;            /* a member that counts the device's votes */
     bool has_registered_device;      /* a member whose device is registered, even if it has died since */
     bool left_without_device;        /* a former member whose device had unregistered, as at a shutdown */
+    bool is_unseen;                  /* it has not been a member since corosync started here */
     bool master_wins;                /* its device has asked for that */
     uint64_t config_version;         /* of the configuration that a member runs with; 0: not set */
     char name[FACTS_TEXT_SIZE];      /* its name or address in the node list, or "node 7"; never "" */

@@ -125,9 +125,11 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     } else if (findings_get(findings, "service_down", NULL) != NULL) {
         say_outage(findings, headline);
     } else {
-        headline->state = findings->problems > 0 || missing.count > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
+        headline->state = findings->problems > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
         SAY(headline->text, "%s%s ", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster);
-        if (headline->state == HEADLINE_OK)
+        if (headline->state == HEADLINE_OK && missing.count > 0) /* the administrator has accepted that */
+            SAY(headline->text, "has quorum");
+        else if (headline->state == HEADLINE_OK)
             SAY(headline->text, "is healthy");
         else if (facts_vote_is_forced(facts))
             SAY(headline->text, "has quorum only because it was forced");

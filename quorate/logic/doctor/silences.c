@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/doctor/silences.h"
+
+#include <string.h>
+
+/* A host that is neither node nor arbiter yet may become either. */
+static enum q_err check_host(const struct facts *facts, const char *name, struct q_failure *why)
+{
+    struct check_scope scope = findings_scope(name);
+    bool is_arbiter = facts->arbiter.is_set_up || facts->arbiter.state == SOURCE_ANSWERS;
+
+    if (scope.needs_node && is_arbiter && !facts_is_node(facts))
+        return q_fail(
+            why, Q_ERR_INVALID,
+            "Only a node reports %s, and this host is an arbiter. Run quorate doctor to see what it reports.",
+            name);
+    if (scope.needs_arbiter && !is_arbiter && facts_is_node(facts))
+        return q_fail(why, Q_ERR_INVALID, "Only an arbiter reports %s. Silence it on the arbiter's host.",
+                      name);
+    return Q_OK;
+}
+
+static enum q_err check_node(const struct core_facts *core, const char *name, const char *subject,
+                             struct q_failure *why)
+{
+    const struct node_facts *node = facts_find_node(core, subject);
+
+    if (node == NULL || strcmp(node->name, subject) != 0)
+        return q_fail(why, Q_ERR_INVALID,
+                      "This cluster has no node named \"%s\". Run quorate to list its nodes.", subject);
+    if (node->id == core->own_id && strcmp(name, "node_missing") == 0)
+        return q_fail(why, Q_ERR_INVALID,
+                      "%s is this node, which never misses itself. Silence it on the other nodes.", subject);
+    return Q_OK;
+}
+
+/* Whether the whole cluster, less these votes, would lose quorum with one more node. */
+static bool leaves_no_reserve(const struct core_facts *core, uint32_t lost)
+{
+    return core->counts_votes && core->quorum > 1 && facts_all_votes(core) <= core->quorum + lost;
+}
+
+static enum q_err check_votes(const struct facts *facts, const char *name, struct words *limit,
+                              struct q_failure *why)
+{
+    const struct core_facts *core = &facts->core;
+    bool is_about_vote = strcmp(name, "arbiter") == 0 || strcmp(name, "device") == 0;
+    bool elects = strcmp(core->running.value[CONF_DEVICE_WITHOUT_ARBITER], "always") == 0;
+
+    if (is_about_vote && core->device_votes > 0 && !elects && leaves_no_reserve(core, core->device_votes))
+        return q_fail(why, Q_ERR_INVALID,
+                      "Without the arbiter's vote, this cluster has none to spare. That is a problem, which "
+                      "cannot be silenced.");
+    if (strcmp(name, "node_missing") != 0 || !leaves_no_reserve(core, 1))
+        return Q_OK;
+    if (!facts_device_is_configured(facts))
+        return q_fail(
+            why, Q_ERR_INVALID,
+            "Without one node, this cluster has no vote to spare. That can be accepted after a clean "
+            "shutdown, but only a cluster with an arbiter can tell that from a crash.");
+    SAY(limit->text, "That covers a clean shutdown. A crash is still a problem.");
+    return Q_OK;
+}
+
+enum q_err silences_check(const struct facts *facts, const struct findings *findings, const char *name,
+                          const char *subject, struct words *limit, struct q_failure *why)
+{
+    const struct finding *present = findings_get(findings, name, subject);
+    bool names_node = subject != NULL && findings_scope(name).subject == SUBJECT_NODE;
+
+    *limit = (struct words){0};
+    if (findings_can_silence(name, subject, why) != Q_OK || check_host(facts, name, why) != Q_OK)
+        return Q_ERR_INVALID;
+    if (names_node && facts->core.state == SOURCE_ANSWERS &&
+        check_node(&facts->core, name, subject, why) != Q_OK)
+        return Q_ERR_INVALID;
+    if (check_votes(facts, name, limit, why) != Q_OK)
+        return Q_ERR_INVALID;
+    if (present != NULL && present->severity == SEVERITY_PROBLEM && strcmp(name, "node_missing") != 0)
+        return q_fail(why, Q_ERR_INVALID, "%s is a problem on this host, and a problem cannot be silenced.",
+                      name);
+    if (facts->silenced_count == FACTS_SILENCED_MAX && !findings_is_silenced(facts, name, subject))
+        return q_fail(
+            why, Q_ERR_INVALID,
+            "No more than %d silences count. Remove some, or silence a whole check instead of its subjects.",
+            FACTS_SILENCED_MAX);
+    return Q_OK;
+}
