@@ -31,6 +31,7 @@ _FAULTS = {
         "cluster gamma a votes b off", "The arbiter has lost b of gamma", "of gamma have the vote again", "", _PROMPT_S
     ),
 }
+_ONE_ALERT = {"quorum", "hung"}
 
 
 def _timeline(chance):
@@ -63,11 +64,12 @@ def test_what_lasts_is_reported_and_nothing_ends_early(seed):
     for now, (faults, visible) in enumerate(seconds):
         message = messages.get(now, "")
         for name, fault in _FAULTS.items():
+            stages = _ONE_ALERT if name in _ONE_ALERT else {name}
             if (fault.end or f"Resolved: {fault.title}") in message:
-                assert name not in faults, message
-                believed.discard(name)
+                assert not stages & faults, message
+                believed -= stages
             elif fault.title in message:
-                believed.add(name)
+                believed |= stages
         if re.search("No problems|healthy", message):
             assert not faults and not believed, message
         seen_since = {name: now + _STARTUP_S if now in restarts else seen_since.get(name, now) for name in visible}

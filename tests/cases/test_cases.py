@@ -141,6 +141,14 @@ def test_alerts_are_short_and_name_hosts(path):
             assert text.count("`") % 2 == 0, text
 
 
+def test_one_step_brings_one_alarm_for_each_priority():
+    for title, facts, _ in _read(SRC / "tests/cases/steps.cases")[1]:
+        *alarms, end = re.findall(r"(?m)^\[after \d+ s: (\w+)\] (.*)", _run(facts, "notify"))
+        assert len(alarms) == len(dict(alarms)) > 0, title
+        assert re.search("back|again|no longer", end[1]), title
+        assert not [one for one in alarms if re.search("is back|again|no longer|Resolved", one[1])], title
+
+
 if __name__ == "__main__":
     for file in _FILES:
         file.write_text(_regenerate(file), encoding="utf-8")

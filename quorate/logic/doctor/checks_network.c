@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/words/events.h"
 
 #define DAY_S 86400
 #define DOWN_MAX 3         /* a link that goes down more often, and more than once a day, is unstable */
@@ -30,15 +31,32 @@ bool check_half_deaf(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/* Counts how often the node has left since corosync started here. Its links went down each time. */
+static uint32_t count_departures(const struct facts *facts, const struct node_facts *node)
+{
+    const struct history *history = facts->history;
+    const struct event *event;
+    uint32_t count = 0;
+
+    if (history == NULL)
+        return 0;
+    for (uint64_t i = history->count - 1; (event = events_get(history, i)) != NULL; i--) {
+        if (event->time_ms / 1000 >= facts->corosync_started && strcmp(event->name, "node_left") == 0)
+            count += strcmp(event->node, node->name) == 0;
+    }
+    return count;
+}
+
 bool check_link_unstable(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = f->subject.node;
     int64_t days = (facts->now - facts->corosync_started) / DAY_S;
+    uint32_t departures = count_departures(facts, node);
 
     for (int link = 0; facts->corosync_started > 0 && link < FACTS_LINKS_MAX; link++) {
         uint32_t count = node->links[link].down_count;
 
-        if (node->is_member && count > DOWN_MAX && count > days)
+        if (node->is_member && count > DOWN_MAX + departures && count > days + departures)
             SAY(f->evidence, "%s%s went down %" PRIu32 " times.", f->evidence[0] == '\0' ? "" : " ",
                 words_link(node, link).text, count);
     }

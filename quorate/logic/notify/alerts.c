@@ -29,9 +29,30 @@ static const char *const event_names[ALERTS_EVENTS] = {"quorum_lost", "node_rese
 
 /* ---- the list ---- */
 
+/*
+ * Returns the name under which a check's findings are one alert. A failure passes through several states that
+ * exclude each other: a cluster is split, loses the node that is fenced, and is split again when that boots.
+ * Only a change of priority is news then.
+ */
+static const char *family_of(const char *name)
+{
+    static const char *const families[][2] = {{"clusters_split", "clusters_partly"},
+                                              {"clusters_without_vote", "clusters_partly"},
+                                              {"clusters_vanished", "clusters_partly"},
+                                              {"corosync", "no_quorum"},
+                                              {"device", "arbiter"},
+                                              {"no_reserve", "arbiter"}};
+
+    for (size_t i = 0; i < ARRAY_COUNT(families); i++) {
+        if (strcmp(families[i][0], name) == 0)
+            return families[i][1];
+    }
+    return name;
+}
+
 static int compare(const struct alert *alert, const char *name, const char *subject)
 {
-    int order = strcmp(alert->name, name);
+    int order = strcmp(family_of(alert->name), family_of(name));
 
     return order != 0 ? order : strcmp(alert->subject, subject);
 }
@@ -51,13 +72,15 @@ static struct alert *get(struct alerts *alerts, const char *name, const char *su
     return &alerts->list[i];
 }
 
-static bool is_firing(const struct alerts *alerts, const char *name)
+/* Returns the priority of the latest message about a check without subjects. */
+static enum priority told_of(const struct alerts *alerts, const char *name)
 {
     size_t i;
 
     ARRAY_BISECT(i, alerts->count, compare(&alerts->list[i], name, "") < 0);
-    return i < alerts->count && compare(&alerts->list[i], name, "") == 0 &&
-           alerts->list[i].told != PRIORITY_NONE;
+    if (i == alerts->count || compare(&alerts->list[i], name, "") != 0)
+        return PRIORITY_NONE;
+    return alerts->list[i].told;
 }
 
 /* The subject comes last, because it may be empty. */
@@ -108,7 +131,7 @@ static void attach(struct alerts *alerts, const struct finding *finding, bool is
 {
     struct alert *alert = get(alerts, finding->name, finding->subject.name);
 
-    if (alert == NULL)
+    if (alert == NULL || alert->finding != NULL) /* the worst of a family comes first */
         return;
     alert->finding = finding;
     alert->is_event = is_event;
@@ -128,9 +151,10 @@ static const struct event *untold_event(const struct alerts *alerts, const struc
     return NULL;
 }
 
-static bool lack_of_quorum_is_told(const struct alerts *alerts)
+/* Whether an event follows from what was told. A node without quorum is fenced, but one that was stopped is not. */
+static bool is_expected(const struct alerts *alerts, int kind)
 {
-    return is_firing(alerts, "no_quorum") || is_firing(alerts, "corosync");
+    return told_of(alerts, "no_quorum") >= (kind == QUORUM_LOST ? PRIORITY_LOW : PRIORITY_HIGH);
 }
 
 /* A reset or a brief loss of quorum leaves no finding, but it has stopped services. */
@@ -140,8 +164,7 @@ static void attach_events(struct alerts *alerts, const struct facts *facts)
         const struct event *event = untold_event(alerts, facts->history, kind);
         struct finding *f = &alerts->events[kind];
 
-        if (event == NULL ||
-            (kind == QUORUM_LOST && (!facts->core.quorate || lack_of_quorum_is_told(alerts))))
+        if (event == NULL || is_expected(alerts, kind) || (kind == QUORUM_LOST && !facts->core.quorate))
             continue;
         *f = (struct finding){.severity = SEVERITY_PROBLEM};
         SAY(f->name, "%s", event->name);
@@ -159,8 +182,7 @@ static void note_told_events(struct alerts *alerts, const struct facts *facts)
     for (int kind = 0; kind < ALERTS_EVENTS; kind++) {
         const struct event *event = untold_event(alerts, facts->history, kind);
 
-        if (event != NULL &&
-            (is_firing(alerts, event->name) || (kind == QUORUM_LOST && lack_of_quorum_is_told(alerts))))
+        if (event != NULL && (told_of(alerts, event->name) != PRIORITY_NONE || is_expected(alerts, kind)))
             alerts->event_told_ms[kind] = event->time_ms;
     }
 }
@@ -292,6 +314,7 @@ static void set_title(struct alert *alert)
 {
     const struct finding *f = alert->finding;
 
+    snprintf(alert->name, sizeof(alert->name), "%s", f->name);
     alert->title[0] = '\0';
     if (f->is_planned && alert->is_crash)
         SAY(alert->title, NODE_HAS_CRASHED, alert->subject);
@@ -308,15 +331,17 @@ static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
 {
     for (size_t i = 0; i < alerts->count; i++) {
         struct alert *alert = &alerts->list[i];
-        bool is_alike = strcmp(alert->name, leader.name) == 0 && alert->seen == leader.seen;
+        bool is_alike =
+            strcmp(family_of(alert->name), family_of(leader.name)) == 0 && alert->seen == leader.seen;
 
         if (left_ms(alert, now_ms) > (is_alike ? FOR_MS : 0))
             continue;
         if (alert->finding != NULL)
             set_title(alert);
         alert->news = priority_of_change(alert);
-        if (alert->seen < alert->told)
+        if (alert->seen < alert->told && !alert->is_recovering)
             alert->penalty += alert->told == PRIORITY_LOW ? PLANNED_PENALTY : PENALTY;
+        alert->is_recovering = alert->seen < alert->told;
         alert->told = alert->seen;
         alert->pending_ms = 0;
     }

@@ -5,7 +5,7 @@
  * An alert is a finding, identified by its check and its subject. It is pending until it has lasted for a
  * while (Prometheus calls that "for"), and then fires. A change of its priority is reported in the same way,
  * and so is its end. It ends only on evidence: see findings_absence(). Changes that are due at about the same
- * time share a message ("group_wait").
+ * time share a message ("group_wait"). Checks that describe the stages of one failure share an alert.
  *
  * A problem that comes and goes must neither be missed nor flood the phone: ntfy.sh, for one, rejects all
  * messages beyond a daily limit. So brief spells of it add up. And an alert that has come back twice
@@ -27,15 +27,16 @@ enum priority {
 };
 
 struct alert {
-    char name[64], subject[FACTS_TEXT_SIZE];
-    char title[FACTS_TEXT_SIZE]; /* in its latest message */
-    enum priority seen, told;    /* at the latest look, and in the latest message */
-    uint64_t began_ms;           /* when the finding last appeared */
-    uint64_t changed_ms;         /* when `seen` last changed */
-    uint64_t pending_ms;         /* for how long `seen` has been above `told`, in total */
-    unsigned penalty;            /* grows whenever it improves or ends */
-    bool is_crash;               /* although the finding says that it is planned */
-    bool is_event;               /* its end is no news */
+    char name[64], subject[FACTS_TEXT_SIZE]; /* the check is that of its latest message */
+    char title[FACTS_TEXT_SIZE];             /* in its latest message */
+    enum priority seen, told;                /* at the latest look, and in the latest message */
+    uint64_t began_ms;                       /* when the finding last appeared */
+    uint64_t changed_ms;                     /* when `seen` last changed */
+    uint64_t pending_ms;                     /* for how long `seen` has been above `told`, in total */
+    unsigned penalty;                        /* grows whenever it improves or ends */
+    bool is_recovering; /* its latest message was an improvement; further ones add no penalty */
+    bool is_crash;      /* although the finding says that it is planned */
+    bool is_event;      /* its end is no news */
 
     /* About the latest look only. */
     const struct finding *finding; /* NULL: there was none */
@@ -44,7 +45,7 @@ struct alert {
 };
 
 struct alerts {
-    struct alert *list; /* sorted by check and subject */
+    struct alert *list; /* sorted by the family of the check, and by subject */
     size_t count, capacity;
     int64_t event_told_ms[ALERTS_EVENTS]; /* the time of the latest one that needs no message */
     struct finding events[ALERTS_EVENTS];
