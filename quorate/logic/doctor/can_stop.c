@@ -15,8 +15,10 @@ static void object(struct stop_advice *advice, enum can_stop answer, const char 
 {
     if (advice->answer == CAN_STOP_NO || advice->answer == answer)
         return;
-    *advice = (struct stop_advice){.answer = answer, .command = ""};
-    SAY(advice->text, "%s %s", answer == CAN_STOP_NO ? "No." : "Unknown.", why);
+    advice->answer = answer;
+    advice->command = "";
+    snprintf(advice->text, sizeof(advice->text), "%s %s", answer == CAN_STOP_NO ? "No." : "Unknown.", why);
+    words_continue(advice->text, sizeof(advice->text), advice->quorum);
 }
 
 /*
@@ -148,14 +150,19 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
     outlook_can_stop(facts, node, advice);
     if (risk != NULL && advice->answer == CAN_STOP_YES) {
         *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate doctor"};
-        SAY(advice->text, "Unknown. %s Run `quorate doctor`.", risk);
+        SAY(advice->text, "Unknown. %s", risk);
+        if (strstr(risk, "would keep quorum") == NULL)
+            SAY(advice->text, " So quorum may not hold.");
+        SAY(advice->text, " Run `quorate doctor`.");
     } else if (advice->answer == CAN_STOP_YES && may_be_awaited(facts, node)) {
         *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate can-stop"};
         SAY(advice->text,
-            "Unknown. This node is not connected to the arbiter, which may make the others wait for it. To "
+            "Unknown. This node is not connected to the arbiter, which may make the others wait for quorum. "
+            "To "
             "find out, run `quorate can-stop %s` on another node.",
             words_shell(node->name).text);
     }
+    SAY(advice->quorum, "%s", strchr(advice->text, ' ') + 1);
     if (node != NULL && node->is_member) {
         consider_services(facts, node, advice);
         add_start_order(facts, node, advice);

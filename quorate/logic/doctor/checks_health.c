@@ -55,8 +55,12 @@ bool check_condition(const struct facts *facts, const char *daemon, const struct
 bool check_arbiter_on_node(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *host = f->subject.node;
+    const char *presence = facts->device.presence;
 
     if (host != facts_arbiter_node(facts) || !facts_device_is_configured(facts))
+        return false;
+    /* A node that is away may be the second one to find the arbiter at its own address, through a tunnel. */
+    if (fields_find(presence, "local") != NULL && fields_find(presence, "absent") != NULL)
         return false;
     SAY(f->what,
         "The arbiter runs on %s, one of the nodes, so the cluster loses both votes when that machine fails.",

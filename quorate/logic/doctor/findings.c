@@ -46,7 +46,7 @@ static const struct check {
     {"second_arbiter", check_second_arbiter, SEVERITY_WARNING, .follows = {"different_arbiters"},
      .needs = NEEDS_CONNECTION | NEEDS_EXAMINATION},
     {"arbiter_on_node", check_arbiter_on_node, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true,
-     .needs = NEEDS_CONNECTION},
+     .needs = NEEDS_CONNECTION | NEEDS_ALL_NODES},
     {"arbiter_in_guest", check_arbiter_in_guest, SEVERITY_WARNING,
      .needs = NEEDS_PROBE | NEEDS_CONNECTION | NEEDS_EXAMINATION},
     {"neighbour_disk", check_neighbour_disk, SEVERITY_WARNING, .subject = SUBJECT_NODE, .costs_vote = true,

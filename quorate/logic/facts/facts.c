@@ -140,17 +140,30 @@ bool facts_missing_were_shut_down(const struct facts *facts)
     return missing > 0 && shut_down == missing;
 }
 
+static uint32_t count_connected(const struct facts *facts)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < facts->core.node_count; i++)
+        count += facts->core.nodes[i].is_member && !facts_is_absent(facts, &facts->core.nodes[i]);
+    return count;
+}
+
 const struct node_facts *facts_arbiter_node(const struct facts *facts)
 {
     const struct core_facts *core = &facts->core;
     const char *host = core->running.value[CONF_DEVICE_HOST],
                *list = fields_find(facts->device.presence, "local");
     uint32_t id = fields_next_id(&list);
+    bool is_alone = count_connected(facts) <= 1 && core->node_count > 1;
 
-    /* If several nodes find one arbiter at an address of their own, they use tunnels or proxies. */
-    if (id != 0)
+    /*
+     * If several nodes find one arbiter at an address of their own, they use tunnels or proxies. One that is
+     * alone has nobody to compare with.
+     */
+    if (id != 0 && !is_alone)
         return list == NULL ? facts_node(core, id) : NULL;
-    if (facts->device.arbiter_is_local)
+    if (facts->device.arbiter_is_local && !is_alone)
         return facts_node(core, core->own_id);
     for (uint32_t i = 0; host[0] != '\0' && i < core->node_count; i++) {
         for (int link = 0; link < FACTS_LINKS_MAX; link++) {

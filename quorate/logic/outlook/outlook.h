@@ -70,8 +70,9 @@ enum can_stop { CAN_STOP_YES, CAN_STOP_NO, CAN_STOP_UNKNOWN };
 
 struct stop_advice {
     enum can_stop answer;
-    char text[OUTLOOK_TEXT_SIZE]; /* one line, which begins with "Yes.", "No." or "Unknown." */
-    const char *command;          /* as from outlook_command() */
+    char text[OUTLOOK_TEXT_SIZE];   /* one line, which begins with "Yes.", "No." or "Unknown." */
+    char quorum[OUTLOOK_TEXT_SIZE]; /* the sentences about quorum, which stay if something else objects */
+    const char *command;            /* as from outlook_command() */
 };
 
 /*
