@@ -16,6 +16,7 @@
 #include "quorate/logic/words/words.h"
 
 #define DAY_S 86400
+#define LOOK_GAP_MS 15000 /* a sender or an open page looks more often */
 #define CERTIFICATE_DAYS 30
 #define TIME_MAX_MS INT64_C(253402300799000) /* the end of the year 9999 */
 #define FORCED_TEXT "An administrator forced quorum on %s."
@@ -544,9 +545,27 @@ void events_read_saved(struct history *history, const char *text, size_t size, i
 
 /* ---- links and certificates ---- */
 
+/*
+ * Returns a sentence for a change that was found by a look long after the previous one, or else "". The page
+ * looks only while somebody has it open, and the time of that look says nothing about the change.
+ */
+static struct words say_when(const struct history *history, int64_t previous_ms, int64_t now_ms)
+{
+    struct words sentence = {0};
+    char time[EVENTS_TIME_SIZE];
+
+    if (previous_ms == 0 || now_ms - previous_ms <= LOOK_GAP_MS)
+        return sentence;
+    history->time_text(previous_ms, time);
+    SAY(sentence.text, " This happened at an unknown time since %.10s %.8s.", time,
+        time + strlen("2026-12-31T"));
+    return sentence;
+}
+
 static void compare_links(struct history *history, const struct node_facts *node, int64_t now_ms)
 {
     const struct node_facts *former = facts_node(&history->core, node->id);
+    struct words when = say_when(history, history->compared_ms, now_ms);
 
     for (int i = 0; former != NULL && i < FACTS_LINKS_MAX; i++) {
         const struct link_facts *link = &node->links[i], *was = &former->links[i];
@@ -556,9 +575,11 @@ static void compare_links(struct history *history, const struct node_facts *node
             continue;
         /* The count also shows an outage that began and ended between two looks. */
         if (went_down)
-            add(history, now_ms, "link_down", node->name, "%s is down.", words_link(node, i).text);
+            add(history, now_ms, "link_down", node->name, "%s is down.%s", words_link(node, i).text,
+                when.text);
         if (link->up && (went_down || !was->up))
-            add(history, now_ms, "link_up", node->name, "%s is up again.", words_link(node, i).text);
+            add(history, now_ms, "link_up", node->name, "%s is up again.%s", words_link(node, i).text,
+                when.text);
     }
 }
 
@@ -582,6 +603,7 @@ void events_compare(struct history *history, const struct facts *facts, int64_t 
         for (uint32_t i = 0; i < facts->core.node_count; i++)
             compare_links(history, &facts->core.nodes[i], now_ms);
         history->core = facts->core;
+        history->compared_ms = now_ms;
     }
     look_at_certificate(history, facts, now_ms);
 }
@@ -592,11 +614,13 @@ void events_compare_arbiter(struct history *history, const struct arbiter_facts 
                             const struct facts *facts, int64_t now_ms)
 {
     const struct arbiter_facts *arbiter = &facts->arbiter;
+    struct words when = say_when(history, history->arbiter_compared_ms, now_ms);
 
+    history->arbiter_compared_ms = now_ms;
     if (before->state == SOURCE_ANSWERS && arbiter->state == SOURCE_ABSENT)
-        add(history, now_ms, "arbiter_stopped", facts->host, "The arbiter stopped.");
+        add(history, now_ms, "arbiter_stopped", facts->host, "The arbiter stopped.%s", when.text);
     if (before->state == SOURCE_ABSENT && arbiter->state == SOURCE_ANSWERS)
-        add(history, now_ms, "arbiter_started", facts->host, "The arbiter started.");
+        add(history, now_ms, "arbiter_started", facts->host, "The arbiter started.%s", when.text);
     /* The worst come last, so that they remain if there are more than EVENTS_MAX. */
     for (uint32_t i = arbiter->cluster_count; i-- > 0;) {
         const struct cluster_facts *cluster = &arbiter->clusters[i],
@@ -611,7 +635,7 @@ void events_compare_arbiter(struct history *history, const struct arbiter_facts 
             words_add(text, sizeof(text), "%s: no node is connected.", words_name(cluster->name).text);
         else
             served_describe(cluster, text, sizeof(text));
-        served_reason(cluster, add(history, now_ms, name, cluster->name, "%s", text)->cause,
+        served_reason(cluster, add(history, now_ms, name, cluster->name, "%s%s", text, when.text)->cause,
                       EVENTS_CAUSE_SIZE);
     }
 }

@@ -58,7 +58,8 @@ struct history {
     bool lost_in_gap;                   /* the latest loss of quorum was noticed only after one */
     uint32_t member_count;              /* 0: not known */
     uint32_t members[FACTS_NODES_MAX];
-    int64_t certificate_told; /* expiry of the certificate that was last reported */
+    int64_t compared_ms, arbiter_compared_ms; /* the previous looks at corosync and the arbiter; 0: none */
+    int64_t certificate_told;                 /* expiry of the certificate that was last reported */
 };
 
 /* Gives the names for the lines that follow. */

@@ -192,6 +192,22 @@ static void links_and_certificates_are_compared(void **state)
     expect_no_more();
 }
 
+static void a_late_look_does_not_date_a_change(void **state)
+{
+    struct link_facts *link = &facts.core.nodes[0].links[1];
+
+    (void)state;
+    *link = (struct link_facts){.known = true, .up = true};
+    events_compare(&history, &facts, now_ms);
+    link->up = false;
+    events_compare(&history, &facts, now_ms + 3600000);
+    assert_non_null(strstr(events_get(&history, history.count - 1)->text,
+                           "is down. This happened at an unknown time since "));
+    link->up = true;
+    events_compare(&history, &facts, now_ms + 3605000);
+    assert_string_equal(events_get(&history, history.count - 1)->text, "Link 1 to n1 is up again.");
+}
+
 static const struct finding *losses(void)
 {
     static struct findings findings;
@@ -288,6 +304,7 @@ int main(void)
         cmocka_unit_test_setup(quorum_ends_with_corosync, start),
         cmocka_unit_test_setup(nonsense_is_ignored, start),
         cmocka_unit_test_setup(links_and_certificates_are_compared, start),
+        cmocka_unit_test_setup(a_late_look_does_not_date_a_change, start),
         cmocka_unit_test_setup(the_doctor_remembers_for_a_day, start),
         cmocka_unit_test_setup(a_shutdown_is_no_failure, start),
         cmocka_unit_test_setup(earlier_boots_are_read_despite_damage, start),
