@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "common/base/hash.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
@@ -56,58 +57,118 @@ static const char *file_of(const struct target *target, uint64_t number)
 
 /* ---- the process of one target ---- */
 
-static bool has_newer_message(void)
+/* The messages that have not arrived yet, the oldest first. */
+struct backlog {
+    const struct target *target;
+    struct entry entries[QUEUE_SIZE / PIPE_BUF];
+    size_t count;
+    int pause_ms;    /* after the latest failure; 0: there was none since the latest success */
+    uint64_t due_ms; /* of the next attempt, by the monotonic clock */
+};
+
+static void remove_entry(struct backlog *backlog, size_t index)
 {
-    return poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, 0) > 0;
+    struct entry *entry = &backlog->entries[index];
+
+    (void)unlink(file_of(backlog->target, entry->number));
+    memmove(entry, entry + 1, (--backlog->count - index) * sizeof(*entry));
 }
 
-/* An old message gives way to newer ones, but the latest is still true, so it is never given up. */
-static void deliver(const struct target *target, const struct notice *notice)
+/*
+ * Tries the newest message, after the target has refused the oldest. If it arrives, the fault was with the
+ * oldest, and the older ones get one last attempt each. If one of those arrives too, the newest stays to be
+ * sent again, so that the last word is the true one. Returns whether the target works.
+ */
+static bool overtake(struct backlog *backlog)
 {
+    bool is_out_of_order = false;
     struct q_failure why;
 
-    for (int pause_ms = FIRST_PAUSE_MS; notify_send(target, notice, &why) != Q_OK;
-         pause_ms = MIN(2 * pause_ms, LAST_PAUSE_MS)) {
-        if (pause_ms == FIRST_PAUSE_MS)
-            fprintf(stderr, "%s Trying again.\n", why.text);
-        if (pause_ms >= FAILING_PAUSE_MS)
-            notify_note_failure(target, why.text);
-        if (clock_wall_ms() - notice->time_ms > RETRY_MS && has_newer_message())
-            return;
-        if (poll(&(struct pollfd){.fd = STDIN_FILENO}, 1, pause_ms) > 0)
-            _exit(0); /* the sender has ended */
+    if (notify_send(backlog->target, &backlog->entries[backlog->count - 1].notice, &why) != Q_OK)
+        return false;
+    while (backlog->count > 1) {
+        if (notify_send(backlog->target, &backlog->entries[0].notice, &why) == Q_OK)
+            is_out_of_order = true;
+        else
+            fprintf(stderr, "%s Giving up the message \"%s\".\n", why.text, backlog->entries[0].notice.title);
+        remove_entry(backlog, 0);
     }
-    notify_note_failure(target, NULL);
+    if (!is_out_of_order)
+        remove_entry(backlog, 0);
+    return true;
 }
 
-/* A hook may do anything, so it is never repeated. Ignoring an event does not show that it works. */
-static void run_hook(const struct target *target, const struct notice *notice)
+/* Tries the oldest message. An old one gives way to newer ones, but the latest is still true, so it stays. */
+static void attempt(struct backlog *backlog)
+{
+    const struct notice *oldest = &backlog->entries[0].notice;
+    struct q_failure why;
+    enum q_err err = notify_send(backlog->target, oldest, &why);
+
+    if (err == Q_OK)
+        remove_entry(backlog, 0);
+    if (err == Q_OK || (err == Q_ERR_INVALID && backlog->count > 1 && overtake(backlog))) {
+        notify_note_failure(backlog->target, NULL);
+        backlog->pause_ms = 0;
+        return;
+    }
+    if (backlog->pause_ms == 0)
+        fprintf(stderr, "%s Trying again.\n", why.text);
+    backlog->pause_ms = MIN(MAX(2 * backlog->pause_ms, FIRST_PAUSE_MS), LAST_PAUSE_MS);
+    if (backlog->pause_ms >= FAILING_PAUSE_MS)
+        notify_note_failure(backlog->target, why.text);
+    if (backlog->count > 1 && clock_wall_ms() - oldest->time_ms > RETRY_MS)
+        remove_entry(backlog, 0);
+    else
+        backlog->due_ms = clock_monotonic_ms() + (uint64_t)backlog->pause_ms;
+}
+
+/* Takes an entry from the pipe. A hook may do anything for an event, so that is run at once, and only once. */
+static void receive(struct backlog *backlog)
 {
     struct q_failure why;
-    bool has_failed = notify_send(target, notice, &why) != Q_OK;
+    struct entry entry;
 
-    if (has_failed)
-        fprintf(stderr, "%s The event was %s.\n", why.text, notice->event);
-    if (strcmp(notice->event, NOTICE_EVENT) == 0)
-        notify_note_failure(target, has_failed ? why.text : NULL);
+    if (read(STDIN_FILENO, &entry, sizeof(entry)) != (ssize_t)sizeof(entry))
+        _exit(0); /* the sender has ended */
+    if (strcmp(entry.notice.event, NOTICE_EVENT) != 0) {
+        if (notify_send(backlog->target, &entry.notice, &why) != Q_OK)
+            fprintf(stderr, "%s The event was %s.\n", why.text, entry.notice.event);
+        return;
+    }
+    if (backlog->count == ARRAY_COUNT(backlog->entries))
+        remove_entry(backlog, 0);
+    backlog->entries[backlog->count++] = entry;
+    backlog->due_ms = 0; /* a new alarm does not wait for the pause of an old one */
+}
+
+/* Returns the timeout for poll(). */
+static int time_until_attempt_ms(const struct backlog *backlog)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+
+    if (backlog->count == 0)
+        return -1;
+    return backlog->due_ms > now_ms ? (int)(backlog->due_ms - now_ms) : 0;
 }
 
 static _Noreturn void work(const struct target *target, int pipe)
 {
-    struct entry entry;
+    static struct backlog backlog;
 
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* the next sender delivers the rest */
     dup2(pipe, STDIN_FILENO);
     closefrom(STDERR_FILENO + 1);
-    while (read(STDIN_FILENO, &entry, sizeof(entry)) == (ssize_t)sizeof(entry)) {
-        if (target->kind == TARGET_HOOK)
-            run_hook(target, &entry.notice);
-        else
-            deliver(target, &entry.notice);
-        if (entry.number != 0)
-            (void)unlink(file_of(target, entry.number));
+    backlog.target = target;
+    for (;;) {
+        int timeout_ms = time_until_attempt_ms(&backlog);
+        bool is_fresh = timeout_ms == 0 && backlog.pause_ms == 0; /* so it keeps its place among the events */
+
+        if (!is_fresh && poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, timeout_ms) > 0)
+            receive(&backlog);
+        else if (backlog.count > 0)
+            attempt(&backlog);
     }
-    _exit(0);
 }
 
 /* ---- the sender ---- */

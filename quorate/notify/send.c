@@ -16,6 +16,7 @@
 #include "common/os/clock.h"
 
 #define HTTP_TIMEOUT_S 15L
+#define HTTP_TOO_MANY_REQUESTS 429
 #define PROGRAM_TIMEOUT_S 30
 #define LATE_MS 60000
 #define ANSWER_SIZE 4096
@@ -74,16 +75,17 @@ static size_t keep_answer(char *bytes, size_t size, size_t count, void *answer)
 static enum q_err explain_refusal(const struct target *target, long status, char *answer,
                                   struct q_failure *why)
 {
+    bool is_refusal = status / 100 == 4 && status != HTTP_TOO_MANY_REQUESTS;
     char reason[REASON_SIZE] = "";
 
     target_redact(target, answer);
     for (const char *word; (word = strtok_r(answer, " \t\r\n", &answer)) != NULL;)
         SAY(reason, "%s %s", reason[0] == '\0' ? ":" : "", word);
     printable_disarm(reason, strlen(reason), false);
-    return q_fail(why, Q_ERR_IO, "it answered with HTTP status %ld%s%s", status, reason,
-                  target->kind == TARGET_WEBHOOK
-                      ? ". If it needs another format, use the Apprise hook in quorate(8)"
-                      : "");
+    return q_fail(
+        why, is_refusal ? Q_ERR_INVALID : Q_ERR_IO, "it answered with HTTP status %ld%s%s", status, reason,
+        target->kind == TARGET_WEBHOOK ? ". If it needs another format, use the Apprise hook in quorate(8)"
+                                       : "");
 }
 
 /*
@@ -189,7 +191,7 @@ static enum q_err run(const char *const *argv, const char *input, const char *na
     if (program.status == CAPTURE_CANNOT_RUN)
         return q_fail(why, Q_ERR_IO, "%s, or a program that it needs, is not installed", name);
     if (program.status != 0)
-        return q_fail(why, Q_ERR_IO, "%s exited with status %d", name, program.status);
+        return q_fail(why, Q_ERR_INVALID, "%s exited with status %d", name, program.status);
     return Q_OK;
 }
 

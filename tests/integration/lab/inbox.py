@@ -14,10 +14,12 @@ Message = collections.namedtuple("Message", "title body headers json")
 
 
 class Inbox:
-    """It answers with `status`. With a `directory` it uses TLS, and `ca` is its self-signed certificate there."""
+    """It answers with `status`, or with 400 to a title that has the words `refused`.
+
+    With a `directory` it uses TLS, and `ca` is its self-signed certificate there."""
 
     def __init__(self, address, directory=None, note=print):
-        self.messages, self.status = [], 200
+        self.messages, self.status, self.refused = [], 200, None
         inbox = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -29,6 +31,8 @@ class Inbox:
                 )
                 members = json.loads(body) if self.headers["Content-Type"] == "application/json" else {}
                 title, body = members.get("title", title), members.get("message", body)
+                if inbox.refused and inbox.refused in title:
+                    status = 400
                 if status == 200:
                     note(f"message: {members.get('urgency')}: {title}: {body}")
                     inbox.messages.append(Message(title, body, self.headers, members))

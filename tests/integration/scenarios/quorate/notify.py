@@ -91,7 +91,11 @@ def notify_planned_reboots(lab):
         pause_ms(_QUIET_MS)
         machine.boot()
         _start_sender(machine, inbox)
-        wait_for("two all-clears", lambda: sum("back" in one.title for one in inbox.messages) == 2, 90)
+        wait_for(
+            "two all-clears",
+            lambda: sum("back" in one.title or "again" in one.title for one in inbox.messages) == 2,
+            90,
+        )
         pause_ms(_QUIET_MS)
         told = [(one.title.split()[0], one.json["urgency"]) for one in inbox.messages if "Test" not in one.title]
         check_equal(sorted(told), sorted((other, "low") for other in 2 * others), "who has sent messages")
@@ -134,6 +138,56 @@ def notify_after_restart(lab):
     inbox.wait("is not running")
     titles = [one.title.removeprefix("[arbiter] The arbiter ") for one in inbox.messages if "Test" not in one.title]
     check_equal(titles, ["was shut down", "is back", "is not running"], "the messages")
+
+
+@scenario()
+def notify_loses_no_alarm(lab):
+    """A hook's receiver is away: its messages are retried in order, and its events are run once, without a delay.
+    A webhook refuses one message for good, and gets the next at once."""
+    arbiter, inbox = lab.arbiter(), _inbox(lab)
+    _start_sender(arbiter, inbox)
+    script = 'echo $1 >>/var/log/runs; test -e /var/log/up && case $1 in state_*) echo "$3" >>/var/log/got; esac'
+    runs, got, up = (arbiter.host.path("log", name) for name in ("runs", "got", "up"))
+    runs.touch()
+    got.touch()
+    add_hook(arbiter, "relay", script)
+    wait_for("the first look", root(arbiter, "/var/lib/quorate/notified").exists, 90)
+    inbox.refused = "was shut down"
+    arbiter.stop()
+    wait_for("a retry", lambda: runs.read_text().count("state_changed") > 1, 90)
+    arbiter.start()
+    wait_for("the next event", lambda: "arbiter_started" in runs.read_text(), 30)
+    inbox.wait("is back")
+    up.touch()
+    wait_for("both messages", lambda: len(got.read_text().splitlines()) > 1, 90)
+    check_equal(
+        got.read_text().splitlines(), ["The arbiter was shut down", "The arbiter is back"], "the hook's messages"
+    )
+    check_equal(
+        [name for name in runs.read_text().split() if "arbiter" in name],
+        ["arbiter_stopped", "arbiter_started"],
+        "events",
+    )
+    wait_for("an empty outbox", lambda: not os.listdir(root(arbiter, "/var/lib/quorate/outbox")), 30)
+
+
+@scenario(ANY_NODES)
+def notify_node_kept_off(lab):
+    """The silence of a node that was shut down holds, also after the other node has restarted; not after a crash."""
+    lab.arbiter()
+    cluster = healthy_cluster(lab, links=1)
+    one, two = cluster.nodes.values()
+    own_etc(one)
+    quorate(one, "silence", "node_missing", "n2", says=["A crash is still a problem"])
+    two.stop()
+    wait_for("the silence", lambda: "Silenced: node_missing n2" in one.host.run(command("doctor")).out, 60)
+    one.stop()
+    one.start()
+    wait_for("the silence", lambda: "Silenced: node_missing n2" in one.host.run(command("doctor")).out, 90)
+    two.start()
+    cluster.wait_all()
+    two.power_off()
+    wait_for("the problem", lambda: "PROBLEM  n2 is missing" in one.host.run(command("doctor")).out, 90)
 
 
 @scenario(ANY_NODES)
