@@ -279,6 +279,8 @@ void metrics_put(const struct facts *facts, const struct findings *findings, boo
 
         text_append(out, "%s{name=\"%s\",severity=\"%s\",silenced=\"%s\"", finding, f->name,
                     severity_names[f->severity], f->silenced ? "true" : "false");
+        if (f->is_planned && !f->is_outage)
+            text_append(out, ",planned=\"true\"");
         if (f->subject.kind != SUBJECT_NONE)
             put_label(out, ",subject", f->subject.name);
         text_append(out, "} 1\n");

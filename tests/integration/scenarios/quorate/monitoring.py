@@ -10,7 +10,7 @@ import time
 
 from lab.arbiter import ARBITER_NUMBER
 from lab.programs import program
-from lab.doctor import add_hook, healthy_cluster, own_etc, quorate, wait_names
+from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, own_etc, quorate, wait_names
 from lab.wait import check, check_equal, wait_for
 
 from .. import ANY_MIX, OUR_CORE, scenario
@@ -21,8 +21,18 @@ _PROMTOOL = "/usr/bin/promtool"
 _NOTICED_S = 20
 _SCRAPED_S = 30
 
-_UNSTABLE = "ClusterLinkUnstable"
-"""Fires for real links, too, if the machine is busy."""
+_DB = 'probe "manager": "Pacemaker", "nodes": [{"name": "n1"}, {"name": "n2"}],\n'
+_SHUT_DOWN = "missing n2\nn2.left_without_device = yes\n"
+_CASES = [
+    (_DB + 'probe "issues": [{"name": "db", "cause": "failed"}]\n', ["QuorateProblem"], ["QuorateProblem"]),
+    ("missing n2\n", ["QuorateProblem"], ["QuorateProblem"]),
+    (_SHUT_DOWN, [], ["QuorateWarning"]),
+    (_SHUT_DOWN + "silence node_missing n2\n", [], []),
+    ("arbiter\ncluster alpha n1 off n2 off\n", ["QuorateProblem"], ["QuorateProblem"]),
+    ("n2.links[1].up = no\n", [], ["QuorateWarning"]),
+    ("nodes 3 ffsplit\n", [], []),
+]
+"""Facts as in tests/cases, and the alerts after one minute and after eleven."""
 
 _DASHBOARDS = (
     "ha_cluster_corosync_quorate{instance='n1'}",
@@ -52,38 +62,43 @@ def _with_labels(series, node):
 
 
 class _Prometheus:
-    """Stages of a scenario, each five minutes long, as a test of promtool."""
+    """Stages of a scenario, each 15 minutes long, as a test of promtool."""
 
     def __init__(self, *hosts):
         self.hosts = hosts
         self.stages = []
 
-    def scrape(self, now=None):
-        """The metrics from now on. Time begins at 0 for promtool, so certificates end so much earlier."""
-        now = now or int(self.hosts[0].host.run(["/usr/bin/date", "+%s"], ok=True).out)
+    def scrape(self):
+        """Adds a stage with the present metrics."""
         self.stages.append(
             {
-                _with_labels(series, host): float(value) - (now if "timestamp" in series else 0)
+                _with_labels(series, host): float(value)
                 for host in self.hosts
                 for series, value in _metrics(host).items()
             }
         )
 
+    def scrape_case(self, facts):
+        """Adds a stage with the metrics that these facts give."""
+        host = self.hosts[0]
+        text = host.host.run([program("tests/cases/run_case", "ours"), "metrics"], stdin=facts, ok=True).out
+        lines = [line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#")]
+        self.stages.append({_with_labels(series, host): float(value) for series, value in lines})
+
     def check(self, expressions, alerts):
-        """Each expression has a value in the second stage; in each stage just these alerts fire."""
+        """Each expression has a value in the second stage. `alerts` lists who fires in each, early and late."""
         rules = _MONITORING / "alerts.yml"
-        questions = [(f"count({expression}) > bool 0", "9m", 1) for expression in expressions]
-        for number, wanted in enumerate(alerts):
+        questions = [(f"count({expression}) > bool 0", "19m", 1) for expression in expressions]
+        for number, both in enumerate(alerts):
             questions += [
                 (
                     f"count(ALERTS{{alertname='{name}',alertstate='firing'}}) > bool 0 or vector(0)",
-                    f"{5 * number + 4}m45s",
+                    f"{15 * number + minute}m",
                     int(name in wanted),
                 )
+                for minute, wanted in zip((1, 11), both)
                 for name in re.findall(r"alert: (\w+)", rules.read_text(encoding="utf-8"))
-                if name != _UNSTABLE
             ]
-        questions.append((f"count(ALERTS{{alertname='{_UNSTABLE}',instance='n9'}})", "9m", 1))
         series = sorted({name for stage in self.stages for name in stage})
         test = {
             "interval": "15s",
@@ -91,12 +106,11 @@ class _Prometheus:
                 {
                     "series": name,
                     "values": " ".join(
-                        f"{stage[name]:.10g}x19" if name in stage else "stale _x19" for stage in self.stages
+                        f"{stage[name]:.10g}x59" if name in stage else "stale _x59" for stage in self.stages
                     ),
                 }
                 for name in series
-            ]
-            + [{"series": "quorate_link_down_total{instance='n9'}", "values": "0+1x40"}],
+            ],
             "promql_expr_test": [
                 {"expr": question, "eval_time": at, "exp_samples": [{"labels": "{}", "value": value}]}
                 for question, at, value in questions
@@ -119,10 +133,14 @@ def _our_dashboard():
 @scenario(ANY_MIX)
 def metrics_and_alerts(lab):
     """promtool accepts the metrics; the dashboards of ha_cluster_exporter find theirs; our alert rules fire for a dead link, a lost
-    quorum, a certificate that expires, and not before."""
+    quorum and a dead service, late for a clean shutdown, and not for what is silenced."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
+    for machine in (one, lab.the_arbiter):
+        own_etc(machine)
+        for name in OF_THE_MACHINE:
+            quorate(machine, "silence", name)
     wait_names(one, [])
     prometheus = _Prometheus(one, lab.the_arbiter)
     prometheus.scrape()
@@ -137,26 +155,25 @@ def metrics_and_alerts(lab):
     lab.wires.unplug("lan", "n2")
     wait_names(one, ["link_down"])
     prometheus.scrape()
-    own_etc(one)
     quorate(one, "silence", "link_down", "n2")
     prometheus.scrape()
     lab.wires.heal("lan", "n2")
     wait_names(one, [])
-
-    ends = int(float(_metrics(one)['quorate_certificate_expiry_timestamp_seconds{of="node"}']))
-    prometheus.scrape(now=ends - 13 * 86400)
 
     cluster.block_arbiter(1)
     lab.wires.unplug("lan", "n2")
     cluster.wait_quorate([], not_quorate=[1])
     wait_for("the device to notice", lambda: _metrics(one)["quorate_device_connected"] == "0", _NOTICED_S)
     prometheus.scrape()
+    for facts, *_ in _CASES:
+        prometheus.scrape_case(facts)
+    problem = ["QuorateProblem"]
     prometheus.check(
         [
             *_DASHBOARDS,
             *(asked for asked in _our_dashboard() if lab.arbiter_flavour == "ours" or "decisions" not in asked),
         ],
-        [[], ["ClusterLinkDown"], [], ["CertificateExpires"], ["ClusterWithoutQuorum", "ArbiterNotReached"]],
+        [([], []), ([], ["QuorateWarning"]), ([], []), (problem, problem), *(case[1:] for case in _CASES)],
     )
 
     served = _metrics(lab.the_arbiter)
