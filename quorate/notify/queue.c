@@ -123,7 +123,7 @@ static void attempt(struct backlog *backlog)
         backlog->due_ms = clock_monotonic_ms() + (uint64_t)backlog->pause_ms;
 }
 
-/* Takes an entry from the pipe. A hook may do anything for an event, so that is run at once, and only once. */
+/* Takes an entry from the pipe. An event is run at once, and only once: a hook may do anything for it. */
 static void receive(struct backlog *backlog)
 {
     struct q_failure why;

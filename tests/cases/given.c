@@ -111,13 +111,15 @@ static const struct field fields[] = {
 
     NODE(name), NODE(votes), NODE(config_version), NODE(has_device), NODE(has_device_vote),
     NODE(has_registered_device), LINK(known), LINK(up), LINK(is_half_deaf), LINK(down_count), LINK(mtu),
-    NODE(left_without_device), NODE(is_unseen), LINK(latency_us), LINK(address),
+    NODE(left_without_device), NODE(is_unseen),
+    LINK(latency_us), LINK(address),
 
     FACT(device.state), FACT(device.connected), FACT(device.is_ours), FACT(device.arbiter_is_ours),
     FIELD("device.cause", facts.device.cause.line),
     FACT(device.presence), FACT(device.presence_since), FACT(device.extended_left_s), FACT(device.promised),
     FACT(device.elected), FACT(device.votes_yes), FACT(device.was_closed_cleanly),
-    FACT(device.arbiter_is_local), FACT(device.has_agreement), FACT(device.weight.is_known), FACT(device.weights.count),
+    FACT(device.arbiter_is_local), FACT(device.has_agreement), FACT(device.weight.is_known),
+    FACT(device.weights.count),
     FACT(device_unit.starts_at_boot),
 
     FACT(certificate.not_before), FACT(certificate.not_after), FACT(store.exposed),

@@ -151,7 +151,7 @@ static const struct event *untold_event(const struct alerts *alerts, const struc
     return NULL;
 }
 
-/* Whether an event follows from what was told. A node without quorum is fenced, but one that was stopped is not. */
+/* Whether an event follows from what was told. Fencing follows a lack of quorum, but no clean stop. */
 static bool is_expected(const struct alerts *alerts, int kind)
 {
     return told_of(alerts, "no_quorum") >= (kind == QUORUM_LOST ? PRIORITY_LOW : PRIORITY_HIGH);
