@@ -108,14 +108,14 @@ static json_t *arbiter(const struct facts *facts)
     if (device->state != SOURCE_ANSWERS)
         return json_null();
     vote_describe(facts, sentence, sizeof(sentence));
-    return json_pack(
-        "{s:o, s:b, s:b, s:o, s:o, s:b, s:o, s:o, s:o, s:o}", "address", text(device->arbiter), "connected",
-        device->connected, "vote", device->votes_yes, "vote_text", text(sentence), "vote_holders",
-        vote_went_elsewhere(&facts->core, &device->cause, holders) ? names(&facts->core, holders)
-                                                                   : json_null(),
-        "saw_split", vote_tells_of_split(&facts->core, &device->cause), "vote_lasts_s", vote_lasts(device),
-        "algorithm", text(device->has_rules ? wire_algorithm_name(device->rules.algorithm) : ""), "why",
-        text(device->why), "without_arbiter", text(device->without_arbiter));
+    return json_pack("{s:o, s:b, s:b, s:o, s:o, s:b, s:o, s:o, s:o, s:o}", "address", text(device->arbiter),
+                     "connected", device->connected, "vote", device->votes_yes, "vote_text", text(sentence),
+                     "vote_holders",
+                     vote_went_elsewhere(&facts->core, &device->cause, holders) ? names(&facts->core, holders)
+                                                                                : json_null(),
+                     "saw_split", vote_saw_split(facts), "vote_lasts_s", vote_lasts(device), "algorithm",
+                     text(device->has_rules ? wire_algorithm_name(device->rules.algorithm) : ""), "why",
+                     text(device->why), "without_arbiter", text(device->without_arbiter));
 }
 
 static json_t *services_of(const struct facts *facts, const struct node_facts *node)

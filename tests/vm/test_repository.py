@@ -90,15 +90,17 @@ def reboot_in_turn(machines, inbox):
 
     def wait_two(words):
         holds(
-            f"two say {words}", lambda: sum(words in one.title for one in inbox.messages) == 2, lambda: inbox.messages
+            f"two say {words}",
+            lambda: sum(bool(re.search(words, one.title)) for one in inbox.messages) == 2,
+            lambda: inbox.messages,
         )
 
     for machine in machines.values():
         machine.shut_down()
         wait_two("was shut down")
         reboot([machine])
-        wait_two("back")
-        machine.wait_says("quorate", "is healthy")
+        wait_two("is back|have the vote again")
+        machine.wait_says("quorate", "is healthy|has the vote")
         check([one.json["urgency"] for one in inbox.messages] == ["low"] * 4, "four quiet messages", inbox.messages)
         inbox.messages.clear()
 
@@ -112,7 +114,7 @@ def test_alerts(machines):
     one.must("! systemctl is-active quorate-notify")
     for machine in machines.values():
         machine.must("quorate silence pauses")  # the host may be busy
-        machine.wait_says("quorate", "is healthy")
+        machine.wait_says("quorate", "is healthy|has the vote")
         machine.says(f"quorate notify {inbox.url}", "Sent a test message")
         check("quorate" not in machine.must("ss -ltnp"), "the sender has no port")
     inbox.messages.clear()

@@ -109,10 +109,9 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_PORT:
         SAY(f->what, "This node finds no arbiter at %s.", arbiter);
-        remedy_add(
-            f,
-            "If host and port are right, run `systemctl enable --now corosync-qnetd` on that host. "
-            "If it is running already, `quorate doctor` there shows on which address and port it listens.");
+        remedy_add(f, "If host and port are right, run `systemctl enable --now corosync-qnetd` on that host. "
+                      "If it is running already, `corosync-qnetd-tool -s` there shows on which address and "
+                      "port it listens: see its options -l and -p.");
         SAY(f->short_remedy, "Run `quorate doctor` on the arbiter's host.");
         break;
     case OBSTACLE_NO_CERTIFICATE:
@@ -256,7 +255,8 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
         SAY(f->title, "The arbiter was shut down");
         SAY(f->what, "The arbiter, %s, was shut down.", device->arbiter);
         SAY(f->short_remedy, "Start it again.");
-        remedy_add(f, "Start it again. If it is running already, run `quorate doctor` on its host.");
+        remedy_add(f, "Start its host, or run `systemctl enable --now corosync-qnetd` there. If it is "
+                      "running already, run `quorate doctor` there.");
     } else {
         SAY(f->title, "%s has lost the arbiter", facts->host);
         say_obstacle(facts, obstacle, f);

@@ -139,7 +139,7 @@ static void find_for_node(const struct facts *facts, const struct findings *find
             (findings->problems == 0 || is_first(findings, "node_missing"))) {
             SAY(headline->cause, "%s.", words_shut_down(core).text);
             cover(findings, "node_missing", headline);
-        } else if (vote_tells_of_split(core, &facts->device.cause) && !facts_missing_were_shut_down(facts)) {
+        } else if (vote_saw_split(facts)) {
             say_vote(facts, headline);
         } else if (missing.count > 0 && (findings->problems == 0 || is_first(findings, "node_missing"))) {
             SAY(headline->cause, "%s %s missing.", missing.text, missing.count == 1 ? "is" : "are");

@@ -50,6 +50,11 @@ bool vote_tells_of_split(const struct core_facts *core, const struct cause *caus
     return read_decision(core, cause, &decision) && decision.loser_count > 0;
 }
 
+bool vote_saw_split(const struct facts *facts)
+{
+    return vote_tells_of_split(&facts->core, &facts->device.cause) && !facts_missing_were_shut_down(facts);
+}
+
 bool vote_went_elsewhere(const struct core_facts *core, const struct cause *cause,
                          bool holders[FACTS_NODES_MAX])
 {
@@ -299,9 +304,7 @@ void vote_describe(const struct facts *facts, char *text, size_t size)
 {
     const struct device_facts *device = &facts->device;
 
-    /* A node that shuts down is still connected for a moment, which the arbiter takes for a split. */
-    if (facts_missing_were_shut_down(facts) && device->votes_yes &&
-        vote_tells_of_split(&facts->core, &device->cause))
+    if (device->votes_yes && vote_tells_of_split(&facts->core, &device->cause) && !vote_saw_split(facts))
         snprintf(text, size, "This node has the arbiter's vote.");
     else
         vote_sentence(&facts->core, &device->cause, text, size);

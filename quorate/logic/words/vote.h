@@ -28,6 +28,12 @@ void vote_add_wait(const struct cause *cause, char *text, size_t size);
 /* Whether the arbiter's decision in `cause` refuses configured nodes, which were thus running. */
 bool vote_tells_of_split(const struct core_facts *core, const struct cause *cause);
 
+/*
+ * Whether the nodes are missing because of a split. One that shuts down is still connected for a moment,
+ * which the arbiter also takes for one.
+ */
+bool vote_saw_split(const struct facts *facts);
+
 /* Whether `cause` says that the arbiter voted for other nodes. If so, sets their indexes in `holders`. */
 bool vote_went_elsewhere(const struct core_facts *core, const struct cause *cause,
                          bool holders[FACTS_NODES_MAX]);

@@ -190,8 +190,10 @@ def follow(node, finding, start, where=None):
 
 def _systemctl(where, words):
     match words:
-        case ["start", "corosync"]:
+        case ["start", "corosync", *others]:
             where.start_corosync()
+            if "corosync-qdevice" in others:
+                where.start_device()
         case ["enable", "--now", "corosync-qdevice"]:
             where.start_device()
         case ["restart", "corosync-qdevice"]:

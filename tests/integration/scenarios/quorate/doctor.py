@@ -108,7 +108,7 @@ def doctor_without_device(lab):
     cluster = lab.cluster(nodes=3, device=False, wait_for_all=True, start=False)
     one, two, three = cluster.nodes.values()
     one.start_corosync()
-    wait_first(one, "no_quorum", "switch n2 or n3 on")
+    wait_first(one, "no_quorum", "start n2 or n3")
     two.start_corosync()
     wait_first(one, "no_quorum", "quorum.cancel_wait_for_all")
     three.start_corosync()

@@ -60,7 +60,7 @@ def remedy_tls_off(lab):
 
     arbiter.stop()
     arbiter.options = ["-s", "off"]
-    follow(one, wait_first(one, "arbiter", "finds no arbiter"), "systemctl", where=arbiter)
+    follow(one, wait_first(one, "arbiter", "onnection refused"), "systemctl", where=arbiter)
     found = wait_first(one, name, "TLS is off on the arbiter")
     check("Remove -s off" in found["remedy"], str(found))
     arbiter.options = []
@@ -186,7 +186,7 @@ def remedy_reload(lab):
     _edit([one], "cluster_name: beta", "cluster_name: alpha")
 
     three.stop()
-    wait_finding(one, "node_missing", "n3 is missing")
+    wait_finding(one, "node_missing", "n3")
     _edit([one, two], r"    node \{\n[^}]*name: n3\n    \}\n", "")
     one.reload()
     wait_gone(one, "node_missing")
@@ -243,13 +243,13 @@ def silenced_checks(lab):
 
     for name in ("one_lnk", "no_quorum", "../x"):
         result = quorate(one, "silence", name)
-        check(result.status == 3 and "quorate doctor" in result.err, f"silencing {name}: {result}")
+        check(result.status == 3 and "be silenced" in result.err, f"silencing {name}: {result}")
     one.host.run(["/usr/bin/touch", "/etc/quorate/silenced/one_lnk"], ok=True)
     follow(one, wait_first(one, "silenced_unknown", "one_lnk"), "quorate")
     expect(0, 200)
 
     quorate(one, "silence", "node_missing")
-    two.stop()
+    two.kill()
     expect(2, 503)
     two.start()
     check_equal(quorate(one, "unsilence", "file_not_read").status, 0, "exit status of quorate unsilence")

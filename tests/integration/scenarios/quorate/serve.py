@@ -131,7 +131,7 @@ def serve_node(lab):
         wait_for("quorate watch to tell", lambda watch=watch: "lost quorum" in watch.text(), _NOTICED_S)
     check_equal(json.loads(watches[1].text().splitlines()[-1])["name"], "quorum_lost", "the latest event in JSON")
     wait_for("bad health", lambda: serve.ask("health")[0] == 503, _NOTICED_S)
-    check("NOT QUORATE" in serve.ask("health")[2], "why health is bad")
+    check("has no quorum" in serve.ask("health")[2], "why health is bad")
 
     one.hang_corosync()
     wait_for("metrics without what is not known", lambda: serve.metrics()["quorate_corosync_up"] == "0", _NOTICED_S)
@@ -537,7 +537,7 @@ def page_states(lab):
         _look(browser, first, "node-healthy", ("good", "alpha is healthy"), "good", both)
         check("If n2 fails, n1 keeps quorum." in browser.text(), f"what if: {browser.text()}")
         check("quorate silence one_link" not in browser.text(), "advice is not folded away")
-        _look(browser, third, "arbiter-healthy", ("good", "alpha is healthy"), "good", holds + both[2:])
+        _look(browser, third, "arbiter-healthy", ("good", "alpha has the vote"), "good", holds + both[2:])
 
         cluster.partition([1], [2])
         _look(
@@ -705,7 +705,7 @@ def crowded_page(lab):
     start(host)
     wait_for("the port", lambda: host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, _STARTED_S)
     with Browser(host, f"http://127.0.0.1:{_PORT}/") as browser:
-        browser.wait_text(f"{_CLUSTERS} clusters are healthy")
+        browser.wait_text(f"{_CLUSTERS} clusters have the vote")
         yield arbiter, browser
 
 

@@ -82,7 +82,7 @@ def setup_leave_says_the_price(lab):
     site = Site(lab).join()
     first, second = site.nodes
     before = site.states()
-    warning = ["survive less", "If n1 or n2 fails, the cluster loses quorum", "add --two-node", "add --force"]
+    warning = ["more fragile", "If n1 or n2 fails, the cluster loses quorum", "add --two-node", "add --force"]
     quorate(first, "leave", "--yes", status=FAILED, says=warning)
     quorate(first, "leave", "--two-node", "--yes", status=FAILED, says=["both sides keep quorum", "add --force"])
     check_equal(site.states(), before, "the state")
@@ -98,7 +98,7 @@ def setup_leave_says_the_price(lab):
 def setup_three_nodes(lab):
     """`join` advises against an arbiter for three nodes. With --force they get lms, and keep quorum."""
     site = Site(lab, nodes=3)
-    warning = ["survive less", "odd number of nodes is better off without an arbiter", "--force"]
+    warning = ["only while the arbiter is up", "odd number of nodes is better off without an arbiter", "--force"]
     quorate(site.nodes[0], *site.joining, "--yes", status=FAILED, says=warning)
     site.join(5, "--force")
     check("algorithm: lms" in conf(site.nodes[0]), "lms")
