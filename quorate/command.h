@@ -10,10 +10,9 @@
 
 #include "common/base/err.h"
 #include "common/os/options.h"
+#include "quorate/commands/commands.h"
 
 #define COMMAND_OPTIONS_MAX 10
-
-struct call;
 
 struct command_option {
     const char *form; /* "--name" or "--name=VALUE" */
@@ -24,12 +23,13 @@ struct command {
     const char *name;      /* NULL ends the table */
     const char *arguments; /* for the help; may be "" */
     const char *summary;
-    int (*run)(const struct call *call); /* returns the exit status */
+    command_function *run;
     int arguments_min, arguments_max;
     struct command_option options[COMMAND_OPTIONS_MAX]; /* besides --timeout and --help */
     const char *notes;                                  /* the last lines of its help; may be NULL */
     const char *heading;                                /* starts a group in the list of commands */
     bool creates_data;                                  /* the data directory may be new */
+    bool may_wait;   /* Q_ERR_AGAIN is not a failure, and means EXIT_WAITING */
     bool keeps_root; /* main does not become the owner of the data directory */
 };
 

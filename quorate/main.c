@@ -13,16 +13,6 @@
 #include "common/os/options.h"
 #include "common/os/terminal.h"
 #include "quorate/command.h"
-#include "quorate/commands/arbiter.h"
-#include "quorate/commands/enrol.h"
-#include "quorate/commands/notify.h"
-#include "quorate/commands/report.h"
-#include "quorate/commands/restore.h"
-#include "quorate/commands/serve.h"
-#include "quorate/commands/setup.h"
-#include "quorate/commands/silence.h"
-#include "quorate/commands/watch.h"
-#include "quorate/data/backup.h"
 #include "quorate/data/data.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
@@ -35,63 +25,42 @@
 
 #define PROGRAM "quorate"
 #define DEFAULT_TIMEOUT_MS 2000 /* until a daemon is reported as hung */
-#define EXIT_NOT_DONE 3         /* 0 to 2 depend on the findings */
 
-struct call {
-    uint32_t timeout_ms;
-    bool json, help;
-    const char *data;         /* the data directory, or NULL */
-    const char *const *words; /* the command and its arguments, then NULL */
-    int argument_count;
-    struct setup_options setup;
-    struct serve_options serve;
-    struct enrol_options enrol;
-    struct notify_options notify;
-};
+/* ---- the commands that only gather and print ---- */
 
-/* ---- input and output ---- */
-
-/* NULL after an error message. */
-static const struct facts *ask(const struct call *call, enum gather_depth depth)
+static enum q_err ask(const struct call *call, enum gather_depth depth, const struct facts **facts,
+                      struct q_failure *why)
 {
-    const struct facts *facts = gather(call->timeout_ms, depth);
-
-    if (facts == NULL)
-        fprintf(stderr, PROGRAM ": Cannot start the processes that ask the daemons: %s\n", strerror(errno));
-    return facts;
+    *facts = gather(call->timeout_ms, depth);
+    if (*facts == NULL)
+        return q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons: %s", strerror(errno));
+    return Q_OK;
 }
 
-/* Prints and frees the buffer. Returns `status` if that worked. */
-static int print(struct q_buf *out, int status)
+/* Prints and frees the buffer. The exit status becomes `status`, if that has worked. */
+static enum q_err print(struct call *call, struct q_buf *out, int status)
 {
-    bool written =
-        !out->failed && fwrite(q_buf_bytes(out), 1, out->size, stdout) == out->size && fflush(stdout) == 0;
+    bool written = !out->failed && fwrite(q_buf_bytes(out), 1, out->size, stdout) == out->size;
 
     q_buf_fini(out);
-    return written ? status : EXIT_NOT_DONE;
-}
-
-static int conclude(enum q_err err, const struct q_failure *why)
-{
-    if (err == Q_OK)
-        return fflush(stdout) == 0 ? 0 : EXIT_NOT_DONE;
-    fprintf(stderr, PROGRAM ": %s\n", why->text);
-    return EXIT_NOT_DONE;
+    call->exit_status = written ? status : EXIT_NOT_DONE;
+    return Q_OK;
 }
 
 typedef void put_function(const struct facts *facts, const struct findings *findings, bool colour,
                           struct q_buf *out);
 
-static int show(const struct call *call, enum gather_depth depth, put_function *put_text)
+static enum q_err show(struct call *call, enum gather_depth depth, put_function *put_text,
+                       struct q_failure *why)
 {
-    const struct facts *facts = ask(call, depth);
+    const struct facts *facts;
     put_function *put = call->json ? json_put : put_text;
     static struct findings findings;
     struct q_buf out;
     int status;
 
-    if (facts == NULL)
-        return EXIT_NOT_DONE;
+    if (ask(call, depth, &facts, why) != Q_OK)
+        return Q_ERR_IO;
     findings_find(facts, &findings);
     q_buf_init(&out);
     words_set_columns(terminal_columns());
@@ -100,205 +69,46 @@ static int show(const struct call *call, enum gather_depth depth, put_function *
     status = put_text == screen_put_doctor ? findings_exit_status(&findings)
                                            : headline_exit_status(facts, &findings);
     gather_free(facts);
-    return print(&out, status);
+    return print(call, &out, status);
 }
 
-/* ---- commands ---- */
-
-static int run_can_stop(const struct call *call)
+static enum q_err run_can_stop(struct call *call, struct q_failure *why)
 {
-    const struct facts *facts = ask(call, GATHER_SHUTDOWN);
+    const struct facts *facts;
     const struct node_facts *node;
-    struct q_failure why;
     struct stop_advice advice;
     struct q_buf out;
 
-    if (facts == NULL)
-        return EXIT_NOT_DONE;
-    if (can_stop_answer(facts, call->words[1], &node, &advice, &why) != Q_OK)
-        return conclude(Q_ERR_NOT_FOUND, &why);
+    if (ask(call, GATHER_SHUTDOWN, &facts, why) != Q_OK)
+        return Q_ERR_IO;
+    if (can_stop_answer(facts, call->words[1], &node, &advice, why) != Q_OK)
+        return Q_ERR_NOT_FOUND;
     q_buf_init(&out);
     if (call->json)
         json_put_stop_advice(node, &advice, &out);
     else
         text_append(&out, "%s\n", words_unmark(advice.text));
-    return print(&out, (int)advice.answer);
+    return print(call, &out, (int)advice.answer);
 }
 
-static int run_status(const struct call *call)
+static enum q_err run_status(struct call *call, struct q_failure *why)
 {
-    return show(call, GATHER_HOST, screen_put);
+    return show(call, GATHER_HOST, screen_put, why);
 }
 
-static int run_doctor(const struct call *call)
+static enum q_err run_doctor(struct call *call, struct q_failure *why)
 {
-    return show(call, GATHER_THOROUGH, screen_put_doctor);
+    return show(call, GATHER_THOROUGH, screen_put_doctor, why);
 }
 
-static int run_metrics(const struct call *call)
+static enum q_err run_metrics(struct call *call, struct q_failure *why)
 {
-    return show(call, GATHER_HOST, metrics_put);
-}
-
-static int run_silence(const struct call *call)
-{
-    const struct facts *facts = ask(call, GATHER_HOST);
-    struct q_failure why;
-
-    if (facts == NULL)
-        return EXIT_NOT_DONE;
-    return conclude(silence_add(facts, call->words[1], call->words[2], &why), &why);
-}
-
-static int run_unsilence(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude(silence_remove(call->words[1], call->words[2], &why), &why);
-}
-
-static int run_watch(const struct call *call)
-{
-    return watch_run(call->timeout_ms, call->json) ? 0 : EXIT_NOT_DONE;
-}
-
-static int run_serve(const struct call *call)
-{
-    return serve_run(&call->serve, call->timeout_ms);
-}
-
-static int run_notify(const struct call *call)
-{
-    const struct notify_options *options = &call->notify;
-    struct q_failure why;
-
-    if (options->run + options->test + (options->remove || call->words[1] != NULL) > 1)
-        return conclude(q_fail(&why, Q_ERR_INVALID, "--test and --run take no URL and no other action."),
-                        &why);
-    if (options->run)
-        notify_run_sender(call->timeout_ms);
-    return conclude(setup_notify(options, call->words[1], &why), &why);
-}
-
-static int run_invite(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude(setup_invite(&call->setup, &call->enrol, call->words + 1, &why), &why);
-}
-
-static int run_revoke(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude(setup_revoke(&call->setup, &call->enrol, call->words + 1, &why), &why);
-}
-
-static int run_forget(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude(setup_forget(&call->setup, call->words[1], &why), &why);
-}
-
-static int run_log(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude(setup_log(&call->setup, call->words[1], call->json, &why), &why);
-}
-
-static int run_enrol(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude(setup_enrol(&call->setup, &call->enrol, call->words[1], &why), &why);
-}
-
-static int run_arbiter(const struct call *call)
-{
-    struct q_failure why;
-
-    if (arbiter_data_dir() == NULL)
-        return conclude(q_fail(&why, Q_ERR_INVALID, "Name a directory for the arbiter's files with --data."),
-                        &why);
-    if (call->words[1] != NULL && call->words[1][0] != '-')
-        return conclude(q_fail(&why, Q_ERR_INVALID,
-                               "Unexpected argument \"%s\". Run " PROGRAM " help arbiter for the usage.",
-                               call->words[1]),
-                        &why);
-    notify_start_sender(call->timeout_ms);
-    return conclude(data_run_arbiter(call->setup.port, call->words + 1, &why), &why);
-}
-
-static int conclude_change(enum q_err err, const struct q_failure *why)
-{
-    if (err != Q_ERR_AGAIN)
-        return conclude(err, why);
-    puts(why->text);
-    return SETUP_EXIT_WAITING;
-}
-
-static int run_join(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude_change(setup_join(&call->setup, call->words[1], &why), &why);
-}
-
-static int run_leave(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude_change(setup_leave(&call->setup, &why), &why);
-}
-
-static int run_set(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude_change(setup_set(&call->setup, call->words[1], call->words[2], &why), &why);
-}
-
-static int run_confirm_off(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude_change(setup_confirm_off(&call->setup, call->words + 1, &why), &why);
-}
-
-static int run_cancel(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude(setup_cancel(&call->setup, &why), &why);
-}
-
-static int run_report(const struct call *call)
-{
-    struct q_failure why;
-
-    (void)call;
-    return conclude(report_run(&why), &why);
-}
-
-static int run_backup(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude(backup_run(call->words[1], &why), &why);
-}
-
-static int run_restore(const struct call *call)
-{
-    struct q_failure why;
-
-    return conclude(restore_run(&call->setup, call->words[1], &why), &why);
+    return show(call, GATHER_HOST, metrics_put, why);
 }
 
 /* ---- the command line ---- */
 
-static int run_help(const struct call *call);
+static enum q_err run_help(struct call *call, struct q_failure *why);
 
 /* clang-format off */
 #define DATA    {"--data=DIR", "the arbiter's data directory (default: $" ARBITER_DATA_VARIABLE ")"}
@@ -363,13 +173,16 @@ static const struct command commands[] = {
                  {"--force", "do so even while this node is connected to it"}},
      .notes = "It reads the code of quorate invite from standard input. corosync need not run."},
     {"join", "HOST", "add the arbiter at HOST to the running cluster", run_join, 1, 1,
+     .may_wait = true,
      .options = {PORT, {"--replace", "move from another arbiter"},
                  {"--stale-node=VALUE", "wait (default with a promotable resource) or vote"}, CONFIRM, WAIT},
      .notes = "It reads the code of quorate invite from standard input.\n" ON_EVERY_NODE},
     {"leave", "", "remove the arbiter from the running cluster", run_leave, 0, 0,
+     .may_wait = true,
      .options = {{"--two-node", "set two_node instead, which needs fencing"}, CONFIRM, WAIT},
      .notes = ON_EVERY_NODE},
     {"set", "SETTING VALUE", "change how the cluster uses the arbiter", run_set, 2, 2,
+     .may_wait = true,
      .options = {CONFIRM, WAIT},
      .notes = "Settings and their values:\n"
               "    algorithm        ffsplit or lms\n"
@@ -381,6 +194,7 @@ static const struct command commands[] = {
      1, FACTS_NODES_MAX,
      .options = {{"--yes", "do not ask whether they are really off"},
                  {"--force", "like --yes, and force quorum if the arbiter is dead too"}},
+     .may_wait = true,
      .notes = "If one of them is running, this causes split brain.\n"
               "Exit status: 0 done, 3 failed, 4 confirmed but quorum or fencing is lacking."},
     {"cancel", "", "call off a join, leave or set that waits here", run_cancel, 0, 0,
@@ -417,24 +231,23 @@ static const struct command commands[] = {
 };
 /* clang-format on */
 
-/* `name` NULL: list the commands. */
-static int print_help(const char *name)
+/* Prints the help of a command, or with NULL the list of commands. */
+static enum q_err print_help(const char *name, struct q_failure *why)
 {
-    struct q_failure why;
-    const struct command *command = name != NULL ? command_find(commands, name, &why) : NULL;
+    const struct command *command = name != NULL ? command_find(commands, name, why) : NULL;
 
     if (name == NULL)
         command_print_list(commands);
     else if (command != NULL)
         command_print_help(command);
     else
-        return conclude(Q_ERR_NOT_FOUND, &why);
-    return conclude(Q_OK, &why);
+        return Q_ERR_NOT_FOUND;
+    return Q_OK;
 }
 
-static int run_help(const struct call *call)
+static enum q_err run_help(struct call *call, struct q_failure *why)
 {
-    return print_help(call->words[1]);
+    return print_help(call->words[1], why);
 }
 
 /*
@@ -501,6 +314,15 @@ static enum q_err use_data(const struct command *command, const char *directory,
     return err != Q_OK || command->keeps_root ? err : data_become_owner(why);
 }
 
+/* Prints why a command has failed, if it has. Returns the exit status. */
+static int conclude(const struct call *call, enum q_err err, const struct q_failure *why)
+{
+    if (err == Q_OK)
+        return fflush(stdout) == 0 ? call->exit_status : EXIT_NOT_DONE;
+    fprintf(stderr, PROGRAM ": %s\n", why->text);
+    return EXIT_NOT_DONE;
+}
+
 int main(int argc, char **argv)
 {
     struct call call = {.timeout_ms = DEFAULT_TIMEOUT_MS,
@@ -508,12 +330,18 @@ int main(int argc, char **argv)
                         .serve = {.listen = SERVE_LISTEN, .user = SERVE_USER}};
     struct q_failure why;
     const struct command *command = parse(argc, argv, &call, &why);
+    enum q_err err;
 
     if (command != NULL && call.help)
-        return print_help(call.words[0]);
+        return conclude(&call, print_help(call.words[0], &why), &why);
     if (command == NULL || use_data(command, call.data, &why) != Q_OK)
-        return conclude(Q_ERR_INVALID, &why);
+        return conclude(&call, Q_ERR_INVALID, &why);
     if (terminal_has_colour())
         words_set_command_style("\033[1m", "\033[22m");
-    return command->run(&call);
+    err = command->run(&call, &why);
+    if (err == Q_ERR_AGAIN && command->may_wait) {
+        puts(why.text);
+        return EXIT_WAITING;
+    }
+    return conclude(&call, err, &why);
 }

@@ -8,6 +8,9 @@
 #include "certs/enrol/revoke.h"
 #include "certs/logic/name.h"
 #include "common/base/printable.h"
+#include "quorate/commands/notify.h"
+#include "quorate/data/backup.h"
+#include "quorate/data/data.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/words/served.h"
 
@@ -34,9 +37,10 @@ enum q_err setup_find_arbiter(const struct setup_options *options, json_t **stat
 }
 
 /* This never costs a vote: the arbiter refuses while a node is connected, and keeps its grants. */
-enum q_err setup_forget(const struct setup_options *options, const char *cluster, struct q_failure *why)
+enum q_err run_forget(struct call *call, struct q_failure *why)
 {
-    const struct daemon_request request = {NULL, "forget", cluster, options->timeout_ms};
+    const char *cluster = call->words[1];
+    const struct daemon_request request = {NULL, "forget", cluster, call->timeout_ms};
     struct control_answer answer;
     enum q_err err = daemon_ask(&request, &answer, why);
 
@@ -93,20 +97,37 @@ static enum q_err print_log(const struct arbiter_facts *arbiter, json_t *decisio
     return Q_OK;
 }
 
-enum q_err setup_log(const struct setup_options *options, const char *cluster, bool json,
-                     struct q_failure *why)
+enum q_err run_log(struct call *call, struct q_failure *why)
 {
-    const struct daemon_request request = {NULL, "decisions json", cluster, options->timeout_ms};
+    const char *cluster = call->words[1];
+    const struct daemon_request request = {NULL, "decisions json", cluster, call->timeout_ms};
     const struct facts *facts;
     json_t *answer;
     enum q_err err = daemon_ask_json(&request, &answer, why);
 
     if (err != Q_OK)
         return err;
-    facts = gather(options->timeout_ms, GATHER_DAEMONS);
-    err = facts != NULL ? print_log(&facts->arbiter, json_object_get(answer, "decisions"), cluster, json, why)
-                        : q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons.");
+    facts = gather(call->timeout_ms, GATHER_DAEMONS);
+    err = facts != NULL
+              ? print_log(&facts->arbiter, json_object_get(answer, "decisions"), cluster, call->json, why)
+              : q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons.");
     gather_free(facts);
     json_decref(answer);
     return err;
+}
+
+enum q_err run_arbiter(struct call *call, struct q_failure *why)
+{
+    if (arbiter_data_dir() == NULL)
+        return q_fail(why, Q_ERR_INVALID, "Name a directory for the arbiter's files with --data.");
+    if (call->words[1] != NULL && call->words[1][0] != '-')
+        return q_fail(why, Q_ERR_INVALID,
+                      "Unexpected argument \"%s\". Run quorate help arbiter for the usage.", call->words[1]);
+    notify_start_sender(call->timeout_ms);
+    return data_run_arbiter(call->setup.port, call->words + 1, why);
+}
+
+enum q_err run_backup(struct call *call, struct q_failure *why)
+{
+    return backup_run(call->words[1], why);
 }

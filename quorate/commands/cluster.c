@@ -246,7 +246,7 @@ static void wait_long(struct run *run)
                    ? "Nothing has changed yet. To call it off, run quorate cancel.\n"
                    : "");
     printf("%s Run the same command there.\n", line);
-    if (detaches && detach(run, SETUP_EXIT_WAITING))
+    if (detaches && detach(run, EXIT_WAITING))
         puts(line);
 }
 
@@ -360,7 +360,7 @@ static void tell_failure(struct run *run, const struct q_failure *why)
     if (!was_detached) {
         (void)record(run, CHANGE_FAILED, run->cause, NULL);
         fprintf(stderr, "quorate: %s\n", why->text);
-        if (!detach(run, SETUP_EXIT_FAILED))
+        if (!detach(run, EXIT_NOT_DONE))
             return;
     }
     while (rollout_has_failure_to_tell(&run->rollout) && !job_is_cancelled() &&

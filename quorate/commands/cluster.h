@@ -11,7 +11,7 @@
  * `command` work together. `checked` has the facts on which the user decided; nodes that were missing then
  * are not waited for.
  *
- * Blocks. If it has to wait for other nodes, the process exits with SETUP_EXIT_WAITING, and the function
+ * Blocks. If it has to wait for other nodes, the process exits with EXIT_WAITING, and the function
  * returns in the background (job.h). Q_ERR_AGAIN: the change is made, but a node lacks the arbiter's vote.
  */
 enum q_err cluster_change(struct change *change, const char *command, const struct facts *checked,

@@ -141,9 +141,10 @@ static enum q_err ask_user(const struct setup_options *options, const struct res
     return setup_confirm(options, true, why);
 }
 
-enum q_err setup_confirm_off(const struct setup_options *options, const char *const *nodes,
-                             struct q_failure *why)
+enum q_err run_confirm_off(struct call *call, struct q_failure *why)
 {
+    const struct setup_options *options = &call->setup;
+    const char *const *nodes = call->words + 1;
     const struct facts *facts = setup_check_node(options, why);
     struct rescue rescue;
     enum q_err err;

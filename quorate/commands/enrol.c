@@ -97,9 +97,12 @@ static enum q_err confirm_replacement(const struct setup_options *options, const
     return setup_confirm(options, true, why);
 }
 
-enum q_err setup_enrol(const struct setup_options *options, const struct enrol_options *enrol,
-                       const char *host, struct q_failure *why)
+/* Always asks for a code, and needs neither corosync nor its configuration. */
+enum q_err run_enrol(struct call *call, struct q_failure *why)
 {
+    const struct setup_options *options = &call->setup;
+    const struct enrol_options *enrol = &call->enrol;
+    const char *host = call->words[1];
     char certified[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
     struct certs_place place;
     struct join_params params = {

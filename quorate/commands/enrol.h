@@ -25,8 +25,4 @@ struct enrol_request {
 enum q_err enrol_node(const struct facts *facts, const struct enrol_request *request, bool *is_new,
                       struct q_failure *why);
 
-/* `quorate enrol`: always asks for a code, and needs neither corosync nor its configuration. Blocks. */
-enum q_err setup_enrol(const struct setup_options *options, const struct enrol_options *enrol,
-                       const char *host, struct q_failure *why);
-
 #endif

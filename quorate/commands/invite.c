@@ -132,9 +132,11 @@ static enum q_err check_single_names(const char *const *names, struct q_failure 
     return Q_OK;
 }
 
-enum q_err setup_invite(const struct setup_options *options, const struct enrol_options *enrol,
-                        const char *const *names, struct q_failure *why)
+enum q_err run_invite(struct call *call, struct q_failure *why)
 {
+    const struct setup_options *options = &call->setup;
+    const struct enrol_options *enrol = &call->enrol;
+    const char *const *names = call->words + 1;
     struct line line = {0};
     struct certs_place place;
     struct invite_params params = {.place = &place,

@@ -215,8 +215,10 @@ static enum q_err read_setting(const struct core_facts *core, const char *key, c
     return Q_OK;
 }
 
-enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why)
+enum q_err run_join(struct call *call, struct q_failure *why)
 {
+    const struct setup_options *options = &call->setup;
+    const char *host = call->words[1];
     struct conf_request request = {.action = CONF_JOIN,
                                    .stale_node = options->stale_node,
                                    .host = host,
@@ -255,8 +257,9 @@ static bool offer_two_node(const struct setup_options *options)
     return can_ask && setup_ask("Set two_node?");
 }
 
-enum q_err setup_leave(const struct setup_options *options, struct q_failure *why)
+enum q_err run_leave(struct call *call, struct q_failure *why)
 {
+    const struct setup_options *options = &call->setup;
     struct conf_request request = {.action = CONF_LEAVE, .two_node = options->two_node};
     const struct facts *facts = setup_check_node(options, why);
 
@@ -272,9 +275,10 @@ enum q_err setup_leave(const struct setup_options *options, struct q_failure *wh
     return change_node(options, &request, facts, why);
 }
 
-enum q_err setup_set(const struct setup_options *options, const char *key, const char *word,
-                     struct q_failure *why)
+enum q_err run_set(struct call *call, struct q_failure *why)
 {
+    const struct setup_options *options = &call->setup;
+    const char *key = call->words[1], *word = call->words[2];
     char value[FACTS_TEXT_SIZE];
     const struct conf_request request = {.action = CONF_SET, .key = key, .value = value};
     const struct facts *facts = setup_check_node(options, why);
@@ -288,8 +292,9 @@ enum q_err setup_set(const struct setup_options *options, const char *key, const
     return change_node(options, &request, facts, why);
 }
 
-enum q_err setup_cancel(const struct setup_options *options, struct q_failure *why)
+enum q_err run_cancel(struct call *call, struct q_failure *why)
 {
+    const struct setup_options *options = &call->setup;
     struct change_facts before, after;
 
     if (geteuid() != 0)

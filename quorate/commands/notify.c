@@ -18,6 +18,7 @@
 #include "common/os/arbiter_paths.h"
 #include "common/os/file.h"
 #include "common/os/kept_text.h"
+#include "quorate/commands/commands.h"
 #include "quorate/commands/unit.h"
 #include "quorate/gather/gather.h"
 #include "quorate/notify/sample.h"
@@ -171,7 +172,8 @@ static enum q_err test_all(const struct notify_list *list, struct q_failure *why
     return list->count > 0 ? ensure_sender(why) : q_fail(why, Q_ERR_NOT_FOUND, NO_TARGETS);
 }
 
-void notify_run_sender(uint64_t timeout_ms)
+/* Looks at the host and sends its alerts, for ever. */
+static _Noreturn void run_sender(uint64_t timeout_ms)
 {
     static struct findings findings;
 
@@ -202,14 +204,21 @@ void notify_start_sender(uint64_t timeout_ms)
         _exit(0);
     signal(SIGHUP, SIG_IGN); /* it is meant for the arbiter */
     closefrom(STDERR_FILENO + 1);
-    notify_run_sender(timeout_ms);
+    run_sender(timeout_ms);
 }
 
-enum q_err setup_notify(const struct notify_options *options, const char *word, struct q_failure *why)
+enum q_err run_notify(struct call *call, struct q_failure *why)
 {
-    const struct notify_list *list = notify_list();
+    const struct notify_options *options = &call->notify;
+    const char *word = call->words[1];
+    const struct notify_list *list;
     char line[TARGET_URL_SIZE + 1];
 
+    if (options->run + options->test + (options->remove || word != NULL) > 1)
+        return q_fail(why, Q_ERR_INVALID, "--test and --run take no URL and no other action.");
+    if (options->run)
+        run_sender(call->timeout_ms);
+    list = notify_list();
     if (geteuid() != 0 && arbiter_data_dir() == NULL)
         return q_fail(why, Q_ERR_ACCESS, "Run this command with sudo.");
     if (word != NULL && strcmp(word, "-") == 0) {

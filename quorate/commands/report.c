@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/commands/report.h"
-
+/* `quorate report`: redacts corosync.conf, and hands it to the script that makes the archive (report.sh). */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -9,6 +8,7 @@
 #include "certs/logic/conf_value.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
+#include "quorate/commands/commands.h"
 #include "quorate/logic/facts/redact.h"
 #include "quorate/programs.h"
 
@@ -18,12 +18,14 @@ static enum q_err run_script(const char *conf, const char *log_file, struct q_fa
     return q_fail(why, Q_ERR_IO, "Cannot run " PROGRAM_REPORT ": %s", strerror(errno));
 }
 
-enum q_err report_run(struct q_failure *why)
+/* Replaces this process with the script, so it returns only on failure. */
+enum q_err run_report(struct call *call, struct q_failure *why)
 {
     char log_file[CONF_VALUE_SIZE] = "";
     struct q_buf text = {0}, conf = {0};
     enum q_err err;
 
+    (void)call;
     if (file_read_path(COROSYNC_CONF, &text)) {
         redact_conf((const char *)q_buf_bytes(&text), text.size, &conf);
         (void)conf_value(q_buf_bytes(&text), text.size, "logging.logfile", log_file);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/commands/restore.h"
-
+/*
+ * `quorate restore`: check, stage, commit, verify, and undo on failure. The arbiter keeps running until the
+ * commit. swap.h says what holds if the command is killed.
+ */
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
@@ -17,6 +19,7 @@
 #include "common/os/clock.h"
 #include "common/os/data_dir.h"
 #include "common/os/kept_text.h"
+#include "quorate/commands/setup.h"
 #include "quorate/commands/unit.h"
 #include "quorate/data/data.h"
 #include "quorate/data/swap.h"
@@ -317,8 +320,11 @@ static enum q_err carry_out(struct restore *restore, struct q_failure *why)
     return Q_OK;
 }
 
-enum q_err restore_run(const struct setup_options *options, const char *file, struct q_failure *why)
+/* Root reads the file, and then becomes the owner of a data directory. The file "-" is standard input. */
+enum q_err run_restore(struct call *call, struct q_failure *why)
 {
+    const struct setup_options *options = &call->setup;
+    const char *file = call->words[1];
     struct restore restore = {.options = options};
     bool is_risky = false;
     enum q_err err = check(&restore, file, &is_risky, why);

@@ -205,9 +205,11 @@ static enum q_err carry_out(const struct setup_options *options, const struct pl
     return err;
 }
 
-enum q_err setup_revoke(const struct setup_options *options, const struct enrol_options *enrol,
-                        const char *const *names, struct q_failure *why)
+enum q_err run_revoke(struct call *call, struct q_failure *why)
 {
+    const struct setup_options *options = &call->setup;
+    const struct enrol_options *enrol = &call->enrol;
+    const char *const *names = call->words + 1;
     struct certs_place place;
     struct plan plan = {.params = {.place = &place, .cluster = plan.cluster, .identity = enrol->identity},
                         .names = json_object()};

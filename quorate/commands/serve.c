@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/commands/serve.h"
-
+/*
+ * The collector of `quorate serve`. When the HTTP process (http/main.c) asks, it queries the daemons on this
+ * host, and sends finished responses. It runs as root, so it reads nothing from the network, and a request is
+ * a single byte, whose value it ignores.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -18,6 +21,7 @@
 #include "common/base/text.h"
 #include "common/os/arbiter_paths.h"
 #include "common/os/clock.h"
+#include "quorate/commands/commands.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
 #include "quorate/logic/http/openmetrics.h"
@@ -27,7 +31,6 @@
 #include "quorate/notify/sender.h"
 #include "quorate/programs.h"
 
-#define FAILED 3                /* exit status */
 #define CHANNEL_TIMEOUT_MS 5000 /* an HTTP process that reads nothing for this long is hung */
 
 struct collector {
@@ -136,10 +139,11 @@ static int end_http(pid_t http)
     kill(http, SIGKILL);
     if (waitpid(http, &status, 0) != http || !WIFEXITED(status))
         fprintf(stderr, "quorate: The HTTP process has crashed, or hung.\n");
-    return FAILED;
+    return EXIT_NOT_DONE;
 }
 
-int serve_run(const struct serve_options *options, uint64_t timeout_ms)
+/* Runs until the HTTP process ends. */
+enum q_err run_serve(struct call *call, struct q_failure *why)
 {
     static struct collector collector;
     static struct findings findings;
@@ -151,11 +155,9 @@ int serve_run(const struct serve_options *options, uint64_t timeout_ms)
     /* As our daemons do. The HTTP process inherits this. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGUSR2, SIG_IGN);
-    channel = start_http(PROGRAM_HTTP, options, &http);
-    if (channel < 0) {
-        fprintf(stderr, "quorate: Cannot start %s: %s\n", PROGRAM_HTTP, strerror(errno));
-        return FAILED;
-    }
+    channel = start_http(PROGRAM_HTTP, &call->serve, &http);
+    if (channel < 0)
+        return q_fail(why, Q_ERR_IO, "Cannot start %s: %s", PROGRAM_HTTP, strerror(errno));
     gather_follow_events();
     q_buf_init(&out);
     for (;;) {
@@ -166,10 +168,10 @@ int serve_run(const struct serve_options *options, uint64_t timeout_ms)
         }
         if (sender_tick(true) || is_asked) {
             gather_free(collector.facts);
-            collector.facts = gather(timeout_ms, GATHER_HOST);
+            collector.facts = gather(call->timeout_ms, GATHER_HOST);
             sender_look(collector.facts, &findings);
         } else if (collector.facts != NULL && facts_is_node(collector.facts)) {
-            gather_keep_recording(timeout_ms);
+            gather_keep_recording(call->timeout_ms);
         }
         if (!is_asked || collector.facts == NULL || !put_snapshot(&collector, &findings, &out))
             continue;
@@ -178,5 +180,6 @@ int serve_run(const struct serve_options *options, uint64_t timeout_ms)
             break;
     }
     q_buf_fini(&out);
-    return end_http(http);
+    call->exit_status = end_http(http);
+    return Q_OK;
 }

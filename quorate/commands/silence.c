@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/commands/silence.h"
-
+/*
+ * The checks that the administrator has silenced: one file for each in /etc/quorate/silenced (with --data, in
+ * DIR/silenced), named by findings_silence_key(). What a file contains does not matter, so it can say why.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -10,17 +12,21 @@
 #include <unistd.h>
 
 #include "common/os/arbiter_paths.h"
+#include "quorate/commands/commands.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/doctor/silences.h"
 
-enum q_err silence_add(const struct facts *facts, const char *name, const char *subject,
-                       struct q_failure *why)
+enum q_err run_silence(struct call *call, struct q_failure *why)
 {
+    const char *name = call->words[1], *subject = call->words[2];
+    const struct facts *facts = gather(call->timeout_ms, GATHER_HOST);
     static struct findings findings;
     struct words limit;
     char path[PATH_MAX], id[FACTS_WHY_SIZE] = "";
     int fd = -1;
 
+    if (facts == NULL)
+        return q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons: %s", strerror(errno));
     findings_find(facts, &findings);
     if (silences_check(facts, &findings, name, subject, &limit, why) != Q_OK)
         return Q_ERR_INVALID;
@@ -43,8 +49,9 @@ enum q_err silence_add(const struct facts *facts, const char *name, const char *
 }
 
 /* It also removes a name that is not a check's, which somebody may have created by hand. */
-enum q_err silence_remove(const char *name, const char *subject, struct q_failure *why)
+enum q_err run_unsilence(struct call *call, struct q_failure *why)
 {
+    const char *name = call->words[1], *subject = call->words[2];
     char path[PATH_MAX];
 
     snprintf(path, sizeof(path), "%s/%s", gather_silenced_directory(),

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/commands/watch.h"
-
+/*
+ * quorate watch: on a terminal the first screen stays at the bottom while events scroll by above it; to a
+ * file or pipe, and in JSON, only the events are printed, one per line.
+ */
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/base/text.h"
 #include "common/os/terminal.h"
+#include "quorate/commands/commands.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
 #include "quorate/logic/status/screen.h"
@@ -56,23 +59,24 @@ static void put_events(struct watch *watch)
     }
 }
 
-bool watch_run(uint64_t timeout_ms, bool json)
+/* Runs until it is interrupted, or standard output is closed. */
+enum q_err run_watch(struct call *call, struct q_failure *why)
 {
     static struct findings findings;
     static struct watch watch;
-    bool is_terminal = terminal_can_draw() && !json;
+    bool is_terminal = terminal_can_draw() && !call->json;
     struct terminal terminal = {0};
     struct q_buf screen;
 
-    watch.json = json;
+    watch.json = call->json;
     watch.is_terminal = is_terminal;
     gather_follow_events();
     q_buf_init(&watch.out);
     q_buf_init(&screen);
     while (ferror(stdout) == 0) {
-        watch.facts = gather(timeout_ms, GATHER_HOST);
+        watch.facts = gather(call->timeout_ms, GATHER_HOST);
         if (watch.facts == NULL)
-            return false;
+            return q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons.");
         q_buf_reset(&watch.out);
         q_buf_reset(&screen);
         words_set_columns(terminal_columns());
@@ -91,5 +95,5 @@ bool watch_run(uint64_t timeout_ms, bool json)
     }
     q_buf_fini(&watch.out);
     q_buf_fini(&screen);
-    return true;
+    return Q_OK;
 }
