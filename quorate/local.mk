@@ -25,7 +25,6 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/facts/facts.c \
 	quorate/logic/facts/redact.c \
 	quorate/logic/facts/settings.c \
-	quorate/logic/http/openmetrics.c \
 	quorate/logic/http/site.c \
 	quorate/logic/http/snapshot.c \
 	quorate/logic/notify/alerts.c \

@@ -24,7 +24,6 @@
 #include "quorate/commands/commands.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
-#include "quorate/logic/http/openmetrics.h"
 #include "quorate/logic/http/snapshot.h"
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
@@ -73,7 +72,6 @@ static bool put_snapshot(struct collector *collector, const struct findings *fin
         q_buf_init(&parts[i]);
     put_json(collector, findings, &parts[SNAPSHOT_JSON]);
     metrics_put(now, findings, false, &parts[SNAPSHOT_METRICS]);
-    openmetrics_put(&parts[SNAPSHOT_METRICS], &parts[SNAPSHOT_OPENMETRICS]);
     put_summary(now, &parts[SNAPSHOT_SUMMARY]);
 
     snapshot.version = collector->version;

@@ -111,7 +111,6 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
         .method = method,
         .path = path,
         .host = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_HOST),
-        .accept = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_ACCEPT),
         .if_none_match =
             MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_IF_NONE_MATCH),
     };
@@ -160,8 +159,6 @@ static bool set_response(struct http_server *server, enum site_content content, 
         MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, "GET, HEAD");
     if (content == SITE_JSON || content == SITE_UNCHANGED)
         MHD_add_response_header(response, MHD_HTTP_HEADER_ETAG, server->etag);
-    if (content == SITE_METRICS || content == SITE_OPENMETRICS)
-        MHD_add_response_header(response, MHD_HTTP_HEADER_VARY, MHD_HTTP_HEADER_ACCEPT);
     if (server->responses[content] != NULL)
         MHD_destroy_response(server->responses[content]);
     server->responses[content] = response;
@@ -177,8 +174,6 @@ bool http_server_update(struct http_server *server, const struct snapshot *snaps
     snprintf(server->etag, sizeof(server->etag), "\"%" PRIx64 "\"", snapshot->version);
     return set_response(server, SITE_JSON, parts[SNAPSHOT_JSON].bytes, parts[SNAPSHOT_JSON].size) &&
            set_response(server, SITE_METRICS, parts[SNAPSHOT_METRICS].bytes, parts[SNAPSHOT_METRICS].size) &&
-           set_response(server, SITE_OPENMETRICS, parts[SNAPSHOT_OPENMETRICS].bytes,
-                        parts[SNAPSHOT_OPENMETRICS].size) &&
            set_response(server, SITE_HEALTH, summary->bytes, summary->size) &&
            set_response(server, SITE_HEALTH_PROBLEM, summary->bytes, summary->size) &&
            set_response(server, SITE_UNCHANGED, "", 0);

@@ -12,7 +12,6 @@ const struct site_row site_rows[SITE_CONTENTS] = {
     [SITE_PAGE] = {200, "text/html; charset=utf-8", NULL},
     [SITE_JSON] = {200, "application/json", NULL},
     [SITE_METRICS] = {200, "text/plain; version=0.0.4; charset=utf-8", NULL},
-    [SITE_OPENMETRICS] = {200, "application/openmetrics-text; version=1.0.0; charset=utf-8", NULL},
     [SITE_HEALTH] = {200, TEXT, NULL},
     [SITE_HEALTH_PROBLEM] = {503, TEXT, NULL},
     [SITE_UNCHANGED] = {304, "application/json", ""},
@@ -65,8 +64,5 @@ enum site_content site_choose(const struct site_request *request, const struct s
     if (content == SITE_JSON && request->if_none_match != NULL &&
         strstr(request->if_none_match, state->etag) != NULL)
         return SITE_UNCHANGED;
-    if (content == SITE_METRICS && request->accept != NULL &&
-        strstr(request->accept, "application/openmetrics-text") != NULL)
-        return SITE_OPENMETRICS;
     return content;
 }

@@ -12,7 +12,6 @@ enum site_content {
     SITE_PAGE,
     SITE_JSON,
     SITE_METRICS,
-    SITE_OPENMETRICS,
     SITE_HEALTH,
     SITE_HEALTH_PROBLEM,
     SITE_UNCHANGED, /* the JSON that the client already has */
@@ -35,7 +34,6 @@ struct site_request {
     const char *method;
     const char *path; /* without what follows a question mark */
     const char *host;
-    const char *accept;
     const char *if_none_match;
 };
 

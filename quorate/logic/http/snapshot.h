@@ -13,13 +13,7 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 
-enum snapshot_part {
-    SNAPSHOT_JSON,
-    SNAPSHOT_METRICS,
-    SNAPSHOT_OPENMETRICS,
-    SNAPSHOT_SUMMARY,
-    SNAPSHOT_PARTS
-};
+enum snapshot_part { SNAPSHOT_JSON, SNAPSHOT_METRICS, SNAPSHOT_SUMMARY, SNAPSHOT_PARTS };
 
 #define SNAPSHOT_SIZE_MAX ((size_t)256 << 20) /* of all parts */
 

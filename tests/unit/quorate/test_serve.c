@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The pure parts of `quorate serve`: snapshots in a pipe, OpenMetrics, what is served. */
+/* The pure parts of `quorate serve`: snapshots in a pipe, and what is served. */
 #include <stdio.h>
 #include <string.h>
 
 #include "common/base/array.h"
-#include "common/base/text.h"
-#include "quorate/logic/http/openmetrics.h"
 #include "quorate/logic/http/site.h"
 #include "quorate/logic/http/snapshot.h"
 #include "tests/unit/support/unit.h"
@@ -14,7 +12,7 @@
 
 static void a_snapshot_arrives_in_any_pieces(void **state)
 {
-    static const char *const texts[SNAPSHOT_PARTS] = {"{}", "", "# EOF\n", "all is well\n"};
+    static const char *const texts[SNAPSHOT_PARTS] = {"{}", "", "all is well\n"};
     struct snapshot sent = {.version = 0x123456789abcdef, .problem = true}, got;
     struct q_buf pipe;
     size_t length;
@@ -40,28 +38,6 @@ static void a_snapshot_arrives_in_any_pieces(void **state)
     q_buf_fini(&pipe);
 }
 
-/* ---- metrics ---- */
-
-static void only_the_heads_of_counters_change(void **state)
-{
-    static const char text[] =
-        "# HELP a_total How many_total there are\n# TYPE a_total counter\na_total{x=\"y_total \"} 1\n"
-        "# HELP b B\n# TYPE b gauge\nb 2\n";
-    struct q_buf metrics, out;
-
-    (void)state;
-    q_buf_init(&metrics);
-    q_buf_init(&out);
-    text_append(&metrics, "%s", text);
-    openmetrics_put(&metrics, &out);
-    q_buf_append_u8(&out, '\0');
-    assert_string_equal((const char *)q_buf_bytes(&out),
-                        "# HELP a How many_total there are\n# TYPE a counter\na_total{x=\"y_total \"} 1\n"
-                        "# HELP b B\n# TYPE b gauge\nb 2\n# EOF\n");
-    q_buf_fini(&metrics);
-    q_buf_fini(&out);
-}
-
 /* ---- requests ---- */
 
 static const struct {
@@ -73,9 +49,7 @@ static const struct {
     {{.method = "GET", .path = "/status.json"}, SITE_JSON},
     {{.method = "GET", .path = "/status.json", .if_none_match = "W/\"1\", \"7\""}, SITE_UNCHANGED},
     {{.method = "GET", .path = "/status.json", .if_none_match = "\"77\""}, SITE_JSON},
-    {{.method = "GET", .path = "/metrics", .accept = "*/*"}, SITE_METRICS},
-    {{.method = "GET", .path = "/metrics", .accept = "application/openmetrics-text;version=1.0.0,*/*;q=0.1"},
-     SITE_OPENMETRICS},
+    {{.method = "GET", .path = "/metrics"}, SITE_METRICS},
     {{.method = "GET", .path = "/health"}, SITE_HEALTH},
     {{.method = "GET", .path = "/../etc/passwd"}, SITE_NOT_FOUND},
     {{.method = "GET", .path = "/metrics/"}, SITE_NOT_FOUND},
@@ -128,7 +102,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snapshot_arrives_in_any_pieces),
-        cmocka_unit_test(only_the_heads_of_counters_change),
         cmocka_unit_test(requests_and_their_answers),
         cmocka_unit_test(nothing_stale_is_served),
         cmocka_unit_test(problem_and_names_of_this_host),

@@ -108,13 +108,6 @@ def serve_node(lab):
     _isolated(_http_pid(serve.process))
 
     check_equal(serve.metrics()["ha_cluster_corosync_quorate"], "1", "quorate")
-    status, headers, text = serve.ask("metrics", Accept="application/openmetrics-text;version=1.0.0")
-    check(
-        status == 200
-        and headers["Content-Type"].startswith("application/openmetrics-text")
-        and text.endswith("\n# EOF\n"),
-        text,
-    )
     check_equal(serve.ask("health")[0], 200, "health of a cluster that is well")
     check_equal(serve.ask("", Cookie="a=" + "b" * 8000)[0], 200, "the page, with other programs' cookies")
     wait_for("the cluster in JSON", lambda: serve.status()["cluster"]["name"] == cluster.config.name, _NOTICED_S)
