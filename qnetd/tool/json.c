@@ -100,27 +100,3 @@ enum tool_exit tool_run_json(const struct control_tool *options)
 
     return print_value(value, status);
 }
-
-static void print_decisions(json_t *answer)
-{
-    json_t *decision;
-    size_t index;
-
-    json_array_foreach(json_object_get(answer, "decisions"), index, decision)
-    {
-        printf("%s cluster \"%s\": %s\n", q_json_string(decision, "time"), q_json_string(decision, "cluster"),
-               q_json_string(decision, "text"));
-    }
-}
-
-enum tool_exit tool_run_decisions(const struct control_tool *options)
-{
-    enum tool_exit status;
-    json_t *answer = ask_json(options, "decisions json", &status);
-
-    if (answer == NULL || options->json)
-        return print_value(answer, status);
-    print_decisions(answer);
-    json_decref(answer);
-    return TOOL_EXIT_OK;
-}

@@ -17,7 +17,7 @@
 #define USAGE "usage: " TOOL_PROGRAM " [-Hhlsv] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
 
 static const char help[] = USAGE
-    "       " TOOL_PROGRAM " --history | --decisions [-c cluster_name]\n"
+    "       " TOOL_PROGRAM " --history [-c cluster_name]\n"
     "       " TOOL_PROGRAM " -c cluster_name --confirm-off NODE_ID [--yes]\n"
     "\n"
     "Shows and controls the running arbiter, corosync-qnetd.\n"
@@ -25,7 +25,6 @@ static const char help[] = USAGE
     "  -s, --status            status of the arbiter\n"
     "  -l, --list              clusters and their nodes\n"
     "  -H, --shutdown          shut the arbiter down\n"
-    "      --decisions         recent decisions, and why\n"
     "      --history           what the nodes reported recently, as a trace for debugging\n"
     "      --confirm-off=ID    this node is switched off: stop waiting for its vote to expire\n"
     "\n"
@@ -122,7 +121,6 @@ int main(int argc, char **argv)
          .expected = "is not a node ID"},
         {0, "yes", .flag = &yes},
         {TOOL_LIST, "list", .select = &options.operation},
-        {TOOL_DECISIONS, "decisions", .select = &options.operation},
         {TOOL_HISTORY, "history", .select = &options.operation},
         {'c', "cluster", .text = &options.cluster},
         {0},
@@ -135,8 +133,6 @@ int main(int argc, char **argv)
             return (int)run_confirm_off(&options, off_node_id, yes);
         fprintf(stderr, TOOL_PROGRAM ": --confirm-off needs the cluster's name: add -c NAME\n");
         return TOOL_EXIT_USAGE;
-    case TOOL_DECISIONS:
-        return (int)tool_run_decisions(&options);
     case TOOL_SHUTDOWN:
     case TOOL_HISTORY:
         return (int)run_text(&options);

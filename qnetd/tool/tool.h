@@ -10,10 +10,9 @@
 #define TOOL_PROGRAM "corosync-qnetd-tool"
 
 /* In addition to the operations shared with the device's tool. */
-enum { TOOL_LIST = 'l', TOOL_DECISIONS = OPTION_LONG, TOOL_HISTORY, TOOL_CONFIRM_OFF };
+enum { TOOL_LIST = 'l', TOOL_HISTORY = OPTION_LONG, TOOL_CONFIRM_OFF };
 
-/* The operations in JSON, and those that need it. */
+/* Prints the status or the list as JSON. */
 enum tool_exit tool_run_json(const struct control_tool *options);
-enum tool_exit tool_run_decisions(const struct control_tool *options);
 
 #endif

@@ -41,7 +41,7 @@ take crm_mon.txt crm_mon -1
 
 take qnetd-tool.txt corosync-qnetd-tool -s -v
 take qnetd-list.txt corosync-qnetd-tool -l -v
-take qnetd-decisions.txt corosync-qnetd-tool --decisions
+take qnetd-decisions.txt quorate log
 take arbiter.trace corosync-qnetd-tool --history
 
 take system.txt sh -c 'cat /etc/os-release; uname -a; uptime; free -m'

@@ -4,6 +4,7 @@
 import json
 
 from lab import tooltext
+from lab.admin import quorate
 from lab.wait import Failure, check, check_equal, wait_for
 
 from .. import ANY_MIX, ANY_NODES, scenario
@@ -172,7 +173,7 @@ def json_and_decisions(lab):
     status = json.loads(arbiter.tool("-s", "--format=json").out)
     check_equal((status["clients"], status["clusters"], status["tls"]["mode"]), (2, 1, "required"), "status")
     check(status["tls"]["certificate"]["days_left"] > 30000, "expiry of the certificate")
-    check(reason in arbiter.tool("--decisions").out, "the decision is told afterwards")
+    quorate(arbiter, "log", says=["because it has the highest node ID"])
 
 
 @scenario(ANY_MIX)

@@ -184,7 +184,6 @@ def hostile_arbiter_steers_no_terminal(lab):
     for number, (answer, *command) in enumerate(
         (
             (decided, program("quorate/quorate", "ours"), "log"),
-            (decided, tool, "--decisions"),
             (decided, tool, "-s", "--format=json"),
             ("Error\n" + text, tool, "-s"),
         )
