@@ -116,10 +116,11 @@ AS_IF([test "$have_systemd" = yes],
 
 # -- compiler and linker flags --------------------------------------------------------------------
 # Q_TRY_CFLAG(FLAG, VARIABLE): append FLAG to VARIABLE if the compiler takes it without a word.
+# It is tried after the flags in VARIABLE, because one flag can depend on another: -Wformat-security on -Wformat.
 AC_DEFUN([Q_TRY_CFLAG], [
     AC_MSG_CHECKING([whether $CC takes $1])
     q_save_CFLAGS=$CFLAGS
-    CFLAGS="$CFLAGS -Werror $1"
+    CFLAGS="$CFLAGS $$2 -Werror $1"
     AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <string.h>]], [[]])],
         [AC_MSG_RESULT([yes]); $2="$$2 $1"; q_flag_taken=yes],
         [AC_MSG_RESULT([no]); q_flag_taken=no])

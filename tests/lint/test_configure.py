@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The usual build, with a plain ./configure."""
+"""The usual build, with a plain ./configure, and the flags that configure has chosen."""
 import pathlib
+import re
 import subprocess
 
 import pytest
 
-from build_info import SRC
+from build_info import BUILD, SRC
 from lint import tree
 
 
@@ -17,6 +18,15 @@ def expand(build, variables):
 def is_ignored(path):
     names = [path, *(f"{parent}/" for parent in pathlib.PurePath(path).parents)]
     return any(tree.is_ignored(name, tree.read(".gitignore").splitlines()) for name in names)
+
+
+@pytest.mark.quick
+def test_no_warning_or_hardening_flag_is_dropped():
+    """configure drops a flag that the compiler refuses. Only those that depend on the processor may go that way."""
+    lists = re.findall(r"m4_foreach_w\(\[q_flag\], \[([^]]*)\]", tree.read("configure.ac"))
+    wanted = set(" ".join(lists).split()) - {"-fcf-protection=full", "-fstack-clash-protection"}
+    assert "-Wformat-security" in wanted
+    assert wanted - set(expand(BUILD, "$(AM_CFLAGS) $(AM_LDFLAGS)")) == set()
 
 
 @pytest.mark.ci
