@@ -28,6 +28,8 @@ and why, and sends a message when that changes.
 Summary:        Quorum arbiter for Corosync clusters
 Requires:       %{name} = %{version}-%{release}
 Requires(post): systemd
+# Loaded only with the setting etcd.
+Suggests:       libcurl
 Provides:       corosync-qnetd = 3.0.3
 Conflicts:      corosync-qnetd
 

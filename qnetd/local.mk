@@ -70,7 +70,7 @@ endif
 
 bin_PROGRAMS += corosync-qnetd
 corosync_qnetd_SOURCES = qnetd/main.c
-corosync_qnetd_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS) $(CURL_LIBS)
+corosync_qnetd_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS)
 
 bin_PROGRAMS += corosync-qnetd-tool
 corosync_qnetd_tool_SOURCES = \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qnetd/etcd/client.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -57,6 +58,47 @@ struct etcd_client {
     char login_error[ERROR_SIZE]; /* "": the newest login did not fail */
 };
 
+/* ---- loading libcurl ----------------------------------------------------------------------------------- */
+
+/*
+ * libcurl brings in more than twenty other libraries, among them a second TLS stack and Kerberos. Most
+ * arbiters have no etcd, so it is loaded only when a client is created. The static executable contains it.
+ */
+#define LIBCURL "libcurl.so.4"
+/* clang-format off */
+#define EACH_CURL_FUNCTION(X) \
+    X(easy_cleanup) X(easy_getinfo) X(easy_init) X(easy_perform) \
+    X(easy_setopt) X(easy_strerror) X(global_init) X(multi_add_handle) \
+    X(multi_cleanup) X(multi_info_read) X(multi_init) X(multi_remove_handle) \
+    X(multi_setopt) X(multi_socket_action) X(slist_append) X(slist_free_all)
+/* clang-format on */
+
+#define DECLARE(name) __typeof__(curl_##name) *name;
+static struct {
+    EACH_CURL_FUNCTION(DECLARE)
+} curl;
+
+static enum q_err load_libcurl(struct q_failure *why)
+{
+#ifdef Q_STATIC
+#define LINK(name) curl.name = curl_##name;
+    (void)why;
+    EACH_CURL_FUNCTION(LINK)
+#else
+#define FIND(name) is_loaded = is_loaded && (curl.name = dlsym(library, "curl_" #name)) != NULL;
+    void *library = dlopen(LIBCURL, RTLD_NOW);
+    bool is_loaded = library != NULL;
+
+    EACH_CURL_FUNCTION(FIND)
+    if (!is_loaded)
+        return q_fail(why, Q_ERR_NOT_FOUND,
+                      "The setting etcd needs libcurl, which cannot be loaded (%s). Install libcurl, or "
+                      "remove the setting",
+                      dlerror());
+#endif
+    return Q_OK;
+}
+
 /* ---- requests ------------------------------------------------------------------------------------------ */
 
 static size_t on_bytes(char *bytes, size_t size, size_t count, void *data)
@@ -77,10 +119,10 @@ static bool prepare(struct etcd_client *client, struct etcd_request *request, co
              is_login ? "auth/authenticate" : "kv/txn");
     request->member = client->member;
     request->body = json_dumps(body, JSON_COMPACT);
-    request->easy = curl_easy_init();
+    request->easy = curl.easy_init();
     if (!is_login && client->authorization != NULL)
-        request->headers = curl_slist_append(NULL, json_string_value(client->authorization));
-#define SET(option, value) (curl_easy_setopt(request->easy, CURLOPT_##option, value) == CURLE_OK)
+        request->headers = curl.slist_append(NULL, json_string_value(client->authorization));
+#define SET(option, value) (curl.easy_setopt(request->easy, CURLOPT_##option, value) == CURLE_OK)
     return request->body != NULL && request->easy != NULL && SET(URL, url) && SET(PROXY, "") &&
            SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) && SET(HTTPHEADER, request->headers) &&
            SET(POSTFIELDS, request->body) && SET(PRIVATE, request) && SET(ERRORBUFFER, request->error) &&
@@ -97,10 +139,10 @@ static bool prepare(struct etcd_client *client, struct etcd_request *request, co
 static void release(struct etcd_client *client, struct etcd_request *request)
 {
     if (request->easy != NULL) {
-        curl_multi_remove_handle(client->multi, request->easy);
-        curl_easy_cleanup(request->easy);
+        curl.multi_remove_handle(client->multi, request->easy);
+        curl.easy_cleanup(request->easy);
     }
-    curl_slist_free_all(request->headers);
+    curl.slist_free_all(request->headers);
     free(request->body);
     q_buf_fini(&request->answer);
     *request = (struct etcd_request){0};
@@ -111,7 +153,7 @@ static bool start(struct etcd_client *client, struct etcd_request *request, cons
 {
     request->on_answer = on_answer;
     request->data = data;
-    if (prepare(client, request, body) && curl_multi_add_handle(client->multi, request->easy) == CURLM_OK)
+    if (prepare(client, request, body) && curl.multi_add_handle(client->multi, request->easy) == CURLM_OK)
         return true;
     release(client, request);
     return false;
@@ -144,7 +186,7 @@ static void describe_failure(const struct etcd_client *client, const struct etcd
     const char *message = json_string_value(json_object_get(answer, "message"));
 
     if (result != CURLE_OK)
-        message = request->error[0] != '\0' ? request->error : curl_easy_strerror(result);
+        message = request->error[0] != '\0' ? request->error : curl.easy_strerror(result);
     if (message != NULL)
         snprintf(error, ERROR_SIZE, "%.80s: %.170s", member, message);
     else
@@ -160,7 +202,7 @@ static void finish(struct etcd_client *client, struct etcd_request *request, CUR
     char error[ERROR_SIZE] = "";
     long status = 0;
 
-    curl_easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
+    curl.easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
     if (result != CURLE_OK || status != 200 || json_object_get(answer, "header") == NULL) {
         /* 400: no token, or one from before the users were changed. 401: it has expired. */
         bool needs_login =
@@ -202,7 +244,7 @@ void etcd_client_send_last(struct etcd_client *client, json_t *txn)
 
     etcd_client_cancel(client);
     if (prepare(client, &request, txn))
-        (void)curl_easy_perform(request.easy);
+        (void)curl.easy_perform(request.easy);
     release(client, &request);
     json_decref(txn);
 }
@@ -219,11 +261,11 @@ static void advance(struct etcd_client *client, curl_socket_t fd)
     const CURLMsg *done;
     int count;
 
-    curl_multi_socket_action(client->multi, fd, 0, &count);
-    while ((done = curl_multi_info_read(client->multi, &count)) != NULL) {
+    curl.multi_socket_action(client->multi, fd, 0, &count);
+    while ((done = curl.multi_info_read(client->multi, &count)) != NULL) {
         char *request = NULL;
 
-        curl_easy_getinfo(done->easy_handle, CURLINFO_PRIVATE, &request);
+        curl.easy_getinfo(done->easy_handle, CURLINFO_PRIVATE, &request);
         finish(client, (struct etcd_request *)request, done->data.result);
     }
 }
@@ -268,9 +310,12 @@ static int set_timer(CURLM *multi, long delay_ms, void *data)
     struct etcd_client *client = data;
 
     (void)multi;
-    loop_timer_set(&client->timer, delay_ms < 0    ? LOOP_TIMER_NEVER
-                                   : delay_ms == 0 ? 0
-                                                   : clock_monotonic_ms() + (uint64_t)delay_ms + 2);
+    if (delay_ms < 0)
+        loop_timer_set(&client->timer, LOOP_TIMER_NEVER);
+    else if (delay_ms == 0)
+        loop_timer_set(&client->timer, 0);
+    else
+        loop_timer_set(&client->timer, clock_monotonic_ms() + (uint64_t)delay_ms + 2);
     return 0;
 }
 
@@ -314,24 +359,24 @@ enum q_err etcd_client_new(qb_loop_t *loop, const struct settings *settings, str
     enum q_err err;
 
     *out = NULL;
-    if ((err = check_files(settings, why)) != Q_OK)
+    if ((err = check_files(settings, why)) != Q_OK || (err = load_libcurl(why)) != Q_OK)
         return err;
-    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+    if (curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
         return q_fail(why, Q_ERR_IO, "Cannot initialise libcurl");
     *out = client = malloc(sizeof(*client));
     if (client == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
     *client = (struct etcd_client){.loop = loop, .settings = settings};
-    client->multi = curl_multi_init();
+    client->multi = curl.multi_init();
     client->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (client->multi == NULL || client->epoll_fd < 0 ||
         loop_timer_open(&client->timer, loop, QB_LOOP_HIGH, on_timer, client) != Q_OK ||
         qb_loop_poll_add(loop, QB_LOOP_HIGH, client->epoll_fd, EPOLLIN, client, on_sockets) != 0)
         return q_fail(why, Q_ERR_IO, "Cannot create the client for etcd: %s", strerror(errno));
-    curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
-    curl_multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
-    curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, set_timer);
-    curl_multi_setopt(client->multi, CURLMOPT_TIMERDATA, client);
+    curl.multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
+    curl.multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
+    curl.multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, set_timer);
+    curl.multi_setopt(client->multi, CURLMOPT_TIMERDATA, client);
     return settings->etcd_user != NULL ? read_credentials(client, why) : Q_OK;
 }
 
@@ -341,7 +386,7 @@ void etcd_client_free(struct etcd_client *client)
         return;
     etcd_client_cancel(client);
     release(client, &client->login);
-    curl_multi_cleanup(client->multi);
+    curl.multi_cleanup(client->multi);
     loop_timer_close(&client->timer);
     if (client->epoll_fd >= 0) {
         qb_loop_poll_del(client->loop, client->epoll_fd);

@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Measures the arbiter's memory, CPU time and disk space with 10 and with 1,000 two-node clusters.
 
+Before that, it compares the memory of an arbiter without clients with upstream's.
+
 Set Q_BUILD to the build directory, after `make bench-build`. Takes a minute and a half.
 """
 import json
@@ -13,6 +15,7 @@ import time
 import run
 
 HEARTBEAT_S = 8
+SETTLE_S = 2
 WATCHED_S = 30
 
 
@@ -30,6 +33,12 @@ def memory_kb(pid):
         for line in pathlib.Path(f"/proc/{one}/smaps_rollup").read_text().splitlines()
         if line.startswith("Rss:")
     )
+
+
+def measure_idle(server):
+    with server.running() as (pid, _):
+        time.sleep(SETTLE_S)
+        print(f"{server.name}, without clients: {memory_kb(pid) / 1024:.1f} MB of memory")
 
 
 def measure(server, clusters):
@@ -72,8 +81,12 @@ def main():
         credentials = pathlib.Path(directory)
         run.make_credentials(credentials, 1000)
         server = run.Server(
-            "Quorate", credentials, run.arbiter_command(str(run.BUILD / "corosync-qnetd"), state_dir="state")
+            "Quorate",
+            credentials,
+            run.arbiter_command(str(run.BUILD / "corosync-qnetd"), state_dir="state", durable_dir="durable"),
         )
+        measure_idle(server)
+        measure_idle(run.Server("upstream", credentials, run.arbiter_command(run.UPSTREAM)))
         for clusters in (10, 1000):
             measure(server, clusters)
 

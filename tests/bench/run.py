@@ -132,7 +132,7 @@ def arbiter_command(program, **own_files):
 def servers(args, credentials):
     known = {
         report.BARE: lambda port, _: [BUILD / "tests/bench/bench-tls-reference", str(port), credentials],
-        report.OURS: arbiter_command(args.ours, state_dir="state"),
+        report.OURS: arbiter_command(args.ours, state_dir="state", durable_dir="durable"),
         report.UPSTREAM: arbiter_command(UPSTREAM),
     }
     programs = {
