@@ -26,9 +26,9 @@ struct ask_answer {
 };
 
 /*
- * `request`: PKCS #10 in PEM, or nothing: what the arbiter makes of our certificate. Q_ERR_NOT_FOUND,
- * Q_ERR_CLOSED, Q_ERR_AGAIN: nobody answers there, or not now. Q_ERR_INVALID: it is not our arbiter, or does
- * not keep to the protocol.
+ * Sends the arbiter a request in PKCS #10 PEM, and reads its answer. An empty request asks what the arbiter
+ * makes of our certificate. Q_ERR_NOT_FOUND, Q_ERR_CLOSED, Q_ERR_AGAIN: nobody answers there, or not now.
+ * Q_ERR_INVALID: it is not our arbiter, or does not keep to the protocol.
  */
 enum q_err ask_arbiter(const char *host, uint16_t port, const struct exchange_side *side,
                        const struct q_buf *request, struct ask_answer *answer, struct q_failure *why);

@@ -14,7 +14,7 @@
 #define CODE_SIZE 24    /* "7Q3KD-9MX4T-0VN8R-3HCWE", terminated */
 #define CODE_ID_SIZE 17 /* 16 hexadecimal digits, terminated */
 
-/* A new one. False: the random number generator failed. */
+/* Generates a random code. Returns false if the random number generator fails. */
 bool code_new(char code[CODE_SIZE]);
 
 /*
@@ -23,7 +23,7 @@ bool code_new(char code[CODE_SIZE]);
  */
 enum q_err code_read(const char *typed, char code[CODE_SIZE], struct q_failure *why);
 
-/* Names the invitation; no secret. */
+/* Derives the ID of the code's invitation. The ID is no secret. */
 void code_id(const char *code, char id[CODE_ID_SIZE]);
 
 #endif

@@ -43,9 +43,10 @@ struct exchange {
 };
 
 /*
- * The handshake on a connected, non-blocking socket, which exchange_close closes. An arbiter accepts every
- * node, and then looks at by_code, peer and peer_err; a node goes on with the right arbiter only. On failure
- * x->why says why: Q_ERR_CLOSED, the peer closed the connection; Q_ERR_AGAIN, the time is up; Q_ERR_INVALID.
+ * Performs the handshake on a connected, non-blocking socket, which exchange_close closes. An arbiter accepts
+ * every node, and then looks at by_code, peer and peer_err; a node goes on with the right arbiter only. On
+ * failure x->why says why: Q_ERR_CLOSED, the peer closed the connection; Q_ERR_AGAIN, the time is up;
+ * Q_ERR_INVALID.
  */
 enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, int fd, unsigned timeout_ms);
 

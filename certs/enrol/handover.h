@@ -19,7 +19,7 @@ struct handover {
  * has ended. */
 enum q_err handover_send(int channel, const struct handover *handover, int fd);
 
-/* The next connection. Q_ERR_AGAIN: none; Q_ERR_CLOSED: there will be none. */
+/* Receives the next connection. Q_ERR_AGAIN: none; Q_ERR_CLOSED: there will be none. */
 enum q_err handover_receive(int channel, struct handover *handover, int *fd);
 
 #endif

@@ -32,7 +32,7 @@ static struct claim_record record_of(const struct invitation *one)
     return record;
 }
 
-/* True: the certificate is for the wanted name, and is not revoked. */
+/* Adds a certificate to the search. Returns whether it is for the wanted name, and is not revoked. */
 static bool note_certificate(struct search *s, X509 *cert)
 {
     struct tls_peer_names *names;

@@ -15,7 +15,11 @@ struct holders_sources {
     const char *socket; /* the arbiter's control socket; NULL: do not ask it */
 };
 
-/* `invitation` already has its node, ring and used_from. Q_ERR_ACCESS: refused; `why` names the ways out. */
+/*
+ * Checks whether a node may redeem an invitation, given who already holds certificates for its cluster's
+ * name. `invitation` already has its node, ring and used_from. Q_ERR_ACCESS: refused; `why` names the ways
+ * out.
+ */
 enum q_err holders_check(const struct holders_sources *sources, const struct invitation *invitation,
                          const struct claim *claim, struct q_failure *why);
 

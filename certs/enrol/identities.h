@@ -35,10 +35,10 @@ enum q_err identities_read(const struct certs_directory *directory, const STACK_
 void identities_fini(struct identities *identities);
 
 /*
- * The cluster of that name which is meant: `wanted` is how its identity begins, NULL: there is but one.
- * Q_ERR_NOT_FOUND: there is none, and none was wanted. Q_ERR_INVALID: several fit, or none; the sentence
- * lists those that there are. A whole identity is taken at its word although it is not known (*known), unless
- * it is that of a cluster of another name.
+ * Finds the identity of the cluster called `name`. `wanted` is the start of that identity, or NULL if only
+ * one cluster may have the name. A complete identity is accepted even if it is unknown (see *known), unless
+ * it belongs to a cluster of another name. Q_ERR_NOT_FOUND: no such cluster exists, and `wanted` is NULL.
+ * Q_ERR_INVALID: several clusters match, or none does; `why` lists them.
  */
 enum q_err identities_choose(const struct identities *identities, const char *name, const char *wanted,
                              struct cluster_identity *identity, bool *known, struct q_failure *why);

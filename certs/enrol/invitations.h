@@ -53,10 +53,16 @@ struct revocation_subject invitation_subject(const struct invitation *invitation
  */
 enum q_err invitations_open(struct certs_directory *directory, struct q_failure *why);
 
-/* The part of invitations_open that needs root. Call it before opening a store, which may give up root. */
+/*
+ * Creates the parent of the invitations' directory, which is the part of invitations_open that needs root.
+ * Call it before opening a store, which may give up root.
+ */
 enum q_err invitations_make_parent(struct q_failure *why);
 
-/* Q_ERR_NOT_FOUND: none with this id. Q_ERR_INVALID: the file is damaged. */
+/*
+ * Reads, writes or removes the file of one invitation. Q_ERR_NOT_FOUND: none with this id. Q_ERR_INVALID: the
+ * file is damaged.
+ */
 enum q_err invitation_read(const struct certs_directory *directory, const char *id, struct invitation *out,
                            struct q_failure *why);
 enum q_err invitation_write(struct certs_directory *directory, const struct invitation *invitation,
@@ -64,16 +70,18 @@ enum q_err invitation_write(struct certs_directory *directory, const struct invi
 enum q_err invitation_remove(struct certs_directory *directory, const struct invitation *invitation,
                              struct q_failure *why);
 
-/* All of them, in no order, without those that are damaged. *list is NULL if it fails; free it with
- * invitations_free. */
+/*
+ * Reads all invitations, in no order, without those that are damaged. *list is NULL if it fails; free it with
+ * invitations_free.
+ */
 enum q_err invitations_read(const struct certs_directory *directory, struct invitation **list,
                             struct q_failure *why);
-/* The same for INVITATIONS_DIR, without a lock; NULL if the caller may not read it. */
+/* Reads the invitations in INVITATIONS_DIR, without a lock. Returns NULL if the caller may not read them. */
 struct invitation *invitations_readable(void);
 void invitations_free(struct invitation *list);
 
 /*
- * Every certificate of an arbiter: those on record (certs_ca_issued), and what nodes have got since
+ * Lists every certificate of an arbiter: those on record (certs_ca_issued), and what nodes have got since
  * root's last command, as far as the caller may read that.
  */
 enum q_err invitations_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, size_t *unreadable,

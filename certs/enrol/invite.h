@@ -34,7 +34,7 @@ struct invite_params {
 /* Notes go to standard error. */
 enum q_err invite_nodes(const struct invite_params *params, struct q_failure *why);
 
-/* "90", "90s", "30m", "2h", "7d": seconds, 1 to INVITE_VALID_MAX_S. Q_ERR_INVALID. */
+/* Parses "90", "90s", "30m", "2h" or "7d" into 1 to INVITE_VALID_MAX_S seconds. Otherwise Q_ERR_INVALID. */
 enum q_err invite_parse_time(const char *text, int64_t *seconds);
 
 /* The stores that root's commands change: the arbiter's certificates, and the directory of invitations. */

@@ -88,7 +88,7 @@ static void collect(struct place places[PLACES])
     }
 }
 
-/* NULL: none for this origin. */
+/* Returns a free place, or NULL if there is none or this origin already has its share. */
 static struct place *find_place(struct place places[PLACES], uint32_t origin, uint64_t now_ms)
 {
     struct place *found = NULL;
@@ -105,7 +105,7 @@ static struct place *find_place(struct place places[PLACES], uint32_t origin, ui
     return taken < PLACES_PER_ORIGIN ? found : NULL;
 }
 
-/* False: it has no place. */
+/* Serves a connection in a child process, and closes `fd` here. Returns false if there is no place for it. */
 static bool admit(struct place places[PLACES], struct serve_setting *setting, const struct handover *from,
                   int fd)
 {

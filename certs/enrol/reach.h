@@ -11,8 +11,10 @@
 
 #include "certs/failure.h"
 
-/* A connected, non-blocking socket. Q_ERR_NOT_FOUND: the name has no address; Q_ERR_CLOSED: none of them
- * answers. */
+/*
+ * Connects to a host, and sets *fd to the non-blocking socket. Q_ERR_NOT_FOUND: the name has no address;
+ * Q_ERR_CLOSED: none of them answers.
+ */
 enum q_err certs_reach(const char *host, uint16_t port, int *fd, struct q_failure *why);
 
 #endif

@@ -24,7 +24,7 @@ struct revoke_params {
     const char *identity;
 };
 
-/* Whether the text has the form of `identity` above. Q_ERR_INVALID. */
+/* Returns whether the text has the form of `identity` above. Q_ERR_INVALID. */
 enum q_err revoke_check_identity(const char *text, struct q_failure *why);
 
 /*

@@ -20,8 +20,10 @@ struct serve_setting {
     const char *peer;         /* address and port of the node, for the log */
 };
 
-/* On a connected, non-blocking socket, which is closed in the end. False: it knew no code and had no
- * certificate of ours. */
+/*
+ * Serves one node on a connected, non-blocking socket, and closes that. Returns false if the node knew no
+ * code and had no certificate of ours.
+ */
 bool serve_node(const struct serve_setting *setting, int fd);
 
 #endif

@@ -34,7 +34,7 @@ struct claim {
     bool is_served;  /* and a member of its ring has the vote; or the arbiter accepts its certificate */
 };
 
-/* Whether an administrator who writes `name` means this node, and no other. */
+/* Returns whether an administrator who writes `name` means this node, and no other. */
 bool claim_is_node(const struct claim *claim, const char *name);
 
 /* One enrolment. The pointers are borrowed. */
@@ -63,8 +63,8 @@ enum claim_verdict {
 };
 
 /*
- * Whether the enrolment `wanted` may go ahead. With `is_vouched`, the administrator has named the cluster by
- * its identity. *identity becomes the identity of the cluster that is in the way.
+ * Returns whether the enrolment `wanted` may go ahead. With `is_vouched`, the administrator has named the
+ * cluster by its identity. *identity becomes the identity of the cluster that is in the way.
  */
 enum claim_verdict claim_check(const struct claim *claim, const struct claim_record *wanted, bool is_vouched,
                                const struct claim_holders *holders, struct cluster_identity *identity);

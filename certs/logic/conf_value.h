@@ -13,8 +13,9 @@
 #define CONF_VALUE_SIZE 512
 
 /*
- * The value of the last line of that path, terminated, into value (of CONF_VALUE_SIZE bytes). False: there is
- * none, or it is too long. Text of any kind is fine; sections deeper than CONF_DEPTH_MAX are skipped.
+ * Copies the value of the last line with this path into `value`, which has CONF_VALUE_SIZE bytes. Returns
+ * false if there is none, or it is too long. The text may contain anything; sections deeper than
+ * CONF_DEPTH_MAX are skipped.
  */
 bool conf_value(const void *text, size_t size, const char *path, char *value);
 

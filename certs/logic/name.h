@@ -23,23 +23,25 @@
 #define CERTS_CLUSTER_NAME_LENGTH_MAX 200
 
 /*
- * NULL if the terminated text can be a cluster's name; else what is wrong with it, to be put after "The
- * cluster name ": "is empty", "contains a slash", ... It refuses an empty name, more than
+ * Checks a cluster's name. Returns NULL if it is good, or else what is wrong, to be put after "The cluster
+ * name ": "is empty", "contains a slash", ... It refuses an empty name, more than
  * CERTS_CLUSTER_NAME_LENGTH_MAX bytes, invalid UTF-8, control characters, slashes, blanks at either end,
  * asterisks (the upstream arbiter takes them for wildcards), and the arbiter's own names in any case.
  */
 const char *certs_name_problem(const char *name);
 
-/* Whether the upstream arbiter takes one name for the other: it ignores the case of ASCII letters. */
+/* Returns whether the upstream arbiter takes one name for the other: it ignores the case of ASCII letters. */
 bool certs_name_same(const char *a, const char *b);
 
 #define CERTS_NODE_NAME_LENGTH_MAX 64
 
-/* The same for the name of a node (it becomes the organizational unit of the certificate): 1 to 64 bytes;
- * NULL if it is good. */
+/*
+ * Checks a node's name like a cluster's, but allows 1 to 64 bytes: it becomes the certificate's
+ * organizational unit. Returns NULL if it is good.
+ */
 const char *certs_node_name_problem(const char *name);
 
-/* False for a list, a pattern or the like: "n1,n2", "n1 n2", "n[1-2]", "root@n1". */
+/* Returns false if the name is a list, a pattern or the like: "n1,n2", "n1 n2", "n[1-2]", "root@n1". */
 bool certs_names_one_node(const char *name);
 
 enum certs_match {

@@ -23,7 +23,10 @@ struct certs_extension {
     const char *value;
 };
 
-/* Ended by a NULL name. The issuer adds key identifiers and alternative names. */
+/*
+ * Returns the extensions for this kind of certificate, ended by a NULL name. The issuer adds key identifiers
+ * and alternative names.
+ */
 const struct certs_extension *certs_extensions(enum certs_kind kind);
 
 /* As the upstream scripts have it: 1200 months. Certificates that renew themselves are given less. */
@@ -40,9 +43,9 @@ struct certs_validity {
 };
 
 /*
- * The validity of a certificate made at `now` for lifetime_s (0: the default; else CERTS_LIFETIME_MIN_S to
- * _MAX_S, which the caller has checked), never beyond the issuer's end. issuer_not_after: INT64_MAX for a
- * self-signed one. False if the issuer itself has ended by now.
+ * Computes the validity of a certificate made at `now` for lifetime_s (0: the default; else
+ * CERTS_LIFETIME_MIN_S to _MAX_S, which the caller has checked), never beyond the issuer's end.
+ * issuer_not_after: INT64_MAX for a self-signed one. False if the issuer itself has ended by now.
  */
 bool certs_validity(int64_t now, int64_t lifetime_s, int64_t issuer_not_after, struct certs_validity *out);
 

@@ -15,16 +15,19 @@
 
 #define CERTS_SERIAL_MS_MAX (INT64_MAX >> 20) /* in the year 2248 */
 
-/* made_ms: since 1970, from 1 to CERTS_SERIAL_MS_MAX. `random`: any. */
+/*
+ * Makes a serial number from `random` and a time in milliseconds since 1970, from 1 to CERTS_SERIAL_MS_MAX.
+ */
 uint64_t certs_serial_new(int64_t made_ms, uint64_t random);
 
 /*
- * A renewal keeps the time of its predecessor, so that a revocation covers it even if it is made later, by an
- * arbiter of the group that does not know yet. That time is now_ms at most.
+ * Makes the serial number for a renewal of `former`. A renewal keeps the time of its predecessor, so that a
+ * revocation covers it even if it is made later, by an arbiter of the group that does not know yet. That time
+ * is now_ms at most.
  */
 uint64_t certs_serial_renewed(uint64_t former, int64_t now_ms, uint64_t random);
 
-/* When the certificate of that number was made, in milliseconds since 1970. */
+/* Returns when the certificate of that number was made, in milliseconds since 1970. */
 int64_t certs_serial_made_ms(uint64_t serial);
 
 #endif

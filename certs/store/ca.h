@@ -35,17 +35,17 @@ struct certs_ca_params {
 };
 
 /*
- * Make the store: key and certificate of the CA, of the server, exported CA. Q_ERR_BUSY: there
- * is one already, complete, and it is left alone. One that an interrupted or failed run (ours or the upstream
+ * Makes the store: key and certificate of the CA, of the server, exported CA. Q_ERR_BUSY: there is one
+ * already, complete, and it is left alone. One that an interrupted or failed run (ours or the upstream
  * script's) left without CA or server certificate is completed; a complete CA in it is kept.
  */
 enum q_err certs_ca_create(const struct certs_place *place, const struct certs_ca_params *params,
                            struct q_failure *why);
 
 /*
- * Make a store of certificates from someone else's CA, or replace those in one: server's certificate,
- * key, intermediates and the CAs to trust (all borrowed). Q_ERR_BUSY: the store has a CA of
- * its own. Q_ERR_INVALID: devices would not accept it; the sentence names the field.
+ * Makes a store of certificates from someone else's CA, or replace those in one: server's certificate, key,
+ * intermediates and the CAs to trust (all borrowed). Q_ERR_BUSY: the store has a CA of its own.
+ * Q_ERR_INVALID: devices would not accept it; the sentence names the field.
  */
 enum q_err certs_ca_import(const struct certs_place *place, const struct certs_identity *server,
                            struct q_failure *why);
@@ -54,72 +54,81 @@ enum q_err certs_ca_import(const struct certs_place *place, const struct certs_i
 enum q_err certs_ca_restore(const struct certs_place *place, const struct certs_identity *server,
                             EVP_PKEY *ca_key, struct q_failure *why);
 
-/* Everything of one store, in the other form too; the target must not exist yet (certs_place_exists). */
+/*
+ * Copies everything in a store into one of the other form; the target must not exist yet
+ * (certs_place_exists).
+ */
 enum q_err certs_ca_convert(const struct certs_place *source, const struct certs_place *target,
                             struct q_failure *why);
 
-/* Q_ERR_NOT_FOUND: no store there, or one without CA. Borrows place->dir until it is closed. */
+/*
+ * Opens the arbiter's store. Q_ERR_NOT_FOUND: no store there, or one without CA. Borrows place->dir until it
+ * is closed.
+ */
 enum q_err certs_ca_open(const struct certs_place *place, enum certs_access access, struct certs_ca **out,
                          struct q_failure *why);
 
 /* Drops the lock and all keys. NULL is allowed. */
 void certs_ca_close(struct certs_ca *ca);
 
-/* Whether it has a CA of its own, with its key. */
+/* Returns whether it has a CA of its own, with its key. */
 bool certs_ca_can_sign(const struct certs_ca *ca);
 
-/* That key, for a backup, or NULL; lives until closed. */
+/* Returns the private key of the CA that signs, for a backup, or NULL. It lives until the store is closed. */
 const EVP_PKEY *certs_ca_key(const struct certs_ca *ca);
 
-/* The certificate of the CA that signs; lives until closed. */
+/* Returns the certificate of the CA that signs; lives until closed. */
 X509 *certs_ca_certificate(const struct certs_ca *ca);
 
-/* The arbiter's own certificate (NULL: it has none), and all that it trusts; lives until closed. */
+/* Returns the arbiter's own certificate (NULL: it has none), and all that it trusts; lives until closed. */
 const struct certs_identity *certs_ca_identity(const struct certs_ca *ca);
 
-/* Whether one of those that the arbiter trusts has signed it. */
+/* Returns whether one of those that the arbiter trusts has signed it. */
 bool certs_ca_trusts(const struct certs_ca *ca, X509 *cert);
 
-/* The time to note in what is made now, so that no revocation covers it (revocations_next_ms). The caller
- * must hold a lock that excludes a revocation. */
+/*
+ * Gets the time to note in what is made now, so that no revocation covers it (revocations_next_ms). The
+ * caller must hold a lock that excludes a revocation.
+ */
 enum q_err certs_ca_now_ms(const struct certs_ca *ca, int64_t *now_ms, struct q_failure *why);
 
 /*
- * Sign a certificate for a cluster, or for a node of it. Uses the order's common_name (the cluster),
+ * Signs a certificate for a cluster, or for a node of it. Uses the order's common_name (the cluster),
  * node_name, cluster, former, public_key and lifetime_s. With CERTS_CHANGE a copy is kept as
  * issued/SERIAL.crt before this returns; with CERTS_READ nothing is written, and the caller must record it
- * (certs_ca_record, by somebody who may write). *out is the caller's. Q_ERR_INVALID: name, key or
- * lifetime not allowed. Q_ERR_EXPIRED: the CA itself has ended.
+ * (certs_ca_record, by somebody who may write). *out is the caller's. Q_ERR_INVALID: name, key or lifetime
+ * not allowed. Q_ERR_EXPIRED: the CA itself has ended.
  */
 enum q_err certs_ca_issue(struct certs_ca *ca, const struct certs_order *client, X509 **out,
                           struct q_failure *why);
 
 /*
- * Q_ERR_INVALID: certs_ca_issue would refuse this name, since there is a certificate for one that
- * differs in the case of letters only.
+ * Checks that no certificate exists for a name that differs from this one only in the case of letters.
+ * Otherwise Q_ERR_INVALID, as from certs_ca_issue.
  */
 enum q_err certs_ca_check_case(const struct certs_ca *ca, const char *cluster_name, struct q_failure *why);
 
-/* Keep a copy of an issued certificate as issued/SERIAL.crt (DER), unless there is one. Needs
- * CERTS_CHANGE. */
+/*
+ * Keeps a copy of an issued certificate as issued/SERIAL.crt (DER), unless there is one. Needs CERTS_CHANGE.
+ */
 enum q_err certs_ca_record(struct certs_ca *ca, X509 *cert, struct q_failure *why);
 bool certs_ca_has_record(const struct certs_ca *ca, const X509 *cert);
 
-/* Write a file of that name into the store, readable for the daemon. Needs CERTS_CHANGE. */
+/* Writes a file of that name into the store, readable for the daemon. Needs CERTS_CHANGE. */
 enum q_err certs_ca_write(struct certs_ca *ca, const char *name, const void *bytes, size_t size,
                           struct q_failure *why);
 
 /*
- * Write cluster-NAME.crt (DER; PEM stores: cluster-NAME.pem), which the upstream flow carries on; `path` gets
- * its absolute path. A former one is replaced: its copy stays in issued/, or gets there if the
- * upstream script has signed it. Needs CERTS_CHANGE.
+ * Writes cluster-NAME.crt (DER; PEM stores: cluster-NAME.pem), which the upstream flow carries on; `path`
+ * gets its absolute path. A former one is replaced: its copy stays in issued/, or gets there if the upstream
+ * script has signed it. Needs CERTS_CHANGE.
  */
 enum q_err certs_ca_export(struct certs_ca *ca, const char *cluster_name, X509 *cert,
                            char path[CERTS_PATH_SIZE], struct q_failure *why);
 
 /*
- * Every certificate in issued/, oldest first, and the newest cluster-NAME.crt of clusters that
- * the upstream script signed. The list is the caller's to free. Unreadable files are skipped and counted in
+ * Lists every certificate in issued/, oldest first, and the newest cluster-NAME.crt of clusters that the
+ * upstream script signed. The list is the caller's to free. Unreadable files are skipped and counted in
  * *unreadable (may be NULL).
  */
 enum q_err certs_ca_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, size_t *unreadable,

@@ -17,13 +17,13 @@ struct certs_ca {
 };
 
 /*
- * Make a new CA, which signs from now on and comes first of those that are trusted; `another`: beside
+ * Makes a new CA, which signs from now on and comes first of those that are trusted; `another`: beside
  * others, so that it needs a subject of its own. Only in *m, as below.
  */
 enum q_err ca_new_signer(struct store_material *m, const struct certs_ca_params *params, bool another,
                          struct q_failure *why);
 
-/* Make a new key and certificate for the arbiter itself, by the CA that signs. */
+/* Makes a new key and certificate for the arbiter itself, by the CA that signs. */
 enum q_err ca_new_server(struct store_material *m, const struct certs_ca_params *params,
                          struct q_failure *why);
 

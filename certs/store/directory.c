@@ -63,7 +63,7 @@ static enum q_err make_parents(const char *path, struct q_failure *why)
     return err;
 }
 
-/* O_NOFOLLOW if others than root can put links into that directory; else 0. */
+/* Returns O_NOFOLLOW if users other than root can put links into that directory, or else 0. */
 static int flag_for_links(const struct stat *st)
 {
     mode_t others = st->st_gid != 0 ? S_IWGRP | S_IWOTH : S_IWOTH;
@@ -173,7 +173,7 @@ static enum q_err take_lock(const struct certs_directory *directory, struct q_fa
     return Q_OK;
 }
 
-/* NULL with errno on failure. */
+/* Opens a directory for reading its entries. Returns NULL, with errno, on failure. */
 static DIR *open_listing(int at, const char *name, int flags)
 {
     int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags);

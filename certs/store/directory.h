@@ -56,11 +56,11 @@ enum certs_access {
 };
 
 /*
- * If run as root, new files get owner and group of the parent directory, as with the upstream script
- * (certificates.md 3.1); where that group is root's too and a group named reader_group exists (NULL: none),
- * they get that, so that the daemon can read them. Waits for the lock, and says so on stderr. Q_ERR_BUSY:
- * somebody holds it for longer than certs_directory_lock_timeout_ms; the sentence says who. Q_ERR_NOT_FOUND:
- * it is missing. Q_ERR_ACCESS: this user may not open it.
+ * Opens and locks a store's directory. If run as root, new files get owner and group of the parent directory,
+ * as with the upstream script (certificates.md 3.1); where that group is root's too and a group named
+ * reader_group exists (NULL: none), they get that, so that the daemon can read them. Waits for the lock, and
+ * says so on stderr. Q_ERR_BUSY: somebody holds it for longer than certs_directory_lock_timeout_ms; the
+ * sentence says who. Q_ERR_NOT_FOUND: it is missing. Q_ERR_ACCESS: this user may not open it.
  */
 enum q_err certs_directory_open(struct certs_directory *directory, const char *path, enum certs_access access,
                                 const char *reader_group, struct q_failure *why);
@@ -85,13 +85,13 @@ void certs_directory_close(struct certs_directory *directory);
  */
 enum q_err certs_directory_list(const struct certs_directory *directory, const char *sub, DIR **dir,
                                 struct q_failure *why);
-/* The next name that matches the extended glob. Call it until it returns NULL, which closes dir. */
+/* Returns the next name that matches the extended glob. Call it until it returns NULL, which closes dir. */
 const char *certs_directory_next(DIR *dir, const char *pattern);
 
-/* Whether there is a regular file of that name. */
+/* Returns whether there is a regular file of that name. */
 bool certs_directory_has(const struct certs_directory *directory, const char *name);
 
-/* Like file_read(), up to CERTS_FILE_SIZE_MAX bytes. Q_ERR_NOT_FOUND: there is no such file. */
+/* Reads a file like file_read(), up to CERTS_FILE_SIZE_MAX bytes. Q_ERR_NOT_FOUND: there is no such file. */
 enum q_err certs_directory_read(const struct certs_directory *directory, const char *name,
                                 struct q_buf *bytes, struct q_failure *why);
 
@@ -99,11 +99,11 @@ enum q_err certs_directory_read(const struct certs_directory *directory, const c
 enum q_err certs_directory_read_pem(const struct certs_directory *directory, const char *name,
                                     STACK_OF(X509) * *certs, EVP_PKEY **key, struct q_failure *why);
 
-/* Replace or make a file. Needs a directory open for change, as all below. */
+/* Replaces or creates a file. Needs a directory open for change, as all below. */
 enum q_err certs_directory_write(struct certs_directory *directory, const char *name, const void *bytes,
                                  size_t size, mode_t mode, struct q_failure *why);
 
-/* For files that NSS writes: copies the file of that name, if there is one, into ".new". */
+/* Copies the file of that name, if there is one, into ".new", where NSS can then write it. */
 enum q_err certs_directory_stage_copy(const struct certs_directory *directory, const char *name,
                                       struct q_failure *why);
 /* Moves a file from ".new" into the directory. */
@@ -114,10 +114,10 @@ enum q_err certs_directory_publish(struct certs_directory *directory, const char
 enum q_err certs_directory_write_pem(struct certs_directory *directory, const char *name,
                                      struct certs_identity what, mode_t mode, struct q_failure *why);
 
-/* Remove a file; fine if there is none. */
+/* Removes a file; fine if there is none. */
 enum q_err certs_directory_remove(struct certs_directory *directory, const char *name, struct q_failure *why);
 
-/* Make a subdirectory (CERTS_MODE_DIR) unless it is there. Names above may then be "SUB/NAME". */
+/* Makes a subdirectory (CERTS_MODE_DIR) unless it is there. Names above may then be "SUB/NAME". */
 enum q_err certs_directory_make_sub(struct certs_directory *directory, const char *name,
                                     struct q_failure *why);
 

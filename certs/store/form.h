@@ -60,12 +60,12 @@ struct certs_store {
     struct store_material material; /* empty unless it was loaded */
 };
 
-/* Whether there is a store. Q_ERR_NOT_FOUND: no. Q_ERR_ACCESS: the caller may not look. */
+/* Returns whether there is a store. Q_ERR_NOT_FOUND: no. Q_ERR_ACCESS: the caller may not look. */
 enum q_err store_exists(const struct certs_place *place, const struct store_owner *owner,
                         struct q_failure *why);
 
 /*
- * Open the directory of a store, which must exist unless CERTS_CREATE is said. Q_ERR_BUSY, with the way out,
+ * Opens the directory of a store, which must exist unless CERTS_CREATE is said. Q_ERR_BUSY, with the way out,
  * if there is nothing but an NSS database of the old format (cert8.db), which only the daemons read. Close
  * the store after a failure, too.
  *
@@ -74,10 +74,10 @@ enum q_err store_exists(const struct certs_place *place, const struct store_owne
  */
 enum q_err store_open(struct certs_store *store, const struct certs_place *place,
                       const struct store_owner *owner, enum certs_access access, struct q_failure *why);
-/* The same, and loads what the store holds. */
+/* Opens a store like store_open, and loads what it holds. */
 enum q_err store_load(struct certs_store *store, const struct certs_place *place,
                       const struct store_owner *owner, enum certs_access access, struct q_failure *why);
-/* See store_form.save. */
+/* Writes the material into the store, as store_form.save describes. */
 enum q_err store_save(struct certs_store *store, const struct store_material *m, struct q_failure *why);
 /* Frees the material and drops the lock. Returns err. */
 enum q_err store_close(struct certs_store *store, enum q_err err);
@@ -85,7 +85,7 @@ enum q_err store_close(struct certs_store *store, enum q_err err);
 void store_material_fini(struct store_material *material);
 
 /*
- * The CAs as nodes are given them: first the one that has signed the own certificate, since upstream
+ * Lists the CAs as nodes are given them: first the one that has signed the own certificate, since upstream
  * tools take one from a file. Free the list only. NULL: no memory.
  */
 STACK_OF(X509) * store_exported(const struct store_material *material);

@@ -14,7 +14,7 @@
 #define ENDING ".crt"
 #define FILE_SIZE 64
 
-/* False for numbers that were not given out here, too large for a file's name. */
+/* Builds the file's name from the serial number. Fails if that exceeds 64 bits, which ours never do. */
 static bool file_of(const X509 *cert, char name[FILE_SIZE])
 {
     uint64_t serial;

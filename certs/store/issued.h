@@ -17,19 +17,26 @@
 
 enum q_err issued_add(struct certs_directory *directory, X509 *cert, struct q_failure *why);
 
-/* Whether the record has a certificate of this one's number; true too for numbers too large to be given out
- * here. */
+/*
+ * Returns whether the record has a certificate of this one's number; true too for numbers too large to be
+ * given out here.
+ */
 bool issued_has_number(const struct certs_directory *directory, const X509 *cert);
 
-/* The first certificate in a file of the directory (free it); NULL: none, or unreadable. */
+/*
+ * Reads the first certificate in a file of the directory. The caller frees it. Returns NULL if there is none,
+ * or the file is unreadable.
+ */
 X509 *issued_read(const struct certs_directory *directory, const char *path);
 
-/* Q_ERR_INVALID: a certificate is out for a cluster whose name differs from this one in nothing but the case
- * of letters. */
+/*
+ * Checks that no certificate was issued for a name that differs from this one only in the case of letters.
+ * Otherwise Q_ERR_INVALID.
+ */
 enum q_err issued_check_case(const struct certs_directory *directory, const char *cluster_name,
                              struct q_failure *why);
 
-/* See certs_ca_issued. */
+/* Lists the issued certificates, as certs_ca_issued describes. */
 enum q_err issued_all(const struct certs_directory *directory, STACK_OF(X509) * *out, size_t *unreadable,
                       struct q_failure *why);
 

@@ -18,22 +18,25 @@
 #include "certs/x509/identity.h"
 #include "common/base/buf.h"
 
-/* Q_ERR_NOT_FOUND: there is no store. Q_ERR_ACCESS: the caller may not look. */
+/*
+ * Checks that the node has a store. Q_ERR_NOT_FOUND: there is no store. Q_ERR_ACCESS: the caller may not
+ * look.
+ */
 enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *why);
 
 /*
- * Make the store with these CAs (borrowed), the first one being the arbiter's: -i. Q_ERR_BUSY: there
- * is one already with a CA in it. One without (a run that was interrupted, or failed in the upstream
- * script) is completed. The directory may exist; its mode is then left alone.
+ * Makes the store with these CAs (borrowed), the first one being the arbiter's: -i. Q_ERR_BUSY: there is one
+ * already with a CA in it. One without (a run that was interrupted, or failed in the upstream script) is
+ * completed. The directory may exist; its mode is then left alone.
  */
 enum q_err certs_node_create(const struct certs_place *place, const STACK_OF(X509) * ca_certs,
                              struct q_failure *why);
 
-/* Keep the private key of a request until its certificate comes: -r. Q_ERR_NOT_FOUND: no store. */
+/* Keeps the private key of a request until its certificate comes: -r. Q_ERR_NOT_FOUND: no store. */
 enum q_err certs_node_add_key(const struct certs_place *place, EVP_PKEY *key, struct q_failure *why);
 
 /*
- * Make cert, whose key the store has, the node's own: -M. Certificates and keys that it had in this place
+ * Makes cert, whose key the store has, the node's own: -M. Certificates and keys that it had in this place
  * before, and keys of requests never answered, are dropped. identity, if not NULL, gets all that the store
  * then has (free it). Q_ERR_NOT_FOUND: no store, or it has no key for this certificate. Q_ERR_INVALID: not
  * signed by a CA of the store.
@@ -49,23 +52,24 @@ enum certs_replace {
 };
 
 /*
- * Make identity (borrowed) the node's own, key included: -m, and enrolment. Without a store one is made, if
- * identity has CAs. CAs of identity may be NULL: those of the store are kept. The same
- * identity again is fine. Q_ERR_INVALID: key and certificate do not belong together, or the certificate is
- * not signed by a CA.
+ * Makes identity (borrowed) the node's own, key included: -m, and enrolment. Without a store one is made, if
+ * identity has CAs. CAs of identity may be NULL: those of the store are kept. The same identity again is
+ * fine. Q_ERR_INVALID: key and certificate do not belong together, or the certificate is not signed by a CA.
  */
 enum q_err certs_node_install(const struct certs_place *place, const struct certs_identity *identity,
                               enum certs_replace replace, struct q_failure *why);
 
 /*
- * Write a file into the directory of the store, for others to carry away (request, PKCS #12).
+ * Writes a file into the directory of the store, for others to carry away (request, PKCS #12).
  * Modes are those of directory.h. Q_ERR_NOT_FOUND: no store.
  */
 enum q_err certs_node_write(const struct certs_place *place, const char *name, const struct q_buf *bytes,
                             mode_t mode, struct q_failure *why);
 
-/* All that the store has; a member it lacks is NULL. Q_ERR_NOT_FOUND: no store. Nothing is locked or
- * written. */
+/*
+ * Loads all that the store has; a member that it lacks is NULL. Q_ERR_NOT_FOUND: no store. Nothing is locked
+ * or written.
+ */
 enum q_err certs_node_load(const struct certs_place *place, struct certs_identity *out,
                            struct q_failure *why);
 

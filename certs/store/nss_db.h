@@ -25,51 +25,59 @@ enum nss_db_access {
     NSS_DB_CHANGE /* made, with an empty password, if there is none */
 };
 
-/* `dir`: where the files are. A database with a password is opened with the first line of dir/pwdfile.txt. */
+/*
+ * Opens the database in `dir`. A database with a password is opened with the first line of dir/pwdfile.txt.
+ */
 enum q_err nss_db_open(const char *dir, enum nss_db_access mode, struct nss_db **out, struct q_failure *why);
 
-/* Everything is in the files afterwards. Returns err, of what was done with it; if that was Q_OK and NSS does
- * not let go, Q_ERR_IO. */
+/*
+ * Closes the database; everything is in its files afterwards. Returns `err`, the result of the caller's work
+ * with it, or Q_ERR_IO if that was Q_OK and NSS cannot shut down.
+ */
 enum q_err nss_db_close(struct nss_db *db, enum q_err err, struct q_failure *why);
 
 /* ---- reading ------------------------------------------------------------------------------------------- */
 
 /*
- * The certificate of that nickname that has its key, the newest valid one of several, and the key.
+ * Finds the certificate of that nickname that has its key, the newest valid one of several, and the key.
  * Q_ERR_NOT_FOUND: none, or none with a key; then *cert is the newest without one, or NULL.
  */
 enum q_err nss_db_find_own(struct nss_db *db, const char *nickname, X509 **cert, EVP_PKEY **key,
                            struct q_failure *why);
 
-/* The private key of this certificate (free it). Q_ERR_NOT_FOUND. */
+/* Finds the private key of this certificate (free it). Q_ERR_NOT_FOUND. */
 enum q_err nss_db_find_key(struct nss_db *db, const X509 *cert, EVP_PKEY **key, struct q_failure *why);
 
-/* The certificates trusted to sign servers (flag 'C') or clients ('T'), or the intermediates (0), which have
- * neither trust nor a key. In the order of the database, but first_nickname (may be NULL) comes first. */
+/*
+ * Lists the certificates trusted to sign servers (flag 'C') or clients ('T'), or the intermediates (0), which
+ * have neither trust nor a key. In the order of the database, but first_nickname (may be NULL) comes first.
+ */
 enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname, STACK_OF(X509) * *out,
                        struct q_failure *why);
 
 /* ---- writing ------------------------------------------------------------------------------------------- */
 
 /*
- * Have the certificate go by that nickname (NULL: one made from its subject), with that trust: "CTu,u,u" and
- * the like, see certutil(1). An existing certificate is changed in place: key4.db holds the seals of the
+ * Stores the certificate under that nickname (NULL: one made from its subject), with that trust: "CTu,u,u"
+ * and the like, see certutil(1). An existing certificate is changed in place: key4.db holds the seals of the
  * trust in cert9.db, so a reader with the new key4.db and the old cert9.db would not trust one that was
  * removed and added again. No two subjects can share a nickname, not even for a moment.
  */
 enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, const char *trust,
                            struct q_failure *why);
 
-/* The nickname is for people only. */
+/* Stores a private key. The nickname is for people only. */
 enum q_err nss_db_put_key(struct nss_db *db, const EVP_PKEY *key, const char *nickname,
                           struct q_failure *why);
 
-/* Remove the certificates of CAs, and those that go by this nickname (NULL: none), unless they are on
- * the list. Keys stay. */
+/*
+ * Removes the certificates of CAs, and those that go by this nickname (NULL: none), unless they are on the
+ * list. Keys stay.
+ */
 enum q_err nss_db_drop_certs(struct nss_db *db, const STACK_OF(X509) * keep, const char *nickname,
                              struct q_failure *why);
 
-/* Remove the private keys that no certificate of the database belongs to; *count: how many. */
+/* Removes the private keys that no certificate of the database belongs to; *count: how many. */
 enum q_err nss_db_drop_idle_keys(struct nss_db *db, unsigned *count, struct q_failure *why);
 
 #endif

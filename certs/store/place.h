@@ -51,13 +51,15 @@ struct certs_place {
 #define CERTS_PATH_SIZE (PATH_MAX + 1)
 const char *certs_path(const char *dir, const char *name, char path[CERTS_PATH_SIZE]);
 
-/* Whether there is a store of this form: a database counts from the moment it has cert8.db or cert9.db, PEM
- * with ca.pem. */
+/*
+ * Returns whether there is a store of this form: a database counts from the moment it has cert8.db or
+ * cert9.db, PEM with ca.pem.
+ */
 bool certs_place_exists(const struct certs_place *place);
 
 /*
- * The store to work on: PEM if it was asked for; else, as the daemons do too, the database, unless there are
- * PEM files and no database.
+ * Chooses the store to work on: PEM if it was asked for; else, as the daemons do too, the database, unless
+ * there are PEM files and no database.
  */
 void certs_place_choose(bool pem, const char *nss_dir, const char *pem_dir, struct certs_place *place);
 

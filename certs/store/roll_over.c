@@ -49,7 +49,9 @@ enum q_err roll_over_renew(struct certs_ca *a, const struct certs_ca_params *par
     return err == Q_OK ? save(a, why) : err;
 }
 
-/* Its name differs from all former ones, since NSS tells CAs apart by their names alone. */
+/*
+ * Creates the new CA. Its name differs from all former ones, since NSS tells CAs apart by their names alone.
+ */
 enum q_err roll_over_begin(struct certs_ca *a, const struct certs_ca_params *params, struct q_failure *why)
 {
     enum q_err err = check_own(a, why);
@@ -59,7 +61,7 @@ enum q_err roll_over_begin(struct certs_ca *a, const struct certs_ca_params *par
     return err == Q_OK ? save(a, why) : err;
 }
 
-/* All former ones of our making; somebody else's that was put beside them stays. */
+/* Drops all former CAs that we have made. Somebody else's CA that was put beside them stays. */
 static void drop_former(STACK_OF(X509) * ca_certs)
 {
     char name[sizeof(CERTS_CA_NAME)];

@@ -15,13 +15,13 @@
 
 #include "certs/store/ca.h"
 
-/* Whether it is between the two steps. */
+/* Returns whether it is between the two steps. */
 bool roll_over_has_begun(const struct certs_ca *ca);
 
 /*
- * A new key and certificate for the arbiter itself. params->alternatives NULL: the names of the present one.
- * Q_ERR_BUSY: between the two steps. Q_ERR_NOT_FOUND: the store has no CA of its own, or no
- * certificate of the arbiter; also of the others.
+ * Makes a new key and certificate for the arbiter itself. params->alternatives NULL: the names of the present
+ * one. Q_ERR_BUSY: between the two steps. Q_ERR_NOT_FOUND: the store has no CA of its own, or no certificate
+ * of the arbiter; also of the others.
  */
 enum q_err roll_over_renew(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
 

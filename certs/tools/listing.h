@@ -27,13 +27,13 @@ struct listing {
 
 void listing_begin(struct listing *listing, bool json);
 
-/* `role`: "authority", "arbiter", "cluster". cert NULL: nothing. */
+/* Lists a certificate, unless it is NULL. `role` is "authority", "arbiter" or "cluster". */
 void listing_add(struct listing *listing, const char *role, X509 *cert);
 
-/* After all certificates: for whom a code was made, and what has become of it. */
+/* Lists for whom a code was made, and what has become of it. Call it after all certificates. */
 void listing_add_invitation(struct listing *listing, const struct invitation *invitation);
 
-/* False: standard output is gone, or no memory. */
+/* Completes and flushes the listing. Returns false if standard output is gone, or there is no memory. */
 bool listing_end(struct listing *listing);
 
 #endif

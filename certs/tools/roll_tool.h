@@ -10,8 +10,10 @@
 
 #include "certs/store/ca.h"
 
-/* `step`: the argument of --roll-over; NULL: --renew. `force`: even if nodes are locked out. Returns the exit
- * status. */
+/*
+ * Runs the `step` of --roll-over, or --renew if that is NULL. With `force`, it goes ahead even if nodes are
+ * locked out. Returns the exit status.
+ */
 int roll_run(const struct certs_place *place, const struct certs_ca_params *params, const char *step,
              bool force);
 

@@ -43,8 +43,8 @@ struct certutil_options {
 };
 
 /*
- * Once at the start of main: makes new files private and output line-buffered, and reads the shared options
- * and the tool's own; may exit, like options_read. Only -Q takes further words.
+ * Makes new files private and output line-buffered, and reads the shared options and the tool's own. Call it
+ * once, at the start of main. It may exit, like options_read. Only -Q takes further words.
  */
 void tool_init(struct certutil_options *call, const struct option_row *own, int argc, char **argv);
 
@@ -52,16 +52,19 @@ void tool_init(struct certutil_options *call, const struct option_row *own, int 
 int tool_fail(const struct q_failure *why, int status);
 int tool_fail_text(int status, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* "LABEL stored in PATH", the line from which front ends take the path. */
+/* Prints "LABEL stored in PATH", the line from which front ends take the path. */
 void tool_stored(const char *label, const char *path);
 
-/* The file of option -c, at most CERTS_FILE_SIZE_MAX bytes; false: said why. Free *bytes. */
+/*
+ * Reads the file of option -c, up to CERTS_FILE_SIZE_MAX bytes. On failure it prints why, and returns false.
+ * The caller frees *bytes.
+ */
 bool tool_read_file(const char *path, struct q_buf *bytes);
 
 /* Reads and decodes a file's certificates or, if `certs` is NULL, its key. Returns the exit status. */
 int tool_decode_file(const char *path, STACK_OF(X509) * *certs, EVP_PKEY **key);
 
-/* Whether -n was given and can be a cluster's name; if not, says why. */
+/* Returns whether -n was given and can be a cluster's name; if not, says why. */
 bool tool_check_name(const char *name);
 
 #endif

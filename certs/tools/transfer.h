@@ -10,14 +10,17 @@
 #include "certs/x509/identity.h"
 #include "certs/store/place.h"
 
-/* The identity of these files, free it; returns TOOL_OK, or the exit status after having said why. */
+/*
+ * Reads an identity from these files; the caller frees it. Returns TOOL_OK, or prints why not and returns the
+ * exit status.
+ */
 int transfer_read(const struct transfer_files *files, struct certs_identity *out);
 
-/* The stores to convert from and to, for "pem" or "nss"; returns the exit status. */
+/* Chooses the stores to convert from and to, where `to_form` is "pem" or "nss". Returns the exit status. */
 int transfer_places(const char *to_form, const char *nss_dir, const char *pem_dir, struct certs_place *from,
                     struct certs_place *to);
 
-/* After a conversion: what the daemon (its name) makes of it. */
+/* Prints that a conversion is done, and which of the two stores the named daemon will use. */
 void transfer_done(const char *daemon, const struct certs_place *from, const struct certs_place *to);
 
 #endif

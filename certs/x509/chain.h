@@ -10,22 +10,25 @@
 #include "certs/failure.h"
 #include "certs/x509/identity.h"
 
-/* At least one, each allowed to sign certificates. Expired ones are accepted, so that they can be renewed. */
+/*
+ * Checks that there is at least one CA, and that each is allowed to sign certificates. Expired ones are
+ * accepted, so that they can be renewed.
+ */
 enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failure *why);
 
 /*
- * cert, with the help of intermediates, against CAs, as the arbiter checks a client. Q_ERR_INVALID,
- * or Q_ERR_EXPIRED if nothing is wrong but that a certificate has expired.
+ * Checks the identity's certificate against its CAs, with the help of its intermediates, as the arbiter
+ * checks a client. Q_ERR_INVALID, or Q_ERR_EXPIRED if nothing is wrong but that a certificate has expired.
  */
 enum q_err chain_check_client(const struct certs_identity *identity, struct q_failure *why);
 
 /*
- * The same as a device checks the arbiter: its name must be CERTS_SERVER_NAME. Q_ERR_INVALID and
+ * Checks the identity as a device checks the arbiter's: its name must be CERTS_SERVER_NAME. Q_ERR_INVALID and
  * Q_ERR_EXPIRED are as above.
  */
 enum q_err chain_check_server(const struct certs_identity *identity, struct q_failure *why);
 
-/* Whether the arbiter would take the certificate for this cluster's: Q_ERR_INVALID if not. */
+/* Returns whether the arbiter would take the certificate for this cluster's: Q_ERR_INVALID if not. */
 enum q_err chain_check_name(X509 *cert, const char *cluster_name, struct q_failure *why);
 
 #endif

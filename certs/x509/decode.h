@@ -22,8 +22,8 @@
 #define CERTS_PER_FILE_MAX 32
 
 /*
- * `name` is the file's, for the sentences. All return Q_ERR_INVALID if the bytes are not what is asked for,
- * else Q_OK or Q_ERR_NO_MEMORY. Certificates: one or more, in the order of the file.
+ * Decodes one or more certificates, in the order of the file. Here and below, `name` is the file's, for
+ * messages, and the errors are Q_ERR_INVALID, if the bytes are not what is asked for, and Q_ERR_NO_MEMORY.
  */
 enum q_err certs_decode_certificates(const char *name, const void *bytes, size_t size, STACK_OF(X509) * *out,
                                      struct q_failure *why);
@@ -31,12 +31,13 @@ enum q_err certs_decode_certificates(const char *name, const void *bytes, size_t
 enum q_err certs_decode_request(const char *name, const void *bytes, size_t size, X509_REQ **out,
                                 struct q_failure *why);
 
-/* An unencrypted private key in PEM, with or without other blocks around it. */
+/* Decodes an unencrypted private key in PEM, with or without other blocks around it. */
 enum q_err certs_decode_key(const char *name, const void *bytes, size_t size, EVP_PKEY **out,
                             struct q_failure *why);
 
-/* Key, certificate, and further certificates (CAs: the self-signed ones; intermediates: the
- * others). */
+/*
+ * Decodes key, certificate, and further certificates (CAs: the self-signed ones; intermediates: the others).
+ */
 enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size, struct certs_identity *out,
                                struct q_failure *why);
 

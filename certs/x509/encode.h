@@ -16,18 +16,21 @@ enum q_err certs_encode_der(const X509 *cert, struct q_buf *out, struct q_failur
 enum q_err certs_encode_pem(const X509 *cert, struct q_buf *out, struct q_failure *why);
 enum q_err certs_encode_pem_list(const STACK_OF(X509) * list, struct q_buf *out, struct q_failure *why);
 
-/* Unencrypted PKCS #8 in PEM. */
+/* Appends the key as unencrypted PKCS #8 in PEM. */
 enum q_err certs_encode_pem_key(const EVP_PKEY *key, struct q_buf *out, struct q_failure *why);
 
 enum q_err certs_encode_request(const X509_REQ *request, bool pem, struct q_buf *out, struct q_failure *why);
 
 /*
- * As certutil exports it: readable text, an empty line, then PEM whose lines end in CR LF, which pcs compares
- * with what the database exports.
+ * Appends the certificate as certutil exports it: readable text, an empty line, then PEM whose lines end in
+ * CR LF, which pcs compares with what the database exports.
  */
 enum q_err certs_encode_exported(const X509 *cert, struct q_buf *out, struct q_failure *why);
 
-/* PKCS #12 with an empty password: key and certificate named "Cluster Cert", CAs "QNet CA". */
+/*
+ * Appends the identity as PKCS #12 with an empty password: key and certificate named "Cluster Cert", CAs
+ * "QNet CA".
+ */
 enum q_err certs_encode_pkcs12(const struct certs_identity *identity, struct q_buf *out,
                                struct q_failure *why);
 

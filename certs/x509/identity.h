@@ -23,14 +23,16 @@ struct certs_identity {
 
 void certs_identity_fini(struct certs_identity *identity);
 
-/* Whether two certificates are the same, byte for byte. (X509_cmp compares digests that objects may have from
- * before they were signed.) */
+/*
+ * Returns whether two certificates are the same, byte for byte. (X509_cmp compares digests that objects may
+ * have from before they were signed.)
+ */
 bool certs_same(const X509 *a, const X509 *b);
 bool certs_on_list(const X509 *cert, const STACK_OF(X509) * list);
-/* How many of `certs` are on the list. */
+/* Returns how many of `certs` are on the list. */
 int certs_count_on_list(const STACK_OF(X509) * certs, const STACK_OF(X509) * list);
 
-/* Whether `cert` is signed with the key of `ca`. Names and times are not checked. */
+/* Returns whether `cert` is signed with the key of `ca`. Names and times are not checked. */
 bool certs_is_signed_by(X509 *cert, const X509 *ca);
 
 #endif

@@ -42,28 +42,33 @@ struct certs_signer {
 };
 
 /*
- * A new private key. The arbiter signs in every handshake, so its key is on the curve P-256, which signs
- * thirty times as fast as RSA. It only verifies what the others sign, and there RSA is faster: they get 2048
- * bits, which takes 0.1 s.
+ * Generates a new private key. The arbiter signs in every handshake, so its key is on the curve P-256, which
+ * signs thirty times as fast as RSA. It only verifies what the others sign, and there RSA is faster: they get
+ * 2048 bits, which takes 0.1 s.
  */
 enum q_err certs_key_new(enum certs_kind kind, EVP_PKEY **out, struct q_failure *why);
 
-/* Q_ERR_INVALID: a public key too weak, or of a kind that NSS or TLS 1.2 cannot use. RSA of 2048 to 8192
- * bits, P-256/384/521. */
+/*
+ * Checks that a public key is RSA of 2048 to 8192 bits, or P-256, P-384 or P-521. Q_ERR_INVALID: it is too
+ * weak, or of a kind that NSS or TLS 1.2 cannot use.
+ */
 enum q_err certs_key_check(EVP_PKEY *key, struct q_failure *why);
 
-/* A PKCS #10 request with CN=common_name ("": none) and OU=node_name (NULL: none), signed by key. */
+/* Makes a PKCS #10 request with CN=common_name ("": none) and OU=node_name (NULL: none), signed by key. */
 enum q_err certs_request_new(EVP_PKEY *key, const char *common_name, const char *node_name, X509_REQ **out,
                              struct q_failure *why);
 
 /*
- * The public key of a request, if its signature shows that the requester has the private one, and
+ * Extracts the public key of a request, if its signature shows that the requester has the private one, and
  * certs_key_check accepts it. Nothing else of the request is looked at. Q_ERR_INVALID: the request is
  * refused.
  */
 enum q_err certs_request_key(X509_REQ *request, EVP_PKEY **out, struct q_failure *why);
 
-/* The certificate. Q_ERR_EXPIRED: the signer's own has ended. Q_ERR_INVALID: a malformed alternative name. */
+/*
+ * Makes and signs the ordered certificate. Q_ERR_EXPIRED: the signer's own has ended. Q_ERR_INVALID: a
+ * malformed alternative name.
+ */
 enum q_err certs_issue(const struct certs_order *order, const struct certs_signer *signer, X509 **out,
                        struct q_failure *why);
 

@@ -37,21 +37,21 @@ void actions_init(struct actions *actions, size_t item_size);
 void actions_fini(struct actions *actions);
 void actions_reset(struct actions *actions);
 
-/* A new zeroed action, valid until the next one. */
+/* Appends a zeroed action and returns it. It is valid until the next one. */
 void *actions_add(struct actions *actions);
 
-/* The step's result: Q_OK, or Q_ERR_NO_MEMORY if anything is missing. */
+/* Returns the step's result: Q_OK, or Q_ERR_NO_MEMORY if anything is missing. */
 enum q_err actions_result(const struct actions *actions);
 
-/* The bytes appended to `data` since it had the size `offset`. */
+/* Returns the bytes appended to `data` since it had the size `offset`. */
 struct span actions_since(const struct actions *actions, size_t offset);
 struct span actions_put(struct actions *actions, const void *bytes, size_t size);
-/* At most 1023 bytes. */
+/* Formats a text of at most 1023 bytes into `data`, and returns its span. */
 struct span actions_put_text(struct actions *actions, const char *format, va_list arguments)
     __attribute__((format(printf, 2, 0)));
 
 const void *actions_at(const struct actions *actions, size_t index);
-/* NULL if the span is empty; "" for a text. */
+/* Returns what a span refers to. An empty span gives NULL as bytes, and "" as a text. */
 const uint8_t *actions_bytes(const struct actions *actions, struct span span);
 const char *actions_text(const struct actions *actions, struct span span);
 

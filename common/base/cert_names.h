@@ -22,8 +22,8 @@ enum cert_names_match {
 };
 
 /*
- * The best match between NUL-terminated names and the cluster's name of `size` bytes; an empty name matches
- * nothing.
+ * Returns the best match between NUL-terminated names and the cluster's name of `size` bytes; an empty name
+ * matches nothing.
  */
 enum cert_names_match cert_names_match(const char *const *names, size_t count, const void *cluster,
                                        size_t size);

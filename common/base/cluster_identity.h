@@ -26,16 +26,16 @@ struct cluster_identity {
 bool cluster_identity_is_set(const struct cluster_identity *identity);
 bool cluster_identity_equal(const struct cluster_identity *a, const struct cluster_identity *b);
 
-/* Whether these are certainly two clusters: both have an identity, and they differ. */
+/* Returns whether these are certainly two clusters: both have an identity, and they differ. */
 bool cluster_identity_conflict(const struct cluster_identity *a, const struct cluster_identity *b);
 
-/* "3f2a9c04-5d1e-4b7a-9e02-8c6f1a2b3c4d", terminated; "" if there is none. */
+/* Writes an identity as "3f2a9c04-5d1e-4b7a-9e02-8c6f1a2b3c4d", or "" if there is none. */
 void cluster_identity_text(const struct cluster_identity *identity, char text[CLUSTER_IDENTITY_TEXT_SIZE]);
 
 /* Parses exactly that text, in lower case. False: it is malformed, and *identity is zeroed. */
 bool cluster_identity_parse(const char *text, size_t length, struct cluster_identity *identity);
 
-/* The same behind CLUSTER_IDENTITY_URI. */
+/* Parses an identity that follows CLUSTER_IDENTITY_URI. */
 bool cluster_identity_parse_uri(const char *text, size_t length, struct cluster_identity *identity);
 
 #endif

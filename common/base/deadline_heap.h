@@ -39,7 +39,7 @@ void deadline_init(struct deadline *deadline, int kind);
 void deadline_set(struct deadline_heap *heap, struct deadline *deadline, uint64_t at_ms);
 void deadline_clear(struct deadline_heap *heap, struct deadline *deadline);
 
-/* The earliest entry, NULL if none. */
+/* Returns the earliest entry, NULL if none. */
 struct deadline *deadline_heap_first(const struct deadline_heap *heap);
 
 #endif

@@ -27,7 +27,7 @@ enum q_err {
     Q_ERR_EXPIRED = -10   /* outside its validity period */
 };
 
-/* A short lower-case text for a value of enum q_err; never NULL. */
+/* Returns a short lower-case text for a value of enum q_err; never NULL. */
 const char *q_err_text(enum q_err err);
 
 struct q_failure {

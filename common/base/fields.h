@@ -27,12 +27,12 @@ struct fields fields_of(const char *format, ...) __attribute__((format(printf, 1
 /* Adds a node ID to the list `key`, which must be new or the last field. The same applies. */
 void fields_add_id(char line[FIELDS_SIZE], const char *key, uint32_t id);
 
-/* The value, which ends at the next space or with the line; NULL if there is no such key. */
+/* Returns the value, which ends at the next space or with the line; NULL if there is no such key. */
 const char *fields_find(const char *line, const char *key);
 
 bool fields_is(const char *line, const char *key, const char *value);
 
-/* The value, or the first of a list; 0 if there is none. */
+/* Returns the value, or the first of a list; 0 if there is none. */
 uint32_t fields_number(const char *line, const char *key);
 
 /* Takes the next ID from a value of fields_find(), which may be NULL. 0 at the end of the list. */

@@ -8,7 +8,7 @@
 
 #define HASH_START UINT64_C(0xcbf29ce484222325)
 
-/* `hash` is HASH_START, or the result for the bytes before these. */
+/* Hashes bytes. `hash` is HASH_START, or the result for the bytes before these. */
 static inline uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t size)
 {
     for (size_t i = 0; i < size; i++)
@@ -16,7 +16,7 @@ static inline uint64_t hash_bytes(uint64_t hash, const void *bytes, size_t size)
     return hash;
 }
 
-/* The same in 32 bits, each of which depends on all bits of the input. */
+/* Hashes bytes into 32 bits, each of which depends on all bits of the input. */
 static inline uint32_t hash_bytes_32(const void *bytes, size_t size)
 {
     uint64_t hash = hash_bytes(HASH_START, bytes, size);

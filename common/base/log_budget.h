@@ -17,7 +17,7 @@ struct log_budget {
 };
 
 /*
- * Whether a line may be written at now_ms (monotonic). If so, *left_out is how many lines have been
+ * Returns whether a line may be written at now_ms (monotonic). If so, *left_out is how many lines have been
  * suppressed since the last one. burst > 0, refill_ms > 0.
  */
 bool log_budget_take(struct log_budget *budget, uint32_t burst, uint32_t refill_ms, uint64_t now_ms,

@@ -67,7 +67,7 @@ enum q_err node_set_copy(struct node_set *set, const struct node_set *from)
     return Q_OK;
 }
 
-/* Both are in order, so one walk along both is enough. */
+/* Merges the two sets. Both are in order, so one walk along both is enough. */
 enum q_err node_set_unite(struct node_set *set, const struct node_set *other)
 {
     uint32_t *all;

@@ -26,7 +26,7 @@ enum q_err node_set_copy(struct node_set *set, const struct node_set *from);
 /* Adds every element of `other`. */
 enum q_err node_set_unite(struct node_set *set, const struct node_set *other);
 enum q_err node_set_add(struct node_set *set, uint32_t id);
-/* Does nothing if the id is not an element. */
+/* Removes an id. Does nothing if it is not an element. */
 void node_set_remove(struct node_set *set, uint32_t id);
 /* Keeps only the elements that are also in `other`. Cannot fail. */
 void node_set_intersect(struct node_set *set, const struct node_set *other);
@@ -40,9 +40,12 @@ bool node_set_overlap(const struct node_set *a, const struct node_set *b);
 uint32_t node_set_lowest(const struct node_set *set);  /* 0 when empty */
 uint32_t node_set_highest(const struct node_set *set); /* 0 when empty */
 
-/* "1,2,7" into text (always terminated; ends in "..." when it does not fit). "none" for the empty set. */
+/*
+ * Writes "1,2,7", or "none" for the empty set. The text is always terminated, and ends in "..." if it does
+ * not fit.
+ */
 void node_set_text(const struct node_set *set, char *text, size_t size);
-/* The same with another separator. */
+/* Writes the set like node_set_text, with another separator. */
 void node_set_join(const struct node_set *set, char separator, char *text, size_t size);
 
 #endif

@@ -18,11 +18,11 @@ enum obstacle {
     OBSTACLE_SETTINGS        /* network and certificates are fine */
 };
 
-/* The value of the field "obstacle" (fields.h), such as "network". */
+/* Returns the value of the field "obstacle" (fields.h), such as "network". */
 const char *obstacle_name(enum obstacle obstacle);
 enum obstacle obstacle_in_fields(const char *line);
 
-/* From the errno of a failed connect(2). */
+/* Returns the obstacle that the errno of a failed connect(2) indicates. */
 enum obstacle obstacle_of_errno(int error);
 
 #endif

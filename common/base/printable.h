@@ -18,13 +18,14 @@
 bool printable_text(const void *bytes, size_t byte_count, char *text, size_t size);
 
 /*
- * For texts of other programs, which are shown as they are: puts '?' in place of every byte that belongs to a
- * control character or is not valid UTF-8, since that could steer a terminal. Tabs and line ends stay if
- * `lines`.
+ * Replaces with '?' every byte that belongs to a control character or is not valid UTF-8, since that could
+ * steer a terminal. Tabs and line ends stay if `lines`. Use it for the texts of other programs.
  */
 void printable_disarm(void *bytes, size_t byte_count, bool lines);
 
-/* Whether the bytes are valid UTF-8 without control characters (U+0000 to U+001F, U+007F to U+009F). */
+/*
+ * Returns whether the bytes are valid UTF-8 without control characters (U+0000 to U+001F, U+007F to U+009F).
+ */
 bool printable_is_plain(const void *bytes, size_t byte_count);
 
 #endif

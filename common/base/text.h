@@ -15,7 +15,7 @@ struct duration_text {
     char text[40];
 };
 
-/* "90 seconds", "4 minutes 40 seconds", "3 hours" or "2 days 1 hour": rounded to two units at most. */
+/* Formats a duration, rounded to two units at most: "90 seconds", "4 minutes 40 seconds", "2 days 1 hour". */
 struct duration_text text_duration(uint64_t seconds);
 
 struct utc_text {
@@ -23,15 +23,15 @@ struct utc_text {
     char minute[80]; /* "2026-12-31 23:59" */
 };
 
-/* `seconds` count from 1970, and may be negative. */
+/* Formats a time as UTC. `seconds` count from 1970, and may be negative. */
 struct utc_text text_utc(int64_t seconds);
 
 bool text_starts_with(const char *text, const char *start);
 
-/* These parse the whole text, ignoring case. False: it is not valid, and *value is unchanged. */
+/* Parses the whole text, ignoring case. Returns false if it is not valid, and leaves *value unchanged. */
 bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value); /* digits */
 bool text_parse_bool(const char *text, bool *value); /* on, yes, 1; off, no, 0 */
-/* *value becomes the index into `choices`, which ends with NULL. */
+/* Parses a word like the above. *value becomes its index in `choices`, which ends with NULL. */
 bool text_parse_choice(const char *text, const char *const *choices, int *value);
 
 #endif

@@ -44,7 +44,10 @@ static bool disarm_string(json_t *string)
     return done;
 }
 
-/* False: no memory. Jansson's parser limits the depth. */
+/*
+ * Disarms all strings in a value, and drops members whose keys are not plain. Returns false without memory.
+ * Jansson's parser limits the depth of the recursion.
+ */
 static bool disarm(json_t *value)
 {
     const char *key;

@@ -23,10 +23,13 @@
  */
 json_t *control_json(const struct control_answer *answer, size_t *budget);
 
-/* A string member of an object; "" if there is none. */
+/* Returns a string member of an object; "" if there is none. */
 const char *q_json_string(const json_t *object, const char *key);
 
-/* Without memory a value is NULL. As with json_pack, so is then everything that should contain it. */
+/*
+ * Appends a value to *array, and takes it over. Without memory a value is NULL, here and below. As with
+ * json_pack, so is then everything that should contain it.
+ */
 void q_json_append(json_t **array, json_t *value);
 json_t *q_json_time(int64_t wall_ms);
 json_t *q_json_time_s(time_t wall_s);
@@ -34,18 +37,18 @@ json_t *q_json_nodes(const struct node_set *nodes);
 json_t *q_json_ring(struct wire_ring_id ring);
 json_t *q_json_weight(struct wire_weight weight); /* null if it is unknown */
 
-/* Both write the value and a newline, and release it. NULL counts as a failure: out->failed, or false. */
+/* Writes the value and a newline, and releases it. NULL counts as a failure: out->failed, or false. */
 void q_json_write(json_t *json, size_t flags, struct q_buf *out);
 bool q_json_print(json_t *json, size_t flags); /* to stdout, flushed */
 
-/* The time that q_json_time() has written, in seconds since 1970; 0 if there is no such member. */
+/* Returns the time that q_json_time() has written, in seconds since 1970; 0 if there is no such member. */
 int64_t q_json_read_time_s(const json_t *object, const char *key);
 int64_t q_json_read_time_ms(const json_t *object, const char *key);
 
-/* The conditions of this process (common/log/condition.h), as an array. */
+/* Returns the conditions of this process (common/log/condition.h), as an array. */
 json_t *q_json_conditions(void);
 
-/* The length of an extended lease: seconds, or "always" for WIRE_FOREVER_S. */
+/* Returns the length of an extended lease: seconds, or "always" for WIRE_FOREVER_S. */
 json_t *q_json_lease(uint32_t seconds);
 
 #endif

@@ -30,7 +30,7 @@ enum q_err control_request_parse(struct control_request *request, const char *by
                                  bool quoting);
 void control_request_fini(struct control_request *request);
 
-/* Whether word `index` exists and equals `word`, ignoring case. */
+/* Returns whether word `index` exists and equals `word`, ignoring case. */
 bool control_request_is(const struct control_request *request, size_t index, const char *word);
 
 /* Appends `text` as one quoted word and a blank, as the tools send names. */

@@ -72,7 +72,7 @@ static void on_timeout(void *data)
     loop_timer_set(&server->timer, next_ms);
 }
 
-/* Q_OK: a whole request has arrived. */
+/* Reads what the client has sent. Returns Q_OK once a whole request has arrived. */
 static enum q_err read_request(struct control_client *client)
 {
     size_t limit = client->server->config.options->ipc_max_receive_size;
@@ -96,7 +96,7 @@ static enum q_err read_request(struct control_client *client)
     }
 }
 
-/* Q_OK: all of it has been sent. */
+/* Sends as much of the reply as the socket takes. Returns Q_OK once all of it has been sent. */
 static enum q_err write_reply(struct control_client *client)
 {
     while (client->out.size > 0) {

@@ -44,20 +44,22 @@ struct control_server_config {
 
 struct control_server;
 
-/* config is copied; its options and the command table are borrowed. Q_ERR_IO, Q_ERR_NO_MEMORY with a line in
- * why. */
+/*
+ * Starts to listen on the control socket. config is copied; its options and the command table are borrowed.
+ * Q_ERR_IO, Q_ERR_NO_MEMORY with a line in why.
+ */
 enum q_err control_server_new(const struct control_server_config *config, struct control_server **out,
                               struct q_failure *why);
 
-/* The command "shutdown", which all daemons have. */
+/* Handles the command "shutdown", which all daemons have. */
 void control_on_shutdown(void *context, const struct control_request *request, struct control_reply *reply);
 
 /* Removes the socket and drops its clients. NULL is allowed. */
 void control_server_free(struct control_server *server);
 
 /*
- * The reply to one complete request, appended to `out`, as the socket sends it. Sets *stop. For the server
- * itself, tests and fuzzers; does no I/O beyond what the command does.
+ * Appends the reply to one complete request to `out`, as the socket sends it, and sets *stop. It is for the
+ * server itself, tests and fuzzers, and does no I/O beyond what the command does.
  */
 void control_server_answer(const struct control_server_config *config, const char *bytes, size_t size,
                            struct q_buf *out, bool *stop);

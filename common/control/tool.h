@@ -36,7 +36,7 @@ struct control_tool {
 /* Reads the shared options and the tool's own (may be NULL); may exit, like options_read. */
 void control_tool_init(struct control_tool *tool, const struct option_row *own, int argc, char **argv);
 
-/* control_ask for these words, "verbose" if wanted, and the cluster if there is one. */
+/* Calls control_ask with these words, "verbose" if wanted, and the cluster if there is one. */
 void control_tool_ask(const struct control_tool *tool, const char *words, bool verbose,
                       struct control_answer *answer);
 

@@ -36,14 +36,17 @@ struct daemon_options {
 };
 
 /*
- * options_parse with the shared options and their defaults, plus the daemon's `own` options (may be NULL) and
- * settings of -S. The caller presets the two paths and ipc_max_send_size, and zeroes the rest. With a command
- * other than SETTINGS_RUN the rest of the line has not been read.
+ * Calls options_parse with the shared options and their defaults, plus the daemon's `own` options (may be
+ * NULL) and settings of -S. The caller presets the two paths and ipc_max_send_size, and zeroes the rest. With
+ * a command other than SETTINGS_RUN the rest of the line has not been read.
  */
 enum q_err daemon_parse(struct daemon_options *options, const struct option_row *own,
                         const struct option_row *own_advanced, int argc, char **argv, struct q_failure *why);
 
-/* Q_ERR_INVALID unless all three files are set, or none. `prefix` begins the names of their settings. */
+/*
+ * Checks that all three files are set, or none. Otherwise Q_ERR_INVALID. `prefix` begins the names of their
+ * settings.
+ */
 enum q_err daemon_check_pem(const char *prefix, const char *cert_file, const char *key_file,
                             const char *ca_file, struct q_failure *why);
 
@@ -69,10 +72,10 @@ struct daemon_handlers {
     void *context;
 };
 
-/* The one event loop of the process. NULL: out of memory. */
+/* Creates the one event loop of the process. Returns NULL without memory. */
 qb_loop_t *daemon_loop_new(struct daemon_handlers handlers);
 
-/* The start has succeeded: lets the parent process exit, and runs the loop until it is stopped. */
+/* Lets the parent process exit, since the start has succeeded, and runs the loop until it is stopped. */
 void daemon_loop_run(void);
 
 #endif

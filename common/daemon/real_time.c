@@ -20,7 +20,7 @@
  */
 static const char *const root_groups[] = {"/sys/fs/cgroup/cpu/tasks", "/sys/fs/cgroup/cgroup.procs"};
 
-/* 0, or errno. */
+/* Moves this process into the root control group. Returns 0, or errno. */
 static int move_to_root_group(void)
 {
     int error = 0;

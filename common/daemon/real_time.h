@@ -20,7 +20,7 @@ struct real_time_params {
 /* Logs once what was refused, and what is used instead. */
 void real_time_request(const struct real_time_params *params);
 
-/* For a process without a log. 0, or errno. */
+/* Switches to real-time scheduling, for a process without a log. Returns 0, or errno. */
 int real_time_set(int priority, bool is_inherited);
 
 /* Logs a refusal. */

@@ -21,8 +21,10 @@ void systemd_watchdog(void);
  */
 void systemd_watchdog_tolerate(uint64_t stall_ms);
 
-/* How often systemd_watchdog must be called, in milliseconds (half of what the manager allows); 0: not
- * wanted. */
+/*
+ * Returns how often systemd_watchdog must be called, in milliseconds (half of what the manager allows); 0:
+ * not wanted.
+ */
 uint64_t systemd_watchdog_interval_ms(void);
 
 #endif

@@ -36,7 +36,7 @@ struct condition {
 void condition_set(const char *code, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* For a problem whose end cannot be seen: ends the condition after that time, unless it is set again. */
+/* Ends a condition after that time, unless it is set again. Use it for a problem whose end cannot be seen. */
 void condition_expire(const char *code, uint64_t after_ms);
 
 /* Ends the condition, if it has begun. */
@@ -49,7 +49,10 @@ void condition_clear(const char *code);
 /* Ends those that have expired. To be called about once a second. */
 void conditions_tick(void);
 
-/* The conditions, oldest first; NULL after the last. Valid until one is set or ends. */
+/*
+ * Returns a condition by its index, oldest first, or NULL after the last. It is valid until one is set or
+ * ends.
+ */
 const struct condition *condition_at(size_t index);
 
 #endif

@@ -65,13 +65,10 @@ struct log_config {
 void log_open(const struct log_config *config);
 void log_close(void);
 
-/*
- * To be called about once a second: sends the lines that the log daemon did not accept when they were
- * written.
- */
+/* Sends the lines that the log daemon did not accept when they were written. Call it about once a second. */
 void log_flush(void);
 
-/* The caller of a daemonising start is about to exit: stop writing to its stderr. */
+/* Stops writing to stderr, because the caller of a daemonising start is about to exit. */
 void log_start_completed(void);
 
 /* Switches debug lines on, or off unless -d was given: for a setting that changes at run time. */
@@ -80,7 +77,7 @@ void log_set_debug(bool on);
 /* Replaces all routes with a copy of these. */
 void log_set_routes(const struct log_routes *routes);
 
-/* Whether a line of this priority would go anywhere; lets hot paths skip the formatting. */
+/* Returns whether a line of this priority would go anywhere; lets hot paths skip the formatting. */
 bool log_enabled_for(enum log_subsystem subsystem, int priority);
 void log_line_for(enum log_subsystem subsystem, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -29,13 +29,13 @@ struct syslog_socket {
 void syslog_socket_init(struct syslog_socket *log, const char *path, const char *ident);
 void syslog_socket_fini(struct syslog_socket *log);
 
-/* One line with its priority (syslog(3)), and a facility unless it is daemon. Never blocks. */
+/* Sends one line with its priority (syslog(3)), and a facility unless it is daemon. Never blocks. */
 void syslog_socket_write(struct syslog_socket *log, int priority, const char *text);
 
 /* Sends what is queued, as far as it goes. Returns whether anything is left. */
 bool syslog_socket_flush(struct syslog_socket *log);
 
-/* At the end of a program: gives the log daemon up to `wait_ms` to take the rest. */
+/* Gives the log daemon up to `wait_ms` to take the remaining lines. Call it at the end of a program. */
 void syslog_socket_drain(struct syslog_socket *log, uint64_t wait_ms);
 
 #endif

@@ -13,14 +13,14 @@
 
 #define LOG_WRITER_MAX (4u << 20) /* queued bytes */
 
-/* Until then, or if the thread cannot be started, every line is written at once. */
+/* Starts the thread that writes. Until then, or if it cannot be started, every line is written at once. */
 void log_writer_start(void);
 /* Waits until everything is written, for a second at most. */
 void log_writer_drain(void);
-/* The same, and ends the thread. */
+/* Drains the waiting lines like log_writer_drain, and ends the thread. */
 void log_writer_stop(void);
 
-/* One line with its newline. */
+/* Queues one line, which includes its newline, for `fd`. */
 void log_writer_add(int fd, const char *line, size_t size);
 /* Closes the descriptor after what was added before. */
 void log_writer_close(int fd);

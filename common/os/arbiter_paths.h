@@ -26,7 +26,7 @@ enum arbiter_path {
 
 const char *arbiter_path(enum arbiter_path which);
 
-/* NULL: the arbiter uses the system's directories. */
+/* Returns the data directory, or NULL if the arbiter uses the system's directories. */
 const char *arbiter_data_dir(void);
 
 #endif

@@ -10,12 +10,12 @@
 #include <time.h>
 
 /*
- * Milliseconds for deadlines: never goes back, and is comparable between processes of one boot. This is
- * CLOCK_BOOTTIME, because a lease must also run out while the machine is suspended.
+ * Returns milliseconds for deadlines: never goes back, and is comparable between processes of one boot. This
+ * is CLOCK_BOOTTIME, because a lease must also run out while the machine is suspended.
  */
 uint64_t clock_monotonic_ms(void);
 
-/* CLOCK_REALTIME in milliseconds since 1970: only for people to read. */
+/* Returns CLOCK_REALTIME in milliseconds since 1970: only for people to read. */
 int64_t clock_wall_ms(void);
 
 /* "2026-11-22T08:43:49.123+01:00", local time with its zone, or without the milliseconds. */

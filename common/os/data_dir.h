@@ -12,7 +12,10 @@
 
 #include "common/base/err.h"
 
-/* Q_OK if the directory is marked; with `may_be_new`, also if it is empty or missing. Changes nothing. */
+/*
+ * Checks that the data directory is marked as one. With `may_be_new`, it may also be empty or missing.
+ * Changes nothing.
+ */
 enum q_err data_dir_check(bool may_be_new, struct q_failure *why);
 
 /* Creates and marks the directory if it is new. Fails if it holds somebody else's files. */

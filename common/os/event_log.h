@@ -52,7 +52,9 @@ enum event_log_role { EVENT_LOG_DEVICE, EVENT_LOG_RECORDER };
  */
 bool event_log_open(enum event_log_role role);
 
-/* Call it before a clean exit. Waits up to a second for the disk. */
+/*
+ * Ends this process's role as a writer, and waits up to a second for the disk. Call it before a clean exit.
+ */
 void event_log_close(void);
 
 void event_log_members(const uint32_t *ids, uint32_t count);
@@ -62,10 +64,10 @@ void event_log_exited(void);
 void event_log_arbiter_closed(void);
 void event_log_vote(bool has_vote, const char *why); /* "": not known */
 
-/* For readers: whether some process is a writer now. A writer must not call this. */
+/* Returns whether some process is a writer now. Only readers may call this. */
 bool event_log_has_writer(void);
 
-/* When the first writer of this boot started, in milliseconds since 1970; 0: none has. */
+/* Returns when the first writer of this boot started, in milliseconds since 1970; 0: none has. */
 int64_t event_log_boot_ms(void);
 
 #endif

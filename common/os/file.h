@@ -15,30 +15,39 @@
  */
 bool file_read(int fd, size_t limit, struct q_buf *bytes);
 
-/* The same for a path, up to 16 MiB. */
+/* Reads a file by its path like file_read, up to 16 MiB. */
 bool file_read_path(const char *path, struct q_buf *bytes);
 
 /* Makes a new file of mode 0600. It never writes to an existing one, which another user may own. */
 bool file_write(int directory_fd, const char *name, const void *bytes, size_t size);
 
-/* The same, with the owner, group and mode of `like` unless that is NULL, and flushed to the disk. */
+/*
+ * Writes a file like file_write, and flushes it to the disk. It gets the owner, group and mode of `like`,
+ * unless that is NULL.
+ */
 bool file_write_durably(int directory_fd, const char *name, const void *bytes, size_t size,
                         const struct stat *like);
 
 /* Gives an open file or directory the owner, group and mode of `like`. An ID of -1 stays as it is. */
 bool file_set_access(int fd, const struct stat *like);
 
-/* file_write by way of another name in that directory and rename(2): readers never see a partial file. */
+/* Writes the file as `name_new`, and renames it to `name`, so that readers never see a partial file. */
 bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size);
 
-/* The same, and flushed to the disk: after a power failure the file is either the old or the new one. */
+/*
+ * Replaces a file like file_replace, and flushes it: after a power failure it is either the old or the new
+ * one.
+ */
 bool file_replace_durably(int directory_fd, const char *name, const char *name_new, const void *bytes,
                           size_t size);
 
-/* Whether root could make a file in this directory. Writes nothing. ENOSPC: the disk is full. */
+/* Returns whether root could make a file in this directory. Writes nothing. ENOSPC: the disk is full. */
 bool file_has_room(const char *directory);
 
-/* Whether anything is at this path. A mount point counts even if its file system has stopped answering. */
+/*
+ * Returns whether anything is at this path. A mount point counts even if its file system has stopped
+ * answering.
+ */
 bool file_may_exist(const char *path);
 
 #endif

@@ -24,8 +24,8 @@ struct file_writer_tag {
 typedef void (*file_writer_done_fn)(void *context, struct file_writer_tag tag, int error);
 
 /*
- * `directory` is borrowed. It is created with mode 0700, if its parent exists, whenever a write finds it
- * missing. NULL without memory or descriptors.
+ * Creates a writer for `directory`, which it borrows. Whenever a write finds the directory missing, it is
+ * created with mode 0700, if its parent exists. Returns NULL without memory or descriptors.
  */
 struct file_writer *file_writer_new(qb_loop_t *loop, const char *directory, file_writer_done_fn done,
                                     void *context);

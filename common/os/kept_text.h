@@ -9,7 +9,7 @@
 /* Exits if there is no memory. */
 char *kept_text(const char *format, ...) __attribute__((format(printf, 1, 2), returns_nonnull));
 
-/* Only the parser of options calls this, when it starts on a new command line. */
+/* Frees all kept texts. Only the parser of options calls this, when it starts on a new command line. */
 void kept_text_free_all(void);
 
 #endif

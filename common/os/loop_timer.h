@@ -27,24 +27,28 @@ struct loop_timer {
     void *data;
 };
 
-/* Q_ERR_IO: errno says why. */
+/* Creates a timer in the loop, which is not set yet. Q_ERR_IO: errno says why. */
 enum q_err loop_timer_open(struct loop_timer *timer, qb_loop_t *loop, enum qb_loop_priority priority,
                            void (*on_due)(void *data), void *data);
 
-/* Also allowed on a zeroed struct, and after loop_timer_open() has failed. */
+/*
+ * Removes the timer from its loop. Also allowed on a zeroed struct, and after loop_timer_open() has failed.
+ */
 void loop_timer_close(struct loop_timer *timer);
 
-/* on_due is called once, at at_ms of the monotonic clock or soon after; this replaces the previous
- * deadline. LOOP_TIMER_NEVER stops the timer. */
+/*
+ * Makes the loop call on_due once, at at_ms of the monotonic clock or soon after. This replaces the previous
+ * deadline. LOOP_TIMER_NEVER stops the timer.
+ */
 void loop_timer_set(struct loop_timer *timer, uint64_t at_ms);
 
-/* The same, so many milliseconds from now. */
+/* Sets the timer to so many milliseconds from now. */
 void loop_timer_set_in_ms(struct loop_timer *timer, uint64_t ms);
 
-/* The same, so many microseconds from now: 1 .. 999,999. */
+/* Sets the timer to so many microseconds from now: 1 to 999,999. */
 void loop_timer_set_in_us(struct loop_timer *timer, uint32_t us);
 
-/* Whether a call of on_due is still to come. */
+/* Returns whether a call of on_due is still to come. */
 bool loop_timer_is_set(const struct loop_timer *timer);
 
 #endif

@@ -61,7 +61,7 @@ static bool has_argument(const struct option_row *row)
            row->choice || row->umask || row->group || row->settings || row->take;
 }
 
-/* False: the argument is not valid. */
+/* Parses an option's argument into the row's variable. Returns false if it is not valid. */
 static bool store(const struct option_row *row, const char *argument)
 {
     uint64_t number = 0, max = row->max != 0 ? row->max : UINT32_MAX;

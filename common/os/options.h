@@ -69,7 +69,10 @@ struct option_program {
     bool like_script;  /* report unknown options in the words of the upstream shell scripts */
 };
 
-/* options_parse for a tool: prints the help, the version or the error and exits, or else returns. */
+/*
+ * Parses a tool's command line with options_parse. For the help, the version or an error, it prints that and
+ * exits.
+ */
 void options_read(const struct option_program *program, const struct option_row *rows, int argc, char **argv);
 
 #endif

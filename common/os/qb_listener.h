@@ -12,17 +12,19 @@
 #include "common/base/err.h"
 
 /*
- * Call this after connecting to a service ("cmap", "votequorum", ...) and before using the connection. It
- * checks all connections that this process has to the service. `pid`, which may be NULL, gets the server's
- * process ID, or 0 if this PID namespace cannot see the server.
+ * Checks that the server of a connection runs as root. Call this after connecting to a service ("cmap",
+ * "votequorum", ...) and before using the connection. It checks all connections that this process has to the
+ * service. `pid`, which may be NULL, gets the server's process ID, or 0 if this PID namespace cannot see the
+ * server.
  *
  * Q_ERR_BUSY: the server does not run as root; `why` identifies it. Q_ERR_IO: no connection was found.
  */
 enum q_err qb_connections_check(const char *service, pid_t *pid, struct q_failure *why);
 
 /*
- * Call this before connecting, in programs that keep trying while the core is down. libqb 2.0.6 trusts the
- * server while it sets up the connection, which is before qb_connections_check can run.
+ * Checks that the listener of a service runs as root. Call this before connecting, in programs that keep
+ * trying while the core is down. libqb 2.0.6 trusts the server while it sets up the connection, which is
+ * before qb_connections_check can run.
  *
  * Q_ERR_BUSY: the listener does not run as root; `why` identifies it. Q_ERR_CLOSED: there is no listener.
  * Always Q_OK with libqb's force-filesystem-sockets, because libqb does not tell where the sockets are then.

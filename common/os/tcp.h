@@ -16,7 +16,9 @@
  */
 void tcp_be_prompt(int fd);
 
-/* Whether a connected socket leads to this very host: to one of its own addresses, or to 127.0.0.0/8. */
+/*
+ * Returns whether a connected socket leads to this very host: to one of its own addresses, or to 127.0.0.0/8.
+ */
 bool tcp_peer_is_local(int fd);
 
 #endif

@@ -11,13 +11,13 @@
 
 #include "common/base/buf.h"
 
-/* Of standard output; 80 if that is not a terminal. */
+/* Returns the width of standard output, or 80 if that is not a terminal. */
 unsigned terminal_columns(void);
 
-/* Whether standard output is a terminal that understands escape sequences, which TERM=dumb denies. */
+/* Returns whether standard output is a terminal that understands escape sequences, which TERM=dumb denies. */
 bool terminal_can_draw(void);
 
-/* The same, unless the user has set NO_COLOR. */
+/* Returns whether terminal_can_draw() holds, and the user has not set NO_COLOR. */
 bool terminal_has_colour(void);
 
 struct terminal {

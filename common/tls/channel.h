@@ -74,70 +74,75 @@ struct tls_channel {
     char *error; /* sentence on the failure, NULL as long as there is none */
 };
 
-/* Begin in plain text over fd: connected, non-blocking, stays the caller's. Cannot fail. */
+/* Begins in plain text over fd: connected, non-blocking, stays the caller's. Cannot fail. */
 void tls_channel_init(struct tls_channel *ch, int fd);
 
 /*
- * Switch to TLS in the role of creds; takes its own reference. Everything written before must have been
- * flushed, and nothing that belongs to the handshake may have been read: the next byte on the socket, in
- * both directions, is the handshake's. Does no I/O: call tls_channel_handshake right after it, since a
- * server may have the ClientHello in its socket already, and a client has to send one.
+ * Switches to TLS in the role of creds; takes its own reference. Everything written before must have been
+ * flushed, and nothing that belongs to the handshake may have been read: the next byte on the socket, in both
+ * directions, is the handshake's. Does no I/O: call tls_channel_handshake right after it, since a server may
+ * have the ClientHello in its socket already, and a client has to send one.
  * Once per channel. Q_ERR_NO_MEMORY.
  */
 enum q_err tls_channel_start(struct tls_channel *ch, struct tls_credentials *creds);
 
 /*
- * Go on with the handshake. Q_OK: complete, certificate checked, tls_channel_peer is set if the peer
- * showed one, and application data may be waiting already: try to read at once. Q_ERR_AGAIN: see
- * tls_channel_want. Q_ERR_INVALID: TLS failed (plain text, version, certificate, name...); an alert has
- * been sent where possible. Q_ERR_CLOSED: the peer went away. Q_ERR_IO.
+ * Continues the handshake. Q_OK: complete, certificate checked, tls_channel_peer is set if the peer showed
+ * one, and application data may be waiting already: try to read at once. Q_ERR_AGAIN: see tls_channel_want.
+ * Q_ERR_INVALID: TLS failed (plain text, version, certificate, name...); an alert has been sent where
+ * possible. Q_ERR_CLOSED: the peer went away. Q_ERR_IO.
  */
 enum q_err tls_channel_handshake(struct tls_channel *ch);
 
 /*
- * Read up to size (> 0) bytes; *count > 0 with Q_OK, 0 otherwise. Q_ERR_AGAIN; Q_ERR_CLOSED: the peer ended
+ * Reads up to size (> 0) bytes; *count > 0 with Q_OK, 0 otherwise. Q_ERR_AGAIN; Q_ERR_CLOSED: the peer ended
  * the stream or reset it, tls_channel_end says how; Q_ERR_INVALID: it broke TLS; Q_ERR_IO.
  * Not to be called between start and the success of handshake.
  */
 enum q_err tls_channel_read(struct tls_channel *ch, void *buf, size_t size, size_t *count);
 
 /*
- * Write up to size (> 0) bytes; Q_OK with *count > 0 if any has been taken over, possibly fewer than size.
- * After Q_ERR_AGAIN the next write must begin with the same bytes, of which more may follow; that holds
- * by itself when the caller keeps a queue and removes only what *count covered.
+ * Writes up to size (> 0) bytes; Q_OK with *count > 0 if any has been taken over, possibly fewer than size.
+ * After Q_ERR_AGAIN the next write must begin with the same bytes, of which more may follow; that holds by
+ * itself when the caller keeps a queue and removes only what *count covered.
  */
 enum q_err tls_channel_write(struct tls_channel *ch, const void *buf, size_t size, size_t *count);
 
-/* Whether a read can give bytes although the socket may be silent. */
+/* Returns whether a read can give bytes although the socket may be silent. */
 bool tls_channel_pending(const struct tls_channel *ch);
 
-/* The direction to wait for after Q_ERR_AGAIN. */
+/* Returns the direction to wait for after Q_ERR_AGAIN. */
 enum tls_want tls_channel_want(const struct tls_channel *ch);
 
 enum tls_channel_state tls_channel_state(const struct tls_channel *ch);
 
 enum tls_end tls_channel_end(const struct tls_channel *ch);
 
-/* Whether it failed because a side did not accept the other's certificate, or the lack of one. */
+/* Returns whether it failed because a side did not accept the other's certificate, or the lack of one. */
 bool tls_channel_disputed(const struct tls_channel *ch);
 
-/* For a client: what the failure means. OBSTACLE_UNKNOWN as long as the channel works. */
+/* Returns what a client's failure means; OBSTACLE_UNKNOWN as long as the channel works. */
 enum obstacle tls_channel_obstacle(const struct tls_channel *ch);
 
-/* Why the channel ended or failed: a phrase like "TLS handshake failed: the peer's certificate CN=alpha:
- * certificate has expired"; "" as long as it works. Lives until fini. */
+/*
+ * Returns why the channel ended or failed: a phrase like "TLS handshake failed: the peer's certificate
+ * CN=alpha: certificate has expired"; "" as long as it works. Lives until fini.
+ */
 const char *tls_channel_error(const struct tls_channel *ch);
 
-/* Names and validity of the peer's certificate; NULL before the handshake or if it showed none. */
+/* Returns names and validity of the peer's certificate; NULL before the handshake or if it showed none. */
 const struct tls_peer_names *tls_channel_peer(const struct tls_channel *ch);
 
-/* "TLSv1.3" or "TLSv1.2" once the handshake has succeeded, also when the channel has ended since; else "". */
+/*
+ * Returns "TLSv1.3" or "TLSv1.2" once the handshake has succeeded, also when the channel has ended since;
+ * else "".
+ */
 const char *tls_channel_version(const struct tls_channel *ch);
 
-/* Shut down cleanly (close_notify) as far as the socket takes it right now. Never blocks, never fails. */
+/* Shuts down cleanly (close_notify) as far as the socket takes it right now. Never blocks, never fails. */
 void tls_channel_shutdown(struct tls_channel *ch);
 
-/* Free everything but the descriptor. Allowed in every state after init, and once more after itself. */
+/* Frees everything but the descriptor. Allowed in every state after init, and once more after itself. */
 void tls_channel_fini(struct tls_channel *ch);
 
 #endif

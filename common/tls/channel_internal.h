@@ -11,9 +11,9 @@
 #include "common/tls/channel.h"
 
 /*
- * The BIO that OpenSSL reads from and writes to in place of ch's socket. It sends without SIGPIPE, notes on
- * the channel why the socket gave nothing (would block, end, error), and looks at the first byte after
- * STARTTLS. ch outlives it. NULL: no memory.
+ * Creates the BIO that OpenSSL reads from and writes to in place of ch's socket. It sends without SIGPIPE,
+ * notes on the channel why the socket gave nothing (would block, end, error), and looks at the first byte
+ * after STARTTLS. ch outlives it. NULL: no memory.
  */
 BIO *tls_bio_new(struct tls_channel *ch);
 

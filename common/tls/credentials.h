@@ -72,29 +72,29 @@ struct tls_facts {
 struct tls_credentials;
 
 /*
- * Load credentials from src for role into *out (one reference, to be given back with
- * tls_credentials_unref). On failure *out is NULL and why holds one or more full
- * sentences: what is wrong (file, nickname, reason) and what to do.
+ * Loads credentials from src for role into *out (one reference, to be given back with tls_credentials_unref).
+ * On failure *out is NULL and why holds one or more full sentences: what is wrong (file, nickname, reason)
+ * and what to do.
  *
- * Q_ERR_EXPIRED: the local certificate has expired; *out is set nevertheless if
- * src->allow_expired, and why then is the warning to log.
- * Q_ERR_NOT_FOUND: file, database, nickname or key is missing. Q_ERR_ACCESS: not permitted to read, or
- * wrong password. Q_ERR_INVALID: content unusable (key does not match, not PEM, no trusted CA).
+ * Q_ERR_EXPIRED: the local certificate has expired; *out is set nevertheless if src->allow_expired, and why
+ * then is the warning to log.
+ * Q_ERR_NOT_FOUND: file, database, nickname or key is missing. Q_ERR_ACCESS: not permitted to read, or wrong
+ * password. Q_ERR_INVALID: content unusable (key does not match, not PEM, no trusted CA).
  * Q_ERR_IO, Q_ERR_NO_MEMORY. Takes milliseconds of file and CPU time; blocks.
  */
 enum q_err tls_credentials_load(const struct tls_credentials_source *src, enum tls_role role,
                                 struct tls_credentials **out, struct q_failure *why);
 
-/* Another reference to creds (not NULL); returns creds. */
+/* Takes another reference to creds, which is not NULL, and returns creds. */
 struct tls_credentials *tls_credentials_ref(struct tls_credentials *creds);
 
-/* Give one reference back; the last one frees. NULL is allowed. */
+/* Gives one reference back; the last one frees. NULL is allowed. */
 void tls_credentials_unref(struct tls_credentials *creds);
 
 /* Facts for status and log; live as long as creds. */
 const struct tls_facts *tls_credentials_facts(const struct tls_credentials *creds);
 
-/* Whether the own certificate or a CA's is not yet valid; then `text` is the warning to show. */
+/* Returns whether the own certificate or a CA's is not yet valid; then `text` is the warning to show. */
 bool tls_facts_clock_warning(const struct tls_facts *facts, time_t now, char text[EXPIRY_CLOCK_WARNING_SIZE]);
 
 #endif

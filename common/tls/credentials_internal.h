@@ -30,33 +30,38 @@ struct tls_material {
     char *warning;            /* or NULL */
 };
 
-/* The two sources. m is zeroed before; on failure the caller frees what is there. */
+/*
+ * Loads the material from one of the two sources. `m` starts out zeroed; on failure the caller frees what is
+ * there.
+ */
 enum q_err tls_material_from_pem(const struct tls_source_pem *src, struct tls_material *m,
                                  struct q_failure *why);
 enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role role, struct tls_material *m,
                                  struct q_failure *why);
 
-/* Put into m->chain the issuers of m->cert found among candidates, up to and without the root. */
+/* Puts into m->chain the issuers of m->cert found among candidates, up to and without the root. */
 enum q_err tls_material_chain_from(struct tls_material *m, const STACK_OF(X509) * candidates);
 
-/* Warn if anyone but owner and group may read or write the file, called kind in the text. Appends to
- * m->warning; without memory the warning is dropped. */
+/*
+ * Warns if anyone but owner and group may read or write the file, called kind in the text. Appends to
+ * m->warning; without memory the warning is dropped.
+ */
 void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, const char *path);
 
 /*
- * verify.c: lets creds->ctx check the peer's certificate in each handshake. OpenSSL checks the chain; this
- * adds the exact name for clients, the switch that accepts expired servers, and the reason of a refusal, for
+ * Lets creds->ctx check the peer's certificate in each handshake. OpenSSL checks the chain; this adds the
+ * exact name for clients, the switch that accepts expired servers, and the reason of a refusal, for
  * tls_explain with the SSL object's app data. creds outlives its context.
  */
 void tls_verify_install(struct tls_credentials *creds);
 
-/* Set the text unless there is one: the first explanation is the cause. NULL without memory. */
+/* Sets the text unless there is one: the first explanation is the cause. NULL without memory. */
 void tls_explain(char **error, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* The reason of the oldest error in OpenSSL's queue, never NULL; empties the queue. */
+/* Returns the reason of the oldest error in OpenSSL's queue, never NULL; empties the queue. */
 const char *tls_openssl_reason(void);
 
-/* "CN=Qnetd Server", cut off if it does not fit; printable characters only. */
+/* Writes a name as "CN=Qnetd Server", with printable characters only, and cut off if it does not fit. */
 void tls_name_text(const X509_NAME *name, char *text, size_t size);
 
 #endif

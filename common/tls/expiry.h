@@ -28,11 +28,11 @@ enum expiry_state {
 
 enum expiry_state expiry_check(time_t not_before, time_t not_after, time_t now);
 
-/* Whole days from now to not_after, rounded down; negative after it (-1: less than a day ago). */
+/* Returns whole days from now to not_after, rounded down; negative after it (-1: less than a day ago). */
 long long expiry_days_left(time_t not_after, time_t now);
 
 /*
- * "expires 2026-12-01 (9 days left)", "expired 2026-11-20 (2 days ago)", "not valid before 2026-12-24
+ * Writes "expires 2026-12-01 (9 days left)", "expired 2026-11-20 (2 days ago)", "not valid before 2026-12-24
  * (in 3 days)", always terminated. Dates are UTC.
  */
 void expiry_text(time_t not_before, time_t not_after, time_t now, char *text, size_t size);
@@ -41,7 +41,7 @@ void expiry_text(time_t not_before, time_t not_after, time_t now, char *text, si
 #define EXPIRY_CLOCK_WARNING_SIZE 256
 
 /*
- * If now is before not_before, writes a warning that names the clock and returns true. `what` names the
+ * Writes a warning that names the clock, and returns true, if now is before not_before. `what` names the
  * certificate, as in "the arbiter's certificate".
  */
 bool expiry_clock_warning(const char *what, time_t not_before, time_t now,

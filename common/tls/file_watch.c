@@ -35,7 +35,7 @@ static bool mix_file_in(uint64_t *hash, const char *dir, const char *name)
     return snprintf(path, sizeof(path), "%s/%s", dir, name) < (int)sizeof(path) && mix_file(hash, path);
 }
 
-/* 0: they are not all there. */
+/* Returns a hash of the state of the source's files, or 0 if they are not all there. */
 static uint64_t look(const struct tls_credentials_source *source)
 {
     uint64_t hash = HASH_START + (uint64_t)source->kind;

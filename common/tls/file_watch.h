@@ -17,7 +17,7 @@ struct tls_file_watch {
     uint64_t seen;   /* at the last look */
 };
 
-/* To be called right before the credentials are loaded. */
+/* Notes the present state of the files. Call it right before the credentials are loaded. */
 void tls_file_watch_reset(struct tls_file_watch *files, const struct tls_credentials_source *source);
 
 /* Checks whether the credentials should be reloaded. A missing file and new permissions count as changes. */

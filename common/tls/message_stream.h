@@ -54,10 +54,10 @@ struct message_stream_turn {
 };
 
 /*
- * The next message of this turn. Q_OK: *frame is WIRE_FRAME_MESSAGE or WIRE_FRAME_SKIPPED with *message
- * (valid until the next call). Q_ERR_AGAIN: no whole message now; Q_ERR_BUSY: the turn is over and there is
- * buffered input that epoll may not report; Q_ERR_CLOSED, Q_ERR_INVALID, Q_ERR_IO, Q_ERR_NO_MEMORY: it is
- * lost.
+ * Receives the next message of this turn. Q_OK: *frame is WIRE_FRAME_MESSAGE or WIRE_FRAME_SKIPPED with
+ * *message (valid until the next call). Q_ERR_AGAIN: no whole message now; Q_ERR_BUSY: the turn is over and
+ * there is buffered input that epoll may not report; Q_ERR_CLOSED, Q_ERR_INVALID, Q_ERR_IO, Q_ERR_NO_MEMORY:
+ * it is lost.
  */
 enum q_err message_stream_receive(struct message_stream *stream, struct message_stream_turn *turn,
                                   enum wire_frame *frame, struct wire_frame_message *message);

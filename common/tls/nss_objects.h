@@ -36,12 +36,12 @@ bool nss_find_user(const char *dir, struct nss_user *user);
 /* For the message if the database does not open with those rights. */
 #define NSS_USER_HINT " Users other than root can change it, so they must be able to read it too."
 
-/* The reason of the last failure in NSS, in its words; never NULL. */
+/* Returns the reason of the last failure in NSS, in its words; never NULL. */
 const char *nss_reason(void);
 
 /*
- * The first line of a password file as certutil takes it: a token name before the password is skipped. False
- * with errno: it cannot be opened. Clean the password after use.
+ * Reads the first line of a password file as certutil takes it: a token name before the password is skipped.
+ * False with errno: it cannot be opened. Clean the password after use.
  */
 bool nss_read_password(const char *path, char *password, size_t size);
 
@@ -52,12 +52,15 @@ bool nss_read_password(const char *path, char *password, size_t size);
  */
 bool nss_find_with_key(const char *nickname, CERTCertificate **cert, SECKEYPrivateKey **key);
 
-/* NULL: damaged, or no memory; OpenSSL's queue has the reason. */
+/*
+ * Converts a certificate from NSS to OpenSSL. Returns NULL if it is damaged or memory is lacking; OpenSSL's
+ * queue has the reason.
+ */
 X509 *nss_to_x509(const CERTCertificate *cert);
 
 /*
- * A private key of the database. It leaves NSS encrypted under a random password that exists only during the
- * call, since NSS gives keys out in no other way. Q_ERR_ACCESS: NSS does not give it (nss_reason);
+ * Exports a private key of the database. It leaves NSS encrypted under a random password that exists only
+ * during the call, since NSS gives keys out in no other way. Q_ERR_ACCESS: NSS does not give it (nss_reason);
  * Q_ERR_INVALID: OpenSSL cannot use it.
  */
 enum q_err nss_key_export(PK11SlotInfo *slot, SECKEYPrivateKey *key, EVP_PKEY **out);

@@ -34,22 +34,22 @@ struct tls_peer_names {
 };
 
 /*
- * Read the names of cert into *out (tls_peer_names_free). A certificate without any name gives count 0.
- * Q_ERR_INVALID: a name has an embedded NUL, control character or impossible encoding, is empty or too
- * long, or there are too many; why says which. Q_ERR_NO_MEMORY.
+ * Reads the names of cert into *out (tls_peer_names_free). A certificate without any name gives count 0.
+ * Q_ERR_INVALID: a name has an embedded NUL, control character or impossible encoding, is empty or too long,
+ * or there are too many; why says which. Q_ERR_NO_MEMORY.
  */
 enum q_err tls_peer_names_new(const struct x509_st *cert, struct tls_peer_names **out, struct q_failure *why);
 
-/* NULL is allowed. */
+/* Frees the names. NULL is allowed. */
 void tls_peer_names_free(struct tls_peer_names *names);
 
 /*
- * The last field of that kind in a name, as NSS takes it, in UTF-8; "" if there is none, or if it does not
- * fit or is not plain text.
+ * Copies the last field of that kind in a name, as NSS takes it, in UTF-8; "" if there is none, or if it does
+ * not fit or is not plain text.
  */
 void tls_name_field(const struct X509_name_st *name, int nid, char *text, size_t size);
 
-/* Seconds since 1970 of an ASN1_TIME; 0 if it is invalid. */
+/* Converts an ASN1_TIME to seconds since 1970; 0 if it is invalid. */
 time_t tls_time(const struct asn1_string_st *time);
 
 #endif

@@ -166,8 +166,9 @@ static const char *refusal;
 static OSSL_LIB_CTX *usual_context;
 
 /*
- * This is OpenSSL's only callback between receiving a message and decoding it, and it cannot fail. So it
- * takes the algorithms away: OpenSSL leaves the keys undecoded, and asks the verify callback next.
+ * Vets the peer's certificate message. This is OpenSSL's only callback between receiving a message and
+ * decoding it, and it cannot fail. So it takes the algorithms away: OpenSSL leaves the keys undecoded, and
+ * asks the verify callback next.
  */
 static void on_message(int is_sent, int version, int type, const void *bytes, size_t size, SSL *ssl,
                        void *unused)

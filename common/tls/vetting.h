@@ -26,10 +26,16 @@ const char *tls_vetting_certificate(const X509 *cert, int *parts);
 /* Limits what peers may send. ctx must use the default library context. */
 void tls_vetting_install(SSL_CTX *ctx);
 
-/* SSL_do_handshake, for one thread only. *why: a constant text if the peer was refused, else NULL. */
+/*
+ * Calls SSL_do_handshake with vetting, in one thread only. *why becomes a constant text if the peer was
+ * refused, or else NULL.
+ */
 int tls_vetting_handshake(SSL *ssl, const char **why);
 
-/* The callback of SSL_CTX_set_cert_verify_callback must ask this first, and fail at once if it is true. */
+/*
+ * Returns whether the peer's certificates were refused. The callback of SSL_CTX_set_cert_verify_callback must
+ * ask this first, and fail at once if so.
+ */
 bool tls_vetting_refuses(X509_STORE_CTX *store);
 
 #endif

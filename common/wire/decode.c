@@ -37,7 +37,7 @@ static uint64_t big_endian(const uint8_t *bytes, size_t size)
     return value;
 }
 
-/* False if what is left is not a whole TLV. */
+/* Takes the next TLV from the cursor. Returns false if what is left is not a whole TLV. */
 static bool next_tlv(struct tlv_cursor *cursor, struct tlv *out)
 {
     size_t size;

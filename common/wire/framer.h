@@ -42,23 +42,26 @@ void wire_framer_fini(struct wire_framer *framer);
 void wire_framer_set_size_max(struct wire_framer *framer, size_t size_max);
 
 /*
- * How many bytes are missing to the end of the header, or of the message whose header is there. A reader that
- * never takes more than this never reads past the end of a message, as STARTTLS demands. At least 1. Ask
- * after wire_framer_next answered WIRE_FRAME_MORE.
+ * Returns how many bytes are missing to the end of the header, or of the message whose header is there. A
+ * reader that never takes more than this never reads past the end of a message, as STARTTLS demands. At least
+ * 1. Ask after wire_framer_next answered WIRE_FRAME_MORE.
  */
 size_t wire_framer_wanted(const struct wire_framer *framer);
 
 /*
- * Room to read into: at least 1 byte, at most `size` (which is not 0). NULL without memory. Then report how
- * much was read, 0 if nothing. A message handed out before is no longer valid.
+ * Returns room to read into: at least 1 byte, at most `size` (which is not 0). NULL without memory. Then
+ * report how much was read, 0 if nothing. A message handed out before is no longer valid.
  */
 uint8_t *wire_framer_room(struct wire_framer *framer, size_t size, size_t *room);
 void wire_framer_fed(struct wire_framer *framer, size_t size);
 
-/* The next event in what was fed so far. Call until it answers WIRE_FRAME_MORE. */
+/* Returns the next event in what was fed so far. Call until it answers WIRE_FRAME_MORE. */
 enum wire_frame wire_framer_next(struct wire_framer *framer, struct wire_frame_message *out);
 
-/* Bytes fed and not yet handed out. Not 0 right after a STARTTLS: the peer pipelined plain text. */
+/*
+ * Returns how many bytes were fed and not yet handed out. If there are any right after a STARTTLS, the peer
+ * has pipelined plain text.
+ */
 size_t wire_framer_buffered(const struct wire_framer *framer);
 
 #endif

@@ -76,19 +76,21 @@ extern const uint8_t wire_tlv_order[WIRE_TYPE_COUNT][WIRE_ORDER_MAX];
 extern const struct wire_required wire_required[];
 extern const size_t wire_required_count;
 
-/* The TLV type of a slot below WIRE_SLOT_COUNT. */
+/* Returns the TLV type of a slot below WIRE_SLOT_COUNT. */
 uint16_t wire_slot_tlv(uint32_t slot);
 
-/* The slot of a TLV type; WIRE_SLOT_NONE for a type we do not know. */
+/* Returns the slot of a TLV type; WIRE_SLOT_NONE for a type we do not know. */
 uint32_t wire_slot(uint16_t tlv);
 
-/* The bits of all TLVs in a type's order. */
+/* Returns the bits of all TLVs in a type's order. */
 uint64_t wire_type_mask(enum wire_type type);
 
-/* Whether a TLV of the type's order is written: by its bit, but HEURISTICS of NODE_LIST by its field. */
+/*
+ * Returns whether a TLV of the type's order is written: by its bit, but HEURISTICS of NODE_LIST by its field.
+ */
 bool wire_is_written(const struct wire_message *message, uint32_t slot);
 
-/* Whether a value obeys its rule; the inside of WIRE_LENGTH_NESTED is not looked at. */
+/* Returns whether a value obeys its rule; the inside of WIRE_LENGTH_NESTED is not looked at. */
 bool wire_value_is_valid(uint32_t slot, const uint8_t *data, size_t size);
 
 #endif

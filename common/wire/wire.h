@@ -394,7 +394,7 @@ struct wire_message {
  */
 bool wire_decode(const uint8_t *bytes, size_t size, struct wire_message *out);
 
-/* Whether all TLVs are there that the receiver of this message insists on (table in section 3). */
+/* Returns whether all TLVs are there that the receiver of this message insists on (table in section 3). */
 bool wire_has_required(const struct wire_message *message);
 
 /*
@@ -409,7 +409,7 @@ void wire_encode(struct q_buf *buf, const struct wire_message *message);
 /* Adds FIELDS, unless the line is empty. The message borrows it. */
 void wire_set_fields(struct wire_message *message, const char *line);
 
-/* Whether a standard TLV was (or is to be) in the message. */
+/* Returns whether a standard TLV was (or is to be) in the message. */
 static inline bool wire_has(const struct wire_message *message, enum wire_tlv tlv)
 {
     return (message->present & WIRE_HAS(tlv)) != 0;
@@ -420,12 +420,18 @@ bool wire_tie_breaker_equal(struct wire_tie_breaker a, struct wire_tie_breaker b
 bool wire_agreement_equal(struct wire_agreement a, struct wire_agreement b);
 bool wire_numbers_equal(const struct wire_numbers *a, const struct wire_numbers *b);
 bool wire_numbers_have(const struct wire_numbers *numbers, uint64_t value); /* false for 0 */
-/* Whether the vote only ever decides between two exact halves. Only such clusters get extended leases. */
+/*
+ * Returns whether the vote only ever decides between two exact halves. Only such clusters get extended
+ * leases.
+ */
 bool wire_has_halves(enum wire_algorithm algorithm, uint32_t node_count);
 bool wire_type_is_known(uint32_t type);
 bool wire_type_is_server_only(enum wire_type type); /* types only an arbiter sends */
 
-/* Names for logs, e.g. "NODE_LIST", "ffsplit", "ACK", "duplicate node id"; "unknown" for other values. */
+/*
+ * Returns names for logs, e.g. "NODE_LIST", "ffsplit", "ACK", "duplicate node id"; "unknown" for other
+ * values.
+ */
 const char *wire_type_name(enum wire_type type);
 const char *wire_algorithm_name(uint32_t algorithm);
 const char *wire_vote_name(enum wire_vote vote);
