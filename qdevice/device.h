@@ -79,12 +79,12 @@ struct device {
 };
 
 /*
- * For status: the vote that votequorum has actually received, or that it is waiting; not the one that was to
- * be cast.
+ * Returns the vote that votequorum has actually received, or that it is waiting; not the one that was to be
+ * cast. This is for the status.
  */
 enum agent_cast device_carried_out(const struct device *device, const struct agent_status *status);
 
-/* The agent's status, except that `why` says "Yes" only if votequorum counts the vote. */
+/* Gets the agent's status, except that `why` says "Yes" only if votequorum counts the vote. */
 void device_get_status(const struct device *device, struct agent_status *status);
 
 /* Ends the promise to this node. Returns why that was refused, or NULL. */

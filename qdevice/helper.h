@@ -8,10 +8,10 @@
 #include <sys/types.h>
 
 /*
- * Like fork(2); in both processes *fd becomes their end of a SOCK_SEQPACKET pair with these flags, or -1
- * on failure. The child keeps no other descriptor, not even the terminal or pipe that the daemon's caller may
- * be waiting on. With a `name` it gets that name and its own session, and ignores the signals that stop a
- * service: it decides itself when to exit.
+ * Starts a helper process like fork(2). In both processes *fd becomes their end of a SOCK_SEQPACKET pair with
+ * these flags, or -1 on failure. The child keeps no other descriptor, not even the terminal or pipe that the
+ * daemon's caller may be waiting on. With a `name` it gets that name and its own session, and ignores the
+ * signals that stop a service: it decides itself when to exit.
  */
 pid_t helper_fork(const char *name, int socket_flags, int *fd);
 

@@ -19,7 +19,7 @@ struct state_file {
     void *context;
 };
 
-/* Does not touch the disk. Q_ERR_NO_MEMORY. */
+/* Prepares to keep the state in `directory`, but does not touch the disk. Q_ERR_NO_MEMORY. */
 enum q_err state_file_open(struct state_file *file, qb_loop_t *loop, const char *directory,
                            void (*on_event)(void *context, struct agent_event *event), void *context);
 
@@ -29,7 +29,7 @@ void state_file_read(const struct state_file *file, struct agent_event *event);
 /* Carries out AGENT_ACT_STORE. The event follows from the loop. False without memory. */
 bool state_file_write(struct state_file *file, const struct agent_stored *stored);
 
-/* Also allowed on a zeroed struct. */
+/* Frees the writer. Also allowed on a zeroed struct. */
 void state_file_close(struct state_file *file);
 
 #endif

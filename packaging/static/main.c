@@ -21,7 +21,7 @@ static const struct program {
     {"quorate-http", quorate_http_main},
 };
 
-/* NULL: none has this name. */
+/* Returns the program of that name, or NULL. */
 static const struct program *find(const char *name)
 {
     for (size_t i = 0; i < ARRAY_COUNT(programs); i++) {

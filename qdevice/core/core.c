@@ -111,8 +111,8 @@ static const char *core_cmap_conflict(void)
 }
 
 /*
- * Q_OK: it was deleted meanwhile, and the notification is under way. An existing key must not be mistaken for
- * a deleted one.
+ * Maps the failure to read a key. Returns Q_OK if the key was deleted meanwhile, since the notification is
+ * then under way. An existing key must not be mistaken for a deleted one.
  */
 static enum q_err not_read(cs_error_t result)
 {
@@ -458,7 +458,10 @@ static void unregister_nameless_device(void)
     qb_ipcc_disconnect(connection);
 }
 
-/* Q_ERR_AGAIN: the registration was undone by that of an earlier device, and is worth repeating at once. */
+/*
+ * Registers the device with votequorum. Q_ERR_AGAIN: the registration was undone by that of an earlier
+ * device, and is worth repeating at once.
+ */
 static enum q_err register_once(struct core *core, struct q_failure *why)
 {
     const char *name = core->config.device_name;
@@ -509,8 +512,10 @@ static bool core_votequorum_has_ended(const struct core *core)
     return core->process_fd >= 0 && poll(&process, 1, PROCESS_END_MS) == 1;
 }
 
-/* Q_ERR_ACCESS: the core is there, but refuses a device; `why` tells an administrator what to change.
- * Q_ERR_IO: not there yet. */
+/*
+ * Connects to votequorum, and registers the device. Q_ERR_ACCESS: the core is there, but refuses a device;
+ * `why` tells an administrator what to change. Q_ERR_IO: not there yet.
+ */
 static enum q_err core_votequorum_attach(struct core *core, struct q_failure *why)
 {
     static votequorum_callbacks_t callbacks = {.votequorum_quorum_notify_fn = on_quorum,

@@ -46,22 +46,23 @@ enum q_err core_new(const struct core_params *config, struct core **out);
 void core_free(struct core *core, bool unregister);
 
 /*
- * Votequorum refuses the voter's polls: registers the device again. Blocks until the ring has delivered the
- * registration; the node has no vote meanwhile anyway. If the core no longer allows a device, this detaches.
+ * Registers the device again, after votequorum has refused the voter's polls. Blocks until the ring has
+ * delivered the registration; the node has no vote meanwhile anyway. If the core no longer allows a device,
+ * this detaches.
  */
 void core_register_again(struct core *core);
 
-/* Why the core does not accept the device; NULL if it does, or is not running. */
+/* Returns why the core does not accept the device; NULL if it does, or is not running. */
 const char *core_refusal(const struct core *core);
 
 uint32_t core_expected_votes(const struct core *core); /* 0: not known */
 
 /* Asks votequorum for the most that any member expects. 0: it does not say. */
 uint32_t core_highest_expected(const struct core *core);
-/* The votes that votequorum gives this node now. False: it does not know the node. */
+/* Gets the votes that votequorum gives this node now. Returns false if it does not know the node. */
 bool core_node_votes(const struct core *core, uint32_t node_id, uint32_t *votes);
 
-/* Whether votequorum shows that node's device casting a vote. Blocks while the core hangs. */
+/* Returns whether votequorum shows that node's device casting a vote. Blocks while the core hangs. */
 bool core_device_votes(const struct core *core, uint32_t node_id);
 bool core_is_attached(const struct core *core);
 

@@ -35,7 +35,7 @@ void group_join(struct group *group);
 /* Carries out AGENT_ACT_MULTICAST. If the message is lost, AGENT_EV_GROUP follows. */
 void group_send(struct group *group, const uint8_t *bytes, size_t size);
 
-/* Also allowed on a zeroed struct. */
+/* Leaves the group, and stops its helper. Also allowed on a zeroed struct. */
 void group_leave(struct group *group);
 
 #endif

@@ -12,7 +12,10 @@ void ring_dir_watch(const char *directory);
 
 const char *ring_dir_path(void);
 
-/* Why nothing can be written there, as an errno that is a few seconds old at most; 0: no reason is known. */
+/*
+ * Returns why nothing can be written there, as an errno that is a few seconds old at most; 0: no reason is
+ * known.
+ */
 int ring_dir_error(void);
 
 #endif

@@ -89,7 +89,10 @@ static void let_worker_go(struct heuristics *h)
 
 static int32_t on_ready(int32_t fd, int32_t revents, void *data);
 
-/* False: the socket is full, or the worker is broken, which shows when its socket closes. */
+/*
+ * Sends a message to the worker. Returns false if the socket is full, or the worker is broken, which shows
+ * when its socket closes.
+ */
 static bool send_message(struct heuristics *h, const struct heuristics_message *message, const void *text,
                          size_t size)
 {
@@ -105,7 +108,7 @@ static bool send_message(struct heuristics *h, const struct heuristics_message *
     return false;
 }
 
-/* False: the socket did not accept everything. */
+/* Sends the worker what it has not been told yet. Returns false if the socket did not accept everything. */
 static bool send_untold(struct heuristics *h)
 {
     struct heuristics_message clear = {.kind = HEURISTICS_CLEAR}, add = {.kind = HEURISTICS_ADD};

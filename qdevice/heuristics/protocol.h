@@ -26,7 +26,7 @@ struct heuristics_message {
     bool passed;
 };
 
-/* Never returns. `fd` is the worker's end. */
+/* Runs the worker, and never returns. `fd` is the worker's end of the socket. */
 _Noreturn void heuristics_worker_run(int fd, bool use_path, uint32_t processes_max);
 
 #endif

@@ -421,7 +421,7 @@ static void add_command(struct worker *worker, size_t size)
     worker->incomplete = incomplete;
 }
 
-/* False: the daemon has ended. */
+/* Handles one message from the daemon. Returns false if the daemon has ended. */
 static bool take_message(struct worker *worker)
 {
     struct heuristics_message message;

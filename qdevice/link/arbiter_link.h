@@ -49,9 +49,9 @@ void arbiter_link_init(struct arbiter_link *link, qb_loop_t *loop, const struct 
                        void (*on_event)(void *context, struct agent_event *event), void *context);
 
 /*
- * Each carries out one action. An error means that it failed at once; report it to the agent as the
- * event that the action would have been answered with (RESOLVED without addresses, DISCONNECTED), after all
- * actions of the step.
+ * Carries out one action each. An error means that it failed at once; report it to the agent as the event
+ * that the action would have been answered with (RESOLVED without addresses, DISCONNECTED), after all actions
+ * of the step.
  */
 enum q_err arbiter_link_resolve(struct arbiter_link *link, uint64_t conn, const char *host, uint16_t port,
                                 int ip_version, struct q_failure *why);
@@ -63,7 +63,7 @@ enum q_err arbiter_link_send(struct arbiter_link *link, const uint8_t *bytes, si
 void arbiter_link_start_tls(struct arbiter_link *link, struct tls_credentials *credentials);
 void arbiter_link_close(struct arbiter_link *link, bool clean_shutdown);
 
-/* "192.0.2.1:5403" of the present connection; "" without one. */
+/* Returns the address of the present connection, as in "192.0.2.1:5403"; "" without one. */
 const char *arbiter_link_peer(const struct arbiter_link *link);
 
 #endif

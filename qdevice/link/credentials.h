@@ -12,14 +12,14 @@
 #include "common/tls/file_watch.h"
 #include "qdevice/settings.h"
 
-/* Whether there are any, usable or not. */
+/* Returns whether there are any, usable or not. */
 bool credentials_exist(const struct qdevice_settings *settings);
 
 /* Reads the files and resets their watch. NULL on failure: `why` says what is wrong and what to do. */
 struct tls_credentials *credentials_open(const struct qdevice_settings *settings,
                                          struct tls_file_watch *files, struct q_failure *why);
 
-/* Whether the files have changed since they were loaded, and should be loaded again. */
+/* Returns whether the files have changed since they were loaded, and should be loaded again. */
 bool credentials_are_old(const struct qdevice_settings *settings, struct tls_file_watch *files);
 
 #endif

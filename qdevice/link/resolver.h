@@ -38,7 +38,10 @@ struct resolver {
 void resolver_init(struct resolver *resolver, qb_loop_t *loop,
                    void (*on_answer)(void *context, const struct resolver_answer *answer), void *context);
 
-/* ip_version 0 (both), 4 or 6. The answer comes from the loop, unless this fails: Q_ERR_IO with errno. */
+/*
+ * Starts to look up a host, for ip_version 4, 6 or 0 (both). The answer comes from the loop, unless this
+ * fails with Q_ERR_IO and errno.
+ */
 enum q_err resolver_ask(struct resolver *resolver, const char *host, uint16_t port, int ip_version);
 void resolver_cancel(struct resolver *resolver);
 

@@ -277,24 +277,26 @@ void agent_free(struct agent *agent);
 enum q_err agent_step(struct agent *agent, const struct agent_event *event, struct actions *out);
 
 /*
- * What to tell our arbiter about this host, from the next step on. In return, the arbiter says what it sees
- * of the cluster (qnetd/logic/presence.c). Neither affects a vote.
+ * Sets what to tell our arbiter about this host, from the next step on. In return, the arbiter says what it
+ * sees of the cluster (qnetd/logic/presence.c). Neither affects a vote.
  */
 void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes);
 
-/* When AGENT_EV_TIME is due; AGENT_NEVER: no timer needed. */
+/* Returns when AGENT_EV_TIME is due; AGENT_NEVER: no timer needed. */
 uint64_t agent_deadline_ms(const struct agent *agent);
 
 /*
- * Why AGENT_EV_CONFIRM_OFF would be ignored, as a sentence; NULL: see off_outcome in the status afterwards.
+ * Returns why AGENT_EV_CONFIRM_OFF would be ignored, as a sentence; NULL: see off_outcome in the status
+ * afterwards.
  */
 const char *agent_check_confirm_off(const struct agent *agent, const struct agent_confirm_off *request);
 
-/* Whether an administrator has forced the vote without the arbiter. */
+/* Returns whether an administrator has forced the vote without the arbiter. */
 bool agent_is_forced(const struct agent *agent);
 
 /*
- * The node about whose device the shell must ask votequorum once a second, for AGENT_EV_PEER_VOTES; 0: none.
+ * Returns the node about whose device the shell must ask votequorum once a second, for AGENT_EV_PEER_VOTES;
+ * 0: none.
  */
 uint32_t agent_watched_node(const struct agent *agent);
 

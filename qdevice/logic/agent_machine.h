@@ -232,7 +232,10 @@ void agent_act_resolved(struct agent *a, const char *code);
 
 /* ---- presence.c: what the arbiter sees of the cluster ---- */
 void presence_on_fields(struct agent *a, struct wire_bytes fields);
-/* Called at the end of every step. */
+/*
+ * Tells the arbiter about this host if that is due, and ends an old warning of a duplicate node. Called at
+ * the end of every step.
+ */
 void presence_update(struct agent *a);
 
 /* ---- cause.c ---- */
@@ -240,20 +243,20 @@ void presence_update(struct agent *a);
 void cause_of_vote(const struct agent *a, struct agent_status *status);
 
 /* ---- link.c: reaching an arbiter ---- */
-/* From the first host on; not while the core hangs. */
+/* Starts to connect, from the first host on. Does nothing while the core hangs. */
 void link_begin(struct agent *a);
 void link_on_resolved(struct agent *a, uint32_t address_count, const char *text);
 void link_on_connected(struct agent *a);
 void link_on_secured(struct agent *a);
 void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *text);
-/* The arbiter has answered an echo. */
+/* Notes that the arbiter has answered an echo. */
 void link_on_answer(struct agent *a);
 void link_on_time(struct agent *a);
 uint64_t link_deadline_ms(const struct agent *a);
 /* Closes the present connection, or gives up the attempt; the next attempt follows. */
 void link_drop(struct agent *a, enum obstacle obstacle, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Whether there is another address for the arbiter of this session, or for its group. */
+/* Returns whether there is another address for the arbiter of this session, or for its group. */
 bool link_has_detour(const struct agent *a);
 /* Ends the session and tries that address, without a pause. */
 void link_take_detour(struct agent *a);
@@ -261,7 +264,10 @@ void link_take_detour(struct agent *a);
 void link_leave(struct agent *a, bool clean_shutdown);
 /* Reconnects to the same host after link_leave. */
 void link_return(struct agent *a);
-/* The configuration names other arbiters, or changes what this node tells them about itself. */
+/*
+ * Reconnects, because the configuration names other arbiters, or changes what this node tells them about
+ * itself.
+ */
 void link_restart(struct agent *a, const char *why);
 
 /* ---- conversation.c: messages ---- */
@@ -273,64 +279,70 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
 void conversation_on_unreadable(struct agent *a);
 void conversation_on_time(struct agent *a);
 uint64_t conversation_deadline_ms(const struct agent *a);
-/* Send, if READY and the first lists are out. */
+/* Sends one list, if the link is READY and the first lists are out. */
 void conversation_config_list(struct agent *a);
 void conversation_membership_list(struct agent *a);
 void conversation_quorum_list(struct agent *a);
-/* False: there is no arbiter of ours to send them to. */
+/* Sends a line of fields. Returns false if there is no arbiter of ours to send it to. */
 bool conversation_fields(struct agent *a, const char *line);
 void conversation_heuristics(struct agent *a);
 void conversation_keep_active(struct agent *a);
 /* Tells an arbiter of ours what has changed in this device's state. Called at the end of every step. */
 void conversation_state(struct agent *a);
-/* The same for its weight. */
+/* Sends this node's weight to an arbiter of ours, if it has changed. */
 void conversation_weight(struct agent *a);
-/* Everything an arbiter has to know, once heuristics have answered. */
+/* Sends everything that an arbiter has to know. Called once the heuristics have answered. */
 void conversation_first_lists(struct agent *a);
 
 /* ---- vote.c: what is cast ---- */
-/* The verdict in a message that arrived in this session. */
+/* Handles the verdict in a message that arrived in this session. */
 void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id ring,
                      struct wire_bytes reason);
-/* VOTE_INFO: a verdict that is to be confirmed. */
+/* Handles VOTE_INFO, a verdict that is to be confirmed. */
 void vote_on_info(struct agent *a, const struct wire_message *message);
-/* There is a new ring (a->ring): what was decided for the former one does not hold for it. */
+/* Handles a new ring (a->ring). What was decided for the former one does not hold for it. */
 void vote_on_ring(struct agent *a);
 /* Works out what is to be cast now, and tells the voter if that has changed. Called at the end of every
  * step. */
 void vote_update(struct agent *a);
 void vote_on_cast_done(struct agent *a, uint64_t sequence);
-/* Whether votequorum has accepted the vote that is to be cast. */
+/* Returns whether votequorum has accepted the vote that is to be cast. */
 bool vote_is_carried_out(const struct agent *a);
-/* The core has ended, and every vote with it. */
+/* Handles the end of the core, with which every vote ends. */
 void vote_on_core_lost(struct agent *a);
 /* Withdraws the vote, then shuts down cleanly and stops. */
 void vote_begin_stop(struct agent *a);
 /* Stops if the vote is withdrawn and the election handed over. Called at the end of every step. */
 void vote_finish_stop(struct agent *a);
 void vote_on_time(struct agent *a);
-/* The session is over: what it granted lasts until the lease expires, or ends. */
+/* Handles the end of the session. What it granted lasts until the lease expires, or ends. */
 void vote_on_session_end(struct agent *a);
-/* Called before INIT is sent to a host: a vote granted by another arbiter must not be used at the same time.
- * Sets init_pending if that vote has yet to be withdrawn. The vote of a group stays: see vote_is_foreign. */
+/*
+ * Gives up a vote that another arbiter has granted, before INIT is sent to a host: the two must not be used
+ * at the same time. Sets init_pending if that vote has yet to be withdrawn. The vote of a group stays: see
+ * vote_is_foreign.
+ */
 void vote_on_introduction(struct agent *a);
-/* Whether this node may still cast the vote of a group other than `group`, which INIT_REPLY names. */
+/* Returns whether this node may still cast the vote of a group other than `group`, which INIT_REPLY names. */
 bool vote_is_foreign(const struct agent *a, uint64_t group);
-/* Whether the lease of the previous session still runs, for either verdict. */
+/* Returns whether the lease of the previous session still runs, for either verdict. */
 bool vote_resumes(const struct agent *a);
-/* Whether this node is moving within a group, and would lose no quorum if that took a few seconds. */
+/* Returns whether this node is moving within a group, and would lose no quorum if that took a few seconds. */
 bool vote_can_wait(const struct agent *a);
-/* What to tell an arbiter in INIT. */
+/* Returns what to tell an arbiter in INIT. */
 enum wire_claim vote_claim(const struct agent *a);
 uint64_t vote_lease_until_ms(const struct agent *a);
-/* Whether the present vote is an ACK that ends with the lease unless the arbiter is reached before then. */
+/*
+ * Returns whether the present vote is an ACK that ends with the lease unless the arbiter is reached before
+ * then.
+ */
 bool vote_rides(const struct agent *a);
 uint64_t vote_deadline_ms(const struct agent *a);
 void vote_explain(const struct agent *a, char *text, size_t size);
 
 /* ---- weight.c: what this node's services weigh ---- */
 void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_promoted);
-/* There is a new ring; a->in_sync is still that of the previous one. */
+/* Chooses the weight that goes with a new ring. a->in_sync is still that of the previous one. */
 void weight_on_ring(struct agent *a);
 bool weight_equal(struct wire_weight one, struct wire_weight other);
 
@@ -340,16 +352,16 @@ void store_on_stored(struct agent *a, bool ok);
 /* Writes a->to_store if it differs from the disk. Called at the end of every step. */
 void store_update(struct agent *a);
 uint64_t store_deadline_ms(const struct agent *a);
-/* Whether a change waits for an earlier write, so that it would be lost if the device stopped now. */
+/* Returns whether a change waits for an earlier write, so that it would be lost if the device stopped now. */
 bool store_is_behind(const struct agent *a);
 /* Remembers that the extended lease with this number has ended; 0 is ignored. */
 void store_add_ended(struct agent *a, uint64_t number);
 
 /* ---- confirm_off.c: the administrator's override ---- */
 void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *request);
-/* Whether the arbiter has yet to be told in this session. */
+/* Returns whether the arbiter has yet to be told in this session. */
 bool confirm_off_is_due(const struct agent *a);
-/* For every SET_OPTION_REPLY. */
+/* Looks for the answer to a confirmation. Called for every SET_OPTION_REPLY. */
 void confirm_off_on_reply(struct agent *a, const struct wire_message *message);
 void confirm_off_on_session_end(struct agent *a);
 void confirm_off_on_members(struct agent *a);
@@ -361,7 +373,9 @@ void election_on_config(struct agent *a, bool is_first);
 void election_on_group(struct agent *a, const uint32_t *members, uint32_t member_count);
 void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes bytes);
 void election_on_peer_votes(struct agent *a);
-/* Whether this node has a promise that the administrator ends by confirming that these nodes are off. */
+/*
+ * Returns whether this node has a promise that the administrator ends by confirming that these nodes are off.
+ */
 bool election_is_promised_to(const struct agent *a, const struct wire_numbers *nodes);
 void election_on_confirm_off(struct agent *a);
 /* Proposes, withdraws and promises. Called in every step, before the vote is worked out. */
@@ -369,41 +383,46 @@ void election_update(struct agent *a);
 /* Tells the other device what has changed. Called at the end of every step. */
 void election_announce(struct agent *a);
 uint64_t election_deadline_ms(const struct agent *a);
-/* True from the moment of the promise, even before it is on disk. */
+/* Returns true from the moment of the promise, even before it is on disk. */
 bool election_has_promised(const struct agent *a);
-/* The node that it was made to; 0: not known. */
+/* Returns the node that it was made to; 0: not known. */
 uint32_t election_promised_to(const struct agent *a);
-/* Whether a device that is stopping should stay, so that the other node can be elected. */
+/* Returns whether a device that is stopping should stay, so that the other node can be elected. */
 bool election_is_handing_over(const struct agent *a);
-/* Why no node can be elected although the setting asks for it and the ring is whole; otherwise NULL. */
+/*
+ * Returns why no node can be elected although the setting asks for it and the ring is whole; otherwise NULL.
+ */
 const char *election_obstacle(const struct agent *a);
 void election_explain_promise(const struct agent *a, char *text, size_t size);
 
 /* ---- without_arbiter.c: the extended lease, and what it means to be elected or to have promised ---- */
-/* Every VOTE_INFO grants, shortens or ends the extended lease. */
+/* Applies a VOTE_INFO, each of which grants, shortens or ends the extended lease. */
 void extended_on_info(struct agent *a, const struct wire_message *message);
-/* The arbiter has answered a request. */
+/* Renews the extended lease, since the arbiter has answered a request. */
 void extended_on_answer(struct agent *a);
 /* Shortens the extended lease to at most this length; 0 ends it. `why` is logged if it ends. */
 void extended_limit(struct agent *a, uint32_t seconds, const char *why);
-/* Whether this node casts YES whatever the table in agent.h says, and whether it casts NO. */
+/* Returns whether this node casts YES whatever the table in agent.h says, and whether it casts NO. */
 bool without_arbiter_may_vote(const struct agent *a);
 bool without_arbiter_must_yield(const struct agent *a);
-/* There is a new ring; the previous one had these members. Called before vote_on_ring. */
+/* Handles a new ring; the previous one had the members `former`. Called before vote_on_ring. */
 void without_arbiter_on_ring(struct agent *a, const struct node_set *former);
-/* Whether the ring has exactly half of the nodes, of a cluster that can have extended leases. */
+/* Returns whether the ring has exactly half of the nodes, of a cluster that can have extended leases. */
 bool without_arbiter_is_half(const struct agent *a);
-/* without_arbiter_may_vote: whether the YES must still wait for the node that has left the ring. */
+/*
+ * Returns whether a YES that without_arbiter_may_vote allows must still wait for the node that has left the
+ * ring.
+ */
 bool without_arbiter_must_wait(const struct agent *a);
 void without_arbiter_on_hung(struct agent *a);
 /* Notices what has run out. Called before the vote is worked out. */
 void without_arbiter_update(struct agent *a);
-/* without_arbiter_may_vote: until when the voter may cast YES without hearing from the agent. */
+/* Returns until when the voter may cast such a YES without hearing from the agent. */
 uint64_t without_arbiter_valid_until_ms(const struct agent *a);
 uint64_t without_arbiter_deadline_ms(const struct agent *a);
-/* The other node of a two-node cluster; 0 in any other cluster. */
+/* Returns the other node of a two-node cluster; 0 in any other cluster. */
 uint32_t without_arbiter_peer(const struct agent *a);
-/* What is left of the extended lease, in seconds; WIRE_FOREVER_S if it has no end. */
+/* Returns what is left of the extended lease, in seconds; WIRE_FOREVER_S if it has no end. */
 uint32_t extended_left_s(const struct agent *a);
 void without_arbiter_explain(const struct agent *a, char *text, size_t size);
 

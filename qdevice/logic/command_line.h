@@ -22,8 +22,10 @@ struct command_line {
     size_t count;     /* at least 1 */
 };
 
-/* Q_ERR_INVALID: no word at all, an unterminated quote or a backslash at the end; Q_ERR_LIMIT;
- * Q_ERR_NO_MEMORY. */
+/*
+ * Splits a command into its words. Q_ERR_INVALID: no word at all, an unterminated quote or a backslash at the
+ * end; Q_ERR_LIMIT; Q_ERR_NO_MEMORY.
+ */
 enum q_err command_line_parse(struct command_line *line, const char *text);
 void command_line_fini(struct command_line *line);
 

@@ -76,7 +76,10 @@ extern const struct device_algorithm device_algorithm_table[WIRE_ALGORITHM_COUNT
 
 void device_limits_default(struct device_limits *limits);
 
-/* Q_ERR_INVALID with a sentence in why; Q_ERR_NO_MEMORY. On success device_config_fini is due. */
+/*
+ * Reads and validates the device's configuration. After Q_OK, call device_config_fini. Q_ERR_INVALID, with a
+ * sentence in `why`; Q_ERR_NO_MEMORY.
+ */
 enum q_err device_config_parse(const struct keys *keys, const struct device_limits *limits,
                                struct device_config *config, struct q_failure *why);
 void device_config_fini(struct device_config *config);

@@ -131,7 +131,7 @@ static void withdraw(struct agent *a, const char *why)
     agent_act_note(a, LOG_NOTICE, "this node is no longer elected: %s", why);
 }
 
-/* NULL: the proposal stands. */
+/* Returns why the proposal must be withdrawn, or NULL if it stands. */
 static const char *why_withdraw(const struct agent *a)
 {
     const struct election *e = &a->election;
@@ -239,7 +239,10 @@ static void promise(struct agent *a)
                    a->election.partner);
 }
 
-/* This takes effect at once. A promise that stays on a failing disk only comes back after a restart. */
+/*
+ * Ends the promise, with effect at once. A promise that stays on a failing disk only comes back after a
+ * restart.
+ */
 static void end_promise(struct agent *a, const char *why)
 {
     a->to_store.promise = 0;
@@ -284,8 +287,8 @@ bool election_is_promised_to(const struct agent *a, const struct wire_numbers *n
 }
 
 /*
- * This elects nobody. The other node has promised nothing, so when it starts again, an arbiter that only it
- * can reach would give it the vote.
+ * Ends the promise to a node that is confirmed off, but elects nobody. The other node has promised nothing,
+ * so when it starts again, an arbiter that only it can reach would give it the vote.
  */
 void election_on_confirm_off(struct agent *a)
 {

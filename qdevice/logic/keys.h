@@ -37,7 +37,10 @@ void keys_fini(struct keys *keys);
 enum q_err keys_add_text(struct keys *keys, const char *name, const char *text, size_t size);
 enum q_err keys_add_number(struct keys *keys, const char *name, enum key_type type, uint64_t number);
 
-/* A key of another type counts as absent (docs/spec/qdevice-daemon.md section 5.1). NULL / false: absent. */
+/*
+ * Reads a key's value; NULL or false if it is absent. A key of another type counts as absent
+ * (docs/spec/qdevice-daemon.md section 5.1).
+ */
 const char *keys_text(const struct keys *keys, const char *name);
 bool keys_number(const struct keys *keys, const char *name, enum key_type type, uint64_t *number);
 

@@ -140,7 +140,9 @@ static void resolve_next_host(struct agent *a)
     resolve(a);
 }
 
-/* This attempt has failed: the next address, or the next host. The first round of a group has no pauses. */
+/*
+ * Tries the next address or the next host, after a failed attempt. The first round of a group has no pauses.
+ */
 static void fail(struct agent *a)
 {
     bool more = a->link != AGENT_RESOLVING && a->addresses_left > 1;

@@ -10,13 +10,15 @@
 #include "qdevice/logic/keys.h"
 
 /*
- * All configured nodes in order of appearance, each id once. The caller owns the array. Q_ERR_INVALID: no
- * nodes, or one without an id (why names it); Q_ERR_NO_MEMORY.
+ * Lists all configured nodes in order of appearance, each id once. The caller owns the array. Q_ERR_INVALID:
+ * no nodes, or one without an id (why names it); Q_ERR_NO_MEMORY.
  */
 enum q_err node_keys_parse(const struct keys *keys, struct wire_node_info **nodes, uint32_t *count,
                            struct q_failure *why);
 
-/* The name of a node, or else its first address; "" if there is no such node. Points into the keys. */
+/*
+ * Returns the name of a node, or else its first address; "" if there is no such node. Points into the keys.
+ */
 const char *node_keys_name(const struct keys *keys, uint32_t id);
 
 /* A node whose quorum_votes is not 1. */

@@ -68,7 +68,7 @@ struct supervisor {
 void supervisor_init(struct supervisor *supervisor);
 struct supervisor_actions supervisor_step(struct supervisor *supervisor,
                                           const struct supervisor_event *event);
-/* When SUPERVISOR_EV_TIME is due; VOTING_NEVER: no timer needed. */
+/* Returns when SUPERVISOR_EV_TIME is due; VOTING_NEVER: no timer needed. */
 uint64_t supervisor_deadline_ms(const struct supervisor *supervisor);
 
 /* Makes a successor connect without polling. It has the times, in case the agent dies before it votes. */

@@ -55,8 +55,8 @@ struct timing {
 void timing_derive(const struct timing_input *input, struct timing *timing);
 
 /*
- * How long the arbiter should wait for heuristics with this timeout. It must still have the time to decide
- * before the other nodes give up waiting for their verdict.
+ * Returns how long the arbiter should wait for heuristics with this timeout. It must still have the time to
+ * decide before the other nodes give up waiting for their verdict.
  */
 uint32_t timing_heuristics_ms(const struct timing *timing, uint32_t timeout_ms);
 

@@ -93,8 +93,9 @@ void extended_on_info(struct agent *a, const struct wire_message *message)
 /* ---- what is cast ---- */
 
 /*
- * Also in the whole ring, which needs no vote. After a YES, votequorum would go on showing quorum in the next
- * ring until the agent had told the voter about it.
+ * Returns whether this node must cast NO because of its promise. That holds even in the whole ring, which
+ * needs no vote. After a YES, votequorum would go on showing quorum in the next ring until the agent had told
+ * the voter about it.
  */
 bool without_arbiter_must_yield(const struct agent *a)
 {

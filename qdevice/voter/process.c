@@ -153,7 +153,7 @@ static bool next_poll(struct process *process, struct voting_poll *poll)
     return voting_next_poll(&process->voting, clock_monotonic_ms(), poll);
 }
 
-/* True if anything was polled. */
+/* Makes all polls that are due. Returns true if there were any. */
 static bool vote(struct process *process)
 {
     struct voting_poll poll;

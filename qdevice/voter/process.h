@@ -5,7 +5,7 @@
 
 #define VOTER_DEVICE_NAME_SIZE 255
 
-/* Never returns. `fd` is the voter's end of the socket to the agent. */
+/* Runs the voter, and never returns. `fd` is the voter's end of the socket to the agent. */
 _Noreturn void voter_process_run(int fd, const char *device_name, const char *lock_file);
 
 #endif

@@ -34,17 +34,20 @@ struct voter {
  */
 enum q_err voter_start(struct voter *voter, const char *device_name, const char *lock_file);
 
-/* Q_ERR_CLOSED: the voter has died, start another. A full socket (the voter hangs in votequorum):
- * Q_ERR_AGAIN; send the newest command again when the socket is writable; older ones are obsolete. */
+/*
+ * Sends the voter a command. Q_ERR_CLOSED: the voter has died, so start another. Q_ERR_AGAIN: the socket is
+ * full, because the voter hangs in votequorum. Send the newest command again when the socket is writable;
+ * older ones are obsolete.
+ */
 enum q_err voter_tell(struct voter *voter, const struct voting_command *command);
 
-/* The next report; Q_ERR_AGAIN: none; Q_ERR_CLOSED. */
+/* Receives the next report. Q_ERR_AGAIN: there is none. Q_ERR_CLOSED. */
 enum q_err voter_hear(struct voter *voter, struct voting_report *report);
 
-/* The device has left votequorum: ends it and reaps it, after timeout_ms by SIGKILL. */
+/* Stops and reaps the voter, with SIGKILL after timeout_ms. Call it once the device has left votequorum. */
 void voter_stop(struct voter *voter, uint32_t timeout_ms);
 
-/* The voter has died or does not answer: kills it, even if it is stopped. The caller has to reap it. */
+/* Kills a voter that has died or does not answer, even if it is stopped. The caller has to reap it. */
 void voter_kill(struct voter *voter);
 
 #endif

@@ -43,13 +43,13 @@ struct voter_watch {
 
 /* Forks the voter; before there are other descriptors. The texts must stay valid. Q_ERR_IO with errno. */
 enum q_err voter_watch_start(struct voter_watch *watch, const char *device_name, const char *lock_file);
-/* Q_ERR_IO with errno. */
+/* Starts to supervise the voter in the loop. Q_ERR_IO, with errno. */
 enum q_err voter_watch_attach(struct voter_watch *watch, qb_loop_t *loop,
                               const struct voter_watch_handlers *handlers, void *context);
-/* `number` is filled in here. */
+/* Passes a command on to the voter. Its `number` is filled in here. */
 void voter_watch_tell(struct voter_watch *watch, const struct voting_command *command);
 bool voter_watch_is_voter(const struct voter_watch *watch, pid_t pid);
-/* The device has left votequorum. */
+/* Stops the voter and any successor. Call it once the device has left votequorum. */
 void voter_watch_stop(struct voter_watch *watch, uint32_t timeout_ms);
 
 #endif

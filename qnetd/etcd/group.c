@@ -340,8 +340,9 @@ static void carry_out(struct etcd_group *group, const struct owner_action *actio
 }
 
 /*
- * This function is reentered: an answer from etcd makes the arbiter take a step, whose actions come back
- * here. Those actions only start requests to etcd, so the recursion goes no deeper.
+ * Runs one step of the owner's logic, and carries out its actions. This function is reentered: an answer from
+ * etcd makes the arbiter take a step, whose actions come back here. Those actions only start requests to
+ * etcd, so the recursion goes no deeper.
  */
 static void step(struct etcd_group *group, struct owner_event *event)
 {

@@ -40,7 +40,10 @@ struct group_callbacks {
     void *data;
 };
 
-/* etcd need not be reachable yet. The settings are borrowed. group_close() is needed in any case. */
+/*
+ * Starts to register this arbiter with its group. etcd need not be reachable yet. The settings are borrowed.
+ * group_close() is needed in any case.
+ */
 enum q_err group_open(qb_loop_t *loop, const struct settings *settings,
                       const struct group_callbacks *callbacks, struct etcd_group **out,
                       struct q_failure *why);
@@ -53,22 +56,22 @@ void group_carry_out(struct etcd_group *group, const struct arbiter_action *acti
                      const struct actions *list);
 
 /*
- * For status only: asks etcd who serves a cluster. The answer, if there is one, arrives through on_owner.
+ * Asks etcd who serves a cluster, for the status only. The answer, if there is one, arrives through on_owner.
  * Questions share the queue of the writes, so ask only while group_can_ask_owner() allows it.
  */
 bool group_can_ask_owner(const struct etcd_group *group);
 void group_ask_owner(struct etcd_group *group, struct wire_bytes name);
 
-/* The number of the keep-alive for which an answer that is decided now must wait. */
+/* Returns the number of the keep-alive for which an answer that is decided now must wait. */
 uint64_t group_next_keepalive(const struct etcd_group *group);
 
 /* Sends the next keep-alive early, because an urgent answer is waiting for it. */
 void group_hurry(struct etcd_group *group);
 
-/* Whether keep-alives have failed for so long that new clients should try another arbiter. */
+/* Returns whether keep-alives have failed for so long that new clients should try another arbiter. */
 bool group_is_isolated(const struct etcd_group *group);
 
-/* For status output; valid until group_close(). */
+/* Returns what is known about the group, for the status. It is valid until group_close(). */
 const struct group_view *group_get_view(const struct etcd_group *group);
 
 #endif

@@ -20,26 +20,31 @@
 #define ETCD_TXN_BATCH_MAX 64
 #define ETCD_TXN_ARBITERS_MAX 1024
 
-/* OWNER_ACT_KEEPALIVE of the arbiter `id`. */
+/* Builds the transaction for OWNER_ACT_KEEPALIVE of the arbiter `id`. */
 json_t *etcd_txn_keepalive(const char *prefix, uint64_t id, uint64_t made, const char *value);
-/* OWNER_ACT_WRITE of the arbiter `id`; `list` holds the bytes of the action. */
+/* Builds the transaction for OWNER_ACT_WRITE of the arbiter `id`; `list` holds the bytes of the action. */
 json_t *etcd_txn_write(const char *prefix, uint64_t id, const struct owner_action *action,
                        const struct actions *list);
 /* Reads a cluster's key. The answer looks like that to a write which was refused. */
 json_t *etcd_txn_read(const char *prefix, struct wire_bytes name);
-/* OWNER_ACT_EVICT; with revision 0, unconditionally. */
+/* Builds the transaction for OWNER_ACT_EVICT; with revision 0, unconditionally. */
 json_t *etcd_txn_evict(const char *prefix, uint64_t id, uint64_t revision);
-/* One transaction of `count` others, which it takes over. Each succeeds or is refused on its own. */
+/* Builds one transaction of `count` others, which it takes over. Each succeeds or is refused on its own. */
 json_t *etcd_txn_batch(json_t *const *txns, size_t count);
 
-/* OWNER_EV_KEEPALIVE_DONE, without the time. The event points into `peers`. */
+/* Decodes an answer into OWNER_EV_KEEPALIVE_DONE, without the time. The event points into `peers`. */
 struct owner_event etcd_txn_keepalive_done(const json_t *answer,
                                            struct owner_peer peers[ETCD_TXN_ARBITERS_MAX]);
 /* Replaces `value` by the value of peers[index] in that answer. False: it cannot be read. */
 bool etcd_txn_peer_value(const json_t *answer, size_t index, struct q_buf *value);
-/* The group's ID, from the answer to the first keep-alive of the arbiter `id`. 0: the answer has none. */
+/*
+ * Reads the group's ID from the answer to the first keep-alive of the arbiter `id`. Returns 0 if it has none.
+ */
 uint64_t etcd_txn_group(const json_t *answer, uint64_t id);
-/* OWNER_EV_WRITTEN for one write of a batch, without time and name. The event points into `value`. */
+/*
+ * Decodes the answer to one write of a batch into OWNER_EV_WRITTEN, without time and name. The event points
+ * into `value`.
+ */
 struct owner_event etcd_txn_written(const json_t *answer, size_t index, struct q_buf *value);
 
 #endif

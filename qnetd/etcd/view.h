@@ -33,7 +33,7 @@ struct group_view {
 };
 
 /*
- * The value for this arbiter's keep-alive, to be freed; NULL without memory. Linear in the number of
+ * Returns the value for this arbiter's keep-alive, to be freed; NULL without memory. Linear in the number of
  * clusters.
  */
 char *group_view_describe(const struct arbiter *arbiter, const struct tls_facts *facts,

@@ -46,7 +46,7 @@ bool agreement_is_known(const struct cluster *cluster, const struct member *memb
     return has_stored(member, cluster->agreement.id) || has_stored(member, cluster->agreement.next_id);
 }
 
-/* It has agreed to extended leases under an ID that is not in the record. */
+/* Returns whether the member has agreed to extended leases under an ID that is not in the record. */
 static bool is_foreign(const struct cluster *cluster, const struct member *member)
 {
     return member->conn != 0 && member->state.stored.id != 0 && member->state.stored.seconds > 0 &&
@@ -224,7 +224,10 @@ static void add_to_survey(const struct arbiter *a, const struct cluster *cluster
         survey->foreign_id = stored->id;
 }
 
-/* False unless the configured nodes, and no others, report with our device or are confirmed off. */
+/*
+ * Sums up what the nodes want and have stored. Returns false unless the configured nodes, and no others,
+ * report with our device or are confirmed off.
+ */
 static bool take_survey(const struct arbiter *a, const struct cluster *cluster, struct survey *survey)
 {
     uint32_t off_count = cluster_count_off(cluster);

@@ -152,7 +152,7 @@ static void on_restored(struct arbiter *a, bool complete)
         c->restored_complete = a->restored_complete;
 }
 
-/* This arbiter serves the cluster from now on: a restart, for this cluster alone. */
+/* Starts to serve a cluster in a group. This is like a restart, for this cluster alone. */
 static void take_over(struct arbiter *a, struct wire_bytes name, const struct grant_record *record)
 {
     struct cluster *cluster = clusters_add(a, name);
@@ -467,7 +467,7 @@ static void check_member(const struct arbiter *a, const struct cluster *cluster,
            member->vote.verdict != WIRE_VOTE_ACK || member->grant.state == GRANT_HELD);
 }
 
-/* SAFE-F and SAFE-L: if the last grant was exclusive, no node outside it holds a vote. */
+/* Asserts SAFE-F and SAFE-L: if the last grant was exclusive, no node outside it holds a vote. */
 static void check_exclusive(const struct arbiter *a, const struct cluster *cluster,
                             const struct member *member)
 {

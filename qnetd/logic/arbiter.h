@@ -78,7 +78,7 @@ struct arbiter_settings {
     uint64_t seed; /* random, different for every start: agreements and leases are numbered from it */
 };
 
-/* The upstream defaults, and ours for what the upstream arbiter does not have. TLS required. */
+/* Sets upstream's defaults, and ours for what upstream's arbiter does not have. TLS is required. */
 void arbiter_settings_default(struct arbiter_settings *settings);
 
 /* ---- events -------------------------------------------------------------------------------------------- */
@@ -202,7 +202,7 @@ struct arbiter_action {
 
 /* ---- the machine --------------------------------------------------------------------------------------- */
 
-/* NULL without memory. `now_ms` is the start of the daemon: the startup grace period is counted from it. */
+/* Creates an arbiter; NULL without memory. The startup grace period is counted from `now_ms`. */
 struct arbiter *arbiter_new(const struct arbiter_settings *settings, uint64_t now_ms);
 void arbiter_free(struct arbiter *arbiter);
 
@@ -213,7 +213,10 @@ void arbiter_reset(struct arbiter *arbiter);
  * see the contract above. */
 enum q_err arbiter_step(struct arbiter *arbiter, const struct arbiter_event *event, struct actions *out);
 
-/* When ARBITER_EV_TIME is due, in the clock of the events; ARBITER_NEVER: no timer needed. Constant time. */
+/*
+ * Returns when ARBITER_EV_TIME is due, in the clock of the events; ARBITER_NEVER: no timer needed. Constant
+ * time.
+ */
 uint64_t arbiter_deadline_ms(const struct arbiter *arbiter);
 
 enum arbiter_node_off {
@@ -223,7 +226,7 @@ enum arbiter_node_off {
     ARBITER_NODE_OFF_IN_RING    /* a connected node reports it as a member */
 };
 
-/* What ARBITER_EV_NODE_OFF would do now. Unless it is accepted, that event changes nothing. */
+/* Returns what ARBITER_EV_NODE_OFF would do now. Unless it is accepted, that event changes nothing. */
 enum arbiter_node_off arbiter_check_node_off(const struct arbiter *arbiter, struct wire_bytes name,
                                              uint32_t node_id);
 
@@ -236,8 +239,8 @@ const struct arbiter_settings *arbiter_settings(const struct arbiter *arbiter);
 uint32_t arbiter_client_count(const struct arbiter *arbiter);  /* connections, also before INIT */
 uint32_t arbiter_cluster_count(const struct arbiter *arbiter); /* clusters with at least one READY client */
 /*
- * Until when unknown grants from before the start may still be in force: in this cluster, as far as its
- * clients tell, and in any cluster. 0: none are. The second takes time linear in the number of clients.
+ * Returns until when unknown grants from before the start may still be in force: in this cluster, as far as
+ * its clients tell, and in any cluster. 0: none are. The second takes time linear in the number of clients.
  */
 uint64_t arbiter_grace_period_end_ms(const struct arbiter *arbiter, const struct cluster *cluster);
 uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter);
@@ -252,17 +255,21 @@ const struct cluster *arbiter_find_cluster(const struct arbiter *arbiter, struct
 const struct agreement *arbiter_find_agreement(const struct arbiter *arbiter, struct wire_bytes name);
 
 /*
- * The member on this connection, and *cluster, unless that is NULL; NULL: INIT has not been accepted on
- * it.
+ * Returns the member on this connection, or NULL if INIT has not been accepted on it. Also sets *cluster,
+ * unless `cluster` is NULL.
  */
 const struct member *arbiter_member(const struct arbiter *arbiter, uint64_t conn,
                                     const struct cluster **cluster);
 
-/* The connection of node `node_id` in the cluster that `conn` has named in PREINIT; 0: there is none. */
+/*
+ * Returns the connection of node `node_id` in the cluster that `conn` has named in PREINIT; 0: there is none.
+ */
 uint64_t arbiter_node_connection(const struct arbiter *arbiter, uint64_t conn, uint32_t node_id);
 
-/* The longest-standing connection that has not completed INIT, to be sacrificed when descriptors run out; 0:
- * none. */
+/*
+ * Returns the longest-standing connection that has not completed INIT, to be sacrificed when descriptors run
+ * out; 0: none.
+ */
 uint64_t arbiter_oldest_uninitialised(const struct arbiter *arbiter);
 
 #endif

@@ -501,7 +501,7 @@ static enum q_err set_winner(struct cluster *cluster, const struct view *view, i
     return node_set_copy(&cluster->winner, &member->reported.membership);
 }
 
-/* These waits take minutes or have no end, so the winner gets a NACK that names their cause. */
+/* Refuses a winner that has to wait for minutes or without end, so that its NACK names the cause. */
 static void refuse_rivals(struct cluster *cluster, const struct view *view, struct verdict *verdict)
 {
     const struct view_partition *winner = &view->partitions[verdict->winner];
@@ -522,7 +522,7 @@ static void refuse_rivals(struct cluster *cluster, const struct view *view, stru
     }
 }
 
-/* False without memory. The previous verdict then remains, and does not fit this view. */
+/* Stores the verdict. Returns false without memory: the previous one remains, and does not fit this view. */
 static bool decide(struct arbiter *a, struct cluster *cluster, const struct view *view)
 {
     struct verdict verdict;

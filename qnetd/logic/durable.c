@@ -18,7 +18,7 @@ static uint32_t seconds_to_record(const struct grant *grant)
     return grant->extended_s > grant->planned_s ? grant->extended_s : grant->planned_s;
 }
 
-/* The other fields change only together with these. */
+/* Hashes the main fields of an agreement. The other fields change only together with these. */
 static uint64_t digest_of_agreement(const struct agreement *agreement)
 {
     const struct node_set *current = &agreement->freshness.current;
@@ -30,7 +30,10 @@ static uint64_t digest_of_agreement(const struct agreement *agreement)
                       current->count * sizeof(*current->ids));
 }
 
-/* 0 if there is nothing to record. A lease's half changes only together with its number. */
+/*
+ * Hashes what has to be on the disk; 0 if there is nothing to record. A lease's half changes only together
+ * with its number.
+ */
 static uint64_t digest_of(const struct cluster *cluster)
 {
     const struct agreement *agreement = &cluster->agreement;

@@ -130,9 +130,10 @@ bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member 
 }
 
 /*
- * INIT may have been delayed while another arbiter of the group gave the node a lease. The first report shows
- * that the device still used this connection after INIT was answered, so it holds at most what INIT named.
- * A device reports the end of a lease before the ring that ended it, so the membership is the lease's half.
+ * Limits the member's extended lease to what its INIT named, now that it has reported. INIT may have been
+ * delayed while another arbiter of the group gave the node a lease. The first report shows that the device
+ * still used this connection after INIT was answered, so it holds at most what INIT named. A device reports
+ * the end of a lease before the ring that ended it, so the membership is the lease's half.
  */
 void extended_on_reporting(struct arbiter *a, struct member *member)
 {
@@ -202,9 +203,9 @@ bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct 
 }
 
 /*
- * This half has cast the vote since this arbiter began to serve the cluster. Whoever granted that vote had
- * first seen the end of the other half's leases. The other nodes may still hold leases for a half that
- * overlaps this one, unless there are only two nodes.
+ * Notes that this half has cast the vote since this arbiter began to serve the cluster. Whoever granted that
+ * vote had first seen the end of the other half's leases. The other nodes may still hold leases for a half
+ * that overlaps this one, unless there are only two nodes.
  */
 static void note_unrivalled(struct arbiter *a, struct cluster *cluster, const struct node_set *half)
 {

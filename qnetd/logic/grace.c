@@ -76,8 +76,9 @@ static bool all_report_or_are_off(const struct cluster *cluster, const struct vi
 }
 
 /*
- * All configured nodes report. Each has been treated as a holder since its first report, so every vote that
- * may be out is known. That remains true when nodes leave, but not when a node is added to the configuration.
+ * Ends the grace period once all configured nodes report. Each has been treated as a holder since its first
+ * report, so every vote that may be out is known. That remains true when nodes leave, but not when a node is
+ * added to the configuration.
  */
 void grace_note_reports(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage)
 {

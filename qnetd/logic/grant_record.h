@@ -73,10 +73,10 @@ struct grant_record {
     uint32_t extended_count;
 };
 
-/* These two free the sets, and leave a zeroed struct. */
+/* Frees the sets, and leaves a zeroed struct. */
 void freshness_fini(struct freshness *freshness);
 void agreement_fini(struct agreement *agreement);
-/* After Q_ERR_NO_MEMORY, some of the sets are empty. */
+/* Replaces `agreement` with a copy of `from`. After Q_ERR_NO_MEMORY, some of the sets are empty. */
 enum q_err agreement_copy(struct agreement *agreement, const struct agreement *from);
 
 void grant_record_init(struct grant_record *record);

@@ -36,10 +36,7 @@ static enum wire_error check_message(const struct arbiter *a, const struct sessi
     return error;
 }
 
-/*
- * All connected members agree on tie-breaker and algorithm, so comparing with the first is enough; ids are
- * compared in order.
- */
+/* Checks an INIT against the connected members: same tie-breaker and algorithm, and another node ID. */
 static enum wire_error check_cluster(const struct cluster *cluster, const struct wire_init *init)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -177,7 +174,10 @@ static bool is_full(const struct arbiter *a, struct cluster *cluster, uint32_t n
     return count >= a->settings.nodes_per_cluster_max && cluster_find_member(cluster, node_id) == NULL;
 }
 
-/* NULL without memory, or if there are too many already from there: then the session is to be closed. */
+/*
+ * Adds the cluster that a session has named. Returns NULL without memory, or if there are too many without
+ * certificates from its address; the session is then to be closed.
+ */
 static struct cluster *open_cluster(struct arbiter *a, struct session *session)
 {
     uint32_t *count = &a->unverified_clusters[session->origin % ORIGIN_BUCKETS];

@@ -22,24 +22,28 @@
 #include "qnetd/logic/cluster.h"
 
 /*
- * How much of the bounds that a device states in INIT the arbiter honours: hold_ms up to 2.25 x
+ * Returns how much of the bounds that a device states in INIT the arbiter honours: hold_ms up to 2.25 x
  * heartbeat_ms_max, and lease_ms up to what that leaves. INIT_REPLY tells the device, which may not cast for
  * longer. (A device whose vote outlives it by more than the maximum gets a lease of 0: it must not cast at
  * all.)
  */
 struct wire_lease lease_honoured(struct wire_lease stated, const struct arbiter_settings *settings);
 
-/* The longest time, from the last message heard of it, that `member` can cast an ACK; margins included. */
+/*
+ * Returns the longest time, from the last message heard of it, that `member` can cast an ACK; margins
+ * included.
+ */
 uint32_t lease_bound_ms(const struct member *member, const struct arbiter_settings *settings);
 
 /*
- * How long this member's cluster takes to replace a broken ring, with a margin; 0: its device does not say.
+ * Returns how long this member's cluster takes to replace a broken ring, with a margin; 0: its device does
+ * not say.
  */
 uint32_t lease_ring_change_ms(const struct member *member);
 
 /*
- * How much longer than its lease this member can stay quorate by the vote. Upstream's votequorum acts on a
- * NO only when the ring has delivered it, so if the ring breaks just then, not before the next ring has
+ * Returns how much longer than its lease this member can stay quorate by the vote. Upstream's votequorum acts
+ * on a NO only when the ring has delivered it, so if the ring breaks just then, not before the next ring has
  * formed. 0 if the member is alone, or if the ring that it reports is quorate without the vote.
  */
 uint32_t lease_withdrawal_ms(const struct member *member, enum wire_algorithm algorithm);
@@ -48,16 +52,16 @@ uint32_t lease_withdrawal_ms(const struct member *member, enum wire_algorithm al
 #define LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS 8000
 
 /*
- * The longest that some other node of this member's cluster can cast an ACK of which nothing is known but
- * that it was given. It may run either device. An upstream device has the longer heartbeat
- * interval, which follows from the quorum.device.timeout that our device reports.
+ * Returns the longest that some other node of this member's cluster can cast an ACK of which nothing is known
+ * but that it was given. It may run either device. An upstream device has the longer heartbeat interval,
+ * which follows from the quorum.device.timeout that our device reports.
  */
 uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbiter_settings *settings);
 
 /*
- * When the vote of a member whose connection ended `how` at now_ms has certainly ended; 0: at once. An end of
- * stream may mean that the device was killed just now; ARBITER_GONE_SEND_FAILED stands for all ends that are
- * the arbiter's own doing (dead peer included) and prove nothing about the device.
+ * Returns when the vote of a member whose connection ended `how` at now_ms has certainly ended; 0: at once.
+ * An end of stream may mean that the device was killed just now; ARBITER_GONE_SEND_FAILED stands for all ends
+ * that are the arbiter's own doing (dead peer included) and prove nothing about the device.
  */
 uint64_t lease_expiry_ms(const struct member *member, const struct arbiter_settings *settings,
                          enum wire_algorithm algorithm, enum arbiter_disconnect how, uint64_t now_ms);

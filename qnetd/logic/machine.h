@@ -108,7 +108,7 @@ void emit_cluster_note(struct arbiter *a, int priority, const struct cluster *cl
                        const char *format, ...) __attribute__((format(printf, 5, 6)));
 void emit_decision(struct arbiter *a, const struct cluster *cluster, const char *cause, const char *format,
                    ...) __attribute__((format(printf, 4, 5)));
-/* The session is closed when the step ends; `why` is logged with it. */
+/* Closes the session when the step ends, and logs the formatted reason with it. */
 void emit_close(struct arbiter *a, struct session *session, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -121,12 +121,17 @@ void session_on_undecodable(struct arbiter *a, struct session *session, const st
 void session_on_skipped(struct arbiter *a, struct session *session, enum wire_error error);
 void session_on_tls(struct arbiter *a, struct session *session, const struct arbiter_event *event);
 void session_on_deadline(struct arbiter *a, struct session *session);
-/* When connections without INIT are next closed for their age; and closing a limited number of them. */
+/*
+ * Returns when connections without INIT are next closed for their age. The second function closes a limited
+ * number of them.
+ */
 uint64_t session_init_deadline_ms(const struct arbiter *a);
 void session_expire_uninitialised(struct arbiter *a);
 /* Brings the session's entry in the heap up to date, never later than it need be. */
 void session_schedule(struct arbiter *a, struct session *session);
-/* INIT is done, or the session ends before it: it can no longer be the one that makes room for others. */
+/*
+ * Takes a session off the list of those that make room for others, because INIT is done or the session ends.
+ */
 void session_leave_uninitialised(struct arbiter *a, struct session *session);
 /* Closes and ends a session other than the current one. */
 void session_replace(struct arbiter *a, struct session *session, const char *why);
@@ -137,13 +142,14 @@ void session_end(struct arbiter *a, struct session *session, enum arbiter_discon
 
 void init_on_message(struct arbiter *a, struct session *session, const struct wire_message *message);
 /*
- * It is now known which arbiter serves this cluster: the nodes that have waited for that join it, or are sent
- * away.
+ * Lets the nodes that have waited join the cluster, or sends them away, now that it is known which arbiter
+ * serves it.
  */
 void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours);
 /*
- * An applicant waits to join a cluster. Each costs the memory of a TLS connection, so a cluster may have as
- * many as it may have nodes; beyond that, its oldest is closed. Both calls may be repeated.
+ * Adds or removes an applicant, which waits to join a cluster. Each costs the memory of a TLS connection, so
+ * a cluster may have as many as it may have nodes; beyond that, its oldest is closed. Both calls may be
+ * repeated.
  */
 void init_add_applicant(struct arbiter *a, struct session *session);
 void init_remove_applicant(struct arbiter *a, struct session *session);
@@ -151,7 +157,7 @@ void init_remove_applicant(struct arbiter *a, struct session *session);
 /* ---- presence.c ---- */
 void presence_announce(struct arbiter *a, struct cluster *cluster);
 void presence_on_report(struct arbiter *a, struct session *session, struct wire_bytes fields);
-/* An INIT from `peer` was refused because this member is connected. */
+/* Notes that an INIT from `peer` was refused because this member is connected. */
 void presence_on_duplicate(struct arbiter *a, struct cluster *cluster, uint32_t node_id, const char *peer);
 
 /* ---- report.c: what a member tells and asks ---- */
@@ -165,22 +171,25 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
 
 struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name);
 struct cluster *clusters_find_id(const struct arbiter *a, uint64_t id);
-/* NULL without memory. */
+/* Adds a cluster. Returns NULL without memory. */
 struct cluster *clusters_add(struct arbiter *a, struct wire_bytes name);
-/* If the cluster is idle, forgets all but its agreement; frees it if it has none. */
+/*
+ * Forgets all of an idle cluster but its agreement, and frees it if it has none. Does nothing to other
+ * clusters.
+ */
 void clusters_collect(struct arbiter *a, struct cluster *cluster);
 void clusters_free_all(struct arbiter *a);
 
-/* The member of that id, added if there is none. NULL without memory. */
+/* Returns the member of that id, and adds it if there is none. NULL without memory. */
 struct member *cluster_add_member(struct cluster *cluster, uint32_t node_id);
 void cluster_remove_member(struct cluster *cluster, struct member *member);
 /* Forgets what was reported and what was sent on a former connection; the grant stays. */
 void member_forget_connection(struct member *member);
 
-/* Like node_set_copy(). Without memory, the step fails. */
+/* Copies a set like node_set_copy(). Without memory, the step fails. */
 void cluster_copy_set(struct arbiter *a, struct node_set *set, const struct node_set *from);
 
-/* For agreements and extended leases: unique, but not secret. Never 0 or another small number. */
+/* Returns a number for an agreement or an extended lease: unique, but not secret, and never 0 or small. */
 uint64_t cluster_new_number(const struct arbiter *a, struct cluster *cluster);
 
 /* ---- services.c: what the nodes learn about each other's services ---- */
@@ -205,8 +214,8 @@ struct view_storage {
 };
 
 /*
- * Whether `list` and the lists of all connected members together name more than `max` nodes (or memory ran
- * out). What a decision costs grows with that number.
+ * Returns whether `list` and the lists of all connected members together name more than `max` nodes (or
+ * memory ran out). What a decision costs grows with that number.
  */
 bool view_names_too_many(const struct cluster *cluster, const struct node_set *list, uint32_t max);
 /* Builds the view of the committed reports. `forced`: contradictions no longer hold a decision up. */
@@ -221,13 +230,15 @@ void view_warn(struct arbiter *a, struct cluster *cluster, const struct view *vi
 /* Decides again from the committed reports and sends the resulting votes. */
 void delivery_evaluate(struct arbiter *a, struct cluster *cluster);
 void delivery_on_confirmation(struct arbiter *a, struct session *session, uint32_t seq);
-/* A member says in its quorum list that it is no longer quorate. */
+/* Handles a quorum list in which a member says that it is no longer quorate. */
 void delivery_on_lost_quorum(struct arbiter *a, struct session *session);
-/* A member says in its quorum list that it is not quorate. */
+/* Handles a quorum list in which a member says that it is not quorate. */
 void delivery_on_inquorate(struct arbiter *a, struct session *session);
-/* A member reports something new: if the wait for contradicting reports had run out, it starts again. */
+/* Restarts the wait for contradicting reports if it had run out, because a member reports something new. */
 void delivery_on_new_lists(const struct arbiter *a, struct cluster *cluster);
-/* A member that was told NACK says that it is quorate: votequorum brought its former vote back. */
+/*
+ * Handles a member that was told NACK but says that it is quorate: votequorum brought its former vote back.
+ */
 void delivery_on_relapse(struct arbiter *a, struct session *session);
 void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t generation,
                            enum arbiter_persist_result result);
@@ -235,93 +246,120 @@ void delivery_on_deadline(struct arbiter *a, struct cluster *cluster);
 /* Emits the PERSIST actions of the step. */
 void delivery_finish_step(struct arbiter *a);
 /*
- * A member's connection has ended: its grant becomes an expiring grant or ends. The caller evaluates
- * afterwards.
+ * Turns the grant of a member whose connection has ended into an expiring one, or ends it. The caller
+ * evaluates afterwards.
  */
 void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
                            enum arbiter_disconnect how);
-/* When an unconfirmed NACK makes the arbiter give this member's connection up; ARBITER_NEVER: none. */
+/*
+ * Returns when an unconfirmed NACK makes the arbiter give this member's connection up; ARBITER_NEVER: none.
+ */
 uint64_t delivery_confirmation_deadline_ms(const struct member *member);
-/* Whether this member reports what the winning partition reports. */
+/* Returns whether this member reports what the winning partition reports. */
 bool delivery_is_winner(const struct cluster *cluster, const struct member *member);
-/* Whether this member is among the winners and has not been told ACK yet. */
+/* Returns whether this member is among the winners and has not been told ACK yet. */
 bool delivery_is_due(const struct cluster *cluster, const struct member *member);
 
 /* ---- grace.c: the startup grace period ---- */
 
 /* Ends it for this cluster if the reports show that every earlier grant is known. */
 void grace_note_reports(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage);
-/* Unknown grants from before the start may not have expired yet. */
+/* Returns whether unknown grants from before the start may not have expired yet. */
 bool grace_is_early(const struct arbiter *a, const struct cluster *cluster);
-/* Whether there may be unknown grants from before the start: in this cluster, or held by this member. */
+/*
+ * Returns whether there may be unknown grants from before the start: in this cluster, or held by this member.
+ */
 bool grace_applies(const struct arbiter *a, const struct cluster *cluster);
 bool grace_applies_to(const struct arbiter *a, const struct cluster *cluster, const struct member *member);
 /*
- * When all of them have expired, judging by the heartbeat intervals of the connected clients; the start, if
- * there are none.
+ * Returns when all those grants have expired, judging by the heartbeat intervals of the connected clients;
+ * the start, if there are none.
  */
 uint64_t grace_end_ms(const struct arbiter *a, const struct cluster *cluster);
 
 /* ---- record.c: what must be on disk before ACKs leave ---- */
 
-/* Whether the newest record, written or at least emitted, says all that must be known after a restart. */
+/*
+ * Returns whether the newest record, written or at least emitted, says all that must be known after a
+ * restart.
+ */
 bool record_is_in_place(const struct arbiter *a, const struct cluster *cluster);
 bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster);
 /*
- * A new one is needed: it is emitted when the step ends. The PERSIST action is the last of its step, since
- * its answer releases ACKs, and a reply of this step that says "wait" must not overtake them.
+ * Asks for a new record, which is emitted when the step ends. The PERSIST action is the last of its step,
+ * since its answer releases ACKs, and a reply of this step that says "wait" must not overtake them.
  */
 void record_begin(struct arbiter *a, struct cluster *cluster);
-/* settings.shared: the record is written again when the step ends, because its durable part has changed. */
+/*
+ * Has the record written again when the step ends, because its durable part has changed. Only with
+ * settings.shared.
+ */
 void record_refresh(struct arbiter *a, struct cluster *cluster);
 /* Emits it, at the end of the step. */
 void record_emit(struct arbiter *a, struct cluster *cluster);
-/* The answer. False: to an earlier record than the newest. */
+/* Takes the answer to PERSIST. Returns false if it is for an earlier record than the newest. */
 bool record_on_persisted(struct cluster *cluster, uint64_t generation, enum arbiter_persist_result result);
 
 /* ---- arrival.c: which of several returning nodes comes first ---- */
 
-/* The member has completed INIT. */
+/* Takes note of the claim of a member that has completed INIT. */
 void arrival_on_join(struct member *member, uint64_t now_ms);
-/* A message has come from the member. True if it was silent before, so that the cluster must decide again. */
+/*
+ * Notes that a message has come from the member. Returns true if it was silent before, so that the cluster
+ * must decide again.
+ */
 bool arrival_on_message(struct member *member, uint64_t now_ms);
 void arrival_on_verdict(struct member *member, enum wire_vote vote);
 /* Sets `resumes`, `held` and `defers` of a partition, given one more of its reporting members. */
 void arrival_add_member(struct view_partition *partition, const struct cluster *cluster,
                         const struct member *member, uint64_t now_ms);
-/* Until when the winning partition waits for others; 0: it does not; ARBITER_NEVER: until it is heard. */
+/*
+ * Returns until when the winning partition waits for others; 0: it does not; ARBITER_NEVER: until it is
+ * heard.
+ */
 uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_partition *winner,
                                uint64_t now_ms);
-/* Until when heuristics may hold up a member's report of a new ring; 0 or in the past: they do not. */
+/*
+ * Returns until when heuristics may hold up a member's report of a new ring; 0 or in the past: they do not.
+ */
 uint64_t arrival_report_due_ms(const struct cluster *cluster);
 /*
- * Until when a winner with failing heuristics waits for a rival's first report; 0 or in the past: it does
- * not.
+ * Returns until when a winner with failing heuristics waits for a rival's first report; 0 or in the past: it
+ * does not.
  */
 uint64_t arrival_rival_due_ms(const struct cluster *cluster, const struct view_partition *winner);
-/* When a member stops counting as new, if that can change the verdict; otherwise ARBITER_NEVER. */
+/* Returns when a member stops counting as new, if that can change the verdict; otherwise ARBITER_NEVER. */
 uint64_t arrival_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 
 /* ---- agreement.c: what the nodes have stored on their disks ---- */
 
-/* Before a decision: brings the agreement into line with the connected nodes. */
+/* Brings the agreement into line with the connected nodes. Called before a decision. */
 void agreement_review(struct arbiter *a, struct cluster *cluster);
-/* After a decision: takes the next step towards a new agreement, if one is needed. */
+/* Takes the next step towards a new agreement, if one is needed. Called after a decision. */
 void agreement_negotiate(struct arbiter *a, struct cluster *cluster);
-/* A node has come or gone. All nodes must confirm an ID on the connections on which it was proposed. */
+/*
+ * Abandons the proposal, because a node has come or gone. All nodes must confirm an ID on the connections on
+ * which it was proposed.
+ */
 void agreement_interrupt(struct cluster *cluster);
-/* Whether the record has this member's ID, which shows that it also has every extended lease. */
+/* Returns whether the record has this member's ID, which shows that it also has every extended lease. */
 bool agreement_is_known(const struct cluster *cluster, const struct member *member);
 
 /* ---- confirm_off.c: the administrator's override ---- */
 
 enum arbiter_node_off confirm_off_check(const struct cluster *cluster, uint32_t node_id);
-/* The node must not be connected. The caller evaluates afterwards. */
+/*
+ * Treats a node as switched off, on an administrator's word. The node must not be connected. The caller
+ * evaluates afterwards.
+ */
 void confirm_off_apply(struct arbiter *a, struct cluster *cluster, uint32_t node_id);
-/* A device's request. Returns those of the nodes that are running; if there are any, nothing has changed. */
+/*
+ * Handles a device's request to confirm that nodes are off. Returns those of the nodes that are running; if
+ * there are any, nothing has changed.
+ */
 struct wire_numbers confirm_off_on_message(struct arbiter *a, struct cluster *cluster,
                                            const struct member *sender, const struct wire_numbers *nodes);
-/* How many of the configured nodes are confirmed off. */
+/* Returns how many of the configured nodes are confirmed off. */
 uint32_t cluster_count_off(const struct cluster *cluster);
 
 /* ---- extended.c: who holds an extended lease ---- */
@@ -331,42 +369,63 @@ uint32_t cluster_count_off(const struct cluster *cluster);
  */
 #define EXTENDED_DELAY_MS 10000
 
-/* An absent node may hold this lease from an earlier arbiter, counted from now. NULL without memory. */
+/*
+ * Records that an absent node may hold this lease from an earlier arbiter, counted from now. Returns its
+ * member; NULL without memory.
+ */
 struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
                                 const struct extended_holder *lease);
-/* The lease that the member was given on this connection, or came with, if it is for its present ring. */
+/*
+ * Returns the lease that the member was given on this connection, or came with, if it is for its present
+ * ring.
+ */
 uint32_t extended_running_s(const struct member *member);
-/* The member can no longer hold one. */
+/* Forgets the member's extended lease, since it can no longer hold one. */
 void extended_end(struct member *member);
-/* The member has completed INIT. True if it holds an extended lease: the cluster must decide again. */
+/*
+ * Handles a member that has completed INIT. Returns true if it holds an extended lease: the cluster must
+ * decide again.
+ */
 bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member);
-/* The member has sent its first report. */
+/* Handles the member's first report. */
 void extended_on_reporting(struct arbiter *a, struct member *member);
-/* A member reports the numbers of leases that have ended. True if the arbiter was counting one of them. */
+/*
+ * Handles a member's report of the numbers of leases that have ended. Returns true if the arbiter was
+ * counting one of them.
+ */
 bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct member *reporter,
                        const struct wire_numbers *ended);
-/* Before a decision: takes note of what the reports prove about the leases of absent nodes. */
+/* Takes note of what the reports prove about the leases of absent nodes. Called before a decision. */
 void extended_review(struct arbiter *a, struct cluster *cluster);
-/* The member's connection has ended; called before its grant begins to expire. */
+/* Handles the end of the member's connection. Called before its grant begins to expire. */
 void extended_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
                            enum arbiter_disconnect how);
-/* The member has confirmed the newest VOTE_INFO. True if that has shortened its extended lease. */
+/*
+ * Handles the member's confirmation of the newest VOTE_INFO. Returns true if that has shortened its extended
+ * lease.
+ */
 bool extended_on_confirmation(struct arbiter *a, struct cluster *cluster, struct member *member);
-/* The member is about to get its first ACK for its ring, or on its connection. */
+/* Prepares for the member's first ACK for its ring, or on its connection. */
 void extended_on_grant(const struct arbiter *a, struct cluster *cluster, const struct member *member);
 /* Decides who is to be offered an extended lease: sets planned_s of all members. */
 void extended_plan(struct arbiter *a, struct cluster *cluster);
-/* The extended lease that an ACK for this member may carry now, in seconds; 0: none. */
+/* Returns the extended lease that an ACK for this member may carry now, in seconds; 0: none. */
 uint32_t extended_offer_s(const struct member *member);
 /* Adds to a VOTE_INFO the extended lease that an ACK grants, or that is the reason for a NACK. */
 void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct member *member,
                      struct wire_message *message);
 /* Tells the devices which extended lease they would be offered, if that has changed. */
 void extended_announce(struct arbiter *a, struct cluster *cluster);
-/* Whether the holder's lease keeps the vote from this partition of node_count nodes in all (0: unknown). */
+/*
+ * Returns whether the holder's lease keeps the vote from this partition of node_count nodes in all (0:
+ * unknown).
+ */
 bool extended_excludes(const struct cluster *cluster, const struct member *holder,
                        const struct node_set *partition, uint32_t node_count);
-/* The absent node whose lease keeps the vote from this member's partition for longest; NULL: none does. */
+/*
+ * Returns the absent node whose lease keeps the vote from this member's partition for longest; NULL: none
+ * does.
+ */
 const struct member *extended_find_obstacle(const struct cluster *cluster, const struct member *member);
 /* Fills in the reason and the cause of a verdict for nobody, because of this holder's lease. */
 void extended_explain_refusal(const struct member *holder, struct verdict *verdict);
@@ -374,23 +433,27 @@ uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 
 /* ---- stale.c: which nodes have the latest data ---- */
 
-/* Before a decision: takes note of nodes that do not say "wait", and drops a record that may be wrong. */
+/* Notes nodes that do not say "wait", and drops a record that may be wrong. Called before a decision. */
 void stale_review(struct cluster *cluster);
-/* A node has come with an agreement that the record does not know. */
+/* Handles a node that has come with an agreement that the record does not know. */
 void stale_on_unknown_id(struct cluster *cluster, uint64_t id);
-/* Whether this member's report shows no current node. A partition is stale if all of its reports do. */
+/*
+ * Returns whether this member's report shows no current node. A partition is stale if all of its reports do.
+ */
 bool stale_applies_to(const struct cluster *cluster, const struct member *member);
-/* Whether every partition but cluster->winner would be refused as stale. */
+/* Returns whether every partition but cluster->winner would be refused as stale. */
 bool stale_leaves_no_rival(const struct cluster *cluster);
 /* Brings the set of current nodes into line with cluster->winner. May be called at any time. */
 void stale_follow_winner(struct arbiter *a, struct cluster *cluster);
-/* The vote has gone to other nodes than before, which are in cluster->granted. */
+/* Notes that the vote has gone to other nodes than before, which are in cluster->granted. */
 void stale_on_grant(struct arbiter *a, struct cluster *cluster);
-/* The member's connection has ended with a clean shutdown. */
+/* Notes that the member's connection has ended with a clean shutdown. */
 void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct member *member);
-/* Whether this member has had the vote for long enough to make other nodes stale that are still current. */
+/* Returns whether this member has had the vote for long enough to make the other current nodes stale. */
 bool stale_is_due(const struct cluster *cluster, const struct member *member);
-/* An administrator's confirmation has come from this member, and is in cluster->confirmed_off. */
+/*
+ * Handles an administrator's confirmation, which has come from this member and is in cluster->confirmed_off.
+ */
 void stale_on_confirm_off(struct arbiter *a, struct cluster *cluster, const struct member *sender);
 /* Fills in the reason and the cause of a verdict for nobody. */
 void stale_explain_refusal(const struct cluster *cluster, struct verdict *verdict);
@@ -406,9 +469,9 @@ void durable_add_to(struct arbiter *a, struct cluster *cluster, struct grant_rec
 void durable_on_written(struct arbiter *a, struct cluster *cluster, bool ok);
 /* Takes over the durable part of a record, if it has one. */
 enum q_err durable_restore(struct arbiter *a, struct cluster *cluster, const struct grant_record *record);
-/* Whether the disk has the present agreement and extended leases. */
+/* Returns whether the disk has the present agreement and extended leases. */
 bool durable_is_current(const struct cluster *cluster);
-/* Whether ACKs have to wait for the disk. */
+/* Returns whether ACKs have to wait for the disk. */
 bool durable_is_awaited(const struct cluster *cluster, uint64_t now_ms);
 uint64_t durable_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 

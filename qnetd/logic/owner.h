@@ -110,7 +110,7 @@ struct owner_action {
     uint64_t generation;
 };
 
-/* NULL without memory. `id`: random, not 0. */
+/* Creates the state machine; NULL without memory. `id` is random, and not 0. */
 struct owner *owner_new(uint64_t id, uint64_t now_ms);
 void owner_free(struct owner *owner);
 
@@ -120,10 +120,10 @@ void owner_free(struct owner *owner);
  */
 enum q_err owner_step(struct owner *owner, const struct owner_event *event, struct actions *out);
 
-/* When OWNER_EV_TIME is due; UINT64_MAX: no timer needed. */
+/* Returns when OWNER_EV_TIME is due; UINT64_MAX: no timer needed. */
 uint64_t owner_deadline_ms(const struct owner *owner);
 
-/* The keep-alive that proves what is said now: the next to leave. */
+/* Returns the number of the keep-alive that proves what is said now: the next to leave. */
 uint64_t owner_next_keepalive(const struct owner *owner);
 
 #endif

@@ -107,9 +107,9 @@ static enum ranking_criterion first_difference(const struct view *view, const st
 }
 
 /*
- * That a rival has just arrived is true for a few seconds only, so a lasting reason is the better one to
- * give. And whoever wins a tie becomes the active partition and makes its rival stale, neither of which
- * explains why it won.
+ * Chooses the criterion to name as the reason for a win. That a rival has just arrived is true for a few
+ * seconds only, so a lasting reason is the better one to give. And whoever wins a tie becomes the active
+ * partition and makes its rival stale, neither of which explains why it won.
  */
 static enum ranking_criterion deciding_criterion(const struct view *view, const struct view_partition *winner,
                                                  const struct view_partition *rival)

@@ -90,7 +90,7 @@ static enum wire_vote current_vote(const struct session *session)
 
 /* ---- committing ---- */
 
-/* WIRE_ERROR_NONE, or why the list cannot be accepted. */
+/* Checks a node list. Returns WIRE_ERROR_NONE, or `error` if the list cannot be accepted. */
 static enum wire_error check_list(const struct arbiter *a, const struct session *session,
                                   const struct wire_node_list *list, enum wire_error error)
 {

@@ -218,8 +218,9 @@ static void grow(struct arbiter *a, struct cluster *cluster)
 }
 
 /*
- * This goes by the winner's messages and not by a timer, because the connection of a dead node stays open
- * for seconds. The time runs on through new rings of the same nodes, and through new connections.
+ * Returns whether the winners have run alone for long enough to make the other nodes stale. This goes by the
+ * winner's messages and not by a timer, because the connection of a dead node stays open for seconds. The
+ * time runs on through new rings of the same nodes, and through new connections.
  */
 bool stale_is_due(const struct cluster *cluster, const struct member *member)
 {

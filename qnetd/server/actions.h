@@ -41,7 +41,7 @@ struct server_actions {
     LIST_HEAD(, connection) holding; /* connections with answers that are held back */
 };
 
-/* Close all connections first. */
+/* Frees the queue of events. Close all connections first. */
 void server_actions_fini(struct server_actions *actions);
 
 /* Carries out a list of struct arbiter_action, in order. */
@@ -53,21 +53,27 @@ void server_actions_release(struct server_actions *actions, uint64_t keepalive);
 /* Takes the oldest queued event. Returns false if there is none. */
 bool server_actions_take_event(struct server_actions *actions, struct arbiter_event *event);
 
-/* If the arbiter has accepted the connection's INIT, marks it as a member's and tells the roster. */
+/* Marks the connection as a member's and tells the roster, if the arbiter has accepted its INIT. */
 void server_actions_note_member(struct server_actions *actions, struct connection *connection);
 
-/* What the roster needs from a valid message. Call the first before the arbiter's step, the second after. */
+/*
+ * Takes what the roster needs from a valid message. Call the first before the arbiter's step, the second
+ * after.
+ */
 void server_actions_note_name(struct connection *connection, const struct wire_message *message);
 void server_actions_note_nodes(struct server_actions *actions, struct connection *connection,
                                const struct wire_message *message);
 
 /*
- * Whether this is a device's notice that it is being stopped. That is only for the roster. It must get no
- * answer, which could fail and so hide the clean shutdown that follows.
+ * Returns whether this is a device's notice that it is being stopped. That is only for the roster. It must
+ * get no answer, which could fail and so hide the clean shutdown that follows.
  */
 bool server_actions_note_stop(struct connection *connection, const struct wire_message *message);
 
-/* For connection_table.on_member_closed; the context is the struct server_actions. */
+/*
+ * Tells the roster that a member has left. This is connection_table.on_member_closed; the context is the
+ * struct server_actions.
+ */
 void server_actions_on_member_closed(void *context, struct connection *connection);
 
 #endif

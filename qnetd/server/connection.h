@@ -86,7 +86,10 @@ struct connection_table {
     uint32_t freed_count;      /* the owner may reset it */
 };
 
-/* Q_ERR_IO, with errno. connection_table_fini() is needed in any case. */
+/*
+ * Creates an empty table with its epoll sets. Q_ERR_IO, with errno. connection_table_fini() is needed in any
+ * case.
+ */
 enum q_err connection_table_init(struct connection_table *table, const struct message_stream_limits *limits);
 
 /* Closes and frees all connections, and closes the epoll sets. */
@@ -110,19 +113,21 @@ void connection_set_phase(struct connection_table *table, struct connection *con
 /* Lifts the limits for unauthenticated clients. Call it once, when the client's INIT has been accepted. */
 void connection_set_member(struct connection_table *table, struct connection *connection);
 
-/* Whether unusually many unauthenticated clients share this connection's origin. */
+/* Returns whether unusually many unauthenticated clients share this connection's origin. */
 bool connection_origin_is_crowded(const struct connection_table *table, const struct connection *connection);
 
 /* Registers the socket in the epoll set, and for the events, that its state now calls for. Q_ERR_IO. */
 enum q_err connection_watch(const struct connection_table *table, struct connection *connection);
 
 /*
- * Call this before the socket is passed to another process. Otherwise epoll keeps reporting the socket for
- * as long as that process has it open.
+ * Removes the socket from its epoll set. Call this before the socket is passed to another process. Otherwise
+ * epoll keeps reporting the socket for as long as that process has it open.
  */
 void connection_unwatch(struct connection *connection);
 
-/* Whether the client has stopped reading what we send. Until it catches up, we do not read from it. */
+/*
+ * Returns whether the client has stopped reading what we send. Until it catches up, we do not read from it.
+ */
 bool connection_is_behind(const struct connection *connection);
 
 #endif

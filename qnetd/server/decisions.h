@@ -32,11 +32,11 @@ struct decisions {
 
 void decisions_fini(struct decisions *decisions);
 
-/* Without memory the entry is left out and its number is not used. */
+/* Appends a decision. Without memory the entry is left out and its number is not used. */
 void decisions_add(struct decisions *decisions, int64_t wall_ms, int priority, struct wire_bytes cluster_name,
                    const char *cause, const char *text);
 
-/* The oldest decision that is kept and has a number above `seq`; NULL: none. */
+/* Returns the oldest decision that is kept and has a number above `seq`; NULL: none. */
 const struct decision *decisions_after(const struct decisions *decisions, uint64_t seq);
 
 #endif

@@ -22,17 +22,19 @@ struct enrolment {
     uint64_t started_ms;
 };
 
-/* From then on the kernel collects children that have ended. */
+/* Initialises the struct. From then on the kernel collects children that have ended. */
 void enrolment_init(struct enrolment *enrolment, const struct settings *settings);
 
-/* The program takes no more connections, and ends. The next one, if there is one, has the settings of that
- * time. */
+/*
+ * Tells the enrolment program to take no more connections, and to exit. The next one, if there is one, has
+ * the settings of that time.
+ */
 void enrolment_end(struct enrolment *enrolment);
 
-/* Whether clients may enrol here. */
+/* Returns whether clients may enrol here. */
 bool enrolment_offered(const struct enrolment *enrolment);
 
-/* Whether the first byte that lies in the socket is one of TLS. False too if there is none. */
+/* Returns whether the first byte that lies in the socket is one of TLS. False too if there is none. */
 bool enrolment_is_wanted(int fd);
 
 /*

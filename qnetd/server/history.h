@@ -35,7 +35,7 @@ struct history {
     uint32_t vote_seq; /* of the newest vote sent to the node that speaks */
 };
 
-/* A zeroed structure is an empty history. */
+/* Frees all lines. A zeroed structure is an empty history. */
 void history_fini(struct history *history);
 
 void history_before_step(struct history *history, const struct arbiter *arbiter,
@@ -43,7 +43,7 @@ void history_before_step(struct history *history, const struct arbiter *arbiter,
 void history_after_step(struct history *history, const struct arbiter *arbiter,
                         const struct arbiter_event *event, const struct actions *actions);
 
-/* All traces, cluster by cluster; `now_wall_ms` is the time of day at `now_ms`. */
+/* Appends all traces, cluster by cluster; `now_wall_ms` is the time of day at `now_ms`. */
 void history_write(const struct history *history, uint64_t now_ms, int64_t now_wall_ms, struct q_buf *out);
 
 #endif

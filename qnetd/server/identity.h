@@ -22,7 +22,7 @@ struct identity {
     struct tls_file_watch files;         /* of the files they are from */
 };
 
-/* The directory and form of the certificates; borrows from settings or from `buffer`. */
+/* Returns the directory and form of the certificates; borrows from settings or from `buffer`. */
 struct certs_place identity_place(const struct settings *settings, char buffer[CERTS_PATH_SIZE]);
 
 /*
@@ -32,13 +32,16 @@ struct certs_place identity_place(const struct settings *settings, char buffer[C
 enum q_err identity_open(struct identity *identity, const struct settings *settings, struct q_failure *why);
 void identity_close(struct identity *identity);
 
-/* SIGHUP: new connections use the new credentials; on an error, which is logged, the old ones. */
+/*
+ * Loads the credentials again for new connections, as on SIGHUP. After an error, which is logged, the old
+ * ones stay.
+ */
 void identity_reload(struct identity *identity, const struct settings *settings);
 
-/* Every second: whether the files have changed, so that identity_reload is due. */
+/* Returns whether the files have changed, so that identity_reload is due. Call it every second. */
 bool identity_is_old(struct identity *identity, const struct settings *settings);
 
-/* After a handshake: warns if the client's certificate is not yet valid by this machine's clock. */
+/* Warns if the client's certificate is not yet valid by this machine's clock. Call it after a handshake. */
 void identity_warn_of_peer(const struct tls_peer_names *peer, const char *address);
 
 #endif

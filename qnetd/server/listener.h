@@ -14,7 +14,10 @@
 /* "::ffff:10.77.0.1:33390": address and port as the tools show them. */
 #define LISTENER_PEER_SIZE 64
 
-/* Non-blocking and close-on-exec in *fd. Q_ERR_IO: why says which step failed and what to do. */
+/*
+ * Opens the listening socket, non-blocking and close-on-exec. Q_ERR_IO: why says which step failed and what
+ * to do.
+ */
 enum q_err listener_open(const struct settings *settings, int *fd, struct q_failure *why);
 
 /* Where a connection comes from. */

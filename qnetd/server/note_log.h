@@ -42,9 +42,9 @@ struct note_log {
 void note_log_init(struct note_log *log);
 
 /*
- * An ARBITER_ACT_NOTE or ARBITER_ACT_CLOSE. `peer`: address of the connection concerned, NULL if there is
- * none. False if it is over the limit: then it should not be kept elsewhere either. A line that the log's
- * level leaves out counts only if it is a decision.
+ * Logs an ARBITER_ACT_NOTE or ARBITER_ACT_CLOSE. `peer` is the address of the connection concerned, or NULL.
+ * Returns false if the line is over the limit: then it should not be kept elsewhere either. A line that the
+ * log's level leaves out counts only if it is a decision.
  */
 bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const struct actions *actions,
                     const struct arbiter_action *action, const char *peer, uint64_t now_ms);

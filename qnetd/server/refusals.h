@@ -25,12 +25,12 @@ struct refusals {
     struct refusal items[REFUSALS_MAX];
 };
 
-/* `peer` is "ADDRESS:PORT". The oldest entry makes room. */
+/* Remembers a refused client. `peer` is "ADDRESS:PORT". The oldest entry makes room. */
 void refusals_add(struct refusals *refusals, const char *peer, const char *why, uint64_t now_ms);
 
 void refusals_forget(struct refusals *refusals, const char *peer);
 
-/* The newest of *count; NULL: there was none lately. */
+/* Returns the newest of the recent refusals, or NULL if there is none. *count becomes their number. */
 const struct refusal *refusals_newest(const struct refusals *refusals, uint64_t now_ms, unsigned *count);
 
 #endif

@@ -36,8 +36,8 @@ void revocation_close(struct revocation_watch *watch);
 void revocation_reload(struct revocation_watch *watch);
 
 /*
- * Why a client with this certificate (NULL: without one) must be disconnected, as a clause; NULL: it need not
- * be.
+ * Returns why a client with this certificate (NULL: without one) must be disconnected, as a clause; NULL: it
+ * need not be.
  */
 const char *revocation_reason(const struct revocation_watch *watch, const struct tls_peer_names *peer);
 

@@ -34,7 +34,7 @@ struct durable_dir {
     int error; /* errno value of the newest write; 0: it succeeded, or there was none */
 };
 
-/* Does not touch the disk. Q_ERR_NO_MEMORY. */
+/* Prepares to write records to `path`, but does not touch the disk. Q_ERR_NO_MEMORY. */
 enum q_err durable_dir_open(struct durable_dir *dir, qb_loop_t *loop, const char *path,
                             durable_dir_event_fn on_event, void *context);
 
@@ -54,7 +54,7 @@ bool durable_dir_write(struct durable_dir *dir, const char *prefix, struct wire_
                        const void *bytes, size_t size);
 void durable_dir_on_written(struct durable_dir *dir, durable_dir_written_fn on_written, void *context);
 
-/* Also allowed on a zeroed struct. */
+/* Frees the writer. Also allowed on a zeroed struct. */
 void durable_dir_close(struct durable_dir *dir);
 
 #endif

@@ -95,30 +95,33 @@ void roster_restore(struct roster *roster);
 /* Queues the writes that are due, and frees everything. Also allowed on a zeroed struct. */
 void roster_fini(struct roster *roster);
 
-/* The result is valid until it is passed to roster_leave(). NULL without memory. */
+/*
+ * Records that a node has connected. The result is valid until it is passed to roster_leave(). NULL without
+ * memory.
+ */
 struct roster_node *roster_join(struct roster *roster, const struct roster_arrival *arrival);
 void roster_leave(struct roster *roster, const struct arbiter *arbiter, struct roster_node *node,
                   int64_t last_seen_s);
 
-/* Call it when a node of the cluster has sent its list of configured nodes. */
+/* Updates the cluster's nodes. Call it when one of them has sent its list of configured nodes. */
 void roster_configure(struct roster *roster, const struct arbiter *arbiter, struct roster_cluster *cluster);
 
 /* Starts a write that has become due. Call it every second. */
 void roster_tick(struct roster *roster);
 
-/* NULL: not known. */
+/* Returns the cluster of that name, or NULL. */
 struct roster_cluster *roster_find(const struct roster *roster, struct wire_bytes name);
 
 /* Drops a cluster that has no connections, and removes its file in the background. */
 void roster_forget(struct roster *roster, struct roster_cluster *cluster);
 
-/* The node that was seen last, in a cluster without connections. */
+/* Returns the node that was seen last, in a cluster without connections. */
 const struct roster_node *roster_last_seen(const struct roster_cluster *cluster);
 
 /*
- * In a group, a cluster without connections may have moved to another arbiter. This returns the next one to
- * ask etcd about, in turn, or NULL. If another arbiter serves the cluster, that one remembers it from then
- * on, and this one forgets it. Otherwise it has vanished.
+ * Returns the next cluster to ask etcd about, in turn, or NULL. In a group, a cluster without connections may
+ * have moved. If another arbiter serves it, that one remembers it from then on, and this one forgets it.
+ * Otherwise it has vanished.
  */
 const struct roster_cluster *roster_next_to_ask(struct roster *roster);
 void roster_on_answer(struct roster *roster, struct wire_bytes name, bool is_served_elsewhere);

@@ -51,7 +51,9 @@ static const char *check_and_lock(int fd)
     return "another instance uses it";
 }
 
-/* -1: it cannot be used, and the log says why. */
+/*
+ * Creates, checks and locks the directory. Returns its descriptor, or -1 after logging why it cannot be used.
+ */
 static int take_directory(const char *path)
 {
     bool exists = mkdir(path, 0700) == 0 || errno == EEXIST;

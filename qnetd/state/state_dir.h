@@ -69,7 +69,7 @@ void state_dir_open(struct state_dir *state, const char *path, const struct pid_
  * this arbiter owns the directory. Called once, before anything is written. */
 void state_dir_restore(struct state_dir *state, state_dir_record_fn on_record, void *context);
 
-/* ARBITER_ACT_PERSIST and ARBITER_ACT_FORGET. */
+/* Carries out ARBITER_ACT_PERSIST and ARBITER_ACT_FORGET. */
 enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wire_bytes cluster_name,
                                               const uint8_t *bytes, size_t size);
 void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name);
@@ -77,7 +77,10 @@ void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name);
 /* Notes in the marker that this arbiter is alive, and notices if the marker has been deleted. */
 void state_dir_touch(struct state_dir *state);
 
-/* Orderly end, after the lock file was removed: `lock_directory` is what its directory looks like now. */
+/*
+ * Closes the directory at a clean exit, after the lock file was removed. `lock_directory` is what that file's
+ * directory looks like now.
+ */
 void state_dir_close(struct state_dir *state, const struct pid_lock_trace *lock_directory);
 
 enum state_dir_status state_dir_status(const struct state_dir *state);

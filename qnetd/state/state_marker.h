@@ -28,12 +28,15 @@ struct state_marker {
     struct pid_lock_trace directory; /* clean: the lock file's directory afterwards */
 };
 
-/* Always the same length, so that it can be overwritten in place. Returns it. */
+/*
+ * Writes the marker as text, and returns the length. That is always the same, so that it can be overwritten
+ * in place.
+ */
 size_t state_marker_encode(const struct state_marker *marker, char text[STATE_MARKER_SIZE_MAX]);
 bool state_marker_decode(const char *text, size_t size, struct state_marker *marker);
 
 /*
- * Why records beside this marker are incomplete, for the log; NULL: they are complete.
+ * Returns why records beside this marker are incomplete, for the log; NULL: they are complete.
  * `longest_lease_ms` is the longest that a record names.
  */
 const char *state_marker_doubt(const struct state_marker *marker, const char *boot_id, uint64_t now_boot_ms,

@@ -42,21 +42,32 @@ struct status_source {
     int64_t now_wall_ms; /* the same moment for people */
 };
 
-/* Only the cluster of that name; data == NULL: all. */
+/*
+ * Appends the status, or the list of clusters, as text. The list has only the cluster of that name, or all if
+ * its data is NULL.
+ */
 void status_text(const struct status_source *source, bool verbose, struct q_buf *out);
 void status_list_text(const struct status_source *source, bool verbose, struct wire_bytes cluster_name,
                       struct q_buf *out);
 
-/* out->failed without memory. */
+/* Appends the status as JSON. Without memory, out->failed is set. */
 void status_json(const struct status_source *source, struct q_buf *out);
-/* A page of at most `limit` clusters from the one of index `offset` on; "next" tells where the following
- * begins. */
+/*
+ * Appends a page of at most `limit` clusters from the one of index `offset` on; "next" tells where the
+ * following begins.
+ */
 void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
                       uint64_t limit, struct q_buf *out);
-/* The same for the roster: a summary of each cluster, including those that have vanished. */
+/*
+ * Appends a page of the roster in the same way: a summary of each cluster, including those that have
+ * vanished.
+ */
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
                           struct q_buf *out);
-/* One cluster of the roster, with the name and identity in each node's certificate. No nodes: unknown. */
+/*
+ * Appends one cluster of the roster, with the name and identity in each node's certificate. No nodes:
+ * unknown.
+ */
 void status_roster_json(const struct status_source *source, struct wire_bytes cluster_name,
                         struct q_buf *out);
 void status_decisions_json(const struct status_source *source, struct wire_bytes cluster_name,
@@ -67,26 +78,32 @@ void status_decisions_json(const struct status_source *source, struct wire_bytes
 /* Begins and ends the conditions that follow from the daemon's state. Takes constant time. */
 void status_review(const struct status_source *source);
 
-/* The same for those about clusters. It visits every cluster, so it is for a timer. */
+/* Sets and ends the conditions that are about clusters. It visits every cluster, so it is for a timer. */
 void status_review_clusters(const struct status_source *source);
 
 /*
- * The clients that were refused recently, in a sentence that says what to do; NULL: none. Also shown in the
- * plain status.
+ * Describes the clients that were refused recently, in a sentence that says what to do; NULL if there are
+ * none. The plain status shows it too.
  */
 const char *status_refusals(const struct status_source *source, char text[STATUS_WARNING_SIZE]);
 
-/* Whether a connected node says "stale_node: wait", but that is not in force. */
+/* Returns whether a connected node says "stale_node: wait", but that is not in force. */
 bool status_lacks_stale_rule(const struct cluster *cluster);
 
-/* What happens to this cluster's vote if the arbiter fails, or why it is waiting: one or two sentences. */
+/*
+ * Describes in one or two sentences what happens to this cluster's vote if the arbiter fails, or why it is
+ * waiting.
+ */
 const char *status_without_arbiter(const struct status_source *source, const struct cluster *cluster,
                                    char text[STATUS_WARNING_SIZE]);
 
-/* The wall clock time of a moment of the arbiter's clock. */
+/* Returns the wall clock time of a moment of the arbiter's clock. */
 int64_t status_wall_ms(const struct status_source *source, uint64_t at_ms);
 
-/* ACK or NACK: what the node may be casting. "held" and "expiring" mean ACK. */
+/*
+ * Returns the name of a grant's state or a cluster's phase. With "held" and "expiring", the node may be
+ * casting ACK.
+ */
 const char *status_grant_text(int grant_state);
 const char *status_phase_text(int phase);
 

@@ -44,7 +44,10 @@ static json_t *ask(const struct control_tool *options, const char *words, size_t
     return value;
 }
 
-/* NULL after an explanation on stderr, with the exit status in *status. */
+/*
+ * Asks the arbiter, and returns its answer. On failure it explains on stderr, sets *status to the exit
+ * status, and returns NULL.
+ */
 static json_t *ask_json(const struct control_tool *options, const char *words, enum tool_exit *status)
 {
     size_t budget = CONTROL_JSON_BUDGET;
