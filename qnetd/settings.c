@@ -98,8 +98,12 @@ static enum q_err read_options(struct settings *settings, int argc, char **argv,
 
 static bool add_etcd_member(struct settings *settings, const char *url, size_t length)
 {
-    size_t scheme = strncmp(url, "https://", 8) == 0 ? 8 : strncmp(url, "http://", 7) == 0 ? 7 : 0;
+    size_t scheme = 0;
 
+    if (strncmp(url, "https://", 8) == 0)
+        scheme = 8;
+    else if (strncmp(url, "http://", 7) == 0)
+        scheme = 7;
     if (length > 0 && url[length - 1] == '/')
         length--;
     if (scheme == 0 || length <= scheme || scheme + strcspn(url + scheme, "+/@; ") != length ||

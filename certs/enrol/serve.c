@@ -44,8 +44,10 @@ struct enrol_session {
 
 static void set_who(struct enrol_session *v, const char *cluster, const char *node)
 {
-    snprintf(v->who, sizeof(v->who), "cluster \"%s\"%s%s%s", cluster, node[0] == '\0' ? "" : ", node \"",
-             node, node[0] == '\0' ? "" : "\"");
+    if (node[0] == '\0')
+        snprintf(v->who, sizeof(v->who), "cluster \"%s\"", cluster);
+    else
+        snprintf(v->who, sizeof(v->who), "cluster \"%s\", node \"%s\"", cluster, node);
 }
 
 static enum q_err refuse_revoked(struct enrol_session *v, const char *what)
@@ -283,11 +285,13 @@ static void answer(struct enrol_session *v, enum q_err err)
 {
     struct q_buf text = {0};
 
-    text_append(&text, "%" PRId64 " %s%s\n", clock_wall_ms(),
-                err == Q_OK           ? "granted"
-                : err == Q_ERR_ACCESS ? "refused "
-                                      : "failed",
-                err == Q_ERR_ACCESS ? v->why.text : "");
+    text_append(&text, "%" PRId64 " ", clock_wall_ms());
+    if (err == Q_OK)
+        text_append(&text, "granted\n");
+    else if (err == Q_ERR_ACCESS)
+        text_append(&text, "refused %s\n", v->why.text);
+    else
+        text_append(&text, "failed\n");
     if (err == Q_OK && v->cert != NULL &&
         (certs_encode_pem(v->cert, &text, &v->why) != Q_OK ||
          certs_encode_pem_list(certs_ca_identity(v->ca)->ca_certs, &text, &v->why) != Q_OK))
@@ -300,16 +304,19 @@ static void answer(struct enrol_session *v, enum q_err err)
 static void log_result(const struct enrol_session *v, bool asked, enum q_err err)
 {
     const char *peer = v->setting->peer;
+    char who[sizeof(v->who) + 3] = "";
 
+    if (v->who[0] != '\0')
+        snprintf(who, sizeof(who), " (%s)", v->who);
     if (asked)
         log_line(LOG_INFO, "Enrolment: %s has asked about its certificate: %s", peer,
                  err == Q_OK ? "it is accepted" : v->why.text);
     else if (err == Q_OK)
         log_line(LOG_NOTICE, "Enrolment: %s was issued a certificate (%s)", peer, v->who);
+    else if (err == Q_ERR_ACCESS)
+        log_line(LOG_WARNING, "Enrolment: %s refused: %s%s", peer, v->why.text, who);
     else
-        log_line(err == Q_ERR_ACCESS ? LOG_WARNING : LOG_ERR, "Enrolment: %s %s: %s%s%s%s", peer,
-                 err == Q_ERR_ACCESS ? "refused" : "got no certificate", v->why.text,
-                 v->who[0] == '\0' ? "" : " (", v->who, v->who[0] == '\0' ? "" : ")");
+        log_line(LOG_ERR, "Enrolment: %s got no certificate: %s%s", peer, v->why.text, who);
 }
 
 static bool talk(struct enrol_session *v, const struct certs_identity *own, int fd)

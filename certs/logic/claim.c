@@ -129,7 +129,9 @@ static bool fits_code(const struct inquiry *q)
 
         if (!cluster_identity_equal(&record->identity, &q->wanted->identity))
             continue;
-        if (can_compare(record, q->wanted) ? is_same_ring(q, record) : is_same_setup(q, record))
+        if (can_compare(record, q->wanted) && is_same_ring(q, record))
+            return true;
+        if (!can_compare(record, q->wanted) && is_same_setup(q, record))
             return true;
         has_compared |= can_compare(record, q->wanted);
     }

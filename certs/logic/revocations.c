@@ -94,13 +94,14 @@ enum q_err revocations_add(struct revocations *revocations, const struct revocat
 static size_t write_line(const struct revocation *one, char line[LINE_SIZE])
 {
     char identity[CLUSTER_IDENTITY_TEXT_SIZE];
+    const char *whom = identity;
 
     cluster_identity_text(&one->identity, identity);
-    return (size_t)snprintf(line, LINE_SIZE, line_format, one->until_ms,
-                            !one->narrow          ? anybody
-                            : identity[0] == '\0' ? nobody
-                                                  : identity,
-                            one->node, one->cluster);
+    if (!one->narrow)
+        whom = anybody;
+    else if (identity[0] == '\0')
+        whom = nobody;
+    return (size_t)snprintf(line, LINE_SIZE, line_format, one->until_ms, whom, one->node, one->cluster);
 }
 
 void revocations_encode(const struct revocations *revocations, struct q_buf *out)

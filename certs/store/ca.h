@@ -43,7 +43,7 @@ enum q_err certs_ca_create(const struct certs_place *place, const struct certs_c
                            struct q_failure *why);
 
 /*
- * Makes a store of certificates from someone else's CA, or replace those in one: server's certificate, key,
+ * Makes a store of certificates from someone else's CA, or replaces those in one: server's certificate, key,
  * intermediates and the CAs to trust (all borrowed). Q_ERR_BUSY: the store has a CA of its own.
  * Q_ERR_INVALID: devices would not accept it; the sentence names the field.
  */

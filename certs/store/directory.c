@@ -392,9 +392,10 @@ enum q_err certs_directory_read_pem(const struct certs_directory *directory, con
 static int open_holder(const struct certs_directory *directory, const char *name)
 {
     const char *slash = strrchr(name, '/');
-    char sub[64];
+    char sub[64] = ".";
 
-    snprintf(sub, sizeof(sub), "%.*s", slash == NULL ? 1 : (int)(slash - name), slash == NULL ? "." : name);
+    if (slash != NULL)
+        snprintf(sub, sizeof(sub), "%.*s", (int)(slash - name), name);
     return openat(directory->fd, sub, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
 }
 

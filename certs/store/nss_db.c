@@ -227,7 +227,11 @@ enum q_err nss_db_find_own(struct nss_db *db, const char *nickname, X509 **cert,
     bool any = nss_find_with_key(nickname, &found, &found_key);
     enum q_err err = Q_OK;
 
-    *cert = found != NULL ? nss_to_x509(found) : any ? without_key(nickname) : NULL;
+    *cert = NULL;
+    if (found != NULL)
+        *cert = nss_to_x509(found);
+    else if (any)
+        *cert = without_key(nickname);
     if (found == NULL)
         err = q_fail(why, Q_ERR_NOT_FOUND, "There is no certificate \"%s\"%s in the database %s.", nickname,
                      any ? " with its key" : "", db->dir);
@@ -305,8 +309,9 @@ enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname,
         bool first = first_nickname != NULL && n->cert->nickname != NULL &&
                      strcmp(n->cert->nickname, first_nickname) == 0;
         X509 *cert = wanted(n->cert, flag) ? nss_to_x509(n->cert) : NULL;
+        int place = first ? 0 : -1;
 
-        if (cert != NULL && sk_X509_insert(*out, cert, first ? 0 : -1) <= 0) {
+        if (cert != NULL && sk_X509_insert(*out, cert, place) <= 0) {
             X509_free(cert);
             err = certs_fail_memory(why);
             break;

@@ -46,13 +46,13 @@ void certs_place_source(enum tls_role role, const struct tls_source_nss *nss,
     const char *ca =
         is_node ? CERTS_NODE_PEM "/" CERTS_PEM_CA : certs_path(CERTS_ARBITER_PEM, CERTS_PEM_CA, arbiter_ca);
     struct certs_place place;
+    const char *usual_nss = is_node ? CERTS_NODE_NSS : CERTS_ARBITER_NSS;
 
     certs_place_choose(false, nss->dir, is_node ? CERTS_NODE_PEM : CERTS_ARBITER_PEM, &place);
     source->kind = TLS_SOURCE_PEM;
     if (pem->cert_file != NULL) {
         source->pem = *pem;
-    } else if (place.form == CERTS_PEM &&
-               strcmp(nss->dir, is_node ? CERTS_NODE_NSS : CERTS_ARBITER_NSS) == 0) {
+    } else if (place.form == CERTS_PEM && strcmp(nss->dir, usual_nss) == 0) {
         source->pem = (struct tls_source_pem){.cert_file = own, .key_file = own, .ca_file = ca};
     } else {
         source->kind = TLS_SOURCE_NSS;

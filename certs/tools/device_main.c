@@ -251,9 +251,10 @@ static int renew(const struct node_certutil *call)
     if (problem != NULL)
         return tool_fail_text(TOOL_ARGUMENT, "%s", problem);
     err = join_cluster(&params, cluster, &why);
-    if (err == Q_OK)
-        printf("This node has its certificate for cluster \"%s\", in %s\n", cluster, call->place.dir);
-    return err == Q_OK ? TOOL_OK : tool_fail(&why, err == Q_ERR_ACCESS ? TOOL_CONTENT : TOOL_FAILED);
+    if (err != Q_OK)
+        return tool_fail(&why, err == Q_ERR_ACCESS ? TOOL_CONTENT : TOOL_FAILED);
+    printf("This node has its certificate for cluster \"%s\", in %s\n", cluster, call->place.dir);
+    return TOOL_OK;
 }
 
 /* --- Whole stores ------------------------------------------------------------------------------------ */

@@ -122,6 +122,11 @@ static void add_json(struct listing *listing, const char *role, X509 *cert, cons
     json_array_append_new(listing->array, one);
 }
 
+static const char *or_dash(const char *text)
+{
+    return text[0] != '\0' ? text : "-";
+}
+
 void listing_add(struct listing *listing, const char *role, X509 *cert)
 {
     char name[NAME_SIZE], serial[160], validity[EXPIRY_TEXT_SIZE + 64] = "revoked ";
@@ -144,9 +149,8 @@ void listing_add(struct listing *listing, const char *role, X509 *cert)
     else
         expiry_text(tls_time(X509_get0_notBefore(cert)), tls_time(X509_get0_notAfter(cert)),
                     (time_t)listing->now, validity, sizeof(validity));
-    printf("%-8s %-10s %-24s %-8.8s %-16s %s\n", serial, role, name,
-           holder.identity[0] != '\0' ? holder.identity : "-", holder.node[0] != '\0' ? holder.node : "-",
-           validity);
+    printf("%-8s %-10s %-24s %-8.8s %-16s %s\n", serial, role, name, or_dash(holder.identity),
+           or_dash(holder.node), validity);
 }
 
 /* ---- invitations --------------------------------------------------------------------------------------- */
@@ -190,9 +194,9 @@ void listing_add_invitation(struct listing *listing, const struct invitation *in
         printf("\nCodes\n%-24s %-8s %-16s %-8s %s\n", "Name", "Identity", "Node", "State", "When");
     listing->any_invitation = true;
     iso_time((time_t)(used ? invitation->used_s : invitation->expires_s), at);
-    printf("%-24s %-8.8s %-16s %-8s %s%s%s\n", invitation->cluster, identity[0] != '\0' ? identity : "-",
-           invitation->node[0] != '\0' ? invitation->node : "-", invitation_text(invitation, listing->now),
-           at, used ? " from " : "", invitation->used_from);
+    printf("%-24s %-8.8s %-16s %-8s %s%s%s\n", invitation->cluster, or_dash(identity),
+           or_dash(invitation->node), invitation_text(invitation, listing->now), at, used ? " from " : "",
+           invitation->used_from);
 }
 
 bool listing_end(struct listing *listing)

@@ -370,9 +370,12 @@ static void check_data_dir(int operation)
 {
     bool creates = operation == 'i' || operation == COMMON_IMPORT;
     struct q_failure why;
+    enum q_err err;
 
-    if (operation != 0 && operation != 'h' &&
-        (creates ? data_dir_claim(&why) : data_dir_check(false, &why)) != Q_OK)
+    if (operation == 0 || operation == 'h')
+        return;
+    err = creates ? data_dir_claim(&why) : data_dir_check(false, &why);
+    if (err != Q_OK)
         exit(tool_fail(&why, TOOL_FAILED));
 }
 

@@ -25,12 +25,12 @@ static void sort_one(struct record *record, X509 *cert)
 {
     bool current = certs_is_signed_by(cert, certs_ca_certificate(record->ca));
     struct tls_peer_names *names;
+    STACK_OF(X509) *list = current ? record->current : record->former;
 
     if (X509_cmp_current_time(X509_get0_notAfter(cert)) < 0 ||
         (!current && !certs_ca_trusts(record->ca, cert)) || tls_peer_names_new(cert, &names, NULL) != Q_OK)
         return;
-    if (revoked_when(&record->revoked, names) == 0 &&
-        sk_X509_push(current ? record->current : record->former, cert) > 0)
+    if (revoked_when(&record->revoked, names) == 0 && sk_X509_push(list, cert) > 0)
         X509_up_ref(cert);
     tls_peer_names_free(names);
 }
@@ -62,7 +62,8 @@ static size_t tell_waiting(const struct record *record)
         if (renewed || tls_peer_names_new(cert, &names, NULL) != Q_OK)
             continue;
         count++;
-        fprintf(stderr, "%-24s %s\n", names->count > 0 ? names->names[0] : "-",
+        fprintf(stderr, "%-24s ", names->count > 0 ? names->names[0] : "-");
+        fprintf(stderr, "%s\n",
                 names->node[0] != '\0' ? names->node : "(all nodes that share this certificate)");
         tls_peer_names_free(names);
     }

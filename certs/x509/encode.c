@@ -84,7 +84,9 @@ enum q_err certs_encode_exported(const X509 *cert, struct q_buf *out, struct q_f
     for (size_t i = 0; err == Q_OK && i < pem.size; i++) {
         char byte = (char)q_buf_bytes(&pem)[i];
 
-        q_buf_append(out, byte == '\n' ? "\r\n" : &byte, byte == '\n' ? 2 : 1);
+        if (byte == '\n')
+            q_buf_append_u8(out, '\r');
+        q_buf_append(out, &byte, 1);
     }
     q_buf_fini(&pem);
     if (err == Q_OK && out->failed)

@@ -287,9 +287,12 @@ static enum q_err add_names(struct making *m)
 
     if (names == NULL) {
         names = sk_GENERAL_NAME_new_null();
-        err = names == NULL                         ? certs_fail_memory(m->why)
-              : m->order->kind == CERTS_KIND_SERVER ? name_server(m, names)
-                                                    : name_member(m, names);
+        if (names == NULL)
+            err = certs_fail_memory(m->why);
+        else if (m->order->kind == CERTS_KIND_SERVER)
+            err = name_server(m, names);
+        else
+            err = name_member(m, names);
     }
     if (err == Q_OK && sk_GENERAL_NAME_num(names) > 0 &&
         X509_add1_ext_i2d(m->cert, NID_subject_alt_name, names, 0, X509V3_ADD_DEFAULT) != 1)

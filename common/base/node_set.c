@@ -192,8 +192,9 @@ void node_set_join(const struct node_set *set, char separator, char *text, size_
         size_t length = (size_t)(i == 0 ? snprintf(one, sizeof(one), "%u", set->ids[i])
                                         : snprintf(one, sizeof(one), "%c%u", separator, set->ids[i]));
         bool last = i + 1 == set->count;
+        size_t reserved = last ? 0 : strlen("...");
 
-        if (used + length + (last ? 0 : strlen("...")) >= size) {
+        if (used + length + reserved >= size) {
             snprintf(text + used, size - used, "...");
             return;
         }

@@ -50,9 +50,9 @@ void real_time_move_to_root_group(void)
 static int set_policy(int policy, int priority, bool is_inherited)
 {
     struct sched_param parameters = {.sched_priority = priority};
+    int flags = is_inherited ? 0 : SCHED_RESET_ON_FORK;
 
-    return sched_setscheduler(0, policy | (is_inherited ? 0 : SCHED_RESET_ON_FORK), &parameters) == 0 ? 0
-                                                                                                      : errno;
+    return sched_setscheduler(0, policy | flags, &parameters) == 0 ? 0 : errno;
 }
 
 #ifdef Q_SANITIZED

@@ -56,9 +56,12 @@ void condition_set(const char *code, int priority, const char *format, ...)
                                 .began_ms = clock_monotonic_ms()};
     }
     entry->expires_ms = UINT64_MAX;
-    entry->condition.severity = priority <= LOG_CRIT      ? "problem"
-                                : priority <= LOG_WARNING ? "warning"
-                                                          : "advice";
+    if (priority <= LOG_CRIT)
+        entry->condition.severity = "problem";
+    else if (priority <= LOG_WARNING)
+        entry->condition.severity = "warning";
+    else
+        entry->condition.severity = "advice";
     va_start(arguments, format);
     vsnprintf(entry->condition.text, CONDITION_TEXT_SIZE, format, arguments);
     va_end(arguments);

@@ -183,9 +183,16 @@ void log_set_debug(bool on)
     route->syslog_priority = route->stderr_priority;
 }
 
+static int first_priority(const struct log_config *config)
+{
+    if (config->is_core)
+        return LOG_WARNING;
+    return config->debug_count > 0 ? LOG_DEBUG : LOG_INFO;
+}
+
 void log_open(const struct log_config *config)
 {
-    int priority = config->is_core ? LOG_WARNING : config->debug_count > 0 ? LOG_DEBUG : LOG_INFO;
+    int priority = first_priority(config);
     struct log_routes routes = {.with_time = true, .with_milliseconds = config->is_core};
 
     state.config = *config;

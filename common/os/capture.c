@@ -59,8 +59,9 @@ static enum q_err collect(struct capture *capture, pid_t pid, int fd)
         bool is_over = has_exited(pid);
         char bytes[16384];
         ssize_t size;
+        int wait_ms = is_over ? 0 : LOOK_MS;
 
-        if (poll(fds, 2, is_over ? 0 : LOOK_MS) == 0 && is_over)
+        if (poll(fds, 2, wait_ms) == 0 && is_over)
             return Q_OK;
         if (fds[0].revents == 0)
             continue;

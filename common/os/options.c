@@ -177,9 +177,11 @@ static enum q_err parse(const struct option_row *rows, bool like_script, int arg
         if (result != Q_OK || by_key[key]->ends)
             return result;
     }
-    if (key != -1 && like_script)
-        fprintf(stderr, key == ':' ? "Option %s requires an argument.\n" : "Invalid option: %s\n",
-                optopt > 0 && optopt < 128 ? kept_text("-%c", optopt) : argv[optind - 1]);
+    if (key != -1 && like_script) {
+        const char *option = optopt > 0 && optopt < 128 ? kept_text("-%c", optopt) : argv[optind - 1];
+
+        fprintf(stderr, key == ':' ? "Option %s requires an argument.\n" : "Invalid option: %s\n", option);
+    }
     return key == -1 ? Q_OK : q_fail(why, Q_ERR_INVALID, "%s", "");
 }
 
@@ -201,9 +203,9 @@ void options_read(const struct option_program *program, const struct option_row 
         {.more = with_version},
     };
     struct q_failure why;
+    const struct option_row *all = program->help != NULL ? with_help : with_version;
 
-    if (parse(program->help != NULL ? with_help : with_version, program->like_script, argc, argv, &why) !=
-        Q_OK) {
+    if (parse(all, program->like_script, argc, argv, &why) != Q_OK) {
         if (why.text[0] != '\0')
             fprintf(stderr, "%s: %s\n", program->name, why.text);
         else if (program->usage != NULL)

@@ -60,7 +60,11 @@ static bool is_connected_to(int fd, const char *service)
     if (getpeername(fd, (struct sockaddr *)&address, &size) != 0 || address.sun_family != AF_UNIX)
         return false;
     slash = strrchr(name, '/');
-    return strcmp(name[0] == '\0' ? name + 1 : slash != NULL ? slash + 1 : name, service) == 0;
+    if (name[0] == '\0')
+        name++;
+    else if (slash != NULL)
+        name = slash + 1;
+    return strcmp(name, service) == 0;
 }
 
 /*

@@ -83,16 +83,16 @@ static enum q_err log_in(struct nss_load *l)
     const char *path = l->src->password_file;
     char password[PASSWORD_SIZE_MAX] = "";
     enum q_err err = Q_OK;
+    const char *which = path != NULL ? "in " : "that is empty";
 
     if (path != NULL && !nss_read_password(path, password, sizeof(password)))
         err = q_fail(l->why, errno == EACCES ? Q_ERR_ACCESS : Q_ERR_NOT_FOUND,
                      "The password file %s of the certificate database %s cannot be opened: %s.", path,
                      l->src->dir, strerror(errno));
     if (err == Q_OK && PK11_NeedLogin(l->slot) && PK11_CheckUserPassword(l->slot, password) != SECSuccess)
-        err = q_fail(
-            l->why, Q_ERR_ACCESS, "The certificate database %s does not open with the password %s%s: %s.",
-            l->src->dir, l->src->password_file != NULL ? "in " : "that is empty",
-            l->src->password_file != NULL ? l->src->password_file : "; set a password file", nss_reason());
+        err = q_fail(l->why, Q_ERR_ACCESS,
+                     "The certificate database %s does not open with the password %s%s: %s.", l->src->dir,
+                     which, path != NULL ? path : "; set a password file", nss_reason());
     OPENSSL_cleanse(password, sizeof(password));
     return err;
 }
@@ -138,6 +138,8 @@ static enum q_err vet(struct nss_load *l, const CERTCertificate *original, X509 
 
 static enum q_err copy_trusted(struct nss_load *l, enum tls_role role, struct tls_material *m)
 {
+    const char *peer = role == TLS_ROLE_SERVER ? "client" : "server";
+
     for (CERTCertListNode *n = CERT_LIST_HEAD(l->all); !CERT_LIST_END(n, l->all); n = CERT_LIST_NEXT(n)) {
         X509 *cert;
 
@@ -158,8 +160,7 @@ static enum q_err copy_trusted(struct nss_load *l, enum tls_role role, struct tl
         return q_fail(l->why, Q_ERR_INVALID,
                       "No CA in the database %s is trusted for %s certificates (flag %s in the list of "
                       "\"certutil -L -d %s\"): import the CA's certificate with trust CT,c,c.",
-                      l->src->dir, role == TLS_ROLE_SERVER ? "client" : "server",
-                      role == TLS_ROLE_SERVER ? "T" : "C", l->src->dir);
+                      l->src->dir, peer, role == TLS_ROLE_SERVER ? "T" : "C", l->src->dir);
     return Q_OK;
 }
 

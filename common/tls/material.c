@@ -42,12 +42,14 @@ void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, cons
     const char *before = m->warning != NULL ? m->warning : "";
     struct stat st;
     char *all;
+    const char *blank = before[0] != '\0' ? " " : "";
+    const char *how;
 
     if (stat(path, &st) != 0 || (st.st_mode & (S_IROTH | S_IWOTH)) == 0)
         return;
+    how = (st.st_mode & S_IROTH) != 0 ? "read" : "written";
     if (asprintf(&all, "%s%sThe %s %s can be %s by every user of this machine: run chmod o= on it.", before,
-                 before[0] != '\0' ? " " : "", kind, path,
-                 (st.st_mode & S_IROTH) != 0 ? "read" : "written") < 0)
+                 blank, kind, path, how) < 0)
         return;
     free(m->warning);
     m->warning = all;

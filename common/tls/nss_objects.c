@@ -48,10 +48,11 @@ static bool find_writer(const char *path, struct nss_user *user)
         return false;
     if (st.st_uid != 0) {
         entry = getpwuid(st.st_uid);
-        *user = (struct nss_user){.uid = st.st_uid,
-                                  .gid = entry != NULL    ? entry->pw_gid
-                                         : st.st_gid != 0 ? st.st_gid
-                                                          : NOBODY};
+        *user = (struct nss_user){.uid = st.st_uid, .gid = NOBODY};
+        if (entry != NULL)
+            user->gid = entry->pw_gid;
+        else if (st.st_gid != 0)
+            user->gid = st.st_gid;
     } else {
         entry = user_of_group(st.st_gid);
         *user = (struct nss_user){

@@ -413,6 +413,7 @@ bool wire_decode(const uint8_t *bytes, size_t size, struct wire_message *out)
     struct values values;
     struct tlv_cursor body;
     uint64_t type;
+    struct wire_node_list *list = NULL;
 
     clear(out);
     if (size < WIRE_HEADER_SIZE) {
@@ -425,7 +426,10 @@ bool wire_decode(const uint8_t *bytes, size_t size, struct wire_message *out)
         return false;
     }
     body = (struct tlv_cursor){bytes + WIRE_HEADER_SIZE, size - WIRE_HEADER_SIZE};
-    if (!decode_body(body, &values, type == WIRE_NODE_LIST ? &out->u.node_list : NULL)) {
+    if (type == WIRE_NODE_LIST) {
+        list = &out->u.node_list;
+    }
+    if (!decode_body(body, &values, list)) {
         out->present = values.present & WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER);
         out->seq = number32(&values, WIRE_TLV_MSG_SEQ_NUMBER);
         return false;

@@ -90,7 +90,9 @@ static void relay(cpg_handle_t cpg, int fd)
     cs_error_t result = cpg_fd_get(cpg, &fds[1].fd);
 
     while (result == CS_OK || result == CS_ERR_TRY_AGAIN) {
-        if (poll(fds, 2, waiting.iov_len > 0 ? TRY_AGAIN_MS : -1) < 0)
+        int wait_ms = waiting.iov_len > 0 ? TRY_AGAIN_MS : -1;
+
+        if (poll(fds, 2, wait_ms) < 0)
             continue;
         if (fds[0].revents != 0) {
             ssize_t size = recv(fd, bytes, sizeof(bytes), 0);

@@ -352,8 +352,9 @@ static void on_time(struct worker *worker)
 
     for (size_t i = 0; i < worker->leftover_count; i++) {
         struct leftover *leftover = &worker->leftovers[i];
+        int signal_number = now_ms >= leftover->kill_at_ms ? SIGKILL : 0;
 
-        if (kill(-leftover->group, now_ms >= leftover->kill_at_ms ? SIGKILL : 0) == 0)
+        if (kill(-leftover->group, signal_number) == 0)
             worker->leftovers[kept++] = *leftover;
     }
     worker->leftover_count = kept;

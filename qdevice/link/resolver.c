@@ -22,12 +22,15 @@ void resolver_init(struct resolver *resolver, qb_loop_t *loop,
 static void look_up(const char *host, uint16_t port, int ip_version, int flags,
                     struct resolver_answer *answer)
 {
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = flags};
+    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = flags};
     struct addrinfo *list = NULL;
     char service[8];
     int failure;
 
-    hints.ai_family = ip_version == 4 ? AF_INET : ip_version == 6 ? AF_INET6 : AF_UNSPEC;
+    if (ip_version == 4)
+        hints.ai_family = AF_INET;
+    else if (ip_version == 6)
+        hints.ai_family = AF_INET6;
     snprintf(service, sizeof(service), "%u", port);
     failure = getaddrinfo(host, service, &hints, &list);
     if ((flags & AI_ADDRCONFIG) != 0 &&

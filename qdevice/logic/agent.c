@@ -224,7 +224,7 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
      * delivered late (docs/spec/observed.md). That can bring a withdrawn vote back, or remove the present
      * one.
      */
-    if (a->cast == (a->quorate ? AGENT_CAST_NO : AGENT_CAST_YES))
+    if ((a->quorate && a->cast == AGENT_CAST_NO) || (!a->quorate && a->cast == AGENT_CAST_YES))
         a->cast_again = true;
     conversation_quorum_list(a);
 }

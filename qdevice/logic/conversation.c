@@ -214,6 +214,7 @@ static void send_echo(struct agent *a)
 static void become_ready(struct agent *a, const struct wire_message *message)
 {
     const struct wire_init_reply *reply = &message->u.init_reply;
+    const char *how = a->secured ? " over TLS" : " in plain text";
 
     a->link = AGENT_READY;
     a->session++;
@@ -241,8 +242,8 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     heard(a, a->init_sent_ms);
     if (!a->ours)
         extended_limit(a, 0, "this arbiter does not honour leases");
-    agent_act_note(a, LOG_NOTICE, "arbiter %s: connected%s%s", a->hosts[a->host],
-                   a->secured ? " over TLS" : " in plain text", a->ours ? "; it honours leases" : "");
+    agent_act_note(a, LOG_NOTICE, "arbiter %s: connected%s%s", a->hosts[a->host], how,
+                   a->ours ? "; it honours leases" : "");
     send_echo(a);
 }
 

@@ -37,9 +37,9 @@ static uint32_t id_from_address(const char *address, bool clear_high_bit)
     for (int part = 0; part < 4; part++) {
         char *end;
         unsigned long value = strtoul(address, &end, 10);
+        char follower = part < 3 ? '.' : '\0';
 
-        if (end == address || *address < '0' || *address > '9' || value > 255 ||
-            *end != (part < 3 ? '.' : '\0'))
+        if (end == address || *address < '0' || *address > '9' || value > 255 || *end != follower)
             return 0;
         id = id << 8 | (uint32_t)value;
         address = end + 1;

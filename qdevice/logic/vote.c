@@ -418,11 +418,11 @@ static void explain_absence(const struct agent *a, char *text, size_t size)
 {
     const char *open = a->problem[0] != '\0' ? " (" : "";
     const char *close = a->problem[0] != '\0' ? ")" : "";
+    const char *state = a->refused ? "refuses this node" : "cannot be reached";
 
     if (a->cast == AGENT_CAST_YES)
         snprintf(text, size, "Yes, for another %llu ms: the arbiter %s%s%s%s, its grant still holds",
-                 (unsigned long long)(a->cast_until_ms - a->now_ms),
-                 a->refused ? "refuses this node" : "cannot be reached", open, a->problem, close);
+                 (unsigned long long)(a->cast_until_ms - a->now_ms), state, open, a->problem, close);
     else
         snprintf(text, size, "No: %s%s%s%s",
                  a->refused ? "the arbiter refuses this node" : "no arbiter can be reached", open, a->problem,
@@ -432,14 +432,14 @@ static void explain_absence(const struct agent *a, char *text, size_t size)
 static void explain_extended(const struct agent *a, char *text, size_t size)
 {
     char length[WIRE_DURATION_TEXT_SIZE];
+    const char *state = a->refused ? "refuses this node" : "cannot be reached";
 
     wire_duration_text(extended_left_s(a), length);
     if (a->link == AGENT_READY)
         snprintf(text, size,
                  "Yes: the arbiter granted it, and the extended lease holds %s if the arbiter fails", length);
     else
-        snprintf(text, size, "Yes: the arbiter %s, but the extended lease holds %s (%.384s)",
-                 a->refused ? "refuses this node" : "cannot be reached", length,
+        snprintf(text, size, "Yes: the arbiter %s, but the extended lease holds %s (%.384s)", state, length,
                  a->problem[0] != '\0' ? a->problem : "reconnecting");
 }
 

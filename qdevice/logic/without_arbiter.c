@@ -226,13 +226,13 @@ void without_arbiter_explain(const struct agent *a, char *text, size_t size)
     uint32_t own = a->config.node_id, peer = without_arbiter_peer(a);
     const char *obstacle = election_obstacle(a);
     char length[WIRE_DURATION_TEXT_SIZE];
+    uint32_t elected = a->elected ? own : peer, other = a->elected ? peer : own;
 
     if (peer != 0 && (a->elected || (election_has_promised(a) && obstacle == NULL)))
         snprintf(
             text, size,
             "Node %u was elected. If node %u fails, node %u continues; if node %u fails, the cluster stops.",
-            a->elected ? own : peer, a->elected ? peer : own, a->elected ? own : peer,
-            a->elected ? own : peer);
+            elected, other, elected, elected);
     else if (a->override.is_forced)
         snprintf(text, size, "The vote is forced until the arbiter or another node returns.");
     else if (a->extended_s > 0)

@@ -64,16 +64,17 @@ static json_t *without_arbiter(const struct agent_config *config, const struct a
 {
     bool is_limited = status->extended_until_ms != AGENT_NEVER;
     bool waits = status->waits_for != 0;
+    uint64_t extended_until_ms = is_limited ? status->extended_until_ms : 0;
+    uint64_t waits_until_ms = waits && status->waits_until_ms != AGENT_NEVER ? status->waits_until_ms : 0;
 
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:b, s:s}", "setting",
                      q_json_lease(config->without_arbiter_s), "available", q_json_lease(status->available_s),
                      "extended_lease", q_json_lease(status->extended_s), "extended_left",
-                     q_json_lease(extended_left_s(status)), "extended_until",
-                     wall_time(is_limited ? status->extended_until_ms : 0), "elected", status->elected,
-                     "promised", status->promised, "waits_for_node",
+                     q_json_lease(extended_left_s(status)), "extended_until", wall_time(extended_until_ms),
+                     "elected", status->elected, "promised", status->promised, "waits_for_node",
                      waits ? json_integer(status->waits_for) : json_null(), "waits_until",
-                     wall_time(waits && status->waits_until_ms != AGENT_NEVER ? status->waits_until_ms : 0),
-                     "election_blocked", status->election_is_blocked, "text", status->without_arbiter);
+                     wall_time(waits_until_ms), "election_blocked", status->election_is_blocked, "text",
+                     status->without_arbiter);
 }
 
 static json_t *arbiter(const struct device *device, const struct agent_status *status)

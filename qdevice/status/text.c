@@ -66,9 +66,11 @@ static void put_quorum(const struct device *device, const struct agent_status *s
         text_append(out, "    %" PRIu32 "\tNode ID = %" PRIu32 ", State = %s\n", i,
                     status->quorum_nodes[i].node_id, states[status->quorum_nodes[i].state]);
     text_append(out, "Expected votes:\t\t%" PRIu32 "\n", core_expected_votes(device->core));
-    text_append(out, "Last poll call:\t\t%s%s\n",
-                report->polled_wall_ms == 0 ? "Never" : time_text(report->polled_wall_ms, text),
-                report->polled_wall_ms != 0 && report->cast == AGENT_CAST_YES ? " (cast vote)" : "");
+    if (report->polled_wall_ms == 0)
+        text_append(out, "Last poll call:\t\tNever\n");
+    else
+        text_append(out, "Last poll call:\t\t%s%s\n", time_text(report->polled_wall_ms, text),
+                    report->cast == AGENT_CAST_YES ? " (cast vote)" : "");
 }
 
 static void put_general(const struct device *device, const struct agent_status *status, bool verbose,

@@ -359,13 +359,18 @@ static void step(struct etcd_group *group, struct owner_event *event)
     loop_timer_set(&group->timer, MIN(owner_deadline_ms(group->owner), batch_due_ms(group)));
 }
 
+static enum owner_event_type event_type_for(const struct arbiter_action *action)
+{
+    if (action->type == ARBITER_ACT_CLAIM)
+        return OWNER_EV_CLAIM;
+    return action->type == ARBITER_ACT_PERSIST ? OWNER_EV_PERSIST : OWNER_EV_FORGET;
+}
+
 void group_carry_out(struct etcd_group *group, const struct arbiter_action *action,
                      const struct actions *list)
 {
     struct owner_event event = {
-        .type = action->type == ARBITER_ACT_CLAIM     ? OWNER_EV_CLAIM
-                : action->type == ARBITER_ACT_PERSIST ? OWNER_EV_PERSIST
-                                                      : OWNER_EV_FORGET,
+        .type = event_type_for(action),
         .name = {actions_bytes(list, action->name), action->name.size},
         .record = {actions_bytes(list, action->data), action->data.size},
         .cluster_id = action->cluster_id,

@@ -354,11 +354,15 @@ void agreement_negotiate(struct arbiter *a, struct cluster *cluster)
     struct cluster_proposal *proposal = &cluster->proposal;
     bool is_under_way = proposal->step == PROPOSAL_SAVING || proposal->step == PROPOSAL_SENT;
     struct survey survey;
+    bool must_begin;
 
     if (!a->settings.strict || !take_survey(a, cluster, &survey))
         return;
-    if (is_under_way ? survey.wanted_s > proposal->terms.seconds || survey.wanted_s < proposal->terms.common_s
-                     : needs_new_id(a, cluster, &survey)) {
+    if (is_under_way)
+        must_begin = survey.wanted_s > proposal->terms.seconds || survey.wanted_s < proposal->terms.common_s;
+    else
+        must_begin = needs_new_id(a, cluster, &survey);
+    if (must_begin) {
         prepare(a, cluster, &survey);
     } else if (proposal->step == PROPOSAL_SAVING) {
         if (cluster->durable.is_probing || !durable_is_current(cluster))

@@ -44,9 +44,12 @@ void ffsplit_decide(const struct view *view, struct verdict *verdict)
         return;
     }
     if (best.winner == VERDICT_NOBODY) {
-        snprintf(why, sizeof(why), "%sno partition has %shalf of the %u nodes",
-                 view_is_disputed(view) ? "nodes do not agree on the membership, " : "",
-                 view_is_disputed(view) ? "more than " : "", view->config->count);
+        if (view_is_disputed(view))
+            snprintf(why, sizeof(why),
+                     "nodes do not agree on the membership, no partition has more than half of the %u nodes",
+                     view->config->count);
+        else
+            snprintf(why, sizeof(why), "no partition has half of the %u nodes", view->config->count);
         verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE,
                     view_is_disputed(view) ? RULE_DISPUTED : RULE_NO_HALF, why);
         return;

@@ -359,6 +359,13 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
     return WIRE_ERROR_NONE;
 }
 
+static const char *describe_security(const struct session *session)
+{
+    if (session->cert_verified)
+        return " with a verified certificate";
+    return session->secured ? " over TLS" : " in plain text";
+}
+
 void init_on_message(struct arbiter *a, struct session *session, const struct wire_message *message)
 {
     enum wire_error error = WIRE_ERROR_DUPLICATE_NODE_ID;
@@ -378,10 +385,7 @@ void init_on_message(struct arbiter *a, struct session *session, const struct wi
     }
     session_schedule(a, session);
     emit_cluster_note(a, LOG_INFO, session->cluster, session->member->node_id,
-                      "connected from %s%s, %s, heartbeat %u ms", session->peer,
-                      session->cert_verified ? " with a verified certificate"
-                      : session->secured     ? " over TLS"
-                                             : " in plain text",
+                      "connected from %s%s, %s, heartbeat %u ms", session->peer, describe_security(session),
                       wire_algorithm_name(message->u.init.algorithm), message->u.init.heartbeat_ms);
     if (extended_on_join(a, session->cluster, session->member))
         delivery_evaluate(a, session->cluster);

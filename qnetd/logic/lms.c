@@ -39,11 +39,11 @@ void lms_decide(const struct view *view, struct verdict *verdict)
     if (best.winner == VERDICT_NOBODY)
         best = ranking_best(view, may_win);
     if (best.winner == VERDICT_NOBODY) {
-        verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE,
-                    view_is_promised(view) ? RULE_PROMISED : RULE_DISPUTED,
-                    view_is_promised(view)
-                        ? VERDICT_PROMISED
-                        : "nodes do not agree on the membership, no partition has more than half of them");
+        if (view_is_promised(view))
+            verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE, RULE_PROMISED, VERDICT_PROMISED);
+        else
+            verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE, RULE_DISPUTED,
+                        "nodes do not agree on the membership, no partition has more than half of them");
         return;
     }
     if (view->partition_count == 1)

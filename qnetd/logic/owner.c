@@ -387,7 +387,10 @@ static void on_written(struct owner *o, const struct owner_event *event)
     }
     if (event->answer != OWNER_UNANSWERED) {
         h->revision = event->revision;
-        h->owner = event->answer == OWNER_REFUSED ? event->owner : h->written == RELEASED ? 0 : o->id;
+        if (event->answer == OWNER_REFUSED)
+            h->owner = event->owner;
+        else
+            h->owner = h->written == RELEASED ? 0 : o->id;
     }
     switch (h->state) {
     case CLAIMED:

@@ -312,6 +312,7 @@ void session_on_tls(struct arbiter *a, struct session *session, const struct arb
 {
     const char *const *names = event->u.tls.names;
     size_t count = event->u.tls.name_count;
+    const char *holder = count > 0 ? names[0] : "nobody";
     enum cert_names_match match;
 
     if (session->state != SESSION_SECURING)
@@ -329,8 +330,7 @@ void session_on_tls(struct arbiter *a, struct session *session, const struct arb
     }
     emit_close(
         a, session,
-        "the client's certificate is for \"%s\", but the client says it belongs to another cluster%s",
-        count > 0 ? names[0] : "nobody",
+        "the client's certificate is for \"%s\", but the client says it belongs to another cluster%s", holder,
         match == CERT_NAMES_SAME
             ? ": make a certificate for totem.cluster_name exactly as it is spelled, with that name first"
             : "");

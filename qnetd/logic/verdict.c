@@ -77,10 +77,11 @@ static void append_losers(struct verdict *verdict, size_t *used, const struct vi
 {
     const char *separator = "";
     uint32_t count = 0;
+    size_t winner_count = verdict->winner == VERDICT_NOBODY ? 0 : 1;
 
     for (size_t i = 0; i < view->partition_count; i++)
         count += (int)i == verdict->winner ? 0 : view->partitions[i].members.count;
-    if (view->partition_count == (verdict->winner == VERDICT_NOBODY ? 0 : 1))
+    if (view->partition_count == winner_count)
         return;
     append(verdict, used, verdict->winner == VERDICT_NOBODY ? "" : ", ");
     append(verdict, used, count == 1 ? "node " : "nodes ");

@@ -63,6 +63,7 @@ static enum q_err add_report(struct view_storage *storage, const struct cluster 
 static enum q_err gather_config(struct view_storage *storage, const struct cluster *cluster)
 {
     const struct member *first = NULL;
+    const struct node_set *listed;
 
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!member_is_reporting(cluster, m))
@@ -75,8 +76,8 @@ static enum q_err gather_config(struct view_storage *storage, const struct clust
         }
         if (m->reported.has_config && first == NULL)
             first = m;
-        if (node_set_unite(&storage->config,
-                           m->reported.has_config ? &m->reported.config : &m->reported.membership) != Q_OK)
+        listed = m->reported.has_config ? &m->reported.config : &m->reported.membership;
+        if (node_set_unite(&storage->config, listed) != Q_OK)
             return Q_ERR_NO_MEMORY;
     }
     return Q_OK;
@@ -165,8 +166,10 @@ static void drop_moved_on(struct view_partition *partition, const struct node_se
 
     for (uint32_t i = 0; i < members->count; i++) {
         const struct whereabouts *place = &places[index_of(named, members->ids[i])];
+        bool has_stayed =
+            place->reported != NULL ? place->reported == partition : place->newest_seq <= partition->ring.seq;
 
-        if (place->reported != NULL ? place->reported == partition : place->newest_seq <= partition->ring.seq)
+        if (has_stayed)
             members->ids[kept++] = members->ids[i];
     }
     members->count = kept;

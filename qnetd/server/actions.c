@@ -290,9 +290,9 @@ static void carry_out_note(struct server_actions *actions, const struct actions 
 {
     struct connection *connection = connection_table_get(actions->connections, action->conn);
     struct wire_bytes name = {actions_bytes(list, action->name), action->name.size};
+    const char *peer = connection == NULL ? NULL : connection->peer;
 
-    if (note_log_write(actions->note_log, actions->arbiter, list, action,
-                       connection == NULL ? NULL : connection->peer, clock_monotonic_ms()) &&
+    if (note_log_write(actions->note_log, actions->arbiter, list, action, peer, clock_monotonic_ms()) &&
         action->kind == ARBITER_NOTE_DECISION)
         decisions_add(actions->decisions, clock_wall_ms(), action->priority, name,
                       actions_text(list, action->cause), actions_text(list, action->data));

@@ -185,12 +185,13 @@ enum q_err connection_watch(const struct connection_table *table, struct connect
     int epoll_fd = wanted_epoll(table, connection);
     struct epoll_event event = {.events = wanted_events(connection), .data.u64 = connection->id};
     bool moves = connection->epoll_fd != epoll_fd;
+    int operation = moves ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
 
     if (!moves && event.events == connection->epoll_events)
         return Q_OK;
     if (moves)
         connection_unwatch(connection);
-    if (epoll_ctl(epoll_fd, moves ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, connection->stream.fd, &event) != 0)
+    if (epoll_ctl(epoll_fd, operation, connection->stream.fd, &event) != 0)
         return Q_ERR_IO;
     connection->epoll_fd = epoll_fd;
     connection->epoll_events = event.events;

@@ -163,12 +163,17 @@ static void put_set(struct q_buf *out, const struct member *member, const char *
     text_append(out, "}");
 }
 
+static const char *on_off(bool is_on)
+{
+    return is_on ? "on" : "off";
+}
+
 static void put_cluster(struct q_buf *out, const struct arbiter_settings *settings,
                         const struct cluster *cluster)
 {
     text_append(out, "%s\nrecorded\nsettings strict=%s kap=%s dpd=%s\ncluster c %s ", cluster->label,
-                settings->strict ? "on" : "off", settings->keep_active_partition ? "on" : "off",
-                settings->dpd_enabled ? "on" : "off", wire_algorithm_name(cluster->algorithm));
+                on_off(settings->strict), on_off(settings->keep_active_partition),
+                on_off(settings->dpd_enabled), wire_algorithm_name(cluster->algorithm));
     if (cluster->tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID)
         text_append(out, "%" PRIu32 "\n", cluster->tie_breaker.node_id);
     else

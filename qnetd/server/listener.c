@@ -81,9 +81,11 @@ static int open_named(const struct settings *settings, const char **step, const 
     int fd = -1;
     int error;
 
-    hints.ai_family = settings->family == SETTINGS_FAMILY_IPV4   ? AF_INET
-                      : settings->family == SETTINGS_FAMILY_IPV6 ? AF_INET6
-                                                                 : AF_UNSPEC;
+    hints.ai_family = AF_UNSPEC;
+    if (settings->family == SETTINGS_FAMILY_IPV4)
+        hints.ai_family = AF_INET;
+    else if (settings->family == SETTINGS_FAMILY_IPV6)
+        hints.ai_family = AF_INET6;
     snprintf(port, sizeof(port), "%u", (unsigned)settings->listen_port);
     *step = "resolve the name";
     error = getaddrinfo(settings->listen_address, port, &hints, &found);

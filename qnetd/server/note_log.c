@@ -76,8 +76,9 @@ static void write_prefix(const struct arbiter *arbiter, const struct actions *ac
     int used;
 
     if (action->cluster_id == 0) {
-        snprintf(prefix, PREFIX_SIZE, "%s%s%s", peer == NULL ? "" : "client ", peer == NULL ? "" : peer,
-                 peer == NULL ? "" : ": ");
+        prefix[0] = '\0';
+        if (peer != NULL)
+            snprintf(prefix, PREFIX_SIZE, "client %s: ", peer);
         return;
     }
     printable_text(name.data, name.size, label, sizeof(label));

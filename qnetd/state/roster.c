@@ -163,14 +163,14 @@ static void encode(const struct roster_cluster *cluster, bool has_budget, struct
 
     for (const struct roster_node *node = cluster->nodes; node != NULL; node = node->next) {
         bool is_connected = !is_to_be_saved_as_gone(node, has_budget);
+        json_int_t seen_s = is_connected ? 0 : node->last_seen_s;
 
         if (node->is_configured)
             q_json_append(&nodes,
                           json_pack("{s:I, s:s, s:s, s:I, s:b, s:I, s:b, s:b}", "id", (json_int_t)node->id,
                                     "name", node->name != NULL ? node->name : "", "address", node->address,
                                     "certificate_expires", (json_int_t)node->certificate_expires_s,
-                                    "connected", is_connected, "last_seen",
-                                    (json_int_t)(is_connected ? 0 : node->last_seen_s), "before_restart",
+                                    "connected", is_connected, "last_seen", seen_s, "before_restart",
                                     !is_connected && node->is_before_restart, "stopped",
                                     !is_connected && node->was_stopped));
     }

@@ -200,6 +200,9 @@ static json_t *lease_value(const struct member *member)
 static json_t *with_connection(json_t *object, const struct status_source *source,
                                const struct member *member)
 {
+    json_t *quorate = member->reported.has_quorum ? json_boolean(member->reported.quorate) : json_null();
+    json_t *config = member->reported.has_config ? config_value(member) : json_null();
+
     object = with(object,
                   json_pack("{s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:b}", "address", text_value(member->peer),
                             "connected_since", moment_value(source, member->joined_ms), "last_heard",
@@ -211,13 +214,10 @@ static json_t *with_connection(json_t *object, const struct status_source *sourc
                                     "ring_weight", q_json_weight(member->reported.ring_weight)));
     return with(
         object,
-        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "configuration",
-                  member->reported.has_config ? config_value(member) : json_null(), "membership",
+        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "configuration", config, "membership",
                   member->reported.has_membership ? q_json_nodes(&member->reported.membership) : json_null(),
                   "ring", q_json_ring(member->reported.ring), "heuristics", heuristics_value(member),
-                  "quorate",
-                  member->reported.has_quorum ? json_boolean(member->reported.quorate) : json_null(),
-                  "last_message_vote", vote_value(member->vote.latest), "last_verdict",
+                  "quorate", quorate, "last_message_vote", vote_value(member->vote.latest), "last_verdict",
                   vote_value(member->vote.verdict), "vote_confirmed", !member->vote.unconfirmed));
 }
 
@@ -225,11 +225,11 @@ static json_t *member_value(const struct status_source *source, const struct clu
                             const struct member *member)
 {
     bool is_expiring = member->grant.state == GRANT_EXPIRING;
+    const char *vote = member->grant.state == GRANT_NONE ? "NACK" : "ACK";
     json_t *object =
         json_pack("{s:o, s:b, s:b, s:s, s:s, s:o, s:b}", "node_id", number(member->node_id), "connected",
                   member->conn != 0, "reporting", member_is_reporting(cluster, member), "effective_vote",
-                  member->grant.state == GRANT_NONE ? "NACK" : "ACK", "grant",
-                  status_grant_text((int)member->grant.state), "expiring_until",
+                  vote, "grant", status_grant_text((int)member->grant.state), "expiring_until",
                   is_expiring ? moment_value(source, grant_end_ms(&member->grant)) : json_null(),
                   "from_before_restart", member->grant.restored);
 
@@ -286,10 +286,11 @@ static json_t *name_value(struct wire_bytes name)
 static json_t *tie_breaker_value(struct wire_tie_breaker tie_breaker)
 {
     static const char *const modes[] = {"", "lowest", "highest", "node"};
+    const char *mode = (unsigned)tie_breaker.mode < 4 ? modes[tie_breaker.mode] : "";
     bool by_node = tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID;
 
-    return json_pack("{s:s, s:o}", "mode", (unsigned)tie_breaker.mode < 4 ? modes[tie_breaker.mode] : "",
-                     "node_id", by_node ? number(tie_breaker.node_id) : json_null());
+    return json_pack("{s:s, s:o}", "mode", mode, "node_id",
+                     by_node ? number(tie_breaker.node_id) : json_null());
 }
 
 /* Until when the present phase lasts at most. */
@@ -312,6 +313,7 @@ static json_t *cluster_value(const struct status_source *source, const struct cl
 {
     char identity[CLUSTER_IDENTITY_TEXT_SIZE], text[STATUS_WARNING_SIZE];
     json_t *object, *nodes = json_array();
+    const char *stale_node = cluster_refuses_stale(cluster) ? "wait" : "vote";
 
     cluster_identity_text(&cluster->identity, identity);
     for (const struct member *member = cluster->members; member != NULL; member = member->next)
@@ -330,11 +332,10 @@ static json_t *cluster_value(const struct status_source *source, const struct cl
                        "reason", text_or_null(cluster->verdict.reason), "decided",
                        moment_value(source, cluster->decided_ms)));
     object =
-        with(object,
-             json_pack("{s:s, s:o, s:o, s:o}", "stale_node", cluster_refuses_stale(cluster) ? "wait" : "vote",
-                       "current_nodes", q_json_nodes(&cluster->agreement.freshness.current),
-                       "without_arbiter", text_value(status_without_arbiter(source, cluster, text)),
-                       "waits_for_node", cluster->waits_for == 0 ? json_null() : number(cluster->waits_for)));
+        with(object, json_pack("{s:s, s:o, s:o, s:o}", "stale_node", stale_node, "current_nodes",
+                               q_json_nodes(&cluster->agreement.freshness.current), "without_arbiter",
+                               text_value(status_without_arbiter(source, cluster, text)), "waits_for_node",
+                               cluster->waits_for == 0 ? json_null() : number(cluster->waits_for)));
     return with(object, json_pack("{s:o, s:o, s:o, s:o}", "winner", q_json_nodes(&cluster->winner),
                                   "last_granted", q_json_nodes(&cluster->granted.nodes), "partitions",
                                   partitions_value(cluster), "nodes", nodes));
@@ -402,11 +403,11 @@ static json_t *overview_node(const struct status_source *source, const struct cl
     const struct member *member = cluster != NULL ? cluster_find_member(cluster, node->id) : NULL;
     bool is_connected = member != NULL && member->conn != 0;
     int64_t contact_s = is_connected ? status_wall_ms(source, member->heard_ms) / 1000 : node->last_seen_s;
+    uint32_t extended_s = member != NULL ? member->grant.extended_s : 0;
 
     return json_pack(
         "[o, s, s, b, b, o, o, I, b, I, b]", number(node->id), node->name != NULL ? node->name : "",
-        node->address, is_connected, member != NULL && member->grant.state != GRANT_NONE,
-        number(member != NULL ? member->grant.extended_s : 0),
+        node->address, is_connected, member != NULL && member->grant.state != GRANT_NONE, number(extended_s),
         number(partition_of(cluster, member, node->id)), (json_int_t)contact_s,
         !is_connected && node->is_before_restart, (json_int_t)node->certificate_expires_s, node->was_stopped);
 }

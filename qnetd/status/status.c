@@ -46,17 +46,19 @@ const char *status_refusals(const struct status_source *source, char text[STATUS
 {
     const struct refusal *newest;
     unsigned count;
+    const char *plural;
 
     if (source->refusals == NULL)
         return NULL;
     newest = refusals_newest(source->refusals, source->now_ms, &count);
     if (newest == NULL)
         return NULL;
+    plural = count == 1 ? " was" : "s were";
     snprintf(text, STATUS_WARNING_SIZE,
              "%u%s client%s refused in the last %d minutes because of their certificates, most recently %s "
              "(%s): on that node, quorate doctor shows what to do",
-             count, count == REFUSALS_MAX ? " or more" : "", count == 1 ? " was" : "s were",
-             REFUSALS_KEPT_MS / 60000, newest->host, newest->why);
+             count, count == REFUSALS_MAX ? " or more" : "", plural, REFUSALS_KEPT_MS / 60000, newest->host,
+             newest->why);
     return text;
 }
 

@@ -197,9 +197,11 @@ static void put_member(struct q_buf *out, const struct member *member, bool verb
         put_node_list(out, &member->reported.membership);
     }
     put_heuristics(out, member, verbose);
-    if (verbose)
-        text_append(out, "        TLS active:\t\t%s%s\n", member->tls_active ? "Yes" : "No",
-                    member->tls_active && member->tls_cert_verified ? " (client certificate verified)" : "");
+    if (verbose && !member->tls_active)
+        text_append(out, "        TLS active:\t\tNo\n");
+    else if (verbose)
+        text_append(out, "        TLS active:\t\tYes%s\n",
+                    member->tls_cert_verified ? " (client certificate verified)" : "");
     put_vote(out, member);
     if (verbose)
         text_append(out, "        Effective vote:\t\t%s\n",
