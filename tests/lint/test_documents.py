@@ -168,7 +168,7 @@ def check_scenarios(path, text, names):
 def check_tour(text, sources):
     """The architecture tour draws exactly the directories that have C files, and the C files that it names exist."""
     drawn, parents = set(), []
-    for indent, name in re.findall(r"^( *)(\w+)/ ", text.split("```")[1], re.MULTILINE):
+    for indent, name in re.findall(r"^( *)(\w+)/ ", text.split("## The directories")[1].split("```")[1], re.MULTILINE):
         parents[len(indent) // 2 :] = [name]
         drawn.add("/".join(parents))
     real = {os.path.dirname(path) for path in sources if not path.startswith("tests/")}
