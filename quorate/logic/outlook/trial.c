@@ -402,7 +402,7 @@ static void ask_arbiter(struct trial *trial)
 /* ---- the devices ---- */
 
 /*
- * Of two nodes, the one that casts the vote whatever an arbiter says (docs/howto/without-arbiter.md). The
+ * Of two nodes, the one that casts the vote whatever an arbiter says (docs/howto/waiting.md). The
  * other one then casts none. NULL: the arbiter decides.
  */
 static const struct node_facts *sole_voter(const struct trial *trial)

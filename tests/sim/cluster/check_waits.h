@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The rule WAIT: no partition waits for a lease or a promise, except in the cases that
- * docs/howto/without-arbiter.md lists. It is checked in runs with --halves, against what has really happened.
+ * docs/howto/waiting.md lists. It is checked in runs with --halves, against what has really happened.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_CHECK_WAITS_H
 #define QUORATE_TESTS_SIM_CLUSTER_CHECK_WAITS_H

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Pre-election (without_arbiter: always): the arbiter fails first, and then a node. Quorum must survive where
-docs/howto/without-arbiter.md says so, and there must never be split brain."""
+docs/howto/waiting.md says so, and there must never be split brain."""
 
 import os
 import signal
