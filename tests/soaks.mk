@@ -81,9 +81,9 @@ soak-recovery: test-build ## a service under Pacemaker through power losses and 
 	@.ci/packages daemons
 	@$(SCRIPT_ENV) tests/bench/recovery.py
 
-soak-database: test-build ## the rows that PostgreSQL loses in nine accidents, beside upstream: 20 minutes
+soak-database: test-build ## the rows that PostgreSQL loses in 16 accidents, beside upstream (ROWS=...): 35 minutes
 	@.ci/packages database
-	@$(SCRIPT_ENV) tests/bench/database.py
+	@$(SCRIPT_ENV) tests/bench/database.py $(if $(ROWS),--only $(ROWS))
 
 soak-etcd: test-build ## random faults of several arbiters and of etcd: an hour
 	@.ci/packages daemons

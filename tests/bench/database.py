@@ -9,6 +9,7 @@ Corosync is upstream's, and the timeouts are the defaults. Ours have "stale_node
 import argparse
 import dataclasses
 import functools
+import math
 import os
 import pathlib
 import shutil
@@ -19,15 +20,16 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integratio
 sys.dont_write_bytecode = True
 
 # pylint: disable=wrong-import-position
-from lab import isolate, runner  # noqa: E402
+from lab import admin, isolate, runner  # noqa: E402
 from lab.postgres import CLIENT_ADDRESS, CLIENT_NET, Database  # noqa: E402
 from lab.programs import QUICK_START  # noqa: E402
 from lab.services import wait_says  # noqa: E402
-from lab.wait import Failure  # noqa: E402
+from lab.wait import Failure, check  # noqa: E402
 from recovery import MIXES, measure  # noqa: E402
 
 AFTERMATH_S = 30
 HEARTBEAT_S = 8
+START_S = 90
 START_INTERVAL_S = 5
 JOBS = 2 * len(os.sched_getaffinity(0))
 """With more clusters at a time, the resource agent is short of CPU, and a promotion takes minutes."""
@@ -83,17 +85,108 @@ def cut_off(database):
     database.pull(CLIENT_NET, 2)
 
 
+# ---- a whole cluster stops, and its administrator follows docs/howto/stale.md ----
+
+
+def is_ours(database):
+    return database.lab.device_flavour == "ours"
+
+
+def wait_served(database):
+    check(database.wait(START_S, database.serves), "the service runs")
+
+
+def start_in_order(database, last):
+    """Start the node that stopped last, which our arbiter must name, and the other one when the service runs."""
+    if is_ours(database):
+        wait_says(database.lab.the_arbiter, f"start n{last} first")
+    database.boot(last)
+    wait_served(database)
+    database.boot(3 - last)
+
+
+def stop_all(database):
+    database.stop_all((2, 1), 0.3)
+    database.boot(2)
+
+
+def lost_state_file(database):
+    shut_down_in_turn(database)
+    if is_ours(database):
+        database.nodes[2].host.path("lib", "corosync-qdevice", "state").unlink()
+    database.boot(2)
+
+
+def wrong_node_first(database, last):
+    """The other node starts alone. If it has to wait, it is stopped again."""
+    database.boot(3 - last)
+    database.wait(2)
+    if database.wait(15, database.cluster.quorate):
+        return
+    wait_says(database.nodes[3 - last], f"n{last} had quorum last")
+    database.shut_down(3 - last)
+    start_in_order(database, last)
+
+
+def brief_run(database, last):
+    database.shut_down(3 - last)
+    wait_served(database)
+    database.wait(5)
+    database.shut_down(last)
+    wrong_node_first(database, last)
+
+
+def fail_over_and_cut_power(database):
+    """The primary, n2, loses power, and stays off. n1 takes over, and later loses power together with the arbiter."""
+    database.power_off(2)
+    database.wait(2)
+    wait_served(database)
+    database.wait(15)
+    database.power_off(1)
+    database.lab.the_arbiter.power_off()
+    database.lab.the_arbiter.boot()
+
+
+def power_cut(database):
+    fail_over_and_cut_power(database)
+    start_in_order(database, 1)
+
+
+def end_fence_loop(database):
+    """n2 starts alone. If it fences itself, the cluster is disabled there, and this returns True."""
+    fail_over_and_cut_power(database)
+    database.boot(2)
+    database.wait(2)
+    check(database.wait(START_S, lambda: database.boot_times or database.serves()), "n2 is fenced, or serves")
+    return database.boot_times.pop(2, None) is not None
+
+
+def fence_loop(database):
+    if end_fence_loop(database):
+        start_in_order(database, 1)
+
+
+def last_node_is_dead(database):
+    if end_fence_loop(database):
+        database.boot(2, with_manager=False)
+        if is_ours(database):
+            wait_says(database.nodes[2], "n1 had quorum last")
+            admin.quorate(database.nodes[2], "confirm-off", "n1", "--yes", says=["may be lost"])
+        database.start_manager(database.nodes[2])
+
+
 @dataclasses.dataclass(frozen=True)
 class Row:
     """`service` is what ours promise: it "continues", "returns", or "stops". They may lose no row, except that
-    asynchronous replication can lose the `in_flight` ones when the primary fails."""
+    asynchronous replication can lose the `in_flight` ones when the primary fails, and confirm-off gives up any number.
+    """
 
     title: str
     accident: object
     primary: int
     service: str
     runs: int = 1
-    in_flight: int = 0
+    in_flight: float = 0
     others: tuple = ()
     has_ping: bool = False
 
@@ -128,6 +221,48 @@ ROWS = {
     "ping": Row(
         "The same, with the heuristic that pings the clients", cut_off, 2, "returns", in_flight=1, has_ping=True
     ),
+    "stop_all": Row(
+        "The cluster is stopped, and the standby's corosync ends 0.3 s later; the primary starts alone",
+        stop_all,
+        2,
+        "returns",
+    ),
+    "state": Row("The node that ran last loses its state file, and starts alone", lost_state_file, 2, "returns"),
+    "brief": Row(
+        "The standby is shut down, and 5 s later the primary; the standby starts alone",
+        functools.partial(brief_run, last=2),
+        2,
+        "returns",
+    ),
+    "handover": Row(
+        "The primary is shut down, and 5 s later its successor; the first starts alone",
+        functools.partial(brief_run, last=1),
+        2,
+        "returns",
+    ),
+    "power_cut": Row(
+        "A failover, and then a power cut; the nodes start in the guide's order",
+        power_cut,
+        2,
+        "returns",
+        runs=3,
+        in_flight=1,
+    ),
+    "loop": Row(
+        "The same, but the stale node starts first, and the guide ends its fence loop",
+        fence_loop,
+        2,
+        "returns",
+        runs=3,
+        in_flight=1,
+    ),
+    "dead": Row(
+        "The same, but the other node is dead, and is confirmed off",
+        last_node_is_dead,
+        2,
+        "returns",
+        in_flight=math.inf,
+    ),
 }
 
 
@@ -153,7 +288,7 @@ def print_table(rows, results):
     print("| accident | rows lost: upstream | Quorate | seconds without service: upstream | Quorate |")
     print("|---|---|---|---|---|")
     for name, row in rows.items():
-        columns = [[one[which] for one in results[name, mix]] for which in (0, 1) for mix in MIXES]
+        columns = [[one[which] for one in results.get((name, mix), ())] for which in (0, 1) for mix in MIXES]
         cells = [", ".join("for good" if value is None else str(value) for value in column) for column in columns]
         print(f"| {row.title} | {' | '.join(cells)} |")
 
@@ -161,7 +296,9 @@ def print_table(rows, results):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--only", choices=ROWS, nargs="+", help="only these rows, once each")
-    only = parser.parse_args().only
+    parser.add_argument("--ours", action="store_true", help="leave out upstream's daemons")
+    options = parser.parse_args()
+    only, mixes = options.only, [QUICK_START] if options.ours else MIXES
     rows = {name: dataclasses.replace(ROWS[name], runs=1) for name in only} if only else ROWS
     if lacking := runner.missing() if "Q_BUILD" in os.environ else "Q_BUILD, the directory of our build":
         return f"database.py needs {lacking}"
@@ -169,7 +306,7 @@ def main():
         (name, mix, functools.partial(accident, row=row, phase=run / row.runs))
         for name, row in rows.items()
         for run in range(row.runs)
-        for mix in MIXES
+        for mix in mixes
     ]
     scratch = runner.make_scratch()
     try:

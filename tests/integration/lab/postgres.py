@@ -7,6 +7,7 @@ The client has a network of its own. Fencing is a real power cycle, which the la
 import glob
 import itertools
 import pathlib
+import signal
 import subprocess
 import time
 
@@ -54,6 +55,7 @@ class Database:
         self.managers = {}
         """pacemakerd of each node that is on."""
         self.boot_times = {}
+        """When each node that has just been fenced starts the cluster again."""
         self.broken = set()
         """(net, node ID) of each cable that is pulled."""
         self._create(self.nodes[primary], self.nodes[3 - primary])
@@ -61,7 +63,7 @@ class Database:
         cib = pacemaker.cib(self.nodes, resources, constraints, {"stonith-enabled": "true"})
         for node in self.nodes.values():
             self.lab.wires.plug(node.host, CLIENT_NET, node.id)
-            self._start_manager(node, cib)
+            self.start_manager(node, cib)
         script = pathlib.Path(__file__).with_name("postgres_client.py")
         hosts = ",".join(Wires.address(CLIENT_NET, i) for i in self.nodes)
         self.client = self.lab.host("client", {CLIENT_NET: 100}).start(["/usr/bin/python3", "-I", script, hosts])
@@ -94,7 +96,7 @@ class Database:
         for verb in ("start", "stop"):
             self._run(standby, "pg_ctl", verb, "-D", f"{_HOME}/data", "-l", f"{_HOME}/log", ok=True)
 
-    def _start_manager(self, node, cib=None):
+    def start_manager(self, node, cib=None):
         node.host.path("log", "fence").unlink(missing_ok=True)
         node.host.run(["/usr/bin/mkdir", "/run/resource-agents"], ok=True)
         pacemaker.add_fence_agent(node, 0, _ASK_FOR_FENCING)
@@ -116,13 +118,26 @@ class Database:
         self.nodes[i].stop()
         self.power_off(i)
 
-    def boot(self, i):
+    def stop_all(self, order, interval_s):
+        """As `pcs cluster stop --all` does it: first Pacemaker on all nodes, and then corosync."""
+        for manager in self.managers.values():
+            manager.signal(signal.SIGTERM)
+        for manager in self.managers.values():
+            manager.stop()
+        for i in order:
+            self.nodes[i].stop()
+            pause_ms(1000 * interval_s)
+        for i in order:
+            self.power_off(i)
+
+    def boot(self, i, with_manager=True):
         for net in Wires.NETS:
             if (net, i) not in self.broken:
                 self.lab.wires.heal(net, f"n{i}")
         self.nodes[i].restart_watcher()
         self.nodes[i].start()
-        self._start_manager(self.nodes[i])
+        if with_manager:
+            self.start_manager(self.nodes[i])
 
     def _fence(self):
         """A node that is off stays off. Even without quorum, a node fences itself if it cannot stop the database."""
