@@ -188,7 +188,7 @@ static void shrink_to(struct arbiter *a, struct cluster *cluster, const struct m
     emit_cluster_note(a, LOG_INFO, cluster, 0, "all nodes except %s are stale from now on", nodes);
 }
 
-/* The member's ring takes over, although it is stale. */
+/* The member's ring takes over for good, although it is stale. */
 static void displace(struct arbiter *a, struct cluster *cluster, const struct member *member)
 {
     struct freshness *freshness = &cluster->agreement.freshness;

@@ -170,6 +170,7 @@ static void note_winner(const struct conn *conn)
     node_mask nodes = conn->node->ledger.membership;
     bool is_other = nodes != winner->nodes;
     bool has_forgotten = conn->host != winner->host || conn->host->life != winner->life;
+    bool may_be_stale = true;
 
     if (!is_other && !has_forgotten) {
         return;
@@ -187,6 +188,11 @@ static void note_winner(const struct conn *conn)
             node->data.joined_conn == NULL) {
             winner->current |= node_bit(node);
         }
+        may_be_stale =
+            may_be_stale && !((nodes & node_bit(node)) && node->data.current_until_ms == SIM_NEVER);
+    }
+    if (may_be_stale) { /* it displaces the current nodes for good */
+        winner->current = 0;
     }
 }
 

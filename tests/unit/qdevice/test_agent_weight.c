@@ -104,7 +104,7 @@ static void a_node_is_promoted_until_the_probe_says_otherwise(void **state)
 {
     (void)state;
     begin(true);
-    measure(5);
+    assert_string_equal(measure(5), "SEND SET_OPTION");
     assert_false(d.state.promoted);
     measure_role(5, true);
     assert_true(d.state.promoted);
