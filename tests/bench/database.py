@@ -85,7 +85,7 @@ def cut_off(database):
     database.pull(CLIENT_NET, 2)
 
 
-# ---- a whole cluster stops, and its administrator follows docs/howto/stale.md ----
+# ---- a whole cluster stops, and its administrator follows docs/howto/waiting.md ----
 
 
 def is_ours(database):
@@ -101,7 +101,7 @@ def start_in_order(database, last):
     if is_ours(database):
         wait_says(database.lab.the_arbiter, f"start n{last} first")
     database.boot(last)
-    wait_served(database)
+    database.wait_promoted(last)
     database.boot(3 - last)
 
 
@@ -295,11 +295,11 @@ def print_table(rows, results):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--only", choices=ROWS, nargs="+", help="only these rows, once each")
+    parser.add_argument("--only", choices=ROWS, nargs="+", help="only these rows")
     parser.add_argument("--ours", action="store_true", help="leave out upstream's daemons")
     options = parser.parse_args()
     only, mixes = options.only, [QUICK_START] if options.ours else MIXES
-    rows = {name: dataclasses.replace(ROWS[name], runs=1) for name in only} if only else ROWS
+    rows = {name: ROWS[name] for name in only} if only else ROWS
     if lacking := runner.missing() if "Q_BUILD" in os.environ else "Q_BUILD, the directory of our build":
         return f"database.py needs {lacking}"
     cases = [

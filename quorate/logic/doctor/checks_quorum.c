@@ -215,7 +215,7 @@ static void say_how_to_end_stale_wait(const struct facts *facts, struct finding 
     if (facts->services.has_promotable)
         remedy_add(f,
                    "Stop Pacemaker and corosync on this node, or it may be promoted when the nodes meet. "
-                   "Switch %s on, and rejoin when the services run there.",
+                   "Switch %s on, and rejoin once the services have fully started there.",
                    current.text);
     else
         remedy_add(f, "Switch %s on, or fix the network.", current.text);

@@ -84,7 +84,8 @@ void stale_add_start_order(struct words current, char *text, size_t size)
 
     if (current.count == 0)
         return;
-    SAY(order.text, "To keep the latest data, start %s first, and the other nodes when the services run.",
+    SAY(order.text,
+        "To keep the latest data, start %s first, and the others once the services have fully started.",
         current.text);
     words_continue(text, size, order.text);
 }

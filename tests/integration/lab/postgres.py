@@ -163,6 +163,15 @@ class Database:
             pause_ms(200)
         return False
 
+    def wait_promoted(self, i):
+        """Until Pacemaker says so, and has nothing left to do. A crashed primary serves for a moment before that."""
+        host = self.nodes[i].host
+        is_shown = self.wait(
+            pacemaker.WAIT_S, lambda: f"Promoted: [ n{i} ]" in host.run(["/usr/sbin/crm_mon", "-1"]).out
+        )
+        check(is_shown, f"crm_mon shows n{i} as promoted")
+        host.run(["/usr/sbin/crm_resource", "--wait"], timeout_s=pacemaker.WAIT_S, ok=True)
+
     # ---- what the client has seen ----
 
     def _acknowledged(self):
