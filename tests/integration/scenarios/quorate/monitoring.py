@@ -10,7 +10,7 @@ import time
 
 from lab.arbiter import ARBITER_NUMBER
 from lab.programs import program
-from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, own_etc, quorate, wait_names
+from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, own_etc, quorate, wait_finding, wait_names
 from lab.wait import check, check_equal, wait_for
 
 from .. import ANY_MIX, OUR_CORE, scenario
@@ -164,16 +164,17 @@ def metrics_and_alerts(lab):
     lab.wires.unplug("lan", "n2")
     cluster.wait_quorate([], not_quorate=[1])
     wait_for("the device to notice", lambda: _metrics(one)["quorate_device_connected"] == "0", _NOTICED_S)
+    wait_finding(lab.the_arbiter, "clusters_partly")
     prometheus.scrape()
     for facts, *_ in _CASES:
         prometheus.scrape_case(facts)
-    problem = ["QuorateProblem"]
+    problem, warning = ["QuorateProblem"], ["QuorateWarning"]
     prometheus.check(
         [
             *_DASHBOARDS,
             *(asked for asked in _our_dashboard() if lab.arbiter_flavour == "ours" or "decisions" not in asked),
         ],
-        [([], []), ([], ["QuorateWarning"]), ([], []), (problem, problem), *(case[1:] for case in _CASES)],
+        [([], []), ([], warning), ([], []), (problem, problem + warning), *(case[1:] for case in _CASES)],
     )
 
     served = _metrics(lab.the_arbiter)
