@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Unit tests: one cmocka program per module, in the directory of its component. Add one to the local.mk there:
-#   UNIT_TESTS += tests/unit/common/test_X
-#   tests_unit_common_test_X_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
-# Put a component's library first (libqnetd_logic.a); code that does I/O needs $(SHELL_LIBS) instead of $(PURE_LIBS).
+# Unit tests: one cmocka program per module, in the directory of its component. Add its name to the list in the
+# local.mk there. All tests of a directory link the same static libraries, and take from them only what they use.
 # _SOURCES is needed only if there is more than test_X.c. Include tests/unit/support/unit.h to get cmocka.
 
 WIRE_TEXT = tests/unit/support/wire_text.c
