@@ -13,6 +13,7 @@ void driver_init_with(struct driver *driver, const struct arbiter_settings *sett
     struct arbiter_event event = {
         .type = ARBITER_EV_RESTORED, .now_ms = START_MS, .u.restored.complete = complete};
 
+    driver_fini(driver);
     memset(driver, 0, sizeof(*driver));
     driver->settings = *settings;
     driver->now_ms = START_MS;
@@ -35,8 +36,23 @@ void driver_init(struct driver *driver)
 
 void driver_fini(struct driver *driver)
 {
+    if (driver->arbiter == NULL)
+        return;
     actions_fini(&driver->actions);
     arbiter_free(driver->arbiter);
+    driver->arbiter = NULL;
+}
+
+int driver_set_up(void **driver)
+{
+    driver_init(*driver);
+    return 0;
+}
+
+int driver_tear_down(void **driver)
+{
+    driver_fini(*driver);
+    return 0;
 }
 
 /* ---- output ---- */

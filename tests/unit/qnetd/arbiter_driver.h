@@ -44,11 +44,19 @@ struct driver {
     char notes[DRIVER_OUTPUT_SIZE];  /* of the last call, one per line */
 };
 
-/* Default settings but plain text allowed; full knowledge of earlier grants. */
+/*
+ * Starts an arbiter with default settings but plain text allowed, and full knowledge of earlier grants. The
+ * driver is static or zeroed; an arbiter that it already has is freed.
+ */
 void driver_init(struct driver *driver);
 /* With these settings; `complete` as in ARBITER_EV_RESTORED. */
 void driver_init_with(struct driver *driver, const struct arbiter_settings *settings, bool complete);
 void driver_fini(struct driver *driver);
+
+/* Lists a test that starts after driver_init() of the file's driver `d`, and is followed by driver_fini(). */
+#define DRIVER_TEST(test) cmocka_unit_test_prestate_setup_teardown(test, driver_set_up, driver_tear_down, &d)
+int driver_set_up(void **driver);
+int driver_tear_down(void **driver);
 
 /* A grant record found at the start: these nodes were active and may hold a vote for lease_ms more. */
 void driver_restore(struct driver *driver, const char *nodes, uint32_t lease_ms);

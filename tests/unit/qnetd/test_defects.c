@@ -72,13 +72,11 @@ static void split_evenly(enum wire_algorithm algorithm, enum wire_heuristics heu
 static void u01_the_other_partition_waits_until_the_silent_holder_has_given_up(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(FF, 2, U);
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
     assert_string_equal(pass_alive(12000, "2"), "1<CLOSE");
     assert_string_equal(pass_alive(6999, "2"), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 /* S26: the link of one of the holders dies; the upstream arbiter ACKs the other partition while node 2 holds
@@ -86,21 +84,18 @@ static void u01_the_other_partition_waits_until_the_silent_holder_has_given_up(v
 static void u07_lms_grants_exclude_one_another_when_a_holder_leaves(void **state)
 {
     (void)state;
-    driver_init(&d);
     split_evenly(LMS, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO NACK 1.12");
     assert_int_equal(driver_grant(&d, 3), GRANT_NONE);
     assert_string_equal(driver_quorum(&d, 3, "3,4", false), "3<NODE_LIST_REPLY NACK 3.12");
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD); /* told NACK, and not confirmed yet */
     assert_non_null(strstr(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12"));
-    driver_fini(&d);
 }
 
 /* S27: heuristics fail at the holder; upstream's ACKs the other side while it still casts. */
 static void u07_lms_grants_exclude_one_another_when_heuristics_change(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(LMS, 2, U);
     driver_membership(&d, 1, "1", 1, 12, U);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -110,32 +105,27 @@ static void u07_lms_grants_exclude_one_another_when_heuristics_change(void **sta
                         "1<VOTE_INFO NACK 1.12; 1<HEURISTICS_CHANGE_REPLY NO_CHANGE 1.12");
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
     assert_string_equal(driver_confirm(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 /* S33: node 2, compared with what node 1 had reported before, gets an ACK, then node 1 gets one too. */
 static void u08_2nodelms_decides_once_for_both(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(TWO, 2, U);
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, PASS), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
     assert_string_equal(driver_membership(&d, 1, "1", 1, 12, PASS),
                         "2<VOTE_INFO NACK 2.12; 1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.12");
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
-    driver_fini(&d);
 }
 
 static void u21_a_killed_device_is_waited_for(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(FF, 2, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(pass_alive(7000, "12"), "");
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_EOF), "");
     assert_null(strstr(pass_alive(10999, "2"), "VOTE_INFO")); /* 1.25 H = 10 s, and a margin */
-    driver_fini(&d);
 }
 
 /* ---- which clients count ---- */
@@ -144,25 +134,21 @@ static void u21_a_killed_device_is_waited_for(void **state)
 static void u02_heuristics_count_for_all_from_the_moment_they_are_reported(void **state)
 {
     (void)state;
-    driver_init(&d);
     split_evenly(FF, PASS);
     assert_string_equal(
         driver_heuristics(&d, 1, FAIL),
         "1<VOTE_INFO NACK 1.12; 2<VOTE_INFO NACK 1.12; 1<HEURISTICS_CHANGE_REPLY NO_CHANGE 1.12");
     driver_confirm(&d, 1);
     assert_string_equal(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12");
-    driver_fini(&d);
 }
 
 /* S7b. */
 static void u03_who_leaves_does_not_count_any_more(void **state)
 {
     (void)state;
-    driver_init(&d);
     split_evenly(FF, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO NACK 1.12");
     assert_string_equal(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12");
-    driver_fini(&d);
 }
 
 /* S16: node 2 withholds its confirmation of a NACK when it is about to win; nobody may lose an ACK because of
@@ -172,7 +158,6 @@ static void u04_a_late_confirmation_swallows_no_ack(void **state)
     uint32_t late;
 
     (void)state;
-    driver_init(&d);
     whole_cluster(FF, 2, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -181,14 +166,12 @@ static void u04_a_late_confirmation_swallows_no_ack(void **state)
     d.vote_seq[2] = late;
     driver_confirm(&d, 2);
     assert_string_equal(driver_confirm(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 /* S24: with the sender's old data a healthy rejoin gets NACK, then ACK. */
 static void u11_a_healthy_rejoin_is_never_told_nack(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(LMS, 3, U);
     driver_membership(&d, 1, "1", 1, 12, U);
     driver_membership(&d, 2, "2,3", 2, 12, U);
@@ -198,7 +181,6 @@ static void u11_a_healthy_rejoin_is_never_told_nack(void **state)
         assert_null(strstr(driver_membership(&d, node, "1,2,3", 1, 16, U), "NACK"));
     for (uint32_t node = 1; node <= 3; node++)
         assert_int_equal(driver_grant(&d, node), GRANT_HELD);
-    driver_fini(&d);
 }
 
 /* S26 step 1, S31: the winners leave, and the losers are told without asking. */
@@ -215,7 +197,6 @@ static void u12_losers_are_told_when_the_winner_has_left(void **state)
         driver_membership(&d, 1, "1", 1, 12, U);
         driver_confirm(&d, 2);
         assert_non_null(strstr(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO ACK 2.12"));
-        driver_fini(&d);
     }
 }
 
@@ -247,7 +228,6 @@ static void check_any_order(enum wire_algorithm algorithm, bool keep_active, con
             holders |= driver_grant(&d, node) == GRANT_HELD ? 1u << node : 0;
         assert_true(first == UINT32_MAX || holders == first);
         first = holders;
-        driver_fini(&d);
     }
 }
 
@@ -275,7 +255,6 @@ static void u07_u11_the_order_of_arrival_does_not_matter(void **state)
 static void u13_p08_a_client_that_reports_nothing_holds_nobody_up(void **state)
 {
     (void)state;
-    driver_init(&d);
     driver_connect(&d, 3);
     driver_preinit(&d, 3, "C");
     driver_init_message(&d, 3, 3, FF);
@@ -284,7 +263,6 @@ static void u13_p08_a_client_that_reports_nothing_holds_nobody_up(void **state)
     assert_non_null(strstr(driver_membership(&d, 1, "1,2", 1, 8, U), "1<VOTE_INFO ACK 1.8"));
     driver_join(&d, 2, 2, FF, "1,2,3,4");
     assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 8, U), "2<VOTE_INFO ACK 1.8"));
-    driver_fini(&d);
 }
 
 static void p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_leave(void **state)
@@ -313,7 +291,6 @@ static void p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_
                 assert_string_equal(driver_disconnect(&d, 2, ARBITER_GONE_EOF), "");
                 assert_string_equal(pass_alive(30000, "1"), "");
                 assert_int_equal(d.closed, 0);
-                driver_fini(&d);
             }
 }
 
@@ -335,19 +312,16 @@ static void u14_only_configured_nodes_count_and_each_of_them_once(void **state)
         driver_confirm(&d, 1);
         assert_int_equal(driver_grant(&d, 1), GRANT_NONE);
         assert_int_equal(driver_grant(&d, 3), GRANT_HELD);
-        driver_fini(&d);
     }
 }
 
 static void u14_a_configuration_with_duplicates_is_no_larger(void **state)
 {
     (void)state;
-    driver_init(&d);
     driver_join(&d, 1, 1, FF, "1,2,2,2,2,1");
     driver_join(&d, 2, 2, FF, "1,2");
     driver_membership(&d, 1, "1", 1, 12, U);
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
-    driver_fini(&d);
 }
 
 /* ---- waiting ---- */
@@ -357,21 +331,18 @@ static void u14_a_configuration_with_duplicates_is_no_larger(void **state)
 static void u15_disagreement_is_decided_after_two_heartbeats_and_stays_decided(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(LMS, 3, U);
     driver_membership(&d, 2, "2,3", 2, 12, U);
     driver_membership(&d, 3, "2,3", 2, 12, U);
     assert_string_equal(pass_alive(15999, "123"), "");
     assert_string_equal(driver_pass(&d, 1), "1<VOTE_INFO NACK 1.8");
     assert_string_equal(driver_confirm(&d, 1), "2<VOTE_INFO ACK 2.12; 3<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 /* Messages other than a new list do not restart the wait, however often they come. */
 static void u15_talk_does_not_prolong_the_wait(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(LMS, 3, U);
     driver_membership(&d, 2, "2,3", 2, 12, U);
     driver_membership(&d, 3, "2,3", 2, 12, U);
@@ -385,13 +356,11 @@ static void u15_talk_does_not_prolong_the_wait(void **state)
     assert_non_null(
         strstr(driver_quorum(&d, 1, "1,2,3", false), "2<VOTE_INFO ACK 2.12; 3<VOTE_INFO ACK 2.12"));
     assert_string_equal(driver_heuristics(&d, 2, PASS), "2<HEURISTICS_CHANGE_REPLY NO_CHANGE 2.12");
-    driver_fini(&d);
 }
 
 static void u15_a_new_membership_gets_a_new_wait(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(FF, 4, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_non_null(strstr(pass_alive(16000, "1234"), "2<VOTE_INFO NACK 2.12"));
@@ -400,14 +369,12 @@ static void u15_a_new_membership_gets_a_new_wait(void **state)
     assert_string_equal(driver_membership(&d, 3, "1,3,4", 1, 16, U), "3<NODE_LIST_REPLY WAIT_FOR_REPLY 1.16");
     assert_string_equal(driver_membership(&d, 4, "1,3,4", 1, 16, U), "4<NODE_LIST_REPLY WAIT_FOR_REPLY 1.16");
     assert_non_null(strstr(driver_membership(&d, 1, "1,3,4", 1, 16, U), "4<VOTE_INFO ACK 1.16"));
-    driver_fini(&d);
 }
 
 /* S10: the holders of the vote keep it while the configuration is changing. */
 static void u16_a_configuration_change_stops_nobody(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(FF, 2, U);
     assert_string_equal(driver_list(&d, 1, WIRE_LIST_CHANGED_CONFIG, "1,2,3,4"),
                         "1<NODE_LIST_REPLY NO_CHANGE 1.8");
@@ -416,7 +383,6 @@ static void u16_a_configuration_change_stops_nobody(void **state)
                         "2<NODE_LIST_REPLY NO_CHANGE 1.8");
     for (uint32_t node = 1; node <= 2; node++)
         assert_int_equal(driver_grant(&d, node), GRANT_HELD);
-    driver_fini(&d);
 }
 
 /* ---- keep active partition ---- */
@@ -425,7 +391,6 @@ static void u16_a_configuration_change_stops_nobody(void **state)
 static void u17_active_is_who_was_given_the_vote(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(FF, 2, U);
     for (int node = 1; node <= 2; node++)
         driver_keep_active(&d, node, true);
@@ -436,14 +401,12 @@ static void u17_active_is_who_was_given_the_vote(void **state)
     driver_confirm(&d, 2);
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
-    driver_fini(&d);
 }
 
 /* It is remembered while there is no winner. */
 static void u17_active_is_remembered_when_nobody_wins(void **state)
 {
     (void)state;
-    driver_init(&d);
     split_evenly(FF, U);
     for (int node = 1; node <= 4; node++)
         driver_keep_active(&d, node, true);
@@ -457,7 +420,6 @@ static void u17_active_is_remembered_when_nobody_wins(void **state)
         assert_int_equal(driver_grant(&d, node), GRANT_NONE);
     assert_true(node_set_has(&driver_cluster(&d)->granted.nodes, 1));
     assert_true(node_set_has(&driver_cluster(&d)->granted.nodes, 2));
-    driver_fini(&d);
 }
 
 /* ---- warnings: U20, U23 ---- */
@@ -465,25 +427,21 @@ static void u17_active_is_remembered_when_nobody_wins(void **state)
 static void u20_an_odd_cluster_under_ffsplit_is_warned_about_once(void **state)
 {
     (void)state;
-    driver_init(&d);
     driver_join(&d, 1, 1, FF, "1,2,3");
     driver_membership(&d, 1, "1,2,3", 1, 8, U);
     assert_non_null(strstr(d.notes, "ffsplit with an odd number of nodes"));
     driver_membership(&d, 1, "1,2", 1, 12, U);
     assert_null(strstr(d.notes, "an odd number"));
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
-    driver_fini(&d);
 }
 
 static void u23_a_tie_breaker_that_is_no_node_is_warned_about(void **state)
 {
     (void)state;
-    driver_init(&d);
     d.tie_breaker = (struct wire_tie_breaker){WIRE_TIE_BREAKER_NODE_ID, 9};
     driver_join(&d, 1, 1, FF, "1,2");
     driver_membership(&d, 1, "1,2", 1, 8, U);
     assert_non_null(strstr(d.notes, "tie-breaker names node 9, which is not configured"));
-    driver_fini(&d);
 }
 
 /* ---- sending: U19, P5 ---- */
@@ -491,7 +449,6 @@ static void u23_a_tie_breaker_that_is_no_node_is_warned_about(void **state)
 static void u19_p05_a_failed_send_costs_whom_it_was_for(void **state)
 {
     (void)state;
-    driver_init(&d);
     whole_cluster(FF, 2, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U); /* NACK to node 2, whose queue is full */
@@ -499,7 +456,6 @@ static void u19_p05_a_failed_send_costs_whom_it_was_for(void **state)
     assert_int_equal(driver_grant(&d, 2), GRANT_EXPIRING);
     assert_non_null(strstr(pass_alive(19000, "1"), "1<VOTE_INFO ACK 1.12"));
     assert_int_equal(d.closed, 0);
-    driver_fini(&d);
 }
 
 static void p05_a_message_too_large_for_its_receiver_ends_that_one_alone(void **state)
@@ -517,37 +473,36 @@ static void p05_a_message_too_large_for_its_receiver_ends_that_one_alone(void **
     assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<CLOSE"); /* INIT_REPLY with all arrays */
     assert_null(driver_cluster(&d));
     assert_string_equal(driver_preinit(&d, 2, "C"), "2<PREINIT_REPLY");
-    driver_fini(&d);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(u01_the_other_partition_waits_until_the_silent_holder_has_given_up),
-        cmocka_unit_test(u02_heuristics_count_for_all_from_the_moment_they_are_reported),
-        cmocka_unit_test(u03_who_leaves_does_not_count_any_more),
-        cmocka_unit_test(u04_a_late_confirmation_swallows_no_ack),
-        cmocka_unit_test(u07_lms_grants_exclude_one_another_when_a_holder_leaves),
-        cmocka_unit_test(u07_lms_grants_exclude_one_another_when_heuristics_change),
-        cmocka_unit_test(u08_2nodelms_decides_once_for_both),
-        cmocka_unit_test(u07_u11_the_order_of_arrival_does_not_matter),
-        cmocka_unit_test(u11_a_healthy_rejoin_is_never_told_nack),
-        cmocka_unit_test(u12_losers_are_told_when_the_winner_has_left),
-        cmocka_unit_test(u13_p08_a_client_that_reports_nothing_holds_nobody_up),
-        cmocka_unit_test(u14_only_configured_nodes_count_and_each_of_them_once),
-        cmocka_unit_test(u14_a_configuration_with_duplicates_is_no_larger),
-        cmocka_unit_test(u15_disagreement_is_decided_after_two_heartbeats_and_stays_decided),
-        cmocka_unit_test(u15_talk_does_not_prolong_the_wait),
-        cmocka_unit_test(u15_a_new_membership_gets_a_new_wait),
-        cmocka_unit_test(u16_a_configuration_change_stops_nobody),
-        cmocka_unit_test(u17_active_is_who_was_given_the_vote),
-        cmocka_unit_test(u17_active_is_remembered_when_nobody_wins),
-        cmocka_unit_test(u19_p05_a_failed_send_costs_whom_it_was_for),
-        cmocka_unit_test(u20_an_odd_cluster_under_ffsplit_is_warned_about_once),
-        cmocka_unit_test(u21_a_killed_device_is_waited_for),
-        cmocka_unit_test(u23_a_tie_breaker_that_is_no_node_is_warned_about),
-        cmocka_unit_test(p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_leave),
-        cmocka_unit_test(p05_a_message_too_large_for_its_receiver_ends_that_one_alone),
+        DRIVER_TEST(u01_the_other_partition_waits_until_the_silent_holder_has_given_up),
+        DRIVER_TEST(u02_heuristics_count_for_all_from_the_moment_they_are_reported),
+        DRIVER_TEST(u03_who_leaves_does_not_count_any_more),
+        DRIVER_TEST(u04_a_late_confirmation_swallows_no_ack),
+        DRIVER_TEST(u07_lms_grants_exclude_one_another_when_a_holder_leaves),
+        DRIVER_TEST(u07_lms_grants_exclude_one_another_when_heuristics_change),
+        DRIVER_TEST(u08_2nodelms_decides_once_for_both),
+        DRIVER_TEST(u07_u11_the_order_of_arrival_does_not_matter),
+        DRIVER_TEST(u11_a_healthy_rejoin_is_never_told_nack),
+        DRIVER_TEST(u12_losers_are_told_when_the_winner_has_left),
+        DRIVER_TEST(u13_p08_a_client_that_reports_nothing_holds_nobody_up),
+        DRIVER_TEST(u14_only_configured_nodes_count_and_each_of_them_once),
+        DRIVER_TEST(u14_a_configuration_with_duplicates_is_no_larger),
+        DRIVER_TEST(u15_disagreement_is_decided_after_two_heartbeats_and_stays_decided),
+        DRIVER_TEST(u15_talk_does_not_prolong_the_wait),
+        DRIVER_TEST(u15_a_new_membership_gets_a_new_wait),
+        DRIVER_TEST(u16_a_configuration_change_stops_nobody),
+        DRIVER_TEST(u17_active_is_who_was_given_the_vote),
+        DRIVER_TEST(u17_active_is_remembered_when_nobody_wins),
+        DRIVER_TEST(u19_p05_a_failed_send_costs_whom_it_was_for),
+        DRIVER_TEST(u20_an_odd_cluster_under_ffsplit_is_warned_about_once),
+        DRIVER_TEST(u21_a_killed_device_is_waited_for),
+        DRIVER_TEST(u23_a_tie_breaker_that_is_no_node_is_warned_about),
+        DRIVER_TEST(p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_leave),
+        DRIVER_TEST(p05_a_message_too_large_for_its_receiver_ends_that_one_alone),
     };
 
     return cmocka_run_group_tests_name("defects", tests, NULL, NULL);

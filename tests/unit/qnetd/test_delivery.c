@@ -28,18 +28,15 @@ static void two_nodes(enum wire_algorithm algorithm)
 static void a_client_that_has_not_reported_holds_nobody_up(void **state)
 {
     (void)state;
-    driver_init(&d);
     driver_join(&d, 1, 1, FF, "1,2");
     driver_join(&d, 2, 2, FF, "1,2");
     assert_string_equal(driver_membership(&d, 1, "1,2", 1, 8, U),
                         "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8; 1<VOTE_INFO ACK 1.8");
-    driver_fini(&d);
 }
 
 static void loser_confirms_before_winner_is_told(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
     assert_string_equal(driver_membership(&d, 1, "1", 1, 12, U),
@@ -47,13 +44,11 @@ static void loser_confirms_before_winner_is_told(void **state)
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
-    driver_fini(&d);
 }
 
 static void a_wrong_confirmation_releases_nobody(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -62,14 +57,12 @@ static void a_wrong_confirmation_releases_nobody(void **state)
     d.vote_seq[2] += 2;
     assert_string_equal(driver_confirm(&d, 2), "");
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
-    driver_fini(&d);
 }
 
 /* The client confirms and ignores a vote for a ring it has left: such a confirmation proves nothing. */
 static void a_confirmation_for_a_former_ring_releases_nobody(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -80,13 +73,11 @@ static void a_confirmation_for_a_former_ring_releases_nobody(void **state)
     assert_string_equal(driver_confirm(&d, 2), "");
     d.vote_seq[2] = fresh;
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
-    driver_fini(&d);
 }
 
 static void a_killed_holder_is_waited_for_as_long_as_it_can_vote(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
@@ -95,14 +86,12 @@ static void a_killed_holder_is_waited_for_as_long_as_it_can_vote(void **state)
     driver_echo(&d, 2);
     assert_string_equal(driver_pass(&d, 7999), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 /* Its votequorum does not wait for the device as long as the arbiter does for the dead node's vote. */
 static void a_winner_that_loses_its_quorum_in_the_wait_is_told_of(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_quorum(&d, 2, "1,2", true);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -118,13 +107,11 @@ static void a_winner_that_loses_its_quorum_in_the_wait_is_told_of(void **state)
     driver_echo(&d, 2);
     driver_pass(&d, 12000);
     assert_non_null(strstr(driver_cluster(&d)->warning, "node 2")); /* for whoever looks later */
-    driver_fini(&d);
 }
 
 static void a_loser_and_a_node_that_starts_are_no_reason_to_warn(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_quorum(&d, 1, "1,2", true);
     driver_quorum(&d, 2, "1,2", true);
@@ -132,45 +119,37 @@ static void a_loser_and_a_node_that_starts_are_no_reason_to_warn(void **state)
     driver_membership(&d, 1, "1", 1, 12, U);
     driver_quorum(&d, 2, "1,2", false);
     assert_string_equal(driver_cluster(&d)->warning, "");
-    driver_fini(&d);
     driver_init(&d);
     two_nodes(FF);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_quorum(&d, 2, "1,2", false);
     assert_string_equal(driver_cluster(&d)->warning, "");
-    driver_fini(&d);
 }
 
 static void a_clean_shutdown_over_tls_ends_the_grant_at_once_under_ffsplit(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 static void a_clean_shutdown_over_tls_ends_the_grant_at_once_under_lms(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(WIRE_ALGORITHM_LMS);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 static void a_clean_shutdown_proves_nothing_under_2nodelms(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(WIRE_ALGORITHM_2NODELMS);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "");
     assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
-    driver_fini(&d);
 }
 
 static void upstream_timing_waits_for_no_expiring_grant(void **state)
@@ -185,13 +164,11 @@ static void upstream_timing_waits_for_no_expiring_grant(void **state)
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_EOF), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 static void a_silent_holder_is_dropped_and_waited_for(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_pass(&d, 4000);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -199,13 +176,11 @@ static void a_silent_holder_is_dropped_and_waited_for(void **state)
     driver_echo(&d, 2);
     assert_string_equal(driver_pass(&d, 6999), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 static void a_loser_that_never_confirms_is_given_up(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -218,13 +193,11 @@ static void a_loser_that_never_confirms_is_given_up(void **state)
     driver_pass(&d, 10000);
     driver_echo(&d, 1);
     assert_non_null(strstr(driver_pass(&d, 9000), "1<VOTE_INFO ACK 1.12"));
-    driver_fini(&d);
 }
 
 static void a_majority_does_not_wait(void **state)
 {
     (void)state;
-    driver_init(&d);
     for (int node = 1; node <= 4; node++)
         driver_join(&d, node, (uint32_t)node, FF, "1,2,3,4");
     for (int node = 1; node <= 4; node++)
@@ -234,7 +207,6 @@ static void a_majority_does_not_wait(void **state)
     driver_membership(&d, 3, "2,3,4", 2, 12, U);
     assert_non_null(
         strstr(driver_membership(&d, 4, "2,3,4", 2, 12, U), "2<VOTE_INFO ACK 2.12; 3<VOTE_INFO ACK"));
-    driver_fini(&d);
 }
 
 /*
@@ -271,14 +243,12 @@ static void a_majority_of_a_changed_configuration_waits(void **state)
         assert_int_equal(driver_grant(&d, 1), GRANT_NONE);
         assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
         assert_int_equal(driver_grant(&d, 3), GRANT_HELD);
-        driver_fini(&d);
     }
 }
 
 static void a_returning_holder_is_served_and_its_rival_waits(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -288,37 +258,31 @@ static void a_returning_holder_is_served_and_its_rival_waits(void **state)
     assert_string_equal(driver_pass(&d, 1000), "");
     driver_join(&d, 1, 1, FF, "1,2");
     assert_non_null(strstr(driver_membership(&d, 1, "1", 1, 12, U), "1<VOTE_INFO ACK 1.12"));
-    driver_fini(&d);
 }
 
 static void no_ack_before_the_grant_is_recorded(void **state)
 {
     (void)state;
-    driver_init(&d);
     d.hold_persist = true;
     driver_join(&d, 1, 1, FF, "1,2");
     assert_string_equal(driver_membership(&d, 1, "1,2", 1, 8, U), "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8");
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "1<VOTE_INFO ACK 1.8");
-    driver_fini(&d);
 }
 
 static void no_ack_while_the_record_cannot_be_written(void **state)
 {
     (void)state;
-    driver_init(&d);
     d.persist_result = ARBITER_PERSIST_FAILED;
     driver_join(&d, 1, 1, FF, "1,2");
     assert_string_equal(driver_membership(&d, 1, "1,2", 1, 8, U), "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8");
     assert_string_equal(driver_pass(&d, 2500), "");
     d.persist_result = ARBITER_PERSIST_VOLATILE;
     assert_string_equal(driver_pass(&d, 1000), "1<VOTE_INFO ACK 1.8");
-    driver_fini(&d);
 }
 
 static void an_outdated_answer_to_a_record_releases_nobody(void **state)
 {
     (void)state;
-    driver_init(&d);
     d.hold_persist = true;
     driver_join(&d, 1, 1, FF, "1,2");
     driver_membership(&d, 1, "1,2", 1, 8, U);
@@ -330,7 +294,6 @@ static void an_outdated_answer_to_a_record_releases_nobody(void **state)
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "");
     d.held_generation = fresh;
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "1<VOTE_INFO ACK 1.12");
-    driver_fini(&d);
 }
 
 /* Start with a record naming node 1 as the only holder; node 2 returns first. */
@@ -356,7 +319,6 @@ static void the_old_holder_is_served_first_after_a_restart(void **state)
     assert_string_equal(driver_membership(&d, 1, "1", 1, 12, U),
                         "2<VOTE_INFO NACK 2.12; 1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.12");
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
-    driver_fini(&d);
 }
 
 static void without_records_half_a_cluster_waits_after_the_start(void **state)
@@ -373,7 +335,6 @@ static void without_records_half_a_cluster_waits_after_the_start(void **state)
     driver_echo(&d, 2);
     assert_string_equal(driver_pass(&d, 9999), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 static void without_records_a_whole_cluster_does_not_wait(void **state)
@@ -386,13 +347,11 @@ static void without_records_a_whole_cluster_does_not_wait(void **state)
     driver_init_with(&d, &settings, false);
     driver_join(&d, 2, 2, FF, "1,2");
     assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 12, U), "2<VOTE_INFO ACK 1.12"));
-    driver_fini(&d);
 }
 
 static void contradicting_reports_are_waited_out_within_a_bound(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     /* Node 1 insists on a membership that node 2 has left, and both stay connected. */
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
@@ -403,26 +362,22 @@ static void contradicting_reports_are_waited_out_within_a_bound(void **state)
     }
     /* Node 2's ring is newer: what node 1 says is out of date, and must not count node 2. */
     assert_string_equal(driver_pass(&d, 1000), "1<VOTE_INFO NACK 1.8");
-    driver_fini(&d);
 }
 
 static void a_configuration_under_way_costs_nobody_the_vote(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     assert_string_equal(driver_config(&d, 1, "1,2,3,4"), "1<NODE_LIST_REPLY NO_CHANGE 1.8");
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
     assert_string_equal(driver_config(&d, 2, "1,2,3,4"), "2<NODE_LIST_REPLY NO_CHANGE 1.8");
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
-    driver_fini(&d);
 }
 
 /* docs/spec/observed.md: votequorum brings a withdrawn vote back. */
 static void a_loser_that_says_it_is_quorate_is_told_again(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -431,14 +386,12 @@ static void a_loser_that_says_it_is_quorate_is_told_again(void **state)
     assert_string_equal(driver_quorum(&d, 2, "2", true),
                         "2<VOTE_INFO NACK 2.12; 2<NODE_LIST_REPLY NO_CHANGE 2.12");
     assert_string_equal(driver_quorum(&d, 1, "1", true), "1<NODE_LIST_REPLY NO_CHANGE 1.12");
-    driver_fini(&d);
 }
 
 /* docs/spec/observed.md: without a token votequorum cannot withdraw what the device has withdrawn. */
 static void a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_quorum(&d, 1, "1,2", true);
     driver_quorum(&d, 2, "1,2", true);
@@ -448,13 +401,11 @@ static void a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not(void *
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
     assert_non_null(strstr(driver_quorum(&d, 2, "2", false), "1<VOTE_INFO ACK 1.12"));
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
-    driver_fini(&d);
 }
 
 static void a_loser_that_says_nothing_is_not_waited_for_longer_than_a_ring_can_take(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_quorum(&d, 2, "1,2", true);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -466,13 +417,11 @@ static void a_loser_that_says_nothing_is_not_waited_for_longer_than_a_ring_can_t
         driver_echo(&d, 2);
     }
     assert_string_equal(driver_pass(&d, 1000), "1<VOTE_INFO ACK 1.12");
-    driver_fini(&d);
 }
 
 static void a_device_of_ours_takes_its_own_place(void **state)
 {
     (void)state;
-    driver_init(&d);
     d.instance = 77;
     two_nodes(FF);
     driver_connect(&d, 3);
@@ -486,68 +435,63 @@ static void a_device_of_ours_takes_its_own_place(void **state)
     driver_connect(&d, 4);
     driver_preinit(&d, 4, "C");
     assert_string_equal(driver_init_message(&d, 4, 1, FF), "4<INIT_REPLY 17");
-    driver_fini(&d);
 }
 
 static void a_device_of_ours_is_waited_for_no_longer_than_it_says(void **state)
 {
     (void)state;
-    driver_init(&d);
     d.instance = 77;
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
     assert_string_equal(driver_pass(&d, 2776), ""); /* 2.7 s, 1 % and 50 ms */
     assert_non_null(strstr(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12"));
-    driver_fini(&d);
 }
 
 static void a_cluster_is_forgotten_with_its_last_vote(void **state)
 {
     (void)state;
-    driver_init(&d);
     two_nodes(FF);
     driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY);
     driver_disconnect(&d, 2, ARBITER_GONE_EOF);
     assert_non_null(driver_cluster(&d));
     driver_pass(&d, 19000);
     assert_null(driver_cluster(&d));
-    driver_fini(&d);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_client_that_has_not_reported_holds_nobody_up),
-        cmocka_unit_test(loser_confirms_before_winner_is_told),
-        cmocka_unit_test(a_wrong_confirmation_releases_nobody),
-        cmocka_unit_test(a_confirmation_for_a_former_ring_releases_nobody),
-        cmocka_unit_test(a_killed_holder_is_waited_for_as_long_as_it_can_vote),
-        cmocka_unit_test(a_winner_that_loses_its_quorum_in_the_wait_is_told_of),
-        cmocka_unit_test(a_loser_and_a_node_that_starts_are_no_reason_to_warn),
-        cmocka_unit_test(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_ffsplit),
-        cmocka_unit_test(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_lms),
-        cmocka_unit_test(a_clean_shutdown_proves_nothing_under_2nodelms),
-        cmocka_unit_test(upstream_timing_waits_for_no_expiring_grant),
-        cmocka_unit_test(a_silent_holder_is_dropped_and_waited_for),
-        cmocka_unit_test(a_loser_that_never_confirms_is_given_up),
-        cmocka_unit_test(a_majority_does_not_wait),
-        cmocka_unit_test(a_majority_of_a_changed_configuration_waits),
-        cmocka_unit_test(a_returning_holder_is_served_and_its_rival_waits),
-        cmocka_unit_test(no_ack_before_the_grant_is_recorded),
-        cmocka_unit_test(no_ack_while_the_record_cannot_be_written),
-        cmocka_unit_test(an_outdated_answer_to_a_record_releases_nobody),
-        cmocka_unit_test(the_old_holder_is_served_first_after_a_restart),
-        cmocka_unit_test(without_records_half_a_cluster_waits_after_the_start),
-        cmocka_unit_test(without_records_a_whole_cluster_does_not_wait),
-        cmocka_unit_test(contradicting_reports_are_waited_out_within_a_bound),
-        cmocka_unit_test(a_configuration_under_way_costs_nobody_the_vote),
-        cmocka_unit_test(a_loser_that_says_it_is_quorate_is_told_again),
-        cmocka_unit_test(a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not),
-        cmocka_unit_test(a_loser_that_says_nothing_is_not_waited_for_longer_than_a_ring_can_take),
-        cmocka_unit_test(a_device_of_ours_takes_its_own_place),
-        cmocka_unit_test(a_device_of_ours_is_waited_for_no_longer_than_it_says),
-        cmocka_unit_test(a_cluster_is_forgotten_with_its_last_vote),
+        DRIVER_TEST(a_client_that_has_not_reported_holds_nobody_up),
+        DRIVER_TEST(loser_confirms_before_winner_is_told),
+        DRIVER_TEST(a_wrong_confirmation_releases_nobody),
+        DRIVER_TEST(a_confirmation_for_a_former_ring_releases_nobody),
+        DRIVER_TEST(a_killed_holder_is_waited_for_as_long_as_it_can_vote),
+        DRIVER_TEST(a_winner_that_loses_its_quorum_in_the_wait_is_told_of),
+        DRIVER_TEST(a_loser_and_a_node_that_starts_are_no_reason_to_warn),
+        DRIVER_TEST(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_ffsplit),
+        DRIVER_TEST(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_lms),
+        DRIVER_TEST(a_clean_shutdown_proves_nothing_under_2nodelms),
+        DRIVER_TEST(upstream_timing_waits_for_no_expiring_grant),
+        DRIVER_TEST(a_silent_holder_is_dropped_and_waited_for),
+        DRIVER_TEST(a_loser_that_never_confirms_is_given_up),
+        DRIVER_TEST(a_majority_does_not_wait),
+        DRIVER_TEST(a_majority_of_a_changed_configuration_waits),
+        DRIVER_TEST(a_returning_holder_is_served_and_its_rival_waits),
+        DRIVER_TEST(no_ack_before_the_grant_is_recorded),
+        DRIVER_TEST(no_ack_while_the_record_cannot_be_written),
+        DRIVER_TEST(an_outdated_answer_to_a_record_releases_nobody),
+        DRIVER_TEST(the_old_holder_is_served_first_after_a_restart),
+        DRIVER_TEST(without_records_half_a_cluster_waits_after_the_start),
+        DRIVER_TEST(without_records_a_whole_cluster_does_not_wait),
+        DRIVER_TEST(contradicting_reports_are_waited_out_within_a_bound),
+        DRIVER_TEST(a_configuration_under_way_costs_nobody_the_vote),
+        DRIVER_TEST(a_loser_that_says_it_is_quorate_is_told_again),
+        DRIVER_TEST(a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not),
+        DRIVER_TEST(a_loser_that_says_nothing_is_not_waited_for_longer_than_a_ring_can_take),
+        DRIVER_TEST(a_device_of_ours_takes_its_own_place),
+        DRIVER_TEST(a_device_of_ours_is_waited_for_no_longer_than_it_says),
+        DRIVER_TEST(a_cluster_is_forgotten_with_its_last_vote),
     };
 
     return cmocka_run_group_tests_name("delivery", tests, NULL, NULL);

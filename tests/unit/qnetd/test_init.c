@@ -114,7 +114,6 @@ static void every_combination_of_errors_gets_the_upstream_code(void **state)
                     assert_int_equal(init_code(1, preinit != 0), expected_code(preinit != 0));
                     assert_int_equal(driver_cluster(&d) != NULL, d.message.u.init_reply.error == 0);
                     assert_int_equal(d.closed, 0);
-                    driver_fini(&d);
                 }
 }
 
@@ -137,7 +136,6 @@ static void the_reply_carries_what_was_asked_for_whatever_the_code(void **state)
             assert_int_equal(d.message.u.init_reply.maximum_request_size, 32768);
             assert_int_equal(d.message.u.init_reply.maximum_reply_size, 32768);
             assert_int_equal(d.message.present & WIRE_HAS_LEASE, 0);
-            driver_fini(&d);
         }
 }
 
@@ -157,7 +155,6 @@ static void node_id_zero_is_accepted_and_does_no_harm(void **state)
         driver_disconnect(&d, 1, ARBITER_GONE_EOF);
         driver_pass(&d, 100000);
         assert_null(driver_cluster(&d));
-        driver_fini(&d);
     }
 }
 
@@ -187,14 +184,12 @@ static void tie_breaker_then_algorithm_then_node_id_must_fit(void **state)
             m->u.init.tie_breaker = (bits & 1) != 0 ? others[kind] : theirs[kind];
             assert_int_equal(init_code(9, true), expected);
             assert_int_equal(driver_cluster(&d)->connected_count, expected == 0 ? 4 : 3);
-            driver_fini(&d);
         }
 }
 
 static void the_existing_connection_of_a_node_wins_until_it_is_gone(void **state)
 {
     (void)state;
-    driver_init(&d);
     reset_message();
     assert_int_equal(init_code(1, true), 0);
     assert_int_equal(init_code(2, true), 17);
@@ -202,7 +197,6 @@ static void the_existing_connection_of_a_node_wins_until_it_is_gone(void **state
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
     driver_message(&d, 2, m); /* on the same connection: a refusal does not end it */
     assert_int_equal(d.message.u.init_reply.error, 0);
-    driver_fini(&d);
 }
 
 /* ISOL: names are bytes; case, length and NULs make them different. */
@@ -231,7 +225,6 @@ static void clusters_of_different_names_do_not_meet(void **state)
     assert_int_equal(arbiter_cluster_count(d.arbiter), 6);
     for (int i = 0; i < 6; i++)
         assert_non_null(arbiter_find_cluster(d.arbiter, names[i]));
-    driver_fini(&d);
     free(preinit);
 }
 
@@ -240,7 +233,6 @@ static void clusters_of_different_names_do_not_meet(void **state)
 static void a_cluster_is_forgotten_when_the_last_leaves(void **state)
 {
     (void)state;
-    driver_init(&d);
     reset_message();
     assert_int_equal(init_code(1, true), 0);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
@@ -249,21 +241,18 @@ static void a_cluster_is_forgotten_when_the_last_leaves(void **state)
     m->u.init.tie_breaker.mode = WIRE_TIE_BREAKER_HIGHEST;
     assert_int_equal(init_code(2, true), 0);
     assert_int_equal(driver_cluster(&d)->algorithm, LMS);
-    driver_fini(&d);
 }
 
 /* Only expiring grants are left: the next client defines the cluster, and waits for them. */
 static void expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for(void **state)
 {
     (void)state;
-    driver_init(&d);
     driver_join(&d, 1, 1, FF, "1,2");
     driver_membership(&d, 1, "1", 1, 8, U);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
     assert_non_null(driver_cluster(&d));
     driver_join(&d, 2, 2, LMS, "1,2");
     assert_string_equal(driver_membership(&d, 2, "2", 2, 8, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.8");
-    driver_fini(&d);
 }
 
 static void the_default_of_keep_active_partition_is_a_setting(void **state)
@@ -280,7 +269,6 @@ static void the_default_of_keep_active_partition_is_a_setting(void **state)
         reset_message();
         init_code(1, true);
         assert_int_equal(driver_cluster(&d)->members->reported.keep_active_partition, on);
-        driver_fini(&d);
     }
 }
 
@@ -309,7 +297,6 @@ static void p10_a_cluster_has_a_largest_size(void **state)
     driver_disconnect(&d, 2, ARBITER_GONE_EOF);
     m->u.init.node_id = 4;
     assert_int_equal(init_code(4, true), 0);
-    driver_fini(&d);
 }
 
 /* One member after the other gets the vote and vanishes: its expiring grants must not pile up. */
@@ -337,7 +324,6 @@ static void p10_expiring_grants_count_as_nodes(void **state)
     assert_int_equal(members, 5);
     driver_join(&d, 1, 3, LMS, "1,2,3,4,5"); /* a known node is admitted */
     assert_int_equal(driver_cluster(&d)->connected_count, 1);
-    driver_fini(&d);
 }
 
 /* ---- our extension ---- */
@@ -362,7 +348,6 @@ static void the_bounds_a_device_states_come_back_as_they_are_honoured(void **sta
         assert_true((d.message.present & WIRE_HAS_LEASE) != 0);
         assert_int_equal(d.message.u.init_reply.lease.lease_ms, cases[i].honoured.lease_ms);
         assert_int_equal(d.message.u.init_reply.lease.hold_ms, cases[i].honoured.hold_ms);
-        driver_fini(&d);
     }
 }
 
@@ -370,7 +355,6 @@ static void the_bounds_a_device_states_come_back_as_they_are_honoured(void **sta
 static void no_device_can_make_its_cluster_wait_for_weeks(void **state)
 {
     (void)state;
-    driver_init(&d);
     reset_message();
     m->present |= WIRE_HAS_LEASE;
     m->u.init.lease = (struct wire_lease){UINT32_MAX, UINT32_MAX};
@@ -382,25 +366,24 @@ static void no_device_can_make_its_cluster_wait_for_weeks(void **state)
     assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
     driver_pass(&d, 1);
     assert_null(driver_cluster(&d));
-    driver_fini(&d);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_combination_of_errors_gets_the_upstream_code),
-        cmocka_unit_test(the_reply_carries_what_was_asked_for_whatever_the_code),
-        cmocka_unit_test(node_id_zero_is_accepted_and_does_no_harm),
-        cmocka_unit_test(tie_breaker_then_algorithm_then_node_id_must_fit),
-        cmocka_unit_test(the_existing_connection_of_a_node_wins_until_it_is_gone),
-        cmocka_unit_test(clusters_of_different_names_do_not_meet),
-        cmocka_unit_test(a_cluster_is_forgotten_when_the_last_leaves),
-        cmocka_unit_test(expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for),
-        cmocka_unit_test(the_default_of_keep_active_partition_is_a_setting),
-        cmocka_unit_test(p10_a_cluster_has_a_largest_size),
-        cmocka_unit_test(p10_expiring_grants_count_as_nodes),
-        cmocka_unit_test(the_bounds_a_device_states_come_back_as_they_are_honoured),
-        cmocka_unit_test(no_device_can_make_its_cluster_wait_for_weeks),
+        DRIVER_TEST(every_combination_of_errors_gets_the_upstream_code),
+        DRIVER_TEST(the_reply_carries_what_was_asked_for_whatever_the_code),
+        DRIVER_TEST(node_id_zero_is_accepted_and_does_no_harm),
+        DRIVER_TEST(tie_breaker_then_algorithm_then_node_id_must_fit),
+        DRIVER_TEST(the_existing_connection_of_a_node_wins_until_it_is_gone),
+        DRIVER_TEST(clusters_of_different_names_do_not_meet),
+        DRIVER_TEST(a_cluster_is_forgotten_when_the_last_leaves),
+        DRIVER_TEST(expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for),
+        DRIVER_TEST(the_default_of_keep_active_partition_is_a_setting),
+        DRIVER_TEST(p10_a_cluster_has_a_largest_size),
+        DRIVER_TEST(p10_expiring_grants_count_as_nodes),
+        DRIVER_TEST(the_bounds_a_device_states_come_back_as_they_are_honoured),
+        DRIVER_TEST(no_device_can_make_its_cluster_wait_for_weeks),
     };
 
     return cmocka_run_group_tests_name("init", tests, prepare, finish);

@@ -73,7 +73,6 @@ static void votes_before_anything_was_reported(void **state)
         driver_init(&d);
         ready(1, (enum wire_algorithm)algorithm);
         check_votes(1, all[algorithm], "1,2", "1.1"); /* the ring of INIT */
-        driver_fini(&d);
     }
 }
 
@@ -93,7 +92,6 @@ static void the_first_membership_of_a_lone_client(void **state)
         ready(1, (enum wire_algorithm)algorithm);
         driver_config(&d, 1, "1,2");
         assert_string_equal(driver_membership(&d, 1, "1,2", 1, 8, U), expected[algorithm]);
-        driver_fini(&d);
     }
 }
 
@@ -116,7 +114,6 @@ static void votes_of_a_winner(void **state)
         driver_config(&d, 1, "1,2");
         driver_membership(&d, 1, "1,2", 1, 1, U);
         check_votes(1, all[algorithm], "1,2", "1.1");
-        driver_fini(&d);
     }
 }
 
@@ -141,7 +138,6 @@ static void votes_of_a_loser(void **state)
         }
         assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
         check_votes(2, all[algorithm - 1], "2", "2.1");
-        driver_fini(&d);
     }
 }
 
@@ -165,19 +161,16 @@ static void votes_while_the_reports_contradict(void **state)
         assert_string_equal(driver_heuristics(&d, 2, PASS), "2<HEURISTICS_CHANGE_REPLY NO_CHANGE 2.12");
         assert_string_equal(driver_heuristics(&d, 1, PASS), "1<HEURISTICS_CHANGE_REPLY NO_CHANGE 1.8");
         assert_string_equal(driver_config(&d, 1, "1,2"), "1<NODE_LIST_REPLY NO_CHANGE 1.8");
-        driver_fini(&d);
     }
 }
 
 static void ffsplit_waits_for_both_lists_in_either_order(void **state)
 {
     (void)state;
-    driver_init(&d);
     ready(1, FF);
     assert_string_equal(driver_membership(&d, 1, "1,2", 1, 8, U), "1<NODE_LIST_REPLY ASK_LATER 1.8");
     assert_string_equal(driver_config(&d, 1, "1,2"),
                         "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8; 1<VOTE_INFO ACK 1.8");
-    driver_fini(&d);
 }
 
 static void lms_needs_no_configuration(void **state)
@@ -191,7 +184,6 @@ static void lms_needs_no_configuration(void **state)
         if (configs[i] != NULL)
             assert_string_equal(driver_config(&d, 1, configs[i]), "1<NODE_LIST_REPLY NO_CHANGE 1.1");
         assert_non_null(strstr(driver_membership(&d, 1, "1", 1, 8, U), "1<VOTE_INFO ACK 1.8"));
-        driver_fini(&d);
     }
 }
 
@@ -199,7 +191,6 @@ static void lms_needs_no_configuration(void **state)
 static void algorithm_test_votes_for_everybody(void **state)
 {
     (void)state;
-    driver_init(&d);
     for (int node = 1; node <= 2; node++) {
         ready(node, TEST);
         assert_string_equal(driver_membership(&d, node, node == 1 ? "1" : "2", 1, 8, U),
@@ -210,7 +201,6 @@ static void algorithm_test_votes_for_everybody(void **state)
     driver_disconnect(&d, 2, ARBITER_GONE_EOF);
     assert_null(driver_cluster(&d));
     assert_int_equal(d.persist_count + d.forget_count, 0);
-    driver_fini(&d);
 }
 
 /* ---- what is refused ---- */
@@ -237,7 +227,6 @@ static void ffsplit_refuses_lists_without_the_node_itself(void **state)
         assert_int_equal(driver_cluster(&d)->members->reported.membership.count, 2);
         assert_int_equal(driver_cluster(&d)->members->reported.ring.seq, 8);
         assert_int_equal(driver_cluster(&d)->members->reported.heuristics, PASS);
-        driver_fini(&d);
     }
 }
 
@@ -254,14 +243,12 @@ static void two_node_lms_refuses_other_numbers_of_nodes(void **state)
         ready(1, TWO);
         assert_string_equal(driver_config(&d, 1, cases[i].config),
                             cases[i].accepted ? "1<NODE_LIST_REPLY NO_CHANGE 1.1" : "1<SERVER_ERROR 12");
-        driver_fini(&d);
     }
 }
 
 static void u14_the_node_itself_is_always_a_member_under_lms(void **state)
 {
     (void)state;
-    driver_init(&d);
     ready(1, LMS);
     driver_config(&d, 1, "1,2");
     driver_membership(&d, 1, "", 1, 8, U);
@@ -269,7 +256,6 @@ static void u14_the_node_itself_is_always_a_member_under_lms(void **state)
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
     driver_membership(&d, 1, "2,2,2", 1, 12, U);
     assert_int_equal(driver_cluster(&d)->members->reported.membership.count, 2);
-    driver_fini(&d);
 }
 
 static void lists_longer_than_a_cluster_may_be_are_refused(void **state)
@@ -286,7 +272,6 @@ static void lists_longer_than_a_cluster_may_be_are_refused(void **state)
         assert_string_equal(driver_config(&d, 1, "1,2,3,4"),
                             algorithm == TWO ? "1<SERVER_ERROR 12" : "1<SERVER_ERROR 18");
         assert_string_equal(driver_membership(&d, 1, "1,2,3,4", 1, 8, U), "1<SERVER_ERROR 19");
-        driver_fini(&d);
     }
 }
 
@@ -326,7 +311,6 @@ static void messages_without_what_they_need_are_refused(void **state)
         }
         assert_string_equal(driver_message(&d, 1, m), "1<SERVER_ERROR 7");
     }
-    driver_fini(&d);
     free(m);
 }
 
@@ -353,7 +337,6 @@ static void set_option_out_of_range_applies_nothing(void **state)
     }
     assert_string_equal(driver_heartbeat(&d, 1, 1000), "1<SET_OPTION_REPLY");
     assert_string_equal(driver_heartbeat(&d, 1, 120000), "1<SET_OPTION_REPLY");
-    driver_fini(&d);
     free(m);
 }
 
@@ -364,7 +347,6 @@ static void set_option_out_of_range_applies_nothing(void **state)
 static void set_option_reply_has_the_options_of_the_request_only(void **state)
 {
     (void)state;
-    driver_init(&d);
     ready(1, FF);
     driver_keep_active(&d, 1, true);
     assert_true(wire_has(&d.message, WIRE_TLV_KEEP_ACTIVE_PARTITION) &&
@@ -373,13 +355,11 @@ static void set_option_reply_has_the_options_of_the_request_only(void **state)
     driver_heartbeat(&d, 1, 5000);
     assert_false(wire_has(&d.message, WIRE_TLV_KEEP_ACTIVE_PARTITION));
     assert_int_equal(d.message.u.set_option.heartbeat_ms, 5000);
-    driver_fini(&d);
 }
 
 static void keep_active_partition_alone_decides_nothing_anew(void **state)
 {
     (void)state;
-    driver_init(&d);
     for (int node = 1; node <= 2; node++) {
         driver_join(&d, node, (uint32_t)node, FF, "1,2");
         driver_membership(&d, node, node == 1 ? "1" : "2", (uint32_t)node, 8, U);
@@ -388,7 +368,6 @@ static void keep_active_partition_alone_decides_nothing_anew(void **state)
     for (int node = 1; node <= 2; node++)
         assert_string_equal(driver_keep_active(&d, node, true),
                             node == 1 ? "1<SET_OPTION_REPLY" : "2<SET_OPTION_REPLY");
-    driver_fini(&d);
 }
 
 /* One client without it disables it for the cluster; a client that does not report has no say (U3). */
@@ -414,7 +393,6 @@ static void one_reporting_client_can_switch_keep_active_partition_off(void **sta
             driver_confirm(&d, node);
         assert_int_equal(driver_grant(&d, 3), with == 1 ? GRANT_HELD : GRANT_NONE);
         assert_int_equal(driver_grant(&d, 1), with == 1 ? GRANT_NONE : GRANT_HELD);
-        driver_fini(&d);
     }
 }
 
@@ -424,7 +402,6 @@ static void one_reporting_client_can_switch_keep_active_partition_off(void **sta
 static void a_membership_without_heuristics_resets_them(void **state)
 {
     (void)state;
-    driver_init(&d);
     for (int node = 1; node <= 2; node++) {
         driver_join(&d, node, (uint32_t)node, FF, "1,2");
         driver_pass(&d, 4000); /* until it is no longer new */
@@ -438,7 +415,6 @@ static void a_membership_without_heuristics_resets_them(void **state)
     driver_heuristics(&d, 1, PASS);
     assert_int_equal(driver_cluster(&d)->members->reported.heuristics_regular, PASS);
     assert_int_equal(driver_cluster(&d)->members->reported.heuristics, PASS);
-    driver_fini(&d);
 }
 
 /* ---- no unnecessary messages ---- */
@@ -460,7 +436,6 @@ static void nobody_is_told_twice(void **state)
         assert_string_equal(driver_membership(&d, 2, "2", 2, 8, U),
                             algorithm == FF ? "2<VOTE_INFO NACK 2.8; 2<NODE_LIST_REPLY NO_CHANGE 2.8"
                                             : "2<VOTE_INFO NACK 2.8; 2<NODE_LIST_REPLY NACK 2.8");
-        driver_fini(&d);
     }
 }
 
@@ -468,7 +443,6 @@ static void nobody_is_told_twice(void **state)
 static void a_vote_names_the_ring_its_receiver_is_in(void **state)
 {
     (void)state;
-    driver_init(&d);
     for (int node = 1; node <= 3; node++)
         driver_join(&d, node, (uint32_t)node, FF, "1,2,3,4");
     for (int node = 1; node <= 3; node++)
@@ -478,7 +452,6 @@ static void a_vote_names_the_ring_its_receiver_is_in(void **state)
     assert_string_equal(driver_membership(&d, 3, "1,2,3", 1, 12, U),
                         "1<VOTE_INFO ACK 1.12; 2<VOTE_INFO ACK 1.12; 3<VOTE_INFO ACK 1.12; "
                         "3<NODE_LIST_REPLY NO_CHANGE 1.12");
-    driver_fini(&d);
 }
 
 /* ---- our extension ---- */
@@ -486,7 +459,6 @@ static void a_vote_names_the_ring_its_receiver_is_in(void **state)
 static void only_our_devices_are_told_the_reason(void **state)
 {
     (void)state;
-    driver_init(&d);
     driver_join(&d, 1, 1, FF, "1,2");
     d.instance = 77;
     driver_join(&d, 2, 2, FF, "1,2");
@@ -499,33 +471,32 @@ static void only_our_devices_are_told_the_reason(void **state)
         "2<VOTE_INFO NACK 2.8 (ffsplit: 1 against 1, tie-breaker lowest=1: node 1 gets the vote, node 2 "
         "does not); 1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.12");
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
-    driver_fini(&d);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(votes_before_anything_was_reported),
-        cmocka_unit_test(the_first_membership_of_a_lone_client),
-        cmocka_unit_test(votes_of_a_winner),
-        cmocka_unit_test(votes_of_a_loser),
-        cmocka_unit_test(votes_while_the_reports_contradict),
-        cmocka_unit_test(ffsplit_waits_for_both_lists_in_either_order),
-        cmocka_unit_test(lms_needs_no_configuration),
-        cmocka_unit_test(algorithm_test_votes_for_everybody),
-        cmocka_unit_test(ffsplit_refuses_lists_without_the_node_itself),
-        cmocka_unit_test(two_node_lms_refuses_other_numbers_of_nodes),
-        cmocka_unit_test(u14_the_node_itself_is_always_a_member_under_lms),
-        cmocka_unit_test(lists_longer_than_a_cluster_may_be_are_refused),
-        cmocka_unit_test(messages_without_what_they_need_are_refused),
-        cmocka_unit_test(set_option_out_of_range_applies_nothing),
-        cmocka_unit_test(set_option_reply_has_the_options_of_the_request_only),
-        cmocka_unit_test(keep_active_partition_alone_decides_nothing_anew),
-        cmocka_unit_test(one_reporting_client_can_switch_keep_active_partition_off),
-        cmocka_unit_test(a_membership_without_heuristics_resets_them),
-        cmocka_unit_test(nobody_is_told_twice),
-        cmocka_unit_test(a_vote_names_the_ring_its_receiver_is_in),
-        cmocka_unit_test(only_our_devices_are_told_the_reason),
+        DRIVER_TEST(votes_before_anything_was_reported),
+        DRIVER_TEST(the_first_membership_of_a_lone_client),
+        DRIVER_TEST(votes_of_a_winner),
+        DRIVER_TEST(votes_of_a_loser),
+        DRIVER_TEST(votes_while_the_reports_contradict),
+        DRIVER_TEST(ffsplit_waits_for_both_lists_in_either_order),
+        DRIVER_TEST(lms_needs_no_configuration),
+        DRIVER_TEST(algorithm_test_votes_for_everybody),
+        DRIVER_TEST(ffsplit_refuses_lists_without_the_node_itself),
+        DRIVER_TEST(two_node_lms_refuses_other_numbers_of_nodes),
+        DRIVER_TEST(u14_the_node_itself_is_always_a_member_under_lms),
+        DRIVER_TEST(lists_longer_than_a_cluster_may_be_are_refused),
+        DRIVER_TEST(messages_without_what_they_need_are_refused),
+        DRIVER_TEST(set_option_out_of_range_applies_nothing),
+        DRIVER_TEST(set_option_reply_has_the_options_of_the_request_only),
+        DRIVER_TEST(keep_active_partition_alone_decides_nothing_anew),
+        DRIVER_TEST(one_reporting_client_can_switch_keep_active_partition_off),
+        DRIVER_TEST(a_membership_without_heuristics_resets_them),
+        DRIVER_TEST(nobody_is_told_twice),
+        DRIVER_TEST(a_vote_names_the_ring_its_receiver_is_in),
+        DRIVER_TEST(only_our_devices_are_told_the_reason),
     };
 
     return cmocka_run_group_tests_name("report", tests, NULL, NULL);

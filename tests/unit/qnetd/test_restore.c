@@ -62,7 +62,6 @@ static void u05_u22_a_restart_does_not_flip_the_active_side(void **state)
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
     driver_join(&d, 2, 2, FF, "1,2,3,4");
     assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 12, U), "2<VOTE_INFO ACK 1.12"));
-    driver_fini(&d);
 }
 
 static void the_old_holders_win_even_against_the_tie_breaker_until_all_are_back(void **state)
@@ -80,7 +79,6 @@ static void the_old_holders_win_even_against_the_tie_breaker_until_all_are_back(
     driver_confirm(&d, 2);
     assert_int_equal(driver_grant(&d, 3), GRANT_HELD);
     assert_true(d.closed == 0);
-    driver_fini(&d);
 }
 
 static void a_rival_waits_for_exactly_what_the_record_says(void **state)
@@ -92,7 +90,6 @@ static void a_rival_waits_for_exactly_what_the_record_says(void **state)
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(pass_alive(18999, "2"), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 /* What the record does not name was not granted: other clusters, other nodes. */
@@ -106,7 +103,6 @@ static void records_delay_nobody_else(void **state)
     driver_init_message(&d, 5, 1, FF);
     driver_config(&d, 5, "1,2");
     assert_non_null(strstr(driver_membership(&d, 5, "1", 1, 8, U), "5<VOTE_INFO ACK 1.8"));
-    driver_fini(&d);
 }
 
 static void a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended(void **state)
@@ -121,7 +117,6 @@ static void a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended(vo
     assert_null(driver_cluster(&d));
     assert_int_equal(d.forget_count, 1);
     assert_true(arbiter_deadline_ms(d.arbiter) == ARBITER_NEVER);
-    driver_fini(&d);
 }
 
 static void a_record_without_holders_leaves_nothing_behind(void **state)
@@ -131,7 +126,6 @@ static void a_record_without_holders_leaves_nothing_behind(void **state)
     driver_restore(&d, "", 0);
     assert_null(driver_cluster(&d));
     assert_true(arbiter_deadline_ms(d.arbiter) == ARBITER_NEVER);
-    driver_fini(&d);
 }
 
 static void a_record_read_twice_counts_once(void **state)
@@ -144,7 +138,6 @@ static void a_record_read_twice_counts_once(void **state)
     assert_non_null(driver_cluster(&d));
     driver_pass(&d, 1);
     assert_null(driver_cluster(&d));
-    driver_fini(&d);
 }
 
 /* The former algorithm is not on record: expiring grants count under the cluster's present one. */
@@ -157,7 +150,6 @@ static void a_cluster_may_come_back_with_another_algorithm(void **state)
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(pass_alive(18999, "2"), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 static void keep_active_partition_survives_a_restart(void **state)
@@ -175,7 +167,6 @@ static void keep_active_partition_survives_a_restart(void **state)
     assert_int_equal(driver_grant(&d, 1), GRANT_NONE);
     pass_alive(20000, "12");
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
-    driver_fini(&d);
 }
 
 static void with_upstream_timing_records_are_not_asked(void **state)
@@ -191,7 +182,6 @@ static void with_upstream_timing_records_are_not_asked(void **state)
     driver_join(&d, 2, 2, FF, "1,2");
     assert_non_null(strstr(driver_membership(&d, 2, "2", 2, 12, U), "2<VOTE_INFO ACK 2.12"));
     assert_int_equal(d.persist_count, 0);
-    driver_fini(&d);
 }
 
 /* The holder from before the restart may still have a configuration of two nodes, and then be quorate with
@@ -221,7 +211,6 @@ static void a_majority_of_a_changed_configuration_waits_after_a_restart_too(void
             driver_echo(&d, node);
     }
     assert_non_null(strstr(driver_pass(&d, 1000), "2<VOTE_INFO ACK 2.12"));
-    driver_fini(&d);
 }
 
 /* ---- what is kept on record ---- */
@@ -239,7 +228,6 @@ static void the_record_names_winner_and_holders_before_an_ack_leaves(void **stat
     assert_null(strstr(driver_membership(&d, 2, "1,2", 1, 8, U), "VOTE_INFO"));
     assert_non_null(strstr(d.record, "active 1,2\nconfig 1,2\nholder 1 19000\nholder 2 19000\nend "));
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "2<VOTE_INFO ACK 1.8");
-    driver_fini(&d);
 }
 
 static void an_expiring_grant_stays_on_record(void **state)
@@ -254,7 +242,6 @@ static void an_expiring_grant_stays_on_record(void **state)
     for (int node = 2; node <= 4; node++)
         driver_membership(&d, node, "2,3,4", 2, 12, U);
     assert_non_null(strstr(d.record, "active 2,3,4\nconfig 1,2,3,4\nholder 1 19000\nholder 2 19000\n"));
-    driver_fini(&d);
 }
 
 /* Messages that arrive while the disk is busy must not make the arbiter write, and so wait, for ever. */
@@ -269,7 +256,6 @@ static void a_record_on_its_way_is_not_written_again_for_the_same(void **state)
         driver_heuristics(&d, 1, i % 2 == 0 ? WIRE_HEURISTICS_PASS : WIRE_HEURISTICS_FAIL);
     assert_int_equal(d.persist_count, 1);
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "1<VOTE_INFO ACK 1.8");
-    driver_fini(&d);
 }
 
 /* The answer comes while the decision is waiting for something else: it is remembered. */
@@ -286,7 +272,6 @@ static void a_record_that_is_written_meanwhile_is_used(void **state)
     assert_non_null(strstr(driver_membership(&d, 2, "2", 2, 9, U), "2<VOTE_INFO NACK 2.9"));
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.8");
     assert_int_equal(d.persist_count, 1);
-    driver_fini(&d);
 }
 
 /* Its vote lasts longer now than the record says. */
@@ -302,7 +287,6 @@ static void a_longer_heartbeat_is_put_on_record(void **state)
     assert_string_equal(driver_heartbeat(&d, 1, 20000), "1<SET_OPTION_REPLY");
     assert_non_null(strstr(d.record, "holder 1 46000\n"));
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
-    driver_fini(&d);
 }
 
 /* Whether or not the disk has answered: no record may stay behind for a cluster that is gone. */
@@ -318,7 +302,6 @@ static void a_cluster_that_is_gone_is_gone_from_the_disk(void **state)
         assert_null(driver_cluster(&d));
         assert_int_equal(d.forget_count, 1);
         assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "");
-        driver_fini(&d);
     }
 }
 
@@ -334,7 +317,6 @@ static void without_records_the_first_partition_to_come_waits(void **state)
     }
     assert_string_equal(pass_alive(18999, "34"), "");
     assert_non_null(strstr(driver_pass(&d, 1), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12"));
-    driver_fini(&d);
 }
 
 /* All are connected, so all can be asked to withdraw what they may hold: no need to wait. */
@@ -348,7 +330,6 @@ static void without_records_everybody_reporting_ends_the_grace_period(void **sta
     assert_non_null(strstr(driver_membership(&d, 1, "1", 1, 12, U), "2<VOTE_INFO NACK 2.12"));
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD); /* for all we know */
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
-    driver_fini(&d);
 }
 
 static void without_records_a_majority_does_not_wait(void **state)
@@ -357,7 +338,6 @@ static void without_records_a_majority_does_not_wait(void **state)
     start(false);
     driver_join(&d, 2, 2, FF, "1,2,3,4");
     assert_non_null(strstr(driver_membership(&d, 2, "1,2,3", 2, 12, U), "2<VOTE_INFO ACK 2.12"));
-    driver_fini(&d);
 }
 
 /* Quorate only with the vote, and the other holder may have another configuration. */
@@ -369,7 +349,6 @@ static void without_records_a_bare_majority_of_an_odd_number_waits(void **state)
     driver_membership(&d, 2, "1,2", 2, 12, U);
     assert_string_equal(pass_alive(18999, "2"), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 /*
@@ -386,7 +365,6 @@ static void without_records_the_unknown_holder_is_taken_for_an_upstream_device(v
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(pass_alive(18999, "2"), "");
     assert_non_null(strstr(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12"));
-    driver_fini(&d);
 }
 
 /* A client with a long heartbeat makes its own cluster wait, and proves nothing about others. */
@@ -408,7 +386,6 @@ static void without_records_each_cluster_has_its_own_grace_period(void **state)
     assert_int_equal(arbiter_quarantine_end_ms(d.arbiter), start_ms + 19000);
     pass_alive(19000, "2");
     assert_int_equal(arbiter_quarantine_end_ms(d.arbiter), 0);
-    driver_fini(&d);
 }
 
 static void without_records_lms_waits_with_anything_less_than_the_whole_cluster(void **state)
@@ -419,7 +396,6 @@ static void without_records_lms_waits_with_anything_less_than_the_whole_cluster(
     driver_membership(&d, 2, "2,3", 2, 12, U);
     assert_string_equal(pass_alive(18999, "2"), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 /* No node can be outside it, so none can hold a vote against it. */
@@ -429,7 +405,6 @@ static void without_records_the_whole_cluster_does_not_wait_under_lms_either(voi
     start(false);
     driver_join(&d, 2, 2, LMS, "1,2,3");
     assert_non_null(strstr(driver_membership(&d, 2, "1,2,3", 2, 12, U), "2<VOTE_INFO ACK 2.12"));
-    driver_fini(&d);
 }
 
 /* Lms accepts a node list of any kind, or none: then it is never certain that all nodes are connected. */
@@ -448,7 +423,6 @@ static void without_records_a_cluster_of_unknown_size_waits(void **state)
         assert_string_equal(driver_membership(&d, 2, "2", 2, 12, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
         assert_string_equal(pass_alive(18999, "2"), "");
         assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
-        driver_fini(&d);
     }
 }
 
@@ -481,7 +455,6 @@ static void without_records_who_has_reported_is_known(void **state)
         assert_string_equal(driver_pass(&d, 2000), "");
         driver_echo(&d, 2);
         assert_non_null(strstr(driver_pass(&d, 1000), "2<VOTE_INFO ACK 2.12"));
-        driver_fini(&d);
     }
 }
 
@@ -495,7 +468,6 @@ static void without_records_one_report_does_not_speak_for_all(void **state)
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(pass_alive(18999, "2"), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
-    driver_fini(&d);
 }
 
 /* A node that was not configured when all reported: nothing is known about it, nor about other changes made
@@ -514,7 +486,6 @@ static void without_records_a_node_configured_later_brings_the_grace_period_back
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(pass_alive(18999, "2"), "");
     assert_non_null(strstr(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12"));
-    driver_fini(&d);
 }
 
 static void without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_again(void **state)
@@ -532,42 +503,41 @@ static void without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_
     driver_join(&d, 3, 3, LMS, "1,2,3");
     driver_membership(&d, 3, "3", 3, 12, U);
     assert_int_equal(driver_grant(&d, 3), GRANT_HELD);
-    driver_fini(&d);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(u05_u22_a_restart_does_not_flip_the_active_side),
-        cmocka_unit_test(the_old_holders_win_even_against_the_tie_breaker_until_all_are_back),
-        cmocka_unit_test(a_rival_waits_for_exactly_what_the_record_says),
-        cmocka_unit_test(records_delay_nobody_else),
-        cmocka_unit_test(a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended),
-        cmocka_unit_test(a_record_without_holders_leaves_nothing_behind),
-        cmocka_unit_test(a_record_read_twice_counts_once),
-        cmocka_unit_test(a_cluster_may_come_back_with_another_algorithm),
-        cmocka_unit_test(keep_active_partition_survives_a_restart),
-        cmocka_unit_test(with_upstream_timing_records_are_not_asked),
-        cmocka_unit_test(a_majority_of_a_changed_configuration_waits_after_a_restart_too),
-        cmocka_unit_test(the_record_names_winner_and_holders_before_an_ack_leaves),
-        cmocka_unit_test(an_expiring_grant_stays_on_record),
-        cmocka_unit_test(a_record_on_its_way_is_not_written_again_for_the_same),
-        cmocka_unit_test(a_record_that_is_written_meanwhile_is_used),
-        cmocka_unit_test(a_longer_heartbeat_is_put_on_record),
-        cmocka_unit_test(a_cluster_that_is_gone_is_gone_from_the_disk),
-        cmocka_unit_test(without_records_the_first_partition_to_come_waits),
-        cmocka_unit_test(without_records_everybody_reporting_ends_the_grace_period),
-        cmocka_unit_test(without_records_a_majority_does_not_wait),
-        cmocka_unit_test(without_records_a_bare_majority_of_an_odd_number_waits),
-        cmocka_unit_test(without_records_the_unknown_holder_is_taken_for_an_upstream_device),
-        cmocka_unit_test(without_records_each_cluster_has_its_own_grace_period),
-        cmocka_unit_test(without_records_lms_waits_with_anything_less_than_the_whole_cluster),
-        cmocka_unit_test(without_records_the_whole_cluster_does_not_wait_under_lms_either),
-        cmocka_unit_test(without_records_a_cluster_of_unknown_size_waits),
-        cmocka_unit_test(without_records_who_has_reported_is_known),
-        cmocka_unit_test(without_records_one_report_does_not_speak_for_all),
-        cmocka_unit_test(without_records_a_node_configured_later_brings_the_grace_period_back),
-        cmocka_unit_test(without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_again),
+        DRIVER_TEST(u05_u22_a_restart_does_not_flip_the_active_side),
+        DRIVER_TEST(the_old_holders_win_even_against_the_tie_breaker_until_all_are_back),
+        DRIVER_TEST(a_rival_waits_for_exactly_what_the_record_says),
+        DRIVER_TEST(records_delay_nobody_else),
+        DRIVER_TEST(a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended),
+        DRIVER_TEST(a_record_without_holders_leaves_nothing_behind),
+        DRIVER_TEST(a_record_read_twice_counts_once),
+        DRIVER_TEST(a_cluster_may_come_back_with_another_algorithm),
+        DRIVER_TEST(keep_active_partition_survives_a_restart),
+        DRIVER_TEST(with_upstream_timing_records_are_not_asked),
+        DRIVER_TEST(a_majority_of_a_changed_configuration_waits_after_a_restart_too),
+        DRIVER_TEST(the_record_names_winner_and_holders_before_an_ack_leaves),
+        DRIVER_TEST(an_expiring_grant_stays_on_record),
+        DRIVER_TEST(a_record_on_its_way_is_not_written_again_for_the_same),
+        DRIVER_TEST(a_record_that_is_written_meanwhile_is_used),
+        DRIVER_TEST(a_longer_heartbeat_is_put_on_record),
+        DRIVER_TEST(a_cluster_that_is_gone_is_gone_from_the_disk),
+        DRIVER_TEST(without_records_the_first_partition_to_come_waits),
+        DRIVER_TEST(without_records_everybody_reporting_ends_the_grace_period),
+        DRIVER_TEST(without_records_a_majority_does_not_wait),
+        DRIVER_TEST(without_records_a_bare_majority_of_an_odd_number_waits),
+        DRIVER_TEST(without_records_the_unknown_holder_is_taken_for_an_upstream_device),
+        DRIVER_TEST(without_records_each_cluster_has_its_own_grace_period),
+        DRIVER_TEST(without_records_lms_waits_with_anything_less_than_the_whole_cluster),
+        DRIVER_TEST(without_records_the_whole_cluster_does_not_wait_under_lms_either),
+        DRIVER_TEST(without_records_a_cluster_of_unknown_size_waits),
+        DRIVER_TEST(without_records_who_has_reported_is_known),
+        DRIVER_TEST(without_records_one_report_does_not_speak_for_all),
+        DRIVER_TEST(without_records_a_node_configured_later_brings_the_grace_period_back),
+        DRIVER_TEST(without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_again),
     };
 
     return cmocka_run_group_tests_name("restore", tests, NULL, NULL);

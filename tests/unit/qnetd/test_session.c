@@ -162,7 +162,6 @@ static void for_each_position(void (*check)(enum position, enum wire_tls_support
                 start((enum wire_tls_supported)tls, cert_required != 0);
                 if (go_to((enum position)position, (enum wire_tls_supported)tls))
                     check((enum position)position, (enum wire_tls_supported)tls);
-                driver_fini(&d);
             }
 }
 
@@ -235,7 +234,6 @@ static void preinit_reply_states_the_policy(void **state)
             /* also with -s off */
             assert_int_equal(d.message.u.preinit_reply.tls_client_cert_required, cert_required);
             assert_int_equal(d.message.seq, 7);
-            driver_fini(&d);
         }
 }
 
@@ -251,7 +249,6 @@ static void a_preinit_without_name_may_be_corrected(void **state)
     driver_connect(&d, 1);
     assert_string_equal(driver_message(&d, 1, m), "1<SERVER_ERROR 7");
     assert_string_equal(driver_preinit(&d, 1, "C"), "1<PREINIT_REPLY");
-    driver_fini(&d);
     free(m);
 }
 
@@ -290,14 +287,12 @@ static void p02_a_second_init_changes_nothing(void **state)
             assert_non_null(strstr(driver_membership(&d, 1, "1,2", 1, 12, U), "1<NODE_LIST_REPLY"));
             assert_string_equal(driver_pass(&d, 11999), ""); /* the dead peer timer too is the first one's */
             assert_string_equal(driver_pass(&d, 1), "1<CLOSE");
-            driver_fini(&d);
         }
 }
 
 static void p02_a_refused_init_leaves_no_trace(void **state)
 {
     (void)state;
-    driver_init(&d);
     driver_connect(&d, 1);
     driver_preinit(&d, 1, "C");
     d.heartbeat_ms = 999;
@@ -307,7 +302,6 @@ static void p02_a_refused_init_leaves_no_trace(void **state)
     d.heartbeat_ms = 8000;
     assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<INIT_REPLY 0");
     assert_int_equal(only_member()->node_id, 1);
-    driver_fini(&d);
 }
 
 /* A certificate for cluster C must not become one for cluster D by sending PREINIT again. */
@@ -330,7 +324,6 @@ static void p03_p09_a_second_preinit_changes_nothing(void **state)
         assert_string_equal(driver_config(&d, 1, "1"), "1<NODE_LIST_REPLY ASK_LATER 1.1");
         assert_int_equal(only_member()->node_id, 1);
         assert_null(arbiter_find_cluster(d.arbiter, (struct wire_bytes){(const uint8_t *)"D", 1}));
-        driver_fini(&d);
     }
 }
 
@@ -343,7 +336,6 @@ static void p03_a_second_starttls_changes_nothing(void **state)
     assert_string_equal(driver_tls(&d, 1, "D"), ""); /* no handshake is under way: ignored */
     assert_true(only_member()->tls_cert_verified);
     assert_string_equal(driver_echo(&d, 1), "1<ECHO_REPLY");
-    driver_fini(&d);
 }
 
 /* ---- certificates ---- */
@@ -396,7 +388,6 @@ static void p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not(vo
         } else { /* P12: the log says what the client cannot know */
             assert_non_null(strstr(d.notes, "the client's certificate is for"));
         }
-        driver_fini(&d);
     }
 }
 
@@ -411,7 +402,6 @@ static void a_certificate_must_spell_the_name_exactly(void **state)
     assert_string_equal(present("C", (const char *const[]){"c"}, 1), "1<CLOSE");
     assert_non_null(strstr(d.notes, "exactly as it is spelled"));
     assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
-    driver_fini(&d);
 }
 
 /* A cluster's name may contain any byte; a C string that ends early must not be mistaken for it. */
@@ -429,7 +419,6 @@ static void a_name_with_a_nul_is_not_what_comes_before_it(void **state)
     driver_message(&d, 1, m);
     send_type(WIRE_STARTTLS);
     assert_string_equal(driver_tls(&d, 1, "C"), "1<CLOSE");
-    driver_fini(&d);
     free(m);
 }
 
@@ -441,7 +430,6 @@ static void without_the_policy_no_certificate_is_needed(void **state)
         assert_string_equal(present("C", (const char *const[]){"another"}, (size_t)with), "");
         assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<INIT_REPLY 0");
         assert_false(only_member()->tls_cert_verified);
-        driver_fini(&d);
     }
 }
 
@@ -458,13 +446,11 @@ static void p04_tls_is_required_unless_somebody_says_otherwise(void **state)
     driver_connect(&d, 1);
     driver_preinit(&d, 1, "C");
     assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<SERVER_ERROR 3");
-    driver_fini(&d);
     driver_init(&d); /* TLS possible, not required */
     driver_connect(&d, 1);
     driver_preinit(&d, 1, "C");
     assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<INIT_REPLY 0");
     assert_non_null(strstr(d.notes, "in plain text"));
-    driver_fini(&d);
 }
 
 /* ---- deadlines ---- */
@@ -486,7 +472,6 @@ static void init_must_be_done_within_a_minute_of_the_connection(void **state)
         }
         assert_string_equal(driver_pass(&d, 999), "");
         assert_string_equal(driver_pass(&d, 1), "1<CLOSE");
-        driver_fini(&d);
     }
 }
 
@@ -513,7 +498,6 @@ static void a_silent_client_is_dropped_after_one_and_a_half_heartbeats(void **st
         driver_echo(&d, 1);
         assert_string_equal(driver_pass(&d, cases[i].silence_ms - 1), "");
         assert_string_equal(driver_pass(&d, 1), "1<CLOSE");
-        driver_fini(&d);
     }
 }
 
@@ -538,7 +522,6 @@ static void what_counts_as_a_sign_of_life(void **state)
         assert_string_equal(driver_pass(&d, 1), kind < 4 ? "" : "1<CLOSE");
         if (kind < 4)
             assert_string_equal(driver_pass(&d, 11998), "");
-        driver_fini(&d);
     }
 }
 
@@ -548,7 +531,6 @@ static void an_echo_costs_no_timer_work(void **state)
     uint64_t deadline_ms;
 
     (void)state;
-    driver_init(&d);
     driver_join(&d, 1, 1, FF, "1,2");
     deadline_ms = arbiter_deadline_ms(d.arbiter);
     for (int i = 0; i < 11; i++) {
@@ -558,19 +540,16 @@ static void an_echo_costs_no_timer_work(void **state)
     }
     assert_string_equal(driver_pass(&d, 1000), "");
     assert_true(arbiter_deadline_ms(d.arbiter) == deadline_ms + 11000);
-    driver_fini(&d);
 }
 
 static void set_option_changes_the_dead_peer_interval_at_once(void **state)
 {
     (void)state;
-    driver_init(&d);
     driver_join(&d, 1, 1, FF, "1,2");
     assert_string_equal(driver_heartbeat(&d, 1, 2000), "1<SET_OPTION_REPLY");
     assert_int_equal(d.message.u.set_option.heartbeat_ms, 2000);
     assert_string_equal(driver_pass(&d, 2999), "");
     assert_string_equal(driver_pass(&d, 1), "1<CLOSE");
-    driver_fini(&d);
 }
 
 static void without_dead_peer_detection_nobody_is_dropped_for_silence(void **state)
@@ -587,21 +566,18 @@ static void without_dead_peer_detection_nobody_is_dropped_for_silence(void **sta
     assert_true(arbiter_deadline_ms(d.arbiter) == ARBITER_NEVER);
     driver_connect(&d, 2); /* INIT is still due */
     assert_string_equal(driver_pass(&d, 60000), "2<CLOSE");
-    driver_fini(&d);
 }
 
 /* Closing takes the shell time, in which it answers nobody. */
 static void a_crowd_without_init_is_closed_in_batches(void **state)
 {
     (void)state;
-    driver_init(&d);
     for (int slot = 1; slot <= 60; slot++)
         driver_connect(&d, slot);
     driver_pass(&d, 60000);
     assert_int_equal(arbiter_client_count(d.arbiter), 28);
     driver_pass(&d, 10);
     assert_int_equal(arbiter_client_count(d.arbiter), 0);
-    driver_fini(&d);
 }
 
 /* ---- limits ---- */
@@ -628,7 +604,6 @@ static void p10_clients_beyond_the_limit_are_closed_without_a_word(void **state)
         assert_string_equal(driver_connect(&d, 4), "4<CLOSE"); /* nor members in */
     driver_disconnect(&d, 2, ARBITER_GONE_EOF);
     assert_string_equal(driver_connect(&d, 4), "");
-    driver_fini(&d);
 }
 
 static void a_flood_from_one_address_pushes_out_only_itself(void **state)
@@ -647,13 +622,11 @@ static void a_flood_from_one_address_pushes_out_only_itself(void **state)
     assert_string_equal(driver_connect(&d, 1), "2<CLOSE");
     for (int i = 0; i < 3; i++)
         assert_string_equal(driver_connect(&d, 2), "2<CLOSE");
-    driver_fini(&d);
 }
 
 static void the_oldest_connection_without_init_is_the_one_to_sacrifice(void **state)
 {
     (void)state;
-    driver_init(&d);
     assert_int_equal(arbiter_oldest_uninitialised(d.arbiter), 0);
     for (int slot = 1; slot <= 4; slot++)
         driver_connect(&d, slot);
@@ -667,14 +640,12 @@ static void the_oldest_connection_without_init_is_the_one_to_sacrifice(void **st
     assert_int_equal((uint32_t)arbiter_oldest_uninitialised(d.arbiter), 4);
     driver_disconnect(&d, 4, ARBITER_GONE_EOF);
     assert_int_equal(arbiter_oldest_uninitialised(d.arbiter), 0);
-    driver_fini(&d);
 }
 
 /* Data still under way from a closed connection must not reach its successor in the same slot. */
 static void events_of_a_former_connection_are_ignored(void **state)
 {
     (void)state;
-    driver_init(&d);
     driver_join(&d, 1, 1, FF, "1,2");
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
     assert_string_equal(driver_echo(&d, 1), "");
@@ -685,37 +656,36 @@ static void events_of_a_former_connection_are_ignored(void **state)
     d.generation[1]++;
     assert_string_equal(driver_preinit(&d, 1, "C"), "1<PREINIT_REPLY");
     assert_int_equal(arbiter_client_count(d.arbiter), 1);
-    driver_fini(&d);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_message_in_every_state_is_answered_by_the_table),
-        cmocka_unit_test(what_cannot_be_decoded_is_answered_alike_in_every_state),
-        cmocka_unit_test(nothing_in_plain_text_is_taken_behind_starttls),
-        cmocka_unit_test(preinit_reply_states_the_policy),
-        cmocka_unit_test(a_preinit_without_name_may_be_corrected),
-        cmocka_unit_test(p02_a_second_init_changes_nothing),
-        cmocka_unit_test(p02_a_refused_init_leaves_no_trace),
-        cmocka_unit_test(p03_p09_a_second_preinit_changes_nothing),
-        cmocka_unit_test(p03_a_second_starttls_changes_nothing),
-        cmocka_unit_test(p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not),
-        cmocka_unit_test(a_certificate_must_spell_the_name_exactly),
-        cmocka_unit_test(a_name_with_a_nul_is_not_what_comes_before_it),
-        cmocka_unit_test(without_the_policy_no_certificate_is_needed),
-        cmocka_unit_test(p04_tls_is_required_unless_somebody_says_otherwise),
-        cmocka_unit_test(init_must_be_done_within_a_minute_of_the_connection),
-        cmocka_unit_test(a_silent_client_is_dropped_after_one_and_a_half_heartbeats),
-        cmocka_unit_test(what_counts_as_a_sign_of_life),
-        cmocka_unit_test(an_echo_costs_no_timer_work),
-        cmocka_unit_test(set_option_changes_the_dead_peer_interval_at_once),
-        cmocka_unit_test(without_dead_peer_detection_nobody_is_dropped_for_silence),
-        cmocka_unit_test(a_crowd_without_init_is_closed_in_batches),
-        cmocka_unit_test(p10_clients_beyond_the_limit_are_closed_without_a_word),
-        cmocka_unit_test(a_flood_from_one_address_pushes_out_only_itself),
-        cmocka_unit_test(the_oldest_connection_without_init_is_the_one_to_sacrifice),
-        cmocka_unit_test(events_of_a_former_connection_are_ignored),
+        DRIVER_TEST(every_message_in_every_state_is_answered_by_the_table),
+        DRIVER_TEST(what_cannot_be_decoded_is_answered_alike_in_every_state),
+        DRIVER_TEST(nothing_in_plain_text_is_taken_behind_starttls),
+        DRIVER_TEST(preinit_reply_states_the_policy),
+        DRIVER_TEST(a_preinit_without_name_may_be_corrected),
+        DRIVER_TEST(p02_a_second_init_changes_nothing),
+        DRIVER_TEST(p02_a_refused_init_leaves_no_trace),
+        DRIVER_TEST(p03_p09_a_second_preinit_changes_nothing),
+        DRIVER_TEST(p03_a_second_starttls_changes_nothing),
+        DRIVER_TEST(p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not),
+        DRIVER_TEST(a_certificate_must_spell_the_name_exactly),
+        DRIVER_TEST(a_name_with_a_nul_is_not_what_comes_before_it),
+        DRIVER_TEST(without_the_policy_no_certificate_is_needed),
+        DRIVER_TEST(p04_tls_is_required_unless_somebody_says_otherwise),
+        DRIVER_TEST(init_must_be_done_within_a_minute_of_the_connection),
+        DRIVER_TEST(a_silent_client_is_dropped_after_one_and_a_half_heartbeats),
+        DRIVER_TEST(what_counts_as_a_sign_of_life),
+        DRIVER_TEST(an_echo_costs_no_timer_work),
+        DRIVER_TEST(set_option_changes_the_dead_peer_interval_at_once),
+        DRIVER_TEST(without_dead_peer_detection_nobody_is_dropped_for_silence),
+        DRIVER_TEST(a_crowd_without_init_is_closed_in_batches),
+        DRIVER_TEST(p10_clients_beyond_the_limit_are_closed_without_a_word),
+        DRIVER_TEST(a_flood_from_one_address_pushes_out_only_itself),
+        DRIVER_TEST(the_oldest_connection_without_init_is_the_one_to_sacrifice),
+        DRIVER_TEST(events_of_a_former_connection_are_ignored),
     };
 
     return cmocka_run_group_tests_name("session", tests, NULL, NULL);
