@@ -78,10 +78,7 @@ struct device {
     bool failed;     /* end with status 1 */
 };
 
-/*
- * Returns the vote that votequorum has actually received, or that it is waiting; not the one that was to be
- * cast. This is for the status.
- */
+/* Returns the vote that votequorum has actually received, or that it is waiting, for the status. */
 enum agent_cast device_carried_out(const struct device *device, const struct agent_status *status);
 
 /* Gets the agent's status, except that `why` says "Yes" only if votequorum counts the vote. */

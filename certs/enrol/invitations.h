@@ -59,10 +59,7 @@ enum q_err invitations_open(struct certs_directory *directory, struct q_failure 
  */
 enum q_err invitations_make_parent(struct q_failure *why);
 
-/*
- * Reads, writes or removes the file of one invitation. Q_ERR_NOT_FOUND: none with this id. Q_ERR_INVALID: the
- * file is damaged.
- */
+/* Reads, writes or removes an invitation's file. Q_ERR_NOT_FOUND: no such id. Q_ERR_INVALID: damaged. */
 enum q_err invitation_read(const struct certs_directory *directory, const char *id, struct invitation *out,
                            struct q_failure *why);
 enum q_err invitation_write(struct certs_directory *directory, const struct invitation *invitation,
@@ -70,10 +67,7 @@ enum q_err invitation_write(struct certs_directory *directory, const struct invi
 enum q_err invitation_remove(struct certs_directory *directory, const struct invitation *invitation,
                              struct q_failure *why);
 
-/*
- * Reads all invitations, in no order, without those that are damaged. *list is NULL if it fails; free it with
- * invitations_free.
- */
+/* Reads all undamaged invitations, in no order. *list is NULL on failure; free it with invitations_free. */
 enum q_err invitations_read(const struct certs_directory *directory, struct invitation **list,
                             struct q_failure *why);
 /* Reads the invitations in INVITATIONS_DIR, without a lock. Returns NULL if the caller may not read them. */

@@ -35,10 +35,7 @@ bool certs_name_same(const char *a, const char *b);
 
 #define CERTS_NODE_NAME_LENGTH_MAX 64
 
-/*
- * Checks a node's name like a cluster's, but allows 1 to 64 bytes: it becomes the certificate's
- * organizational unit. Returns NULL if it is good.
- */
+/* Checks a node's name, the certificate's organizational unit, like a cluster's, but for 1 to 64 bytes. */
 const char *certs_node_name_problem(const char *name);
 
 /* Returns false if the name is a list, a pattern or the like: "n1,n2", "n1 n2", "n[1-2]", "root@n1". */

@@ -23,10 +23,7 @@ struct certs_extension {
     const char *value;
 };
 
-/*
- * Returns the extensions for this kind of certificate, ended by a NULL name. The issuer adds key identifiers
- * and alternative names.
- */
+/* Returns the extensions, ended by a NULL name. The issuer adds key identifiers and alternative names. */
 const struct certs_extension *certs_extensions(enum certs_kind kind);
 
 /* As the upstream scripts have it: 1200 months. Certificates that renew themselves are given less. */

@@ -39,10 +39,7 @@ void revocations_fini(struct revocations *revocations);
 /* Returns whether an entry of the list covers every certificate that this one covers. */
 bool revocations_include(const struct revocations *revocations, const struct revocation *revocation);
 
-/*
- * Adds a revocation unless it is covered already, and drops the entries that it covers. Q_ERR_LIMIT,
- * Q_ERR_NO_MEMORY.
- */
+/* Adds a revocation unless it is covered, and drops those that it covers. Q_ERR_LIMIT, Q_ERR_NO_MEMORY. */
 enum q_err revocations_add(struct revocations *revocations, const struct revocation *revocation);
 
 /* The facts about a certificate, or a code for one, that revocations are matched against. */
@@ -58,19 +55,13 @@ bool revocation_covers(const struct revocation *revocation, const struct revocat
 /* Returns when the subject was revoked, in milliseconds since 1970, or 0 if it was not. */
 int64_t revocations_when(const struct revocations *revocations, const struct revocation_subject *subject);
 
-/*
- * Returns the time to note in what is made at now_ms: after every revocation, also if the clock was set back
- * since, or stands still.
- */
+/* Returns now_ms, or a time after every revocation if the clock was set back since, or stands still. */
 int64_t revocations_next_ms(const struct revocations *revocations, int64_t now_ms);
 
 /* Appends the list to `out`, as text. An allocation that failed shows in out->failed. */
 void revocations_encode(const struct revocations *revocations, struct q_buf *out);
 
-/*
- * Parses a list into *out, which is empty if it fails. Q_ERR_INVALID: not what revocations_encode writes.
- * Q_ERR_LIMIT, Q_ERR_NO_MEMORY.
- */
+/* Parses revocations_encode's text. *out is empty after Q_ERR_INVALID, Q_ERR_LIMIT or Q_ERR_NO_MEMORY. */
 enum q_err revocations_decode(const uint8_t *bytes, size_t size, struct revocations *out);
 
 #endif

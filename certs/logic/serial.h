@@ -15,9 +15,7 @@
 
 #define CERTS_SERIAL_MS_MAX (INT64_MAX >> 20) /* in the year 2248 */
 
-/*
- * Makes a serial number from `random` and a time in milliseconds since 1970, from 1 to CERTS_SERIAL_MS_MAX.
- */
+/* Makes a serial number. made_ms counts from 1970, from 1 to CERTS_SERIAL_MS_MAX. */
 uint64_t certs_serial_new(int64_t made_ms, uint64_t random);
 
 /*

@@ -54,17 +54,11 @@ enum q_err certs_ca_import(const struct certs_place *place, const struct certs_i
 enum q_err certs_ca_restore(const struct certs_place *place, const struct certs_identity *server,
                             EVP_PKEY *ca_key, struct q_failure *why);
 
-/*
- * Copies everything in a store into one of the other form; the target must not exist yet
- * (certs_place_exists).
- */
+/* Copies a whole store into the other form. The target must not exist yet (certs_place_exists). */
 enum q_err certs_ca_convert(const struct certs_place *source, const struct certs_place *target,
                             struct q_failure *why);
 
-/*
- * Opens the arbiter's store. Q_ERR_NOT_FOUND: no store there, or one without CA. Borrows place->dir until it
- * is closed.
- */
+/* Opens the arbiter's store, and borrows place->dir until it is closed. Q_ERR_NOT_FOUND: no store or CA. */
 enum q_err certs_ca_open(const struct certs_place *place, enum certs_access access, struct certs_ca **out,
                          struct q_failure *why);
 
@@ -102,15 +96,10 @@ enum q_err certs_ca_now_ms(const struct certs_ca *ca, int64_t *now_ms, struct q_
 enum q_err certs_ca_issue(struct certs_ca *ca, const struct certs_order *client, X509 **out,
                           struct q_failure *why);
 
-/*
- * Checks that no certificate exists for a name that differs from this one only in the case of letters.
- * Otherwise Q_ERR_INVALID, as from certs_ca_issue.
- */
+/* Fails with Q_ERR_INVALID, as certs_ca_issue would, if an issued name differs from this only in case. */
 enum q_err certs_ca_check_case(const struct certs_ca *ca, const char *cluster_name, struct q_failure *why);
 
-/*
- * Keeps a copy of an issued certificate as issued/SERIAL.crt (DER), unless there is one. Needs CERTS_CHANGE.
- */
+/* Copies an issued certificate to issued/SERIAL.crt (DER), unless it is there. Needs CERTS_CHANGE. */
 enum q_err certs_ca_record(struct certs_ca *ca, X509 *cert, struct q_failure *why);
 bool certs_ca_has_record(const struct certs_ca *ca, const X509 *cert);
 

@@ -17,22 +17,13 @@
 
 enum q_err issued_add(struct certs_directory *directory, X509 *cert, struct q_failure *why);
 
-/*
- * Returns whether the record has a certificate of this one's number; true too for numbers too large to be
- * given out here.
- */
+/* Returns whether this serial number is on record, or is too large to have been given out here. */
 bool issued_has_number(const struct certs_directory *directory, const X509 *cert);
 
-/*
- * Reads the first certificate in a file of the directory. The caller frees it. Returns NULL if there is none,
- * or the file is unreadable.
- */
+/* Reads the first certificate in a file, for the caller to free. NULL if there is none, or on an error. */
 X509 *issued_read(const struct certs_directory *directory, const char *path);
 
-/*
- * Checks that no certificate was issued for a name that differs from this one only in the case of letters.
- * Otherwise Q_ERR_INVALID.
- */
+/* Fails with Q_ERR_INVALID if a certificate was issued for a name that differs from this only in case. */
 enum q_err issued_check_case(const struct certs_directory *directory, const char *cluster_name,
                              struct q_failure *why);
 

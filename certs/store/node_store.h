@@ -18,10 +18,7 @@
 #include "certs/x509/identity.h"
 #include "common/base/buf.h"
 
-/*
- * Checks that the node has a store. Q_ERR_NOT_FOUND: there is no store. Q_ERR_ACCESS: the caller may not
- * look.
- */
+/* Checks that the node has a store. Q_ERR_NOT_FOUND: it has none. Q_ERR_ACCESS: the caller may not look. */
 enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *why);
 
 /*
@@ -66,10 +63,7 @@ enum q_err certs_node_install(const struct certs_place *place, const struct cert
 enum q_err certs_node_write(const struct certs_place *place, const char *name, const struct q_buf *bytes,
                             mode_t mode, struct q_failure *why);
 
-/*
- * Loads all that the store has; a member that it lacks is NULL. Q_ERR_NOT_FOUND: no store. Nothing is locked
- * or written.
- */
+/* Loads the store without locking or writing. What it lacks is NULL. Q_ERR_NOT_FOUND: no store. */
 enum q_err certs_node_load(const struct certs_place *place, struct certs_identity *out,
                            struct q_failure *why);
 

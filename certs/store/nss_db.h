@@ -25,9 +25,7 @@ enum nss_db_access {
     NSS_DB_CHANGE /* made, with an empty password, if there is none */
 };
 
-/*
- * Opens the database in `dir`. A database with a password is opened with the first line of dir/pwdfile.txt.
- */
+/* Opens the database in `dir`. If it has a password, that is the first line of dir/pwdfile.txt. */
 enum q_err nss_db_open(const char *dir, enum nss_db_access mode, struct nss_db **out, struct q_failure *why);
 
 /*
@@ -70,10 +68,7 @@ enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, 
 enum q_err nss_db_put_key(struct nss_db *db, const EVP_PKEY *key, const char *nickname,
                           struct q_failure *why);
 
-/*
- * Removes the certificates of CAs, and those that go by this nickname (NULL: none), unless they are on the
- * list. Keys stay.
- */
+/* Removes CAs, and certificates with this nickname (may be NULL), unless they are in `keep`. Keys stay. */
 enum q_err nss_db_drop_certs(struct nss_db *db, const STACK_OF(X509) * keep, const char *nickname,
                              struct q_failure *why);
 

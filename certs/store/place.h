@@ -51,16 +51,10 @@ struct certs_place {
 #define CERTS_PATH_SIZE (PATH_MAX + 1)
 const char *certs_path(const char *dir, const char *name, char path[CERTS_PATH_SIZE]);
 
-/*
- * Returns whether there is a store of this form: a database counts from the moment it has cert8.db or
- * cert9.db, PEM with ca.pem.
- */
+/* Returns whether the store exists: a database with cert8.db or cert9.db, or PEM files with ca.pem. */
 bool certs_place_exists(const struct certs_place *place);
 
-/*
- * Chooses the store to work on: PEM if it was asked for; else, as the daemons do too, the database, unless
- * there are PEM files and no database.
- */
+/* Chooses PEM if that was asked for, or if there are PEM files and no database; otherwise the database. */
 void certs_place_choose(bool pem, const char *nss_dir, const char *pem_dir, struct certs_place *place);
 
 /*

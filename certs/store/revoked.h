@@ -17,9 +17,7 @@ enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failu
 /* Returns whether an entry covers the certificate with these names, under any of them. */
 bool revoked_covers(const struct revocation *revocation, const struct tls_peer_names *peer);
 
-/*
- * Returns when the certificate with these names was revoked, in milliseconds since 1970, or 0 if it was not.
- */
+/* Returns when the certificate with these names was revoked, in ms since 1970, or 0 if it was not. */
 int64_t revoked_when(const struct revocations *list, const struct tls_peer_names *peer);
 
 #endif

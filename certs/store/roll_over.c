@@ -49,9 +49,7 @@ enum q_err roll_over_renew(struct certs_ca *a, const struct certs_ca_params *par
     return err == Q_OK ? save(a, why) : err;
 }
 
-/*
- * Creates the new CA. Its name differs from all former ones, since NSS tells CAs apart by their names alone.
- */
+/* Creates the new CA, with a name unlike all former ones, since NSS tells CAs apart only by their names. */
 enum q_err roll_over_begin(struct certs_ca *a, const struct certs_ca_params *params, struct q_failure *why)
 {
     enum q_err err = check_own(a, why);

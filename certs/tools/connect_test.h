@@ -42,17 +42,11 @@ struct connect_test_params {
     bool without_tls; /* quorum.device.net.tls is off: the test ends with the greeting */
 };
 
-/*
- * Connects to the arbiter as a device would, to test that. On failure, `why` says what went wrong in
- * result->step, and what to do.
- */
+/* Connects as a device would. On failure, `why` says what went wrong in result->step, and what to do. */
 enum q_err connect_test_run(const struct connect_test_params *params, struct connect_test_result *result,
                             struct q_failure *why);
 
-/*
- * Loads a node's certificate as its device does, even if it has expired. Release it with
- * tls_credentials_unref.
- */
+/* Loads a node's certificate as its device does, even if it has expired. See tls_credentials_unref. */
 enum q_err connect_test_credentials(const struct certs_place *place, struct tls_credentials **out,
                                     struct q_failure *why);
 

@@ -55,10 +55,7 @@ int tool_fail_text(int status, const char *format, ...) __attribute__((format(pr
 /* Prints "LABEL stored in PATH", the line from which front ends take the path. */
 void tool_stored(const char *label, const char *path);
 
-/*
- * Reads the file of option -c, up to CERTS_FILE_SIZE_MAX bytes. On failure it prints why, and returns false.
- * The caller frees *bytes.
- */
+/* Reads the file of -c, up to CERTS_FILE_SIZE_MAX bytes, or prints why not. The caller frees *bytes. */
 bool tool_read_file(const char *path, struct q_buf *bytes);
 
 /* Reads and decodes a file's certificates or, if `certs` is NULL, its key. Returns the exit status. */

@@ -10,10 +10,7 @@
 #include "certs/x509/identity.h"
 #include "certs/store/place.h"
 
-/*
- * Reads an identity from these files; the caller frees it. Returns TOOL_OK, or prints why not and returns the
- * exit status.
- */
+/* Reads an identity, for the caller to free. Returns TOOL_OK, or prints why not and returns the status. */
 int transfer_read(const struct transfer_files *files, struct certs_identity *out);
 
 /* Chooses the stores to convert from and to, where `to_form` is "pem" or "nss". Returns the exit status. */

@@ -10,10 +10,7 @@
 #include "certs/failure.h"
 #include "certs/x509/identity.h"
 
-/*
- * Checks that there is at least one CA, and that each is allowed to sign certificates. Expired ones are
- * accepted, so that they can be renewed.
- */
+/* Checks that there is a CA, and that each may sign. Expired ones pass, so that they can be renewed. */
 enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failure *why);
 
 /*
@@ -22,10 +19,7 @@ enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failur
  */
 enum q_err chain_check_client(const struct certs_identity *identity, struct q_failure *why);
 
-/*
- * Checks the identity as a device checks the arbiter's: its name must be CERTS_SERVER_NAME. Q_ERR_INVALID and
- * Q_ERR_EXPIRED are as above.
- */
+/* Checks the identity as a device checks the arbiter, for the name CERTS_SERVER_NAME. Errors as above. */
 enum q_err chain_check_server(const struct certs_identity *identity, struct q_failure *why);
 
 /* Returns whether the arbiter would take the certificate for this cluster's: Q_ERR_INVALID if not. */

@@ -35,9 +35,7 @@ enum q_err certs_decode_request(const char *name, const void *bytes, size_t size
 enum q_err certs_decode_key(const char *name, const void *bytes, size_t size, EVP_PKEY **out,
                             struct q_failure *why);
 
-/*
- * Decodes key, certificate, and further certificates (CAs: the self-signed ones; intermediates: the others).
- */
+/* Decodes the key and its certificate. Other certificates are CAs if self-signed, or else intermediates. */
 enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size, struct certs_identity *out,
                                struct q_failure *why);
 

@@ -27,10 +27,7 @@ enum q_err certs_encode_request(const X509_REQ *request, bool pem, struct q_buf 
  */
 enum q_err certs_encode_exported(const X509 *cert, struct q_buf *out, struct q_failure *why);
 
-/*
- * Appends the identity as PKCS #12 with an empty password: key and certificate named "Cluster Cert", CAs
- * "QNet CA".
- */
+/* Appends PKCS #12 with an empty password. Key and certificate are named "Cluster Cert", CAs "QNet CA". */
 enum q_err certs_encode_pkcs12(const struct certs_identity *identity, struct q_buf *out,
                                struct q_failure *why);
 

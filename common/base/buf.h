@@ -22,15 +22,10 @@ struct q_buf {
 void q_buf_init(struct q_buf *buf);
 void q_buf_fini(struct q_buf *buf);
 
-/*
- * Returns the bytes held: q_buf_bytes(b)[0 .. b->size-1]. Never NULL. Valid until the next append or reserve.
- */
+/* Returns the buf->size bytes that are held; never NULL. Valid until the next append or reserve. */
 const uint8_t *q_buf_bytes(const struct q_buf *buf);
 
-/*
- * Returns room for `size` more bytes at the end; NULL (and `failed`) without memory. Commit with
- * q_buf_commit.
- */
+/* Returns room for `size` more bytes, for q_buf_commit. Without memory: NULL, and `failed` is set. */
 uint8_t *q_buf_reserve(struct q_buf *buf, size_t size);
 void q_buf_commit(struct q_buf *buf, size_t size);
 

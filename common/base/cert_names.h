@@ -21,10 +21,7 @@ enum cert_names_match {
     CERT_NAMES_EXACT
 };
 
-/*
- * Returns the best match between NUL-terminated names and the cluster's name of `size` bytes; an empty name
- * matches nothing.
- */
+/* Returns the best match of terminated names with a cluster's of `size` bytes. An empty one has none. */
 enum cert_names_match cert_names_match(const char *const *names, size_t count, const void *cluster,
                                        size_t size);
 

@@ -40,10 +40,7 @@ bool node_set_overlap(const struct node_set *a, const struct node_set *b);
 uint32_t node_set_lowest(const struct node_set *set);  /* 0 when empty */
 uint32_t node_set_highest(const struct node_set *set); /* 0 when empty */
 
-/*
- * Writes "1,2,7", or "none" for the empty set. The text is always terminated, and ends in "..." if it does
- * not fit.
- */
+/* Writes "1,2,7", or "none" for the empty set. A text that does not fit ends in "...". */
 void node_set_text(const struct node_set *set, char *text, size_t size);
 /* Writes the set like node_set_text, with another separator. */
 void node_set_join(const struct node_set *set, char separator, char *text, size_t size);

@@ -23,9 +23,7 @@ bool printable_text(const void *bytes, size_t byte_count, char *text, size_t siz
  */
 void printable_disarm(void *bytes, size_t byte_count, bool lines);
 
-/*
- * Returns whether the bytes are valid UTF-8 without control characters (U+0000 to U+001F, U+007F to U+009F).
- */
+/* Returns whether the bytes are valid UTF-8 without control characters (U+0000-001F, U+007F-009F). */
 bool printable_is_plain(const void *bytes, size_t byte_count);
 
 #endif

@@ -43,10 +43,7 @@ struct daemon_options {
 enum q_err daemon_parse(struct daemon_options *options, const struct option_row *own,
                         const struct option_row *own_advanced, int argc, char **argv, struct q_failure *why);
 
-/*
- * Checks that all three files are set, or none. Otherwise Q_ERR_INVALID. `prefix` begins the names of their
- * settings.
- */
+/* Fails with Q_ERR_INVALID unless all three files are set, or none. `prefix` begins the settings' names. */
 enum q_err daemon_check_pem(const char *prefix, const char *cert_file, const char *key_file,
                             const char *ca_file, struct q_failure *why);
 

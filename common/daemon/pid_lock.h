@@ -38,10 +38,7 @@ struct pid_lock {
  */
 enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failure *why);
 
-/*
- * Returns whether another process holds the lock. False if the file cannot be read. Not for the holder to
- * call.
- */
+/* Returns whether another process holds the lock; false if it is unreadable. Not for the holder to call. */
 bool pid_lock_is_held(const char *path);
 
 /* Removes the file, still locked. *directory gets the state of its directory afterwards. */

@@ -21,10 +21,7 @@ void systemd_watchdog(void);
  */
 void systemd_watchdog_tolerate(uint64_t stall_ms);
 
-/*
- * Returns how often systemd_watchdog must be called, in milliseconds (half of what the manager allows); 0:
- * not wanted.
- */
+/* Returns how often to call systemd_watchdog, which is half of what systemd allows; 0: never. */
 uint64_t systemd_watchdog_interval_ms(void);
 
 #endif

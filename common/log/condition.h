@@ -49,10 +49,7 @@ void condition_clear(const char *code);
 /* Ends those that have expired. To be called about once a second. */
 void conditions_tick(void);
 
-/*
- * Returns a condition by its index, oldest first, or NULL after the last. It is valid until one is set or
- * ends.
- */
+/* Returns a condition, oldest first, or NULL after the last. It is valid until one is set or ends. */
 const struct condition *condition_at(size_t index);
 
 #endif

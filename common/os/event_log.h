@@ -52,9 +52,7 @@ enum event_log_role { EVENT_LOG_DEVICE, EVENT_LOG_RECORDER };
  */
 bool event_log_open(enum event_log_role role);
 
-/*
- * Ends this process's role as a writer, and waits up to a second for the disk. Call it before a clean exit.
- */
+/* Stops being a writer, and waits up to a second for the disk. Call it before a clean exit. */
 void event_log_close(void);
 
 void event_log_members(const uint32_t *ids, uint32_t count);

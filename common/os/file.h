@@ -21,10 +21,7 @@ bool file_read_path(const char *path, struct q_buf *bytes);
 /* Makes a new file of mode 0600. It never writes to an existing one, which another user may own. */
 bool file_write(int directory_fd, const char *name, const void *bytes, size_t size);
 
-/*
- * Writes a file like file_write, and flushes it to the disk. It gets the owner, group and mode of `like`,
- * unless that is NULL.
- */
+/* Writes like file_write, and flushes. Owner, group and mode are those of `like`, unless that is NULL. */
 bool file_write_durably(int directory_fd, const char *name, const void *bytes, size_t size,
                         const struct stat *like);
 
@@ -34,20 +31,14 @@ bool file_set_access(int fd, const struct stat *like);
 /* Writes the file as `name_new`, and renames it to `name`, so that readers never see a partial file. */
 bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size);
 
-/*
- * Replaces a file like file_replace, and flushes it: after a power failure it is either the old or the new
- * one.
- */
+/* Replaces like file_replace, and flushes: after a power failure the file is the old or the new one. */
 bool file_replace_durably(int directory_fd, const char *name, const char *name_new, const void *bytes,
                           size_t size);
 
 /* Returns whether root could make a file in this directory. Writes nothing. ENOSPC: the disk is full. */
 bool file_has_room(const char *directory);
 
-/*
- * Returns whether anything is at this path. A mount point counts even if its file system has stopped
- * answering.
- */
+/* Returns whether anything is at this path. A mount point counts even if its file system hangs. */
 bool file_may_exist(const char *path);
 
 #endif

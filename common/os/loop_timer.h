@@ -31,9 +31,7 @@ struct loop_timer {
 enum q_err loop_timer_open(struct loop_timer *timer, qb_loop_t *loop, enum qb_loop_priority priority,
                            void (*on_due)(void *data), void *data);
 
-/*
- * Removes the timer from its loop. Also allowed on a zeroed struct, and after loop_timer_open() has failed.
- */
+/* Removes the timer from its loop. Allowed on a zeroed struct, and after a failed loop_timer_open(). */
 void loop_timer_close(struct loop_timer *timer);
 
 /*

@@ -31,7 +31,7 @@ struct option_row {
     /* An option with any of these takes an argument. */
     const char **text;                 /* min..max bytes; lives as long as argv and any kept_text() */
     uint64_t *number;                  /* decimal, min..max */
-    uint32_t *number32;                /* the same */
+    uint32_t *number32;                /* decimal, min..max */
     uint32_t *permille;                /* a decimal fraction times 1000; min..max applies to the result */
     bool *on_off;                      /* on, yes, 1; off, no, 0 */
     bool *json;                        /* text or json */
@@ -69,10 +69,7 @@ struct option_program {
     bool like_script;  /* report unknown options in the words of the upstream shell scripts */
 };
 
-/*
- * Parses a tool's command line with options_parse. For the help, the version or an error, it prints that and
- * exits.
- */
+/* Calls options_parse for a tool. For the help, the version or an error, it prints that and exits. */
 void options_read(const struct option_program *program, const struct option_row *rows, int argc, char **argv);
 
 #endif

@@ -16,9 +16,7 @@
  */
 void tcp_be_prompt(int fd);
 
-/*
- * Returns whether a connected socket leads to this very host: to one of its own addresses, or to 127.0.0.0/8.
- */
+/* Returns whether a connected socket leads to one of this host's own addresses, or to 127.0.0.0/8. */
 bool tcp_peer_is_local(int fd);
 
 #endif

@@ -28,10 +28,7 @@ uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_
 /* Runs it with a new forecast, which is slow. `question` is "failure", "doctor" or "shutdown". */
 void services_probe_forecast(const char *question, uint64_t timeout_ms, struct services_report *report);
 
-/*
- * Gets the latest answer that any process on this host got. Returns false if there is none, or the next one
- * is overdue.
- */
+/* Gets the latest answer that any process here got. False if there is none, or the next one is overdue. */
 bool services_probe_recall(struct services_report *report);
 
 /* Decodes the probe's output. If that is not valid, the report has only a problem. */

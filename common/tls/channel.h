@@ -133,10 +133,7 @@ const char *tls_channel_error(const struct tls_channel *ch);
 /* Returns names and validity of the peer's certificate; NULL before the handshake or if it showed none. */
 const struct tls_peer_names *tls_channel_peer(const struct tls_channel *ch);
 
-/*
- * Returns "TLSv1.3" or "TLSv1.2" once the handshake has succeeded, also when the channel has ended since;
- * else "".
- */
+/* Returns "TLSv1.3" or "TLSv1.2" after a successful handshake, even if the channel has ended; else "". */
 const char *tls_channel_version(const struct tls_channel *ch);
 
 /* Shuts down cleanly (close_notify) as far as the socket takes it right now. Never blocks, never fails. */

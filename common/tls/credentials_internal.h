@@ -30,10 +30,7 @@ struct tls_material {
     char *warning;            /* or NULL */
 };
 
-/*
- * Loads the material from one of the two sources. `m` starts out zeroed; on failure the caller frees what is
- * there.
- */
+/* Loads the material into `m`, which starts out zeroed. On failure the caller frees what is there. */
 enum q_err tls_material_from_pem(const struct tls_source_pem *src, struct tls_material *m,
                                  struct q_failure *why);
 enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role role, struct tls_material *m,

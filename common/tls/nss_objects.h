@@ -52,10 +52,7 @@ bool nss_read_password(const char *path, char *password, size_t size);
  */
 bool nss_find_with_key(const char *nickname, CERTCertificate **cert, SECKEYPrivateKey **key);
 
-/*
- * Converts a certificate from NSS to OpenSSL. Returns NULL if it is damaged or memory is lacking; OpenSSL's
- * queue has the reason.
- */
+/* Converts a certificate. Returns NULL if it is damaged or memory is lacking; see OpenSSL's error queue. */
 X509 *nss_to_x509(const CERTCertificate *cert);
 
 /*

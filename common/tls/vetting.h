@@ -26,10 +26,7 @@ const char *tls_vetting_certificate(const X509 *cert, int *parts);
 /* Limits what peers may send. ctx must use the default library context. */
 void tls_vetting_install(SSL_CTX *ctx);
 
-/*
- * Calls SSL_do_handshake with vetting, in one thread only. *why becomes a constant text if the peer was
- * refused, or else NULL.
- */
+/* Calls SSL_do_handshake, in one thread only. *why is a constant text if the peer was refused, or NULL. */
 int tls_vetting_handshake(SSL *ssl, const char **why);
 
 /*

@@ -420,18 +420,12 @@ bool wire_tie_breaker_equal(struct wire_tie_breaker a, struct wire_tie_breaker b
 bool wire_agreement_equal(struct wire_agreement a, struct wire_agreement b);
 bool wire_numbers_equal(const struct wire_numbers *a, const struct wire_numbers *b);
 bool wire_numbers_have(const struct wire_numbers *numbers, uint64_t value); /* false for 0 */
-/*
- * Returns whether the vote only ever decides between two exact halves. Only such clusters get extended
- * leases.
- */
+/* Returns whether the vote only ever decides between exact halves. Only those get extended leases. */
 bool wire_has_halves(enum wire_algorithm algorithm, uint32_t node_count);
 bool wire_type_is_known(uint32_t type);
 bool wire_type_is_server_only(enum wire_type type); /* types only an arbiter sends */
 
-/*
- * Returns names for logs, e.g. "NODE_LIST", "ffsplit", "ACK", "duplicate node id"; "unknown" for other
- * values.
- */
+/* Returns a name for logs, such as "NODE_LIST", "ACK" or "duplicate node id"; otherwise "unknown". */
 const char *wire_type_name(enum wire_type type);
 const char *wire_algorithm_name(uint32_t algorithm);
 const char *wire_vote_name(enum wire_vote vote);

@@ -458,10 +458,7 @@ static void unregister_nameless_device(void)
     qb_ipcc_disconnect(connection);
 }
 
-/*
- * Registers the device with votequorum. Q_ERR_AGAIN: the registration was undone by that of an earlier
- * device, and is worth repeating at once.
- */
+/* Registers the device. Q_ERR_AGAIN: an earlier device's registration has undone it; repeat it at once. */
 static enum q_err register_once(struct core *core, struct q_failure *why)
 {
     const char *name = core->config.device_name;

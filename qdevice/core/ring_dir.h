@@ -12,10 +12,7 @@ void ring_dir_watch(const char *directory);
 
 const char *ring_dir_path(void);
 
-/*
- * Returns why nothing can be written there, as an errno that is a few seconds old at most; 0: no reason is
- * known.
- */
+/* Returns why nothing can be written there, as an errno at most a few seconds old; 0: no known reason. */
 int ring_dir_error(void);
 
 #endif

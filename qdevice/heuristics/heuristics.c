@@ -89,10 +89,7 @@ static void let_worker_go(struct heuristics *h)
 
 static int32_t on_ready(int32_t fd, int32_t revents, void *data);
 
-/*
- * Sends a message to the worker. Returns false if the socket is full, or the worker is broken, which shows
- * when its socket closes.
- */
+/* Sends a message. Returns false if the socket is full, or the worker is broken and its socket will close. */
 static bool send_message(struct heuristics *h, const struct heuristics_message *message, const void *text,
                          size_t size)
 {

@@ -38,10 +38,7 @@ enum q_err heuristics_new(bool use_path, uint32_t processes_max, struct heuristi
 /* Registers with the loop; handlers are called from it. Q_ERR_IO with errno. */
 enum q_err heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
                              const struct heuristics_handlers *handlers, void *context);
-/*
- * Copies new commands, mode and times. They take effect at once: a run under way starts again with the new
- * list.
- */
+/* Copies new commands, mode and times. A run under way starts again at once, with the new list. */
 enum q_err heuristics_configure(struct heuristics *heuristics, const struct heuristics_config *config);
 /* Starts a run; an earlier one becomes void. timeout_ms 0: the configured one for that run. */
 void heuristics_run(struct heuristics *heuristics, enum agent_run run, uint64_t sequence,

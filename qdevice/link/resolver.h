@@ -38,10 +38,7 @@ struct resolver {
 void resolver_init(struct resolver *resolver, qb_loop_t *loop,
                    void (*on_answer)(void *context, const struct resolver_answer *answer), void *context);
 
-/*
- * Starts to look up a host, for ip_version 4, 6 or 0 (both). The answer comes from the loop, unless this
- * fails with Q_ERR_IO and errno.
- */
+/* Starts a lookup for ip_version 4, 6 or 0 (both); the loop brings the answer. Q_ERR_IO, with errno. */
 enum q_err resolver_ask(struct resolver *resolver, const char *host, uint16_t port, int ip_version);
 void resolver_cancel(struct resolver *resolver);
 

@@ -285,19 +285,13 @@ void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_o
 /* Returns when AGENT_EV_TIME is due; AGENT_NEVER: no timer needed. */
 uint64_t agent_deadline_ms(const struct agent *agent);
 
-/*
- * Returns why AGENT_EV_CONFIRM_OFF would be ignored, as a sentence; NULL: see off_outcome in the status
- * afterwards.
- */
+/* Returns why AGENT_EV_CONFIRM_OFF would be ignored, as a sentence; NULL: see off_outcome afterwards. */
 const char *agent_check_confirm_off(const struct agent *agent, const struct agent_confirm_off *request);
 
 /* Returns whether an administrator has forced the vote without the arbiter. */
 bool agent_is_forced(const struct agent *agent);
 
-/*
- * Returns the node about whose device the shell must ask votequorum once a second, for AGENT_EV_PEER_VOTES;
- * 0: none.
- */
+/* Returns the node whose device the shell must look at once a second, for AGENT_EV_PEER_VOTES; 0: none. */
 uint32_t agent_watched_node(const struct agent *agent);
 
 /* ---- for status: valid until the next step ---- */

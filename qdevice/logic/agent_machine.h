@@ -232,10 +232,7 @@ void agent_act_resolved(struct agent *a, const char *code);
 
 /* ---- presence.c: what the arbiter sees of the cluster ---- */
 void presence_on_fields(struct agent *a, struct wire_bytes fields);
-/*
- * Tells the arbiter about this host if that is due, and ends an old warning of a duplicate node. Called at
- * the end of every step.
- */
+/* Describes this host to the arbiter if that is due, and expires a warning. Called after every step. */
 void presence_update(struct agent *a);
 
 /* ---- cause.c ---- */
@@ -264,10 +261,7 @@ void link_take_detour(struct agent *a);
 void link_leave(struct agent *a, bool clean_shutdown);
 /* Reconnects to the same host after link_leave. */
 void link_return(struct agent *a);
-/*
- * Reconnects, because the configuration names other arbiters, or changes what this node tells them about
- * itself.
- */
+/* Reconnects, because the configured arbiters have changed, or what this node tells them about itself. */
 void link_restart(struct agent *a, const char *why);
 
 /* ---- conversation.c: messages ---- */
@@ -332,10 +326,7 @@ bool vote_can_wait(const struct agent *a);
 /* Returns what to tell an arbiter in INIT. */
 enum wire_claim vote_claim(const struct agent *a);
 uint64_t vote_lease_until_ms(const struct agent *a);
-/*
- * Returns whether the present vote is an ACK that ends with the lease unless the arbiter is reached before
- * then.
- */
+/* Returns whether the vote is an ACK that ends with the lease, unless the arbiter is reached by then. */
 bool vote_rides(const struct agent *a);
 uint64_t vote_deadline_ms(const struct agent *a);
 void vote_explain(const struct agent *a, char *text, size_t size);
@@ -373,9 +364,7 @@ void election_on_config(struct agent *a, bool is_first);
 void election_on_group(struct agent *a, const uint32_t *members, uint32_t member_count);
 void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes bytes);
 void election_on_peer_votes(struct agent *a);
-/*
- * Returns whether this node has a promise that the administrator ends by confirming that these nodes are off.
- */
+/* Returns whether confirming that these nodes are off would end a promise of this node. */
 bool election_is_promised_to(const struct agent *a, const struct wire_numbers *nodes);
 void election_on_confirm_off(struct agent *a);
 /* Proposes, withdraws and promises. Called in every step, before the vote is worked out. */
@@ -389,9 +378,7 @@ bool election_has_promised(const struct agent *a);
 uint32_t election_promised_to(const struct agent *a);
 /* Returns whether a device that is stopping should stay, so that the other node can be elected. */
 bool election_is_handing_over(const struct agent *a);
-/*
- * Returns why no node can be elected although the setting asks for it and the ring is whole; otherwise NULL.
- */
+/* Returns why no node can be elected although the setting asks for it and the ring is whole, or NULL. */
 const char *election_obstacle(const struct agent *a);
 void election_explain_promise(const struct agent *a, char *text, size_t size);
 
@@ -409,10 +396,7 @@ bool without_arbiter_must_yield(const struct agent *a);
 void without_arbiter_on_ring(struct agent *a, const struct node_set *former);
 /* Returns whether the ring has exactly half of the nodes, of a cluster that can have extended leases. */
 bool without_arbiter_is_half(const struct agent *a);
-/*
- * Returns whether a YES that without_arbiter_may_vote allows must still wait for the node that has left the
- * ring.
- */
+/* Returns whether a YES without the arbiter must still wait for the node that has left the ring. */
 bool without_arbiter_must_wait(const struct agent *a);
 void without_arbiter_on_hung(struct agent *a);
 /* Notices what has run out. Called before the vote is worked out. */

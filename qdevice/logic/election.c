@@ -239,10 +239,7 @@ static void promise(struct agent *a)
                    a->election.partner);
 }
 
-/*
- * Ends the promise, with effect at once. A promise that stays on a failing disk only comes back after a
- * restart.
- */
+/* Ends the promise at once. One that stays on a failing disk only comes back after a restart. */
 static void end_promise(struct agent *a, const char *why)
 {
     a->to_store.promise = 0;

@@ -140,9 +140,7 @@ static void resolve_next_host(struct agent *a)
     resolve(a);
 }
 
-/*
- * Tries the next address or the next host, after a failed attempt. The first round of a group has no pauses.
- */
+/* Tries the next address or host after a failed attempt. The first round of a group has no pauses. */
 static void fail(struct agent *a)
 {
     bool more = a->link != AGENT_RESOLVING && a->addresses_left > 1;

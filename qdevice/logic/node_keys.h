@@ -16,9 +16,7 @@
 enum q_err node_keys_parse(const struct keys *keys, struct wire_node_info **nodes, uint32_t *count,
                            struct q_failure *why);
 
-/*
- * Returns the name of a node, or else its first address; "" if there is no such node. Points into the keys.
- */
+/* Returns a node's name, or else its first address, from within the keys; "" if there is no such node. */
 const char *node_keys_name(const struct keys *keys, uint32_t id);
 
 /* A node whose quorum_votes is not 1. */

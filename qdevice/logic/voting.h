@@ -101,10 +101,7 @@ void voting_on_command(struct voting *voting, const struct voting_command *comma
 void voting_on_ring(struct voting *voting, struct wire_ring_id ring_id);
 void voting_on_agent_gone(struct voting *voting);
 
-/*
- * Returns whether votequorum is to be polled now, and what with. To be followed by voting_on_polled, and
- * asked again.
- */
+/* Returns whether to poll votequorum now, and with what. Then call voting_on_polled, and ask again. */
 bool voting_next_poll(const struct voting *voting, uint64_t now_ms, struct voting_poll *poll);
 void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enum voting_result result,
                       uint64_t now_ms);
@@ -112,10 +109,7 @@ void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enu
 /* Returns when voting_next_poll must be asked again if nothing happens before; VOTING_NEVER. */
 uint64_t voting_deadline_ms(const struct voting *voting, uint64_t now_ms);
 
-/*
- * Returns whether an orphaned voter has nothing more to withdraw: votequorum has a NO for the newest ring, or
- * no device.
- */
+/* Returns whether an orphaned voter is done: votequorum has a NO for the newest ring, or no device. */
 bool voting_is_withdrawn(const struct voting *voting);
 
 #endif

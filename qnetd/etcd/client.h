@@ -24,10 +24,7 @@ enum etcd_lane { ETCD_LANE_KEEPALIVE, ETCD_LANE_WRITE, ETCD_LANE_COUNT };
  */
 typedef void (*etcd_answer_fn)(void *data, const json_t *answer, const char *error);
 
-/*
- * Creates a client, which does not connect yet. On failure `why` says what to do; etcd_client_free is needed
- * in any case.
- */
+/* Creates a client, without connecting. Call etcd_client_free even after a failure, which `why` explains. */
 enum q_err etcd_client_new(qb_loop_t *loop, const struct settings *settings, struct etcd_client **out,
                            struct q_failure *why);
 void etcd_client_free(struct etcd_client *client);
@@ -42,10 +39,7 @@ bool etcd_client_send(struct etcd_client *client, enum etcd_lane lane, json_t *t
 /* Abandons the requests of all lanes: their callbacks are not called. */
 void etcd_client_cancel(struct etcd_client *client);
 
-/*
- * Cancels all requests, sends `txn`, and blocks for OWNER_REQUEST_TIMEOUT_MS at most. It is for the end of
- * the process.
- */
+/* Cancels all requests and sends `txn`, before an exit. Blocks for OWNER_REQUEST_TIMEOUT_MS at most. */
 void etcd_client_send_last(struct etcd_client *client, json_t *txn);
 
 /* Returns the URL of the member that gets the next request. */

@@ -46,9 +46,7 @@ static json_t *arbiter_key(const char *prefix, uint64_t id)
     return encode(prefix, "/arbiters/", digits, ID_DIGITS);
 }
 
-/*
- * Builds the condition that a key was created at this revision. Both revisions of a missing key compare as 0.
- */
+/* Builds the condition that a key was created at this revision. A missing key's revisions compare as 0. */
 static json_t *created_at(json_t *key, uint64_t revision)
 {
     return json_pack("{s:o, s:s, s:o}", "key", key, "target", "CREATE", "create_revision",

@@ -37,14 +37,9 @@ struct owner_event etcd_txn_keepalive_done(const json_t *answer,
                                            struct owner_peer peers[ETCD_TXN_ARBITERS_MAX]);
 /* Replaces `value` by the value of peers[index] in that answer. False: it cannot be read. */
 bool etcd_txn_peer_value(const json_t *answer, size_t index, struct q_buf *value);
-/*
- * Reads the group's ID from the answer to the first keep-alive of the arbiter `id`. Returns 0 if it has none.
- */
+/* Returns the group's ID from the answer to the first keep-alive of the arbiter `id`; 0 if it has none. */
 uint64_t etcd_txn_group(const json_t *answer, uint64_t id);
-/*
- * Decodes the answer to one write of a batch into OWNER_EV_WRITTEN, without time and name. The event points
- * into `value`.
- */
+/* Decodes one write of a batch into OWNER_EV_WRITTEN, without time and name. It points into `value`. */
 struct owner_event etcd_txn_written(const json_t *answer, size_t index, struct q_buf *value);
 
 #endif

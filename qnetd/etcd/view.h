@@ -32,10 +32,7 @@ struct group_view {
     struct group_arbiter arbiters[ETCD_TXN_ARBITERS_MAX];
 };
 
-/*
- * Returns the value for this arbiter's keep-alive, to be freed; NULL without memory. Linear in the number of
- * clusters.
- */
+/* Returns the value for this arbiter's keep-alive, to be freed, or NULL. Visits every cluster. */
 char *group_view_describe(const struct arbiter *arbiter, const struct tls_facts *facts,
                           const struct revocations *revoked);
 

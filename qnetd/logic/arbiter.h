@@ -213,10 +213,7 @@ void arbiter_reset(struct arbiter *arbiter);
  * see the contract above. */
 enum q_err arbiter_step(struct arbiter *arbiter, const struct arbiter_event *event, struct actions *out);
 
-/*
- * Returns when ARBITER_EV_TIME is due, in the clock of the events; ARBITER_NEVER: no timer needed. Constant
- * time.
- */
+/* Returns when ARBITER_EV_TIME is due, by the events' clock, or ARBITER_NEVER. Takes constant time. */
 uint64_t arbiter_deadline_ms(const struct arbiter *arbiter);
 
 enum arbiter_node_off {
@@ -254,22 +251,14 @@ const struct cluster *arbiter_find_cluster(const struct arbiter *arbiter, struct
 /* Also finds that of an idle cluster, except in a group of arbiters. NULL: the cluster is not known. */
 const struct agreement *arbiter_find_agreement(const struct arbiter *arbiter, struct wire_bytes name);
 
-/*
- * Returns the member on this connection, or NULL if INIT has not been accepted on it. Also sets *cluster,
- * unless `cluster` is NULL.
- */
+/* Returns the connection's member, or NULL before INIT is accepted. Sets *cluster, unless that is NULL. */
 const struct member *arbiter_member(const struct arbiter *arbiter, uint64_t conn,
                                     const struct cluster **cluster);
 
-/*
- * Returns the connection of node `node_id` in the cluster that `conn` has named in PREINIT; 0: there is none.
- */
+/* Returns the connection of this node in the cluster that `conn` has named in PREINIT; 0: there is none. */
 uint64_t arbiter_node_connection(const struct arbiter *arbiter, uint64_t conn, uint32_t node_id);
 
-/*
- * Returns the longest-standing connection that has not completed INIT, to be sacrificed when descriptors run
- * out; 0: none.
- */
+/* Returns the oldest connection without INIT, which is closed when descriptors run out; 0: none. */
 uint64_t arbiter_oldest_uninitialised(const struct arbiter *arbiter);
 
 #endif

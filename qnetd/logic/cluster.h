@@ -269,16 +269,10 @@ struct cluster {
     struct deadline deadline; /* in the arbiter's heap */
 };
 
-/*
- * Returns whether no node is connected and no grant is left. Only the arbiter's logic ever sees such a
- * cluster.
- */
+/* Returns whether no node is connected and no grant is left. Only the logic ever sees such a cluster. */
 bool cluster_is_idle(const struct cluster *cluster);
 
-/*
- * Returns when both the ordinary and the extended lease of an expiring grant have ended; may be
- * ARBITER_NEVER.
- */
+/* Returns when an expiring grant's ordinary and extended lease have both ended; may be ARBITER_NEVER. */
 uint64_t grant_end_ms(const struct grant *grant);
 
 /* Returns whether "stale_node: wait" is in force. */
@@ -290,18 +284,13 @@ void cluster_add_current(const struct cluster *cluster, char line[FIELDS_SIZE]);
 /* Returns when the wait for cluster->waits_for ends; may be ARBITER_NEVER; 0: there is none. */
 uint64_t cluster_refusal_end_ms(const struct cluster *cluster);
 
-/*
- * Returns whether this connected member has stored the cluster's agreement, and no renewal of it has begun.
- */
+/* Returns whether this connected member has stored the cluster's agreement, and no renewal has begun. */
 bool member_has_agreement(const struct cluster *cluster, const struct member *member);
 
 /* Takes part in decisions: connected, and has sent what its algorithm needs since INIT. */
 bool member_is_reporting(const struct cluster *cluster, const struct member *member);
 
-/*
- * Returns a hash of the name, never 0. Unlike a cluster's id, it stays the same when all its nodes leave and
- * return.
- */
+/* Hashes a name, never to 0. Unlike a cluster's id, it stays the same when all nodes leave and return. */
 uint64_t cluster_name_hash(struct wire_bytes name);
 
 struct member *cluster_find_member(const struct cluster *cluster, uint32_t node_id);

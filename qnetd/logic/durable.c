@@ -30,10 +30,7 @@ static uint64_t digest_of_agreement(const struct agreement *agreement)
                       current->count * sizeof(*current->ids));
 }
 
-/*
- * Hashes what has to be on the disk; 0 if there is nothing to record. A lease's half changes only together
- * with its number.
- */
+/* Hashes what has to be on the disk; 0 if nothing does. A lease's half changes only with its number. */
 static uint64_t digest_of(const struct cluster *cluster)
 {
     const struct agreement *agreement = &cluster->agreement;

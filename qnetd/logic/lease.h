@@ -29,16 +29,10 @@
  */
 struct wire_lease lease_honoured(struct wire_lease stated, const struct arbiter_settings *settings);
 
-/*
- * Returns the longest time, from the last message heard of it, that `member` can cast an ACK; margins
- * included.
- */
+/* Returns how long `member` can cast an ACK after its last message at most, with margins. */
 uint32_t lease_bound_ms(const struct member *member, const struct arbiter_settings *settings);
 
-/*
- * Returns how long this member's cluster takes to replace a broken ring, with a margin; 0: its device does
- * not say.
- */
+/* Returns how long this member's cluster takes to replace a broken ring, with a margin; 0: unknown. */
 uint32_t lease_ring_change_ms(const struct member *member);
 
 /*

@@ -129,9 +129,7 @@ uint64_t session_init_deadline_ms(const struct arbiter *a);
 void session_expire_uninitialised(struct arbiter *a);
 /* Brings the session's entry in the heap up to date, never later than it need be. */
 void session_schedule(struct arbiter *a, struct session *session);
-/*
- * Takes a session off the list of those that make room for others, because INIT is done or the session ends.
- */
+/* Takes a session off the list of those that make room for others, after INIT or at its end. */
 void session_leave_uninitialised(struct arbiter *a, struct session *session);
 /* Closes and ends a session other than the current one. */
 void session_replace(struct arbiter *a, struct session *session, const char *why);
@@ -141,10 +139,7 @@ void session_end(struct arbiter *a, struct session *session, enum arbiter_discon
 /* ---- init.c: the INIT message ---- */
 
 void init_on_message(struct arbiter *a, struct session *session, const struct wire_message *message);
-/*
- * Lets the nodes that have waited join the cluster, or sends them away, now that it is known which arbiter
- * serves it.
- */
+/* Lets the waiting nodes join the cluster, or sends them away, now that its arbiter is known. */
 void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours);
 /*
  * Adds or removes an applicant, which waits to join a cluster. Each costs the memory of a TLS connection, so
@@ -173,10 +168,7 @@ struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name);
 struct cluster *clusters_find_id(const struct arbiter *a, uint64_t id);
 /* Adds a cluster. Returns NULL without memory. */
 struct cluster *clusters_add(struct arbiter *a, struct wire_bytes name);
-/*
- * Forgets all of an idle cluster but its agreement, and frees it if it has none. Does nothing to other
- * clusters.
- */
+/* Forgets all of the cluster but its agreement, if it is idle, and frees it if it has none. */
 void clusters_collect(struct arbiter *a, struct cluster *cluster);
 void clusters_free_all(struct arbiter *a);
 
@@ -236,24 +228,17 @@ void delivery_on_lost_quorum(struct arbiter *a, struct session *session);
 void delivery_on_inquorate(struct arbiter *a, struct session *session);
 /* Restarts the wait for contradicting reports if it had run out, because a member reports something new. */
 void delivery_on_new_lists(const struct arbiter *a, struct cluster *cluster);
-/*
- * Handles a member that was told NACK but says that it is quorate: votequorum brought its former vote back.
- */
+/* Handles a member that is quorate after a NACK: votequorum has brought its former vote back. */
 void delivery_on_relapse(struct arbiter *a, struct session *session);
 void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t generation,
                            enum arbiter_persist_result result);
 void delivery_on_deadline(struct arbiter *a, struct cluster *cluster);
 /* Emits the PERSIST actions of the step. */
 void delivery_finish_step(struct arbiter *a);
-/*
- * Turns the grant of a member whose connection has ended into an expiring one, or ends it. The caller
- * evaluates afterwards.
- */
+/* Makes the grant of a member that has disconnected expire, or ends it. The caller evaluates afterwards. */
 void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
                            enum arbiter_disconnect how);
-/*
- * Returns when an unconfirmed NACK makes the arbiter give this member's connection up; ARBITER_NEVER: none.
- */
+/* Returns when an unconfirmed NACK makes the arbiter close this member's connection, or ARBITER_NEVER. */
 uint64_t delivery_confirmation_deadline_ms(const struct member *member);
 /* Returns whether this member reports what the winning partition reports. */
 bool delivery_is_winner(const struct cluster *cluster, const struct member *member);
@@ -266,9 +251,7 @@ bool delivery_is_due(const struct cluster *cluster, const struct member *member)
 void grace_note_reports(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage);
 /* Returns whether unknown grants from before the start may not have expired yet. */
 bool grace_is_early(const struct arbiter *a, const struct cluster *cluster);
-/*
- * Returns whether there may be unknown grants from before the start: in this cluster, or held by this member.
- */
+/* Returns whether this cluster, or this member, may have unknown grants from before the start. */
 bool grace_applies(const struct arbiter *a, const struct cluster *cluster);
 bool grace_applies_to(const struct arbiter *a, const struct cluster *cluster, const struct member *member);
 /*
@@ -279,10 +262,7 @@ uint64_t grace_end_ms(const struct arbiter *a, const struct cluster *cluster);
 
 /* ---- record.c: what must be on disk before ACKs leave ---- */
 
-/*
- * Returns whether the newest record, written or at least emitted, says all that must be known after a
- * restart.
- */
+/* Returns whether the newest record, written or only emitted, has all that a restart needs to know. */
 bool record_is_in_place(const struct arbiter *a, const struct cluster *cluster);
 bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster);
 /*
@@ -290,10 +270,7 @@ bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster)
  * since its answer releases ACKs, and a reply of this step that says "wait" must not overtake them.
  */
 void record_begin(struct arbiter *a, struct cluster *cluster);
-/*
- * Has the record written again when the step ends, because its durable part has changed. Only with
- * settings.shared.
- */
+/* Has the record written again after the step, as its durable part has changed. For settings.shared. */
 void record_refresh(struct arbiter *a, struct cluster *cluster);
 /* Emits it, at the end of the step. */
 void record_emit(struct arbiter *a, struct cluster *cluster);
@@ -304,29 +281,18 @@ bool record_on_persisted(struct cluster *cluster, uint64_t generation, enum arbi
 
 /* Takes note of the claim of a member that has completed INIT. */
 void arrival_on_join(struct member *member, uint64_t now_ms);
-/*
- * Notes that a message has come from the member. Returns true if it was silent before, so that the cluster
- * must decide again.
- */
+/* Notes a message from the member. Returns true if it was silent before: the cluster must decide again. */
 bool arrival_on_message(struct member *member, uint64_t now_ms);
 void arrival_on_verdict(struct member *member, enum wire_vote vote);
 /* Sets `resumes`, `held` and `defers` of a partition, given one more of its reporting members. */
 void arrival_add_member(struct view_partition *partition, const struct cluster *cluster,
                         const struct member *member, uint64_t now_ms);
-/*
- * Returns until when the winning partition waits for others; 0: it does not; ARBITER_NEVER: until it is
- * heard.
- */
+/* Returns until when the winner waits for others; 0: it does not; ARBITER_NEVER: until it is heard. */
 uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_partition *winner,
                                uint64_t now_ms);
-/*
- * Returns until when heuristics may hold up a member's report of a new ring; 0 or in the past: they do not.
- */
+/* Returns until when heuristics may hold up a report of a new ring; 0 or in the past: they do not. */
 uint64_t arrival_report_due_ms(const struct cluster *cluster);
-/*
- * Returns until when a winner with failing heuristics waits for a rival's first report; 0 or in the past: it
- * does not.
- */
+/* Returns until when a winner with failing heuristics waits for a rival's first report; may be 0 or past. */
 uint64_t arrival_rival_due_ms(const struct cluster *cluster, const struct view_partition *winner);
 /* Returns when a member stops counting as new, if that can change the verdict; otherwise ARBITER_NEVER. */
 uint64_t arrival_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
@@ -348,10 +314,7 @@ bool agreement_is_known(const struct cluster *cluster, const struct member *memb
 /* ---- confirm_off.c: the administrator's override ---- */
 
 enum arbiter_node_off confirm_off_check(const struct cluster *cluster, uint32_t node_id);
-/*
- * Treats a node as switched off, on an administrator's word. The node must not be connected. The caller
- * evaluates afterwards.
- */
+/* Treats a node that is not connected as switched off. The caller evaluates afterwards. */
 void confirm_off_apply(struct arbiter *a, struct cluster *cluster, uint32_t node_id);
 /*
  * Handles a device's request to confirm that nodes are off. Returns those of the nodes that are running; if
@@ -375,24 +338,15 @@ uint32_t cluster_count_off(const struct cluster *cluster);
  */
 struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
                                 const struct extended_holder *lease);
-/*
- * Returns the lease that the member was given on this connection, or came with, if it is for its present
- * ring.
- */
+/* Returns the lease that the member got on this connection, or came with, if it is for its present ring. */
 uint32_t extended_running_s(const struct member *member);
 /* Forgets the member's extended lease, since it can no longer hold one. */
 void extended_end(struct member *member);
-/*
- * Handles a member that has completed INIT. Returns true if it holds an extended lease: the cluster must
- * decide again.
- */
+/* Handles a completed INIT. Returns true if the member holds an extended lease: decide again. */
 bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member);
 /* Handles the member's first report. */
 void extended_on_reporting(struct arbiter *a, struct member *member);
-/*
- * Handles a member's report of the numbers of leases that have ended. Returns true if the arbiter was
- * counting one of them.
- */
+/* Handles a report of the numbers of leases that have ended. Returns true if one was still counted. */
 bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct member *reporter,
                        const struct wire_numbers *ended);
 /* Takes note of what the reports prove about the leases of absent nodes. Called before a decision. */
@@ -400,10 +354,7 @@ void extended_review(struct arbiter *a, struct cluster *cluster);
 /* Handles the end of the member's connection. Called before its grant begins to expire. */
 void extended_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
                            enum arbiter_disconnect how);
-/*
- * Handles the member's confirmation of the newest VOTE_INFO. Returns true if that has shortened its extended
- * lease.
- */
+/* Handles the confirmation of the newest VOTE_INFO. Returns true if that shortens the extended lease. */
 bool extended_on_confirmation(struct arbiter *a, struct cluster *cluster, struct member *member);
 /* Prepares for the member's first ACK for its ring, or on its connection. */
 void extended_on_grant(const struct arbiter *a, struct cluster *cluster, const struct member *member);
@@ -416,16 +367,10 @@ void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct me
                      struct wire_message *message);
 /* Tells the devices which extended lease they would be offered, if that has changed. */
 void extended_announce(struct arbiter *a, struct cluster *cluster);
-/*
- * Returns whether the holder's lease keeps the vote from this partition of node_count nodes in all (0:
- * unknown).
- */
+/* Returns whether the holder's lease keeps the vote from a partition, of node_count in all (0: unknown). */
 bool extended_excludes(const struct cluster *cluster, const struct member *holder,
                        const struct node_set *partition, uint32_t node_count);
-/*
- * Returns the absent node whose lease keeps the vote from this member's partition for longest; NULL: none
- * does.
- */
+/* Returns the absent node whose lease keeps the vote from this member's partition longest, or NULL. */
 const struct member *extended_find_obstacle(const struct cluster *cluster, const struct member *member);
 /* Fills in the reason and the cause of a verdict for nobody, because of this holder's lease. */
 void extended_explain_refusal(const struct member *holder, struct verdict *verdict);
@@ -437,9 +382,7 @@ uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 void stale_review(struct cluster *cluster);
 /* Handles a node that has come with an agreement that the record does not know. */
 void stale_on_unknown_id(struct cluster *cluster, uint64_t id);
-/*
- * Returns whether this member's report shows no current node. A partition is stale if all of its reports do.
- */
+/* Returns whether this member's report shows no current node. A partition is stale if all its reports do. */
 bool stale_applies_to(const struct cluster *cluster, const struct member *member);
 /* Returns whether every partition but cluster->winner would be refused as stale. */
 bool stale_leaves_no_rival(const struct cluster *cluster);
@@ -451,9 +394,7 @@ void stale_on_grant(struct arbiter *a, struct cluster *cluster);
 void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct member *member);
 /* Returns whether this member has had the vote for long enough to make the other current nodes stale. */
 bool stale_is_due(const struct cluster *cluster, const struct member *member);
-/*
- * Handles an administrator's confirmation, which has come from this member and is in cluster->confirmed_off.
- */
+/* Handles an administrator's confirmation from this member, which is in cluster->confirmed_off. */
 void stale_on_confirm_off(struct arbiter *a, struct cluster *cluster, const struct member *sender);
 /* Fills in the reason and the cause of a verdict for nobody. */
 void stale_explain_refusal(const struct cluster *cluster, struct verdict *verdict);

@@ -183,10 +183,7 @@ static bool is_free(const struct owner *o, const struct holding *h)
     return h->owner == 0 || h->owner == o->id;
 }
 
-/*
- * Charges a write to the cluster's budget. Returns false if it has written too much lately; a later
- * keep-alive will try again.
- */
+/* Charges a write to the cluster. Returns false if it has written too much; a later keep-alive retries. */
 static bool pay_for_write(struct owner *o, struct holding *h)
 {
     uint64_t tolerated_ms = h->state == RELEASED ? RELEASE_DEBT_MS_MAX : DEBT_MS_MAX;

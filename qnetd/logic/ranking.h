@@ -45,10 +45,7 @@ struct ranking_result {
 
 struct ranking_result ranking_best(const struct view *view, ranking_filter may_win);
 
-/*
- * Writes what decided: "score 3 against 2", "tie-breaker lowest=1", ...; for RANKING_NO_RIVAL "no rival
- * reports".
- */
+/* Writes what decided, such as "score 3 against 2", "tie-breaker lowest=1" or "no rival reports". */
 void ranking_text(const struct view *view, const struct ranking_result *result, char *text, size_t size);
 
 /* Returns the rule that decided, for a verdict's cause. */

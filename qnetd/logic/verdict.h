@@ -75,19 +75,13 @@ struct verdict {
     char cause[FIELDS_SIZE];
 };
 
-/*
- * Returns whether the wait for agreement has run out: a disputed partition only wins with more than half of
- * the nodes.
- */
+/* Returns whether the wait for agreement has run out. A disputed partition then needs a majority to win. */
 bool view_is_disputed(const struct view *view);
 
 /* Returns whether the partition gets no vote because it is stale, even if the algorithm chooses it. */
 bool view_refuses(const struct view *view, const struct view_partition *partition);
 
-/*
- * Returns whether every partition has promised the vote to another node (pre-election), and the reason to
- * give.
- */
+/* Returns whether every partition has promised the vote to another node. The reason to give follows. */
 bool view_is_promised(const struct view *view);
 #define VERDICT_PROMISED                                                                                     \
     "the vote is promised to the other node, which was elected while the arbiter was away"

@@ -56,10 +56,7 @@ bool server_actions_take_event(struct server_actions *actions, struct arbiter_ev
 /* Marks the connection as a member's and tells the roster, if the arbiter has accepted its INIT. */
 void server_actions_note_member(struct server_actions *actions, struct connection *connection);
 
-/*
- * Takes what the roster needs from a valid message. Call the first before the arbiter's step, the second
- * after.
- */
+/* Passes a valid message on to the roster. Call the first before the arbiter's step, the second after. */
 void server_actions_note_name(struct connection *connection, const struct wire_message *message);
 void server_actions_note_nodes(struct server_actions *actions, struct connection *connection,
                                const struct wire_message *message);
@@ -70,10 +67,7 @@ void server_actions_note_nodes(struct server_actions *actions, struct connection
  */
 bool server_actions_note_stop(struct connection *connection, const struct wire_message *message);
 
-/*
- * Tells the roster that a member has left. This is connection_table.on_member_closed; the context is the
- * struct server_actions.
- */
+/* Tells the roster that a member has left. For on_member_closed, with a struct server_actions as context. */
 void server_actions_on_member_closed(void *context, struct connection *connection);
 
 #endif

@@ -86,10 +86,7 @@ struct connection_table {
     uint32_t freed_count;      /* the owner may reset it */
 };
 
-/*
- * Creates an empty table with its epoll sets. Q_ERR_IO, with errno. connection_table_fini() is needed in any
- * case.
- */
+/* Creates an empty table. Q_ERR_IO, with errno. connection_table_fini() is needed in any case. */
 enum q_err connection_table_init(struct connection_table *table, const struct message_stream_limits *limits);
 
 /* Closes and frees all connections, and closes the epoll sets. */
@@ -125,9 +122,7 @@ enum q_err connection_watch(const struct connection_table *table, struct connect
  */
 void connection_unwatch(struct connection *connection);
 
-/*
- * Returns whether the client has stopped reading what we send. Until it catches up, we do not read from it.
- */
+/* Returns whether the client has stopped reading. Until it catches up, we do not read from it. */
 bool connection_is_behind(const struct connection *connection);
 
 #endif

@@ -32,10 +32,7 @@ struct certs_place identity_place(const struct settings *settings, char buffer[C
 enum q_err identity_open(struct identity *identity, const struct settings *settings, struct q_failure *why);
 void identity_close(struct identity *identity);
 
-/*
- * Loads the credentials again for new connections, as on SIGHUP. After an error, which is logged, the old
- * ones stay.
- */
+/* Reloads the credentials for new connections. After an error, which is logged, the old ones stay. */
 void identity_reload(struct identity *identity, const struct settings *settings);
 
 /* Returns whether the files have changed, so that identity_reload is due. Call it every second. */

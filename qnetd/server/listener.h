@@ -14,10 +14,7 @@
 /* "::ffff:10.77.0.1:33390": address and port as the tools show them. */
 #define LISTENER_PEER_SIZE 64
 
-/*
- * Opens the listening socket, non-blocking and close-on-exec. Q_ERR_IO: why says which step failed and what
- * to do.
- */
+/* Opens the socket, non-blocking and close-on-exec. Q_ERR_IO: `why` names the step, and what to do. */
 enum q_err listener_open(const struct settings *settings, int *fd, struct q_failure *why);
 
 /* Where a connection comes from. */

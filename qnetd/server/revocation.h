@@ -35,10 +35,7 @@ void revocation_close(struct revocation_watch *watch);
 /* Reads the list again; calls on_change if that succeeds. */
 void revocation_reload(struct revocation_watch *watch);
 
-/*
- * Returns why a client with this certificate (NULL: without one) must be disconnected, as a clause; NULL: it
- * need not be.
- */
+/* Returns why a client with this certificate (may be NULL) must be disconnected, as a clause, or NULL. */
 const char *revocation_reason(const struct revocation_watch *watch, const struct tls_peer_names *peer);
 
 #endif

@@ -95,10 +95,7 @@ void roster_restore(struct roster *roster);
 /* Queues the writes that are due, and frees everything. Also allowed on a zeroed struct. */
 void roster_fini(struct roster *roster);
 
-/*
- * Records that a node has connected. The result is valid until it is passed to roster_leave(). NULL without
- * memory.
- */
+/* Records a connected node. The result, NULL without memory, is valid until roster_leave() gets it. */
 struct roster_node *roster_join(struct roster *roster, const struct roster_arrival *arrival);
 void roster_leave(struct roster *roster, const struct arbiter *arbiter, struct roster_node *node,
                   int64_t last_seen_s);

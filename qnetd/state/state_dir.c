@@ -51,9 +51,7 @@ static const char *check_and_lock(int fd)
     return "another instance uses it";
 }
 
-/*
- * Creates, checks and locks the directory. Returns its descriptor, or -1 after logging why it cannot be used.
- */
+/* Creates, checks and locks the directory. Returns its descriptor, or logs why not and returns -1. */
 static int take_directory(const char *path)
 {
     bool exists = mkdir(path, 0700) == 0 || errno == EEXIST;

@@ -28,10 +28,7 @@ struct state_marker {
     struct pid_lock_trace directory; /* clean: the lock file's directory afterwards */
 };
 
-/*
- * Writes the marker as text, and returns the length. That is always the same, so that it can be overwritten
- * in place.
- */
+/* Writes the marker, and returns its length. That never varies, so that it can be overwritten in place. */
 size_t state_marker_encode(const struct state_marker *marker, char text[STATE_MARKER_SIZE_MAX]);
 bool state_marker_decode(const char *text, size_t size, struct state_marker *marker);
 

@@ -42,32 +42,20 @@ struct status_source {
     int64_t now_wall_ms; /* the same moment for people */
 };
 
-/*
- * Appends the status, or the list of clusters, as text. The list has only the cluster of that name, or all if
- * its data is NULL.
- */
+/* Appends the status, or the list of the cluster with that name (all, if its data is NULL), as text. */
 void status_text(const struct status_source *source, bool verbose, struct q_buf *out);
 void status_list_text(const struct status_source *source, bool verbose, struct wire_bytes cluster_name,
                       struct q_buf *out);
 
 /* Appends the status as JSON. Without memory, out->failed is set. */
 void status_json(const struct status_source *source, struct q_buf *out);
-/*
- * Appends a page of at most `limit` clusters from the one of index `offset` on; "next" tells where the
- * following begins.
- */
+/* Appends at most `limit` clusters from index `offset` on; "next" tells where the next page begins. */
 void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
                       uint64_t limit, struct q_buf *out);
-/*
- * Appends a page of the roster in the same way: a summary of each cluster, including those that have
- * vanished.
- */
+/* Appends such a page of the roster: a summary of each cluster, including those that have vanished. */
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
                           struct q_buf *out);
-/*
- * Appends one cluster of the roster, with the name and identity in each node's certificate. No nodes:
- * unknown.
- */
+/* Appends a cluster of the roster, with each certificate's name and identity. An unknown one has no nodes. */
 void status_roster_json(const struct status_source *source, struct wire_bytes cluster_name,
                         struct q_buf *out);
 void status_decisions_json(const struct status_source *source, struct wire_bytes cluster_name,
@@ -90,20 +78,14 @@ const char *status_refusals(const struct status_source *source, char text[STATUS
 /* Returns whether a connected node says "stale_node: wait", but that is not in force. */
 bool status_lacks_stale_rule(const struct cluster *cluster);
 
-/*
- * Describes in one or two sentences what happens to this cluster's vote if the arbiter fails, or why it is
- * waiting.
- */
+/* Says in a sentence or two what happens to this cluster's vote if the arbiter fails, or why it waits. */
 const char *status_without_arbiter(const struct status_source *source, const struct cluster *cluster,
                                    char text[STATUS_WARNING_SIZE]);
 
 /* Returns the wall clock time of a moment of the arbiter's clock. */
 int64_t status_wall_ms(const struct status_source *source, uint64_t at_ms);
 
-/*
- * Returns the name of a grant's state or a cluster's phase. With "held" and "expiring", the node may be
- * casting ACK.
- */
+/* Names a grant's state, or a cluster's phase. With "held" and "expiring", the node may be casting ACK. */
 const char *status_grant_text(int grant_state);
 const char *status_phase_text(int phase);
 
