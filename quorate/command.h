@@ -33,10 +33,10 @@ struct command {
     bool keeps_root; /* main does not become the owner of the data directory */
 };
 
-/* NULL: there is none, and `why` says so. */
+/* Returns the command of that name. If there is none, it returns NULL, and `why` says so. */
 const struct command *command_find(const struct command *table, const char *name, struct q_failure *why);
 
-/* `name` has no dashes in front. */
+/* Returns whether the command accepts this option. `name` has no dashes in front. */
 bool command_has_option(const struct command *command, const char *name);
 
 /*
@@ -46,7 +46,7 @@ bool command_has_option(const struct command *command, const char *name);
 enum q_err command_check(const struct command *command, const struct option_row *rows,
                          const char *const *arguments, int argument_count, struct q_failure *why);
 
-/* Both write to standard output. */
+/* Prints the list of commands, or the help of one, to standard output. */
 void command_print_list(const struct command *table);
 void command_print_help(const struct command *command);
 

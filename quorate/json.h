@@ -14,13 +14,13 @@
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/events.h"
 
-/* The object itself; the caller owns it. NULL: no memory. */
+/* Builds the JSON object, which the caller owns. Returns NULL without memory. */
 json_t *json_from(const struct facts *facts, const struct findings *findings);
 json_t *json_from_event(const struct event *event);
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out);
 
-/* The answer of quorate can-stop. `node` may be NULL. */
+/* Appends the answer of quorate can-stop. `node` may be NULL. */
 void json_put_stop_advice(const struct node_facts *node, const struct stop_advice *advice, struct q_buf *out);
 
 #endif

@@ -22,8 +22,8 @@
 #define PROGRAM_REPORT Q_BINDIR "/quorate-report" /* the static executable has no such command */
 
 /*
- * capture_run without a time limit, for any mode but CAPTURE_OUTPUT. Returns the exit status, or -1 if the
- * program could not be started or was killed.
+ * Calls capture_run without a time limit, for any mode but CAPTURE_OUTPUT. Returns the exit status, or -1 if
+ * the program could not be started or was killed.
  */
 int programs_run(const char *const *argv, enum capture_mode mode);
 

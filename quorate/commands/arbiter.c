@@ -36,7 +36,7 @@ enum q_err setup_find_arbiter(const struct setup_options *options, json_t **stat
     return err;
 }
 
-/* This never costs a vote: the arbiter refuses while a node is connected, and keeps its grants. */
+/* Forgets a cluster. No vote is lost: the arbiter refuses while a node is connected, and keeps its grants. */
 enum q_err run_forget(struct call *call, struct q_failure *why)
 {
     const char *cluster = call->words[1];

@@ -46,8 +46,8 @@ enum q_err change_act(struct change *change, const struct rollout *rollout, cons
                       struct q_failure *why);
 
 /*
- * Call this after change_act until it returns Q_OK: the stage is reached. Q_ERR_AGAIN: not yet, and `why`
- * says what is missing. Anything else is a failure. It may set rollout->own.cannot_undo.
+ * Checks whether the stage is reached. Call it after change_act until it returns Q_OK. Q_ERR_AGAIN: not yet,
+ * and `why` says what is missing. Anything else is a failure. It may set rollout->own.cannot_undo.
  */
 enum q_err change_follow_up(struct change *change, struct rollout *rollout, const struct facts *facts,
                             struct q_failure *why);

@@ -29,7 +29,7 @@ void conf_file_fini(struct conf_file *file);
 /* Has corosync test the file, and rehearses the commit. Leaves nothing behind. */
 enum q_err conf_file_stage(const struct conf_file *file, struct q_failure *why);
 
-/* Q_ERR_BUSY: somebody else has edited the file since conf_file_plan. The next two check that too. */
+/* Fails with Q_ERR_BUSY if somebody else has edited the file since conf_file_plan. So do the next two. */
 enum q_err conf_file_check(const struct conf_file *file, struct q_failure *why);
 
 /*

@@ -33,7 +33,7 @@ static void print_wrapped(const char *text)
     q_buf_fini(&out);
 }
 
-/* Q_ERR_AGAIN: the outcome is not known yet. */
+/* Sends the device a request. Q_ERR_AGAIN: the outcome is not known yet. */
 static enum q_err ask_device(const char *request, struct q_failure *why)
 {
     struct control_answer answer;
@@ -70,7 +70,7 @@ static enum q_err tell_device(const struct rescue *rescue, struct q_failure *why
     return err;
 }
 
-/* NULL: the resource manager does not wait for any node to be fenced. */
+/* Returns a node that the resource manager waits to see fenced, or NULL. */
 static const struct services_node *find_unclean(void)
 {
     static struct services_report report;

@@ -75,7 +75,7 @@ static void add_node(const struct node_facts *node, bool is_own, struct claim *c
     }
 }
 
-/* This node is the one with a local address or, while its network is not up, with the host's name. */
+/* Lists the file's nodes. Ours has a local address or, while the network is not up, the host's name. */
 static void add_nodes_of_file(const struct q_buf *text, struct claim *claim, char name[FACTS_TEXT_SIZE])
 {
     struct conf_reader reader;

@@ -10,20 +10,20 @@
 #include "common/base/buf.h"
 #include "quorate/logic/facts/facts.h"
 
-/* `host` and `port` are the arbiter's. `name` becomes what the node calls itself. */
+/* Fills in the claim for the arbiter at `host` and `port`. `name` becomes what the node calls itself. */
 void describe_node(const struct facts *facts, const char *host, uint16_t port, struct claim *claim,
                    char name[FACTS_TEXT_SIZE]);
 
 /*
- * A digest of the ring's key as it is on disk, for the values and the text of a corosync.conf. "": the ring
- * uses no key, or the key cannot be read.
+ * Computes a digest of the ring's key as it is on disk, for the values and the text of a corosync.conf. "":
+ * the ring uses no key, or the key cannot be read.
  */
 void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[CLAIM_KEY_SIZE]);
 
-/* The running configuration, or else the file's. */
+/* Returns the running configuration, or else the file's. */
 const struct config_file_facts *describe_config(const struct facts *facts);
 
-/* The port at which the cluster is configured to use the arbiter at `host`; 0: it does not use that host. */
+/* Returns the port at which the cluster is configured to use `host`; 0: it does not use that host. */
 uint16_t describe_arbiter_port(const struct facts *facts, const char *host);
 
 #endif

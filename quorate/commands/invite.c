@@ -92,7 +92,7 @@ static enum q_err choose_address(const struct setup_options *options, const json
     return Q_OK;
 }
 
-/* NULL: none is known. */
+/* Returns why the arbiter cannot enrol nodes, as a clause, or NULL if no reason is known. */
 static const char *enrolment_problem(const json_t *status)
 {
     const char *program = q_json_string(status, "enrol_program");

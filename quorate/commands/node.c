@@ -138,7 +138,7 @@ static enum q_err propose(const struct setup_options *options, struct change *ch
     return setup_confirm(options, is_risky, why);
 }
 
-/* The same words for all ways of asking for one result. */
+/* Writes the command in a standard form, which is the same for all ways of asking for one result. */
 static void name_command(const struct change *change, char command[FACTS_COMMAND_SIZE])
 {
     const struct conf_request *request = &change->request;

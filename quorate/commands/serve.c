@@ -61,7 +61,7 @@ static void put_summary(const struct facts *facts, struct q_buf *out)
     text_append(out, "%s\n", summary);
 }
 
-/* False: there is no memory. */
+/* Encodes the present answers for the HTTP process. Returns false without memory. */
 static bool put_snapshot(struct collector *collector, const struct findings *findings, struct q_buf *out)
 {
     const struct facts *now = collector->facts;
@@ -89,7 +89,7 @@ static bool put_snapshot(struct collector *collector, const struct findings *fin
 
 /* ---- the HTTP process ---- */
 
-/* False: it has ended, or hangs. */
+/* Writes the buffer to the HTTP process. Returns false if that has ended, or hangs. */
 static bool pass_on(int channel, struct q_buf *out)
 {
     struct pollfd wait = {.fd = channel, .events = POLLOUT};

@@ -16,7 +16,7 @@ bool setup_ask(const char *question);
  */
 enum q_err setup_confirm(const struct setup_options *options, bool is_risky, struct q_failure *why);
 
-/* The facts, if root asks on a node whose corosync runs: a copy, which outlives a fork. NULL: see `why`. */
+/* Returns a copy of the facts, which outlives a fork. NULL unless root asks and corosync runs: see `why`. */
 struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why);
 
 #endif

@@ -48,7 +48,7 @@ enum q_err run_silence(struct call *call, struct q_failure *why)
     return Q_OK;
 }
 
-/* It also removes a name that is not a check's, which somebody may have created by hand. */
+/* Removes a silence, also one whose name is not a check's, which somebody may have created by hand. */
 enum q_err run_unsilence(struct call *call, struct q_failure *why)
 {
     const char *name = call->words[1], *subject = call->words[2];

@@ -10,7 +10,7 @@
 /* Runs "systemctl VERB UNIT", whose own messages go to standard error. Q_ERR_IO. */
 enum q_err unit_control(const char *verb, const char *unit, struct q_failure *why);
 
-/* These are false if there is no such unit, or no systemd. */
+/* Asks systemd about a unit. The answer is false if there is no such unit, or no systemd. */
 bool unit_exists(const char *unit);
 bool unit_is_enabled(const char *unit);
 bool unit_is_active(const char *unit);

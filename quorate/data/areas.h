@@ -32,10 +32,10 @@ struct area {
 
 const struct area *area_get(enum area_id id);
 
-/* AREA_PEM or AREA_NSS. */
+/* Returns the area that holds a store of this form: AREA_PEM or AREA_NSS. */
 enum area_id area_of_store(enum certs_form form);
 
-/* False for the areas of the other form. */
+/* Returns whether an arbiter whose store has this form uses the area. */
 bool area_is_used(enum area_id id, enum certs_form form);
 
 typedef enum q_err area_visitor(const struct certs_directory *directory, const char *name, void *context,

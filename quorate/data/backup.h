@@ -46,16 +46,16 @@ enum q_err backup_load(const char *file, struct backup *backup, struct q_failure
 /* Writes a new file, which gets its name only when it has been read back. */
 enum q_err backup_save(const struct backup *backup, const char *file, struct q_failure *why);
 
-/* The object with the files of this area; borrowed, and NULL if there is none. */
+/* Returns the object with the files of this area; borrowed, and NULL if there is none. */
 json_t *backup_files(const struct backup *backup, enum area_id id);
 
 /* Appends the bytes of a member of that object. False: it is damaged, or there is no memory. */
 bool backup_decode_file(const json_t *file, struct q_buf *bytes);
 
-/* Q_ERR_INVALID if the options move the arbiter's files to where backup and restore do not look. */
+/* Fails with Q_ERR_INVALID if the options move files to where backup and restore do not look. */
 enum q_err backup_check_options(const struct backup *backup, struct q_failure *why);
 
-/* `quorate backup`. The file "-" is standard output. */
+/* Writes a backup, for `quorate backup`. The file "-" is standard output. */
 enum q_err backup_run(const char *file, struct q_failure *why);
 
 #endif

@@ -18,12 +18,12 @@
 enum q_err data_select(const char *directory, bool may_be_new, struct q_failure *why);
 
 /*
- * Root becomes the directory's owner for good. So the arbiter can read whatever is written there, and the
+ * Turns root into the directory's owner, for good. So the arbiter can read whatever is written there, and the
  * owner cannot redirect root with a link. Does nothing for other users, or without a data directory.
  */
 enum q_err data_become_owner(struct q_failure *why);
 
-/* Q_ERR_BUSY if an arbiter is running on these files. */
+/* Fails with Q_ERR_BUSY if an arbiter is running on these files. */
 enum q_err data_check_stopped(struct q_failure *why);
 
 /*

@@ -400,7 +400,7 @@ enum q_err swap_commit(struct swap *swap, struct q_failure *why)
 
 /* ---- the end ---- */
 
-/* It stops at the first failure, so that a store never reappears without all of its files. */
+/* Reverses the steps. Stops at the first failure, so that a store never reappears without all its files. */
 enum q_err swap_undo(struct swap *swap, struct q_failure *why)
 {
     enum q_err err = Q_OK;

@@ -30,16 +30,16 @@ struct swap {
     struct swap_step *last; /* of those that have been taken */
 };
 
-/* Whether an earlier swap was neither finished nor undone. */
+/* Returns whether an earlier swap was neither finished nor undone. */
 bool swap_was_interrupted(void);
 
-/* Does not disturb a running arbiter. */
+/* Writes the new files beside the old ones. That does not disturb a running arbiter. */
 enum q_err swap_stage(struct swap *swap, struct q_failure *why);
 
-/* Also deletes the records of grants, for good. Q_ERR_BUSY: an arbiter is running. */
+/* Puts the new files in place, and deletes the records of grants for good. Q_ERR_BUSY: an arbiter runs. */
 enum q_err swap_commit(struct swap *swap, struct q_failure *why);
 
-/* End a swap with one of these two. The first one also works after a failure of any step. */
+/* Puts the old files back, also after a failure of any step. A swap ends with this or the next function. */
 enum q_err swap_undo(struct swap *swap, struct q_failure *why);
 
 /*

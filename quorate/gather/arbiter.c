@@ -98,7 +98,7 @@ static json_t *ask(const char *request, uint64_t timeout_ms, struct arbiter_fact
     return value;
 }
 
-/* 0 if it is not a plausible time. */
+/* Returns the time if it is plausible, or else 0. */
 static int64_t moment(json_int_t seconds)
 {
     return seconds > 0 && seconds <= TIME_MAX_S ? seconds : 0;
@@ -145,7 +145,7 @@ static void read_cluster(const json_t *object, struct cluster_facts *cluster, st
     }
 }
 
-/* False: an answer is missing, and so are clusters. */
+/* Reads the clusters, page by page. Returns false if an answer is missing, and so are clusters. */
 static bool read_clusters(uint64_t timeout_ms, struct arbiter_facts *arbiter)
 {
     json_int_t offset = 0;

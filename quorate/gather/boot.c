@@ -280,7 +280,7 @@ static void examine_file(struct facts *facts)
     test_file(facts);
 }
 
-/* NULL: the ring uses no key file. */
+/* Returns the path of the ring's key file, or NULL if it uses none. */
 static const char *key_path(const struct facts *facts)
 {
     const char *path = facts->file.value[CONF_KEYFILE];

@@ -142,7 +142,7 @@ static void read_configured(cmap_handle_t cmap, unsigned position, struct core_f
         node->votes = (uint32_t)votes;
 }
 
-/* Those of the node list, and those that are or were in the ring without being in it. */
+/* Reads the nodes of the node list, and those that are or were in the ring without being in it. */
 static void read_nodes(cmap_handle_t cmap, struct core_facts *core)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];

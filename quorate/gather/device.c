@@ -88,7 +88,7 @@ static void read_json(const json_t *status, struct device_facts *device)
     gather_conditions(status, &device->conditions);
 }
 
-/* False: the answer is damaged, or there is no memory. */
+/* Parses either device's status. Returns false if the answer is damaged, or there is no memory. */
 static bool read_answer(struct control_answer *answer, struct device_facts *device)
 {
     size_t budget = CONTROL_JSON_BUDGET;

@@ -201,7 +201,7 @@ static bool finish(struct workers *workers, uint64_t end_ms)
     return has_ended && workers->skipped == 0;
 }
 
-/* False: none of them is running. */
+/* Starts a process for each gatherer. Returns false if none of them is running. */
 static bool start(struct workers *workers, gatherer *const gatherers[], size_t count, struct facts *facts)
 {
     int ends[2];
@@ -390,7 +390,7 @@ static void greet_candidate(struct facts *facts)
     candidate->has_arbiter = result.has_greeted;
 }
 
-/* All addresses of all configured hosts. Returns how many. */
+/* Lists all addresses of all configured hosts. Returns how many. */
 static size_t list_candidates(struct facts *facts)
 {
     int version = atoi(settings_get(&facts->core.settings, "quorum.device.net.force_ip_version"));

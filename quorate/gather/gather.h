@@ -23,8 +23,8 @@ enum gather_depth {
 };
 
 /*
- * NULL, with errno: no memory, or no processes. Free it with gather_free. On repeated calls, expensive
- * sources are read only once a minute, in the background.
+ * Gathers the facts, which gather_free frees. Returns NULL, with errno, without memory or processes. On
+ * repeated calls, expensive sources are read only once a minute, in the background.
  */
 const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth);
 void gather_free(const struct facts *facts); /* NULL is allowed */
@@ -33,18 +33,18 @@ void gather_free(const struct facts *facts); /* NULL is allowed */
 void gather_stop(void);
 
 /*
- * For commands that keep running: from now on gather() also records events, and facts->history says which
- * are new since the previous call.
+ * Makes gather() record events too, for commands that keep running. facts->history then says which are new
+ * since the previous call.
  */
 void gather_follow_events(void);
 
-/* With a data directory, quorate is about that arbiter only, even if this host is also a node. */
+/* Returns false with a data directory: quorate is then about that arbiter only, even on a node. */
 static inline bool gather_wants_node(void)
 {
     return arbiter_data_dir() == NULL;
 }
 
-/* One source each; they fill in their own facts, the state last. */
+/* Queries one source each, and fills in its facts, the state last. */
 void gather_core(struct facts *facts);
 void gather_device(struct facts *facts);
 void gather_files(struct facts *facts);
@@ -61,7 +61,7 @@ void gather_arbiter(struct facts *facts); /* in the process itself, since its cl
 /* Renews the probe's forecast as far as `depth` needs it: now if `may_wait`, or else for a later call. */
 void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait);
 
-/* On Proxmox VE, sets facts->tested.guest if this arbiter is on our subnet, and has a guest's MAC address. */
+/* Sets facts->tested.guest on Proxmox VE, if this arbiter is on our subnet with a guest's MAC address. */
 void gather_arbiter_guest(const char *host, struct facts *facts);
 
 /* Returns the directory that has a file for each silenced check, in a static buffer. */
@@ -71,15 +71,15 @@ const char *gather_silenced_directory(void);
 void gather_keep_recording(uint64_t timeout_ms);
 
 /*
- * Whether the ring's key file has changed since corosync read it. Once corosync has reloaded, this is
+ * Returns whether the ring's key file has changed since corosync read it. Once corosync has reloaded, this is
  * known only while our device runs; otherwise it is false.
  */
 bool gather_key_has_changed(const struct facts *facts);
 
-/* Whether the running device's options name certificates other than the usual ones. */
+/* Returns whether the running device's options name certificates other than the usual ones. */
 bool gather_device_has_own_store(void);
 
-/* Whether the administrator's own files for the unit have a line that begins with `key`. */
+/* Returns whether the administrator's own files for the unit have a line that begins with `key`. */
 bool gather_unit_overrides(const char *unit, const char *key);
 
 /* Adds the member "conditions" of a daemon's status. */
@@ -88,7 +88,7 @@ void gather_conditions(const json_t *status, struct conditions_facts *conditions
 /* Reads the values from the text of a corosync.conf into `file`, which starts out zeroed. */
 void gather_conf_values(const void *text, size_t size, struct config_file_facts *file);
 
-/* The interfaces that have these addresses: "r(0) ip(10.1.0.1) r(1) ip(10.2.0.1) ". */
+/* Finds the interfaces that have these addresses: "r(0) ip(10.1.0.1) r(1) ip(10.2.0.1) ". */
 void gather_interfaces(const char *addresses, struct core_facts *core);
 
 #endif

@@ -117,9 +117,9 @@ static int give_up_everything(const char *user)
 }
 
 /*
- * The same without root, in a user namespace. There may be no /tmp, but a process's own fdinfo directory has
- * nothing of use either. Many hosts, and Docker, forbid user namespaces. The page is served there too, with a
- * warning.
+ * Isolates a process that was started without root, in a user namespace. There may be no /tmp, but a
+ * process's own fdinfo directory has nothing of use either. Many hosts, and Docker, forbid user namespaces.
+ * The page is served there too, with a warning.
  */
 static int give_up_without_root(void)
 {

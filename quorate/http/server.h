@@ -21,19 +21,16 @@ struct http_server;
 struct http_server *http_server_new(int listener, bool any_host);
 void http_server_free(struct http_server *server);
 
-/* For tests and fuzzers: serves a connected, non-blocking socket, which it takes over. */
+/* Serves a connected, non-blocking socket, which it takes over. This is for tests and fuzzers. */
 bool http_server_connect(struct http_server *server, int fd);
 
-/*
- * New answers; the snapshot is copied. Clients that are still reading the former ones keep them. False: no
- * memory.
- */
+/* Copies new answers. Clients that are still reading the former ones keep them. False without memory. */
 bool http_server_update(struct http_server *server, const struct snapshot *snapshot);
 
-/* Readable when there is something to do. */
+/* Returns a descriptor that is readable when there is something to do. */
 int http_server_fd(const struct http_server *server);
 
-/* Does it; returns after how many milliseconds it must be called again at the latest (-1: never). */
+/* Serves the clients. Returns the milliseconds after which it must be called again at the latest, or -1. */
 int http_server_turn(struct http_server *server);
 
 #endif

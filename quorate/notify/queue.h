@@ -16,7 +16,7 @@
 /* Starts a process for each target that has none, and drops the queues of those that are not in the list. */
 void queue_update(const struct notify_list *list);
 
-/* For a target in that list. Waits only for the disk. */
+/* Queues a message for a target in that list. Waits only for the disk. */
 void queue_add(const struct target *target, const struct notice *notice);
 
 #endif

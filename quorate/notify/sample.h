@@ -10,11 +10,11 @@
 #include "common/base/err.h"
 #include "quorate/logic/notify/target.h"
 
-/* Both block, and fail as notify_send() does. Q_ERR_NOT_FOUND: no sender listens. */
+/* Sends a test message. Blocks, and fails as notify_send() does. Q_ERR_NOT_FOUND: no sender listens. */
 enum q_err sample_send_through_sender(const struct target *target, struct q_failure *why);
 enum q_err sample_send_directly(const struct target *target, struct q_failure *why);
 
-/* For the holder of the sender's lock. Returns the socket, or -1. */
+/* Listens for requests, in the holder of the sender's lock. Returns the socket, or -1. */
 int sample_listen(void);
 
 /* Answers a request, if one is waiting, in a child process. Never blocks. Call it about every second. */

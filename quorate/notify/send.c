@@ -48,7 +48,7 @@ static void write_letter(const struct notice *notice, struct letter *letter)
 
 /* ---- HTTP ---- */
 
-/* NULL: libcurl's default. The static executable has none, because it runs on any distribution. */
+/* Returns the CA file, or NULL for libcurl's default. The static executable has no default of its own. */
 static const char *find_ca_file(void)
 {
     const char *file = getenv("SSL_CERT_FILE");

@@ -11,12 +11,13 @@
 #define SENDER_TICK_MS 1000
 
 /*
- * Call it every SENDER_TICK_MS, with SIGPIPE ignored. Returns whether a look at the host is due. That is
- * never so without targets or hooks, or while another process sends.
+ * Takes the sender's lock if it can, and tends the queues. Call it every SENDER_TICK_MS, with SIGPIPE
+ * ignored. Returns whether a look at the host is due. That is never so without targets or hooks, or while
+ * another process sends.
  */
 bool sender_tick(bool is_page);
 
-/* Call it after each gather(), whether it was due or not, and even with NULL. It fills in the findings. */
+/* Fills in the findings, and sends what is due. Call it after each gather(), due or not, even with NULL. */
 void sender_look(const struct facts *facts, struct findings *findings);
 
 #endif

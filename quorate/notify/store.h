@@ -42,7 +42,7 @@ const struct notify_list *notify_list(void);
 /* Records for the doctor why the target keeps failing; NULL: it works. */
 void notify_note_failure(const struct target *target, const char *sentence);
 
-/* All but `sender_is_manual`. The sender must call this in a child process, or it would lose its lock. */
+/* Reads all facts but `sender_is_manual`. The sender must call it in a child, or it would lose its lock. */
 void notify_read_facts(struct notify_facts *facts);
 
 #endif

@@ -206,7 +206,7 @@ static void consider_clusters(const struct arbiter_facts *arbiter, struct stop_a
     }
 }
 
-/* This host may be a node, an arbiter, or both. */
+/* Answers for this host, which may be a node, an arbiter, or both. */
 static void can_stop_host(const struct facts *facts, struct stop_advice *advice)
 {
     const struct arbiter_facts *arbiter = &facts->arbiter;

@@ -9,12 +9,12 @@
 #include "common/base/err.h"
 #include "quorate/logic/outlook/outlook.h"
 
-/* For a node of this host's cluster. NULL means its arbiter. */
+/* Decides whether a node of this host's cluster can be shut down. NULL means its arbiter. */
 void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice);
 
 /*
- * `word` is a node, "arbiter", or NULL for this host. *node becomes the node that is meant, or NULL.
- * Q_ERR_NOT_FOUND: the cluster has no such node.
+ * Answers quorate can-stop. `word` is a node, "arbiter", or NULL for this host. *node becomes the node that
+ * is meant, or NULL. Q_ERR_NOT_FOUND: the cluster has no such node.
  */
 enum q_err can_stop_answer(const struct facts *facts, const char *word, const struct node_facts **node,
                            struct stop_advice *advice, struct q_failure *why);

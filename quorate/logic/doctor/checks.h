@@ -21,7 +21,7 @@
 
 typedef bool check_function(const struct facts *facts, struct finding *f);
 
-/* checks_health.c. A condition of "corosync", "qdevice" or "qnetd" also sets the name and the severity. */
+/* Turns a condition of "corosync", "qdevice" or "qnetd" into a finding, with its name and severity. */
 bool check_condition(const struct facts *facts, const char *daemon, const struct condition_facts *condition,
                      struct finding *f);
 check_function check_arbiter_on_node, check_other_arbiter, check_second_arbiter, check_neighbour_absent,
@@ -35,7 +35,7 @@ check_function check_two_node_with_device, check_core, check_quorum, check_missi
 struct words node_units(const struct facts *facts);
 /* Adds quorate confirm-off to the remedy, with its precondition. */
 void say_way_out(const struct facts *facts, struct finding *f);
-/* If the cluster is whole and better off without its arbiter, begins the remedy with that. */
+/* Begins the remedy with the advice to leave, if the cluster is whole and better off without its arbiter. */
 void say_to_leave(const struct facts *facts, struct finding *f);
 /* checks_device.c */
 check_function check_certificate_ended, check_certificate_ends, check_device, check_device_boot,
@@ -68,9 +68,9 @@ check_function check_service_down, check_fence_device_failed, check_cannot_fence
 void say_how_to_fence(const char *node, struct finding *f);
 /* Adds to the remedy how to set this token timeout, or why the watchdog in use does not allow it. */
 void say_longer_token(const struct facts *facts, uint32_t token_ms, struct finding *f);
-/* The lowest SBD_WATCHDOG_TIMEOUT that fits quorum.device.sync_timeout. */
+/* Returns the lowest SBD_WATCHDOG_TIMEOUT that fits quorum.device.sync_timeout. */
 uint32_t sbd_watchdog_s(uint32_t sync_timeout_ms);
-/* The lowest safe stonith-watchdog-timeout for Pacemaker with diskless SBD and a quorum device. */
+/* Returns the lowest safe stonith-watchdog-timeout for Pacemaker with diskless SBD and a quorum device. */
 uint32_t sbd_fence_wait_s(uint32_t sync_timeout_ms, uint32_t watchdog_s);
 /* checks_node.c */
 check_function check_change_unfinished, check_change, check_loopback, check_link_down, check_one_link,

@@ -277,7 +277,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
 
 /* ---- the other nodes' devices ---- */
 
-/* This node's own device is the subject of check_device and check_arbiter. */
+/* Checks another node's device. This node's own is the subject of check_device and check_arbiter. */
 bool check_neighbours(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = f->subject.node, *own = facts_node(&facts->core, facts->core.own_id);

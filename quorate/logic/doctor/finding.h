@@ -69,7 +69,7 @@ void remedy_add(struct finding *f, const char *format, ...) __attribute__((forma
 /* Sets the action, and adds to the remedy how it is done on this platform. */
 void remedy_act(const struct facts *facts, enum remedy_action action, struct finding *f);
 
-/* "node_missing n2": the check and its subject, as arguments for quorate silence. */
+/* Returns the check and its subject as arguments for quorate silence: "node_missing n2". */
 struct words finding_id(const struct finding *f);
 
 #endif

@@ -633,7 +633,7 @@ void findings_put(const struct finding *finding, bool colour, struct q_buf *out)
     words_wrap(out, "  check  ", finding_id(finding).text);
 }
 
-/* That no loss is reported means something only for the time in which somebody was watching. */
+/* Says since when losses are recorded. That none is reported means something only for that time. */
 static void put_recording(const struct facts *facts, struct q_buf *out)
 {
     char text[256] = "", time[EVENTS_TIME_SIZE];

@@ -31,13 +31,15 @@ void findings_find(const struct facts *facts, struct findings *findings);
 /* Leaves one finding, which says that nothing is known. findings_find() does so if memory runs out. */
 void findings_fail(struct findings *findings);
 
-/* The worst severity among the problems; SEVERITY_GOOD if there is only advice, or all are silenced. */
+/*
+ * Returns the worst severity among the problems; SEVERITY_GOOD if there is only advice, or all are silenced.
+ */
 enum severity findings_worst(const struct findings *findings);
 
-/* 0, 1 or 2, as in quorate(8). */
+/* Returns the exit status for these findings: 0, 1 or 2, as in quorate(8). */
 int findings_exit_status(const struct findings *findings);
 
-/* The first finding of this check, silenced or not, or NULL. A `subject` of NULL matches any. */
+/* Returns the first finding of this check, silenced or not, or NULL. A `subject` of NULL matches any. */
 const struct finding *findings_get(const struct findings *findings, const char *name, const char *subject);
 
 enum absence {
@@ -46,20 +48,22 @@ enum absence {
     ABSENCE_REMOVED /* its subject is gone, or it is silenced */
 };
 
-/* What it means that this finding is not among the problems. `subject` is "" if the check has none. */
+/*
+ * Returns what it means that this finding is not among the problems. `subject` is "" if the check has none.
+ */
 enum absence findings_absence(const struct facts *facts, const struct findings *findings, const char *name,
                               const char *subject);
 
-/* Whether FINDINGS_SHOWN_MAX findings of the same check come before this one. */
+/* Returns whether FINDINGS_SHOWN_MAX findings of the same check come before this one. */
 bool findings_is_surplus(const struct findings *findings, unsigned index);
 
 /*
- * `subject` is NULL for all of a check's findings. Q_ERR_INVALID: there is no such check, it is always a
- * problem, or it has no subjects.
+ * Checks the arguments of quorate silence. `subject` is NULL for all of a check's findings. Q_ERR_INVALID:
+ * there is no such check, it is always a problem, or it has no subjects.
  */
 enum q_err findings_can_silence(const char *name, const char *subject, struct q_failure *why);
 
-/* Whether the administrator has silenced this subject of the check, or the whole check. */
+/* Returns whether the administrator has silenced this subject of the check, or the whole check. */
 bool findings_is_silenced(const struct facts *facts, const char *name, const char *subject);
 
 struct check_scope {
@@ -70,13 +74,13 @@ struct check_scope {
 /* Describes where a check or a condition applies. */
 struct check_scope findings_scope(const char *name);
 
-/* "CHECK" or "CHECK:SUBJECT", which is the name of a file. A slash becomes %2F. */
+/* Returns the name of a silence's file: "CHECK" or "CHECK:SUBJECT". A slash becomes %2F. */
 struct words findings_silence_key(const char *name, const char *subject);
 
-/* One finding as a paragraph; with colour if it is for a terminal. */
+/* Appends one finding as a paragraph; with colour if it is for a terminal. */
 void findings_put(const struct finding *finding, bool colour, struct q_buf *out);
 
-/* What quorate doctor prints below the summary. */
+/* Appends what quorate doctor prints below the summary. */
 void findings_put_all(const struct facts *facts, const struct findings *findings, bool colour,
                       struct q_buf *out);
 

@@ -45,7 +45,7 @@ static bool is_heard(const struct node_facts *node)
     return false;
 }
 
-/* False after a refusal. */
+/* Adds the node that `word` names. Returns false after a refusal. */
 static bool add_node(const struct facts *facts, const char *word, struct word_list *names, bool *named,
                      struct rescue *rescue)
 {

@@ -23,7 +23,7 @@ struct rescue {
     char text[2 * FACTS_WHY_SIZE]; /* may have several lines */
 };
 
-/* `words` are names or IDs, and end with NULL. Corosync must have answered. */
+/* Plans how to get quorum without the nodes in `words`: names or IDs, then NULL. Corosync must answer. */
 void rescue_plan(const struct facts *facts, const char *const *words, struct rescue *rescue);
 
 /* Appends "quorate confirm-off n3 n4", with all the nodes that this one may be waiting for. */

@@ -451,7 +451,7 @@ enum need {
     NEEDS_FORECAST = 1 << 9 /* of the probe */
 };
 
-/* Which of those this host should have, but lacks now. */
+/* Returns which of those sources this host should have, but lacks now. */
 unsigned facts_lacking(const struct facts *facts);
 
 /* Reads the answer of upstream's device to "status verbose" (docs/spec/tools.md section 4). */
@@ -461,74 +461,77 @@ void facts_read_upstream_device(const char *text, struct device_facts *device);
 struct device_rules facts_read_rules(const char *algorithm, const char *tie_breaker,
                                      const char *heuristics_mode);
 
-/* As this node's device has told the arbiter, or as configured if the device is silent. */
+/* Returns the rules that this node's device has told the arbiter, or the configured ones if it is silent. */
 struct device_rules facts_device_rules(const struct facts *facts);
 
 /*
- * For how many seconds the device would keep its vote without the arbiter; WIRE_FOREVER_S: without end. 0: it
- * has no vote, or does not say.
+ * Returns for how many seconds the device would keep its vote without the arbiter; WIRE_FOREVER_S: without
+ * end. 0: it has no vote, or does not say.
  */
 uint32_t facts_vote_lasts_s(const struct device_facts *device);
 
-/* Whether this host is a node of a cluster, or is meant to be one. */
+/* Returns whether this host is a node of a cluster, or is meant to be one. */
 bool facts_is_node(const struct facts *facts);
 
-/* The running configuration, or the file if corosync does not run. The next two go by it. */
+/* Returns the running configuration, or the file if corosync does not run. The next two go by it. */
 const struct config_file_facts *facts_conf(const struct facts *facts);
 bool facts_device_is_configured(const struct facts *facts);
 bool facts_tls_is_off(const struct facts *facts);
 
-/* Whether the ring uses a key. */
+/* Returns whether the ring uses a key. */
 bool facts_is_encrypted(const struct config_file_facts *conf);
 
-/* What keeps a device that is not connected from its arbiter: by a test, or as our device says. */
+/* Returns what keeps a device that is not connected from its arbiter: by a test, or as our device says. */
 enum obstacle facts_obstacle(const struct facts *facts);
 
-/* Name or address of the first arbiter in facts_conf(); "": none. */
+/* Copies the name or address of the first arbiter in facts_conf(); "" if there is none. */
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE]);
 
-/* The other node of a two-node cluster, if it is a member; otherwise NULL. */
+/* Returns the other node of a two-node cluster, if it is a member; otherwise NULL. */
 const struct node_facts *facts_peer(const struct core_facts *core);
 
-/* The node on which the arbiter runs; NULL: none, as far as is known. */
+/* Returns the node on which the arbiter runs; NULL: none, as far as is known. */
 const struct node_facts *facts_arbiter_node(const struct facts *facts);
 
-/* Whether our arbiter says that this node is not connected to it. */
+/* Returns whether our arbiter says that this node is not connected to it. */
 bool facts_is_absent(const struct facts *facts, const struct node_facts *node);
 
-/* Whether the node has kept casting a vote that cannot be from this node's arbiter. */
+/* Returns whether the node has kept casting a vote that cannot be from this node's arbiter. */
 bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts *node);
 
-/* A candidate that is independent of the one put in *first; NULL: none. `first` may be NULL. */
+/* Returns a candidate that is independent of the one put in *first; NULL: none. `first` may be NULL. */
 const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
                                                   const struct candidate_facts **first);
 
-/* The length of the node list. */
+/* Returns the length of the node list. */
 uint32_t facts_count_configured(const struct core_facts *core);
 
 /*
- * The votes that the cluster has when nothing is missing. Corosync's expected votes can be fewer: on a node
- * that has started alone, they lack the device's until the others join.
+ * Returns the votes that the cluster has when nothing is missing. Corosync's expected votes can be fewer: on
+ * a node that has started alone, they lack the device's until the others join.
  */
 uint32_t facts_all_votes(const struct core_facts *core);
 
-/* By quorate confirm-off, without the arbiter. */
+/* Returns whether the vote was forced by quorate confirm-off, without the arbiter. */
 bool facts_vote_is_forced(const struct facts *facts);
 
-/* NULL: no such node. */
+/* Returns the node with this ID, or NULL. */
 const struct node_facts *facts_node(const struct core_facts *core, uint32_t id);
 
 /* Filters for lists of nodes. A missing node is in the node list, but not in the ring. */
 bool facts_is_member(const struct node_facts *node);
 bool facts_is_missing(const struct node_facts *node);
 
-/* Whether a node has left by a clean shutdown. Only its device shows that, so it is unknown without one. */
+/*
+ * Returns whether a node has left by a clean shutdown. Only its device shows that, so it is unknown without
+ * one.
+ */
 bool facts_was_shut_down(const struct facts *facts, const struct node_facts *node);
 
-/* Whether nodes are missing, and all of them were shut down cleanly. */
+/* Returns whether nodes are missing, and all of them were shut down cleanly. */
 bool facts_missing_were_shut_down(const struct facts *facts);
 
-/* The node that a user means. A name takes precedence over an ID. NULL: there is no such node. */
+/* Returns the node that a user means. A name takes precedence over an ID. NULL: there is no such node. */
 const struct node_facts *facts_find_node(const struct core_facts *core, const char *word);
 
 #endif

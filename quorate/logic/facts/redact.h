@@ -12,7 +12,7 @@
  */
 void redact_conf(const char *text, size_t size, struct q_buf *out);
 
-/* Whether the value of this key must not be shown. */
+/* Returns whether the value of this key must not be shown. */
 bool redact_is_secret(const char *name);
 
 #endif

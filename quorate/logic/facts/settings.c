@@ -191,7 +191,7 @@ static bool find_ineffective(const struct facts *facts, struct setting_differenc
     return false;
 }
 
-/* Likewise, a reload drops these from cmap if the file has lost them, although they stay in force. */
+/* Finds a setting that is in force, although the file has lost it and a reload has dropped it from cmap. */
 static bool find_deleted(const struct facts *facts, struct setting_difference *difference)
 {
     const struct core_facts *core = &facts->core;

@@ -14,7 +14,7 @@
 /* Ignores other sections. Clears is_complete if there is no room. */
 void settings_add(struct settings_facts *settings, const char *key, const char *value);
 
-/* `settings` starts out zeroed, and is complete afterwards unless the text has a syntax error. */
+/* Parses a corosync.conf into zeroed `settings`. They are complete unless the text has a syntax error. */
 void settings_read_file(const void *text, size_t size, struct settings_facts *settings);
 
 /*
@@ -23,10 +23,10 @@ void settings_read_file(const void *text, size_t size, struct settings_facts *se
  */
 bool settings_read_node(struct conf_reader *reader, struct node_facts *node);
 
-/* The key after `key`, or with NULL the first; NULL at the end. */
+/* Returns the key after `key`, or with NULL the first; NULL at the end. */
 const char *settings_next(const struct settings_facts *settings, const char *key);
 
-/* As for corosync, the last value counts. "": not set. */
+/* Returns a key's value, or "" if it is not set. As for corosync, the last value counts. */
 const char *settings_get(const struct settings_facts *settings, const char *key);
 
 /* These point into the facts. The values may be secrets. */
@@ -46,7 +46,7 @@ bool settings_next_difference(const struct facts *facts, const struct settings_f
 /* Finds one difference, except in logging. False: there is none, or one side is not known. */
 bool settings_differ(const struct facts *facts, struct setting_difference *difference);
 
-/* The key of a running timeout of the device that was probably meant as seconds; NULL: none. */
+/* Returns the key of a running timeout of the device that was probably meant as seconds; NULL: none. */
 const char *settings_find_short_timeout(const struct facts *facts);
 
 #endif

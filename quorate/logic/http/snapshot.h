@@ -29,8 +29,8 @@ struct snapshot {
 void snapshot_write(const struct snapshot *snapshot, struct q_buf *out);
 
 /*
- * The snapshot at the start of `bytes`, whose texts point into them, and its length. Q_ERR_AGAIN: it is
- * not complete yet. Q_ERR_INVALID: it is malformed.
+ * Decodes the snapshot at the start of `bytes`, whose texts point into them, and its length. Q_ERR_AGAIN: it
+ * is not complete yet. Q_ERR_INVALID: it is malformed.
  */
 enum q_err snapshot_read(const uint8_t *bytes, size_t size, struct snapshot *snapshot, size_t *length);
 

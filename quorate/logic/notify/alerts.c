@@ -282,7 +282,7 @@ static bool leads(const struct alert *alert, const struct alert *other)
     return alert->finding < other->finding;
 }
 
-/* NULL: no message is due. */
+/* Returns the alert that gives the next message its title, or NULL if no message is due. */
 static struct alert *find_leader(struct alerts *alerts, uint64_t now_ms)
 {
     struct alert *leader = NULL;

@@ -56,8 +56,8 @@ struct alerts {
 };
 
 /*
- * `saved` is from alerts_save(), or NULL at the first start; damaged lines are skipped. All times are
- * milliseconds since 1970, by a clock that does not jump until alerts_fini().
+ * Restores the alerts. `saved` is from alerts_save(), or NULL at the first start; damaged lines are skipped.
+ * All times are milliseconds since 1970, by a clock that does not jump until alerts_fini().
  */
 void alerts_init(struct alerts *alerts, const char *saved, uint64_t now_ms);
 void alerts_fini(struct alerts *alerts);
@@ -66,13 +66,13 @@ void alerts_fini(struct alerts *alerts);
 void alerts_save(const struct alerts *alerts, struct q_buf *out);
 
 /*
- * Call it after each look at the host. If a message is due, it returns the alert for its title, and the
- * alerts with `news` count as told. Otherwise NULL. Without memory, a new alert waits for a later look.
+ * Updates the alerts after a look at the host. If a message is due, it returns the alert for its title, and
+ * the alerts with `news` count as told. Otherwise NULL. Without memory, a new alert waits for a later look.
  */
 const struct alert *alerts_step(struct alerts *alerts, const struct facts *facts,
                                 const struct findings *findings, uint64_t now_ms);
 
-/* If so, it improves or ends only after ten calm minutes. */
+/* Returns whether the alert flaps. If so, it improves or ends only after ten calm minutes. */
 bool alert_is_flapping(const struct alert *alert);
 
 #endif

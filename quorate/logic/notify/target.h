@@ -15,10 +15,10 @@ struct target {
     char label[384];               /* may be shown and logged: "ntfy at ntfy.sh" */
 };
 
-/* False: it is none of the URLs in quorate(8). */
+/* Parses a target's URL. Returns false if it is none of those in quorate(8). */
 bool target_parse(const char *url, struct target *target);
 
-/* A server's answer may quote the URL. This overwrites what could be a secret of it with asterisks. */
+/* Overwrites with asterisks what could be a secret of the URL, which a server's answer may quote. */
 void target_redact(const struct target *target, char *answer);
 
 #endif

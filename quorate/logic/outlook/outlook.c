@@ -214,7 +214,7 @@ static const struct doubt {
      NULL, NULL},
 };
 
-/* NULL: there is none. */
+/* Returns the row of `doubts` for this outlook, or NULL if there is no doubt. */
 static const struct doubt *doubt_of(const struct outlook *outlook)
 {
     for (size_t i = 0; i < ARRAY_COUNT(doubts); i++) {

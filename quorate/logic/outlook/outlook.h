@@ -30,39 +30,44 @@ struct outlook {
 };
 
 /*
- * Each member, the arbiter, each member cut off, and a split into halves. Returns how many: none unless this
- * node is quorate.
+ * Lists each member, the arbiter, each member cut off, and a split into halves. Returns how many: none unless
+ * this node is quorate.
  */
 size_t outlook_failures(const struct facts *facts, struct failure failures[OUTLOOK_FAILURES_MAX]);
 
-/* Precondition: this node is quorate. */
+/* Predicts the outcome of one failure. This node must be quorate. */
 void outlook_find(const struct facts *facts, struct failure failure, struct outlook *outlook);
 
-/* "If n1 fails, n2 keeps quorum." With a doubt, further sentences say what is not known and what to run. */
+/*
+ * Writes a prediction: "If n1 fails, n2 keeps quorum." With a doubt, further sentences say what is not known
+ * and what to run.
+ */
 void outlook_sentence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size);
 
-/* The command that would resolve the doubt; "" if there is no doubt, or no such command. */
+/* Returns the command that would resolve the doubt; "" if there is no doubt, or no such command. */
 const char *outlook_command(const struct outlook *outlook);
 
-/* The sentence about a failure that is known to cause split brain or to stop the cluster. False: none is. */
+/* Describes a failure that is known to cause split brain or to stop the cluster. False if none is. */
 bool outlook_weakness(const struct facts *facts, char *text, size_t size);
 
 /*
- * Whether the cluster is known to survive each failure with one quorate partition. With `is_fenced`, two are
- * good enough. If not, `text` is the sentence about one such failure.
+ * Returns whether the cluster is known to survive each failure with one quorate partition. With `is_fenced`,
+ * two are good enough. If not, `text` is the sentence about one such failure.
  */
 bool outlook_is_proven(const struct facts *facts, bool is_fenced, char *text, size_t size);
 
-/* All failures in a few sentences, with `separator` between them; "" unless this node is quorate. */
+/*
+ * Describes all failures in a few sentences, with `separator` between them; "" unless this node is quorate.
+ */
 void outlook_summary(const struct facts *facts, const char *separator, char *text, size_t size);
 
 /*
- * Whether this node is quorate, and is known to lose quorum, at once or when a lease ends, if one other node
- * or the arbiter fails.
+ * Returns whether this node is quorate, and is known to lose quorum, at once or when a lease ends, if one
+ * other node or the arbiter fails.
  */
 bool outlook_is_fragile(const struct facts *facts);
 
-/* In how many seconds this node loses quorum if nothing changes. 0: it has none, or keeps it. */
+/* Returns in how many seconds this node loses quorum if nothing changes. 0: it has none, or keeps it. */
 uint32_t outlook_countdown_s(const struct facts *facts);
 
 /* In this order they are the exit statuses of `quorate can-stop`. */
@@ -75,9 +80,7 @@ struct stop_advice {
     const char *command;            /* as from outlook_command() */
 };
 
-/*
- * Whether all other members keep quorum if `node` is shut down cleanly. NULL means the arbiter.
- */
+/* Returns whether all other members keep quorum if `node` is shut down cleanly. NULL means the arbiter. */
 void outlook_can_stop(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice);
 
 #endif

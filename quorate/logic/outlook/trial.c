@@ -65,7 +65,7 @@ static bool arbiter_is_known(const struct facts *facts)
     return facts->device.is_ours && facts->device.connected;
 }
 
-/* This node's device is connected, but no member has the vote, and no promise explains that. */
+/* Returns whether this node's device is connected, but no member has the vote and no promise explains it. */
 static bool arbiter_withholds(const struct facts *facts)
 {
     for (uint32_t i = 0; i < facts->core.node_count; i++) {

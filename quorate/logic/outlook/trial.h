@@ -45,7 +45,10 @@ enum assumption {
     ASSUME_LEASE_EXCLUDES = 1 << 15, /* an absent node's extended lease is for the winners' rivals */
 };
 
-/* The assumptions that the facts neither prove nor rule out, as far as they can matter to this failure. */
+/*
+ * Returns the assumptions that the facts neither prove nor rule out, as far as they can matter to this
+ * failure.
+ */
 unsigned trial_open_questions(const struct facts *facts, struct failure failure);
 
 struct trial_result {
@@ -54,11 +57,11 @@ struct trial_result {
     uint32_t lasts_s;              /* 0: for good; otherwise quorum ends with an extended lease */
 };
 
-/* `assumed` is a subset of the open questions. The others of them are taken to be false. */
+/* Simulates one failure. `assumed` is a subset of the open questions; the others are taken to be false. */
 void trial_run(const struct facts *facts, struct failure failure, unsigned assumed,
                struct trial_result *result);
 
-/* Whether the failure takes this node down, or separates it from the rest. */
+/* Returns whether the failure takes this node down, or separates it from the rest. */
 bool trial_is_hit(const struct core_facts *core, struct failure failure, const struct node_facts *node);
 
 #endif

@@ -34,12 +34,13 @@ struct conf_edit {
     struct q_buf changes; /* for people: lines that begin with "- " or "+ "; empty if nothing changes */
 };
 
-/* Whether this is a host name or an IP address that can be written into the file. */
+/* Returns whether this is a host name or an IP address that can be written into the file. */
 bool conf_edit_is_host(const char *host);
 
 /*
- * A new device uses ffsplit for an even number of nodes, and lms otherwise. It replaces two_node and
- * expected_votes. Joining keeps every setting that the device section already has, except the address.
+ * Edits the text of a corosync.conf for join, leave or set. A new device uses ffsplit for an even number of
+ * nodes, and lms otherwise. It replaces two_node and expected_votes. Joining keeps every setting that the
+ * device section already has, except the address.
  *
  * `edit` is initialised, and freed with conf_edit_fini after any result. Q_ERR_INVALID: the text cannot be
  * edited with certainty. Q_ERR_BUSY: it names another arbiter. Q_ERR_NOT_FOUND: the request does not fit this

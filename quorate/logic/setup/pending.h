@@ -15,14 +15,14 @@
 #include "quorate/logic/setup/conf_edit.h"
 
 /*
- * Whether this node may reload after `edit`. `key_has_changed`: the ring's key, since corosync read it.
- * Q_ERR_BUSY: another edit is pending. Q_ERR_AGAIN: the settings are not known.
+ * Returns whether this node may reload after `edit`. `key_has_changed`: the ring's key, since corosync read
+ * it. Q_ERR_BUSY: another edit is pending. Q_ERR_AGAIN: the settings are not known.
  */
 enum q_err pending_check(const struct facts *facts, const struct conf_edit *edit, bool key_has_changed,
                          struct q_failure *why);
 
 /*
- * After pending_check has passed, appends the pending edits to `out`. `old` is the text before `edit`.
+ * Appends the pending edits to `out`, after pending_check has passed. `old` is the text before `edit`.
  * Returns whether it has warned, because they change a device that is in use.
  */
 bool pending_put(const struct facts *facts, const struct q_buf *old, const struct conf_edit *edit,

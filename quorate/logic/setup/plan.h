@@ -19,29 +19,31 @@ struct plan {
 };
 
 /*
- * `conf` has the values of the new file. Appends to `out` what the cluster will survive, and any warnings.
- * Q_ERR_INVALID: the change would cost quorum for good, or cause split brain; `why` names the way out.
- * Precondition: corosync answers and counts votes.
+ * Works out what a change would do. `conf` has the values of the new file. Appends to `out` what the cluster
+ * will survive, and any warnings. Q_ERR_INVALID: the change would cost quorum for good, or cause split brain;
+ * `why` names the way out. Precondition: corosync answers and counts votes.
  */
 enum q_err plan_make(const struct facts *facts, enum conf_action action, const struct config_file_facts *conf,
                      struct plan *plan, struct q_buf *out, struct q_failure *why);
 
-/* Whether this node would lose quorum if its device stopped. */
+/* Returns whether this node would lose quorum if its device stopped. */
 bool plan_needs_vote(const struct core_facts *core);
 
-/* Whether the two agree on all values of the quorum section. */
+/* Returns whether the two agree on all values of the quorum section. */
 bool plan_same_quorum(const struct config_file_facts *one, const struct config_file_facts *other);
 
-/* A hash of the values that decide who gets quorum in a partition. */
+/* Returns a hash of the values that decide who gets quorum in a partition. */
 uint64_t plan_digest(const struct config_file_facts *conf);
 
-/* Whether the device uses the one host that `conf` names. */
+/* Returns whether the device uses the one host that `conf` names. */
 bool plan_same_arbiter(const struct device_facts *device, const struct config_file_facts *conf);
 
-/* Whether corosync has these values of the quorum section, and counts votes by them. */
+/* Returns whether corosync has these values of the quorum section, and counts votes by them. */
 bool plan_is_loaded(const struct core_facts *core, const struct config_file_facts *conf);
 
-/* Whether corosync has yet to load these values, here or, after an interrupted run, on another node. */
+/*
+ * Returns whether corosync has yet to load these values, here or, after an interrupted run, on another node.
+ */
 bool plan_changes_config(const struct facts *facts, const struct config_file_facts *conf);
 
 #endif

@@ -89,22 +89,25 @@ enum rollout_step rollout_next(const struct rollout *rollout);
 /* Updates the rollout for a step that the caller takes. */
 void rollout_take(struct rollout *rollout, enum rollout_step step);
 
-/* Whether this run has changed nothing so far. */
+/* Returns whether this run has changed nothing so far. */
 bool rollout_is_untouched(const struct rollout *rollout);
 
-/* The entry for another node, which is added if it is new. NULL for this node, or if there is no room. */
+/*
+ * Returns the entry for another node, which is added if it is new. NULL for this node, or if there is no
+ * room.
+ */
 struct rollout_peer *rollout_peer(struct rollout *rollout, uint32_t id);
 
 /* Takes in another node's report, whose texts are terminated. */
 void rollout_hear(struct rollout *rollout, struct rollout_peer *peer, const struct rollout_report *report);
 
-/* Whether this node writes first. It is also the only one that writes a shared file. */
+/* Returns whether this node writes first. It is also the only one that writes a shared file. */
 bool rollout_is_leader(const struct rollout *rollout);
 
-/* Whether this peer keeps the run at its present stage. */
+/* Returns whether this peer keeps the run at its present stage. */
 bool rollout_awaits(const struct rollout *rollout, const struct rollout_peer *peer);
 
-/* Whether this run has failed, and a node that would wait for it does not know yet. */
+/* Returns whether this run has failed, and a node that would wait for it does not know yet. */
 bool rollout_has_failure_to_tell(const struct rollout *rollout);
 
 #endif

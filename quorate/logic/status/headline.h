@@ -26,7 +26,7 @@ struct headline {
 
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline);
 
-/* Like findings_exit_status(), but at least 1 if the state is unknown. */
+/* Returns the status like findings_exit_status(), but at least 1 if the state is unknown. */
 int headline_exit_status(const struct facts *facts, const struct findings *findings);
 
 /* Writes what the finding and its evidence add to the headline; that may be nothing. */

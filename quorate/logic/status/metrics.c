@@ -32,7 +32,7 @@ static void put_seconds(struct q_buf *out, uint64_t us)
     text_append(out, "%" PRIu64 ".%06" PRIu64 "\n", us / 1000000, us % 1000000);
 }
 
-/* NAME="VALUE". Values of corosync.conf have no line feeds. */
+/* Appends NAME="VALUE". Values of corosync.conf have no line feeds. */
 static void put_label(struct q_buf *out, const char *name, const char *value)
 {
     text_append(out, "%s=\"", name);
@@ -212,7 +212,7 @@ static void put_device(const struct facts *facts, struct q_buf *out)
 
 /* ---- the arbiter on this host ---- */
 
-/* They come first among the clusters. */
+/* Appends the metric of the vanished clusters, which come first in the list. */
 static void put_vanished(const struct arbiter_facts *arbiter, struct q_buf *out)
 {
     static const char name[] = "quorate_arbiter_cluster_last_seen_timestamp_seconds";

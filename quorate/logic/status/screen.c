@@ -193,7 +193,7 @@ static void put_clusters(const struct arbiter_facts *arbiter, struct q_buf *out)
 
 /* ---- all ---- */
 
-/* All problems, or the first warning. */
+/* Appends all problems, or the first warning. */
 static void put_findings(const struct findings *findings, const struct headline *headline, struct q_buf *out)
 {
     unsigned shown = 0, more = 0;

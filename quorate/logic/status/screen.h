@@ -9,11 +9,10 @@
 #include "common/base/buf.h"
 #include "quorate/logic/doctor/findings.h"
 
-/* "Cluster alpha is quorate: n1, n2 and the arbiter have 3 of 3 votes; 2 are needed." Whatever is known, one
- * sentence. */
+/* Writes whatever is known as one sentence: "Cluster alpha has quorum: n1 and n2 ... have 3 of 3 votes". */
 void screen_summary(const struct facts *facts, char *text, size_t size);
 
-/* With `colour` for a terminal; nothing that is said needs it. */
+/* Appends the status, or the doctor's report. `colour` is for a terminal; nothing that is said needs it. */
 void screen_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out);
 void screen_put_doctor(const struct facts *facts, const struct findings *findings, bool colour,
                        struct q_buf *out);

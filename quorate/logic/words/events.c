@@ -68,7 +68,7 @@ add(struct history *history, int64_t time_ms, const char *name, const char *node
     return event;
 }
 
-/* NULL: it was never lost, or too many events ago. */
+/* Returns the event of the latest loss, or NULL if there was none, or too many events ago. */
 static struct event *latest_loss(struct history *history, const struct possession *possession)
 {
     return events_get(history, possession->loss - 1) != NULL

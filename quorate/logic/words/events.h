@@ -65,17 +65,17 @@ struct history {
 /* Gives the names for the lines that follow. */
 void events_name_nodes(struct history *history, const struct core_facts *core);
 
-/* The same from the text of corosync.conf. This node is the one that is named like `host`. */
+/* Takes the names from the text of corosync.conf instead. This node is the one that is named like `host`. */
 void events_name_nodes_by_conf(struct history *history, const char *text, size_t size, const char *host);
 
 /*
- * The saved log, without the lines of the present boot, which has `boot_ms` as in event_log_boot_ms(). The
- * machine started at `started_ms`. Call it once, before events_read_line().
+ * Reads the saved log, without the lines of the present boot, which has `boot_ms` as in event_log_boot_ms().
+ * The machine started at `started_ms`. Call it once, before events_read_line().
  */
 void events_read_saved(struct history *history, const char *text, size_t size, int64_t boot_ms,
                        int64_t started_ms);
 
-/* One line of the event log, without its newline. A line that makes no sense is ignored. */
+/* Reads one line of the event log, without its newline. A line that makes no sense is ignored. */
 void events_read_line(struct history *history, const char *line);
 
 /* Adds what has changed about links and certificates since the previous call. */
@@ -85,13 +85,13 @@ void events_compare(struct history *history, const struct facts *facts, int64_t 
 void events_compare_arbiter(struct history *history, const struct arbiter_facts *before,
                             const struct facts *facts, int64_t now_ms);
 
-/* NULL: there is no such event yet, or it has made room for newer ones. */
+/* Returns the event with this number, or NULL if it has not happened yet, or has made room for newer ones. */
 const struct event *events_get(const struct history *history, uint64_t number);
 
-/* The number of the first event of the last 24 hours; history->count if there is none. */
+/* Returns the number of the first event of the last 24 hours; history->count if there is none. */
 uint64_t events_first_of_day(const struct history *history, int64_t now_s);
 
-/* Since when every event is known; 0: nobody is recording, so events may be missing at any time. */
+/* Returns since when every event is known; 0: nobody is recording, so events may be missing at any time. */
 int64_t events_known_since_ms(const struct history *history);
 
 #endif

@@ -10,46 +10,48 @@
 /* For programs: "healthy". */
 extern const char *const served_state_names[CLUSTER_STATE_COUNT];
 
-/* Call it when all clusters have their nodes. Fills in counts and states, and puts the worst first. */
+/* Fills in counts and states, and puts the worst cluster first. Call it when all have their nodes. */
 void served_assess(struct arbiter_facts *arbiter);
 
-/* By bisection, after served_assess(). The clusters' nodes are not read. NULL: there is no such cluster. */
+/* Returns the cluster of that name, or NULL, after served_assess(). The clusters' nodes are not read. */
 const struct cluster_facts *served_find(const struct arbiter_facts *arbiter, const char *name);
 
-/* The names of the nodes that are not connected, and of those that are and have the vote. */
+/* Returns the names of the nodes that are not connected, and of those that are and have the vote. */
 struct words served_absent(const struct cluster_facts *cluster);
 struct words served_voting(const struct cluster_facts *cluster);
 
-/* The names of the nodes that had quorum last. None, unless the arbiter knows that others are stale. */
+/*
+ * Returns the names of the nodes that had quorum last. None, unless the arbiter knows that others are stale.
+ */
 struct words served_current(const struct cluster_facts *cluster);
 
-/* The node that the arbiter heard last; NULL: there are no nodes. */
+/* Returns the node that the arbiter heard last; NULL: there are no nodes. */
 const struct served_node *served_last_heard(const struct cluster_facts *cluster);
 
-/* Whether the cluster waits for a lease or a promise, which quorate confirm-off would end. */
+/* Returns whether the cluster waits for a lease or a promise, which quorate confirm-off would end. */
 bool served_waits_for_absent(const struct cluster_facts *cluster);
 
-/* The name of a node for a sentence, or "node 7". */
+/* Returns the name of a node for a sentence, or "node 7". */
 struct words served_name(const struct cluster_facts *cluster, uint32_t id);
 
 /* Each of these appends whole sentences to `text`. */
 
-/* One cluster: "alpha is split: n1 has the arbiter's vote, and n2 does not." */
+/* Appends one cluster: "alpha is split: n1 has the arbiter's vote, and n2 does not." */
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size);
 
-/* Why a split was decided as it was, or what the cluster waits for. Otherwise nothing. */
+/* Appends why a split was decided as it was, or what the cluster waits for. Otherwise nothing. */
 void served_reason(const struct cluster_facts *cluster, char *text, size_t size);
 
-/* The same, and when the wait ends. */
+/* Appends the reason like served_reason, and when the wait ends. */
 void served_explain(const struct cluster_facts *cluster, char *text, size_t size);
 
-/* A decision in the arbiter's log, from its fields. False: it is of an unknown kind. */
+/* Appends a decision of the arbiter's log in words. Returns false if it is of an unknown kind. */
 bool served_decision(const struct cluster_facts *cluster, const struct cause *cause, char *text, size_t size);
 
-/* How many clusters the arbiter serves, and what is wrong with the worst. */
+/* Appends how many clusters the arbiter serves, and what is wrong with the worst. */
 void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size);
 
-/* The state of `count` clusters like this one, without a full stop: "Cluster alpha is split". */
+/* Appends the state of `count` clusters like this one, without a full stop: "Cluster alpha is split". */
 void served_title(const struct cluster_facts *cluster, uint32_t count, char *text, size_t size);
 
 #endif

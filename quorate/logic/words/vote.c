@@ -32,7 +32,7 @@ static void read_nodes(const struct core_facts *core, const char *list, bool are
     }
 }
 
-/* False: the cause is not a decision. */
+/* Reads the winners and losers of a cause. Returns false if it is not a decision. */
 static bool read_decision(const struct core_facts *core, const struct cause *cause, struct decision *decision)
 {
     *decision = (struct decision){.is_refusal = cause->vote == VOTE_REFUSED};
@@ -226,7 +226,7 @@ static void add_vote(enum cause_vote vote, const char *peers, char *text, size_t
     }
 }
 
-/* False: this node holds no extended lease. */
+/* Appends the sentence about this node's extended lease. Returns false if it holds none. */
 static bool add_extended_lease(const struct cause *cause, char *text, size_t size)
 {
     char length[WIRE_DURATION_TEXT_SIZE];

@@ -11,30 +11,33 @@
 #include "quorate/logic/facts/facts.h"
 
 /*
- * "The cluster is split. The arbiter voted for n1, because it has the lowest node ID." `cause` is what our
- * device says, now or earlier (device_facts.cause). "" if its line is empty.
+ * Writes a cause in words: "The cluster is split. The arbiter voted for n1, because it has the lowest node
+ * ID." `cause` is what our device says, now or earlier (device_facts.cause). "" if its line is empty.
  */
 void vote_sentence(const struct core_facts *core, const struct cause *cause, char *text, size_t size);
 
-/* The same for the present moment, also if the device is upstream's. "" if no device answers. */
+/* Writes the present cause in words, also if the device is upstream's. "" if no device answers. */
 void vote_describe(const struct facts *facts, char *text, size_t size);
 
 /* Appends "The arbiter voted for n1, because ...", by this rule. There are `count` names. */
 void vote_add_winners(enum cause_rule rule, const char *names, uint32_t count, char *text, size_t size);
 
-/* After a sentence about the arbiter, appends what it waits for, if `cause` says. */
+/* Appends what the arbiter waits for, if `cause` says, after a sentence about it. */
 void vote_add_wait(const struct cause *cause, char *text, size_t size);
 
-/* Whether the arbiter's decision in `cause` refuses configured nodes, which were thus running. */
+/* Returns whether the arbiter's decision in `cause` refuses configured nodes, which were thus running. */
 bool vote_tells_of_split(const struct core_facts *core, const struct cause *cause);
 
 /*
- * Whether the nodes are missing because of a split. One that shuts down is still connected for a moment,
- * which the arbiter also takes for one.
+ * Returns whether the nodes are missing because of a split. One that shuts down is still connected for a
+ * moment, which the arbiter also takes for one.
  */
 bool vote_saw_split(const struct facts *facts);
 
-/* Whether `cause` says that the arbiter voted for other nodes. If so, sets their indexes in `holders`. */
+/*
+ * Returns whether `cause` says that the arbiter voted for other nodes. If so, sets their indexes in
+ * `holders`.
+ */
 bool vote_went_elsewhere(const struct core_facts *core, const struct cause *cause,
                          bool holders[FACTS_NODES_MAX]);
 
@@ -46,7 +49,7 @@ struct unlisted {
 
 struct unlisted vote_unlisted(const struct core_facts *core, const struct cause *cause);
 
-/* Whether the arbiter refuses the nodes that could win, because they are stale. */
+/* Returns whether the arbiter refuses the nodes that could win, because they are stale. */
 bool vote_waits_for_data(const struct cause *cause);
 
 #endif

@@ -25,7 +25,7 @@ void words_vadd(char *text, size_t size, const char *format, va_list args)
     __attribute__((format(printf, 3, 0)));
 #define SAY(array, ...) words_add(array, sizeof(array), __VA_ARGS__)
 
-/* The same for whole sentences, which may be "". A blank separates them from earlier ones. */
+/* Appends whole sentences, which may be "". A blank separates them from earlier ones. */
 void words_continue(char *text, size_t size, const char *sentences);
 
 /* Removes the marks around commands, in place, and returns `text`. */
@@ -47,10 +47,10 @@ struct word_list {
 
 void words_list_add(struct word_list *list, const char *item);
 
-/* "n1", "n1 and n2", "n1, n2 and n3" or "n1, ..., n6 and 12 more". The conjunction may also be "or". */
+/* Joins a list with "and" or "or": "n1", "n1 and n2", "n1, n2 and n3", "n1, ..., n6 and 12 more". */
 struct words words_list(const struct word_list *list, const char *conjunction);
 
-/* Such a list of the configured nodes that are not in this node's ring. */
+/* Lists the configured nodes that are not in this node's ring. */
 struct words words_missing(const struct core_facts *core);
 
 /* Says of those nodes "n2 was shut down" or "n3 and n4 were shut down". */
@@ -59,33 +59,33 @@ struct words words_shut_down(const struct core_facts *core);
 /* Lists the nodes that `wanted` accepts. */
 struct words words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *));
 
-/* The same for the nodes whose index is set in `chosen`, with "and" or "or". */
+/* Lists the nodes whose index is set in `chosen`, with "and" or "or". */
 struct words words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction);
 
-/* The same for the node IDs in a field (common/base/fields.h), which need not be in the node list. */
+/* Lists the nodes whose IDs are in a field (common/base/fields.h). They need not be in the node list. */
 struct words words_field(const struct core_facts *core, const char *fields, const char *key);
 
-/* Whether a name needs no quotes, neither in a sentence nor for a shell. */
+/* Returns whether a name needs no quotes, neither in a sentence nor for a shell. */
 bool words_is_plain(const char *name);
 
-/* A name from another host, for a sentence: in double quotes unless it is plain, and cut off if long. */
+/* Returns another host's name for a sentence: in double quotes unless it is plain, and cut off if long. */
 struct words words_name(const char *name);
 
 /*
- * The last argument of a command, quoted for a shell unless it is plain. "-- " goes before one that looks
- * like an option. One that is too long becomes "NAME".
+ * Returns the last argument of a command, quoted for a shell unless it is plain. "-- " goes before one that
+ * looks like an option. One that is too long becomes "NAME".
  */
 struct words words_shell(const char *name);
 
 #define WORDS_TITLE_MAX 80 /* bytes */
 
-/* The first clause of a text, without its punctuation. A long one ends with "...". */
+/* Returns the first clause of a text, without its punctuation. A long one ends with "...". */
 struct words words_title(const char *text);
 
-/* "Link 0 to n2 (10.0.0.2)", without the address if it is the name. */
+/* Returns "Link 0 to n2 (10.0.0.2)", without the address if it is the name. */
 struct words words_link(const struct node_facts *node, int link);
 
-/* "expires in 9 days", "expires within a day", "has expired" or "expired 3 days ago". */
+/* Returns "expires in 9 days", "expires within a day", "has expired" or "expired 3 days ago". */
 struct words words_expiry(int64_t left_s);
 
 /* Appends "This node counts 1 of 3 votes, and needs 2." */
@@ -94,10 +94,10 @@ void words_add_votes(char *text, size_t size, const struct core_facts *core);
 /* Appends " The wait ends in 4 minutes.", or that it has no end if `seconds` is WIRE_FOREVER_S. */
 void words_add_wait(char *text, size_t size, uint32_t seconds);
 
-/* "1 vote", "2 votes" and the like: the ending of a plural. */
+/* Returns the ending of a plural, as in "1 vote" and "2 votes". */
 const char *words_plural(uint64_t count);
 
-/* The width of the terminal, for all paragraphs from now on. It is 80 until this is called. */
+/* Sets the width of the terminal, for all paragraphs from now on. It is 80 until this is called. */
 void words_set_columns(unsigned columns);
 
 /* Sets what words_wrap() puts around commands from now on; at first, nothing. The texts are not copied. */
