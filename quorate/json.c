@@ -104,18 +104,18 @@ static json_t *arbiter(const struct facts *facts)
     const struct device_facts *device = &facts->device;
     char sentence[FACTS_WHY_SIZE];
     bool holders[FACTS_NODES_MAX];
+    const char *algorithm = device->has_rules ? wire_algorithm_name(device->rules.algorithm) : "";
 
     if (device->state != SOURCE_ANSWERS)
         return json_null();
     vote_describe(facts, sentence, sizeof(sentence));
-    return json_pack("{s:o, s:b, s:b, s:o, s:o, s:b, s:o, s:o, s:o, s:o}", "address", text(device->arbiter),
-                     "connected", device->connected, "vote", device->votes_yes, "vote_text", text(sentence),
-                     "vote_holders",
-                     vote_went_elsewhere(&facts->core, &device->cause, holders) ? names(&facts->core, holders)
-                                                                                : json_null(),
-                     "saw_split", vote_saw_split(facts), "vote_lasts_s", vote_lasts(device), "algorithm",
-                     text(device->has_rules ? wire_algorithm_name(device->rules.algorithm) : ""), "why",
-                     text(device->why), "without_arbiter", text(device->without_arbiter));
+    return json_pack(
+        "{s:o, s:b, s:b, s:o, s:o, s:b, s:o, s:o, s:o, s:o}", "address", text(device->arbiter), "connected",
+        device->connected, "vote", device->votes_yes, "vote_text", text(sentence), "vote_holders",
+        vote_went_elsewhere(&facts->core, &device->cause, holders) ? names(&facts->core, holders)
+                                                                   : json_null(),
+        "saw_split", vote_saw_split(facts), "vote_lasts_s", vote_lasts(device), "algorithm", text(algorithm),
+        "why", text(device->why), "without_arbiter", text(device->without_arbiter));
 }
 
 static json_t *services_of(const struct facts *facts, const struct node_facts *node)
@@ -159,17 +159,18 @@ static json_t *prediction(const struct facts *facts, struct failure failure)
     char sentence[OUTLOOK_TEXT_SIZE];
     bool cut_off[FACTS_NODES_MAX] = {0};
     struct outlook outlook;
+    const char *node = failure.node != NULL ? failure.node->name : "";
+    json_t *side, *after_s;
 
     outlook_find(facts, failure, &outlook);
     outlook_sentence(facts, &outlook, sentence, sizeof(sentence));
     for (uint32_t i = 0; i < core->node_count; i++)
         cut_off[i] = trial_is_hit(core, failure, &core->nodes[i]);
+    side = failure.kind == FAILURE_PARTITION ? names(core, cut_off) : json_null();
+    after_s = outlook.outcome == OUTCOME_STOPS_LATER ? json_integer(outlook.after_s) : json_null();
     return json_pack("{s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "failure", kinds[failure.kind], "node",
-                     text(failure.node != NULL ? failure.node->name : ""), "cut_off",
-                     failure.kind == FAILURE_PARTITION ? names(core, cut_off) : json_null(), "outcome",
-                     outcome_names[outlook.outcome], "after_s",
-                     outlook.outcome == OUTCOME_STOPS_LATER ? json_integer(outlook.after_s) : json_null(),
-                     "quorate_nodes",
+                     text(node), "cut_off", side, "outcome", outcome_names[outlook.outcome], "after_s",
+                     after_s, "quorate_nodes",
                      outlook.doubt == ASSUME_NOTHING ? names(core, outlook.surely) : json_null(), "text",
                      text(sentence), "command", text(outlook_command(&outlook)));
 }
@@ -187,10 +188,11 @@ static json_t *what_if(const struct facts *facts)
 
 static json_t *headline(const struct headline *found)
 {
+    const char *explained = found->explained != NULL ? found->explained->name : "";
+
     return json_pack("{s:s, s:o, s:o, s:o, s:o}", "state", headline_state_names[found->state], "text",
-                     text(found->text), "cause", text(found->cause), "explains",
-                     text(found->explained != NULL ? found->explained->name : ""), "countdown_s",
-                     found->countdown_s > 0 ? json_integer(found->countdown_s) : json_null());
+                     text(found->text), "cause", text(found->cause), "explains", text(explained),
+                     "countdown_s", found->countdown_s > 0 ? json_integer(found->countdown_s) : json_null());
 }
 
 static json_t *time_or_null(int64_t time_s)
@@ -204,16 +206,16 @@ static json_t *served_nodes(const struct cluster_facts *cluster)
 
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         const struct served_node *node = &cluster->nodes[i];
+        json_t *partition = node->partition != 0 ? json_integer(node->partition) : json_null();
 
         json_array_append_new(
             array,
             json_pack("{s:I, s:o, s:o, s:b, s:b, s:o, s:o, s:o, s:b, s:o}", "node_id", (json_int_t)node->id,
                       "name", text(node->name[0] != '\0' ? node->name : served_name(cluster, node->id).text),
                       "address", text(node->address), "connected", node->connected, "vote", node->has_vote,
-                      "extended_lease", q_json_lease(node->extended_s), "partition",
-                      node->partition != 0 ? json_integer(node->partition) : json_null(), "last_contact",
-                      time_or_null(node->last_contact), "before_restart", node->before_restart,
-                      "certificate_expires", time_or_null(node->certificate_expires)));
+                      "extended_lease", q_json_lease(node->extended_s), "partition", partition,
+                      "last_contact", time_or_null(node->last_contact), "before_restart",
+                      node->before_restart, "certificate_expires", time_or_null(node->certificate_expires)));
     }
     return array;
 }

@@ -276,6 +276,7 @@ enum q_err change_follow_up(struct change *change, struct rollout *rollout, cons
 {
     bool is_undoing = rollout->own.is_undoing;
     const struct config_file_facts *wanted = is_undoing ? &change->file.old_values : &change->file.new_values;
+    const struct config_file_facts *to_load = is_undoing ? &facts->file : wanted;
 
     switch (rollout->own.stage + 1) {
     case ROLLOUT_STOPPED:
@@ -291,7 +292,7 @@ enum q_err change_follow_up(struct change *change, struct rollout *rollout, cons
          */
         if (is_undoing && plan_is_loaded(&facts->core, &change->old_running))
             return Q_OK;
-        if (!plan_is_loaded(&facts->core, is_undoing ? &facts->file : wanted))
+        if (!plan_is_loaded(&facts->core, to_load))
             return reload(change, rollout, &facts->core, why);
         if (is_undoing || !change->needs_vote || !change->stops_device)
             return Q_OK;

@@ -149,6 +149,7 @@ static enum q_err write_text(const char *path, const char *model, const struct q
     enum q_err err = Q_OK;
     struct stat like;
     int directory;
+    const char *name = NULL;
 
     if (realpath(path, real) == NULL)
         snprintf(real, sizeof(real), "%s", path);
@@ -156,8 +157,9 @@ static enum q_err write_text(const char *path, const char *model, const struct q
         return fail(why, "write", path);
     snprintf(parent, sizeof(parent), "%s", real);
     directory = open(dirname(parent), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (directory < 0 || stat(model, &like) != 0 ||
-        !replace_at(directory, mode == REPLACE ? strrchr(real, '/') + 1 : NULL, text, &like))
+    if (mode == REPLACE)
+        name = strrchr(real, '/') + 1;
+    if (directory < 0 || stat(model, &like) != 0 || !replace_at(directory, name, text, &like))
         err = fail(why, "write", path);
     if (directory >= 0)
         close(directory);

@@ -127,13 +127,16 @@ void describe_key(const struct config_file_facts *file, const struct q_buf *text
     const char *hash = file->value[CONF_HASH], *path = file->value[CONF_KEYFILE];
     char value[CONF_VALUE_SIZE];
     struct q_buf key = {0};
+    bool has_no_key =
+        hash[0] != '\0' ? strcmp(hash, "none") == 0 : strcmp(file->value[CONF_SECAUTH], "on") != 0;
+    const char *key_file = path[0] != '\0' ? path : Q_CONFDIR "/authkey";
 
     out[0] = '\0';
-    if (hash[0] != '\0' ? strcmp(hash, "none") == 0 : strcmp(file->value[CONF_SECAUTH], "on") != 0)
+    if (has_no_key)
         return;
     if (path[0] == '\0' && conf_value(q_buf_bytes(text), text->size, "totem.key", value))
         digest(value, strlen(value), out);
-    else if (file_read_path(path[0] != '\0' ? path : Q_CONFDIR "/authkey", &key))
+    else if (file_read_path(key_file, &key))
         digest(q_buf_bytes(&key), key.size, out);
     certs_buf_clean(&key);
 }

@@ -78,9 +78,10 @@ static enum q_err choose_address(const struct setup_options *options, const json
                       "The arbiter listens only on %s, which other hosts cannot reach. Change its option -l, "
                       "or name a host that forwards to it with --host.",
                       address);
-    line->host = options->host != NULL ? options->host
-                 : scope == SCOPE_ONE  ? address
-                                       : guess_host(line->guessed);
+    if (options->host != NULL)
+        line->host = options->host;
+    else
+        line->host = scope == SCOPE_ONE ? address : guess_host(line->guessed);
     if (!conf_edit_is_host(line->host))
         return q_fail(why, Q_ERR_INVALID, "Use --host to give the name or address of this arbiter.");
     if (port != 0 && port != ARBITER_PORT_DEFAULT)

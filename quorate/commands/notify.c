@@ -75,6 +75,7 @@ static enum q_err send_test(const struct target *target, bool has_targets, struc
 static enum q_err ensure_sender(struct q_failure *why)
 {
     bool has_unit = sender_has_unit();
+    const char *remedy = "Let your init system run quorate notify --run.";
 
     if (has_unit && (unit_control("enable", UNIT, why) != Q_OK || unit_control("start", UNIT, why) != Q_OK))
         return Q_ERR_IO;
@@ -83,10 +84,11 @@ static enum q_err ensure_sender(struct q_failure *why)
             return Q_OK;
         (void)poll(NULL, 0, LOOK_MS);
     }
-    return q_fail(why, Q_ERR_IO, "The settings are saved, but nothing is sending messages. %s",
-                  has_unit                     ? "Run journalctl -u " UNIT " to see why."
-                  : arbiter_data_dir() != NULL ? "Start or restart quorate arbiter."
-                                               : "Let your init system run quorate notify --run.");
+    if (has_unit)
+        remedy = "Run journalctl -u " UNIT " to see why.";
+    else if (arbiter_data_dir() != NULL)
+        remedy = "Start or restart quorate arbiter.";
+    return q_fail(why, Q_ERR_IO, "The settings are saved, but nothing is sending messages. %s", remedy);
 }
 
 /* By its URL or its name. NULL: there is none. */
@@ -96,8 +98,9 @@ static const struct notify_entry *find(const struct notify_list *list, const cha
     bool is_url = target_parse(word, &target);
 
     for (const struct notify_entry *entry = list->entries; entry < list->entries + list->count; entry++) {
-        if (is_url ? entry->target.kind == target.kind && strcmp(entry->target.address, target.address) == 0
-                   : entry->target.kind != TARGET_HOOK && strcmp(entry->name, word) == 0)
+        if (is_url && entry->target.kind == target.kind && strcmp(entry->target.address, target.address) == 0)
+            return entry;
+        if (!is_url && entry->target.kind != TARGET_HOOK && strcmp(entry->name, word) == 0)
             return entry;
     }
     return NULL;

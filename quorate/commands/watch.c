@@ -39,8 +39,9 @@ static void put(struct watch *watch, json_t *event)
     }
     if (time != NULL && text != NULL) {
         snprintf(clock, sizeof(clock), "%.8s  ", time + strnlen(time, strlen("2026-12-31T")));
-        snprintf(sentences, sizeof(sentences), "%s%s%s", text, cause != NULL ? " " : "",
-                 cause != NULL ? cause : "");
+        snprintf(sentences, sizeof(sentences), "%s", text);
+        if (cause != NULL)
+            SAY(sentences, " %s", cause);
         if (watch->is_terminal)
             words_wrap(&watch->out, clock, sentences);
         else

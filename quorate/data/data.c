@@ -45,6 +45,11 @@ enum q_err data_check_stopped(struct q_failure *why)
     return Q_OK;
 }
 
+static gid_t group_of(const struct stat *st)
+{
+    return st->st_gid != 0 ? st->st_gid : NO_GROUP;
+}
+
 enum q_err data_become_owner(struct q_failure *why)
 {
     struct stat st;
@@ -52,8 +57,7 @@ enum q_err data_become_owner(struct q_failure *why)
     if (geteuid() != 0 || arbiter_data_dir() == NULL || access(arbiter_data_dir(), F_OK) != 0)
         return Q_OK;
     if (stat(arbiter_data_dir(), &st) == 0 &&
-        (st.st_uid == 0 || (setgroups(0, NULL) == 0 && setgid(st.st_gid != 0 ? st.st_gid : NO_GROUP) == 0 &&
-                            setuid(st.st_uid) == 0)))
+        (st.st_uid == 0 || (setgroups(0, NULL) == 0 && setgid(group_of(&st)) == 0 && setuid(st.st_uid) == 0)))
         return Q_OK;
     return q_fail(why, Q_ERR_ACCESS, "Cannot become the owner of %s: %s.", arbiter_data_dir(),
                   strerror(errno));

@@ -219,6 +219,7 @@ static void examine_daemon(struct facts *facts, const char *unit, const char *va
     const char *harmless = strcmp(unit, "corosync") == 0 ? "-f" : "-fd"; /* corosync has no -d */
     const char *program = read_command_line(pid_file, harmless, used);
     struct stat started, st;
+    bool is_overridden;
 
     if (program == NULL || stat(pid_file, &started) != 0)
         return;
@@ -227,13 +228,14 @@ static void examine_daemon(struct facts *facts, const char *unit, const char *va
     if (!facts->device_unit.known)
         return;
     read_options(unit, variable, harmless, written);
+    is_overridden = gather_unit_overrides(unit, "ExecStart") || gather_unit_overrides(unit, "Environment");
     if (stat(kept_text(UNITS "%s.service", unit), &st) == 0 && st.st_size == 0)
         FOUND(BOOT_MASKED, unit_file, "%s.service is masked", unit);
     else if (has_changed(kept_text("%s.unit", unit), own_units, in_ms(started.st_mtim)))
         FOUND(BOOT_OPTIONS, unit_file, "Its unit has changed; systemctl cat %s shows the files", unit);
-    else if (gather_unit_overrides(unit, "ExecStart") || gather_unit_overrides(unit, "Environment")
-                 ? has_changed(kept_text("%s.options", unit), defaults, in_ms(started.st_mtim))
-                 : strcmp(used, written) != 0)
+    else if ((is_overridden &&
+              has_changed(kept_text("%s.options", unit), defaults, in_ms(started.st_mtim))) ||
+             (!is_overridden && strcmp(used, written) != 0))
         FOUND(BOOT_OPTIONS, unit_file, "%s does not run with the options in /etc/%s/%s", unit,
               access(kept_text("/etc/sysconfig/%s", unit), F_OK) == 0 ? "sysconfig" : "default", unit);
 }

@@ -32,7 +32,11 @@ union value {
 
 static uint64_t as_number(const union value *value, size_t size)
 {
-    return size == 1 ? value->u8 : size == 2 ? value->u16 : size == 4 ? value->u32 : value->u64;
+    if (size == 1)
+        return value->u8;
+    if (size == 2)
+        return value->u16;
+    return size == 4 ? value->u32 : value->u64;
 }
 
 static uint64_t number(cmap_handle_t cmap, const char *key, bool *found)

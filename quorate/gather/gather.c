@@ -394,15 +394,15 @@ static void greet_candidate(struct facts *facts)
 static size_t list_candidates(struct facts *facts)
 {
     int version = atoi(settings_get(&facts->core.settings, "quorum.device.net.force_ip_version"));
-    struct addrinfo hints = {.ai_family = version == 4   ? AF_INET
-                                          : version == 6 ? AF_INET6
-                                                         : AF_UNSPEC,
-                             .ai_socktype = SOCK_STREAM},
-                    *found;
+    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM}, *found;
     struct candidate_facts *list = facts->tested.candidates;
     char hosts[FACTS_TEXT_SIZE], *rest = hosts;
     size_t count = 0;
 
+    if (version == 4)
+        hints.ai_family = AF_INET;
+    else if (version == 6)
+        hints.ai_family = AF_INET6;
     memcpy(hosts, facts_conf(facts)->value[CONF_DEVICE_HOST], sizeof(hosts));
     for (const char *host; (host = strtok_r(rest, ", \t", &rest)) != NULL;) {
         if (getaddrinfo(host, NULL, &hints, &found) != 0)

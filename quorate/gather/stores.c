@@ -138,7 +138,7 @@ static void examine(const struct question *question, struct store_facts *store)
     words_add(store->directory, sizeof(store->directory), "%s", question->place.dir);
     for (size_t i = 0; i < ARRAY_COUNT(secrets); i++) {
         if (stat(certs_path(question->place.dir, secrets[i], path), &st) == 0 &&
-            (st.st_mode & (S_ISDIR(st.st_mode) ? S_IWOTH : S_IROTH | S_IWOTH)) != 0)
+            ((st.st_mode & S_IWOTH) != 0 || (!S_ISDIR(st.st_mode) && (st.st_mode & S_IROTH) != 0)))
             words_add(store->exposed, sizeof(store->exposed), " %s", path);
     }
     read_contents(question, &store->contents);
@@ -167,9 +167,9 @@ static void note_if_unreadable(const char *path, const struct passwd *user, stru
     if (stat(path, &st) != 0)
         return;
     bit = S_ISDIR(st.st_mode) ? S_IXUSR : S_IRUSR;
-    if ((st.st_mode & (st.st_uid == user->pw_uid   ? bit
-                       : st.st_gid == user->pw_gid ? bit >> 3
-                                                   : bit >> 6)) == 0)
+    if (st.st_uid != user->pw_uid)
+        bit >>= st.st_gid == user->pw_gid ? 3 : 6;
+    if ((st.st_mode & bit) == 0)
         words_add(arbiter->unreadable, sizeof(arbiter->unreadable), " %s", path);
 }
 

@@ -189,7 +189,7 @@ int main(int argc, char **argv)
     struct http_server *server;
     struct options options;
     struct feed feed = {0};
-    int listener;
+    int listener, result;
 
     if (argc < 3) {
         (void)fail("quorate-http", "quorate serve starts this program");
@@ -197,8 +197,13 @@ int main(int argc, char **argv)
     }
     options = (struct options){.listen = argv[1], .user = argv[2], .is_public = argc > 3};
     listener = open_listener(&options);
-    if (listener < 0 || (options.user[0] == '\0' && geteuid() != 0 ? give_up_without_root()
-                                                                   : give_up_everything(options.user)) != 0)
+    if (listener < 0)
+        return FAILED;
+    if (options.user[0] == '\0' && geteuid() != 0)
+        result = give_up_without_root();
+    else
+        result = give_up_everything(options.user);
+    if (result != 0)
         return FAILED;
     server = http_server_new(listener, options.is_public);
     if (server == NULL) {

@@ -77,15 +77,16 @@ static enum q_err explain_refusal(const struct target *target, long status, char
 {
     bool is_refusal = status / 100 == 4 && status != HTTP_TOO_MANY_REQUESTS;
     char reason[REASON_SIZE] = "";
+    enum q_err err = is_refusal ? Q_ERR_INVALID : Q_ERR_IO;
 
     target_redact(target, answer);
     for (const char *word; (word = strtok_r(answer, " \t\r\n", &answer)) != NULL;)
         SAY(reason, "%s %s", reason[0] == '\0' ? ":" : "", word);
     printable_disarm(reason, strlen(reason), false);
-    return q_fail(
-        why, is_refusal ? Q_ERR_INVALID : Q_ERR_IO, "it answered with HTTP status %ld%s%s", status, reason,
-        target->kind == TARGET_WEBHOOK ? ". If it needs another format, use the Apprise hook in quorate(8)"
-                                       : "");
+    return q_fail(why, err, "it answered with HTTP status %ld%s%s", status, reason,
+                  target->kind == TARGET_WEBHOOK
+                      ? ". If it needs another format, use the Apprise hook in quorate(8)"
+                      : "");
 }
 
 /*

@@ -51,11 +51,12 @@ static void list_losses(const struct facts *facts, const char *lost, const char 
         char time[EVENTS_TIME_SIZE];
 
         if (strcmp(event->name, lost) == 0 && !event->is_planned && count-- <= SHOWN_MAX) {
+            const char *cause = event->cause[0] != '\0' ? event->cause : "The cause is unknown.";
+
             is_shown = true;
             history->time_text(event->time_ms, time);
             SAY(f->evidence, "%sAt %.8s %s %s", f->evidence[0] != '\0' ? " " : "",
-                time + strlen("2026-12-31T"), event->text,
-                event->cause[0] != '\0' ? event->cause : "The cause is unknown.");
+                time + strlen("2026-12-31T"), event->text, cause);
         } else if (is_shown && strcmp(event->name, "vote_forced") == 0) {
             SAY(f->evidence, " %s", event->text);
         } else if (is_shown && (strcmp(event->name, back) == 0 || strcmp(event->name, "node_rebooted") == 0 ||

@@ -131,6 +131,11 @@ bool check_change(const struct facts *facts, struct finding *f)
     return true;
 }
 
+static const char *or_not_set(const char *value)
+{
+    return value[0] != '\0' ? value : "not set";
+}
+
 bool check_file(const struct facts *facts, struct finding *f)
 {
     struct setting_difference one;
@@ -151,8 +156,8 @@ bool check_file(const struct facts *facts, struct finding *f)
     if (redact_is_secret(one.key) || strpbrk(one.key, " =") != NULL)
         SAY(f->evidence, "%.*s differs.", (int)strcspn(one.key, " ="), one.key);
     else
-        SAY(f->evidence, "%s is %s in the file, and %s in corosync.", one.key,
-            one.written[0] != '\0' ? one.written : "not set", one.used[0] != '\0' ? one.used : "not set");
+        SAY(f->evidence, "%s is %s in the file, and %s in corosync.", one.key, or_not_set(one.written),
+            or_not_set(one.used));
     if (strcmp(one.key, "totem.cluster_name") == 0 || strcmp(one.key, "totem.transport") == 0) {
         remedy_add(f,
                    "A reload cannot change this setting, and a node that starts with it cannot join the "

@@ -118,10 +118,11 @@ void say_way_out(const struct facts *facts, struct finding *f)
 {
     struct words missing = words_missing(&facts->core);
     char command[FACTS_WHY_SIZE] = "";
+    const char *who = missing.count == 1 ? missing.text : "they";
 
     rescue_add_command(facts, command, sizeof(command));
-    remedy_add(f, "Only if you have seen for yourself that %s %s off, run `%s` on this node.",
-               missing.count == 1 ? missing.text : "they", missing.count == 1 ? "is" : "are", command);
+    remedy_add(f, "Only if you have seen for yourself that %s %s off, run `%s` on this node.", who,
+               missing.count == 1 ? "is" : "are", command);
 }
 
 /* Votes that count although nobody can cast them any more. */

@@ -448,7 +448,9 @@ static bool run_check(const struct facts *facts, const struct check *check, enum
         say_to_leave(facts, &blank);
     for (uint32_t i = 0;; i++) {
         f = blank;
-        if (check->check == NULL ? i == BOOT_SUBJECTS_MAX : !get_subject(facts, i, &f.subject))
+        if (check->check == NULL && i == BOOT_SUBJECTS_MAX)
+            break;
+        if (check->check != NULL && !get_subject(facts, i, &f.subject))
             break;
         /* The instances of a clone are one subject. */
         if (is_explained(check, &f.subject, findings) || !fails(facts, check, i, &f) ||

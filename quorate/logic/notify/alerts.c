@@ -333,8 +333,9 @@ static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
         struct alert *alert = &alerts->list[i];
         bool is_alike =
             strcmp(family_of(alert->name), family_of(leader.name)) == 0 && alert->seen == leader.seen;
+        int64_t early_ms = is_alike ? FOR_MS : 0;
 
-        if (left_ms(alert, now_ms) > (is_alike ? FOR_MS : 0))
+        if (left_ms(alert, now_ms) > early_ms)
             continue;
         if (alert->finding != NULL)
             set_title(alert);

@@ -83,9 +83,10 @@ static bool makes_difference(const struct facts *facts, const struct outlook *ou
 
         trial_run(facts, outlook->failure, assumed, &without);
         trial_run(facts, outlook->failure, assumed | assumption, &with);
-        if (outlook->outcome == OUTCOME_UNKNOWN
-                ? outcome_of(&without) != outcome_of(&with)
-                : memcmp(without.quorate, with.quorate, sizeof(with.quorate)) != 0)
+        if (outlook->outcome == OUTCOME_UNKNOWN && outcome_of(&without) != outcome_of(&with))
+            return true;
+        if (outlook->outcome != OUTCOME_UNKNOWN &&
+            memcmp(without.quorate, with.quorate, sizeof(with.quorate)) != 0)
             return true;
         assumed = next_subset(assumed, open & ~assumption);
     } while (assumed != 0);
@@ -315,9 +316,10 @@ static void add_consequence(const struct facts *facts, const struct outlook *out
         words_add(text, size, "only the side that runs the services keeps quorum.");
     else if (outlook->doubt != ASSUME_NOTHING)
         words_add(text, size, "the cluster keeps quorum, but it is unknown on which nodes.");
+    else if (is_some)
+        words_add(text, size, "only %s keep%s quorum.", names.text, names.count == 1 ? "s" : "");
     else
-        words_add(text, size, "%s%s keep%s quorum.", is_some ? "only " : "", names.text,
-                  names.count == 1 ? "s" : "");
+        words_add(text, size, "%s keep%s quorum.", names.text, names.count == 1 ? "s" : "");
 }
 
 static void add_prediction(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
@@ -445,11 +447,14 @@ static enum can_stop without_quorum(const struct core_facts *core, char *text, s
         words_add(text, size, "No. This node has no quorum. Run `quorate` to see why.");
         return CAN_STOP_NO;
     }
-    words_add(text, size, "Unknown. %s",
-              core->state == SOURCE_ANSWERS  ? "corosync counts no votes, because quorum.provider is not set."
-              : core->state == SOURCE_DENIED ? "Only root may ask corosync."
-              : core->state == SOURCE_ABSENT ? "corosync is not running here. Ask on another node."
-                                             : "corosync does not answer here. Ask on another node.");
+    if (core->state == SOURCE_ANSWERS)
+        words_add(text, size, "Unknown. corosync counts no votes, because quorum.provider is not set.");
+    else if (core->state == SOURCE_DENIED)
+        words_add(text, size, "Unknown. Only root may ask corosync.");
+    else if (core->state == SOURCE_ABSENT)
+        words_add(text, size, "Unknown. corosync is not running here. Ask on another node.");
+    else
+        words_add(text, size, "Unknown. corosync does not answer here. Ask on another node.");
     return CAN_STOP_UNKNOWN;
 }
 

@@ -166,6 +166,7 @@ static enum rollout_step after_action(const struct rollout *rollout)
 static enum rollout_step at_barrier(const struct rollout *rollout)
 {
     bool misses_one = any(rollout, is_missed);
+    uint64_t timeout_ms = misses_one ? ABSENT_MS : BARRIER_MS;
 
     /* Do not leave the device stopped for longer than necessary. */
     if (rollout->own.stage == ROLLOUT_STOPPED && nobody_can_write(rollout)) {
@@ -173,7 +174,7 @@ static enum rollout_step at_barrier(const struct rollout *rollout)
             return ROLLOUT_WITHDRAW;
         return rollout->waited_ms < ROLLOUT_STEP_MS ? ROLLOUT_WAIT : ROLLOUT_TIME_OUT;
     }
-    if (rollout->waited_ms < (misses_one ? ABSENT_MS : BARRIER_MS))
+    if (rollout->waited_ms < timeout_ms)
         return ROLLOUT_WAIT;
     return rollout->is_cancelled ? ROLLOUT_CANCEL : ROLLOUT_WAIT_LONG;
 }

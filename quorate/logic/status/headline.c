@@ -73,6 +73,7 @@ static void say_why_no_quorum(const struct facts *facts, const struct findings *
 static void say_countdown(const struct facts *facts, const char *own_name, struct headline *headline)
 {
     struct words missing = words_missing(&facts->core);
+    const char *whom = missing.count == 1 ? missing.text : "them";
 
     headline->state = HEADLINE_DOWN;
     SAY(headline->text, "%s loses quorum in %s", own_name, text_duration(headline->countdown_s).text);
@@ -81,7 +82,7 @@ static void say_countdown(const struct facts *facts, const char *own_name, struc
     else
         SAY(headline->cause,
             "%s %s missing, and so is the arbiter. Bring %s or the arbiter back before then.", missing.text,
-            missing.count == 1 ? "is" : "are", missing.count == 1 ? missing.text : "them");
+            missing.count == 1 ? "is" : "are", whom);
     if (facts->services.without_quorum != POLICY_UNKNOWN)
         SAY(headline->cause, " Otherwise %s.", services_consequence(facts));
     headline->tells_vote = true;
@@ -199,7 +200,8 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
             worst = &findings->list[i];
     }
     /* The arbiter's own problem comes first, unless a cluster's is at least as bad. */
-    if (is_serious ? !is_about_served_cluster(findings) : worst == NULL && findings->problems > 0) {
+    if ((is_serious && !is_about_served_cluster(findings)) ||
+        (!is_serious && worst == NULL && findings->problems > 0)) {
         headline->state = is_serious ? HEADLINE_DOWN : HEADLINE_DEGRADED;
         SAY(headline->text, "The arbiter needs attention");
         return;
@@ -224,11 +226,16 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
 
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline)
 {
+    bool is_about_arbiter;
+
     *headline = (struct headline){.countdown_s = outlook_countdown_s(facts)};
     /* On a host that is both, another cluster's problem must not be taken for that of its own. */
-    if (facts_is_node(facts)
-            ? facts->core.quorate && headline->countdown_s == 0 && is_about_served_cluster(findings)
-            : facts->arbiter.state == SOURCE_ANSWERS || facts->arbiter.is_set_up)
+    if (facts_is_node(facts))
+        is_about_arbiter =
+            facts->core.quorate && headline->countdown_s == 0 && is_about_served_cluster(findings);
+    else
+        is_about_arbiter = facts->arbiter.state == SOURCE_ANSWERS || facts->arbiter.is_set_up;
+    if (is_about_arbiter)
         find_for_arbiter(facts, findings, headline);
     else
         find_for_node(facts, findings, headline);

@@ -54,10 +54,10 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
         with_vote = ", with a forced vote,";
     else if (facts->device.votes_yes)
         with_vote = facts->device.connected ? ", with the arbiter," : ", with the absent arbiter's vote,";
-    words_add(text, size, "%s: %s%s %s %" PRIu32 " of %" PRIu32 " votes; %" PRIu32 " %s needed.",
-              core->quorate ? "has quorum" : "has no quorum on this node", members.text, with_vote,
-              members.count > 1 ? "have" : "has", core->total_votes, facts_all_votes(core), core->quorum,
-              core->quorum == 1 ? "is" : "are");
+    words_add(text, size, "%s: ", core->quorate ? "has quorum" : "has no quorum on this node");
+    words_add(text, size, "%s%s %s %" PRIu32 " of %" PRIu32 " votes; ", members.text, with_vote,
+              members.count > 1 ? "have" : "has", core->total_votes, facts_all_votes(core));
+    words_add(text, size, "%" PRIu32 " %s needed.", core->quorum, core->quorum == 1 ? "is" : "are");
 }
 
 /* ---- nodes and arbiter ---- */
@@ -127,11 +127,12 @@ static void put_arbiter(const struct facts *facts, int width, struct q_buf *out)
 
     if (!facts_device_is_configured(facts))
         return;
-    put_row(width, "arbiter",
-            !answers            ? "unknown"
-            : device->connected ? "connected"
-                                : "MISSING",
-            facts->core.device_votes, answers ? device->arbiter : "corosync-qdevice does not answer", out);
+    if (answers)
+        put_row(width, "arbiter", device->connected ? "connected" : "MISSING", facts->core.device_votes,
+                device->arbiter, out);
+    else
+        put_row(width, "arbiter", "unknown", facts->core.device_votes, "corosync-qdevice does not answer",
+                out);
 }
 
 /* ---- votes, and what happens next ---- */

@@ -237,9 +237,9 @@ static void explain_quorum(struct history *history, struct event *loss)
     loss->cause[0] = '\0';
     say_who_was_missing(history, loss->cause);
     if (lacked_vote)
-        words_add(loss->cause, sizeof(loss->cause), "%s%s", loss->cause[0] != '\0' ? " " : "",
-                  history->vote_cause[0] != '\0' ? history->vote_cause
-                                                 : "This node did not have the arbiter's vote.");
+        words_continue(loss->cause, sizeof(loss->cause),
+                       history->vote_cause[0] != '\0' ? history->vote_cause
+                                                      : "This node did not have the arbiter's vote.");
 }
 
 /* ---- lines of the event log ---- */
@@ -264,8 +264,10 @@ static void add_member_event(struct history *history, int64_t time_ms, uint32_t 
     const char *name = node != NULL ? node->name : number;
 
     snprintf(number, sizeof(number), "node %" PRIu32, id);
-    add(history, time_ms, joined ? "node_joined" : "node_left", name, "%s %s the cluster.", name,
-        joined ? "joined" : "left");
+    if (joined)
+        add(history, time_ms, "node_joined", name, "%s joined the cluster.", name);
+    else
+        add(history, time_ms, "node_left", name, "%s left the cluster.", name);
 }
 
 static void read_members(struct history *history, int64_t time_ms, const char *text)

@@ -161,6 +161,7 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
     struct words absent = name_nodes(cluster, is_absent), quoted = words_name(cluster->name);
     const struct served_node *last = served_last_heard(cluster);
     const char *name = quoted.text, *has = voting.count == 1 ? "has" : "have";
+    const char *does = refused.count == 1 ? "does" : "do";
 
     if (cluster->state == CLUSTER_VANISHED && last != NULL && last->before_restart)
         words_add(text, size, "%s: last seen before the arbiter restarted (%s).", name, cluster->last_seen);
@@ -175,8 +176,7 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
                   name);
     else if (refused.count > 0)
         words_add(text, size, "%s%s: %s %s the arbiter's vote, and %s %s not.", name,
-                  cluster->is_split ? " is split" : "", voting.text, has, refused.text,
-                  refused.count == 1 ? "does" : "do");
+                  cluster->is_split ? " is split" : "", voting.text, has, refused.text, does);
     else if (absent.count > 0)
         words_add(text, size, "%s: %s %s not connected; %s %s the arbiter's vote.", name, absent.text,
                   absent.count == 1 ? "is" : "are", voting.text, has);

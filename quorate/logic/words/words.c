@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/array.h"
 #include "common/base/printable.h"
@@ -19,7 +20,7 @@ static const char *command_style[2] = {"", ""};
 
 void words_set_columns(unsigned columns)
 {
-    line_columns = columns < COLUMNS_MIN ? COLUMNS_MIN : columns > COLUMNS_MAX ? COLUMNS_MAX : columns;
+    line_columns = MIN(MAX(columns, COLUMNS_MIN), COLUMNS_MAX);
 }
 
 void words_set_command_style(const char *before, const char *after)
