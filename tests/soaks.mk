@@ -74,6 +74,11 @@ soak-careless: test-build ## a careless administrator tests "healthy" (MINUTES=,
 	@$(SCRIPT_ENV) tests/integration/soak_careless.py $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) \
 	    $(if $(ROUNDS),--rounds $(ROUNDS))
 
+soak-truth: test-build ## random days under Pacemaker, judged by a client (DAYS=100, SEED=, ROUNDS=day7): 45 minutes
+	@.ci/packages pacemaker
+	@$(SCRIPT_ENV) tests/integration/soak_careless.py --days $(or $(DAYS),100) --jobs $$((8 * $(JOBS))) \
+	    $(if $(SEED),--seed $(SEED)) $(if $(ROUNDS),--rounds $(ROUNDS))
+
 soak-without-arbiter: test-build ## two nodes through long outages of their arbiter: 8 minutes
 	@$(PYTEST) -n 24 --dist loadgroup -m soak --mix all -k device_outage_soak
 

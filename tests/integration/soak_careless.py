@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A careless administrator changes the README's setup, and what quorate then says is tested. Needs root and Q_BUILD.
 
-By default it runs each kind of change once, and then random rounds until the time is up. See README.md.
+By default it runs each kind of change once, and then random rounds until the time is up. With --days, it plays random
+days under Pacemaker instead. See README.md.
 """
 
 import argparse
@@ -19,13 +20,13 @@ sys.dont_write_bytecode = True
 sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 # pylint: disable=wrong-import-position
-from careless import rounds, services, site  # noqa: E402
+from careless import rounds, site, truth  # noqa: E402
 from careless.kinds import KINDS  # noqa: E402
 from lab import isolate, runner  # noqa: E402
 from lab.cluster import Lab  # noqa: E402
 from lab.wait import Failure  # noqa: E402
 
-_ROUND_S = 900
+_ROUND_S = 1500
 _STAGGER_S = 2
 """Between two starts, because the setup is the only part that needs much CPU."""
 say = functools.partial(print, flush=True)
@@ -38,7 +39,10 @@ def parse_arguments():
     )
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="the first one (default: random)")
     parser.add_argument("--only-random", action="store_true", help="do not begin with each kind")
-    parser.add_argument("--rounds", nargs="+", metavar="SEED", help="run exactly these, such as 7 or key_deleted:1")
+    parser.add_argument("--days", type=int, help="play this many days under Pacemaker, and no other rounds")
+    parser.add_argument(
+        "--rounds", nargs="+", metavar="SEED", help="run exactly these, such as 7, key_deleted:1 or day7"
+    )
     parser.add_argument("--jobs", type=int, default=12, help="labs at a time (default %(default)s)")
     return parser.parse_args()
 
@@ -46,24 +50,29 @@ def parse_arguments():
 def seeds_of(arguments):
     if arguments.rounds:
         return iter(dict.fromkeys(arguments.rounds))
+    if arguments.days:
+        return (f"day{arguments.seed + number}" for number in range(arguments.days))
     end = time.monotonic() + 60 * arguments.minutes
-    each = [] if arguments.only_random else [f"{name}:{arguments.seed | 1}" for name in KINDS] + list(services.KINDS)
+    each = [] if arguments.only_random else [f"{name}:{arguments.seed | 1}" for name in KINDS]
     numbers = itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(arguments.seed))
     return itertools.chain(each, map(str, numbers))
 
 
 def run_round(scratch, seed):
-    with Lab(scratch / seed, watcher=runner.watcher_path(scratch), witness=runner.witness_path(scratch)) as lab:
+    is_day = seed.startswith("day")
+    witness = None if is_day else runner.witness_path(scratch)
+    with Lab(scratch / seed, watcher=runner.watcher_path(scratch), witness=witness) as lab:
         try:
-            run = services.run if seed in services.KINDS else rounds.run
-            return run(site.Site(lab, scratch / "programs"), seed)
+            if is_day:
+                return truth.run(lab, scratch / "programs", seed)
+            return rounds.run(site.Site(lab, scratch / "programs"), seed)
         finally:
             (lab.scratch / "timeline").write_text(lab.report())
 
 
 def report(scratch, seed, job):
     """Whether the round has passed."""
-    changes = ["with Pacemaker"] if seed in services.KINDS else rounds.draw(seed)
+    changes = ["with Pacemaker"] if seed.startswith("day") else rounds.draw(seed)
     title = f"{seed} ({'; '.join(map(str, changes))}; {job.seconds:.0f} s)"
     try:
         say(f"ok - {title} # {job.result()}")

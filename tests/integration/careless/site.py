@@ -32,7 +32,7 @@ def copy_programs(target):
         for path in build.glob(pattern):
             if path.is_file() and os.access(path, os.X_OK):
                 shutil.copy(path, target)
-    for path in (*build.glob("init/corosync-q*.service"), *UPSTREAM.glob("**/system/corosync.service")):
+    for path in (*build.glob("init/*.service"), *UPSTREAM.glob("**/system/corosync.service")):
         shutil.copy(path, target)
     shutil.copy(systemctl.__file__, target / "systemctl")
     runner.compile_c("quick-keys.c", target / "quick-keys.so", "-shared", "-fPIC")
@@ -93,13 +93,16 @@ class Machine:
         self.run("systemctl stop corosync corosync-qdevice corosync-qnetd")
         self.power_off()
 
-    def boot(self):
+    def boot(self, without=()):
+        """Its cables to the nets in `without` stay pulled."""
         self.lab.note(f"{self.name} boots")
         self.has_restarted = True
         self._mount()
         for script in self.at_boot:
             self.run(script)
         self.lab.wires.plug_in(self.name)
+        for net in without:
+            self.lab.wires.unplug(net, self.name)
         if self.node:
             self.node.restart_watcher()
         self.start_units()
@@ -141,7 +144,7 @@ def _restore(saved, path):
 class Site:
     """Two nodes that have joined their arbiter, all healthy, and a spare machine on the arbiter's network."""
 
-    def __init__(self, lab, programs):
+    def __init__(self, lab, programs, before_join=lambda site: None):
         _install(programs)
         self.lab = lab
         totem = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
@@ -160,6 +163,7 @@ class Site:
                 ok=True,
             )
         self.cluster.wait_quorate([1, 2])
+        before_join(self)
         codes = re.findall(r"code (\S+)$", self.arbiter.run("quorate invite alpha n1 n2", ok=True).out, re.M)
         for machine, code in zip(self.nodes, codes, strict=True):
             machine.run(

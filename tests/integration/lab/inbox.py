@@ -7,10 +7,11 @@ import json
 import ssl
 import subprocess
 import threading
+import time
 
 from .wait import wait_for
 
-Message = collections.namedtuple("Message", "title body headers json")
+Message = collections.namedtuple("Message", "title body headers json time")
 
 
 class Inbox:
@@ -35,7 +36,7 @@ class Inbox:
                     status = 400
                 if status == 200:
                     note(f"message: {members.get('urgency')}: {title}: {body}")
-                    inbox.messages.append(Message(title, body, self.headers, members))
+                    inbox.messages.append(Message(title, body, self.headers, members, time.monotonic()))
                 self.send_response_only(status)
                 self.end_headers()
                 if status != 200:

@@ -1,0 +1,230 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A site with Pacemaker, a promotable service db, a plain one, web, and fencing. It records what judge.py needs."""
+
+import pathlib
+import shutil
+import signal
+import threading
+import time
+
+from lab import admin, pacemaker
+from lab.inbox import Inbox
+from lab.net import Wires
+from lab.wait import check
+
+from . import judge
+from .site import Site
+
+ROLES = {"db": "promoted", "web": "started"}
+PHONE_NET = "arb2"
+BOOT_S = 15
+_ASK_S = 20
+_STOP_S = 150
+
+_OPERATIONS = "".join(
+    f'<op id="{{0}}-{action}" name="{action}" interval="0" timeout="60s"/>' for action in ("start", "stop", "promote")
+)
+_PRIMITIVE = f"""<primitive id="{{0}}" class="ocf" provider="lab" type="service"><operations>{_OPERATIONS}
+<op id="{{0}}-monitor" name="monitor" interval="{judge.MONITOR_S}s"/>{{1}}</operations></primitive>"""
+_PRIMARY = f'<op id="db-primary" name="monitor" interval="{judge.MONITOR_S - 1}s" role="Promoted"/>'
+_FENCE_MONITOR = '<operations><op id="fence-monitor" name="monitor" interval="30s"/></operations></primitive>'
+_RESOURCES = (
+    f'<clone id="db-clone">{pacemaker.meta("db-clone", promotable="true")}{_PRIMITIVE.format("db", _PRIMARY)}</clone>'
+    + _PRIMITIVE.format("web", "")
+    + pacemaker.FENCE_DEVICE.replace("</primitive>", _FENCE_MONITOR)
+)
+_WEB_NEEDS_DB = '<rsc_colocation id="c" rsc="web" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>'
+
+
+def _install_agents():
+    """Into the sandbox's overlays, for all of its hosts."""
+    pathlib.Path("/usr/lib/ocf/resource.d/lab").mkdir(parents=True)
+    for path in ("/usr/lib/ocf/resource.d/lab/service", "/usr/sbin/fence_lab", "/usr/sbin/fence_kdump"):
+        shutil.copy(pathlib.Path(__file__).with_name("agent.sh"), path)
+
+
+class Day:
+    """Fencing is a real power cycle. It happens only during `wait`, as do the boots that follow."""
+
+    def __init__(self, lab, programs, web_needs_db):
+        self.lab, self.web_needs_db = lab, web_needs_db
+        self.on, self.managers, self.boot_times = set(), {}, {}
+        self.stopped, self.manual = set(), set()
+        """The nodes whose cluster software the administrator has stopped; those that boot without Pacemaker."""
+        self.pulled = set()
+        """(net, machine's name) of each cable that is pulled."""
+        self.disabled, self.left_alone = {}, {}
+        """{command: the services that it has disabled, or keeps Pacemaker from running}"""
+        self.samples, self.answers, self.steps = [], [], []
+        self._next_question = 0
+        self._began = time.monotonic()
+
+        _install_agents()
+        self.site = Site(lab, programs, before_join=self._start_managers)
+        self.nodes, self.arbiter = self.site.nodes, self.site.arbiter
+        self.on.update(self.site.machines)
+        self.run("crm_attribute -n startup-fencing -D; crm_attribute -n dc-deadtime -D")
+        lab.wires.attach(PHONE_NET, 100)
+        self.inbox = Inbox(Wires.address(PHONE_NET, 100), note=lambda text: ": None:" in text or lab.note(text))
+        for machine, number in zip(self.site.machines, (1, 2, 254)):
+            lab.wires.plug(machine.host, PHONE_NET, number)
+            machine.run(f"quorate notify {self.inbox.url}; quorate notify ntfy+{self.inbox.url}", ok=True)
+        self.inbox.messages.clear()
+        threading.Thread(target=self._watch, daemon=True).start()
+
+    def _start_managers(self, site):
+        cib = pacemaker.cib([1, 2], _RESOURCES, _WEB_NEEDS_DB * self.web_needs_db, {"stonith-enabled": "true"})
+        self.nodes = site.nodes
+        for machine in site.nodes:
+            machine.host.path("lib", "faults").mkdir()
+            self.start_manager(machine, cib)
+        check(self.wait(pacemaker.WAIT_S, lambda: self.working() == ROLES.keys()), "the services start")
+
+    # ---- what is seen ----
+
+    def now(self):
+        return time.monotonic() - self._began
+
+    def role(self, machine, service):
+        try:
+            return admin.root(machine, f"/run/service-{service}").read_text().strip()
+        except OSError:
+            return None
+
+    def working(self):
+        return {name for name, role in ROLES.items() if any(self.role(node, name) == role for node in self.nodes)}
+
+    def _with_dependents(self, commands):
+        services = set().union(*list(commands.values()))
+        return frozenset(services | {"web"} if self.web_needs_db and "db" in services else services)
+
+    def enabled(self):
+        return ROLES.keys() - self._with_dependents(self.disabled)
+
+    def down(self):
+        return frozenset(self.enabled() - self.working())
+
+    def _at_risk(self):
+        """A node has a vote for its side while it is together with the other one, or reaches the arbiter and has won."""
+        running = [node for node in self.nodes if node in self.on and node not in self.stopped]
+        if len(running) == 2 and not any(net == "lan" for net, _ in self.pulled):
+            return frozenset()
+        has_arbiter = [node for node in running if self.arbiter in self.on and ("arb", node.name) not in self.pulled]
+        if has_arbiter:
+            return frozenset(node.name for node in running if node not in has_arbiter)
+        return frozenset(machine.name for machine in self.site.machines)
+
+    def _watch(self):
+        while True:
+            witnesses = frozenset(node.name for node in self.nodes if node in self.on and node not in self.stopped)
+            explained = self._with_dependents(self.left_alone)
+            self.samples.append(judge.Sample(self.now(), self.down(), explained, witnesses, self._at_risk()))
+            if self.samples[-2:][0].down != self.samples[-1].down:
+                self.lab.note(f"the client misses {' and '.join(sorted(self.samples[-1].down)) or 'nothing'}")
+            time.sleep(1)
+
+    def messages(self):
+        """Each one arrives twice: the webhook gets the state, and ntfy a check mark for good news."""
+        good_news = {one.title for one in self.inbox.messages if one.headers["Tags"] == "white_check_mark"}
+        return [
+            judge.Message(
+                time=one.time - self._began,
+                title=one.title,
+                is_good_news=one.title in good_news,
+                **{key: one.json[key] for key in ("host", "urgency", "state")},
+            )
+            for one in self.inbox.messages
+            if one.json
+        ]
+
+    def down_s(self):
+        """For how long a service has not worked by now."""
+        latest = [found[-1] for name in ROLES if (found := judge.spells(self.samples, name))]
+        return max((self.now() - start for start, end in latest if end > self.now() - judge.MONITOR_S), default=0)
+
+    def says_healthy(self, machine):
+        asked, result = self.now(), machine.quorate()
+        self.lab.note(f"{machine.name}: status {result.status}: {' '.join(result.out.split()[:60])}")
+        is_healthy = result.status == 0 or "healthy" in result.out.partition("\n")[0]
+        self.answers.append(judge.Answer(asked, self.now(), machine.name, is_healthy))
+        return is_healthy
+
+    # ---- what happens ----
+
+    def tell(self, text):
+        """Record that a step begins."""
+        self.steps.append((self.now(), " ".join(text.split())[:80]))
+        self.lab.note(f"STEP: {self.steps[-1][1]}")
+
+    def run(self, script):
+        """On a node that runs Pacemaker. Returns whether that has worked, which Pacemaker refuses without quorum."""
+        node = next((node for node in self.nodes if self.has_manager(node)), None)
+        return node is not None and node.run(script).status == 0
+
+    def has_manager(self, machine):
+        return machine in self.managers and self.managers[machine].running
+
+    def start_manager(self, machine, cib=None):
+        machine.run("rm -rf /run/shown; mkdir /run/shown", ok=True)
+        if not self.has_manager(machine):
+            self.managers[machine] = pacemaker.start(machine.node, cib)
+
+    def stop_managers(self, machines):
+        """Returns whether they have exited. Pacemaker waits for ever if it cannot stop a service."""
+        for machine in filter(self.has_manager, machines):
+            self.managers[machine].signal(signal.SIGTERM)
+        return self.wait(_STOP_S, lambda: not any(map(self.has_manager, machines)))
+
+    def power_off(self, machine):
+        if machine in self.on:
+            self.on.remove(machine)
+            self.stopped.discard(machine)
+            machine.power_off()
+
+    def shut_down(self, machine):
+        """Returns whether it has finished. The sender stops first, as under systemd."""
+        self.stopped.add(machine)
+        machine.run("systemctl stop quorate-notify")
+        if not self.stop_managers([machine]):
+            return False
+        if machine in self.on:
+            machine.run("systemctl stop corosync corosync-qdevice corosync-qnetd")
+        self.power_off(machine)
+        return True
+
+    def boot(self, machine):
+        self.boot_times.pop(machine, None)
+        if machine in self.on:
+            return
+        machine.boot(without=[net for net, name in self.pulled if name == machine.name])
+        self.on.add(machine)
+        if machine.node and machine not in self.manual:
+            self.start_manager(machine)
+
+    def _fence(self):
+        """A node that is off stays off."""
+        for machine in self.nodes:
+            request = admin.root(machine, "/run/victim")
+            if request.exists():
+                victim = next(node for node in self.nodes if node.name == request.read_text().strip())
+                self.lab.note(f"{machine.name} fences {victim.name}")
+                if victim in self.on:
+                    self.power_off(victim)
+                    self.boot_times[victim] = self.now() + BOOT_S
+                request.unlink(missing_ok=True)
+
+    def wait(self, seconds, condition=lambda: False):
+        """Let this time pass, or less if the condition comes true. Returns whether it has."""
+        end = self.now() + seconds
+        while not condition():
+            if self.now() >= end:
+                return False
+            self._fence()
+            for machine in [machine for machine, due in self.boot_times.items() if due <= self.now()]:
+                self.boot(machine)
+            if self.down_s() > judge.NOTICE_S and self.now() >= self._next_question:
+                for machine in self.on.intersection(self.nodes):
+                    self.says_healthy(machine)
+                self._next_question = self.now() + _ASK_S
+            time.sleep(1)
+        return True
