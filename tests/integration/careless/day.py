@@ -105,14 +105,11 @@ class Day:
         return frozenset(self.enabled() - self.working())
 
     def _at_risk(self):
-        """A node has a vote for its side while it is together with the other one, or reaches the arbiter and has won."""
-        running = [node for node in self.nodes if node in self.on and node not in self.stopped]
-        if len(running) == 2 and not any(net == "lan" for net, _ in self.pulled):
-            return frozenset()
-        has_arbiter = [node for node in running if self.arbiter in self.on and ("arb", node.name) not in self.pulled]
-        if has_arbiter:
-            return frozenset(node.name for node in running if node not in has_arbiter)
-        return frozenset(machine.name for machine in self.site.machines)
+        """Nodes that are apart depend on the arbiter. That sees no vote if it reaches no node."""
+        running = {node.name for node in self.nodes if node in self.on and node not in self.stopped}
+        connected = {name for name in running if self.arbiter in self.on and ("arb", name) not in self.pulled}
+        are_together = len(running) == 2 and not any(net == "lan" for net, _ in list(self.pulled))
+        return frozenset((set() if are_together else running - connected) | (set() if connected else {"arbiter"}))
 
     def _watch(self):
         while True:

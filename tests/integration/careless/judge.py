@@ -66,7 +66,8 @@ def _all_spells(samples):
 
 def false_good_news(samples, answers, messages):
     claims = [(one.asked, one.answered, f'{one.host} says "healthy"') for one in answers if one.is_healthy]
-    claims += [(one.time, one.time, f'{one.host} sends "{one.title}"') for one in messages if one.state == "ok"]
+    all_clears = [one for one in messages if one.state == "ok" and one.host != "arbiter"]  # which knows only votes
+    claims += [(one.time, one.time, f'{one.host} sends "{one.title}"') for one in all_clears]
     for service, start, end in _all_spells(samples):
         for first, last, claim in claims:
             if start + NOTICE_S <= first and last <= end:
