@@ -64,6 +64,7 @@ libshell_a_SOURCES = \
 	common/os/thread.c \
 	common/os/version.c \
 	common/probe/decode.c \
+	common/probe/pending.c \
 	common/probe/probe.c \
 	common/tls/channel.c \
 	common/tls/channel_bio.c \

@@ -28,6 +28,18 @@ bool has_fencing_failed(const struct state *state, const xmlNode *node)
     return failed || (needs_device(state) && !exists(state->cib, FENCE_DEVICES));
 }
 
+/* With start-failure-is-fatal=false, a start is retried for ever. The last operation comes last. */
+static bool retries_in_vain(const xmlNode *history)
+{
+    bool start_has_failed = false;
+
+    for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
+        if (has(operation, "task", "start"))
+            start_has_failed = !has(operation, "rc", "0");
+    }
+    return start_has_failed && score(attribute(history, "fail-count")) >= FAILURES_MANY;
+}
+
 /* A device that runs on another node now counts too: that node may be the one to be fenced. */
 static void add_failed_devices(const struct state *state, json_t *issues)
 {
@@ -40,7 +52,7 @@ static void add_failed_devices(const struct state *state, json_t *issues)
         const xmlNode *history = state->failures->nodeTab[i];
         const char *id = attribute(history, "id");
 
-        if (find(devices, "id", id) != NULL && keeps_failing(history))
+        if (find(devices, "id", id) != NULL && (is_over_threshold(history) || retries_in_vain(history)))
             issue_add(issues, id, "fence_device", attribute(history->parent, "name"), false);
     }
     xmlXPathFreeNodeSet(devices);
@@ -61,6 +73,18 @@ static bool is_in_host_list(const struct state *state, const char *name)
     for (int i = 0; i < lists->nodeNr; i++)
         found |= list_has(attribute(lists->nodeTab[i], "value"), name);
     xmlXPathFreeNodeSet(lists);
+    return found;
+}
+
+/* Returns whether stonith_admin has listed a device that can switch a node off. */
+static bool lists_real_device(const struct state *state, xmlDoc *list)
+{
+    xmlNodeSet *items = select_all(list, "//item/text()");
+    bool found = false;
+
+    for (int i = 0; i < items->nodeNr; i++)
+        found |= exists(state->cib, FENCE_DEVICES "[@id='%s']", (const char *)items->nodeTab[i]->content);
+    xmlXPathFreeNodeSet(items);
     return found;
 }
 
@@ -86,7 +110,7 @@ static bool ask_fencer(const struct state *state, json_t *issues)
             continue;
         if (run_tool(argv, FENCER_TIMEOUT_MS, &devices) != 0)
             return false;
-        if (!exists(devices, "//item"))
+        if (!lists_real_device(state, devices))
             issue_add(issues, name, "unfenceable", name, false);
         xmlFreeDoc(devices);
     }

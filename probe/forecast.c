@@ -17,7 +17,8 @@
 
 #define KEPT SERVICES_DIRECTORY "/forecast"
 #define PAUSE_MS 60000
-#define PAUSE_FACTOR 20     /* times the duration, if that is longer */
+#define PAUSE_FACTOR 20 /* times the duration, if that is longer */
+#define OVERDUE_MS 120000
 #define UNCHANGED_MS 900000 /* rules may depend on the time */
 
 bool forecast_is_for(const char *question)
@@ -48,29 +49,40 @@ static void set_number(json_t *forecast, const char *key, uint64_t value)
     json_object_set_new(forecast, key, json_integer((json_int_t)value));
 }
 
-/* A forecast holds only for the same available nodes, or each reboot would end with a false alarm. */
+/*
+ * Returns the kept forecast. That holds only for the same available nodes, or each reboot would end with a
+ * false alarm. An attempt that has not finished is remembered in any case.
+ */
 static json_t *load(json_t *nodes)
 {
-    json_t *forecast = json_load_file(KEPT, 0, NULL);
+    json_t *forecast = json_load_file(KEPT, 0, NULL), *empty;
 
     if (json_equal(json_object_get(forecast, "nodes"), nodes))
         return forecast;
+    empty = json_pack("{s:O, s:O*}", "nodes", nodes, "begun_ms", json_object_get(forecast, "begun_ms"));
     json_decref(forecast);
-    return json_pack("{s:O}", "nodes", nodes);
+    return empty;
 }
 
 static void renew(json_t *forecast, uint64_t digest, forecast_function *function, const void *state)
 {
     uint64_t start_ms = clock_monotonic_ms();
+    bool is_kept = !forecast_is_for("shutdown") && getenv("CIB_file") == NULL;
     json_t *issues = json_array();
 
+    /* If a tool hangs, this process is killed. Other runs then report that. */
+    if (is_kept && !set_has(forecast, "begun_ms")) {
+        set_number(forecast, "begun_ms", start_ms);
+        keep(forecast);
+    }
+    json_object_del(forecast, "begun_ms");
     json_object_del(forecast, "problem");
     answer_set(forecast, "problem", function(state, issues));
     json_object_set_new(forecast, "issues", issues);
     set_number(forecast, "digest", digest);
     set_number(forecast, "due_ms",
                start_ms + MAX(PAUSE_MS, PAUSE_FACTOR * (clock_monotonic_ms() - start_ms)));
-    if (!forecast_is_for("shutdown") && getenv("CIB_file") == NULL)
+    if (is_kept)
         keep(forecast);
 }
 
@@ -79,6 +91,8 @@ static const char *age_of(const json_t *forecast, uint64_t digest)
     bool is_unchanged = digest == number(forecast, "digest");
     uint64_t now_ms = clock_monotonic_ms();
 
+    if (set_has(forecast, "begun_ms"))
+        return "due";
     if (is_unchanged && digest != 0 && !set_has(forecast, "problem"))
         return now_ms < number(forecast, "due_ms") + UNCHANGED_MS ? "current" : "due";
     return now_ms < number(forecast, "due_ms") ? "recent" : "due";
@@ -93,5 +107,7 @@ void forecast_describe(json_t *answer, uint64_t digest, forecast_function *funct
     answer_set(answer, "forecast", age_of(forecast, digest));
     json_array_extend(json_object_get(answer, "issues"), json_object_get(forecast, "issues"));
     json_object_set(answer, "forecast_problem", json_object_get(forecast, "problem"));
+    if (set_has(forecast, "begun_ms") && clock_monotonic_ms() > number(forecast, "begun_ms") + OVERDUE_MS)
+        answer_set(answer, "forecast_problem", "The simulation of a failover does not finish.");
     json_decref(forecast);
 }

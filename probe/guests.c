@@ -176,8 +176,12 @@ static void apply_configuration(const struct cluster *cluster, struct guest *gue
 
 /* ---- all ---- */
 
-/* NULL: nothing binds it, or no other node is available anyway. */
-static const char *find_obstacle(const struct cluster *cluster, const char *name, const char *node)
+/*
+ * Returns the cause that keeps the guest from moving to another node, or NULL if it can move or there is no
+ * other node. `is_stopped_first` says that HA would not even try to move it.
+ */
+static const char *find_obstacle(const struct cluster *cluster, const char *name, const char *node,
+                                 bool is_stopped_first)
 {
     uint64_t others = nodes_in(cluster, NULL) & ~nodes_in(cluster, node);
     struct guest guest = {.name = name, .node = node, .targets = others, .has_disks = others};
@@ -190,17 +194,19 @@ static const char *find_obstacle(const struct cluster *cluster, const char *name
         return "rule";
     if ((guest.targets & guest.has_disks) == 0)
         return "storage";
+    if (is_stopped_first)
+        return "policy";
     return (guest.targets & ~guest.has_disks) != 0 ? "maybe_local" : guest.doubt;
 }
 
-static bool freezes_at_shutdown(void)
+bool guests_migrate_at_shutdown(void)
 {
     struct q_buf file = {0};
-    bool freezes = file_read_path(PROXMOX "/datacenter.cfg", &file) &&
-                   strstr((const char *)q_buf_bytes(&file), "shutdown_policy=freeze") != NULL;
+    bool migrates = file_read_path(PROXMOX "/datacenter.cfg", &file) &&
+                    strstr((const char *)q_buf_bytes(&file), "shutdown_policy=migrate") != NULL;
 
     q_buf_fini(&file);
-    return freezes;
+    return migrates;
 }
 
 const char *guests_forecast(const void *answer, json_t *issues)
@@ -211,7 +217,7 @@ const char *guests_forecast(const void *answer, json_t *issues)
                                     .rules = read_sections(PROXMOX "/ha/rules.cfg"),
                                     .storage = read_sections(PROXMOX "/storage.cfg"),
                                     .replication = read_sections(PROXMOX "/replication.cfg")};
-    bool freezes = forecast_is_for("shutdown") && freezes_at_shutdown();
+    bool is_stopped_first = forecast_is_for("shutdown") && !guests_migrate_at_shutdown();
     json_t *service;
     size_t i;
 
@@ -221,7 +227,7 @@ const char *guests_forecast(const void *answer, json_t *issues)
 
         if (json_is_true(json_object_get(service, "unmanaged")))
             continue;
-        cause = freezes ? "policy" : find_obstacle(&cluster, name, node);
+        cause = find_obstacle(&cluster, name, node, is_stopped_first);
         if (cause != NULL)
             issue_add(issues, name, cause, node, false);
     }

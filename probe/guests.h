@@ -8,8 +8,14 @@
 
 #include "probe/managers.h"
 
-/* Its state is the answer, with "nodes" and "services". */
+/*
+ * Adds an issue for each HA guest that is tied to its node. Its state is the answer, with "nodes" and
+ * "services".
+ */
 forecast_function guests_forecast;
+
+/* Returns whether HA's shutdown policy is migrate. Under every other one, a shutdown stops the guests. */
+bool guests_migrate_at_shutdown(void);
 
 /*
  * Reads a file with sections, such as storage.cfg, into a new object: {ID: {"type": TYPE, KEY: VALUE}}. It is

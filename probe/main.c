@@ -14,8 +14,10 @@ int main(int argc, char **argv)
         fprintf(stderr, "%s takes no arguments. See SERVICES in quorate(8).\n", argv[0]);
         return EXIT_FAILURE;
     }
-    /* cron's $PATH lacks Pacemaker's tools. */
-    setenv("PATH", "/usr/sbin:/usr/local/sbin:/usr/bin:/usr/local/bin", true);
+    /* cron's $PATH lacks Pacemaker's tools. Whoever examines a state file may bring other ones. */
+    if (getenv("CIB_file") == NULL)
+        setenv("PATH", "/usr/sbin:/usr/local/sbin:/usr/bin:/usr/local/bin", true);
+    setenv("TZ", "UTC0", true); /* crm_mon prints local times, without their zone */
     answer = json_object();
     if (!proxmox_describe(answer))
         (void)pacemaker_describe(answer);

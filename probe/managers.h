@@ -17,14 +17,19 @@
 #define WEIGHT_PRIMARY 10000000LL
 #define WEIGHT_PRIORITY 1000000000LL
 
-/* False: this host does not have that manager, and the answer is unchanged. */
+/* Why a node cannot take services: the members "unavailable" and "reason". Both are NULL if it can. */
+struct unavailability {
+    const char *text, *reason;
+};
+
+/* Describe what that manager does. Return false, with the answer unchanged, if this host does not have it. */
 bool proxmox_describe(json_t *answer);
 bool pacemaker_describe(json_t *answer);
 
 /* Whether this is one of Pacemaker's words for "false", which SBD shares. */
 bool pacemaker_is_false(const char *word);
 
-/* Call it last: a reset by SBD overrides what the manager would do without quorum. */
+/* Describes SBD. Call it last: a reset by SBD overrides what the manager would do without quorum. */
 void sbd_describe(json_t *answer);
 
 /* Adds issues. Returns NULL, or a sentence that says why it cannot. */
@@ -52,21 +57,26 @@ static inline bool list_has(const char *list, const char *name)
     return false;
 }
 
-/* Does nothing if `text` is NULL. */
+/* Sets a member to a string, unless `text` is NULL. */
 static inline void answer_set(json_t *answer, const char *key, const char *text)
 {
     json_object_set_new(answer, key, json_string(text));
 }
 
-/* `node` may be NULL. */
+/* Returns a new issue. `node` may be NULL. */
+static inline json_t *issue_new(const char *name, const char *cause, const char *node, bool promoted)
+{
+    return json_pack("{s:s, s:s, s:s*, s:b}", "name", name, "cause", cause, "node", node, "promoted",
+                     promoted);
+}
+
 static inline void issue_add(json_t *issues, const char *name, const char *cause, const char *node,
                              bool promoted)
 {
-    json_array_append_new(issues, json_pack("{s:s, s:s, s:s*, s:b}", "name", name, "cause", cause, "node",
-                                            node, "promoted", promoted));
+    json_array_append_new(issues, issue_new(name, cause, node, promoted));
 }
 
-/* A set is an object whose values do not matter. */
+/* Adds a key to a set, which is an object whose values do not matter. */
 static inline void set_add(json_t *set, const char *key)
 {
     json_object_set_new(set, key, json_true());

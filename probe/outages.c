@@ -1,13 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which of Pacemaker's services should run, or have a promoted instance, and do not. */
+/*
+ * Finds those of Pacemaker's services that do not work in their wanted role. Each of them gets an issue,
+ * unless the administrator has disabled it, or something that it plainly needs. A guess only chooses the
+ * cause.
+ */
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <time.h>
+
+#include <libxml/xpathInternals.h>
 
 #include "common/base/array.h"
 #include "common/probe/probe.h"
 #include "probe/pacemaker.h"
 
-#define RETRIES_MAX 3
+#define RECENT_S 3600 /* of a failure */
+#define MONITOR_MARGIN_S 10
+/* One failure must not keep a service that works pending until that is an outage. */
+#define PROBATION_S_MAX (SERVICES_PENDING_S - 20)
 
 /* ---- what works ---- */
 
@@ -15,7 +26,7 @@ struct name {
     char text[SERVICES_TEXT_SIZE];
 };
 
-/* Without the number of an instance. */
+/* Returns the ID without the number of an instance. */
 static struct name id_of(const xmlNode *element)
 {
     const char *id = attribute(element, "id");
@@ -38,7 +49,8 @@ static struct name service_of(const xmlNode *resource)
 /* crm_mon goes on listing a resource on a dead node until that is fenced. "cached" means online. */
 static bool works(const xmlNode *resource, const char *except)
 {
-    if (has_failed(resource) || has(resource, "role", "Starting") || has(resource, "role", "Stopped"))
+    if (has_failed(resource) || has(resource, "role", "Starting") || has(resource, "role", "Stopping") ||
+        has(resource, "role", "Stopped"))
         return false;
     for (const xmlNode *place = resource->children; place != NULL; place = place->next) {
         if (has(place, "cached", "true") && !has(place, "name", except))
@@ -105,17 +117,13 @@ static bool is_left_alone(const struct state *state, const xmlNode *resource)
 {
     if (!is_blocked(resource))
         return has(resource, "managed", "false");
-    return is_in_maintenance(state, node_of(state, resource)) ||
-           is_true(meta(state, resource, "maintenance")) ||
-           pacemaker_is_false(meta(state, resource, "is-managed"));
+    return is_in_maintenance(state, node_of(state, resource)) || is_unmanaged(state, resource);
 }
 
 static enum role wanted_role(const struct state *state, const xmlNode *resource)
 {
     const char *target = attribute(resource, "target_role");
 
-    if (is_left_alone(state, resource))
-        return ROLE_STOPPED;
     if (strcasecmp(target, "Stopped") == 0 || has(resource, "orphaned", "true") ||
         find(state->summary, "stop-all-resources", "true") != NULL)
         return is_blocked(resource) ? ROLE_STARTED : ROLE_STOPPED;
@@ -129,33 +137,42 @@ static enum role wanted_role(const struct state *state, const xmlNode *resource)
 /*
  * Whoever disables a resource also means to stop those that need it, but crm_mon marks only the one. These
  * paths lead to the constraints in which a resource refers to another one, to a remote node or to a ticket.
- * They serve only to excuse a service that has stopped, and predict nothing.
+ * They serve only to explain a service that has stopped, and predict nothing.
  */
 #define MANDATORY "[not(@kind!='Mandatory' or @score < 1000000 or starts-with(@score, '-'))]"
 static const struct {
     const char *path, *dependent, *needed;
+    bool is_guess;
 } references[] = {
-    {CONSTRAINTS "/rsc_colocation" MANDATORY, "rsc", "with-rsc"},
-    {CONSTRAINTS "/rsc_order[not(@kind!='Mandatory' or @score=0)]", "then", "first"},
-    {CONSTRAINTS "/rsc_location[not(starts-with(@score, '-'))]", "rsc", "node"},
-    {CONSTRAINTS "/rsc_ticket", "rsc", "ticket"},
+    {CONSTRAINTS "/rsc_colocation" MANDATORY, "rsc", "with-rsc", false},
+    {CONSTRAINTS "/rsc_order[not(@kind!='Mandatory' or @score=0)]", "then", "first", false},
+    {CONSTRAINTS "/rsc_location[not(starts-with(@score, '-'))]", "rsc", "node", true},
+    {CONSTRAINTS "/rsc_ticket", "rsc", "ticket", true},
 };
 
-/* Adds to `excused` the IDs that refer to one in `off`. In a resource set, any may need any other. */
-static void follow_references(xmlDoc *cib, const json_t *off, json_t *excused)
+/* Adds to `excused` the IDs that refer to one in `off`. */
+static void follow_references(xmlDoc *cib, bool may_guess, const json_t *off, json_t *excused)
 {
-    xmlNodeSet *members =
-        select_all(cib, CONSTRAINTS "/*[not(self::rsc_location)]" MANDATORY "/resource_set/*");
-
     for (size_t k = 0; k < ARRAY_COUNT(references); k++) {
-        xmlNodeSet *set = select_all(cib, references[k].path);
+        xmlNodeSet *set;
 
+        if (references[k].is_guess && !may_guess)
+            continue;
+        set = select_all(cib, references[k].path);
         for (int i = 0; i < set->nodeNr; i++) {
             if (set_has(off, attribute(set->nodeTab[i], references[k].needed)))
                 set_add(excused, attribute(set->nodeTab[i], references[k].dependent));
         }
         xmlXPathFreeNodeSet(set);
     }
+}
+
+/* Does the same for resource sets, with the guess that any member needs any other. */
+static void follow_sets(xmlDoc *cib, const json_t *off, json_t *excused)
+{
+    xmlNodeSet *members =
+        select_all(cib, CONSTRAINTS "/*[not(self::rsc_location)]" MANDATORY "/resource_set/*");
+
     for (int i = 0; i < members->nodeNr; i++) {
         const xmlNode *constraint = members->nodeTab[i]->parent->parent;
 
@@ -195,25 +212,32 @@ static void add_tickets_and_schedules(const struct state *state, json_t *off, js
     xmlXPathFreeNodeSet(set);
 }
 
-/* A new set of the resources that are stopped or unpromoted on purpose, with their groups and clones. */
-static json_t *find_off_on_purpose(const struct state *state, const json_t *roles)
+/*
+ * Returns a new set of the resources that are stopped or unpromoted on purpose, with their groups and clones.
+ * With `may_guess`, it also has those for which that is merely possible.
+ */
+static json_t *find_off_on_purpose(const struct state *state, const json_t *roles, bool may_guess)
 {
     json_t *off = json_object(), *excused = json_object();
     size_t known;
 
-    add_tickets_and_schedules(state, off, excused);
+    if (may_guess)
+        add_tickets_and_schedules(state, off, excused);
     do {
         known = json_object_size(off) + json_object_size(excused);
-        follow_references(state->cib, off, excused);
+        follow_references(state->cib, may_guess, off, excused);
+        if (may_guess)
+            follow_sets(state->cib, off, excused);
         for (int i = 0; i < state->resources->nodeNr; i++) {
             const xmlNode *resource = state->resources->nodeTab[i];
             enum role role = role_in(roles, service_of(resource).text);
+            bool is_off;
 
             if (role >= full_role(state, resource) || has(resource, "orphaned", "true"))
                 continue;
-            if (role < wanted_role(state, resource) && !is_excused(resource, off, excused))
-                continue;
-            for (const xmlNode *at = resource; !is_element(at, "resources"); at = at->parent)
+            is_off = role >= wanted_role(state, resource) || is_excused(resource, off, excused) ||
+                     (may_guess && is_left_alone(state, resource));
+            for (const xmlNode *at = resource; is_off && !is_element(at, "resources"); at = at->parent)
                 set_add(off, id_of(at).text);
         }
     } while (json_object_size(off) + json_object_size(excused) > known);
@@ -221,35 +245,16 @@ static json_t *find_off_on_purpose(const struct state *state, const json_t *role
     return off;
 }
 
-/* ---- why a service is down ---- */
+/* ---- failures ---- */
 
-/* With start-failure-is-fatal=false, a resource can be "starting" for ever. The last operation comes last. */
-static bool retries_in_vain(const xmlNode *history)
-{
-    long long count = score(attribute(history, "fail-count"));
-    bool start_has_failed = false;
-
-    for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
-        if (has(operation, "task", "start"))
-            start_has_failed = !has(operation, "rc", "0");
-    }
-    return start_has_failed && count >= RETRIES_MAX &&
-           exists(history->doc, "/*/failures/*[@op_key='%s_start_0']", attribute(history, "id"));
-}
-
-static bool is_over_threshold(const xmlNode *history)
+bool is_over_threshold(const xmlNode *history)
 {
     long long threshold = score(attribute(history, "migration-threshold"));
 
     return threshold > 0 && score(attribute(history, "fail-count")) >= threshold;
 }
 
-bool keeps_failing(const xmlNode *history)
-{
-    return is_over_threshold(history) || retries_in_vain(history);
-}
-
-/* NULL: the resource has no fail count on that node. */
+/* Returns the resource's element of state->failures for that node, or NULL if it has no fail count there. */
 static const xmlNode *failures_on(const struct state *state, const xmlNode *resource, const xmlNode *node)
 {
     for (int i = 0; i < state->failures->nodeNr; i++) {
@@ -262,39 +267,111 @@ static const xmlNode *failures_on(const struct state *state, const xmlNode *reso
     return NULL;
 }
 
-struct outage {
+/* Returns the seconds since the last failure, or RECENT_S if crm_mon does not tell. */
+static long long failed_ago_s(const xmlNode *history)
+{
+    struct tm fields = {0};
+
+    if (strptime(attribute(history, "last-failure"), "%a %b %d %T %Y", &fields) == NULL)
+        return RECENT_S;
+    return llabs(time(NULL) - timegm(&fields));
+}
+
+/*
+ * Returns whether the resource has been recovered so recently that its monitor has not confirmed that yet.
+ * Pacemaker lists a service that dies after each start as started nearly all the time.
+ */
+static bool is_on_probation(const xmlNode *history)
+{
+    long long recovery_ms = 0, interval_ms = 0;
+
+    if (history == NULL)
+        return false;
+    for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
+        long long own_ms = atoll(attribute(operation, "interval"));
+
+        recovery_ms += atoll(attribute(operation, "exec-time"));
+        interval_ms = MAX(interval_ms, own_ms);
+    }
+    return failed_ago_s(history) <
+           MIN((recovery_ms + interval_ms) / 1000 + MONITOR_MARGIN_S, PROBATION_S_MAX);
+}
+
+/* Returns a node on which the resource may be tried again, although it has failed there often; or NULL. */
+static const xmlNode *find_frequent_failures(const struct state *state, const xmlNode *resource)
+{
+    for (int i = 0; i < state->nodes->nodeNr; i++) {
+        const xmlNode *history = failures_on(state, resource, state->nodes->nodeTab[i]);
+
+        if (history != NULL && score(attribute(history, "fail-count")) >= FAILURES_MANY &&
+            !is_over_threshold(history) && failed_ago_s(history) < RECENT_S)
+            return state->nodes->nodeTab[i];
+    }
+    return NULL;
+}
+
+/* Returns a new object as list_roles() does, but without the instances that are on probation. */
+static json_t *list_proven_roles(const struct state *state)
+{
+    xmlNodeSet *proven = xmlXPathNodeSetCreate(NULL);
+    json_t *roles;
+
+    if (proven == NULL)
+        exit(EXIT_FAILURE);
+    for (int i = 0; i < state->resources->nodeNr; i++) {
+        xmlNode *resource = state->resources->nodeTab[i];
+
+        if (!is_on_probation(failures_on(state, resource, node_of(state, resource))))
+            (void)xmlXPathNodeSetAddUnique(proven, resource);
+    }
+    roles = list_roles(proven, "");
+    xmlXPathFreeNodeSet(proven);
+    return roles;
+}
+
+/* ---- why a service does not work ---- */
+
+struct explanation {
     const char *cause;
     const xmlNode *node; /* that the cause concerns, or NULL */
-    bool is_certain;     /* whatever else Pacemaker is busy with */
+    bool is_suspect;     /* Pacemaker may have given up, which shows once it is idle */
 };
 
-static struct outage explain(const struct state *state, const xmlNode *resource)
+/* `is_idle` says that Pacemaker is known to have nothing left to do. */
+static struct explanation explain(const struct state *state, const xmlNode *resource, bool is_idle)
 {
     const xmlNode *place = node_of(state, resource), *unclean = find(state->nodes, "unclean", "true");
-    bool has_failures = false, has_node_to_try = false;
+    const xmlNode *retried = NULL;
+    bool has_failures = false, has_node_to_try = false, is_given_up = false;
 
-    if (has(place, "unclean", "true") && has(place, "type", "member"))
-        return (struct outage){"unfenced", place, has_fencing_failed(state, place)};
+    if (has(place, "unclean", "true") && has(place, "type", "member")) {
+        if (is_idle || has_fencing_failed(state, place))
+            return (struct explanation){"unfenced", place, false};
+        return (struct explanation){"starting", NULL, true};
+    }
     if (is_blocked(resource))
-        return (struct outage){"blocked", place, true};
+        return (struct explanation){"blocked", place, false};
     for (int i = 0; i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i], *history = failures_on(state, resource, node);
 
+        is_given_up |= is_over_threshold(history);
         has_failures |= history != NULL;
-        if (why_unavailable(state, node) != NULL || is_over_threshold(history))
+        if (why_unavailable(state, node).text != NULL || is_over_threshold(history))
             continue;
-        if (history != NULL && retries_in_vain(history))
-            return (struct outage){"failed", NULL, true};
         has_node_to_try = true;
+        if (history != NULL && failed_ago_s(history) < SERVICES_PENDING_S)
+            retried = node;
     }
     if (has_node_to_try && has_fencing_failed(state, unclean))
-        return (struct outage){"unfenced", unclean, true};
-    if (has_failures)
-        return (struct outage){"failed", NULL, !has_node_to_try};
-    return (struct outage){"unplaced", NULL, false};
+        return (struct explanation){"unfenced", unclean, false};
+    if (is_given_up && (is_idle || !has_node_to_try))
+        return (struct explanation){"failed", NULL, false};
+    if (is_idle)
+        return (struct explanation){has_failures && has_node_to_try ? "failed" : "unplaced", NULL, false};
+    return (struct explanation){retried != NULL ? "restarting" : "starting", retried, true};
 }
 
-/* Then it is no excuse that the service refers to one that is disabled. */
+/* Returns whether the resource has failed itself. Then it is no excuse that it refers to a disabled one. */
 static bool is_broken_itself(const struct state *state, const xmlNode *resource)
 {
     for (int i = 0; i < state->nodes->nodeNr; i++) {
@@ -304,44 +381,90 @@ static bool is_broken_itself(const struct state *state, const xmlNode *resource)
     return has_failed(resource) || has(node_of(state, resource), "unclean", "true");
 }
 
-/* An outage ends when the service runs, not when Pacemaker gets busy with something else. */
-static json_t *recall_outages(void)
-{
-    static struct services_report last;
-    json_t *names = json_object();
+/* What is known about all services. Each member is keyed by their names. */
+struct survey {
+    json_t *roles, *proven_roles;
+    json_t *off, *maybe_off;
+    const json_t *confirmed;
+};
 
-    if (!services_probe_recall(&last))
-        return names;
-    for (uint32_t i = 0; i < last.issue_count; i++) {
-        if (service_is_down(&last.issues[i]))
-            set_add(names, last.issues[i].name);
+/* Returns a cause of NULL if the service works, or is stopped on purpose. */
+static struct explanation examine(const struct state *state, const struct survey *survey,
+                                  const xmlNode *resource)
+{
+    struct name service = service_of(resource);
+    enum role wanted = wanted_role(state, resource);
+
+    if (role_in(survey->proven_roles, service.text) >= wanted)
+        return (struct explanation){0};
+    if (role_in(survey->roles, service.text) >= wanted) {
+        /* Of a clone's instances, only one in the wanted role names the node. */
+        if (!works(resource, "") || (wanted == ROLE_PROMOTED && !is_promoted(resource)))
+            return (struct explanation){0};
+        return (struct explanation){"restarting", node_of(state, resource), false};
     }
-    return names;
+    if (set_has(survey->off, service.text) && !is_broken_itself(state, resource))
+        return (struct explanation){0};
+    if (is_left_alone(state, resource) ||
+        (set_has(survey->maybe_off, service.text) && !is_broken_itself(state, resource)))
+        return (struct explanation){"maybe_intended", NULL, false};
+    return explain(state, resource, set_has(survey->confirmed, service.text));
 }
 
-json_t *list_outages(const struct state *state, const json_t *confirmed, json_t *suspects)
+static const char *name_of(const xmlNode *node)
 {
-    json_t *roles = list_roles(state->resources, ""), *off = find_off_on_purpose(state, roles);
-    json_t *earlier = recall_outages(), *outages = json_array();
+    return node != NULL ? attribute(node, "name") : NULL;
+}
+
+/* Adds an issue to an object, by a key that all instances of the service share. */
+static void note(json_t *issues, const char *kind, const char *service, struct explanation found,
+                 bool promoted)
+{
+    char key[sizeof(struct name) + 16];
+
+    snprintf(key, sizeof(key), "%s %s", kind, service);
+    /* One instance may be merely waiting for another, which Pacemaker has given up. */
+    if (!found.is_suspect || !set_has(issues, key))
+        json_object_set_new(issues, key, issue_new(service, found.cause, name_of(found.node), promoted));
+}
+
+json_t *list_issues(const struct state *state, const json_t *confirmed, json_t *suspects)
+{
+    json_t *roles = list_roles(state->resources, ""), *issues = json_object(), *list = json_array(), *issue;
+    const struct survey survey = {.roles = roles,
+                                  .proven_roles = list_proven_roles(state),
+                                  .off = find_off_on_purpose(state, roles, false),
+                                  .maybe_off = find_off_on_purpose(state, roles, true),
+                                  .confirmed = confirmed};
+    const char *key;
 
     for (int i = 0; i < state->resources->nodeNr; i++) {
         const xmlNode *resource = state->resources->nodeTab[i];
+        const xmlNode *failing = find_frequent_failures(state, resource);
+        struct explanation found = examine(state, &survey, resource);
         struct name service = service_of(resource);
-        enum role role = role_in(roles, service.text);
-        struct outage outage;
 
-        if (role >= wanted_role(state, resource) ||
-            (set_has(off, service.text) && !is_broken_itself(state, resource)))
-            continue;
-        outage = explain(state, resource);
-        if (outage.is_certain || set_has(confirmed, service.text) || set_has(earlier, service.text))
-            issue_add(outages, service.text, outage.cause,
-                      outage.node != NULL ? attribute(outage.node, "name") : NULL, role == ROLE_STARTED);
-        else
+        if (found.cause != NULL)
+            note(issues, "state", service.text, found,
+                 role_in(survey.proven_roles, service.text) == ROLE_STARTED);
+        if (found.is_suspect)
             set_add(suspects, service.text);
+        if (wanted_role(state, resource) == ROLE_STOPPED)
+            continue;
+        if (failing != NULL)
+            note(issues, "failures", service.text, (struct explanation){"fails_often", failing, false},
+                 false);
+        if (has(resource, "managed", "false") && is_unmanaged(state, resource))
+            note(issues, "management", service.text, (struct explanation){"unmanaged", NULL, false}, false);
     }
-    json_decref(earlier);
-    json_decref(off);
-    json_decref(roles);
-    return outages;
+    json_object_foreach(issues, key, issue)
+    {
+        json_array_append(list, issue);
+    }
+    json_decref(issues);
+    json_decref(survey.roles);
+    json_decref(survey.proven_roles);
+    json_decref(survey.off);
+    json_decref(survey.maybe_off);
+    return list;
 }

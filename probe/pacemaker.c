@@ -16,10 +16,12 @@
 #include "common/base/array.h"
 #include "common/base/hash.h"
 #include "common/base/text.h"
+#include "common/os/capture.h"
 #include "common/wire/wire.h"
 
 #define CIB_DIRECTORY Q_STATEDIR "/pacemaker/cib"
 #define OPTIONS "/cib/configuration/crm_config/*[not(rule)]/nvpair"
+#define ENABLED_SERVICES RESOURCES "//primitive[not(@class='stonith')]" ENABLED
 #define CONTROLLER_TIMEOUT_MS 3000
 #define EXIT_NOT_CONNECTED 102
 
@@ -154,6 +156,12 @@ const char *meta(const struct state *state, const xmlNode *resource, const char 
     return value != NULL ? value : "";
 }
 
+bool is_unmanaged(const struct state *state, const xmlNode *resource)
+{
+    return is_true(meta(state, resource, "maintenance")) ||
+           pacemaker_is_false(meta(state, resource, "is-managed"));
+}
+
 bool is_promoted(const xmlNode *resource)
 {
     return has(resource, "role", "Promoted") || has(resource, "role", "Master");
@@ -211,17 +219,19 @@ bool is_in_maintenance(const struct state *state, const xmlNode *node)
     return has(node, "maintenance", "true") || find(state->summary, "maintenance-mode", "true") != NULL;
 }
 
-const char *why_unavailable(const struct state *state, const xmlNode *node)
+struct unavailability why_unavailable(const struct state *state, const xmlNode *node)
 {
     static const struct {
-        const char *attribute, *value, *why;
+        const char *attribute, *value;
+        struct unavailability why;
     } reasons[] = {
-        {"pending", "true", "has not joined Pacemaker yet"},
-        {"online", "false", "is offline in Pacemaker"},
-        {"unclean", "true", "is about to be fenced"},
-        {"shutdown", "true", "is shutting down"},
-        {"standby", "true", "is in standby"},
-        {"health", "red", unhealthy},
+        {"pending", "true", {"has not joined Pacemaker yet", NULL}},
+        {"online", "false", {"is offline in Pacemaker", "stopped"}},
+        {"unclean", "true", {"is about to be fenced", NULL}},
+        {"shutdown", "true", {"is shutting down", NULL}},
+        {"standby_onfail", "true", {"is in standby after a failure", NULL}},
+        {"standby", "true", {"is in standby", "standby"}},
+        {"health", "red", {unhealthy, NULL}},
     };
 
     for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
@@ -230,8 +240,10 @@ const char *why_unavailable(const struct state *state, const xmlNode *node)
     }
     if (has(node, "health", "yellow") &&
         strcasecmp(option(state->options, "node-health-strategy"), "only-green") == 0)
-        return unhealthy;
-    return is_in_maintenance(state, node) ? "is in maintenance mode" : NULL;
+        return (struct unavailability){unhealthy, NULL};
+    if (is_in_maintenance(state, node))
+        return (struct unavailability){"is in maintenance mode", "maintenance"};
+    return (struct unavailability){0};
 }
 
 static json_t *list_nodes(const struct state *state)
@@ -240,13 +252,14 @@ static json_t *list_nodes(const struct state *state)
 
     for (int i = 0; i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i];
+        struct unavailability why = why_unavailable(state, node);
 
         if (has(node, "type", "member"))
             json_array_append_new(
-                nodes, json_pack("{s:s, s:I, s:s*, s:b, s:b}", "name", attribute(node, "name"), "id",
-                                 strtoll(attribute(node, "id"), NULL, 10), "unavailable",
-                                 why_unavailable(state, node), "unclean", has(node, "unclean", "true"),
-                                 "fencing_failed", has_fencing_failed(state, node)));
+                nodes, json_pack("{s:s, s:I, s:s*, s:s*, s:b, s:b}", "name", attribute(node, "name"), "id",
+                                 strtoll(attribute(node, "id"), NULL, 10), "unavailable", why.text, "reason",
+                                 why.reason, "unclean", has(node, "unclean", "true"), "fencing_failed",
+                                 has_fencing_failed(state, node)));
     }
     return nodes;
 }
@@ -275,7 +288,7 @@ static bool stays(const struct state *state, const xmlNode *resource, const char
 /* As for priority-fencing-delay, promotion adds 1 to a priority other than 0. */
 static long long weigh(const struct state *state, const xmlNode *node)
 {
-    const char *unavailable = why_unavailable(state, node);
+    const char *unavailable = why_unavailable(state, node).text;
     long long priorities = 0, weight = unavailable == NULL ? WEIGHT_AVAILABLE : 0;
 
     for (int i = 0; i < state->places->nodeNr; i++) {
@@ -346,30 +359,32 @@ static bool is_idle(const struct state *state)
     if (has(dc, "online", "false") ||
         exists(state->status, "/*/resources//resource[@pending or contains(@role, 'ing')]"))
         return false;
-    /* A controller that does not answer will not start anything either. */
-    if (getenv("CIB_file") != NULL || run_tool(argv, CONTROLLER_TIMEOUT_MS, &reply) != 0)
+    if (getenv("CIB_file") != NULL)
         return true;
+    if (run_tool(argv, CONTROLLER_TIMEOUT_MS, &reply) != 0)
+        return false;
     idle = !exists(reply, "/*/*[@state != 'S_IDLE']");
     xmlFreeDoc(reply);
     return idle;
 }
 
 /*
- * A service that does not run may be about to start. It is down if the controller is idle, and the service
- * does not run after that either. So this may replace the state by a newer one.
+ * Lists the issues of the services. One that does not run may be about to start. Pacemaker has given it up if
+ * the controller is idle, and it does not run after that either. So this may replace the state by a newer
+ * one.
  */
-static json_t *find_outages(struct state *state)
+static json_t *find_issues(struct state *state)
 {
     json_t *suspects = json_object();
-    json_t *outages = list_outages(state, NULL, suspects);
+    json_t *issues = list_issues(state, NULL, suspects);
 
     if (json_object_size(suspects) > 0 && can_act(state) && is_idle(state) &&
         ask_crm_mon(state->cib, true, state) == 0) {
-        json_decref(outages);
-        outages = list_outages(state, suspects, NULL);
+        json_decref(issues);
+        issues = list_issues(state, suspects, NULL);
     }
     json_decref(suspects);
-    return outages;
+    return issues;
 }
 
 /* It changes with the configuration and the status, but not with the time. */
@@ -400,19 +415,34 @@ static const char *make_forecast(const void *context, json_t *issues)
     return simulate_losses(state, issues) ? NULL : "Pacemaker's crm_simulate has failed.";
 }
 
+/* Returns whether something other than DRBD is promoted. Only DRBD's scores say how good a replica is. */
+static bool has_unchecked_replicas(const struct state *state)
+{
+    for (int i = 0; i < state->resources->nodeNr; i++) {
+        const xmlNode *resource = state->resources->nodeTab[i];
+
+        if (is_promoted(resource) && strstr(attribute(resource, "resource_agent"), "linbit:drbd") == NULL)
+            return true;
+    }
+    return false;
+}
+
 static void describe_state(struct state *state, json_t *answer)
 {
     const xmlNode *own;
 
     if (find(state->nodes, "unclean", "true") != NULL)
         (void)ask_crm_mon(state->cib, true, state);
-    json_object_set_new(answer, "issues", find_outages(state));
+    json_object_set_new(answer, "issues", find_issues(state));
     own = own_node(state);
     if (own != NULL)
         json_object_set_new(answer, "weight", json_integer(weigh(state, own)));
     if (own != NULL && is_in_maintenance(state, own))
         answer_set(answer, "without_quorum", "freeze");
-    answer_set(answer, "checked", "Pacemaker's scheduler says so, assuming that every start succeeds.");
+    json_object_set_new(answer, "maintenance", json_boolean(is_in_maintenance(state, NULL)));
+    json_object_set_new(answer, "checked",
+                        json_sprintf("Pacemaker's scheduler says so, assuming that every start succeeds.%s",
+                                     has_unchecked_replicas(state) ? " Replication was not checked." : ""));
     json_object_set_new(answer, "nodes", list_nodes(state));
     json_object_set_new(answer, "services", list_services(state));
     add_fencing_issues(state, answer);
@@ -439,6 +469,33 @@ static bool has_unmanaged(xmlDoc *cib)
     return found;
 }
 
+/* Returns whether corosync says that Pacemaker's controller runs on none of its members. */
+static bool runs_nowhere(void)
+{
+    const char *argv[] = {"corosync-cpgtool", NULL};
+    struct capture run = {.argv = argv, .timeout_ms = CONTROLLER_TIMEOUT_MS, .cancel_fd = -1};
+    bool is_absent = capture_run(&run) == Q_OK && run.status == 0 &&
+                     memmem(q_buf_bytes(&run.output), run.output.size, "\ncrmd", strlen("\ncrmd")) == NULL;
+
+    q_buf_fini(&run.output);
+    return is_absent;
+}
+
+static void describe_stopped(xmlDoc *cib, json_t *answer)
+{
+    json_object_set_new(answer, "stopped", json_true());
+    if (has_unmanaged(cib)) {
+        answer_set(answer, "problem",
+                   "Pacemaker is not running on this node, but unmanaged services may be.");
+        return;
+    }
+    answer_set(answer, "problem", "Pacemaker is not running on this node.");
+    json_object_set_new(answer, "weight", json_integer(0));
+    if (exists(cib, ENABLED_SERVICES) && runs_nowhere())
+        json_object_set_new(answer, "issues",
+                            json_pack("[{s:s, s:s}]", "name", "Pacemaker", "cause", "no_manager"));
+}
+
 static void describe_cluster(xmlDoc *cib, json_t *answer)
 {
     struct state state = {0};
@@ -447,13 +504,7 @@ static void describe_cluster(xmlDoc *cib, json_t *answer)
     if (status == TOOL_SILENT) {
         answer_set(answer, "problem", "Pacemaker does not answer crm_mon.");
     } else if (status == EXIT_NOT_CONNECTED) {
-        answer_set(answer, "problem", "Pacemaker is not running on this node.");
-        json_object_set_new(answer, "stopped", json_true());
-        if (has_unmanaged(cib))
-            answer_set(answer, "problem",
-                       "Pacemaker is not running on this node, but unmanaged services may be.");
-        else
-            json_object_set_new(answer, "weight", json_integer(0));
+        describe_stopped(cib, answer);
     } else if (status != 0) {
         json_object_set_new(answer, "problem",
                             json_sprintf("crm_mon --output-as=xml failed (status %d).", status));

@@ -7,14 +7,20 @@
 #include "probe/xml.h"
 
 #define SCORE_INFINITY 1000000
+#define FAILURES_MANY 3 /* a fail count */
 
 /* Paths in the configuration. */
 #define RESOURCES "/cib/configuration/resources"
 #define CONSTRAINTS "/cib/configuration/constraints"
 #define PROMOTABLE_BUNDLES RESOURCES "/bundle[*/@promoted-max > 0 or */@masters > 0]"
+#define ENABLED "[not(ancestor-or-self::*/meta_attributes/nvpair[@name='target-role' and @value='Stopped'])]"
+/* fence_kdump only waits for a crash dump, and fence_heuristics_* only guard another device. */
+#define FENCE_AGENT                                                                                          \
+    "@class='stonith' and @type!='fence_kdump' and not(starts-with(@type, 'fence_heuristics'))"
 #define FENCE_DEVICES                                                                                        \
-    RESOURCES "//primitive[@class='stonith' or @template=" RESOURCES "/template[@class='stonith']/@id]"      \
-              "[not(ancestor-or-self::*/meta_attributes/nvpair[@name='target-role' and @value='Stopped'])]"
+    RESOURCES "//primitive[" FENCE_AGENT " or @template=" RESOURCES "/template[" FENCE_AGENT "]/"            \
+              "@id]" ENABLED
+#define DRBD RESOURCES "//primitive[@provider='linbit' and @type='drbd']"
 
 /* Paths in crm_mon's output. */
 #define SERVICES "resources//resource[not(starts-with(@resource_agent, 'stonith:'))]"
@@ -47,6 +53,9 @@ bool same_resource(const char *one, const char *other);
 const char *meta(const struct state *state, const xmlNode *resource, const char *name);
 #define META_ATTRIBUTES "priority allow-unhealthy-nodes is-managed maintenance promoted-max master-max"
 
+/* Whether the administrator has told Pacemaker to leave this very resource alone. */
+bool is_unmanaged(const struct state *state, const xmlNode *resource);
+
 /* Whether Pacemaker has quorum and a designated controller. A state file needs no controller. */
 bool can_act(const struct state *state);
 
@@ -55,8 +64,8 @@ bool has_failed(const xmlNode *resource);
 bool is_in_maintenance(const struct state *state, const xmlNode *node);
 const xmlNode *own_node(const struct state *state); /* NULL: not known */
 
-/* NULL: it can take services. */
-const char *why_unavailable(const struct state *state, const xmlNode *node);
+/* Says why the node cannot take services. */
+struct unavailability why_unavailable(const struct state *state, const xmlNode *node);
 
 /* ---- outages.c ---- */
 
@@ -69,14 +78,15 @@ enum role { ROLE_STOPPED, ROLE_STARTED, ROLE_PROMOTED };
 json_t *list_roles(const xmlNodeSet *resources, const char *except);
 enum role role_in(const json_t *roles, const char *service);
 
-/* For one of state.failures: whether Pacemaker has given that node up, or retries the start there in vain. */
-bool keeps_failing(const xmlNode *history);
+/* Whether an element of state.failures has reached its migration-threshold. `history` may be NULL. */
+bool is_over_threshold(const xmlNode *history);
 
 /*
- * A new array with an issue for each service that is down. A service that may only be starting is added to
- * the set `suspects` instead, unless it is in the set `confirmed`. Either set may be NULL.
+ * Returns a new array with an issue for each service that does not work in its wanted role, fails often, or
+ * is unmanaged. Adds to the set `suspects` the services that do not work, although Pacemaker has not visibly
+ * given up. Those in the set `confirmed` count as given up. Either set may be NULL.
  */
-json_t *list_outages(const struct state *state, const json_t *confirmed, json_t *suspects);
+json_t *list_issues(const struct state *state, const json_t *confirmed, json_t *suspects);
 
 /* ---- fencing.c ---- */
 
@@ -92,7 +102,7 @@ bool forecast_fencing(const struct state *state, json_t *issues);
 
 /* ---- simulate.c ---- */
 
-/* Adds an issue for each service that would be lost with a node. False: a tool has failed. */
+/* Adds an issue for each service that would be lost with a node. Returns false if a tool has failed. */
 bool simulate_losses(const struct state *state, json_t *issues);
 
 #endif

@@ -27,15 +27,20 @@
 
 struct state {
     json_t *members, *guests, *ha;           /* the files; NULL if missing */
-    json_t *running_here, *reported_running; /* sets of guest IDs, as the keys of objects */
+    json_t *running_here, *reported_running; /* objects whose keys are guest IDs */
 };
+
+static struct unavailability why_unavailable(const struct state *state, const char *name);
 
 /* ---- which guests run ---- */
 
 #define ID_SIZE 16
 #define ID "%15[0-9]"
 
-/* In .rrd, pvestatd publishes "pve-vm-9.0/ID:UPTIME:...", or "pve2.3-vm/..." before version 9. */
+/*
+ * Returns a new object that says for each guest in .rrd whether it runs. There pvestatd publishes
+ * "pve-vm-9.0/ID:UPTIME:...", or "pve2.3-vm/..." before version 9.
+ */
 static json_t *find_reported_running(void)
 {
     FILE *file = fopen(PROXMOX "/.rrd", "re");
@@ -45,8 +50,10 @@ static json_t *find_reported_running(void)
     if (file == NULL)
         return ids;
     while (fgets(line, sizeof(line), file) != NULL) {
-        if (sscanf(line, "%31[^/]/" ID ":%1[1-9]", kind, id, digit) == 3 && strstr(kind, "-vm") != NULL)
-            json_object_set_new(ids, id, json_true());
+        int count = sscanf(line, "%31[^/]/" ID ":%1[1-9]", kind, id, digit);
+
+        if (count >= 2 && strstr(kind, "-vm") != NULL)
+            json_object_set_new(ids, id, json_boolean(count == 3));
     }
     fclose(file);
     return ids;
@@ -99,15 +106,29 @@ static void drop_incoming(struct state *state)
     }
 }
 
-/* Without quorum, HA's state is not updated. After a reset, it still has this node's guests as started. */
-static bool is_started_by_ha(const struct state *state, const json_t *guest)
+static bool is_online(const struct state *state, const char *name)
 {
-    const json_t *quorate = json_object_get(json_object_get(state->members, "cluster"), "quorate");
+    const json_t *node = json_object_get(json_object_get(state->members, "nodelist"), name);
 
-    if (quorate != NULL && json_integer_value(quorate) == 0)
+    return json_integer_value(json_object_get(node, "online")) != 0;
+}
+
+/*
+ * Returns whether the guest is seen to run. HA's state "started" is only what it wants. Its flag "running" is
+ * the result of a check by that node's pve-ha-lrm, and stands in for pvestatd as long as the node is
+ * available.
+ */
+static bool is_running(const struct state *state, const char *id, const json_t *ha)
+{
+    const char *node = text(json_object_get(json_object_get(state->guests, "ids"), id), "node");
+
+    if (has(state->members, "nodename", node))
+        return set_has(state->running_here, id);
+    if (!is_online(state, node))
         return false;
-    return has(guest, "state", "started") || has(guest, "state", "migrate") ||
-           has(guest, "state", "relocate");
+    if (set_has(state->reported_running, id))
+        return json_is_true(json_object_get(state->reported_running, id));
+    return has(ha, "state", "started") && set_has(ha, "running") && why_unavailable(state, node).text == NULL;
 }
 
 static json_t *list_services(const struct state *state)
@@ -120,63 +141,57 @@ static json_t *list_services(const struct state *state)
         const char *node = text(guest, "node");
         const json_t *ha;
         char name[32];
-        bool runs;
 
         snprintf(name, sizeof(name), "%s:%s", has(guest, "type", "qemu") ? "vm" : "ct", id);
         ha = json_object_get(json_object_get(state->ha, "service_status"), name);
-        if (has(state->members, "nodename", node))
-            runs = json_object_get(state->running_here, id) != NULL;
-        else
-            runs = json_object_get(state->reported_running, id) != NULL;
-        runs = runs || is_started_by_ha(state, ha);
-        if (runs && json_object_get(json_object_get(state->members, "nodelist"), node) != NULL)
+        if (is_running(state, id, ha) && set_has(json_object_get(state->members, "nodelist"), node))
             json_array_append_new(
                 services, json_pack("{s:s, s:s, s:b}", "name", name, "node", node, "unmanaged", ha == NULL));
     }
     return services;
 }
 
-/* ---- outages ---- */
+/* ---- HA guests that do not work ---- */
 
-static bool is_online(const struct state *state, const char *name)
+/*
+ * Returns the cause, or NULL if the guest works. A guest stays in recovery only if there is no node for it.
+ */
+static const char *why_not_working(const struct state *state, const char *id, const json_t *ha)
 {
-    const json_t *node = json_object_get(json_object_get(state->members, "nodelist"), name);
-
-    return json_integer_value(json_object_get(node, "online")) != 0;
-}
-
-/* NULL: HA runs the guest, or is at work. A guest stays in recovery only if there is no node for it. */
-static const char *why_down(const struct state *state, const json_t *guest)
-{
-    if (has(guest, "state", "error"))
-        return "failed";
-    if (has(guest, "state", "recovery"))
+    if (has(ha, "state", "recovery"))
         return "unplaced";
-    if (has(guest, "state", "freeze") && !is_online(state, text(guest, "node")))
-        return "frozen";
-    return NULL;
+    if (is_running(state, id, ha))
+        return has(ha, "state", "error") ? "unmanaged" : NULL;
+    if (has(ha, "state", "error"))
+        return "failed";
+    if (has(ha, "state", "freeze") || set_has(state->ha, "disarm"))
+        return "maybe_intended";
+    return "starting";
 }
 
-static json_t *list_outages(const struct state *state)
+/* Goes by the configuration, because HA's state lacks a guest until a master has taken it up. */
+static json_t *list_issues(const struct state *state)
 {
-    json_t *outages = json_array(), *resources = NULL, *guest;
-    const char *name;
+    json_t *issues = json_array(), *resources = read_sections(PROXMOX "/ha/resources.cfg"), *wanted;
+    const char *id;
 
-    json_object_foreach(json_object_get(state->ha, "service_status"), name, guest)
+    json_object_foreach(resources, id, wanted)
     {
-        const char *cause = why_down(state, guest);
-        const json_t *wanted;
+        const char *cause;
+        const json_t *ha;
+        char name[32];
 
-        if (cause == NULL)
+        if (has(wanted, "state", "stopped") || has(wanted, "state", "disabled") ||
+            has(wanted, "state", "ignored"))
             continue;
-        if (resources == NULL)
-            resources = read_sections(PROXMOX "/ha/resources.cfg");
-        wanted = json_object_get(resources, guest_id(name));
-        if (!has(wanted, "state", "stopped") && !has(wanted, "state", "disabled"))
-            issue_add(outages, name, cause, text(guest, "node"), false);
+        snprintf(name, sizeof(name), "%s:%s", text(wanted, "type"), id);
+        ha = json_object_get(json_object_get(state->ha, "service_status"), name);
+        cause = why_not_working(state, id, ha);
+        if (cause != NULL)
+            issue_add(issues, name, cause, text(ha, "node"), false);
     }
     json_decref(resources);
-    return outages;
+    return issues;
 }
 
 /* ---- nodes ---- */
@@ -223,24 +238,24 @@ static bool would_be_reset(const struct state *state)
     return !is_idle && access(WATCHDOG_ARMED, F_OK) == 0;
 }
 
-/* NULL: it can take guests. */
-static const char *why_unavailable(const struct state *state, const char *name)
+/* Says why the node cannot take guests. */
+static struct unavailability why_unavailable(const struct state *state, const char *name)
 {
-    const char *why = NULL;
+    struct unavailability why = {0};
     json_t *lrm;
 
     if (!is_online(state, name))
-        return "is offline in Proxmox VE";
+        return (struct unavailability){"is offline in Proxmox VE", NULL};
     if (!uses_ha(state))
-        return NULL;
+        return why;
     lrm = read_lrm_status(name);
     if (has(lrm, "mode", "maintenance"))
-        why = "is in maintenance mode";
+        why = (struct unavailability){"is in maintenance mode", "maintenance"};
     else if (has(lrm, "mode", "disarm"))
-        why = "has HA disarmed";
+        why = (struct unavailability){"has HA disarmed", NULL};
     else if (!has(lrm, "mode", "active") ||
              json_integer_value(json_object_get(lrm, "timestamp")) < time(NULL) - LRM_SILENT_S)
-        why = "has no working pve-ha-lrm";
+        why = (struct unavailability){"has no working pve-ha-lrm", "stopped"};
     json_decref(lrm);
     return why;
 }
@@ -252,9 +267,11 @@ static json_t *list_nodes(const struct state *state)
 
     json_object_foreach(json_object_get(state->members, "nodelist"), name, node)
     {
-        json_array_append_new(nodes,
-                              json_pack("{s:s, s:O*, s:s*}", "name", name, "id", json_object_get(node, "id"),
-                                        "unavailable", why_unavailable(state, name)));
+        struct unavailability why = why_unavailable(state, name);
+
+        json_array_append_new(nodes, json_pack("{s:s, s:O*, s:s*, s:s*}", "name", name, "id",
+                                               json_object_get(node, "id"), "unavailable", why.text, "reason",
+                                               why.reason));
     }
     return nodes;
 }
@@ -265,7 +282,7 @@ static json_t *list_nodes(const struct state *state)
  */
 static long long weigh(const struct state *state, bool is_armed)
 {
-    bool is_available = why_unavailable(state, text(state->members, "nodename")) == NULL;
+    bool is_available = why_unavailable(state, text(state->members, "nodename")).text == NULL;
     long long count = (long long)json_object_size(state->running_here);
 
     if (!is_available && count == 0)
@@ -293,14 +310,14 @@ static void describe_state(const struct state *state, json_t *answer)
         json_object_set_new(answer, "stopped", json_true());
         return;
     }
-    answer_set(answer, "checked",
-               "Free memory and the age of replicas were not checked. "
-               "By default, HA moves guests at a shutdown, but not at a reboot.");
+    answer_set(answer, "checked", "Free memory and the age of replicas were not checked.");
+    json_object_set_new(answer, "maintenance", json_boolean(set_has(state->ha, "disarm")));
     json_object_set_new(answer, "nodes", list_nodes(state));
     json_object_set_new(answer, "services", list_services(state));
-    json_object_set_new(answer, "issues", list_outages(state));
+    json_object_set_new(answer, "issues", list_issues(state));
     if (!uses_ha(state))
         return;
+    json_object_set_new(answer, "shutdown_waits", json_boolean(guests_migrate_at_shutdown()));
     forecast_describe(answer, 0, guests_forecast, answer);
     if (written != NULL && json_integer_value(written) < time(NULL) - MASTER_SILENT_S)
         answer_set(answer, "forecast_problem", "HA has no working master (pve-ha-crm).");

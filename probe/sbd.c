@@ -45,6 +45,7 @@ static struct settings read_settings(const char *path)
 
 void sbd_describe(json_t *answer)
 {
+    const char *policy = json_string_value(json_object_get(answer, "without_quorum"));
     struct settings settings, other;
 
     if (access(Q_RUNDIR "/sbd.pid", F_OK) != 0)
@@ -58,7 +59,9 @@ void sbd_describe(json_t *answer)
         settings.timeout_s = 0;
     else if (settings.timeout_s == 0)
         settings.timeout_s = TIMEOUT_DEFAULT_S;
-    if (!settings.has_disk && !settings.ignores_pacemaker)
+    /* Nor does SBD reset a node whose Pacemaker ignores quorum. */
+    if (!settings.has_disk && !settings.ignores_pacemaker &&
+        (policy == NULL || strcmp(policy, "ignore") != 0))
         answer_set(answer, "without_quorum", "reset");
     json_object_set_new(
         answer, "watchdog",

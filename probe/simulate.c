@@ -12,6 +12,7 @@
 #include "probe/pacemaker.h"
 
 #define TRANSITIONS_MAX 4 /* some moves take several, and a few configurations never settle */
+#define DRBD_GOOD_SCORE 1000
 
 /* Runs transitions on the file until nothing is left to do. Returns as list_roles() does, or NULL. */
 static json_t *settle(const char *path, const char *except, int transitions)
@@ -69,6 +70,27 @@ static void request_shutdown(xmlNode *node_state)
     set_attribute(pair, "value", now);
 }
 
+/*
+ * Forbids the promotion of DRBD on nodes without good data, and adds those resources to the set `lagging`.
+ * Its agent gives them a small positive score, so the scheduler would try them, and the promotion would fail.
+ */
+static void rule_out_bad_replicas(xmlDoc *cib, json_t *lagging)
+{
+    static const char prefix[] = "master-";
+    xmlNodeSet *pairs = select_all(cib, "/cib/status//nvpair[starts-with(@name, 'master-')]");
+
+    for (int i = 0; i < pairs->nodeNr; i++) {
+        const char *name = attribute(pairs->nodeTab[i], "name") + strlen(prefix);
+
+        if (score(attribute(pairs->nodeTab[i], "value")) < DRBD_GOOD_SCORE &&
+            exists(cib, DRBD "[@id='%s']", name)) {
+            set_attribute(pairs->nodeTab[i], "value", "-INFINITY");
+            set_add(lagging, name);
+        }
+    }
+    xmlXPathFreeNodeSet(pairs);
+}
+
 static json_t *roles_without(const struct state *state, xmlDoc *cib, const char *path, const char *node)
 {
     bool shuts_down = forecast_is_for("shutdown");
@@ -94,19 +116,21 @@ static json_t *roles_without(const struct state *state, xmlDoc *cib, const char 
     return roles;
 }
 
-/* Nobody expects an unmanaged service to fail over, but it still stops at a shutdown. */
-static void add_losses(const struct state *state, json_t *before, const json_t *after, const char *node,
-                       json_t *issues)
+/* Adds the services that are worse off afterwards. An unmanaged one has an issue already, unless it stops. */
+static void add_losses(const struct state *state, json_t *before, const json_t *after, const json_t *lagging,
+                       const char *node, json_t *issues)
 {
     const char *name;
     json_t *role;
 
     json_object_foreach(before, name, role)
     {
+        const char *cause = set_has(lagging, name) ? "replica" : "scheduler";
+
         if (role_in(after, name) >= role_in(before, name))
             continue;
         if (forecast_is_for("shutdown") || !has(find(state->resources, "id", name), "managed", "false"))
-            issue_add(issues, name, "scheduler", node, role_in(after, name) == ROLE_STARTED);
+            issue_add(issues, name, cause, node, role_in(after, name) == ROLE_STARTED);
     }
 }
 
@@ -116,7 +140,10 @@ static bool try_each_node(const struct state *state, const char *path, json_t *i
     json_t *before = settle(path, "", TRANSITIONS_MAX);
     xmlDoc *cib = xmlReadFile(path, NULL, PARSE_OPTIONS);
     bool has_worked = before != NULL && cib != NULL;
+    json_t *lagging = json_object();
 
+    if (has_worked)
+        rule_out_bad_replicas(cib, lagging);
     for (int i = 0; has_worked && json_object_size(before) > 0 && i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i];
         json_t *after;
@@ -126,10 +153,11 @@ static bool try_each_node(const struct state *state, const char *path, json_t *i
         after = roles_without(state, cib, path, attribute(node, "name"));
         has_worked = after != NULL;
         if (has_worked)
-            add_losses(state, before, after, attribute(node, "name"), issues);
+            add_losses(state, before, after, lagging, attribute(node, "name"), issues);
         json_decref(after);
     }
     xmlFreeDoc(cib);
+    json_decref(lagging);
     json_decref(before);
     return has_worked;
 }

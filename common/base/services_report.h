@@ -9,11 +9,13 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 #define SERVICES_NODES_MAX 64
 #define SERVICES_MAX 4096
 #define SERVICES_NAME_SIZE 64
 #define SERVICES_TEXT_SIZE 256
+#define SERVICES_PENDING_S 120 /* after this time, a service that does not work is an outage */
 #define SERVICES_PROBE_LATE "The services probe does not answer in time."
 
 /* What becomes of this node's services when it loses quorum. */
@@ -29,27 +31,41 @@ enum services_policy {
 
 enum services_watchdog { WATCHDOG_NONE, WATCHDOG_SBD, WATCHDOG_PROXMOX };
 
+/* Why a node cannot take services, as far as there is a command against it. */
+enum services_reason { REASON_OTHER, REASON_STANDBY, REASON_MAINTENANCE, REASON_STOPPED };
+
 struct services_node {
     uint32_t id; /* corosync's */
     char name[SERVICES_TEXT_SIZE];
     char unavailable[SERVICES_NAME_SIZE]; /* why it cannot take services: "is in standby" */
-    bool is_unclean;                      /* the manager waits until it is fenced, */
-    bool fencing_has_failed;              /* and that has failed */
+    enum services_reason reason;
+    bool is_unclean;         /* the manager waits until it is fenced, */
+    bool fencing_has_failed; /* and that has failed */
 };
 
 enum service_cause {
     CAUSE_NONE,
-    /* Why a service is down. */
+    /* The service does not work, and the manager has given up. */
     CAUSE_FAILED,
     CAUSE_BLOCKED,  /* on the node */
     CAUSE_UNFENCED, /* the node */
-    CAUSE_FROZEN,   /* until the node returns */
-    CAUSE_UNPLACED,
+    CAUSE_UNPLACED, /* the node is where it last ran */
+    /* It is pending: it does not work, but may soon. */
+    CAUSE_STARTING,   /* the node is where it last ran */
+    CAUSE_RESTARTING, /* after a failure on the node */
+    CAUSE_NO_MANAGER, /* this is the manager itself, which runs on no member */
+    /* It does not work, perhaps on purpose. If there is a node, the manager leaves the service to that. */
+    CAUSE_MAYBE_INTENDED,
+    /* It has failed on the node several times, and recently. */
+    CAUSE_FAILS_OFTEN,
+    /* The manager has been told to leave it alone. */
+    CAUSE_UNMANAGED,
     /* This is a fence device, which fails on the node. */
     CAUSE_FENCE_DEVICE,
     /* No fence device is meant for the node. */
     CAUSE_UNFENCEABLE,
     /* Why a service would be lost with the node, */
+    CAUSE_REPLICA,
     CAUSE_SCHEDULER,
     CAUSE_RULE,
     CAUSE_STORAGE,
@@ -71,9 +87,10 @@ struct service {
     char name[SERVICES_NAME_SIZE];
     uint32_t node; /* an index into `nodes`; node_count for an issue that concerns none of them */
     enum service_cause cause;
-    bool is_promoted;  /* for an issue: it concerns only the promoted role */
-    bool has_failed;   /* but it has not been stopped */
-    bool is_unmanaged; /* nothing would start it elsewhere */
+    uint32_t pending_s; /* for how long a pending service has been seen so */
+    bool is_promoted;   /* for an issue: it concerns only the promoted role */
+    bool has_failed;    /* but it has not been stopped */
+    bool is_unmanaged;  /* nothing would start it elsewhere */
 };
 
 struct services_report {
@@ -83,6 +100,8 @@ struct services_report {
     bool is_cached;                   /* an earlier answer, which may be a minute old */
     uint32_t digest;                  /* of the probe's output; only services_probe_run sets it */
     bool has_promotable;              /* such a resource is configured, even if the manager is stopped */
+    bool is_in_maintenance;           /* the manager acts on no node */
+    bool shutdown_waits;              /* a node's shutdown lasts until its managed services have moved */
     bool has_weight;
     uint64_t weight;                  /* 0 .. WIRE_WEIGHT_MAX */
     char checked[SERVICES_TEXT_SIZE]; /* the limits of the forecast, in sentences */
@@ -105,9 +124,29 @@ struct services_report {
     struct service issues[SERVICES_MAX];
 };
 
-static inline bool service_is_down(const struct service *issue)
+/* Returns the index of the node with this name, or report->node_count if there is none or `name` is NULL. */
+static inline uint32_t services_node_index(const struct services_report *report, const char *name)
+{
+    uint32_t i = 0;
+
+    while (i < report->node_count && (name == NULL || strcmp(report->nodes[i].name, name) != 0))
+        i++;
+    return i;
+}
+
+static inline bool service_does_not_work(const struct service *issue)
+{
+    return issue->cause >= CAUSE_FAILED && issue->cause <= CAUSE_MAYBE_INTENDED;
+}
+
+static inline bool service_is_given_up(const struct service *issue)
 {
     return issue->cause >= CAUSE_FAILED && issue->cause <= CAUSE_UNPLACED;
+}
+
+static inline bool service_is_pending(const struct service *issue)
+{
+    return issue->cause >= CAUSE_STARTING && issue->cause <= CAUSE_NO_MANAGER;
 }
 
 #endif

@@ -11,27 +11,21 @@
 
 #define COPY(to, from) printable_text(from, strlen(from), to, sizeof(to))
 
-/* report->node_count if there is no such node. */
-static uint32_t find_node(const struct services_report *report, const char *name)
-{
-    uint32_t i = 0;
-
-    while (i < report->node_count && (name == NULL || strcmp(report->nodes[i].name, name) != 0))
-        i++;
-    return i;
-}
-
 static bool add_node(json_t *json, struct services_report *report)
 {
+    static const char *const reasons[] = {"other", "standby", "maintenance", "stopped", NULL};
     struct services_node *node = &report->nodes[report->node_count];
-    const char *name, *unavailable = "";
+    const char *name, *unavailable = "", *reason = reasons[REASON_OTHER];
     json_int_t id = 0;
-    int is_unclean = false, fencing_has_failed = false;
+    int index, is_unclean = false, fencing_has_failed = false;
 
     if (report->node_count == SERVICES_NODES_MAX ||
-        json_unpack(json, "{s:s, s?I, s?s, s?b, s?b}", "name", &name, "id", &id, "unavailable", &unavailable,
-                    "unclean", &is_unclean, "fencing_failed", &fencing_has_failed) != 0)
+        json_unpack(json, "{s:s, s?I, s?s, s?s, s?b, s?b}", "name", &name, "id", &id, "unavailable",
+                    &unavailable, "reason", &reason, "unclean", &is_unclean, "fencing_failed",
+                    &fencing_has_failed) != 0 ||
+        !text_parse_choice(reason, reasons, &index))
         return false;
+    node->reason = (enum services_reason)index;
     node->id = (uint32_t)id;
     node->is_unclean = is_unclean;
     node->fencing_has_failed = fencing_has_failed;
@@ -51,7 +45,7 @@ static bool add_service(json_t *json, struct services_report *report)
         json_unpack(json, "{s:s, s:s, s?b, s?b, s?b}", "name", &name, "node", &node, "promoted", &is_promoted,
                     "failed", &has_failed, "unmanaged", &is_unmanaged) != 0)
         return false;
-    *service = (struct service){.node = find_node(report, node),
+    *service = (struct service){.node = services_node_index(report, node),
                                 .is_promoted = is_promoted,
                                 .has_failed = has_failed,
                                 .is_unmanaged = is_unmanaged};
@@ -62,20 +56,24 @@ static bool add_service(json_t *json, struct services_report *report)
 
 static bool add_issue(json_t *json, struct services_report *report)
 {
-    static const char *const causes[] = {"failed",       "blocked",     "unfenced",    "frozen", "unplaced",
-                                         "fence_device", "unfenceable", "scheduler",   "rule",   "storage",
-                                         "policy",       "maybe_rule",  "maybe_local", NULL};
+    /* In the order of enum service_cause. */
+    static const char *const causes[] = {"failed",      "blocked",    "unfenced",     "unplaced",
+                                         "starting",    "restarting", "no_manager",   "maybe_intended",
+                                         "fails_often", "unmanaged",  "fence_device", "unfenceable",
+                                         "replica",     "scheduler",  "rule",         "storage",
+                                         "policy",      "maybe_rule", "maybe_local",  NULL};
     struct service *issue = &report->issues[report->issue_count];
     const char *name, *cause, *node = NULL;
-    int index, is_promoted = false;
+    int index, is_promoted = false, pending_s = 0;
 
     if (report->issue_count == SERVICES_MAX ||
-        json_unpack(json, "{s:s, s:s, s?s, s?b}", "name", &name, "cause", &cause, "node", &node, "promoted",
-                    &is_promoted) != 0 ||
-        !text_parse_choice(cause, causes, &index))
+        json_unpack(json, "{s:s, s:s, s?s, s?b, s?i}", "name", &name, "cause", &cause, "node", &node,
+                    "promoted", &is_promoted, "pending_s", &pending_s) != 0 ||
+        !text_parse_choice(cause, causes, &index) || pending_s < 0)
         return false;
-    *issue = (struct service){.node = find_node(report, node),
+    *issue = (struct service){.node = services_node_index(report, node),
                               .cause = (enum service_cause)(CAUSE_FAILED + index),
+                              .pending_s = (uint32_t)pending_s,
                               .is_promoted = is_promoted};
     COPY(issue->name, name);
     report->issue_count++;
@@ -148,6 +146,8 @@ static const char *read_report(json_t *root, struct services_report *report)
     COPY(report->checked, checked);
     report->is_stopped = is_stopped;
     report->has_promotable = json_is_true(json_object_get(root, "promotable"));
+    report->is_in_maintenance = json_is_true(json_object_get(root, "maintenance"));
+    report->shutdown_waits = json_is_true(json_object_get(root, "shutdown_waits"));
     report->has_weight = weight != NULL && !json_is_null(weight);
     report->weight = (uint64_t)json_integer_value(weight);
     if (report->has_weight && (!json_is_integer(weight) || report->weight > WIRE_WEIGHT_MAX))

@@ -14,14 +14,23 @@
 #include "common/os/capture.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
+#include "common/probe/pending.h"
 
 /* The pause is this many times the probe's processor time. The daemons that it asks need some too. */
 #define PAUSE_FACTOR 200
 #define PAUSE_MS_MAX 60000
 #define OVERDUE_MS 2000
 
-/* The monotonic time until which the answer is recent, as a uint64_t, and then the answer. */
+/* After so long without an answer, a service that is pending again may have worked in between. */
+#define GAP_MS 900000
+
+/* A `struct header`, the answer, and the record of pending.h that follows from it. */
 #define RECENT SERVICES_DIRECTORY "/services"
+
+/* The times are monotonic. */
+struct header {
+    uint64_t answered_ms, until_ms, answer_size;
+};
 
 static const char *find_probe(void)
 {
@@ -50,36 +59,77 @@ static void describe_failure(struct capture *run, enum q_err err)
     text_append(out, ".\"}");
 }
 
-/* If this fails, others run the probe themselves. */
-static void remember(const struct q_buf *answer, uint64_t until_ms)
+/* Saves the answer for other processes. If this fails, they run the probe themselves. */
+static void remember(const struct q_buf *answer, const json_t *record, struct header header)
 {
-    char temporary[sizeof(RECENT) + 16];
+    char temporary[sizeof(RECENT) + 16], *text = json_dumps(record, JSON_COMPACT);
     struct q_buf file = {0};
 
     snprintf(temporary, sizeof(temporary), RECENT ".%d", (int)getpid());
-    q_buf_append(&file, &until_ms, sizeof(until_ms));
+    q_buf_append(&file, &header, sizeof(header));
     q_buf_append(&file, q_buf_bytes(answer), answer->size);
+    text_append(&file, "%s", text != NULL ? text : "");
     (void)mkdir(SERVICES_DIRECTORY, 0755);
     if (!file.failed)
         (void)file_replace(AT_FDCWD, RECENT, temporary, q_buf_bytes(&file), file.size);
     q_buf_fini(&file);
+    free(text);
+}
+
+/* Reads what remember() has saved. Returns a header of zeros if there is nothing, or it is damaged. */
+static struct header read_recent(struct q_buf *file)
+{
+    struct header header;
+
+    if (!file_read_path(RECENT, file) || file->size < sizeof(header))
+        return (struct header){0};
+    memcpy(&header, q_buf_bytes(file), sizeof(header));
+    return header.answer_size <= file->size - sizeof(header) ? header : (struct header){0};
+}
+
+/* Applies the saved record to an answer of this time. Returns the next record. */
+static json_t *time_pending(const struct q_buf *file, struct header saved, struct services_report *report,
+                            uint64_t answered_ms)
+{
+    size_t start = sizeof(saved) + saved.answer_size;
+    json_t *record = NULL, *next;
+
+    if (saved.answered_ms != 0 && answered_ms < saved.answered_ms + GAP_MS)
+        record = json_loadb((const char *)q_buf_bytes(file) + start, file->size - start, 0, NULL);
+    next = pending_step(record, report, answered_ms);
+    json_decref(record);
+    return next;
 }
 
 bool services_probe_recall(struct services_report *report)
 {
     struct q_buf file = {0};
-    uint64_t until_ms = 0;
-    bool is_recent;
+    struct header saved = read_recent(&file);
+    bool is_recent = clock_monotonic_ms() < saved.until_ms;
 
-    if (file_read_path(RECENT, &file) && file.size >= sizeof(until_ms))
-        memcpy(&until_ms, q_buf_bytes(&file), sizeof(until_ms));
-    is_recent = clock_monotonic_ms() < until_ms;
     if (is_recent) {
-        services_decode(q_buf_bytes(&file) + sizeof(until_ms), file.size - sizeof(until_ms), report);
+        services_decode(q_buf_bytes(&file) + sizeof(saved), saved.answer_size, report);
         report->is_cached = true;
     }
+    if (is_recent && report->issue_count > 0)
+        json_decref(time_pending(&file, saved, report, saved.answered_ms));
     q_buf_fini(&file);
     return is_recent;
+}
+
+/* Decodes what the probe has just printed, or why it has failed. Returns the next record. */
+static json_t *take_answer(struct capture *run, enum q_err err, struct services_report *report)
+{
+    struct q_buf file = {0};
+    struct header saved = read_recent(&file);
+    json_t *record;
+
+    if (err != Q_OK || run->status != 0)
+        describe_failure(run, err);
+    services_decode(q_buf_bytes(&run->output), run->output.size, report);
+    record = time_pending(&file, saved, report, clock_monotonic_ms());
+    q_buf_fini(&file);
+    return record;
 }
 
 uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_report *report)
@@ -90,16 +140,19 @@ uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_
     enum q_err err = capture_run(&run);
     uint64_t took_ms = clock_monotonic_ms() - start_ms;
     uint64_t pause_ms = MIN(MAX(run.cpu_us * PAUSE_FACTOR / 1000, SERVICES_PAUSE_MS_MIN), PAUSE_MS_MAX);
+    json_t *record;
 
     if (err == Q_ERR_AGAIN && timeout_ms < SERVICES_PROBE_TIMEOUT_MS && services_probe_recall(report)) {
         q_buf_fini(&run.output);
         return (uint32_t)pause_ms;
     }
-    if (err != Q_OK || run.status != 0)
-        describe_failure(&run, err);
-    services_decode(q_buf_bytes(&run.output), run.output.size, report);
+    record = take_answer(&run, err, report);
     report->digest = hash_bytes_32(q_buf_bytes(&run.output), run.output.size);
-    remember(&run.output, clock_monotonic_ms() + pause_ms + took_ms + OVERDUE_MS);
+    remember(&run.output, record,
+             (struct header){.answered_ms = start_ms + took_ms,
+                             .until_ms = start_ms + 2 * took_ms + pause_ms + OVERDUE_MS,
+                             .answer_size = run.output.size});
+    json_decref(record);
     q_buf_fini(&run.output);
     return (uint32_t)pause_ms;
 }
@@ -113,8 +166,6 @@ void services_probe_forecast(const char *question, uint64_t timeout_ms, struct s
     setenv(SERVICES_FORECAST_VARIABLE, question, true);
     err = capture_run(&run);
     unsetenv(SERVICES_FORECAST_VARIABLE);
-    if (err != Q_OK || run.status != 0)
-        describe_failure(&run, err);
-    services_decode(q_buf_bytes(&run.output), run.output.size, report);
+    json_decref(take_answer(&run, err, report));
     q_buf_fini(&run.output);
 }

@@ -63,9 +63,7 @@ check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, chec
 /* checks_services.c */
 check_function check_services_known, check_stale, check_stale_rule, check_stale_setting, check_forecast,
     check_fencing, check_fence_device, check_sbd, check_sbd_fence_wait, check_sbd_disk, check_ha_watchdog;
-check_function check_service_down, check_fence_device_failed, check_cannot_fence;
-/* Adds to the remedy how to tell Pacemaker that this node is off, and the danger. */
-void say_how_to_fence(const char *node, struct finding *f);
+check_function check_quorum_ignored;
 /* Adds to the remedy how to set this token timeout, or why the watchdog in use does not allow it. */
 void say_longer_token(const struct facts *facts, uint32_t token_ms, struct finding *f);
 /* Returns the lowest SBD_WATCHDOG_TIMEOUT that fits quorum.device.sync_timeout. */
@@ -75,6 +73,11 @@ uint32_t sbd_fence_wait_s(uint32_t sync_timeout_ms, uint32_t watchdog_s);
 /* checks_node.c */
 check_function check_change_unfinished, check_change, check_loopback, check_link_down, check_one_link,
     check_file, check_versions, check_encryption, check_key_file, check_priority, check_memory;
+/* outages.c */
+check_function check_service_down, check_service_pending, check_service_stopped, check_service_failing,
+    check_node_unavailable, check_maintenance, check_cannot_fence, check_fence_device_failed;
+/* Adds to the remedy how to tell Pacemaker that this node is off, and the danger. */
+void say_how_to_fence(const char *node, struct finding *f);
 /* takeover.c */
 check_function check_takeover;
 

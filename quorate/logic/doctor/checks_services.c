@@ -34,6 +34,7 @@ bool check_services_known(const struct facts *facts, struct finding *f)
     SAY(f->what, "%s %s", problem,
         report->is_stopped ? "So this node cannot take services."
                            : "So it is unknown where services run, and whether they can fail over.");
+    f->is_doubt = true;
     if (report->is_stopped)
         remedy_add(f, "Run `systemctl start %s`.", facts->proxmox.is_here ? "pve-cluster" : "pacemaker");
     else
@@ -42,64 +43,28 @@ bool check_services_known(const struct facts *facts, struct finding *f)
     return true;
 }
 
-void say_how_to_fence(const char *node, struct finding *f)
+/* With the policy freeze, the loser of a partition keeps its services until it is fenced. */
+bool check_quorum_ignored(const struct facts *facts, struct finding *f)
 {
-    remedy_add(f,
-               "Fix the fence device. Or switch %s off yourself, and only then run `stonith_admin --confirm "
-               "%s`: if it is still running, that can destroy data.",
-               node, words_shell(node).text);
-}
+    const struct services_report *report = &facts->services;
+    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
+    /* The probe also says "freeze" for a node in maintenance mode. */
+    bool is_available = own != NULL && services_why_unavailable(facts, own) == NULL;
 
-static const char *node_of(const struct facts *facts, const struct service *issue)
-{
-    return issue->node < facts->services.node_count ? facts->services.nodes[issue->node].name
-                                                    : "a remote node";
-}
-
-static void say_how_to_recover(const struct facts *facts, const struct service *issue, struct finding *f)
-{
-    struct words name = words_shell(issue->name);
-
-    if (facts->proxmox.is_here)
-        remedy_add(f,
-                   "Fix the cause, which the guest's task log shows. Then run `ha-manager set %s --state "
-                   "disabled`, and start the guest again.",
-                   name.text);
+    if (report->without_quorum == POLICY_IGNORE)
+        SAY(f->what, "Pacemaker ignores quorum (no-quorum-policy=ignore).");
+    else if (report->without_quorum == POLICY_FREEZE && report->without_fencing && is_available)
+        SAY(f->what,
+            "Pacemaker has no fencing, and keeps services running without quorum (no-quorum-policy=freeze).");
     else
-        remedy_add(f,
-                   "Run `crm_mon -1rf` to see the failure. Fix its cause, and then run `crm_resource "
-                   "--cleanup -r %s`.",
-                   name.text);
-}
-
-/* Without quorum, this node does not know what runs on the others. */
-bool check_service_down(const struct facts *facts, struct finding *f)
-{
-    const struct service *issue = f->subject.service;
-
-    if (!facts->core.quorate || !service_is_down(issue))
         return false;
-    f->is_outage = true;
-    SAY(f->what, "%s %s: ", words_name(issue->name).text, services_outage(issue));
-    if (issue->cause == CAUSE_UNFENCED) {
-        SAY(f->what, "Pacemaker cannot fence %s.", node_of(facts, issue));
-        say_how_to_fence(issue->node < facts->services.node_count ? node_of(facts, issue) : "NODE", f);
-    } else if (issue->cause == CAUSE_BLOCKED) {
-        SAY(f->what, "it has failed on %s, and Pacemaker will neither restart nor move it.",
-            node_of(facts, issue));
-        say_how_to_recover(facts, issue, f);
-    } else if (issue->cause == CAUSE_FROZEN) {
-        SAY(f->what, "HA has frozen it until %s is back.", node_of(facts, issue));
-        remedy_add(f,
-                   "Start that node. To have guests moved next time, set HA's shutdown policy to migrate.");
-    } else if (issue->cause == CAUSE_FAILED) {
-        SAY(f->what, "it has failed, and no node has taken it over.");
-        say_how_to_recover(facts, issue, f);
-    } else {
-        SAY(f->what, "no node is available and allowed to take it, or something that it needs is down.");
-        remedy_add(f, "Run `%s` to see why.",
-                   facts->proxmox.is_here ? "ha-manager status" : "crm_simulate -Ls");
-    }
+    SAY(f->title, "Pacemaker does not stop services without quorum");
+    SAY(f->what, " So in a network partition, both sides can run the services, whoever has the vote.");
+    if (facts_device_is_configured(facts) || facts->core.two_node)
+        remedy_add(f, "Run `crm_attribute -n no-quorum-policy -v stop`.");
+    else
+        remedy_add(f, "Once the cluster keeps quorum without one node, run `crm_attribute -n "
+                      "no-quorum-policy -v stop`.");
     return true;
 }
 
@@ -181,54 +146,12 @@ bool check_fence_device(const struct facts *facts, struct finding *f)
 {
     if (!facts->services.lacks_fence_device)
         return false;
-    SAY(f->what,
-        "Fencing is enabled in Pacemaker, but there is no fence device, so services cannot fail over.");
+    SAY(f->what, "Fencing is enabled in Pacemaker, but no fence device can switch a node off, so services "
+                 "cannot fail over.");
     remedy_add(f,
                "Set up a fence device (pcs stonith create, crm configure primitive), or SBD with the "
                "property %s-watchdog-timeout.",
                option_prefix(facts));
-    return true;
-}
-
-bool check_fence_device_failed(const struct facts *facts, struct finding *f)
-{
-    const struct service *issue = f->subject.service;
-
-    if (issue->cause != CAUSE_FENCE_DEVICE)
-        return false;
-    SAY(f->what,
-        "The fence device %s has failed on %s. If a node dies and cannot be fenced, its services do not fail "
-        "over.",
-        words_name(issue->name).text, node_of(facts, issue));
-    say_how_to_recover(facts, issue, f);
-    return true;
-}
-
-static bool is_unfenceable(const struct facts *facts, const struct service *issue)
-{
-    (void)facts;
-    return issue->cause == CAUSE_UNFENCEABLE;
-}
-
-bool check_cannot_fence(const struct facts *facts, struct finding *f)
-{
-    const struct services_node *node = services_find_node(facts, f->subject.node);
-
-    if (node == NULL || !facts->core.quorate)
-        return false;
-    if (node->fencing_has_failed) {
-        SAY(f->what, "Pacemaker cannot fence %s, and recovers no services until it has.", node->name);
-        say_how_to_fence(node->name, f);
-        return true;
-    }
-    if (services_list(facts, f->subject.node, is_unfenceable).count == 0)
-        return false;
-    SAY(f->what, "No fence device can fence %s, so if that node died, its services would not fail over.",
-        node->name);
-    remedy_add(f,
-               "Check the devices' host lists and location constraints, until `stonith_admin --list %s` "
-               "shows one on another node.",
-               words_shell(node->name).text);
     return true;
 }
 

@@ -60,6 +60,8 @@ struct finding {
         [FACTS_WHY_SIZE]; /* one action; "": the remedy if it is one sentence, or else the doctor */
     bool costs_vote;
     bool is_planned; /* the cause is a clean shutdown */
+    bool is_quiet;   /* it brings no message */
+    bool is_doubt;   /* the services may not work, so good news waits until this has ended or been told */
     bool is_outage;  /* services are down, or about to be */
 };
 

@@ -41,6 +41,12 @@ static const struct check {
     {"loopback_address", check_loopback, .severity = SEVERITY_PROBLEM},
     {"no_quorum", check_quorum, SEVERITY_PROBLEM, .follows = {"loopback_address"}, .needs = NEEDS_QUORUM},
     {"service_down", check_service_down, SEVERITY_PROBLEM, .subject = SUBJECT_SERVICE},
+    {"service_pending", check_service_pending, SEVERITY_WARNING, .subject = SUBJECT_SERVICE},
+    {"maintenance", check_maintenance, SEVERITY_WARNING, .needs = NEEDS_PROBE | NEEDS_QUORUM},
+    {"node_unavailable", check_node_unavailable, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+     .follows = {"maintenance"}, .needs = NEEDS_PROBE | NEEDS_QUORUM},
+    {"cannot_fence", check_cannot_fence, SEVERITY_WARNING, .subject = SUBJECT_NODE,
+     .needs = NEEDS_PROBE | NEEDS_QUORUM | NEEDS_FORECAST},
     {"different_arbiters", check_other_arbiter, SEVERITY_PROBLEM, .subject = SUBJECT_NODE,
      .needs = NEEDS_CONNECTION},
     {"second_arbiter", check_second_arbiter, SEVERITY_WARNING, .follows = {"different_arbiters"},
@@ -108,15 +114,20 @@ static const struct check {
     {"sbd_fence_wait", check_sbd_fence_wait, SEVERITY_WARNING, .follows = {"sbd_watchdog"},
      .needs = NEEDS_PROBE},
     {"ha_watchdog", check_ha_watchdog, SEVERITY_WARNING, .needs = NEEDS_PROBE},
-    {"services_unknown", check_services_known, SEVERITY_WARNING, .follows = {"corosync"}},
+    {"quorum_ignored", check_quorum_ignored, SEVERITY_WARNING, .needs = NEEDS_PROBE},
+    {"services_unknown", check_services_known, SEVERITY_WARNING,
+     .follows = {"corosync", "service_down", "service_pending"}, .needs = NEEDS_PROBE},
     {"takeover_unknown", check_forecast, SEVERITY_WARNING,
      .needs = NEEDS_PROBE | NEEDS_QUORUM | NEEDS_FORECAST},
     {"no_fence_device", check_fence_device, SEVERITY_WARNING, .needs = NEEDS_PROBE},
     {"fence_device_failed", check_fence_device_failed, SEVERITY_WARNING, .subject = SUBJECT_SERVICE},
-    {"cannot_fence", check_cannot_fence, SEVERITY_WARNING, .subject = SUBJECT_NODE,
-     .needs = NEEDS_PROBE | NEEDS_QUORUM | NEEDS_FORECAST},
     {"no_takeover", check_takeover, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
-     .follows = {"node_missing", "no_fence_device"}, .needs = NEEDS_FORECAST},
+     .follows = {"node_missing", "no_fence_device", "maintenance", "node_unavailable"},
+     .needs = NEEDS_FORECAST},
+    {"service_stopped", check_service_stopped, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
+     .follows = {"node_missing", "maintenance", "node_unavailable", "no_takeover"}},
+    {"service_failing", check_service_failing, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
+     .follows = {"service_down", "service_pending"}},
     {"proxmox_file", check_proxmox_file, SEVERITY_WARNING, .follows = {"change_unfinished", "change"},
      .needs = NEEDS_PROBE},
     {"proxmox_value", check_proxmox_value, SEVERITY_WARNING, .needs = NEEDS_PROBE},
@@ -222,6 +233,8 @@ enum q_err findings_can_silence(const char *name, const char *subject, struct q_
                       name);
     if (check != NULL && check->severity == SEVERITY_PROBLEM)
         return q_fail(why, Q_ERR_INVALID, "%s is always a problem, and a problem cannot be silenced.", name);
+    if (check != NULL && check->check == check_service_pending)
+        return q_fail(why, Q_ERR_INVALID, "%s brings no message, and soon ends or becomes a problem.", name);
     if (subject != NULL && (check == NULL || check->subject == SUBJECT_NONE))
         return q_fail(why, Q_ERR_INVALID, "The check %s has no subjects. Name only the check.", name);
     return Q_OK;
@@ -311,7 +324,7 @@ static bool is_explained(const struct check *check, const struct subject *subjec
     for (int k = 0; k < CAUSES_MAX && check->follows[k] != NULL; k++) {
         const struct finding *cause = findings_get(findings, check->follows[k], NULL);
 
-        if (cause != NULL && cause->subject.node != NULL && subject->node != NULL)
+        if (cause != NULL && check->subject != SUBJECT_NONE && cause->subject.kind == check->subject)
             cause = findings_get(findings, check->follows[k], subject->name);
         if (cause != NULL && (!cause->silenced || cause->severity == SEVERITY_PROBLEM))
             return true;
@@ -538,8 +551,17 @@ static enum absence absence_of_cluster(const struct arbiter_facts *arbiter, cons
     return arbiter->is_ours && arbiter->etcd_problem[0] == '\0' ? ABSENCE_REMOVED : ABSENCE_UNKNOWN;
 }
 
-static enum absence absence_of_service(const struct services_report *report, const char *name)
+/* An alert about a service ends only if that works, or has been disabled. */
+static enum absence absence_of_service(const struct facts *facts, const char *name)
 {
+    const struct services_report *report = &facts->services;
+
+    for (uint32_t i = 0; i < report->issue_count; i++) {
+        if (strcmp(report->issues[i].name, name) == 0 && service_does_not_work(&report->issues[i]))
+            return ABSENCE_UNKNOWN;
+    }
+    if (strcmp(report->manager, name) == 0)
+        return ABSENCE_FIXED;
     for (uint32_t i = 0; i < report->service_count; i++) {
         if (strcmp(report->services[i].name, name) == 0 && !report->services[i].has_failed)
             return ABSENCE_FIXED;
@@ -570,10 +592,10 @@ static enum absence find_absence(const struct facts *facts, const struct finding
     if (check.subject == SUBJECT_CLUSTER)
         return absence_of_cluster(&facts->arbiter, &check, subject);
     if (check.subject == SUBJECT_SERVICE)
-        return absence_of_service(&facts->services, subject);
+        return absence_of_service(facts, subject);
     if (check.subject == SUBJECT_NODE && f.subject.node == NULL)
         return ABSENCE_REMOVED;
-    if (check.subject == SUBJECT_NODE && !f.subject.node->is_member && (needs & NEEDS_PROBE) == 0)
+    if (check.subject == SUBJECT_NODE && !f.subject.node->is_member && check.check != check_cannot_fence)
         return ABSENCE_UNKNOWN;
     /* findings_find() leaves these two out while other findings say more. */
     if ((check.check == check_no_reserve || check.check == check_unproven) && check.check(facts, &f))

@@ -4,15 +4,16 @@
 #include <string.h>
 
 #include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/words/services.h"
 
 #define NAMED_MAX 4
 
 static const char *const obstacles[] = {
     [CAUSE_SCHEDULER] = "Pacemaker's scheduler finds no other place",
+    [CAUSE_REPLICA] = "no other node has up-to-date data",
     [CAUSE_RULE] = "a strict HA rule or a restricted group allows no other available node",
     [CAUSE_STORAGE] = "a disk is neither shared with the node that would take over, nor replicated to it",
-    [CAUSE_POLICY] = "HA's shutdown policy is freeze",
     [CAUSE_MAYBE_RULE] = "an HA rule applies that Quorate does not evaluate",
     [CAUSE_MAYBE_LOCAL] = "a disk, an ISO image or a device may be missing on another node",
 };
@@ -31,19 +32,19 @@ static bool must_move(const struct services_report *report, const struct service
     return service->cause == CAUSE_NONE;
 }
 
-/* NULL: it can take services. */
-static const char *why_unavailable(const struct facts *facts, const struct node_facts *node)
-{
-    const struct services_node *place = services_node(facts, node);
-
-    if (place == NULL)
-        return node->is_member ? "is not known to the resource manager" : "is missing";
-    return place->unavailable[0] != '\0' ? place->unavailable : NULL;
-}
-
 static bool is_on(const struct facts *facts, const struct service *service, const struct node_facts *node)
 {
     return services_node(facts, node) == facts->services.nodes + service->node;
+}
+
+static bool has_other_node(const struct facts *facts, const struct service *service)
+{
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        if (!is_on(facts, service, &facts->core.nodes[i]) &&
+            services_why_unavailable(facts, &facts->core.nodes[i]) == NULL)
+            return true;
+    }
+    return false;
 }
 
 /* Maintenance mode makes a node's services unmanaged, but they are meant to be managed again. */
@@ -51,12 +52,7 @@ static bool lacks_node(const struct facts *facts, const struct service *service)
 {
     if (service->is_unmanaged && facts->services.nodes[service->node].unavailable[0] == '\0')
         return false;
-    for (uint32_t i = 0; i < facts->core.node_count; i++) {
-        if (!is_on(facts, service, &facts->core.nodes[i]) &&
-            why_unavailable(facts, &facts->core.nodes[i]) == NULL)
-            return false;
-    }
-    return must_move(&facts->services, service);
+    return !has_other_node(facts, service) && must_move(&facts->services, service);
 }
 
 static void say_unavailable(const struct facts *facts, const char *names, const struct node_facts *node,
@@ -69,14 +65,15 @@ static void say_unavailable(const struct facts *facts, const char *names, const 
         const struct node_facts *other = &facts->core.nodes[i];
 
         if (other != node)
-            SAY(why->text, "%s %s %s", said++ == 0 ? ":" : ";", other->name, why_unavailable(facts, other));
+            SAY(why->text, "%s %s %s", said++ == 0 ? ":" : ";", other->name,
+                services_why_unavailable(facts, other));
     }
     SAY(why->text, ".");
 }
 
 static bool is_obstacle(const struct service *issue)
 {
-    return issue->cause >= CAUSE_SCHEDULER;
+    return issue->cause >= CAUSE_REPLICA;
 }
 
 static bool is_doubt(const struct service *issue)
@@ -90,41 +87,62 @@ static void say_obstacle(const struct service *issue, struct words *why)
         is_doubt(issue) ? "might" : "would", obstacles[issue->cause]);
 }
 
+static void say_unmanaged(const struct facts *facts, const struct service *issue, struct finding *f)
+{
+    SAY(f->what, "%s is not managed, so it is not restarted, and does not fail over.",
+        words_name(issue->name).text);
+    if (facts->proxmox.is_here)
+        remedy_add(f, "Run `ha-manager status` to see why.");
+    else
+        remedy_add(f, "Remove is-managed=false or maintenance=true from it, or from its group or clone.");
+}
+
+/* If no other node is available at all, the findings about those nodes say so. */
 bool check_takeover(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = facts->core.nodes, *end = node + facts->core.node_count;
-    const struct service *service = f->subject.service;
+    const struct service *issue = f->subject.service;
     struct words why = {0};
 
-    while (node < end && !is_on(facts, service, node))
-        node++;
-    if (node == end || !facts->core.quorate || facts->services.problem[0] != '\0')
+    if (!facts->core.quorate || facts->services.problem[0] != '\0')
         return false;
-    if (lacks_node(facts, service)) {
-        say_unavailable(facts, services_name(service).text, node, &why);
-        remedy_add(f, "Make another node available again. Run `%s` to see the details.",
-                   facts->proxmox.is_here ? "ha-manager status" : "crm_mon -1");
-    } else if (is_obstacle(service)) {
-        say_obstacle(service, &why);
-        if (service->cause == CAUSE_SCHEDULER)
-            remedy_add(f, "Run `crm_simulate -LSs --node-fail %s` to see why.", words_shell(node->name).text);
-        else
-            remedy_add(f, "Check the guest's hardware, replication and HA rules.");
-        remedy_add(f, "If that is on purpose, run `quorate silence %s`.", finding_id(f).text);
-    } else {
-        return false;
+    if (issue->cause == CAUSE_UNMANAGED) {
+        say_unmanaged(facts, issue, f);
+        return true;
     }
-    if (is_doubt(service))
-        f->severity = SEVERITY_ADVICE;
+    while (node < end && !is_on(facts, issue, node))
+        node++;
+    if (node == end || !is_obstacle(issue) || issue->cause == CAUSE_POLICY || !has_other_node(facts, issue))
+        return false;
+    say_obstacle(issue, &why);
+    SAY(f->title, "%s %s not fail over", words_name(issue->name).text, is_doubt(issue) ? "might" : "would");
     SAY(f->what, "If %s failed, %s", node->name, why.text);
+    if (issue->cause == CAUSE_REPLICA) {
+        remedy_add(f, "Run `drbdadm status` to see whether the data is being copied.");
+        return true;
+    }
+    if (issue->cause == CAUSE_SCHEDULER)
+        remedy_add(f, "Run `crm_simulate -LSs --node-fail %s` to see why.", words_shell(node->name).text);
+    else
+        remedy_add(f, "Check the guest's hardware, replication and HA rules.");
+    SAY(f->short_remedy, "%s", f->remedy.text);
+    remedy_add(f, "If that is on purpose, run `quorate silence %s`.", finding_id(f).text);
     return true;
 }
 
 /* ---- a shutdown ---- */
 
+/* Returns whether the node's shutdown would wait for ever if this service could not leave. */
+static bool would_hang(const struct facts *facts, const struct service *service)
+{
+    if (service->is_unmanaged)
+        return service->has_failed; /* Pacemaker has blocked it */
+    return facts->services.shutdown_waits;
+}
+
 static bool may_stop(const struct facts *facts, const struct service *service)
 {
-    return findings_is_silenced(facts, "no_takeover", service->name);
+    return findings_is_silenced(facts, "no_takeover", service->name) && !would_hang(facts, service);
 }
 
 static bool is_stranded(const struct facts *facts, const struct service *service)
@@ -160,7 +178,7 @@ static bool moves(const struct facts *facts, const struct service *service)
            !stops(facts, service);
 }
 
-/* Explains the first obstacle, or else the first doubt, and names the other services. */
+/* Explains the worst obstacle or doubt, and names the other services. */
 static enum can_stop find_obstacles(const struct facts *facts, const struct node_facts *node,
                                     struct words *why)
 {
@@ -172,12 +190,21 @@ static enum can_stop find_obstacles(const struct facts *facts, const struct node
         if (!is_obstacle(one) || !is_on(facts, one, node) || may_stop(facts, one))
             continue;
         words_list_add(&names, words_name(one->name).text);
-        if (worst == NULL || (is_doubt(worst) && !is_doubt(one)))
+        if (worst == NULL || one->cause < worst->cause)
             worst = one;
     }
     if (worst == NULL)
         return CAN_STOP_YES;
+    if (worst->cause == CAUSE_POLICY) {
+        SAY(why->text,
+            "HA would stop %s, because its shutdown policy is not migrate. To move the guests, first run "
+            "`ha-manager crm-command node-maintenance enable %s`.",
+            words_list(&names, "and").text, words_shell(node->name).text);
+        return CAN_STOP_NO;
+    }
     say_obstacle(worst, why);
+    if (would_hang(facts, worst))
+        SAY(why->text, " The shutdown would wait for it for ever, so stop it first.");
     if (names.count > 1)
         SAY(why->text, " In all, %s are at risk.", words_list(&names, "and").text);
     return is_doubt(worst) ? CAN_STOP_UNKNOWN : CAN_STOP_NO;
@@ -195,6 +222,30 @@ static const char *find_problem(const struct services_report *report)
     return report->forecast_problem[0] != '\0' ? report->forecast_problem : NULL;
 }
 
+/*
+ * Says why the forecast's assumption that every start succeeds may not hold. Returns false if nothing
+ * suggests that.
+ */
+static bool find_doubt(const struct facts *facts, const struct node_facts *node, struct words *why)
+{
+    const struct services_report *report = &facts->services;
+    struct words pending = outages_list(facts, OUTAGE_PENDING);
+
+    if (pending.count > 0) {
+        SAY(why->text, "%s %s not known to work yet. Ask again in a moment.", pending.text,
+            pending.count == 1 ? "is" : "are");
+        return true;
+    }
+    for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
+        if (one->cause == CAUSE_FAILS_OFTEN && !is_on(facts, one, node)) {
+            SAY(why->text, "%s has recently failed several times on another node. Run `quorate doctor`.",
+                words_name(one->name).text);
+            return true;
+        }
+    }
+    return false;
+}
+
 enum can_stop takeover_find(const struct facts *facts, const struct node_facts *node, struct words *why)
 {
     struct words stranded = services_list(facts, node, is_stranded),
@@ -205,6 +256,8 @@ enum can_stop takeover_find(const struct facts *facts, const struct node_facts *
 
     if (stranded.count > 0) {
         say_unavailable(facts, stranded.text, node, why);
+        if (facts->services.shutdown_waits)
+            SAY(why->text, " Under the shutdown policy migrate, the shutdown would wait for ever.");
         return CAN_STOP_NO;
     }
     if (unmanaged.count > 0) {
@@ -221,6 +274,8 @@ enum can_stop takeover_find(const struct facts *facts, const struct node_facts *
         return CAN_STOP_UNKNOWN;
     }
     answer = find_obstacles(facts, node, why);
+    if (answer == CAN_STOP_YES && find_doubt(facts, node, why))
+        return CAN_STOP_UNKNOWN;
     if (answer == CAN_STOP_YES && stopping.count > 0)
         SAY(why->text, "%s will stop, which you have accepted with `quorate silence`.", stopping.text);
     if (answer == CAN_STOP_YES && moving.count > 0) {

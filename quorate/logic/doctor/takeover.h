@@ -11,7 +11,7 @@
 
 /*
  * For the shutdown of a member. Appends sentences to `why`: the reason or, with a yes, what moves and what
- * stops. A service may stop if no_takeover is silenced for it by name.
+ * stops. A service may stop if no_takeover is silenced for it, unless the shutdown would then hang.
  */
 enum can_stop takeover_find(const struct facts *facts, const struct node_facts *node, struct words *why);
 

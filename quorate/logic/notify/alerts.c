@@ -196,6 +196,8 @@ static enum priority rate_finding(const struct alerts *alerts, struct alert *ale
         /* A node can crash after its device was stopped. Then the ring loses its token. */
         alert->is_crash = f->subject.kind == SUBJECT_NODE && now_ms - alerts->token_lost_ms < TOKEN_MS;
     }
+    if (f->is_quiet)
+        return PRIORITY_NONE;
     if (f->is_outage)
         return PRIORITY_URGENT;
     if (f->is_planned && !alert->is_crash && now_ms - alert->began_ms < PLANNED_MS)
@@ -214,9 +216,20 @@ static enum priority rate_absence(struct alert *alert, const struct facts *facts
     return absence == ABSENCE_UNKNOWN ? alert->told : PRIORITY_NONE;
 }
 
+/* Returns whether the services may not work, and no message has said so yet. */
+static bool has_untold_doubt(const struct alerts *alerts)
+{
+    for (const struct alert *alert = alerts->list; alert < alerts->list + alerts->count; alert++) {
+        if (alert->finding != NULL && alert->finding->is_doubt && alert->told == PRIORITY_NONE)
+            return true;
+    }
+    return false;
+}
+
 static void observe(struct alerts *alerts, const struct facts *facts, const struct findings *findings,
                     uint64_t now_ms)
 {
+    bool holds_good_news = has_untold_doubt(alerts);
     size_t kept = 0;
 
     for (size_t i = 0; i < alerts->count; i++) {
@@ -228,12 +241,12 @@ static void observe(struct alerts *alerts, const struct facts *facts, const stru
             alert->pending_ms += now_ms - alerts->looked_ms;
         else if (now_ms - alert->changed_ms >= CALM_MS)
             alert->pending_ms = 0;
-        if (seen != alert->seen)
+        if (seen != alert->seen || (holds_good_news && seen < alert->told))
             alert->changed_ms = now_ms;
         alert->seen = seen;
         if (now_ms - alert->changed_ms >= FORGET_MS)
             alert->penalty = 0;
-        if (seen != PRIORITY_NONE || alert->told != PRIORITY_NONE || now_ms - alert->changed_ms < FORGET_MS)
+        if (alert->finding != NULL || alert->told != PRIORITY_NONE || now_ms - alert->changed_ms < FORGET_MS)
             alerts->list[kept++] = *alert;
     }
     alerts->count = kept;

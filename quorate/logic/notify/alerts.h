@@ -7,6 +7,8 @@
  * and so is its end. It ends only on evidence: see findings_absence(). Changes that are due at about the same
  * time share a message ("group_wait"). Checks that describe the stages of one failure share an alert.
  *
+ * Good news waits until the services work, or a message has said that they do not.
+ *
  * A problem that comes and goes must neither be missed nor flood the phone: ntfy.sh, for one, rejects all
  * messages beyond a daily limit. So brief spells of it add up. And an alert that has come back twice
  * ends only after a long calm ("keep_firing_for").

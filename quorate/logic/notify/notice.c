@@ -83,6 +83,7 @@ struct words notice_title(const struct alert *alert, const char *host)
                 {"device", "corosync-qdevice is back"},
                 {"no_quorum", "Quorum is back"},
                 {"node_missing", "%s is back"},
+                {"node_unavailable", "%s can take services again"},
                 {"service_down", "%s runs again"}};
     struct words title = {0};
     size_t i = 0;
@@ -364,6 +365,8 @@ void notice_write(const struct alerts *alerts, const struct alert *leader, const
                  strcmp(one->name, leader->name) == 0;
         if (!one->is_event)
             notice->worst = MAX(notice->worst, MAX(one->seen, one->told));
+        if (one->finding != NULL && one->finding->is_quiet)
+            notice->worst = MAX(notice->worst, PRIORITY_DEFAULT);
     }
     SAY(notice->host, "%s", facts->host);
     SAY(notice->title, "%s", notice_title(leader, facts->host).text);

@@ -371,6 +371,17 @@ static void compare_findings(const struct facts *facts, struct plan *plan, struc
     }
 }
 
+/* Shows that the new vote would be of no use. The change itself does no harm, so it needs no --force. */
+static void show_ignored_quorum(struct plan *plan, struct q_buf *out)
+{
+    const struct finding *finding = findings_get(&plan->findings_after, "quorum_ignored", NULL);
+
+    if (finding == NULL)
+        return;
+    text_append(out, "\n");
+    findings_put(finding, false, out);
+}
+
 static void add_stale_rule(const struct facts *after, enum conf_action action, char *text, size_t size)
 {
     const char *setting = after->file.value[CONF_DEVICE_STALE_NODE];
@@ -416,5 +427,7 @@ enum q_err plan_make(const struct facts *facts, enum conf_action action, const s
     warn_of_transition(facts, plan, out);
     if (plan->changes_config)
         compare_findings(facts, plan, out);
+    if (plan->changes_config && action == CONF_JOIN)
+        show_ignored_quorum(plan, out);
     return Q_OK;
 }

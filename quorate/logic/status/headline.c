@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/services.h"
@@ -88,18 +89,14 @@ static void say_countdown(const struct facts *facts, const char *own_name, struc
     headline->tells_vote = true;
 }
 
-static void say_outage(const struct findings *findings, struct headline *headline)
+static void say_outage(const struct findings *findings, struct words down, struct headline *headline)
 {
-    const struct finding *first = findings_get(findings, "service_down", NULL);
-    struct word_list names = {0};
-
-    for (const struct finding *f = first; f < findings->list + findings->problems; f++) {
-        if (strcmp(f->name, first->name) == 0 && f->subject.kind == SUBJECT_SERVICE)
-            words_list_add(&names, words_name(f->subject.name).text);
-    }
     headline->state = HEADLINE_DOWN;
-    SAY(headline->text, "%s %s down", words_list(&names, "and").text, names.count == 1 ? "is" : "are");
-    tell(findings, (unsigned)(first - findings->list), headline);
+    SAY(headline->text, "%s %s down", down.text, down.count == 1 ? "is" : "are");
+    for (unsigned i = 0; i < findings->problems && i < HEADLINE_FINDINGS_MAX; i++) {
+        if (findings->list[i].is_outage && headline->cause[0] == '\0')
+            tell(findings, i, headline);
+    }
 }
 
 static void find_for_node(const struct facts *facts, const struct findings *findings,
@@ -108,7 +105,7 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     const struct core_facts *core = &facts->core;
     const struct node_facts *own = facts_node(core, core->own_id);
     const char *cluster = core->running.value[CONF_CLUSTER_NAME];
-    struct words missing = words_missing(core);
+    struct words missing = words_missing(core), down = outages_list(facts, OUTAGE_DOWN);
 
     if (core->state == SOURCE_ABSENT) {
         headline->state = HEADLINE_DOWN;
@@ -123,8 +120,8 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     } else if (headline->countdown_s > 0) {
         say_countdown(facts, own != NULL ? own->name : "This node", headline);
         cover(findings, "node_missing", headline);
-    } else if (findings_get(findings, "service_down", NULL) != NULL) {
-        say_outage(findings, headline);
+    } else if (down.count > 0) {
+        say_outage(findings, down, headline);
     } else {
         headline->state = findings->problems > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
         SAY(headline->text, "%s%s ", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster);
@@ -132,6 +129,8 @@ static void find_for_node(const struct facts *facts, const struct findings *find
             SAY(headline->text, "has quorum");
         else if (headline->state == HEADLINE_OK)
             SAY(headline->text, "is healthy");
+        else if (is_first(findings, "service_pending"))
+            SAY(headline->text, "has quorum, and waits for its services");
         else if (facts_vote_is_forced(facts))
             SAY(headline->text, "has quorum only because it was forced");
         else

@@ -35,11 +35,13 @@ const struct service *services_get(const struct facts *facts, uint32_t index)
     return index < report->issue_count ? &report->issues[index] : NULL;
 }
 
-const char *services_outage(const struct service *issue)
+const char *services_why_unavailable(const struct facts *facts, const struct node_facts *node)
 {
-    if (issue->cause == CAUSE_BLOCKED)
-        return "is blocked";
-    return issue->is_promoted ? "is promoted nowhere" : "runs nowhere";
+    const struct services_node *place = services_node(facts, node);
+
+    if (place == NULL)
+        return node->is_member ? "is not known to the resource manager" : "is missing";
+    return place->unavailable[0] != '\0' ? place->unavailable : NULL;
 }
 
 struct words services_name(const struct service *service)
@@ -118,8 +120,8 @@ const char *services_consequence(const struct facts *facts)
     return policies[facts->services.without_quorum].would;
 }
 
-/* When quorum was lost, in seconds since 1970; 0: that is not known, or was before corosync's start. */
-static int64_t quorum_lost_at(const struct facts *facts)
+/* Returns when quorum last changed, if that was such an event and since corosync's start; otherwise 0. */
+static int64_t quorum_changed_at(const struct facts *facts, const char *name)
 {
     const struct history *history = facts->history;
 
@@ -127,12 +129,21 @@ static int64_t quorum_lost_at(const struct facts *facts)
          i--) {
         const struct event *event = events_get(history, i - 1);
 
-        if (event->time_ms / 1000 <= facts->corosync_started || strcmp(event->name, "quorum_regained") == 0)
+        if (event->time_ms / 1000 <= facts->corosync_started)
             break;
-        if (strcmp(event->name, "quorum_lost") == 0)
-            return event->time_ms / 1000;
+        if (strcmp(event->name, "quorum_regained") == 0 || strcmp(event->name, "quorum_lost") == 0)
+            return strcmp(event->name, name) == 0 ? event->time_ms / 1000 : 0;
     }
     return 0;
+}
+
+int64_t services_quorum_since(const struct facts *facts)
+{
+    int64_t since = quorum_changed_at(facts, "quorum_regained");
+
+    if (since == 0)
+        since = facts->corosync_started;
+    return since <= facts->now ? since : 0; /* the clock may have been set back */
 }
 
 static bool is_known_to_be_idle(const struct facts *facts)
@@ -149,7 +160,8 @@ static void add_reset(const struct facts *facts, char *text, size_t size)
     const struct ring_facts *ring = &facts->core.ring;
     bool is_sbd = facts->services.watchdog == WATCHDOG_SBD;
     const char *who = is_sbd ? "SBD" : "The watchdog";
-    int64_t lost_at = quorum_lost_at(facts), left_s = lost_at + facts->services.watchdog_s - facts->now;
+    int64_t lost_at = quorum_changed_at(facts, "quorum_lost"),
+            left_s = lost_at + facts->services.watchdog_s - facts->now;
 
     if (!is_sbd)
         left_s -= (ring->token_ms + ring->consensus_ms) / 1000;

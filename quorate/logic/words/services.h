@@ -18,8 +18,11 @@ const struct services_node *services_find_node(const struct facts *facts, const 
 /* The running instances, then the issues, and then NULL. */
 const struct service *services_get(const struct facts *facts, uint32_t index);
 
-/* For a service that is down: "runs nowhere", "is promoted nowhere" or "is blocked". */
-const char *services_outage(const struct service *issue);
+/* Says why the node cannot take services: "is in standby", "is missing". Returns NULL if it can. */
+const char *services_why_unavailable(const struct facts *facts, const struct node_facts *node);
+
+/* Returns since when a quorate node has had quorum, in seconds since 1970; 0 if that is not known. */
+int64_t services_quorum_since(const struct facts *facts);
 
 /* "db (promoted), web and 3 more": what runs on a member. */
 struct words services_on(const struct facts *facts, const struct node_facts *node);

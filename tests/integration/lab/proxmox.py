@@ -148,6 +148,7 @@ class Proxmox:
             ".vmlist": {"version": 1, **({"ids": ids} if ids else {})},
             ".rrd": "".join(f"pve-vm-9.0/{number}:55:guest:running:0\n" for number in ids),
             "ha/manager_status": {"service_status": managed},
+            "ha/resources.cfg": "".join(f"{name[:2]}: {name[3:]}\n\n" for name in managed),
             **{f"nodes/n{i}/lrm_status": {**lrm, **changes} for i, changes in self.lrm.items()},
             **self.files,
         }

@@ -42,7 +42,7 @@ _CI = """
     hostile_line hostile_key_updates hostile_arbiter_beside_quorate hostile_helpers_beside_quorate
 
     services_win_ffsplit_2 services_pacemaker proxmox_ha_guest_wins outage_without_primary
-    states_outages states_no_outages states_forecasts proxmox_bound_guests stale_standby_is_not_promoted
+    proxmox_bound_guests stale_standby_is_not_promoted
 
     remedy_confirm_off data_dir_arbiter doctor_shared_networks events_brief_losses metrics_and_alerts
     report_without_secrets predict_quick_start remedy_tls_off serve_node setup_refusals quorate_in_a_terminal

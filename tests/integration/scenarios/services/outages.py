@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Services and fencing break under a real Pacemaker. states.py has more cases, without a cluster."""
+"""Services and fencing break under a real Pacemaker. tests/probe has more cases, without a cluster."""
 
 import json
 
@@ -51,7 +51,31 @@ def outage_with_endless_retries(lab):
     _, _, one, _ = _start(lab, PLAIN, {"start-failure-is-fatal": "false"})
     _run(one, "crm_resource -r db -p op_sleep -v 1")
     _run(one, "crm_resource -r db -p state -v /missing/state")
-    wait_says(one, "db runs nowhere: it has failed")
+    wait_says(one, "db has just failed on")
+    wait_for("the outage", lambda: "db keeps failing on" in doctor.quorate(one, "status").out, 3 * WAIT_S)
+
+
+@scenario()
+def outage_without_manager(lab):
+    """Pacemaker is stopped on one node, and then on the other."""
+    _, manager, one, two = _start(lab)
+    manager.daemons[1].stop()
+    doctor.wait_finding(one, "services_unknown")
+    doctor.wait_finding(two, "node_unavailable", "systemctl start pacemaker")
+    manager.daemons[2].stop()
+    doctor.wait_finding(one, "service_pending", "Pacemaker is not running on n1 and n2")
+    wait_for("the outage", lambda: "Pacemaker is down." in doctor.quorate(one, "status").out, 3 * WAIT_S)
+
+
+@scenario()
+def forecast_hangs(lab):
+    """A forecast that does not finish in the background is reported."""
+    _, _, one, _ = _start(lab)
+    admin.root(one, "/run/hanging").write_text("#!/bin/sh\nexec sleep infinity\n")
+    admin.root(one, "/run/hanging").chmod(0o755)
+    one.host.run(["/usr/bin/mount", "--bind", "/run/hanging", "/usr/sbin/crm_simulate"], ok=True)
+    one.host.start([program("quorate/quorate", "ours"), "watch"], log="watch")
+    wait_for("the problem", lambda: "does not finish" in one.host.run([_PROBE], ok=True).out, 4 * WAIT_S)
 
 
 @scenario()
@@ -73,15 +97,14 @@ def outage_without_fencing(lab):
     doctor.wait_finding(one, "fence_device_failed", "The fence device fence has failed")
     two.power_off()
     cluster.wait_quorate([1])
-    wait_says(one, "db is down.", "db runs nowhere: Pacemaker cannot fence n2.")
-    doctor.wait_finding(one, "cannot_fence")
+    wait_says(one, "db is down.", "Pacemaker cannot fence n2, and recovers no services")
     admin.quorate(
         one, "confirm-off", "n2", "--yes", status=4, says=["still down", "stonith_admin --confirm n2", "destroy data"]
     )
-    doctor.follow(one, doctor.wait_finding(one, "service_down"), "stonith_admin")
+    doctor.follow(one, doctor.wait_finding(one, "cannot_fence"), "stonith_admin")
     manager.wait_settled(1, [1])
     admin.quorate(one, "confirm-off", "n2", "--yes")
-    doctor.wait_gone(one, "service_down")
+    doctor.wait_gone(one, "cannot_fence")
 
 
 @scenario()
@@ -93,7 +116,9 @@ def outage_without_primary(lab):
     wait_says(two, "No. db (promoted) would have nowhere to run", command="can-stop")
     doctor.wait_finding(one, "no_takeover", "If n2 failed, db (promoted) would")
     _run(two, "crm_attribute -N n2 -n standby -v on")
-    wait_says(one, "db is down.", "db is promoted nowhere")
+    wait_says(one, "db is down.", "n2 cannot take services: it is in standby.")
+    doctor.follow(one, doctor.wait_finding(one, "node_unavailable"), "crm_standby")
+    doctor.wait_gone(one, "node_unavailable")
 
 
 @scenario()
@@ -104,7 +129,7 @@ def no_outage_while_moving(lab):
 
     def has_arrived(on):
         issues = json.loads(one.host.run([_PROBE], ok=True).out)["issues"]
-        check_equal([issue for issue in issues if "node" not in issue], [], "outages")
+        check_equal([issue for issue in issues if issue["cause"] != "starting"], [], "outages")
         return manager.runs_on(on) and manager.is_idle([1, 2])
 
     for records in ("true", "false"):

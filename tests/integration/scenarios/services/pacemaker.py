@@ -55,17 +55,20 @@ def services_promoted(lab):
 def services_nowhere_to_run(lab):
     """Whatever keeps n1 from taking db, can-stop says no, the doctor warns, and a partition leaves db running."""
     cluster, manager, one, two = _start(lab)
-    for why, command, harm, cure in (
-        ("n1 is in standby", "crm_attribute -N n1 -n standby", "-v on", "-D"),
-        ("n1 is in maintenance mode", "crm_attribute -N n1 -n maintenance", "-v true", "-D"),
-        ("n1 is in maintenance mode", "crm_attribute -n maintenance-mode", "-v true", "-D"),
-        ("Pacemaker's scheduler", "crm_resource -r db -N n1", "--ban", "--clear"),
+    for why, check_name, harm in (
+        ("n1 is in standby", "node_unavailable", "crm_attribute -N n1 -n standby -v on"),
+        ("n1 is in maintenance mode", "node_unavailable", "crm_attribute -N n1 -n maintenance -v true"),
+        ("n1 is in maintenance mode", "maintenance", "crm_attribute -n maintenance-mode -v true"),
+        ("Pacemaker's scheduler", "no_takeover", "crm_resource -r db -N n1 --ban"),
     ):
-        tool(two, *f"{command} {harm}".split())
+        tool(two, *harm.split())
         wait_says(two, f"No. db would have nowhere to run: {why}", command="can-stop")
-        doctor.wait_finding(one, "no_takeover", why)
+        finding = doctor.wait_finding(one, check_name)
         admin.quorate(one, "can-stop")
-        tool(two, *f"{command} {cure}".split())
+        if check_name == "no_takeover":
+            tool(two, "crm_resource", "-r", "db", "--clear")
+        else:
+            doctor.follow(one, finding, "crm_")
         wait_says(two, "Yes.", command="can-stop")
     tool(two, "crm_resource", "-r", "db", "--meta", "-p", "migration-threshold", "-v", "1")
     manager.move(1)
@@ -89,7 +92,7 @@ def page_shows_services(lab):
         for words in ("runs db", "runs no services", FOLLOWS):
             browser.wait_text(words, WAIT_S)
         tool(one, "crm_attribute", "-N", "n1", "-n", "standby", "-v", "on")
-        browser.wait_text("db would have nowhere to run: n1 is in standby.", WAIT_S)
+        browser.wait_text("n1 cannot take services: it is in standby.", WAIT_S)
         browser.check_clean()
 
 

@@ -8,11 +8,12 @@ from lab import admin, doctor
 from lab.our_device import split
 from lab.proxmox import Proxmox
 from lab.services import PRIMARY, PRIORITY, wait_says, wait_weight, wait_weights
-from lab.wait import check, pause_ms
+from lab.wait import check, check_equal, pause_ms
 
 from .. import ANY_CORE, scenario
 
 HA = PRIORITY + PRIMARY  # the node would be reset, and has an HA guest
+_MIGRATE = {"datacenter.cfg": "ha: shutdown_policy=migrate\n"}
 _BIND = (
     "import signal, socket; s = socket.socket(socket.AF_UNIX); s.bind('\\0/var/lib/lxc/100/command'); signal.pause()"
 )
@@ -101,6 +102,8 @@ def proxmox_after_reset(lab):
     wait_says(two, "runs vm:100")
     guest.kill()
     wait_says(two, "No services run here")
+    cluster.heal()
+    doctor.wait_finding(two, "service_pending", "vm:100 is not running yet")
 
 
 @scenario()
@@ -108,6 +111,8 @@ def proxmox_can_stop(lab):
     """Only HA guests fail over, and only to a node whose HA works."""
     _, proxmox, one, two = _start(lab)
     proxmox.start_guest(two, "vm:100", ha=True)
+    wait_says(two, "No. HA would stop vm:100", "node-maintenance enable n2", command="can-stop")
+    proxmox.write(_MIGRATE)
     for status, why in (
         ({"mode": "maintenance"}, "is in maintenance mode"),
         ({"mode": "restart"}, "has no working pve-ha-lrm"),
@@ -139,7 +144,8 @@ _YES, _NO, _UNKNOWN = range(3)
 
 
 def _check_guest(proxmox, node, cases):
-    proxmox.start_guest(node, "vm:101", ha=True)
+    proxmox.write({**_MIGRATE, "ha/resources.cfg": "vm: 101\n"})
+    guest = proxmox.start_guest(node, "vm:101", ha=True)
     wait_says(node, "Another node can take vm:101.", command="can-stop")
     for files, answer in cases:
         before = {name: proxmox.files.get(name, "") for name in files}
@@ -147,6 +153,7 @@ def _check_guest(proxmox, node, cases):
         proxmox.write(files)
         admin.quorate(node, "can-stop", status=answer, says=["vm:101"])
         proxmox.write(before)
+    return guest
 
 
 @scenario()
@@ -170,16 +177,20 @@ def proxmox_bound_guests(lab):
         ({**_REPLICATED, _GUEST: "scsi0: tank:disk,replicate=0\n"}, _NO),
         ({"datacenter.cfg": "ha: shutdown_policy=freeze\n"}, _NO),
     )
-    _check_guest(proxmox, one, cases)
-    for state, wanted, is_down in (
-        ("error", "started", True),
-        ("recovery", "started", True),
-        ("recovery", "stopped", False),
-        ("relocate", "started", False),
+    _check_guest(proxmox, one, cases).kill()
+    proxmox.write({".rrd": "pve-vm-9.0/101:0:guest:stopped:0\n"})
+    for state, wanted, finding in (
+        ("error", "started", "service_down"),
+        ("recovery", "started", "service_down"),
+        ("recovery", "stopped", None),
+        ("relocate", "started", "service_pending"),
+        ("started", "started", "service_pending"),
+        ("freeze", "started", "service_stopped"),
     ):
-        status = {"service_status": {"vm:101": {"node": "n1", "state": state}}}
+        status = {"service_status": {"vm:101": {"node": "n1", "state": state, "running": 1}}}
         proxmox.write({"ha/manager_status": status, "ha/resources.cfg": f"vm: 101\n\tstate {wanted}\n"})
-        check(("vm:101 runs nowhere" in doctor.quorate(two).out) == is_down, f"{state}, and should be {wanted}")
+        found = re.findall(r"(service_\w+) vm:101", doctor.quorate(two, "doctor").out)
+        check_equal(found, [finding] if finding else [], f"{state}, and should be {wanted}")
 
 
 @scenario()

@@ -1,0 +1,379 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/doctor/outages.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "quorate/logic/doctor/findings.h"
+#include "quorate/logic/words/services.h"
+
+#define PROXMOX_PENDING_S 300 /* its failover takes two or three minutes */
+
+/* ---- what an issue means ---- */
+
+/* Returns whether the service is accepted as tied to a node, and that node is away. */
+static bool waits_for_its_node(const struct facts *facts, const struct service *issue)
+{
+    const struct services_report *report = &facts->services;
+
+    if ((issue->cause != CAUSE_UNPLACED && issue->cause != CAUSE_STARTING) ||
+        !findings_is_silenced(facts, "no_takeover", issue->name))
+        return false;
+    for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
+         node++) {
+        /* After a boot, this node has not seen where the service ran. */
+        bool may_be_its_node = issue->node == report->node_count ||
+                               services_find_node(facts, node) == report->nodes + issue->node;
+
+        if (may_be_its_node && services_why_unavailable(facts, node) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* Returns for how long the service has been pending while the manager could have started it. */
+static int64_t pending_s(const struct facts *facts, const struct service *issue)
+{
+    return MIN(issue->pending_s, facts->now - services_quorum_since(facts));
+}
+
+enum outage outage_of(const struct facts *facts, const struct service *issue)
+{
+    if (!facts->core.quorate)
+        return OUTAGE_NONE;
+    if (issue->cause == CAUSE_MAYBE_INTENDED || waits_for_its_node(facts, issue))
+        return OUTAGE_INTENDED;
+    if (service_is_given_up(issue))
+        return OUTAGE_DOWN;
+    if (!service_is_pending(issue))
+        return OUTAGE_NONE;
+    if (pending_s(facts, issue) < (facts->proxmox.is_here ? PROXMOX_PENDING_S : SERVICES_PENDING_S))
+        return OUTAGE_PENDING;
+    return OUTAGE_DOWN;
+}
+
+struct words outages_list(const struct facts *facts, enum outage outage)
+{
+    struct word_list names = {0};
+
+    for (uint32_t i = 0; i < facts->services.issue_count; i++) {
+        if (outage_of(facts, &facts->services.issues[i]) == outage)
+            words_list_add(&names, words_name(facts->services.issues[i].name).text);
+    }
+    return words_list(&names, "and");
+}
+
+/* ---- findings about nodes and the cluster ---- */
+
+/*
+ * Returns the first member that the administrator has taken out of service, unless that is accepted; or NULL.
+ */
+static const struct node_facts *find_withdrawn(const struct facts *facts)
+{
+    for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
+         node++) {
+        const struct services_node *place = services_node(facts, node);
+
+        if (place != NULL && (place->reason == REASON_STANDBY || place->reason == REASON_MAINTENANCE) &&
+            !findings_is_silenced(facts, "node_unavailable", node->name))
+            return node;
+    }
+    return NULL;
+}
+
+/* Returns the node whose finding reports this outage, or NULL if the service gets a finding of its own. */
+static const struct node_facts *blamed_node(const struct facts *facts, const struct service *issue)
+{
+    if (outage_of(facts, issue) != OUTAGE_DOWN)
+        return NULL;
+    if (issue->cause == CAUSE_UNPLACED && !facts->services.is_in_maintenance)
+        return find_withdrawn(facts);
+    for (const struct node_facts *node = facts->core.nodes; node < facts->core.nodes + facts->core.node_count;
+         node++) {
+        if (issue->cause == CAUSE_UNFENCED &&
+            services_find_node(facts, node) == facts->services.nodes + issue->node)
+            return node;
+    }
+    return NULL;
+}
+
+/*
+ * Makes a node's finding the outage of the services that are down for this cause. Does nothing if there are
+ * none.
+ */
+static void add_outage(const struct facts *facts, enum service_cause cause, struct finding *f)
+{
+    struct word_list list = {0};
+    struct words names;
+
+    for (uint32_t i = 0; i < facts->services.issue_count; i++) {
+        const struct service *issue = &facts->services.issues[i];
+
+        if (issue->cause == cause && blamed_node(facts, issue) == f->subject.node)
+            words_list_add(&list, words_name(issue->name).text);
+    }
+    names = words_list(&list, "and");
+    if (names.count == 0)
+        return;
+    f->severity = SEVERITY_PROBLEM;
+    f->is_outage = true;
+    SAY(f->short_what, "%s %s down.", names.text, names.count == 1 ? "is" : "are");
+}
+
+static void say_how_to_make_available(const struct facts *facts, const struct services_node *node,
+                                      struct finding *f)
+{
+    struct words name = words_shell(node->name);
+    bool is_proxmox = facts->proxmox.is_here;
+
+    if (node->reason == REASON_STANDBY)
+        remedy_add(f, "To end the standby, run `crm_standby -D -N %s`.", name.text);
+    else if (node->reason == REASON_MAINTENANCE && is_proxmox)
+        remedy_add(f, "To end the maintenance, run `ha-manager crm-command node-maintenance disable %s`.",
+                   name.text);
+    else if (node->reason == REASON_MAINTENANCE)
+        remedy_add(f, "To end the maintenance, run `crm_attribute -D -n maintenance -N %s`.", name.text);
+    else if (node->reason == REASON_STOPPED)
+        remedy_add(f, "Run `systemctl start %s` on %s.", is_proxmox ? "pve-ha-lrm" : "pacemaker", node->name);
+    else
+        remedy_add(f, "Run `%s` to see why.", is_proxmox ? "ha-manager status" : "crm_mon -1");
+}
+
+bool check_node_unavailable(const struct facts *facts, struct finding *f)
+{
+    const struct services_node *node = services_node(facts, f->subject.node);
+    const char *why = services_why_unavailable(facts, f->subject.node);
+
+    if (!facts->core.quorate || facts->services.node_count == 0 || facts->services.is_in_maintenance ||
+        !f->subject.node->is_member || why == NULL)
+        return false;
+    SAY(f->what, "%s cannot take services: it %s.", f->subject.name, why);
+    add_outage(facts, CAUSE_UNPLACED, f);
+    if (!f->is_outage)
+        SAY(f->short_what, "It cannot take services.");
+    f->is_doubt = outages_list(facts, OUTAGE_INTENDED).count > 0;
+    SAY(f->title, "%s %s%s", f->subject.name, why, f->is_outage ? ", and services are down" : "");
+    if (node != NULL)
+        say_how_to_make_available(facts, node, f);
+    else
+        remedy_add(f, "Start the resource manager on %s.", f->subject.name);
+    return true;
+}
+
+bool check_maintenance(const struct facts *facts, struct finding *f)
+{
+    if (!facts->core.quorate || !facts->services.is_in_maintenance)
+        return false;
+    if (facts->proxmox.is_here) {
+        SAY(f->what, "HA is disarmed, so no guest is restarted or fails over.");
+        remedy_add(f, "To arm it, run `ha-manager crm-command arm-ha`.");
+    } else {
+        SAY(f->what, "The cluster is in maintenance mode, so no service is restarted or fails over.");
+        remedy_add(f, "To end the maintenance, run `crm_attribute -D -n maintenance-mode`.");
+    }
+    return true;
+}
+
+void say_how_to_fence(const char *node, struct finding *f)
+{
+    remedy_add(f,
+               "Fix the fence device. Or switch %s off yourself, and only then run `stonith_admin --confirm "
+               "%s`: if it is still running, that can destroy data.",
+               node, words_shell(node).text);
+    SAY(f->short_remedy, "Switch %s off yourself, and only then run `stonith_admin --confirm %s`.", node,
+        words_shell(node).text);
+}
+
+static bool is_unfenceable(const struct facts *facts, const struct service *issue)
+{
+    (void)facts;
+    return issue->cause == CAUSE_UNFENCEABLE;
+}
+
+bool check_cannot_fence(const struct facts *facts, struct finding *f)
+{
+    const struct services_node *node = services_find_node(facts, f->subject.node);
+
+    if (node == NULL || !facts->core.quorate)
+        return false;
+    SAY(f->what, "Pacemaker cannot fence %s, and recovers no services until it has.", node->name);
+    add_outage(facts, CAUSE_UNFENCED, f);
+    if (node->fencing_has_failed || f->is_outage) {
+        SAY(f->title, "%s cannot be fenced%s", node->name, f->is_outage ? ", and services are down" : "");
+        if (!f->is_outage)
+            SAY(f->short_what, "Until then, no service is recovered.");
+        say_how_to_fence(node->name, f);
+        return true;
+    }
+    if (services_list(facts, f->subject.node, is_unfenceable).count == 0)
+        return false;
+    f->what[0] = '\0';
+    SAY(f->what, "No fence device can fence %s, so if that node died, its services would not fail over.",
+        node->name);
+    remedy_add(f,
+               "Check the devices' host lists and location constraints, until `stonith_admin --list %s` "
+               "shows one on another node.",
+               words_shell(node->name).text);
+    return true;
+}
+
+/* ---- findings about services ---- */
+
+static const char *node_of(const struct facts *facts, const struct service *issue)
+{
+    if (issue->node < facts->services.node_count)
+        return facts->services.nodes[issue->node].name;
+    return "a remote node";
+}
+
+static void say_how_to_recover(const struct facts *facts, const struct service *issue, struct finding *f)
+{
+    struct words name = words_shell(issue->name);
+
+    if (facts->proxmox.is_here) {
+        remedy_add(f,
+                   "Fix the cause, which the guest's task log shows. Then run `ha-manager set %s --state "
+                   "disabled`, and start the guest again.",
+                   name.text);
+        SAY(f->short_remedy, "Look at the guest's task log.");
+    } else {
+        remedy_add(f,
+                   "Run `crm_mon -1rf` to see the failure. Fix its cause, and then run `crm_resource "
+                   "--cleanup -r %s`.",
+                   name.text);
+        SAY(f->short_remedy, "Run `crm_mon -1rf` to see the failure.");
+    }
+}
+
+static const char *status_command(const struct facts *facts)
+{
+    return facts->proxmox.is_here ? "ha-manager status" : "crm_mon -1rf";
+}
+
+static void say_no_manager(const struct facts *facts, struct finding *f)
+{
+    SAY(f->what, "%s is not running on %s, so no services run.", words_name(f->subject.name).text,
+        words_nodes(&facts->core, facts_is_member).text);
+}
+
+static void name_unavailable_nodes(const struct facts *facts, struct finding *f)
+{
+    unsigned count = 0;
+
+    for (uint32_t i = 0; i < facts->core.node_count && count < FINDINGS_SHOWN_MAX; i++) {
+        const char *why = services_why_unavailable(facts, &facts->core.nodes[i]);
+
+        if (why != NULL)
+            SAY(f->evidence, "%s%s %s.", count++ > 0 ? " " : "", facts->core.nodes[i].name, why);
+    }
+}
+
+bool check_service_down(const struct facts *facts, struct finding *f)
+{
+    const struct service *issue = f->subject.service;
+    const char *state = issue->is_promoted ? "is promoted nowhere" : "runs nowhere";
+    struct words name = words_name(issue->name);
+
+    if (outage_of(facts, issue) != OUTAGE_DOWN || blamed_node(facts, issue) != NULL)
+        return false;
+    f->is_outage = true;
+    if (issue->cause == CAUSE_NO_MANAGER) {
+        say_no_manager(facts, f);
+        remedy_add(f, "Run `systemctl start pacemaker` on every node.");
+    } else if (issue->cause == CAUSE_RESTARTING) {
+        SAY(f->what, "%s keeps failing on %s.", name.text, node_of(facts, issue));
+        say_how_to_recover(facts, issue, f);
+    } else if (issue->cause == CAUSE_STARTING) {
+        SAY(f->what, "%s %s: it has been waiting for %s.", name.text, state,
+            text_duration((uint64_t)pending_s(facts, issue) / 60 * 60).text);
+        remedy_add(f, "Run `%s` to see why.", status_command(facts));
+    } else if (issue->cause == CAUSE_UNFENCED) {
+        SAY(f->what, "%s %s: Pacemaker cannot fence %s.", name.text, state, node_of(facts, issue));
+        say_how_to_fence(issue->node < facts->services.node_count ? node_of(facts, issue) : "NODE", f);
+    } else if (issue->cause == CAUSE_BLOCKED) {
+        SAY(f->what, "%s is blocked: it has failed on %s, and Pacemaker will neither restart nor move it.",
+            name.text, node_of(facts, issue));
+        say_how_to_recover(facts, issue, f);
+    } else if (issue->cause == CAUSE_FAILED) {
+        SAY(f->what, "%s %s: it has failed, and no node has taken it over.", name.text, state);
+        say_how_to_recover(facts, issue, f);
+    } else {
+        SAY(f->what,
+            "%s %s: no node is available and allowed to take it, or something that it needs is down.",
+            name.text, state);
+        name_unavailable_nodes(facts, f);
+        remedy_add(f, "Run `%s` to see why.",
+                   facts->proxmox.is_here ? "ha-manager status" : "crm_simulate -Ls");
+    }
+    return true;
+}
+
+bool check_service_pending(const struct facts *facts, struct finding *f)
+{
+    const struct service *issue = f->subject.service;
+    struct words name = words_name(issue->name);
+
+    if (outage_of(facts, issue) != OUTAGE_PENDING)
+        return false;
+    f->is_quiet = f->is_doubt = true;
+    if (issue->cause == CAUSE_NO_MANAGER) {
+        say_no_manager(facts, f);
+        remedy_add(f, "Unless it is about to start, run `systemctl start pacemaker` on every node.");
+        return true;
+    }
+    if (issue->cause == CAUSE_RESTARTING)
+        SAY(f->what, "%s has just failed on %s, and is not yet known to work again.", name.text,
+            node_of(facts, issue));
+    else
+        SAY(f->what, "%s is not %s yet.", name.text, issue->is_promoted ? "promoted" : "running");
+    remedy_add(f, "Wait a moment, or run `%s` to see the progress.", status_command(facts));
+    return true;
+}
+
+bool check_service_stopped(const struct facts *facts, struct finding *f)
+{
+    const struct service *issue = f->subject.service;
+    struct words name = words_name(issue->name);
+
+    if (outage_of(facts, issue) != OUTAGE_INTENDED)
+        return false;
+    f->is_doubt = true;
+    SAY(f->title, "%s is not %s", name.text, issue->is_promoted ? "promoted" : "running");
+    if (issue->node < facts->services.node_count)
+        SAY(f->what, "%s: it waits for %s.", f->title, node_of(facts, issue));
+    else if (issue->cause != CAUSE_MAYBE_INTENDED)
+        SAY(f->what, "%s: it waits for its node.", f->title);
+    else
+        SAY(f->what,
+            "%s. That may be on purpose: it is unmanaged, or depends on the time, a ticket or a disabled "
+            "resource.",
+            f->title);
+    remedy_add(f, "Run `%s` to see why.", facts->proxmox.is_here ? "ha-manager status" : "crm_simulate -Ls");
+    return true;
+}
+
+bool check_service_failing(const struct facts *facts, struct finding *f)
+{
+    const struct service *issue = f->subject.service;
+
+    if (!facts->core.quorate || issue->cause != CAUSE_FAILS_OFTEN)
+        return false;
+    SAY(f->what, "%s has failed several times on %s, most recently within the last hour.",
+        words_name(issue->name).text, node_of(facts, issue));
+    say_how_to_recover(facts, issue, f);
+    return true;
+}
+
+bool check_fence_device_failed(const struct facts *facts, struct finding *f)
+{
+    const struct service *issue = f->subject.service;
+
+    if (issue->cause != CAUSE_FENCE_DEVICE)
+        return false;
+    SAY(f->what,
+        "The fence device %s has failed on %s. If a node dies and cannot be fenced, its services do not fail "
+        "over.",
+        words_name(issue->name).text, node_of(facts, issue));
+    say_how_to_recover(facts, issue, f);
+    return true;
+}

@@ -1,0 +1,274 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The probe and Pacemaker's real tools, on small state files. No cluster runs, and nothing needs root."""
+
+import json
+import pathlib
+import shlex
+import subprocess
+import time
+
+import pytest
+
+from build_info import BUILD, UPSTREAM
+from lab import pacemaker
+from lab.pacemaker import FENCE_DEVICE, PLAIN, PROMOTABLE, dummy, location, meta
+from lab.services import PRIORITY
+
+pytestmark = pytest.mark.quick
+
+PROBE = BUILD / "probe" / "quorate-services"
+GUEST = '<node_state id="b-0" uname="b-0" remote_node="true" in_ccm="true"/>'
+INJECT = "crm_simulate -x cib.xml -O cib.xml"
+SETTLE = f"{INJECT} -S"
+FENCING = {"stonith-enabled": "true"}
+DB_AND_WEB = PLAIN + dummy("web")
+ORDER = '<rsc_order id="o" first="db" then="web"/>'
+COLOCATION = '<rsc_colocation id="c" rsc="web" with-rsc="db" score="INFINITY"/>'
+IN_SET = """<rsc_order id="o"><resource_set id="s"><resource_ref id="db"/><resource_ref id="web"/></resource_set>
+</rsc_order>"""
+DISABLE = "crm_resource -r db --meta -p target-role -v Stopped"
+MONITORED = PLAIN.replace("/>", '><operations><op id="m" name="monitor" interval="10s"/></operations></primitive>')
+DRBD = PROMOTABLE.replace('provider="pacemaker" type="Stateful"', 'provider="linbit" type="drbd"')
+KDUMP = FENCE_DEVICE.replace("fence_lab", "fence_kdump")
+SCHEDULE = """<rsc_location id="l" rsc="db"><rule id="r" score="-INFINITY"><date_expression id="d"
+operation="date_spec"><date_spec id="s" years="2000-2999"/></date_expression></rule></rsc_location>"""
+
+
+@pytest.fixture(name="probe")
+def probe_fixture(tmp_path):
+    """Gives the probe's answer on n1, after Pacemaker's simulator has started the resources, and then the commands."""
+    if not PROBE.exists() or not (UPSTREAM / "usr/sbin/crm_simulate").exists():
+        pytest.skip("needs the probe, and Pacemaker's tools: run `.ci/packages test`")
+    libraries = {str(path.parent) for path in (UPSTREAM / "usr/lib").glob("**/lib*.so.*")}
+    environment = {
+        "PATH": f"{UPSTREAM}/usr/sbin:/usr/bin",
+        "LD_LIBRARY_PATH": ":".join(sorted(libraries)),
+        "PCMK_schema_directory": f"{UPSTREAM}/usr/share/pacemaker",
+        "CIB_file": "cib.xml",
+        "QUORATE_NODE_ID": "1",
+    }
+
+    def run(words, **more):
+        done = subprocess.run(words, cwd=tmp_path, env=environment | more, capture_output=True, text=True, check=False)
+        assert done.returncode == 0, f"{words}: {done.stderr}"
+        return done.stdout
+
+    def ask(resources="", ids=(1,), then=(), forecast=None, **more):
+        cib = pathlib.Path(tmp_path, "cib.xml")
+        cib.write_text(pacemaker.cib(ids, resources, **more), encoding="ascii")
+        run([*SETTLE.split(), "--quorum=true", *(f"--node-up=n{i}" for i in ids)])
+        # The simulator takes a guest node for a member of the cluster.
+        cib.write_text("".join(line for line in cib.read_text().splitlines(True) if '<node id="b-0"' not in line))
+        for command in then:
+            run(shlex.split(command.replace("NOW", str(int(time.time())))))
+        return json.loads(run([PROBE], **({"QUORATE_FORECAST": forecast} if forecast else {})))
+
+    return ask
+
+
+def _set(node, name, value):
+    return f"crm_attribute -N n{node} -l reboot -n {name} --update={value}"
+
+
+def _give_up(name, *ids):
+    failures = " ".join(f"-i {name}_start_0@n{i}=1" for i in ids)
+    return [f"{INJECT} {failures}", *(_set(i, f"fail-count-{name}#start_0", "INFINITY") for i in ids), SETTLE]
+
+
+def _has_failed(count, when="NOW"):
+    """db has been restarted on n1."""
+    return [_set(1, "fail-count-db#monitor_10000", count), _set(1, "last-failure-db#monitor_10000", when)]
+
+
+def _ban(name, *ids):
+    return "".join(location(name, f"n{i}", "-INFINITY") for i in ids)
+
+
+def _cases(**named):
+    return pytest.mark.parametrize("case", named.values(), ids=named.keys())
+
+
+# ---- weights and options ----
+
+_TEMPLATE = dummy("t", priority=4).replace("primitive", "template")
+
+
+@_cases(
+    fence_device=(FENCE_DEVICE, 1),
+    disabled=(dummy("a") + dummy("b", **{"target-role": "Stopped"}), 1001),
+    priorities=(dummy("a", priority=3) + dummy("b", priority=-1), 2 * PRIORITY + 2001),
+    infinite=(dummy("a", priority="INFINITY"), 999999 * PRIORITY + 1001),
+    group=(f'<group id="g">{meta("g", priority=2)}{dummy("a")}{dummy("b", priority=5)}</group>', 7 * PRIORITY + 2001),
+    clone=(f'<clone id="c"><group id="g">{meta("g", priority=2)}{dummy("a")}</group></clone>', 2 * PRIORITY + 1001),
+    template=(f'{_TEMPLATE}<primitive id="a" template="t"/>', 4 * PRIORITY + 1001),
+)
+def test_weight(probe, case):
+    assert probe(case[0]).get("weight") == case[1]
+
+
+def test_bundle_counts_for_its_host(probe):
+    bundle = f"""<bundle id="b"><podman image="i"/><network control-port="3121"/>{dummy("a", priority=2)}</bundle>"""
+    assert probe(bundle, status=GUEST)["weight"] == 2 * PRIORITY + 3001
+
+
+_STANDBY, _HEALTH = "crm_attribute -N n1 -n standby -v on", "crm_attribute -N n1 -n #health-disk -v"
+_TOLERANT = dummy("a", **{"allow-unhealthy-nodes": "true"})
+
+
+@_cases(
+    standby=(dummy("a"), "none", [_STANDBY], 0, "standby"),
+    unmanaged=(dummy("a"), "none", [_STANDBY, "crm_resource -r a --meta -p is-managed -v false"], 1000, "standby"),
+    node_maintenance=(dummy("a"), "none", ["crm_attribute -N n1 -n maintenance -v true"], 1000, "maintenance"),
+    maintenance=(dummy("a"), "none", ["crm_attribute -n maintenance-mode -v true"], 1000, "maintenance"),
+    health_ignored=(dummy("a"), "none", [f"{_HEALTH} red"], 1001, None),
+    yellow=(dummy("a"), "migrate-on-red", [f"{_HEALTH} yellow"], 1001, None),
+    only_green=(dummy("a"), "only-green", [f"{_HEALTH} yellow"], 0, None),
+    tolerant=(_TOLERANT + dummy("b"), "migrate-on-red", [f"{_HEALTH} red"], 1000, None),
+    tolerant_in_standby=(_TOLERANT, "migrate-on-red", [f"{_HEALTH} red", _STANDBY], 0, "standby"),
+)
+def test_services_that_stay(probe, case):
+    """On a node that cannot take services, those count that Pacemaker leaves there."""
+    resources, strategy, then, weight, reason = case
+    answer = probe(resources, then=then, options={"node-health-strategy": strategy})
+    assert (answer["weight"], answer["nodes"][0].get("reason")) == (weight, reason)
+    assert answer["maintenance"] == ("maintenance-mode" in then[0])
+
+
+@_cases(none=(PLAIN, False), real=(FENCE_DEVICE, True), kdump=(KDUMP, False))
+def test_fence_device(probe, case):
+    assert probe(case[0])["fencing"]["device"] == case[1]
+
+
+@pytest.mark.parametrize(
+    "version,enabled,wait_s",
+    [("2.1.5-a3f", False, 60), ("3.0.1", False, 60), ("3.0.2-1", True, 10), ("3.0.10", True, 10)],
+)
+def test_renamed_options(probe, version, enabled, wait_s):
+    both = {"fencing-enabled": "true", "stonith-watchdog-timeout": "1min", "fencing-watchdog-timeout": "10s"}
+    answer = probe(options={**both, "dc-version": version, "no-quorum-policy": "suicide"})
+    assert answer["fencing"] == {"enabled": enabled, "device": True, "wait_s": wait_s, "new_names": enabled}
+    assert answer["without_quorum"] == ("fence" if enabled else "stop")
+
+
+# ---- issues ----
+
+
+def _case(wanted, resources, *then, **more):
+    """The issues that are wanted have the form "NAME[*] CAUSE [NODE]". * is the promoted role."""
+    return wanted, {"resources": resources, "then": then, "ids": (1, 2), **more}
+
+
+def _check(probe, case, **common):
+    wanted, arguments = case
+    answer = probe(**{**common, **arguments})
+    found = [f"{one['name']}{'*' * one['promoted']} {one['cause']} {one.get('node', '')}" for one in answer["issues"]]
+    assert (sorted(map(str.strip, found)), answer.get("forecast_problem")) == (wanted, None)
+    assert answer["promotable"] == ("promotable" in arguments["resources"])
+
+
+@_cases(
+    failed=_case(["db failed", "web unplaced"], DB_AND_WEB, *_give_up("db", 1, 2), constraints=ORDER),
+    of_four=_case(["db failed"], PLAIN, *_give_up("db", 1, 2), constraints=_ban("db", 3, 4), ids=(1, 2, 3, 4)),
+    blocked=_case(["db blocked n1"], PLAIN, DISABLE, f"{INJECT} -i db_stop_0@n1=1"),
+    standby=_case(["db unplaced"], PLAIN, _set(1, "standby", "on"), SETTLE, constraints=_ban("db", 2)),
+    no_primary=_case(["db* unplaced"], PROMOTABLE),
+    independent=_case(["web unplaced"], DB_AND_WEB, DISABLE, SETTLE, constraints=_ban("web", 1, 2)),
+    advisory=_case(
+        ["web failed"], DB_AND_WEB, DISABLE, *_give_up("web", 1, 2), constraints=COLOCATION.replace("INFINITY", "5")
+    ),
+    in_set=_case(["db failed"], DB_AND_WEB, DISABLE.replace("db", "web"), *_give_up("db", 1, 2), constraints=IN_SET),
+    unfenced=_case(["db unfenced n1"], PLAIN + FENCE_DEVICE, f"{INJECT} --node-fail n1", options=FENCING),
+    fence_device=_case(["fence fence_device n2"], FENCE_DEVICE, *_give_up("fence", 2), options=FENCING),
+    unfenceable=_case(["n2 unfenceable n2"], FENCE_DEVICE.replace("n2", "n2.example"), options=FENCING),
+)
+def test_outages(probe, case):
+    """Services that Pacemaker has given up, and fencing that would not work."""
+    _check(probe, case)
+
+
+_PENDING_START = """cibadmin --modify -o status -X
+'<lrm_rsc_op id="db_last_0" call-id="-1" op-status="-1" rc-code="193"/>'"""
+
+
+@_cases(
+    being_started=_case(["db starting"], PLAIN, _PENDING_START, ids=(1,)),
+    just_restarted=_case(["db restarting n1"], MONITORED, *_has_failed(1)),
+    dies_after_each_start=_case(["db fails_often n1", "db restarting n1"], MONITORED, *_has_failed(3)),
+    failed_long_ago=_case([], MONITORED, *_has_failed(3, 1000000000)),
+)
+def test_pending(probe, case):
+    _check(probe, case)
+
+
+@_cases(
+    order=_case([], DB_AND_WEB, DISABLE, SETTLE, constraints=ORDER),
+    colocation=_case([], DB_AND_WEB, DISABLE, SETTLE, constraints=COLOCATION),
+    group=_case([], f'<group id="g">{DB_AND_WEB}</group>', DISABLE, SETTLE),
+    unpromoted=_case([], PROMOTABLE, "crm_resource -r db-clone --meta -p target-role -v Unpromoted"),
+    stop_all=_case([], PLAIN, options={"stop-all-resources": "true"}),
+    one_instance=_case([], f'<clone id="c">{PLAIN}</clone>', *_give_up("db", 1)),
+)
+def test_no_issue(probe, case):
+    """What the administrator has disabled, what plainly needs that, and a clone that has lost an instance."""
+    _check(probe, case)
+
+
+@_cases(
+    in_set=_case(["web maybe_intended"], DB_AND_WEB, DISABLE, SETTLE, constraints=IN_SET),
+    maintenance=_case(["db maybe_intended"], PLAIN, options={"maintenance-mode": "true"}),
+    ticket=_case(["db maybe_intended"], PLAIN, constraints='<rsc_ticket id="t" rsc="db" ticket="site"/>'),
+    schedule=_case(["db maybe_intended", "web maybe_intended"], DB_AND_WEB, constraints=SCHEDULE + ORDER),
+    unmanaged=_case(["db unmanaged"], PLAIN, "crm_resource -r db --meta -p is-managed -v false"),
+    in_maintenance=_case(["db unmanaged"], PLAIN, "crm_resource -r db --meta -p maintenance -v true"),
+    unmanaged_and_stopped=_case(["db maybe_intended", "db unmanaged"], dummy("db", **{"is-managed": "false"})),
+)
+def test_guesses(probe, case):
+    """A guess never removes an issue."""
+    _check(probe, case)
+
+
+def _scores(first, second):
+    return _set(1, "master-db", first), _set(2, "master-db", second), SETTLE
+
+
+@pytest.mark.parametrize("question", ["shutdown", "failure"])
+@_cases(
+    banned=_case(["db* scheduler n1"], PROMOTABLE, *_scores(10, "-INFINITY")),
+    low_score=_case([], PROMOTABLE, *_scores(10, 5)),
+    drbd_resynchronises=_case(["db* replica n1"], DRBD, *_scores(10000, 10)),
+    drbd_up_to_date=_case([], DRBD, *_scores(10000, 1000)),
+)
+def test_forecast_of_promotion(probe, case, question):
+    _check(probe, case, forecast=question)
+
+
+def test_unchecked_replication(probe):
+    for resources, is_checked in ((PROMOTABLE, False), (DRBD, True)):
+        answer = probe(resources, ids=(1, 2), then=_scores(10000, 1000))
+        assert ("Replication was not checked." in answer["checked"]) != is_checked
+
+
+@_cases(
+    ordered=_case(
+        ["db scheduler n1", "web scheduler n1"],
+        DB_AND_WEB,
+        constraints=ORDER + _ban("db", 2) + location("web", "n2", 9),
+    ),
+    apart=_case(["web scheduler n1", "web scheduler n2"], DB_AND_WEB, constraints=COLOCATION.replace("INF", "-INF")),
+    opt_in=_case(["db scheduler n1"], PLAIN, constraints=location("db", "n1", 9), options={"symmetric-cluster": "no"}),
+    locked=_case(["db scheduler n1"], PLAIN, options={"shutdown-lock": "true"}),
+    crash_of_locked=_case([], PLAIN + FENCE_DEVICE, options={**FENCING, "shutdown-lock": "true"}, forecast="failure"),
+    old_request=_case([], PLAIN, _set(1, "shutdown", 0)),
+    one_of_four=_case([], PLAIN, constraints=_ban("db", 2, 3), ids=(1, 2, 3, 4)),
+    none_of_four=_case(["db scheduler n1"], PLAIN, *_give_up("db", 4), constraints=_ban("db", 2, 3), ids=(1, 2, 3, 4)),
+)
+def test_forecast(probe, case):
+    """What would be lost with a node."""
+    _check(probe, case, forecast="shutdown")
+
+
+def test_forecast_while_a_node_joins(probe):
+    joining = '<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="pending" expected="down"/>'
+    then = [f"cibadmin --modify -o status -X '{joining}'"]
+    answer = probe(PLAIN + FENCE_DEVICE, (1, 2, 3), then, "shutdown", options=FENCING)
+    assert answer.get("forecast_problem") == "A node has not joined Pacemaker yet."
