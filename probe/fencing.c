@@ -11,21 +11,22 @@
 
 static bool needs_device(const struct state *state)
 {
-    return find(state->summary, "stonith-enabled", "false") == NULL && !has_watchdog_fencing(state->options);
+    return xml_find(state->summary, "stonith-enabled", "false") == NULL &&
+           !cib_has_watchdog_fencing(state->options);
 }
 
 /* The history has the latest event first. Without a fence device, Pacemaker does not even try. */
-bool has_fencing_failed(const struct state *state, const xmlNode *node)
+bool fencing_has_failed(const struct state *state, const xmlNode *node)
 {
     xmlNodeSet *events;
     bool failed;
 
-    if (!has(node, "unclean", "true") || !can_act(state))
+    if (!xml_has(node, "unclean", "true") || !state_can_act(state))
         return false;
-    events = select_all(state->status, "/*//fence_event[@status!='pending' and @action!='on']");
-    failed = has(find(events, "target", attribute(node, "name")), "status", "failed");
+    events = xml_select(state->status, "/*//fence_event[@status!='pending' and @action!='on']");
+    failed = xml_has(xml_find(events, "target", xml_attribute(node, "name")), "status", "failed");
     xmlXPathFreeNodeSet(events);
-    return failed || (needs_device(state) && !exists(state->cib, FENCE_DEVICES));
+    return failed || (needs_device(state) && !xml_exists(state->cib, FENCE_DEVICES));
 }
 
 /* With start-failure-is-fatal=false, a start is retried for ever. The last operation comes last. */
@@ -34,10 +35,10 @@ static bool retries_in_vain(const xmlNode *history)
     bool start_has_failed = false;
 
     for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
-        if (has(operation, "task", "start"))
-            start_has_failed = !has(operation, "rc", "0");
+        if (xml_has(operation, "task", "start"))
+            start_has_failed = !xml_has(operation, "rc", "0");
     }
-    return start_has_failed && score(attribute(history, "fail-count")) >= FAILURES_MANY;
+    return start_has_failed && cib_score(xml_attribute(history, "fail-count")) >= FAILURES_MANY;
 }
 
 /* A device that runs on another node now counts too: that node may be the one to be fenced. */
@@ -45,15 +46,16 @@ static void add_failed_devices(const struct state *state, json_t *issues)
 {
     xmlNodeSet *devices;
 
-    if (find(state->summary, "stonith-enabled", "false") != NULL)
+    if (xml_find(state->summary, "stonith-enabled", "false") != NULL)
         return;
-    devices = select_all(state->cib, FENCE_DEVICES);
+    devices = xml_select(state->cib, FENCE_DEVICES);
     for (int i = 0; i < state->failures->nodeNr; i++) {
         const xmlNode *history = state->failures->nodeTab[i];
-        const char *id = attribute(history, "id");
+        const char *id = xml_attribute(history, "id");
 
-        if (find(devices, "id", id) != NULL && (is_over_threshold(history) || retries_in_vain(history)))
-            issue_add(issues, id, "fence_device", attribute(history->parent, "name"), false);
+        if (xml_find(devices, "id", id) != NULL &&
+            (history_is_over_threshold(history) || retries_in_vain(history)))
+            issue_add(issues, id, "fence_device", xml_attribute(history->parent, "name"), false);
     }
     xmlXPathFreeNodeSet(devices);
 }
@@ -61,17 +63,17 @@ static void add_failed_devices(const struct state *state, json_t *issues)
 /* Whether the fencer may have to run an agent to learn which nodes a device can fence. */
 static bool has_dynamic_device(const struct state *state)
 {
-    return exists(state->cib, FENCE_DEVICES "[@template or not(" HOST_LISTS ") or " PARAMETERS
-                                            "[@name='pcmk_host_check' and @value!='static-list']]");
+    return xml_exists(state->cib, FENCE_DEVICES "[@template or not(" HOST_LISTS ") or " PARAMETERS
+                                                "[@name='pcmk_host_check' and @value!='static-list']]");
 }
 
 static bool is_in_host_list(const struct state *state, const char *name)
 {
-    xmlNodeSet *lists = select_all(state->cib, FENCE_DEVICES "/" HOST_LISTS);
+    xmlNodeSet *lists = xml_select(state->cib, FENCE_DEVICES "/" HOST_LISTS);
     bool found = false;
 
     for (int i = 0; i < lists->nodeNr; i++)
-        found |= list_has(attribute(lists->nodeTab[i], "value"), name);
+        found |= list_has(xml_attribute(lists->nodeTab[i], "value"), name);
     xmlXPathFreeNodeSet(lists);
     return found;
 }
@@ -79,11 +81,11 @@ static bool is_in_host_list(const struct state *state, const char *name)
 /* Returns whether stonith_admin has listed a device that can switch a node off. */
 static bool lists_real_device(const struct state *state, xmlDoc *list)
 {
-    xmlNodeSet *items = select_all(list, "//item/text()");
+    xmlNodeSet *items = xml_select(list, "//item/text()");
     bool found = false;
 
     for (int i = 0; i < items->nodeNr; i++)
-        found |= exists(state->cib, FENCE_DEVICES "[@id='%s']", (const char *)items->nodeTab[i]->content);
+        found |= xml_exists(state->cib, FENCE_DEVICES "[@id='%s']", (const char *)items->nodeTab[i]->content);
     xmlXPathFreeNodeSet(items);
     return found;
 }
@@ -94,21 +96,21 @@ static bool lists_real_device(const struct state *state, xmlDoc *list)
  */
 static bool ask_fencer(const struct state *state, json_t *issues)
 {
-    bool is_pair = !exists(state->status, "/*/nodes/node[@type='member'][3]");
-    const xmlNode *own = own_node(state);
+    bool is_pair = !xml_exists(state->status, "/*/nodes/node[@type='member'][3]");
+    const xmlNode *own = state_own_node(state);
 
     if (own == NULL || getenv("CIB_file") != NULL || !needs_device(state) ||
-        !exists(state->cib, FENCE_DEVICES))
+        !xml_exists(state->cib, FENCE_DEVICES))
         return true;
     for (int i = 0; i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i];
-        const char *name = attribute(node, "name");
+        const char *name = xml_attribute(node, "name");
         const char *argv[] = {"stonith_admin", "--output-as=xml", "--list", name, NULL};
         xmlDoc *devices;
 
-        if (node == own || !has(node, "type", "member") || (!is_pair && is_in_host_list(state, name)))
+        if (node == own || !xml_has(node, "type", "member") || (!is_pair && is_in_host_list(state, name)))
             continue;
-        if (run_tool(argv, FENCER_TIMEOUT_MS, &devices) != 0)
+        if (xml_run_tool(argv, FENCER_TIMEOUT_MS, &devices) != 0)
             return false;
         if (!lists_real_device(state, devices))
             issue_add(issues, name, "unfenceable", name, false);
@@ -117,17 +119,17 @@ static bool ask_fencer(const struct state *state, json_t *issues)
     return true;
 }
 
-bool forecast_fencing(const struct state *state, json_t *issues)
+bool fencing_forecast(const struct state *state, json_t *issues)
 {
     return forecast_is_for("shutdown") || has_dynamic_device(state) || ask_fencer(state, issues);
 }
 
-void add_fencing_issues(const struct state *state, json_t *answer)
+void fencing_add_issues(const struct state *state, json_t *answer)
 {
     json_t *issues = json_object_get(answer, "issues");
 
     add_failed_devices(state, issues);
-    if (!needs_device(state) || !exists(state->cib, FENCE_DEVICES))
+    if (!needs_device(state) || !xml_exists(state->cib, FENCE_DEVICES))
         return;
     if (has_dynamic_device(state)) {
         if (forecast_is_for("doctor") && !ask_fencer(state, issues))
@@ -135,9 +137,9 @@ void add_fencing_issues(const struct state *state, json_t *answer)
         return;
     }
     for (int i = 0; i < state->nodes->nodeNr; i++) {
-        const char *name = attribute(state->nodes->nodeTab[i], "name");
+        const char *name = xml_attribute(state->nodes->nodeTab[i], "name");
 
-        if (has(state->nodes->nodeTab[i], "type", "member") && !is_in_host_list(state, name))
+        if (xml_has(state->nodes->nodeTab[i], "type", "member") && !is_in_host_list(state, name))
             issue_add(issues, name, "unfenceable", name, false);
     }
 }

@@ -28,7 +28,7 @@ struct guest {
     const char *doubt;  /* the cause, if something else may bind it */
 };
 
-json_t *read_sections(const char *path)
+json_t *guests_read_sections(const char *path)
 {
     json_t *sections = json_object(), *section = NULL;
     struct q_buf file = {0};
@@ -55,7 +55,7 @@ static bool has_flag(const json_t *section, const char *key)
     return set_has(section, key) && text(section, key)[0] != '0';
 }
 
-/* The available nodes in this list, or all of them for NULL. */
+/* Returns the available nodes in this list, or all of them for NULL. */
 static uint64_t nodes_in(const struct cluster *cluster, const char *list)
 {
     uint64_t nodes = 0;
@@ -212,11 +212,11 @@ bool guests_migrate_at_shutdown(void)
 const char *guests_forecast(const void *answer, json_t *issues)
 {
     const struct cluster cluster = {.nodes = json_object_get(answer, "nodes"),
-                                    .resources = read_sections(PROXMOX "/ha/resources.cfg"),
-                                    .groups = read_sections(PROXMOX "/ha/groups.cfg"),
-                                    .rules = read_sections(PROXMOX "/ha/rules.cfg"),
-                                    .storage = read_sections(PROXMOX "/storage.cfg"),
-                                    .replication = read_sections(PROXMOX "/replication.cfg")};
+                                    .resources = guests_read_sections(PROXMOX "/ha/resources.cfg"),
+                                    .groups = guests_read_sections(PROXMOX "/ha/groups.cfg"),
+                                    .rules = guests_read_sections(PROXMOX "/ha/rules.cfg"),
+                                    .storage = guests_read_sections(PROXMOX "/storage.cfg"),
+                                    .replication = guests_read_sections(PROXMOX "/replication.cfg")};
     bool is_stopped_first = forecast_is_for("shutdown") && !guests_migrate_at_shutdown();
     json_t *service;
     size_t i;

@@ -21,9 +21,9 @@ bool guests_migrate_at_shutdown(void);
  * Reads a file with sections, such as storage.cfg, into a new object: {ID: {"type": TYPE, KEY: VALUE}}. It is
  * empty if the file is missing.
  */
-json_t *read_sections(const char *path);
+json_t *guests_read_sections(const char *path);
 
-/* "" if there is no such string. */
+/* Returns a member that is a string, or "". */
 static inline const char *text(const json_t *object, const char *key)
 {
     const char *value = json_string_value(json_object_get(object, key));
@@ -36,7 +36,7 @@ static inline bool has(const json_t *object, const char *key, const char *value)
     return strcmp(text(object, key), value) == 0;
 }
 
-/* "100" for "vm:100". */
+/* Returns the ID in a name: "100" for "vm:100". */
 static inline const char *guest_id(const char *name)
 {
     return name + strcspn(name, "0123456789");

@@ -27,7 +27,7 @@ bool proxmox_describe(json_t *answer);
 bool pacemaker_describe(json_t *answer);
 
 /* Whether this is one of Pacemaker's words for "false", which SBD shares. */
-bool pacemaker_is_false(const char *word);
+bool cib_is_false(const char *word);
 
 /* Describes SBD. Call it last: a reset by SBD overrides what the manager would do without quorum. */
 void sbd_describe(json_t *answer);

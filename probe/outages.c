@@ -29,7 +29,7 @@ struct name {
 /* Returns the ID without the number of an instance. */
 static struct name id_of(const xmlNode *element)
 {
-    const char *id = attribute(element, "id");
+    const char *id = xml_attribute(element, "id");
     struct name name;
 
     snprintf(name.text, sizeof(name.text), "%.*s", (int)strcspn(id, ":"), id);
@@ -38,7 +38,7 @@ static struct name id_of(const xmlNode *element)
 
 static bool is_bundled(const xmlNode *resource)
 {
-    return is_element(resource->parent, "replica");
+    return xml_is_element(resource->parent, "replica");
 }
 
 static struct name service_of(const xmlNode *resource)
@@ -49,11 +49,11 @@ static struct name service_of(const xmlNode *resource)
 /* crm_mon goes on listing a resource on a dead node until that is fenced. "cached" means online. */
 static bool works(const xmlNode *resource, const char *except)
 {
-    if (has_failed(resource) || has(resource, "role", "Starting") || has(resource, "role", "Stopping") ||
-        has(resource, "role", "Stopped"))
+    if (resource_has_failed(resource) || xml_has(resource, "role", "Starting") ||
+        xml_has(resource, "role", "Stopping") || xml_has(resource, "role", "Stopped"))
         return false;
     for (const xmlNode *place = resource->children; place != NULL; place = place->next) {
-        if (has(place, "cached", "true") && !has(place, "name", except))
+        if (xml_has(place, "cached", "true") && !xml_has(place, "name", except))
             return true;
     }
     return false;
@@ -68,24 +68,24 @@ static bool replica_works(const xmlNode *replica, const char *except)
     return true;
 }
 
-enum role role_in(const json_t *roles, const char *service)
+enum role roles_get(const json_t *roles, const char *service)
 {
     json_int_t role = json_integer_value(json_object_get(roles, service));
 
     return (enum role)role;
 }
 
-json_t *list_roles(const xmlNodeSet *resources, const char *except)
+json_t *roles_list(const xmlNodeSet *resources, const char *except)
 {
     json_t *roles = json_object();
 
     for (int i = 0; i < resources->nodeNr; i++) {
         const xmlNode *resource = resources->nodeTab[i];
         struct name service = service_of(resource);
-        enum role role = is_promoted(resource) ? ROLE_PROMOTED : ROLE_STARTED;
+        enum role role = resource_is_promoted(resource) ? ROLE_PROMOTED : ROLE_STARTED;
 
         if (is_bundled(resource) ? replica_works(resource->parent, except) : works(resource, except))
-            json_object_set_new(roles, service.text, json_integer(MAX(role, role_in(roles, service.text))));
+            json_object_set_new(roles, service.text, json_integer(MAX(role, roles_get(roles, service.text))));
     }
     return roles;
 }
@@ -95,41 +95,42 @@ json_t *list_roles(const xmlNodeSet *resources, const char *except)
 static enum role full_role(const struct state *state, const xmlNode *resource)
 {
     if (is_bundled(resource) &&
-        exists(state->cib, PROMOTABLE_BUNDLES "[@id='%s']", service_of(resource).text))
+        xml_exists(state->cib, PROMOTABLE_BUNDLES "[@id='%s']", service_of(resource).text))
         return ROLE_PROMOTED;
-    if (has(resource->parent, "multi_state", "true") || has(resource->parent->parent, "multi_state", "true"))
+    if (xml_has(resource->parent, "multi_state", "true") ||
+        xml_has(resource->parent->parent, "multi_state", "true"))
         return ROLE_PROMOTED;
     return ROLE_STARTED;
 }
 
 static bool is_blocked(const xmlNode *resource)
 {
-    return has(resource, "blocked", "true") && has_failed(resource);
+    return xml_has(resource, "blocked", "true") && resource_has_failed(resource);
 }
 
 static const xmlNode *node_of(const struct state *state, const xmlNode *resource)
 {
-    return find(state->nodes, "name", attribute(resource->children, "name"));
+    return xml_find(state->nodes, "name", xml_attribute(resource->children, "name"));
 }
 
 /* crm_mon also calls a resource unmanaged if Pacemaker has blocked it. */
 static bool is_left_alone(const struct state *state, const xmlNode *resource)
 {
     if (!is_blocked(resource))
-        return has(resource, "managed", "false");
-    return is_in_maintenance(state, node_of(state, resource)) || is_unmanaged(state, resource);
+        return xml_has(resource, "managed", "false");
+    return state_is_in_maintenance(state, node_of(state, resource)) || state_is_unmanaged(state, resource);
 }
 
 static enum role wanted_role(const struct state *state, const xmlNode *resource)
 {
-    const char *target = attribute(resource, "target_role");
+    const char *target = xml_attribute(resource, "target_role");
 
-    if (strcasecmp(target, "Stopped") == 0 || has(resource, "orphaned", "true") ||
-        find(state->summary, "stop-all-resources", "true") != NULL)
+    if (strcasecmp(target, "Stopped") == 0 || xml_has(resource, "orphaned", "true") ||
+        xml_find(state->summary, "stop-all-resources", "true") != NULL)
         return is_blocked(resource) ? ROLE_STARTED : ROLE_STOPPED;
     if (strcasecmp(target, "Unpromoted") == 0 || strcasecmp(target, "Slave") == 0 ||
-        strcmp(meta(state, resource, "promoted-max"), "0") == 0 ||
-        strcmp(meta(state, resource, "master-max"), "0") == 0)
+        strcmp(cib_meta(state, resource, "promoted-max"), "0") == 0 ||
+        strcmp(cib_meta(state, resource, "master-max"), "0") == 0)
         return ROLE_STARTED;
     return full_role(state, resource);
 }
@@ -158,10 +159,10 @@ static void follow_references(xmlDoc *cib, bool may_guess, const json_t *off, js
 
         if (references[k].is_guess && !may_guess)
             continue;
-        set = select_all(cib, references[k].path);
+        set = xml_select(cib, references[k].path);
         for (int i = 0; i < set->nodeNr; i++) {
-            if (set_has(off, attribute(set->nodeTab[i], references[k].needed)))
-                set_add(excused, attribute(set->nodeTab[i], references[k].dependent));
+            if (set_has(off, xml_attribute(set->nodeTab[i], references[k].needed)))
+                set_add(excused, xml_attribute(set->nodeTab[i], references[k].dependent));
         }
         xmlXPathFreeNodeSet(set);
     }
@@ -171,41 +172,41 @@ static void follow_references(xmlDoc *cib, bool may_guess, const json_t *off, js
 static void follow_sets(xmlDoc *cib, const json_t *off, json_t *excused)
 {
     xmlNodeSet *members =
-        select_all(cib, CONSTRAINTS "/*[not(self::rsc_location)]" MANDATORY "/resource_set/*");
+        xml_select(cib, CONSTRAINTS "/*[not(self::rsc_location)]" MANDATORY "/resource_set/*");
 
     for (int i = 0; i < members->nodeNr; i++) {
         const xmlNode *constraint = members->nodeTab[i]->parent->parent;
 
-        if (set_has(off, attribute(members->nodeTab[i], "id")) ||
-            set_has(off, attribute(constraint, "ticket")))
-            set_add(excused, attribute(constraint, "id"));
-        if (set_has(excused, attribute(constraint, "id")))
-            set_add(excused, attribute(members->nodeTab[i], "id"));
+        if (set_has(off, xml_attribute(members->nodeTab[i], "id")) ||
+            set_has(off, xml_attribute(constraint, "ticket")))
+            set_add(excused, xml_attribute(constraint, "id"));
+        if (set_has(excused, xml_attribute(constraint, "id")))
+            set_add(excused, xml_attribute(members->nodeTab[i], "id"));
     }
     xmlXPathFreeNodeSet(members);
 }
 
 static bool is_excused(const xmlNode *resource, const json_t *off, const json_t *excused)
 {
-    for (const xmlNode *at = resource; !is_element(at, "resources"); at = at->parent) {
+    for (const xmlNode *at = resource; !xml_is_element(at, "resources"); at = at->parent) {
         if (set_has(excused, id_of(at).text))
             return true;
     }
-    return is_element(resource->parent, "group") && set_has(off, id_of(resource->prev).text);
+    return xml_is_element(resource->parent, "group") && set_has(off, id_of(resource->prev).text);
 }
 
 /* A ticket may belong to another site, and a rule may name working hours. */
 static void add_tickets_and_schedules(const struct state *state, json_t *off, json_t *excused)
 {
-    xmlNodeSet *set = select_all(state->cib, CONSTRAINTS "/*[@ticket or .//date_spec]");
-    xmlNodeSet *granted = select_all(state->status, "/*/tickets/*[@status='granted' and @standby!='true']");
+    xmlNodeSet *set = xml_select(state->cib, CONSTRAINTS "/*[@ticket or .//date_spec]");
+    xmlNodeSet *granted = xml_select(state->status, "/*/tickets/*[@status='granted' and @standby!='true']");
 
     for (int i = 0; i < set->nodeNr; i++) {
-        const char *ticket = attribute(set->nodeTab[i], "ticket");
+        const char *ticket = xml_attribute(set->nodeTab[i], "ticket");
 
         if (ticket[0] == '\0')
-            set_add(excused, attribute(set->nodeTab[i], "rsc"));
-        else if (find(granted, "id", ticket) == NULL)
+            set_add(excused, xml_attribute(set->nodeTab[i], "rsc"));
+        else if (xml_find(granted, "id", ticket) == NULL)
             set_add(off, ticket);
     }
     xmlXPathFreeNodeSet(granted);
@@ -230,14 +231,14 @@ static json_t *find_off_on_purpose(const struct state *state, const json_t *role
             follow_sets(state->cib, off, excused);
         for (int i = 0; i < state->resources->nodeNr; i++) {
             const xmlNode *resource = state->resources->nodeTab[i];
-            enum role role = role_in(roles, service_of(resource).text);
+            enum role role = roles_get(roles, service_of(resource).text);
             bool is_off;
 
-            if (role >= full_role(state, resource) || has(resource, "orphaned", "true"))
+            if (role >= full_role(state, resource) || xml_has(resource, "orphaned", "true"))
                 continue;
             is_off = role >= wanted_role(state, resource) || is_excused(resource, off, excused) ||
                      (may_guess && is_left_alone(state, resource));
-            for (const xmlNode *at = resource; is_off && !is_element(at, "resources"); at = at->parent)
+            for (const xmlNode *at = resource; is_off && !xml_is_element(at, "resources"); at = at->parent)
                 set_add(off, id_of(at).text);
         }
     } while (json_object_size(off) + json_object_size(excused) > known);
@@ -247,11 +248,11 @@ static json_t *find_off_on_purpose(const struct state *state, const json_t *role
 
 /* ---- failures ---- */
 
-bool is_over_threshold(const xmlNode *history)
+bool history_is_over_threshold(const xmlNode *history)
 {
-    long long threshold = score(attribute(history, "migration-threshold"));
+    long long threshold = cib_score(xml_attribute(history, "migration-threshold"));
 
-    return threshold > 0 && score(attribute(history, "fail-count")) >= threshold;
+    return threshold > 0 && cib_score(xml_attribute(history, "fail-count")) >= threshold;
 }
 
 /* Returns the resource's element of state->failures for that node, or NULL if it has no fail count there. */
@@ -260,8 +261,8 @@ static const xmlNode *failures_on(const struct state *state, const xmlNode *reso
     for (int i = 0; i < state->failures->nodeNr; i++) {
         const xmlNode *history = state->failures->nodeTab[i];
 
-        if (same_resource(attribute(history, "id"), attribute(resource, "id")) &&
-            has(history->parent, "name", attribute(node, "name")))
+        if (cib_same_resource(xml_attribute(history, "id"), xml_attribute(resource, "id")) &&
+            xml_has(history->parent, "name", xml_attribute(node, "name")))
             return history;
     }
     return NULL;
@@ -272,7 +273,7 @@ static long long failed_ago_s(const xmlNode *history)
 {
     struct tm fields = {0};
 
-    if (strptime(attribute(history, "last-failure"), "%a %b %d %T %Y", &fields) == NULL)
+    if (strptime(xml_attribute(history, "last-failure"), "%a %b %d %T %Y", &fields) == NULL)
         return RECENT_S;
     return llabs(time(NULL) - timegm(&fields));
 }
@@ -288,9 +289,9 @@ static bool is_on_probation(const xmlNode *history)
     if (history == NULL)
         return false;
     for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
-        long long own_ms = atoll(attribute(operation, "interval"));
+        long long own_ms = atoll(xml_attribute(operation, "interval"));
 
-        recovery_ms += atoll(attribute(operation, "exec-time"));
+        recovery_ms += atoll(xml_attribute(operation, "exec-time"));
         interval_ms = MAX(interval_ms, own_ms);
     }
     return failed_ago_s(history) <
@@ -303,14 +304,14 @@ static const xmlNode *find_frequent_failures(const struct state *state, const xm
     for (int i = 0; i < state->nodes->nodeNr; i++) {
         const xmlNode *history = failures_on(state, resource, state->nodes->nodeTab[i]);
 
-        if (history != NULL && score(attribute(history, "fail-count")) >= FAILURES_MANY &&
-            !is_over_threshold(history) && failed_ago_s(history) < RECENT_S)
+        if (history != NULL && cib_score(xml_attribute(history, "fail-count")) >= FAILURES_MANY &&
+            !history_is_over_threshold(history) && failed_ago_s(history) < RECENT_S)
             return state->nodes->nodeTab[i];
     }
     return NULL;
 }
 
-/* Returns a new object as list_roles() does, but without the instances that are on probation. */
+/* Returns a new object as roles_list() does, but without the instances that are on probation. */
 static json_t *list_proven_roles(const struct state *state)
 {
     xmlNodeSet *proven = xmlXPathNodeSetCreate(NULL);
@@ -324,7 +325,7 @@ static json_t *list_proven_roles(const struct state *state)
         if (!is_on_probation(failures_on(state, resource, node_of(state, resource))))
             (void)xmlXPathNodeSetAddUnique(proven, resource);
     }
-    roles = list_roles(proven, "");
+    roles = roles_list(proven, "");
     xmlXPathFreeNodeSet(proven);
     return roles;
 }
@@ -340,12 +341,12 @@ struct explanation {
 /* `is_idle` says that Pacemaker is known to have nothing left to do. */
 static struct explanation explain(const struct state *state, const xmlNode *resource, bool is_idle)
 {
-    const xmlNode *place = node_of(state, resource), *unclean = find(state->nodes, "unclean", "true");
+    const xmlNode *place = node_of(state, resource), *unclean = xml_find(state->nodes, "unclean", "true");
     const xmlNode *retried = NULL;
     bool has_failures = false, has_node_to_try = false, is_given_up = false;
 
-    if (has(place, "unclean", "true") && has(place, "type", "member")) {
-        if (is_idle || has_fencing_failed(state, place))
+    if (xml_has(place, "unclean", "true") && xml_has(place, "type", "member")) {
+        if (is_idle || fencing_has_failed(state, place))
             return (struct explanation){"unfenced", place, false};
         return (struct explanation){"starting", NULL, true};
     }
@@ -354,15 +355,15 @@ static struct explanation explain(const struct state *state, const xmlNode *reso
     for (int i = 0; i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i], *history = failures_on(state, resource, node);
 
-        is_given_up |= is_over_threshold(history);
+        is_given_up |= history_is_over_threshold(history);
         has_failures |= history != NULL;
-        if (why_unavailable(state, node).text != NULL || is_over_threshold(history))
+        if (state_why_unavailable(state, node).text != NULL || history_is_over_threshold(history))
             continue;
         has_node_to_try = true;
         if (history != NULL && failed_ago_s(history) < SERVICES_PENDING_S)
             retried = node;
     }
-    if (has_node_to_try && has_fencing_failed(state, unclean))
+    if (has_node_to_try && fencing_has_failed(state, unclean))
         return (struct explanation){"unfenced", unclean, false};
     if (is_given_up && (is_idle || !has_node_to_try))
         return (struct explanation){"failed", NULL, false};
@@ -375,10 +376,10 @@ static struct explanation explain(const struct state *state, const xmlNode *reso
 static bool is_broken_itself(const struct state *state, const xmlNode *resource)
 {
     for (int i = 0; i < state->nodes->nodeNr; i++) {
-        if (is_over_threshold(failures_on(state, resource, state->nodes->nodeTab[i])))
+        if (history_is_over_threshold(failures_on(state, resource, state->nodes->nodeTab[i])))
             return true;
     }
-    return has_failed(resource) || has(node_of(state, resource), "unclean", "true");
+    return resource_has_failed(resource) || xml_has(node_of(state, resource), "unclean", "true");
 }
 
 /* What is known about all services. Each member is keyed by their names. */
@@ -395,11 +396,11 @@ static struct explanation examine(const struct state *state, const struct survey
     struct name service = service_of(resource);
     enum role wanted = wanted_role(state, resource);
 
-    if (role_in(survey->proven_roles, service.text) >= wanted)
+    if (roles_get(survey->proven_roles, service.text) >= wanted)
         return (struct explanation){0};
-    if (role_in(survey->roles, service.text) >= wanted) {
+    if (roles_get(survey->roles, service.text) >= wanted) {
         /* Of a clone's instances, only one in the wanted role names the node. */
-        if (!works(resource, "") || (wanted == ROLE_PROMOTED && !is_promoted(resource)))
+        if (!works(resource, "") || (wanted == ROLE_PROMOTED && !resource_is_promoted(resource)))
             return (struct explanation){0};
         return (struct explanation){"restarting", node_of(state, resource), false};
     }
@@ -413,7 +414,7 @@ static struct explanation examine(const struct state *state, const struct survey
 
 static const char *name_of(const xmlNode *node)
 {
-    return node != NULL ? attribute(node, "name") : NULL;
+    return node != NULL ? xml_attribute(node, "name") : NULL;
 }
 
 /* Adds an issue to an object, by a key that all instances of the service share. */
@@ -428,9 +429,9 @@ static void note(json_t *issues, const char *kind, const char *service, struct e
         json_object_set_new(issues, key, issue_new(service, found.cause, name_of(found.node), promoted));
 }
 
-json_t *list_issues(const struct state *state, const json_t *confirmed, json_t *suspects)
+json_t *outages_list_issues(const struct state *state, const json_t *confirmed, json_t *suspects)
 {
-    json_t *roles = list_roles(state->resources, ""), *issues = json_object(), *list = json_array(), *issue;
+    json_t *roles = roles_list(state->resources, ""), *issues = json_object(), *list = json_array(), *issue;
     const struct survey survey = {.roles = roles,
                                   .proven_roles = list_proven_roles(state),
                                   .off = find_off_on_purpose(state, roles, false),
@@ -446,7 +447,7 @@ json_t *list_issues(const struct state *state, const json_t *confirmed, json_t *
 
         if (found.cause != NULL)
             note(issues, "state", service.text, found,
-                 role_in(survey.proven_roles, service.text) == ROLE_STARTED);
+                 roles_get(survey.proven_roles, service.text) == ROLE_STARTED);
         if (found.is_suspect)
             set_add(suspects, service.text);
         if (wanted_role(state, resource) == ROLE_STOPPED)
@@ -454,7 +455,7 @@ json_t *list_issues(const struct state *state, const json_t *confirmed, json_t *
         if (failing != NULL)
             note(issues, "failures", service.text, (struct explanation){"fails_often", failing, false},
                  false);
-        if (has(resource, "managed", "false") && is_unmanaged(state, resource))
+        if (xml_has(resource, "managed", "false") && state_is_unmanaged(state, resource))
             note(issues, "management", service.text, (struct explanation){"unmanaged", NULL, false}, false);
     }
     json_object_foreach(issues, key, issue)

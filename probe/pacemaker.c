@@ -27,24 +27,24 @@
 
 /* ---- the cluster's options ---- */
 
-bool pacemaker_is_false(const char *word)
+bool cib_is_false(const char *word)
 {
     return text_parse_choice(word, (const char *const[]){"false", "no", "n", "off", "0", NULL}, &(int){0});
 }
 
-bool is_true(const char *word)
+bool cib_is_true(const char *word)
 {
-    return word[0] != '\0' && !pacemaker_is_false(word);
+    return word[0] != '\0' && !cib_is_false(word);
 }
 
-long long score(const char *text)
+long long cib_score(const char *text)
 {
     if (strstr(text, "INFINITY") != NULL)
         return text[0] == '-' ? -SCORE_INFINITY : SCORE_INFINITY;
     return MAX(MIN(strtoll(text, NULL, 10), SCORE_INFINITY), -SCORE_INFINITY);
 }
 
-/* A number of seconds, unless it has a unit. -1 for all negative values. */
+/* Parses a duration, which is in seconds unless it has a unit. Returns -1 for all negative values. */
 static int duration_s(const char *text)
 {
     char unit[3] = "";
@@ -57,26 +57,26 @@ static int duration_s(const char *text)
     return unit[0] == 'h' ? MIN(number, 1000) * 3600 : unit[0] == 'm' ? number * 60 : number;
 }
 
-const char *option(const xmlNodeSet *options, const char *name)
+const char *cib_option(const xmlNodeSet *options, const char *name)
 {
-    return attribute(find(options, "name", name), "value");
+    return xml_attribute(xml_find(options, "name", name), "value");
 }
 
 /* Pacemaker 3.0.2 renamed the stonith-* options. It prefers the new names, and older versions ignore them. */
 static bool knows_new_names(const xmlNodeSet *options)
 {
-    const char *version = option(options, "dc-version");
+    const char *version = cib_option(options, "dc-version");
 
     if (version[0] != '\0')
         return strverscmp(version, "3.0.2") >= 0;
-    return option(options, "fencing-enabled")[0] != '\0' ||
-           option(options, "fencing-watchdog-timeout")[0] != '\0';
+    return cib_option(options, "fencing-enabled")[0] != '\0' ||
+           cib_option(options, "fencing-watchdog-timeout")[0] != '\0';
 }
 
 static const char *renamed_option(const xmlNodeSet *options, const char *new_name, const char *old_name)
 {
-    return option(options,
-                  knows_new_names(options) && option(options, new_name)[0] != '\0' ? new_name : old_name);
+    return cib_option(
+        options, knows_new_names(options) && cib_option(options, new_name)[0] != '\0' ? new_name : old_name);
 }
 
 static int watchdog_wait_s(const xmlNodeSet *options)
@@ -85,7 +85,7 @@ static int watchdog_wait_s(const xmlNodeSet *options)
 }
 
 /* Pacemaker refuses to run with a positive watchdog timeout but without SBD. */
-bool has_watchdog_fencing(const xmlNodeSet *options)
+bool cib_has_watchdog_fencing(const xmlNodeSet *options)
 {
     int wait_s = watchdog_wait_s(options);
 
@@ -95,11 +95,11 @@ bool has_watchdog_fencing(const xmlNodeSet *options)
 /* <master> is the old form of a promotable clone. */
 static bool has_promotable(xmlDoc *cib)
 {
-    xmlNodeSet *pairs = select_all(cib, "/cib/configuration//meta_attributes/nvpair[@name='promotable']");
-    bool found = exists(cib, RESOURCES "/master | " PROMOTABLE_BUNDLES);
+    xmlNodeSet *pairs = xml_select(cib, "/cib/configuration//meta_attributes/nvpair[@name='promotable']");
+    bool found = xml_exists(cib, RESOURCES "/master | " PROMOTABLE_BUNDLES);
 
     for (int i = 0; i < pairs->nodeNr && !found; i++)
-        found = is_true(attribute(pairs->nodeTab[i], "value"));
+        found = cib_is_true(xml_attribute(pairs->nodeTab[i], "value"));
     xmlXPathFreeNodeSet(pairs);
     return found;
 }
@@ -107,10 +107,10 @@ static bool has_promotable(xmlDoc *cib)
 static void describe_options(xmlDoc *cib, json_t *answer)
 {
     static const char *const policies[] = {"stop", "demote", "freeze", "ignore", NULL};
-    xmlNodeSet *options = select_all(cib, OPTIONS);
-    bool fences = !pacemaker_is_false(renamed_option(options, "fencing-enabled", "stonith-enabled"));
-    bool has_device = exists(cib, FENCE_DEVICES) || has_watchdog_fencing(options);
-    const char *policy = option(options, "no-quorum-policy");
+    xmlNodeSet *options = xml_select(cib, OPTIONS);
+    bool fences = !cib_is_false(renamed_option(options, "fencing-enabled", "stonith-enabled"));
+    bool has_device = xml_exists(cib, FENCE_DEVICES) || cib_has_watchdog_fencing(options);
+    const char *policy = cib_option(options, "no-quorum-policy");
     bool fences_itself = fences && (strcasecmp(policy, "suicide") == 0 || strcasecmp(policy, "fence") == 0);
     int index = 0;
 
@@ -125,64 +125,64 @@ static void describe_options(xmlDoc *cib, json_t *answer)
 
 /* ---- resources ---- */
 
-bool same_resource(const char *one, const char *other)
+bool cib_same_resource(const char *one, const char *other)
 {
     size_t length = strcspn(one, ":");
 
     return length == strcspn(other, ":") && strncmp(one, other, length) == 0;
 }
 
-/* The meta attribute that is set on the element with this ID, or NULL. rsc_defaults has the ID "". */
+/* Returns the meta attribute that is set on the element with this ID, or NULL. rsc_defaults has the ID "". */
 static const char *own_meta(const struct state *state, const char *id, const char *name)
 {
     for (int i = 0; i < state->meta_pairs->nodeNr; i++) {
         const xmlNode *pair = state->meta_pairs->nodeTab[i];
 
-        if (same_resource(attribute(pair->parent->parent, "id"), id) && has(pair, "name", name))
-            return attribute(pair, "value");
+        if (cib_same_resource(xml_attribute(pair->parent->parent, "id"), id) && xml_has(pair, "name", name))
+            return xml_attribute(pair, "value");
     }
     return NULL;
 }
 
-const char *meta(const struct state *state, const xmlNode *resource, const char *name)
+const char *cib_meta(const struct state *state, const xmlNode *resource, const char *name)
 {
-    const xmlNode *derived = find(state->derived, "id", attribute(resource, "id"));
-    const char *value = own_meta(state, attribute(resource, "id"), name);
+    const xmlNode *derived = xml_find(state->derived, "id", xml_attribute(resource, "id"));
+    const char *value = own_meta(state, xml_attribute(resource, "id"), name);
 
     if (value == NULL && derived != NULL)
-        value = own_meta(state, attribute(derived, "template"), name);
+        value = own_meta(state, xml_attribute(derived, "template"), name);
     for (const xmlNode *at = resource->parent; value == NULL && at != NULL; at = at->parent)
-        value = own_meta(state, attribute(at, "id"), name);
+        value = own_meta(state, xml_attribute(at, "id"), name);
     return value != NULL ? value : "";
 }
 
-bool is_unmanaged(const struct state *state, const xmlNode *resource)
+bool state_is_unmanaged(const struct state *state, const xmlNode *resource)
 {
-    return is_true(meta(state, resource, "maintenance")) ||
-           pacemaker_is_false(meta(state, resource, "is-managed"));
+    return cib_is_true(cib_meta(state, resource, "maintenance")) ||
+           cib_is_false(cib_meta(state, resource, "is-managed"));
 }
 
-bool is_promoted(const xmlNode *resource)
+bool resource_is_promoted(const xmlNode *resource)
 {
-    return has(resource, "role", "Promoted") || has(resource, "role", "Master");
+    return xml_has(resource, "role", "Promoted") || xml_has(resource, "role", "Master");
 }
 
-bool has_failed(const xmlNode *resource)
+bool resource_has_failed(const xmlNode *resource)
 {
-    return has(resource, "failed", "true") && !has(resource, "failure_ignored", "true");
+    return xml_has(resource, "failed", "true") && !xml_has(resource, "failure_ignored", "true");
 }
 
-/* What runs in a bundle or on a guest node counts for the node that hosts it. NULL for a remote node. */
+/* Returns the member that hosts this place, also for a bundle or a guest node; NULL for a remote node. */
 static const xmlNode *host_of(const struct state *state, const xmlNode *place)
 {
-    const xmlNode *node = find(state->nodes, "name", attribute(place, "name"));
-    const char *container = attribute(node, "id_as_resource");
+    const xmlNode *node = xml_find(state->nodes, "name", xml_attribute(place, "name"));
+    const char *container = xml_attribute(node, "id_as_resource");
 
     for (int i = 0; container[0] != '\0' && i < state->places->nodeNr; i++) {
-        if (has(state->places->nodeTab[i]->parent, "id", container))
-            node = find(state->nodes, "name", attribute(state->places->nodeTab[i], "name"));
+        if (xml_has(state->places->nodeTab[i]->parent, "id", container))
+            node = xml_find(state->nodes, "name", xml_attribute(state->places->nodeTab[i], "name"));
     }
-    return has(node, "type", "member") ? node : NULL;
+    return xml_has(node, "type", "member") ? node : NULL;
 }
 
 static json_t *list_services(const struct state *state)
@@ -195,31 +195,33 @@ static json_t *list_services(const struct state *state)
 
         if (host != NULL)
             json_array_append_new(
-                services, json_pack("{s:s, s:s, s:b, s:b, s:b}", "name", attribute(resource, "id"), "node",
-                                    attribute(host, "name"), "promoted", is_promoted(resource), "failed",
-                                    has_failed(resource), "unmanaged", has(resource, "managed", "false")));
+                services,
+                json_pack("{s:s, s:s, s:b, s:b, s:b}", "name", xml_attribute(resource, "id"), "node",
+                          xml_attribute(host, "name"), "promoted", resource_is_promoted(resource), "failed",
+                          resource_has_failed(resource), "unmanaged", xml_has(resource, "managed", "false")));
     }
     return services;
 }
 
 /* ---- nodes ---- */
 
-bool can_act(const struct state *state)
+bool state_can_act(const struct state *state)
 {
     if (getenv("CIB_file") == NULL)
-        return exists(state->status, "/*/summary/current_dc[@with_quorum='true']");
-    return is_true(attribute(xmlDocGetRootElement(state->cib), "have-quorum")) ||
-           find(state->summary, "no-quorum-policy", "ignore") != NULL;
+        return xml_exists(state->status, "/*/summary/current_dc[@with_quorum='true']");
+    return cib_is_true(xml_attribute(xmlDocGetRootElement(state->cib), "have-quorum")) ||
+           xml_find(state->summary, "no-quorum-policy", "ignore") != NULL;
 }
 
 static const char unhealthy[] = "is unhealthy by its #health attributes";
 
-bool is_in_maintenance(const struct state *state, const xmlNode *node)
+bool state_is_in_maintenance(const struct state *state, const xmlNode *node)
 {
-    return has(node, "maintenance", "true") || find(state->summary, "maintenance-mode", "true") != NULL;
+    return xml_has(node, "maintenance", "true") ||
+           xml_find(state->summary, "maintenance-mode", "true") != NULL;
 }
 
-struct unavailability why_unavailable(const struct state *state, const xmlNode *node)
+struct unavailability state_why_unavailable(const struct state *state, const xmlNode *node)
 {
     static const struct {
         const char *attribute, *value;
@@ -235,13 +237,13 @@ struct unavailability why_unavailable(const struct state *state, const xmlNode *
     };
 
     for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
-        if (has(node, reasons[i].attribute, reasons[i].value))
+        if (xml_has(node, reasons[i].attribute, reasons[i].value))
             return reasons[i].why;
     }
-    if (has(node, "health", "yellow") &&
-        strcasecmp(option(state->options, "node-health-strategy"), "only-green") == 0)
+    if (xml_has(node, "health", "yellow") &&
+        strcasecmp(cib_option(state->options, "node-health-strategy"), "only-green") == 0)
         return (struct unavailability){unhealthy, NULL};
-    if (is_in_maintenance(state, node))
+    if (state_is_in_maintenance(state, node))
         return (struct unavailability){"is in maintenance mode", "maintenance"};
     return (struct unavailability){0};
 }
@@ -252,27 +254,27 @@ static json_t *list_nodes(const struct state *state)
 
     for (int i = 0; i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i];
-        struct unavailability why = why_unavailable(state, node);
+        struct unavailability why = state_why_unavailable(state, node);
 
-        if (has(node, "type", "member"))
+        if (xml_has(node, "type", "member"))
             json_array_append_new(
-                nodes, json_pack("{s:s, s:I, s:s*, s:s*, s:b, s:b}", "name", attribute(node, "name"), "id",
-                                 strtoll(attribute(node, "id"), NULL, 10), "unavailable", why.text, "reason",
-                                 why.reason, "unclean", has(node, "unclean", "true"), "fencing_failed",
-                                 has_fencing_failed(state, node)));
+                nodes, json_pack("{s:s, s:I, s:s*, s:s*, s:b, s:b}", "name", xml_attribute(node, "name"),
+                                 "id", strtoll(xml_attribute(node, "id"), NULL, 10), "unavailable", why.text,
+                                 "reason", why.reason, "unclean", xml_has(node, "unclean", "true"),
+                                 "fencing_failed", fencing_has_failed(state, node)));
     }
     return nodes;
 }
 
 /* Pacemaker's name for this node need not be the host's, so the device says which ID it has. */
-const xmlNode *own_node(const struct state *state)
+const xmlNode *state_own_node(const struct state *state)
 {
     const char *id = getenv("QUORATE_NODE_ID");
     struct utsname host;
 
     if (id != NULL)
-        return find(state->nodes, "id", id);
-    return uname(&host) == 0 ? find(state->nodes, "name", host.nodename) : NULL;
+        return xml_find(state->nodes, "id", id);
+    return uname(&host) == 0 ? xml_find(state->nodes, "name", host.nodename) : NULL;
 }
 
 /*
@@ -281,26 +283,26 @@ const xmlNode *own_node(const struct state *state)
  */
 static bool stays(const struct state *state, const xmlNode *resource, const char *unavailable)
 {
-    return unavailable == NULL || has(resource, "managed", "false") ||
-           (unavailable == unhealthy && is_true(meta(state, resource, "allow-unhealthy-nodes")));
+    return unavailable == NULL || xml_has(resource, "managed", "false") ||
+           (unavailable == unhealthy && cib_is_true(cib_meta(state, resource, "allow-unhealthy-nodes")));
 }
 
 /* As for priority-fencing-delay, promotion adds 1 to a priority other than 0. */
 static long long weigh(const struct state *state, const xmlNode *node)
 {
-    const char *unavailable = why_unavailable(state, node).text;
+    const char *unavailable = state_why_unavailable(state, node).text;
     long long priorities = 0, weight = unavailable == NULL ? WEIGHT_AVAILABLE : 0;
 
     for (int i = 0; i < state->places->nodeNr; i++) {
         const xmlNode *resource = state->places->nodeTab[i]->parent;
         long long value;
 
-        if (host_of(state, state->places->nodeTab[i]) != node || has_failed(resource) ||
+        if (host_of(state, state->places->nodeTab[i]) != node || resource_has_failed(resource) ||
             !stays(state, resource, unavailable))
             continue;
-        value = score(meta(state, resource, "priority"));
-        priorities += value + (value != 0 && is_promoted(resource));
-        weight += is_promoted(resource) ? WEIGHT_PRIMARY : WEIGHT_SERVICE;
+        value = cib_score(cib_meta(state, resource, "priority"));
+        priorities += value + (value != 0 && resource_is_promoted(resource));
+        weight += resource_is_promoted(resource) ? WEIGHT_PRIMARY : WEIGHT_SERVICE;
     }
     /* Even an infinite priority leaves room for the lower steps. */
     priorities = MIN(priorities, ((long long)WIRE_WEIGHT_MAX - weight) / WEIGHT_PRIORITY);
@@ -320,14 +322,14 @@ static void state_fini(struct state *state)
 }
 
 /*
- * Returns as run_tool() does, and replaces the state only on success. The fencing history takes a connection
- * to one more daemon.
+ * Asks for the status. Returns as xml_run_tool() does, and replaces the state only on success. The fencing
+ * history takes a connection to one more daemon.
  */
 static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
 {
     const char *argv[] = {"crm_mon", "--output-as=xml", with_history ? NULL : "--fence-history=0", NULL};
     xmlDoc *status;
-    int exit_status = run_tool(argv, TOOL_TIMEOUT_MS, &status);
+    int exit_status = xml_run_tool(argv, TOOL_TIMEOUT_MS, &status);
 
     if (exit_status != 0)
         return exit_status;
@@ -335,35 +337,35 @@ static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
     *state = (struct state){
         .cib = cib,
         .status = status,
-        .options = select_all(cib, OPTIONS),
-        .meta_pairs = select_all(
+        .options = xml_select(cib, OPTIONS),
+        .meta_pairs = xml_select(
             cib, "/cib/configuration/*[self::resources or self::rsc_defaults]//meta_attributes[not(rule)]"
                  "/nvpair[contains('" META_ATTRIBUTES "', @name)]"),
-        .derived = select_all(cib, RESOURCES "//primitive[@template]"),
-        .summary = select_all(status, "/*/summary/cluster_options"),
-        .nodes = select_all(status, "/*/nodes/node"),
-        .failures = select_all(status, "/*/node_history/node/resource_history[@fail-count]"),
-        .resources = select_all(status, "/*/" SERVICES),
-        .places = select_all(status, "/*/" SERVICES "/node")};
+        .derived = xml_select(cib, RESOURCES "//primitive[@template]"),
+        .summary = xml_select(status, "/*/summary/cluster_options"),
+        .nodes = xml_select(status, "/*/nodes/node"),
+        .failures = xml_select(status, "/*/node_history/node/resource_history[@fail-count]"),
+        .resources = xml_select(status, "/*/" SERVICES),
+        .places = xml_select(status, "/*/" SERVICES "/node")};
     return 0;
 }
 
 /* Whether Pacemaker has nothing left to do. A state file has no controller that could be asked. */
 static bool is_idle(const struct state *state)
 {
-    const xmlNode *dc = find(state->nodes, "is_dc", "true");
-    const char *argv[] = {"crmadmin", "--output-as=xml", "--status", attribute(dc, "name"), NULL};
+    const xmlNode *dc = xml_find(state->nodes, "is_dc", "true");
+    const char *argv[] = {"crmadmin", "--output-as=xml", "--status", xml_attribute(dc, "name"), NULL};
     xmlDoc *reply;
     bool idle;
 
-    if (has(dc, "online", "false") ||
-        exists(state->status, "/*/resources//resource[@pending or contains(@role, 'ing')]"))
+    if (xml_has(dc, "online", "false") ||
+        xml_exists(state->status, "/*/resources//resource[@pending or contains(@role, 'ing')]"))
         return false;
     if (getenv("CIB_file") != NULL)
         return true;
-    if (run_tool(argv, CONTROLLER_TIMEOUT_MS, &reply) != 0)
+    if (xml_run_tool(argv, CONTROLLER_TIMEOUT_MS, &reply) != 0)
         return false;
-    idle = !exists(reply, "/*/*[@state != 'S_IDLE']");
+    idle = !xml_exists(reply, "/*/*[@state != 'S_IDLE']");
     xmlFreeDoc(reply);
     return idle;
 }
@@ -376,26 +378,26 @@ static bool is_idle(const struct state *state)
 static json_t *find_issues(struct state *state)
 {
     json_t *suspects = json_object();
-    json_t *issues = list_issues(state, NULL, suspects);
+    json_t *issues = outages_list_issues(state, NULL, suspects);
 
-    if (json_object_size(suspects) > 0 && can_act(state) && is_idle(state) &&
+    if (json_object_size(suspects) > 0 && state_can_act(state) && is_idle(state) &&
         ask_crm_mon(state->cib, true, state) == 0) {
         json_decref(issues);
-        issues = list_issues(state, suspects, NULL);
+        issues = outages_list_issues(state, suspects, NULL);
     }
     json_decref(suspects);
     return issues;
 }
 
-/* It changes with the configuration and the status, but not with the time. */
+/* Computes a digest that changes with the configuration and the status, but not with the time. */
 static uint64_t digest_of(const struct state *state)
 {
-    xmlNodeSet *values = select_all(state->status, "/*/*[not(self::summary or self::fence_history)]//@*");
-    const char *epoch = attribute(xmlDocGetRootElement(state->cib), "epoch");
+    xmlNodeSet *values = xml_select(state->status, "/*/*[not(self::summary or self::fence_history)]//@*");
+    const char *epoch = xml_attribute(xmlDocGetRootElement(state->cib), "epoch");
     uint64_t digest = hash_bytes(HASH_START, epoch, strlen(epoch));
 
     for (int i = 0; i < values->nodeNr; i++) {
-        const char *value = attribute(values->nodeTab[i]->parent, (const char *)values->nodeTab[i]->name);
+        const char *value = xml_attribute(values->nodeTab[i]->parent, (const char *)values->nodeTab[i]->name);
 
         digest = hash_bytes(digest, value, strlen(value) + 1);
     }
@@ -408,9 +410,9 @@ static const char *make_forecast(const void *context, json_t *issues)
     const struct state *state = context;
 
     /* Pacemaker may start nothing until it has probed that node. */
-    if (forecast_is_for("shutdown") && find(state->nodes, "pending", "true") != NULL)
+    if (forecast_is_for("shutdown") && xml_find(state->nodes, "pending", "true") != NULL)
         return "A node has not joined Pacemaker yet.";
-    if (!forecast_fencing(state, issues))
+    if (!fencing_forecast(state, issues))
         return FENCER_SILENT;
     return simulate_losses(state, issues) ? NULL : "Pacemaker's crm_simulate has failed.";
 }
@@ -421,7 +423,8 @@ static bool has_unchecked_replicas(const struct state *state)
     for (int i = 0; i < state->resources->nodeNr; i++) {
         const xmlNode *resource = state->resources->nodeTab[i];
 
-        if (is_promoted(resource) && strstr(attribute(resource, "resource_agent"), "linbit:drbd") == NULL)
+        if (resource_is_promoted(resource) &&
+            strstr(xml_attribute(resource, "resource_agent"), "linbit:drbd") == NULL)
             return true;
     }
     return false;
@@ -431,24 +434,24 @@ static void describe_state(struct state *state, json_t *answer)
 {
     const xmlNode *own;
 
-    if (find(state->nodes, "unclean", "true") != NULL)
+    if (xml_find(state->nodes, "unclean", "true") != NULL)
         (void)ask_crm_mon(state->cib, true, state);
     json_object_set_new(answer, "issues", find_issues(state));
-    own = own_node(state);
+    own = state_own_node(state);
     if (own != NULL)
         json_object_set_new(answer, "weight", json_integer(weigh(state, own)));
-    if (own != NULL && is_in_maintenance(state, own))
+    if (own != NULL && state_is_in_maintenance(state, own))
         answer_set(answer, "without_quorum", "freeze");
-    json_object_set_new(answer, "maintenance", json_boolean(is_in_maintenance(state, NULL)));
+    json_object_set_new(answer, "maintenance", json_boolean(state_is_in_maintenance(state, NULL)));
     json_object_set_new(answer, "checked",
                         json_sprintf("Pacemaker's scheduler says so, assuming that every start succeeds.%s",
                                      has_unchecked_replicas(state) ? " Replication was not checked." : ""));
     json_object_set_new(answer, "nodes", list_nodes(state));
     json_object_set_new(answer, "services", list_services(state));
-    add_fencing_issues(state, answer);
-    if (!can_act(state))
+    fencing_add_issues(state, answer);
+    if (!state_can_act(state))
         answer_set(answer, "forecast_problem", "Pacemaker has no quorum, or no designated controller.");
-    else if (find(state->nodes, "unclean", "true") == NULL)
+    else if (xml_find(state->nodes, "unclean", "true") == NULL)
         forecast_describe(answer, digest_of(state), make_forecast, state);
 }
 
@@ -456,14 +459,14 @@ static void describe_state(struct state *state, json_t *answer)
 static bool has_unmanaged(xmlDoc *cib)
 {
     xmlNodeSet *pairs =
-        select_all(cib, "/cib/configuration//nvpair"
+        xml_select(cib, "/cib/configuration//nvpair"
                         "[@name='maintenance-mode' or @name='maintenance' or @name='is-managed']");
     bool found = false;
 
     for (int i = 0; i < pairs->nodeNr && !found; i++) {
-        bool is_false = pacemaker_is_false(attribute(pairs->nodeTab[i], "value"));
+        bool is_false = cib_is_false(xml_attribute(pairs->nodeTab[i], "value"));
 
-        found = has(pairs->nodeTab[i], "name", "is-managed") ? is_false : !is_false;
+        found = xml_has(pairs->nodeTab[i], "name", "is-managed") ? is_false : !is_false;
     }
     xmlXPathFreeNodeSet(pairs);
     return found;
@@ -491,7 +494,7 @@ static void describe_stopped(xmlDoc *cib, json_t *answer)
     }
     answer_set(answer, "problem", "Pacemaker is not running on this node.");
     json_object_set_new(answer, "weight", json_integer(0));
-    if (exists(cib, ENABLED_SERVICES) && runs_nowhere())
+    if (xml_exists(cib, ENABLED_SERVICES) && runs_nowhere())
         json_object_set_new(answer, "issues",
                             json_pack("[{s:s, s:s}]", "name", "Pacemaker", "cause", "no_manager"));
 }

@@ -36,68 +36,68 @@ struct state {
 
 /* ---- pacemaker.c ---- */
 
-bool is_true(const char *word);
-long long score(const char *text);
-const char *option(const xmlNodeSet *options, const char *name); /* "" if it is not set */
+bool cib_is_true(const char *word);
+long long cib_score(const char *text);
+const char *cib_option(const xmlNodeSet *options, const char *name); /* "" if it is not set */
 
 /* Whether diskless SBD can fence any node. */
-bool has_watchdog_fencing(const xmlNodeSet *options);
+bool cib_has_watchdog_fencing(const xmlNodeSet *options);
 
-/* Instances of a clone may be called "db:1". */
-bool same_resource(const char *one, const char *other);
+/* Compares two IDs. Instances of a clone may be called "db:1". */
+bool cib_same_resource(const char *one, const char *other);
 
 /*
- * One of META_ATTRIBUTES, or "" if it is not set. A resource inherits from its template, its group, clone or
- * bundle, and the defaults, in this order.
+ * Returns one of META_ATTRIBUTES, or "" if it is not set. A resource inherits from its template, its group,
+ * clone or bundle, and the defaults, in this order.
  */
-const char *meta(const struct state *state, const xmlNode *resource, const char *name);
+const char *cib_meta(const struct state *state, const xmlNode *resource, const char *name);
 #define META_ATTRIBUTES "priority allow-unhealthy-nodes is-managed maintenance promoted-max master-max"
 
 /* Whether the administrator has told Pacemaker to leave this very resource alone. */
-bool is_unmanaged(const struct state *state, const xmlNode *resource);
+bool state_is_unmanaged(const struct state *state, const xmlNode *resource);
 
 /* Whether Pacemaker has quorum and a designated controller. A state file needs no controller. */
-bool can_act(const struct state *state);
+bool state_can_act(const struct state *state);
 
-bool is_promoted(const xmlNode *resource);
-bool has_failed(const xmlNode *resource);
-bool is_in_maintenance(const struct state *state, const xmlNode *node);
-const xmlNode *own_node(const struct state *state); /* NULL: not known */
+bool resource_is_promoted(const xmlNode *resource);
+bool resource_has_failed(const xmlNode *resource);
+bool state_is_in_maintenance(const struct state *state, const xmlNode *node);
+const xmlNode *state_own_node(const struct state *state); /* NULL: not known */
 
 /* Says why the node cannot take services. */
-struct unavailability why_unavailable(const struct state *state, const xmlNode *node);
+struct unavailability state_why_unavailable(const struct state *state, const xmlNode *node);
 
 /* ---- outages.c ---- */
 
 enum role { ROLE_STOPPED, ROLE_STARTED, ROLE_PROMOTED };
 
 /*
- * A new object with the highest role of each service that works anywhere but on the node `except`, which may
- * be "". All instances of a clone or bundle are one service.
+ * Returns a new object with the highest role of each service that works anywhere but on the node `except`,
+ * which may be "". All instances of a clone or bundle are one service.
  */
-json_t *list_roles(const xmlNodeSet *resources, const char *except);
-enum role role_in(const json_t *roles, const char *service);
+json_t *roles_list(const xmlNodeSet *resources, const char *except);
+enum role roles_get(const json_t *roles, const char *service);
 
 /* Whether an element of state.failures has reached its migration-threshold. `history` may be NULL. */
-bool is_over_threshold(const xmlNode *history);
+bool history_is_over_threshold(const xmlNode *history);
 
 /*
  * Returns a new array with an issue for each service that does not work in its wanted role, fails often, or
  * is unmanaged. Adds to the set `suspects` the services that do not work, although Pacemaker has not visibly
  * given up. Those in the set `confirmed` count as given up. Either set may be NULL.
  */
-json_t *list_issues(const struct state *state, const json_t *confirmed, json_t *suspects);
+json_t *outages_list_issues(const struct state *state, const json_t *confirmed, json_t *suspects);
 
 /* ---- fencing.c ---- */
 
 /* Whether the node has to be fenced, and that has failed. The state needs the fencing history. */
-bool has_fencing_failed(const struct state *state, const xmlNode *node);
+bool fencing_has_failed(const struct state *state, const xmlNode *node);
 
 /* Adds to the answer's issues the fence devices that have failed, and the nodes for which there is none. */
-void add_fencing_issues(const struct state *state, json_t *answer);
+void fencing_add_issues(const struct state *state, json_t *answer);
 
-/* Asks the fencer for more such nodes, if that runs no fence agent. False: it does not answer. */
-bool forecast_fencing(const struct state *state, json_t *issues);
+/* Asks the fencer for more such nodes, if that runs no fence agent. Returns false if it does not answer. */
+bool fencing_forecast(const struct state *state, json_t *issues);
 #define FENCER_SILENT "Pacemaker's fencer does not answer stonith_admin."
 
 /* ---- simulate.c ---- */

@@ -172,7 +172,7 @@ static const char *why_not_working(const struct state *state, const char *id, co
 /* Goes by the configuration, because HA's state lacks a guest until a master has taken it up. */
 static json_t *list_issues(const struct state *state)
 {
-    json_t *issues = json_array(), *resources = read_sections(PROXMOX "/ha/resources.cfg"), *wanted;
+    json_t *issues = json_array(), *resources = guests_read_sections(PROXMOX "/ha/resources.cfg"), *wanted;
     const char *id;
 
     json_object_foreach(resources, id, wanted)

@@ -16,7 +16,7 @@ struct settings {
     bool has_disk, ignores_pacemaker;
 };
 
-/* The first word of the variable, valid until the next call; "" if it is not set. */
+/* Returns the first word of the variable, valid until the next call; "" if it is not set. */
 static const char *get(const struct q_buf *file, const char *name)
 {
     static char value[32];
@@ -37,7 +37,7 @@ static struct settings read_settings(const char *path)
         settings.path = path;
         settings.timeout_s = abs(atoi(get(&file, "SBD_WATCHDOG_TIMEOUT")));
         settings.has_disk = get(&file, "SBD_DEVICE")[0] != '\0';
-        settings.ignores_pacemaker = pacemaker_is_false(get(&file, "SBD_PACEMAKER"));
+        settings.ignores_pacemaker = cib_is_false(get(&file, "SBD_PACEMAKER"));
     }
     q_buf_fini(&file);
     return settings;

@@ -14,7 +14,7 @@
 #define TRANSITIONS_MAX 4 /* some moves take several, and a few configurations never settle */
 #define DRBD_GOOD_SCORE 1000
 
-/* Runs transitions on the file until nothing is left to do. Returns as list_roles() does, or NULL. */
+/* Runs transitions on the file until nothing is left to do. Returns as roles_list() does, or NULL. */
 static json_t *settle(const char *path, const char *except, int transitions)
 {
     xmlNodeSet *resources;
@@ -25,13 +25,13 @@ static json_t *settle(const char *path, const char *except, int transitions)
         const char *argv[] = {"crm_simulate", "--output-as=xml", "-S", "-x", path, "-O", path, NULL};
 
         xmlFreeDoc(result);
-        if (run_tool(argv, SERVICES_FORECAST_TIMEOUT_MS, &result) != 0)
+        if (xml_run_tool(argv, SERVICES_FORECAST_TIMEOUT_MS, &result) != 0)
             return NULL;
-        if (!exists(result, "/*/transition/rsc_action"))
+        if (!xml_exists(result, "/*/transition/rsc_action"))
             break;
     }
-    resources = select_all(result, "/*/revised_cluster_status/" SERVICES);
-    roles = exists(result, "/*/revised_cluster_status") ? list_roles(resources, except) : NULL;
+    resources = xml_select(result, "/*/revised_cluster_status/" SERVICES);
+    roles = xml_exists(result, "/*/revised_cluster_status") ? roles_list(resources, except) : NULL;
     xmlXPathFreeNodeSet(resources);
     xmlFreeDoc(result);
     return roles;
@@ -42,11 +42,11 @@ static void set_attribute(xmlNode *element, const char *name, const char *value)
     xmlSetProp(element, (const xmlChar *)name, (const xmlChar *)value);
 }
 
-/* The first child with this name, which is made if there is none. */
+/* Returns the first child with this name, which is made if there is none. */
 static xmlNode *child_of(xmlNode *parent, const char *name)
 {
     for (xmlNode *child = xmlFirstElementChild(parent); child != NULL; child = child->next) {
-        if (is_element(child, name))
+        if (xml_is_element(child, name))
             return child;
     }
     return xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
@@ -60,7 +60,7 @@ static void request_shutdown(xmlNode *node_state)
     char now[24];
 
     snprintf(now, sizeof(now), "%lld", (long long)time(NULL));
-    while (pair != NULL && !has(pair, "name", "shutdown"))
+    while (pair != NULL && !xml_has(pair, "name", "shutdown"))
         pair = pair->next;
     if (pair == NULL)
         pair = xmlNewChild(set, NULL, (const xmlChar *)"nvpair", NULL);
@@ -77,13 +77,13 @@ static void request_shutdown(xmlNode *node_state)
 static void rule_out_bad_replicas(xmlDoc *cib, json_t *lagging)
 {
     static const char prefix[] = "master-";
-    xmlNodeSet *pairs = select_all(cib, "/cib/status//nvpair[starts-with(@name, 'master-')]");
+    xmlNodeSet *pairs = xml_select(cib, "/cib/status//nvpair[starts-with(@name, 'master-')]");
 
     for (int i = 0; i < pairs->nodeNr; i++) {
-        const char *name = attribute(pairs->nodeTab[i], "name") + strlen(prefix);
+        const char *name = xml_attribute(pairs->nodeTab[i], "name") + strlen(prefix);
 
-        if (score(attribute(pairs->nodeTab[i], "value")) < DRBD_GOOD_SCORE &&
-            exists(cib, DRBD "[@id='%s']", name)) {
+        if (cib_score(xml_attribute(pairs->nodeTab[i], "value")) < DRBD_GOOD_SCORE &&
+            xml_exists(cib, DRBD "[@id='%s']", name)) {
             set_attribute(pairs->nodeTab[i], "value", "-INFINITY");
             set_add(lagging, name);
         }
@@ -95,19 +95,19 @@ static json_t *roles_without(const struct state *state, xmlDoc *cib, const char 
 {
     bool shuts_down = forecast_is_for("shutdown");
     /* The simulator does not record a shutdown lock, so a second transition would ignore it. */
-    bool locks = shuts_down && is_true(option(state->options, "shutdown-lock"));
+    bool locks = shuts_down && cib_is_true(cib_option(state->options, "shutdown-lock"));
     xmlDoc *copy = xmlCopyDoc(cib, true);
-    xmlNodeSet *states = select_all(copy, "/cib/status/node_state");
+    xmlNodeSet *states = xml_select(copy, "/cib/status/node_state");
     json_t *roles = NULL;
 
     if (shuts_down)
-        request_shutdown(find(states, "uname", node));
+        request_shutdown(xml_find(states, "uname", node));
     else /* as --node-fail does, with which Pacemaker 3.0 omits the result from its XML */
-        set_attribute(find(states, "uname", node), "in_ccm", "false");
+        set_attribute(xml_find(states, "uname", node), "in_ccm", "false");
     /* Validating the copy after each action is slow, but Pacemaker 3 has deprecated the way around that. */
     for (int i = 0; i < 2 && roles == NULL; i++) {
         set_attribute(xmlDocGetRootElement(copy), "validate-with",
-                      i == 0 ? "none" : attribute(xmlDocGetRootElement(cib), "validate-with"));
+                      i == 0 ? "none" : xml_attribute(xmlDocGetRootElement(cib), "validate-with"));
         if (xmlSaveFile(path, copy) > 0)
             roles = settle(path, node, locks ? 1 : TRANSITIONS_MAX);
     }
@@ -127,10 +127,11 @@ static void add_losses(const struct state *state, json_t *before, const json_t *
     {
         const char *cause = set_has(lagging, name) ? "replica" : "scheduler";
 
-        if (role_in(after, name) >= role_in(before, name))
+        if (roles_get(after, name) >= roles_get(before, name))
             continue;
-        if (forecast_is_for("shutdown") || !has(find(state->resources, "id", name), "managed", "false"))
-            issue_add(issues, name, cause, node, role_in(after, name) == ROLE_STARTED);
+        if (forecast_is_for("shutdown") ||
+            !xml_has(xml_find(state->resources, "id", name), "managed", "false"))
+            issue_add(issues, name, cause, node, roles_get(after, name) == ROLE_STARTED);
     }
 }
 
@@ -148,12 +149,12 @@ static bool try_each_node(const struct state *state, const char *path, json_t *i
         const xmlNode *node = state->nodes->nodeTab[i];
         json_t *after;
 
-        if (!has(node, "type", "member") || !has(node, "online", "true"))
+        if (!xml_has(node, "type", "member") || !xml_has(node, "online", "true"))
             continue;
-        after = roles_without(state, cib, path, attribute(node, "name"));
+        after = roles_without(state, cib, path, xml_attribute(node, "name"));
         has_worked = after != NULL;
         if (has_worked)
-            add_losses(state, before, after, lagging, attribute(node, "name"), issues);
+            add_losses(state, before, after, lagging, xml_attribute(node, "name"), issues);
         json_decref(after);
     }
     xmlFreeDoc(cib);
@@ -172,7 +173,7 @@ bool simulate_losses(const struct state *state, json_t *issues)
     if (fd < 0)
         return false;
     snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)getpid(), fd);
-    has_worked = run_tool((const char *[]){"cibadmin", "--query", NULL}, TOOL_TIMEOUT_MS, &cib) == 0 &&
+    has_worked = xml_run_tool((const char *[]){"cibadmin", "--query", NULL}, TOOL_TIMEOUT_MS, &cib) == 0 &&
                  xmlSaveFile(path, cib) > 0 && try_each_node(state, path, issues);
     xmlFreeDoc(cib);
     close(fd);

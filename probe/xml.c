@@ -9,7 +9,7 @@
 
 #include "common/os/capture.h"
 
-int run_tool(const char *const *argv, uint64_t timeout_ms, xmlDoc **output)
+int xml_run_tool(const char *const *argv, uint64_t timeout_ms, xmlDoc **output)
 {
     struct capture run = {.argv = argv, .timeout_ms = timeout_ms, .cancel_fd = -1};
     int status = capture_run(&run) == Q_OK ? run.status : TOOL_SILENT;
@@ -22,12 +22,12 @@ int run_tool(const char *const *argv, uint64_t timeout_ms, xmlDoc **output)
     return status == 0 && *output == NULL ? TOOL_SILENT : status;
 }
 
-bool is_element(const xmlNode *element, const char *name)
+bool xml_is_element(const xmlNode *element, const char *name)
 {
     return xmlStrEqual(element->name, (const xmlChar *)name);
 }
 
-const char *attribute(const xmlNode *element, const char *name)
+const char *xml_attribute(const xmlNode *element, const char *name)
 {
     const xmlAttr *found = xmlHasProp(element, (const xmlChar *)name);
 
@@ -36,12 +36,12 @@ const char *attribute(const xmlNode *element, const char *name)
                : "";
 }
 
-bool has(const xmlNode *element, const char *name, const char *value)
+bool xml_has(const xmlNode *element, const char *name, const char *value)
 {
-    return strcmp(attribute(element, name), value) == 0;
+    return strcmp(xml_attribute(element, name), value) == 0;
 }
 
-xmlNodeSet *select_all(xmlDoc *document, const char *path)
+xmlNodeSet *xml_select(xmlDoc *document, const char *path)
 {
     xmlXPathContext *context = xmlXPathNewContext(document);
     xmlXPathObject *result = xmlXPathEval((const xmlChar *)path, context);
@@ -55,16 +55,16 @@ xmlNodeSet *select_all(xmlDoc *document, const char *path)
     return set;
 }
 
-xmlNode *find(const xmlNodeSet *set, const char *name, const char *value)
+xmlNode *xml_find(const xmlNodeSet *set, const char *name, const char *value)
 {
     for (int i = 0; i < set->nodeNr; i++) {
-        if (has(set->nodeTab[i], name, value))
+        if (xml_has(set->nodeTab[i], name, value))
             return set->nodeTab[i];
     }
     return NULL;
 }
 
-bool exists(xmlDoc *document, const char *format, ...)
+bool xml_exists(xmlDoc *document, const char *format, ...)
 {
     va_list arguments;
     xmlNodeSet *set;
@@ -75,7 +75,7 @@ bool exists(xmlDoc *document, const char *format, ...)
     if (vasprintf(&path, format, arguments) < 0)
         exit(EXIT_FAILURE);
     va_end(arguments);
-    set = select_all(document, path);
+    set = xml_select(document, path);
     found = set->nodeNr > 0;
     xmlXPathFreeNodeSet(set);
     free(path);

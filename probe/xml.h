@@ -17,21 +17,21 @@
 #define TOOL_SILENT (-1)
 
 /*
- * Returns the exit status, or TOOL_SILENT if it has printed no XML in time. *output is NULL unless the
- * result is 0; free it with xmlFreeDoc.
+ * Runs a tool, and parses its output. Returns the exit status, or TOOL_SILENT if it has printed no XML in
+ * time. *output is NULL unless the result is 0; free it with xmlFreeDoc.
  */
-int run_tool(const char *const *argv, uint64_t timeout_ms, xmlDoc **output);
+int xml_run_tool(const char *const *argv, uint64_t timeout_ms, xmlDoc **output);
 
-/* "" if the element is NULL or has no such attribute. The text belongs to the document. */
-const char *attribute(const xmlNode *element, const char *name);
-bool has(const xmlNode *element, const char *name, const char *value);
-bool is_element(const xmlNode *element, const char *name);
+/* Returns an attribute, or "" if the element is NULL or lacks it. The text belongs to the document. */
+const char *xml_attribute(const xmlNode *element, const char *name);
+bool xml_has(const xmlNode *element, const char *name, const char *value);
+bool xml_is_element(const xmlNode *element, const char *name);
 
-/* Both take an XPath, and exit without memory. Free the set with xmlXPathFreeNodeSet. */
-xmlNodeSet *select_all(xmlDoc *document, const char *path);
-bool exists(xmlDoc *document, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Evaluate an XPath, and exit if memory runs out. Free the set with xmlXPathFreeNodeSet. */
+xmlNodeSet *xml_select(xmlDoc *document, const char *path);
+bool xml_exists(xmlDoc *document, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* The first element whose attribute has this value, or NULL. */
-xmlNode *find(const xmlNodeSet *set, const char *name, const char *value);
+/* Returns the first element whose attribute has this value, or NULL. */
+xmlNode *xml_find(const xmlNodeSet *set, const char *name, const char *value);
 
 #endif
