@@ -36,7 +36,6 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/cpg_client.c \
 	tests/sim/cluster/device.c \
 	tests/sim/cluster/device_agent.c \
-	tests/sim/cluster/device_ours.c \
 	tests/sim/cluster/device_upstream.c \
 	tests/sim/cluster/disk.c \
 	tests/sim/cluster/group.c \

@@ -556,7 +556,7 @@ static void check_pair(struct sim_cluster *cluster, const struct node *one, cons
  * one. */
 static bool is_frozen(const struct node *node)
 {
-    return node_responds(node) && node->ops->voter && node->view.sync_waiting && node->view.quorate;
+    return node_responds(node) && node->ops->ours && node->view.sync_waiting && node->view.quorate;
 }
 
 static const struct node *arbiters_choice_beside(const struct sim_cluster *cluster, const struct node *node)
@@ -611,7 +611,7 @@ static void check_stuck(const struct sim_cluster *cluster, const struct node *no
     if (rival == NULL) {
         return;
     }
-    if (node->model.has_paused || node->ledger.acked != node->members || !rival->ops->voter ||
+    if (node->model.has_paused || node->ledger.acked != node->members || !rival->ops->ours ||
         has_relapsed(rival) || (rival->members & node->members)) {
         cluster->world->core_defects++;
         return;
@@ -656,7 +656,7 @@ void check_safety(struct world *world)
 
         for (unsigned j = 0; j < cluster->node_count && !promises_nothing(cluster); j++) {
             measure_overlap(cluster, &cluster->nodes[j]);
-            if (cluster->nodes[j].ops->voter) {
+            if (cluster->nodes[j].ops->ours) {
                 check_frozen(cluster, &cluster->nodes[j]);
                 check_stuck(cluster, &cluster->nodes[j]);
             }

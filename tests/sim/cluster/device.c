@@ -62,7 +62,7 @@ void device_close(struct node *node, bool clean_shutdown)
 {
     struct conn *conn = node->conn;
 
-    if (clean_shutdown && node->ops->voter && node->view.cast && !node->view.relapsed) {
+    if (clean_shutdown && node->ops->ours && node->view.cast && !node->view.relapsed) {
         world_fail(node->world, "VOTE", "%s: node %u shuts down cleanly while its votequorum counts YES",
                    node->cluster->name, node->id);
     }
@@ -152,7 +152,7 @@ uint32_t device_heartbeat_ms(const struct node *node)
     if (node->ops == &device_agent) {
         return device_agent_heartbeat_ms(node);
     }
-    return settings->timeout_unset && node->ops->ours ? OURS_HEARTBEAT_DEFAULT_MS : settings->heartbeat_ms;
+    return settings->heartbeat_ms;
 }
 
 void device_init_message(const struct node *node, struct wire_message *message, uint32_t seq,

@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The interface between a node and its quorum device: events in, services out. There are three devices: a
- * model of upstream's (device_upstream.c), a model of ours (device_ours.c), and our real agent
- * (device_agent.c). A device knows only the event's time (the node's own, drifting clock) and gets randomness
+ * The interface between a node and its quorum device: events in, services out. There are two devices: a
+ * model of upstream's (device_upstream.c), and our real agent (device_agent.c).
+ * A device knows only the event's time (the node's own, drifting clock) and gets randomness
  * only from device_random.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_DEVICE_H
 #define QUORATE_TESTS_SIM_CLUSTER_DEVICE_H
 
 #include "tests/sim/cluster/world.h"
-
-#define OURS_HEARTBEAT_DEFAULT_MS 2000 /* H of device_ours.c where quorum.device.timeout is not set */
 
 enum device_event_type {
     DEVICE_EV_START,      /* the process runs and is registered; a NODELIST and a QUORUM follow at once */
@@ -51,20 +49,15 @@ struct device_event {
 
 struct device_ops {
     const char *name;
-    bool ours;
+    bool ours; /* its voter (voter.h) survives it */
     void *(*create)(struct node *node);
     void (*step)(void *device, const struct device_event *event);
-    uint64_t (*deadline_ms)(const void *device); /* absolute, in the node's clock; SIM_NEVER: none */
-    bool voter;                                  /* voter.h survives it */
-    /* Our devices: what survives them knows how long an ACK may last, and acts within hold_ms. The first is
-     * for those without a voter. */
-    uint64_t (*vote_until_ms)(const void *device); /* in the node's clock; SIM_NEVER: no ACK is being cast */
-    uint32_t (*hold_ms)(const struct node *node);
-    void (*destroy)(void *device); /* the process is gone, whatever it was doing */
+    uint64_t (*deadline_ms)(const void *device);  /* absolute, in the node's clock; SIM_NEVER: none */
+    uint32_t (*hold_ms)(const struct node *node); /* ours: the voter withdraws a vote within this time */
+    void (*destroy)(void *device);                /* the process is gone, whatever it was doing */
 };
 
 extern const struct device_ops device_upstream;
-extern const struct device_ops device_ours;
 extern const struct device_ops device_agent;
 
 /* Services. */
@@ -96,7 +89,7 @@ void device_fatal(struct node *node, const char *why);
 uint32_t device_heartbeat_ms(const struct node *node);
 uint32_t device_agent_heartbeat_ms(const struct node *node);
 
-/* Messages sent by both models. The caller sets seq and sends. */
+/* Messages sent by the model. The caller sets seq and sends. */
 void device_message(struct wire_message *message, enum wire_type type, uint32_t seq);
 void device_init_message(const struct node *node, struct wire_message *message, uint32_t seq,
                          struct wire_ring_id ring);

@@ -521,7 +521,6 @@ static void agent_device_destroy(void *self)
 const struct device_ops device_agent = {
     .name = "the agent",
     .ours = true,
-    .voter = true,
     .create = agent_device_create,
     .step = agent_device_step,
     .deadline_ms = agent_device_deadline_ms,

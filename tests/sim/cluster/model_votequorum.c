@@ -151,7 +151,7 @@ void model_votequorum_on_ring(struct node *node)
  */
 static uint32_t relapse_limit_ms(const struct node *node)
 {
-    if (node->ops->voter && node->device != NULL && !node->device_paused) {
+    if (node->ops->ours && node->device != NULL && !node->device_paused) {
         return AGENT_RELAPSE_MS;
     }
     return node->cluster->settings.timeout_ms;
@@ -270,7 +270,7 @@ bool model_votequorum_poll(struct node *node, bool cast, struct wire_ring_id rin
     if (cast != node->view.cast) {
         NOTE(node->world, node, "casts %s", cast ? "ACK" : "NACK");
     }
-    if (!cast && node->view.cast && node->ops->voter) {
+    if (!cast && node->view.cast && node->ops->ours) {
         note_withdrawal(node);
     }
     if (cast != node->view.cast && !model_totem_delivers(node)) {

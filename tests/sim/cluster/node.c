@@ -219,7 +219,7 @@ static bool is_heard(const struct conn *conn)
 {
     const struct node *node = conn->node;
 
-    return is_current(conn) || (MUTATION(former_stream) && node->ops->voter && node->device != NULL &&
+    return is_current(conn) || (MUTATION(former_stream) && node->ops->ours && node->device != NULL &&
                                 conn->device_epoch == node->device_epoch);
 }
 
@@ -290,7 +290,7 @@ static void on_device_start(const struct occurrence *occurrence)
     node->device_epoch++;
     node->device = node->ops->create(node);
     node->device_paused = false;
-    if (node->ops->voter) {
+    if (node->ops->ours) {
         voter_start(node);
     }
     node_give(node, &event);
@@ -384,23 +384,6 @@ void node_on_device_stopped(struct node *node)
     }
 }
 
-/* What survives a dead device of ours, if it is not the real voter, casts NACK for it, even beside a
- * successor. b: boot */
-static void on_guard(const struct occurrence *occurrence)
-{
-    struct node *node = occurrence->who;
-    uint64_t until_ms;
-
-    if (!node->up || node->boot != occurrence->b) {
-        return; /* votequorum has ended too */
-    }
-    if (node_frozen(node, &until_ms)) {
-        schedule_add(&node->world->schedule, until_ms, on_guard, node, occurrence->a, occurrence->b, 0);
-        return;
-    }
-    device_poll(node, false, node->ring);
-}
-
 void node_device_kill(struct node *node)
 {
     struct world *world = node->world;
@@ -411,15 +394,9 @@ void node_device_kill(struct node *node)
         return;
     }
     NOTE(world, node, "device is killed");
-    if (node->ops->voter) {
+    if (node->ops->ours) {
         destroy_device(node);
         voter_orphan(node);
-    } else if (node->ops->ours) {
-        uint32_t within_ms = node->ops->hold_ms(node);
-
-        destroy_device(node);
-        schedule_add(&world->schedule, world->now_ms + prng_below(&world->prng, within_ms), on_guard, node, 0,
-                     node->boot, 0);
     } else {
         node->tainted = node->view.cast;
         destroy_device(node);
@@ -442,18 +419,6 @@ static void on_device_resume(const struct occurrence *occurrence)
     }
 }
 
-/* The guard of our paused device: it knows the lease. */
-static void on_guard_of_paused(const struct occurrence *occurrence)
-{
-    struct node *node = occurrence->who;
-
-    if (node->up && node->device != NULL && node->device_epoch == occurrence->a && node->device_paused &&
-        node->device_resume_ms == occurrence->c && !node->paused) {
-        NOTE(node->world, node, "the guard withdraws the vote of the paused device");
-        device_poll(node, false, node->ring);
-    }
-}
-
 void node_device_pause(struct node *node, uint32_t duration_ms)
 {
     struct world *world = node->world;
@@ -466,17 +431,7 @@ void node_device_pause(struct node *node, uint32_t duration_ms)
     node->device_resume_ms = world->now_ms + duration_ms;
     schedule_add(&world->schedule, node->device_resume_ms, on_device_resume, node, node->device_epoch,
                  node->boot, node->device_resume_ms);
-    if (node->ops->voter) {
-        return; /* it has been told until when, and is not stopped */
-    }
-    if (node->ops->ours) {
-        uint64_t end_ms = node_clock_reaches(node, node->ops->vote_until_ms(node->device));
-
-        if (end_ms != SIM_NEVER) {
-            schedule_add(&world->schedule, end_ms + prng_below(&world->prng, node->ops->hold_ms(node)),
-                         on_guard_of_paused, node, node->device_epoch, 0, node->device_resume_ms);
-        }
-    } else {
+    if (!node->ops->ours) { /* our voter has been told until when, and is not stopped */
         node->tainted = node->view.cast;
     }
 }
@@ -550,12 +505,8 @@ static void on_node_resume(const struct occurrence *occurrence)
     NOTE(node->world, node, "the machine goes on");
     node->paused = false;
     node->cluster->core->resumed(node, occurrence->c);
-    if (node->ops->voter) {
+    if (node->ops->ours) {
         voter_on_resume(node);
-    } else if (node->ops->ours &&
-               (node->device == NULL ||
-                (node->device_paused && node_clock(node) >= node->ops->vote_until_ms(node->device)))) {
-        device_poll(node, false, node->ring); /* the guard, which stood still too */
     }
     /* Everything that is due runs before anybody else sees this node. */
     node->cluster->core->resumed_later(node);
@@ -601,7 +552,7 @@ static void on_hang_told(const struct occurrence *occurrence)
 
 static void tell_hang(struct node *node, uint32_t after_ms)
 {
-    if (node->device != NULL && node->ops->voter) {
+    if (node->device != NULL && node->ops->ours) {
         schedule_add(&node->world->schedule, node->world->now_ms + after_ms, on_hang_told, node,
                      node->device_epoch, node->core_hang, node->core_hangs);
     }
@@ -634,7 +585,7 @@ static void on_core_resume(const struct occurrence *occurrence)
     }
     node->cluster->core->resumed(node, occurrence->c);
     answer_late_poll(node);
-    if (node->ops->voter) {
+    if (node->ops->ours) {
         voter_on_resume(node);
     }
     node->cluster->core->resumed_later(node);
@@ -721,7 +672,7 @@ static void lose_core(struct node *node)
     if (node->device == NULL) {
         return;
     }
-    if (node->ops->voter) {
+    if (node->ops->ours) {
         on_core_lost(&lost);
         schedule_add(&node->world->schedule, node->world->now_ms + REATTACH_MS, on_reattach, node,
                      node->device_epoch, node->boot, 0);
@@ -773,7 +724,7 @@ void node_set_without_arbiter(struct node *node, uint32_t seconds)
 {
     NOTE(node->world, node, "without_arbiter becomes %u", seconds);
     node->without_arbiter_s = seconds;
-    if (node->device != NULL && node->ops->voter) {
+    if (node->device != NULL && node->ops->ours) {
         schedule_add(&node->world->schedule, node->world->now_ms, on_config, node, node->device_epoch, 0, 0);
     }
 }

@@ -574,9 +574,6 @@ void scenario_settings(struct cluster_settings *settings, enum wire_algorithm al
         .consensus_ms = 1200,
         .heuristics_interval_ms = 3 * timeout_ms,
     };
-    settings->lease =
-        (struct wire_lease){.lease_ms = settings->heartbeat_ms, .hold_ms = settings->heartbeat_ms / 4};
-    settings->echo_ms = settings->heartbeat_ms / 4;
 }
 
 static void roll_settings(struct world *world, struct cluster_settings *settings, unsigned node_count)
@@ -595,8 +592,6 @@ static void roll_settings(struct world *world, struct cluster_settings *settings
     settings->token_ms = prng_between(prng, 500, 3000);
     if (settings->timeout_ms == 10000 && prng_chance(prng, 600)) {
         settings->timeout_unset = true;
-        settings->lease = (struct wire_lease){.lease_ms = OURS_HEARTBEAT_DEFAULT_MS * 5 / 4, .hold_ms = 200};
-        settings->echo_ms = OURS_HEARTBEAT_DEFAULT_MS / 4;
     }
     settings->consensus_ms = settings->token_ms * 12 / 10;
     settings->tls = prng_chance(prng, 700);
@@ -629,7 +624,7 @@ static void add_cluster(struct world *world, const struct core_ops *core)
     struct sim_cluster *cluster;
     struct prng *prng = dice(world);
     unsigned node_count = roll_node_count(world);
-    static const struct device_ops *const kinds[] = {&device_upstream, &device_agent, &device_ours};
+    static const struct device_ops *const kinds[] = {&device_upstream, &device_agent, &device_agent};
     uint32_t devices = prng_below(prng, 4);
     unsigned spare = 0;
 

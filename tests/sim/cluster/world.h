@@ -365,10 +365,8 @@ struct cluster_settings {
     bool heuristics_on; /* mode on: regular runs too */
     bool heuristics_used;
     uint32_t heuristics_interval_ms;
-    bool has_weights;        /* our agents measure random weights */
-    node_mask keep_active;   /* nodes with keep_active_partition_tie_breaker on */
-    struct wire_lease lease; /* devices of ours */
-    uint32_t echo_ms;        /* theirs */
+    bool has_weights;      /* our agents measure random weights */
+    node_mask keep_active; /* nodes with keep_active_partition_tie_breaker on */
 };
 
 /* Between real cores (lan.h). */
