@@ -8,8 +8,11 @@ from lab import admin
 from lab.wait import check
 
 from . import judge
-from .day import Day
+from .day import BOOT_S, Day
 from .steps import STEPS
+
+PATCH_DAY = "day-of-patches"
+"""The seed of the one day that is not random."""
 
 _PAUSES_S = (5, 30, 60)
 _EVENING_S = judge.CALM_S + 30
@@ -27,6 +30,19 @@ def _play(day, chance):
             undos.append(undo)
     day.wait(_EVENING_S)
     day.wait(judge.ALARM_S, lambda: not 0 < day.down_s() < judge.ALARM_S + 5)
+
+
+def _patch(day):
+    """Reboots each machine in turn, as the guides say. Nothing may be louder than the default priority."""
+    for machine in day.site.machines:
+        day.tell(f"{machine.name} is rebooted")
+        check(day.wait(_FAILOVER_S, lambda m=machine: m.quorate("can-stop").status == 0), f'"Yes" on {machine.name}')
+        check(day.shut_down(machine), f"{machine.name} shuts down")
+        day.wait(4 * BOOT_S)
+        day.boot(machine)
+        day.wait(4 * BOOT_S)
+    loud = [one.title for one in day.messages() if one.urgency not in ("low", "default")]
+    check(not loud, f"a patch day has sent {loud}")
 
 
 def _remove_hidden_faults(day, excuses):
@@ -65,7 +81,10 @@ def run(lab, programs, seed):
     """Raises `Failure`, or returns what has happened, in a few words."""
     chance, excuses = random.Random(seed), collections.Counter()
     day = Day(lab, programs, web_needs_db=chance.random() < 0.3)
-    _play(day, chance)
+    if seed == PATCH_DAY:
+        _patch(day)
+    else:
+        _play(day, chance)
     _remove_hidden_faults(day, excuses)
     story = "; ".join(text for _, text in day.steps)
     try:
