@@ -111,7 +111,7 @@ def confirm_off_without_arbiter(lab):
     force()
     for words in ("only because it was forced", "has forced quorum", "do not reboot", "counts 2 of 3 votes"):
         _says(two, 2, words)
-    _says(two, 2, "with a forced vote", "doctor")
+    _says(two, 2, "has quorum only because it was forced", "doctor")
     _says(two, 2, "An administrator forced quorum on", "--format=json")
     two.device.stop()
     two.start_device()
