@@ -194,6 +194,7 @@ static void text_knows_every_field(void **state)
                   true,
                   true,
                   false,
+                  false,
                   false},
         .supported_messages = all,
         .supported_options = all,
