@@ -71,8 +71,6 @@ static bool has_condition(const struct device_facts *device, const char *code)
 /* Why it is a risk to stop the node although the others would keep quorum; NULL: it is none. */
 static const char *find_risk(const struct facts *facts, const struct node_facts *node)
 {
-    struct setting_difference difference;
-
     /* While votequorum waits for the vote, it still shows its answer for the previous ring. */
     if (!node->is_member)
         return facts->device.cause.vote == VOTE_UNDECIDED ? "The arbiter has not decided yet." : NULL;
@@ -92,16 +90,25 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
         return "The nodes have different node lists, so the others may need more votes than this one.";
     if (check_unequal_votes(facts, &(struct finding){0}) || has_condition(&facts->device, "unequal_votes"))
         return "The nodes have unequal votes, so one that starts has no device, and may have quorum alone.";
-    if (node->id == facts->core.own_id && has_condition(&facts->device, "config_rejected"))
-        return "The others would keep quorum, but this node's device would not start with this "
-               "configuration.";
     if (settings_find_short_timeout(facts) != NULL)
         return "A timeout of the device is too short for its vote to count reliably.";
-    if (node->id == facts->core.own_id && settings_differ(facts, &difference))
-        return "The others would keep quorum, but this node would come back with other settings.";
-    for (int i = 0; i < BOOT_PROBLEM_COUNT && node->id == facts->core.own_id; i++) {
+    return NULL;
+}
+
+/* Returns why this node might not come back as it is, as a clause; or NULL. */
+static const char *find_risk_of_return(const struct facts *facts, const struct node_facts *node)
+{
+    struct setting_difference difference;
+
+    if (node == NULL || node->id != facts->core.own_id || !node->is_member)
+        return NULL;
+    if (has_condition(&facts->device, "config_rejected"))
+        return "this node's device would not start with this configuration";
+    if (settings_differ(facts, &difference))
+        return "this node would come back with other settings";
+    for (int i = 0; i < BOOT_PROBLEM_COUNT; i++) {
         if (facts->boot.found[i][0].evidence[0] != '\0')
-            return "The others would keep quorum, but this node may not come back as it is now.";
+            return "this node may not come back as it is now";
     }
     return NULL;
 }
@@ -146,20 +153,21 @@ static void add_start_order(const struct facts *facts, const struct node_facts *
 void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice)
 {
     const char *risk = node != NULL ? find_risk(facts, node) : NULL;
+    const char *risk_of_return = find_risk_of_return(facts, node);
 
     outlook_can_stop(facts, node, advice);
     if (risk != NULL && advice->answer == CAN_STOP_YES) {
         *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate doctor"};
-        SAY(advice->text, "Unknown. %s", risk);
-        if (strstr(risk, "would keep quorum") == NULL)
-            SAY(advice->text, " So quorum may not hold.");
-        SAY(advice->text, " Run `quorate doctor`.");
+        SAY(advice->text, "Unknown. %s So quorum may not hold. Run `quorate doctor`.", risk);
+    } else if (risk_of_return != NULL && advice->answer == CAN_STOP_YES) {
+        *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate doctor"};
+        SAY(advice->text, "Unknown. The others would keep quorum, but %s. Run `quorate doctor`.",
+            risk_of_return);
     } else if (advice->answer == CAN_STOP_YES && may_be_awaited(facts, node)) {
         *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate can-stop"};
         SAY(advice->text,
             "Unknown. This node is not connected to the arbiter, which may make the others wait for quorum. "
-            "To "
-            "find out, run `quorate can-stop %s` on another node.",
+            "To find out, run `quorate can-stop %s` on another node.",
             words_shell(node->name).text);
     }
     SAY(advice->quorum, "%s", strchr(advice->text, ' ') + 1);
