@@ -56,6 +56,8 @@ class Day:
         self.disabled, self.left_alone = {}, {}
         """{command: the services that it has disabled, or keeps Pacemaker from running}"""
         self.samples, self.answers, self.steps = [], [], []
+        self.wipes = []
+        """When Pacemaker has forgotten failures."""
         self._next_question = 0
         self._began = time.monotonic()
 
@@ -164,6 +166,7 @@ class Day:
     def start_manager(self, machine, cib=None):
         machine.run("rm -rf /run/shown; mkdir /run/shown", ok=True)
         if not self.has_manager(machine):
+            self.wipes.append(self.now())
             self.managers[machine] = pacemaker.start(machine.node, cib)
 
     def stop_managers(self, machines):

@@ -64,13 +64,25 @@ def _all_spells(samples):
     return [(service, start, end) for service in services for start, end in spells(samples, service)]
 
 
-def false_good_news(samples, answers, messages):
+def _awaits_first_monitor(samples, service, wipes, time):
+    """Whether the service has been started once since its failures were forgotten, and no monitor has run since."""
+    wipe = max((wipe for wipe in wipes if wipe <= time), default=time)
+    started = next((one.time for one in samples if one.time > wipe and service not in one.down), time + 1)
+    return started <= time <= started + MONITOR_S
+
+
+def false_good_news(samples, answers, messages, wipes, excuses):
+    """`wipes` are the times of each cleanup and start of Pacemaker. Counts in `excuses` the good news that follows."""
     claims = [(one.asked, one.answered, f'{one.host} says "healthy"') for one in answers if one.is_healthy]
     all_clears = [one for one in messages if one.state == "ok" and one.host != "arbiter"]  # which knows only votes
     claims += [(one.time, one.time, f'{one.host} sends "{one.title}"') for one in all_clears]
     for service, start, end in _all_spells(samples):
         for first, last, claim in claims:
-            if start + NOTICE_S <= first and last <= end:
+            if first < start + NOTICE_S or last > end:
+                continue
+            if _awaits_first_monitor(samples, service, wipes, first):
+                excuses["good news before the first monitor"] += 1
+            else:
                 yield f"{claim}, although {service} has not worked for {first - start:.0f} s"
 
 

@@ -127,6 +127,7 @@ def change_fence_device(day, chance):
 def _clean_up(day):
     for machine in day.on.intersection(day.nodes):
         machine.run("rm -f /run/shown/*")
+    day.wipes.append(day.now())
     day.run("timeout 10 crm_resource --cleanup")
 
 

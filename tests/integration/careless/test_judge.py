@@ -23,9 +23,11 @@ def _message(time, urgency="urgent", state="down", is_good_news=False):
 
 def test_good_news():
     dies_after_each_start = _samples(lambda time: time >= 100 and time % 12 > 1)
-    for time, count in ((150, 0), (170, 2)):
+    for time, wipe, lies, excused in ((150, 0, 0, 0), (170, 0, 2, 0), (170, 160, 0, 2), (182, 160, 2, 0)):
         claims = [judge.Answer(time, time + 1, "n1", True)], [_message(time, "default", "ok", True)]
-        assert len(list(judge.false_good_news(dies_after_each_start, *claims))) == count
+        excuses = collections.Counter()
+        assert len(list(judge.false_good_news(dies_after_each_start, *claims, [wipe], excuses))) == lies
+        assert excuses.total() == excused
 
 
 def test_missing_alarms():

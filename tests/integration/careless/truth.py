@@ -93,7 +93,7 @@ def run(lab, programs, seed):
         tested, wrongs = None, [str(failure)]
     messages = day.messages()
     wrongs += [
-        *judge.false_good_news(day.samples, day.answers, messages),
+        *judge.false_good_news(day.samples, day.answers, messages, day.wipes, excuses),
         *judge.missing_alarms(day.samples, messages),
         *judge.false_alarms(day.samples, messages, excuses),
         *judge.floods([time for time, _ in day.steps], messages),
