@@ -27,6 +27,8 @@ def _run(facts, command):
 def _read(path):
     """The opening comment, and (title, facts, commands) for each case."""
     head, *cases = re.split(r"(?m)^=== ", path.read_text(encoding="utf-8"))
+    for case in cases:
+        assert "\n$ " in case, f'{path.name}: the case "{case.splitlines()[0]}" has no line with a command ("$ status")'
     parts = [re.match(r"(?ms)(.*?)\n(.*?)(^\$ .*)", case).groups() for case in cases]
     return head, [(title, facts, re.findall(r"(?m)^\$ (.*)", rest)) for title, facts, rest in parts]
 
@@ -88,6 +90,14 @@ def test_output(path):
 
 def test_every_check_has_a_case():
     assert set(_checks()) - set(re.findall(r"(?m)^  check  (\S+)", _all_cases())) == set()
+
+
+def test_no_key_is_mistyped():
+    """quorate ignores an unknown key of corosync.conf, so a case with one would prove nothing."""
+    keys = set(re.findall(r"(?m)^(?:conf|file) (\S+)", _all_cases()))
+    sources = [path for top in ("common", "core/config", "qdevice", "quorate") for path in (SRC / top).rglob("*.[ch]")]
+    known = set(re.findall(r'[".](\w+)"', "".join(path.read_text(encoding="utf-8") for path in sources)))
+    assert {key for key in keys if key.split(".")[-1] not in known} == set()
 
 
 def test_reference_lists_every_check():

@@ -25,6 +25,7 @@ PRESS_TAB = r'''source "$1"; shift; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
 
 def offered(name, *words):
     """What the Tab key offers for the last word."""
+    assert (BUILD / PROGRAMS[name]).exists(), f"{name} has not been built: run make"
     with tempfile.TemporaryDirectory() as directory:
         script = shutil.copy(os.path.join(tree.SRC, "init/completion.bash"), os.path.join(directory, name))
         return set(
