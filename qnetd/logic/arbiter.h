@@ -65,7 +65,7 @@ struct arbiter_settings {
     bool dpd_enabled;                  /* dead peer detection */
     uint32_t dpd_coefficient_permille; /* dpd_interval_coefficient x 1000, 1000 .. 1000000 */
     bool keep_active_partition;        /* default for clients that do not say */
-    /* votes are leases; false: the upstream arbiter's timing (for those who fence) */
+    /* Votes are leases. With vote_lease=upstream they move at once and unrecorded, which needs fencing. */
     bool strict;
     uint32_t lease_margin_ms; /* added to an upstream device's bounds */
     uint32_t init_timeout_ms; /* a connection must have completed INIT within this */

@@ -6,7 +6,7 @@
  * The losers get NACK at once. The winners get ACK only when no node outside their partition can still be
  * casting an earlier ACK: each of those must have confirmed a NACK for its present ring, or its lease must
  * have ended. The new grants are recorded (record.c) before the ACKs are sent. No other file implements any
- * part of this rule.
+ * part of this rule. The setting vote_lease=upstream (not `strict`) gives up the leases and the record.
  */
 #include <assert.h>
 #include <stdio.h>

@@ -3,8 +3,10 @@
  * Chooses between rival partitions, for all algorithms. Pure. The first criterion that differs decides:
  *
  *   1. It is not stale, under "stale_node: wait" (stale.c).
- *   2. It held the vote before an outage. This counts only until all former holders are back.
- *   3. It has not only just connected (arrival.c).
+ *   2. Its claim to the vote. In descending order: it is still casting the vote while a node reconnects
+ *      (arrival.c); it held the vote before an outage, and not all former holders are back; it has no claim;
+ *      an absent node's extended lease excludes it (extended.c).
+ *   3. It has not only just connected, if some partition held the vote last (arrival.c).
  *   4. Score: reporting nodes, plus those whose heuristics pass, minus those whose heuristics fail.
  *   5. The number of reporting nodes.
  *   6. It is the active partition, if keep-active-partition is on.

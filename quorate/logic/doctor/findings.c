@@ -26,7 +26,7 @@ static const struct check {
     enum subject_kind subject;
     enum boot_problem boot;
     enum cluster_state state; /* of the clusters that it reports */
-    unsigned needs;           /* enum need; 0: see needs_of() */
+    unsigned needs;           /* enum need (facts.h); by default NEEDS_CORE, but see needs_of() */
     /* If one of these earlier checks has found something, this one would only repeat it, and is skipped. */
     const char *follows[CAUSES_MAX];
     /* It means that a vote is missing, which is a problem if this node has none to spare. */

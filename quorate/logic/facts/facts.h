@@ -446,9 +446,9 @@ enum need {
     NEEDS_DEVICE = 1 << 4,
     NEEDS_CONNECTION = 1 << 5, /* of the device to its arbiter */
     NEEDS_CERTIFICATE = 1 << 6,
-    NEEDS_ARBITER = 1 << 7, /* on this host */
-    NEEDS_EXAMINATION = 1 << 8,
-    NEEDS_FORECAST = 1 << 9 /* of the probe */
+    NEEDS_ARBITER = 1 << 7,     /* on this host */
+    NEEDS_EXAMINATION = 1 << 8, /* the slow look at the certificate stores and at `boot` */
+    NEEDS_FORECAST = 1 << 9     /* of the probe */
 };
 
 /* Returns which of those sources this host should have, but lacks now. */
