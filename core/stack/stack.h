@@ -143,8 +143,10 @@ const struct cmap_store *stack_keys(const struct stack *stack);
 /* The ring's settings from the keys, as far as they could be applied. */
 const struct totem_settings *stack_ring_settings(const struct stack *stack);
 
-/* The map of statistics: the shell brings its part of it (transport, clients) up to date before the request
- * of a client, or with 0 before TIME, if it is wanted. */
+/*
+ * Returns whether the next step will read the statistics, so that the shell has to update its part of them
+ * (transport, clients) first. `conn` is the client whose request comes next, or 0 before a TIME event.
+ */
 bool stack_wants_statistics(const struct stack *stack, uint64_t conn);
 struct cmap_store *stack_statistics(struct stack *stack);
 

@@ -27,7 +27,6 @@
 #define TOTEM_TOKEN_SIZE_MAX 1500 /* largest token datagram that is accepted, trailing bytes included */
 
 #define TOTEM_HEADER_SIZE 13
-#define TOTEM_RING_SIZE 12
 #define TOTEM_MCAST_SIZE 45 /* header of an MCAST, before its payload */
 #define TOTEM_TOKEN_SIZE 57 /* without retransmit list */
 #define TOTEM_RETRANSMIT_SIZE 16
