@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -226,6 +225,15 @@ static void show_failure(struct world *world, uint64_t seed)
 
 /* ---- running ------------------------------------------------------------------------------------------- */
 
+static void add_overlaps(struct overlaps *sum, struct overlaps part)
+{
+    sum->runs += part.runs;
+    if (part.longest_ms > sum->longest_ms) {
+        sum->longest_ms = part.longest_ms;
+        sum->seed = part.seed;
+    }
+}
+
 static void add_up(struct campaign *sum, const struct world *world)
 {
     sum->runs++;
@@ -233,8 +241,11 @@ static void add_up(struct campaign *sum, const struct world *world)
     sum->votes += world->votes;
     sum->excused += world->excused > 0;
     sum->core_defects += world->core_defects > 0;
-    sum->overlap_runs += world->overlap_ms > 0;
-    sum->longest_overlap_ms = MAX(sum->longest_overlap_ms, world->overlap_ms);
+    for (unsigned i = 0; i < PROGRAMS_KINDS; i++) {
+        uint64_t ms = world->overlap_ms[i];
+
+        add_overlaps(&sum->overlaps[i], (struct overlaps){ms > 0, ms, world->seed});
+    }
     sum->faults += world->faults;
     sum->virtual_ms += world->now_ms - START_MS;
     sum->real_runs += world->rings > 0;
@@ -313,8 +324,9 @@ static void merge(struct campaign *sum, const struct campaign *part)
     sum->votes += part->votes;
     sum->excused += part->excused;
     sum->core_defects += part->core_defects;
-    sum->overlap_runs += part->overlap_runs;
-    sum->longest_overlap_ms = MAX(sum->longest_overlap_ms, part->longest_overlap_ms);
+    for (unsigned i = 0; i < PROGRAMS_KINDS; i++) {
+        add_overlaps(&sum->overlaps[i], part->overlaps[i]);
+    }
     sum->faults += part->faults;
     sum->virtual_ms += part->virtual_ms;
     sum->real_runs += part->real_runs;
@@ -376,6 +388,27 @@ static void run_in_processes(struct campaign *campaign)
     *campaign = sum;
 }
 
+static void print_overlaps(const struct campaign *campaign)
+{
+    static const char *const names[] = {
+        [PROGRAMS_OURS] = "our core and device",
+        [PROGRAMS_UPSTREAM_CORE] = "upstream's core and our device",
+        [PROGRAMS_UPSTREAM_DEVICE] = "upstream's device on some node",
+    };
+
+    (void)printf("runs in which a dropped node showed quorum beside a rival, serving or not:\n");
+    for (unsigned i = 0; i < PROGRAMS_KINDS; i++) {
+        const struct overlaps *overlaps = &campaign->overlaps[i];
+
+        (void)printf("  with %s: %llu", names[i], (unsigned long long)overlaps->runs);
+        if (overlaps->runs > 0) {
+            (void)printf(", for %llu ms at most (seed %llu)", (unsigned long long)overlaps->longest_ms,
+                         (unsigned long long)overlaps->seed);
+        }
+        (void)printf("\n");
+    }
+}
+
 static void print_counts(const struct campaign *campaign)
 {
     static const char *const names[COUNT_KINDS] = {
@@ -422,10 +455,7 @@ bool campaign_run(struct campaign *campaign)
             (unsigned long long)campaign->deliveries,
             (unsigned long long)(campaign->slowest_reform_permille / 10),
             (unsigned long long)campaign->failures);
-        (void)printf("runs in which a dropped node showed quorum beside a rival, serving or not: %llu, for "
-                     "%llu ms at most\n",
-                     (unsigned long long)campaign->overlap_runs,
-                     (unsigned long long)campaign->longest_overlap_ms);
+        print_overlaps(campaign);
         print_counts(campaign);
     }
     return campaign->failures == 0;

@@ -33,8 +33,11 @@ struct campaign {
     uint64_t votes;
     uint64_t excused;
     uint64_t core_defects;
-    uint64_t overlap_runs; /* in which a dropped node has shown quorum beside a rival, for whatever reason */
-    uint64_t longest_overlap_ms;
+    struct overlaps {
+        uint64_t runs; /* in which a dropped node has shown quorum beside a rival, for whatever reason */
+        uint64_t longest_ms;
+        uint64_t seed; /* of the longest */
+    } overlaps[PROGRAMS_KINDS];
     uint64_t faults;
     uint64_t virtual_ms;
     uint64_t slowest_recovery_permille; /* of the bound */

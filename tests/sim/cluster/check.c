@@ -634,13 +634,33 @@ static bool shows_quorum_beside_rival(const struct sim_cluster *cluster, const s
     return false;
 }
 
-/* Measures every overlap as clients see it, whichever rule allows or excuses it. */
+static enum programs programs_of(const struct sim_cluster *cluster)
+{
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        if (!cluster->nodes[i].ops->ours) {
+            return PROGRAMS_UPSTREAM_DEVICE;
+        }
+    }
+    return cluster->core == &core_model ? PROGRAMS_UPSTREAM_CORE : PROGRAMS_OURS;
+}
+
+/*
+ * Measures every overlap as clients see it, whichever rule allows or excuses it. Only upstream's device has
+ * no limit (docs/design/safety.md, "Known gaps").
+ */
 static void measure_overlap(const struct sim_cluster *cluster, struct node *node)
 {
     struct world *world = cluster->world;
 
     if (node->shown_since_ms != 0) {
-        world->overlap_ms = later(world->overlap_ms, world->now_ms - node->shown_since_ms);
+        enum programs programs = programs_of(cluster);
+        uint64_t ms = world->now_ms - node->shown_since_ms;
+
+        world->overlap_ms[programs] = later(world->overlap_ms[programs], ms);
+        if (ms > RING_FORMED_MS && programs != PROGRAMS_UPSTREAM_DEVICE) {
+            world_fail(world, "OVERLAP", "%s: node %u has shown quorum beside a rival for %llu ms",
+                       cluster->name, node->id, (unsigned long long)ms);
+        }
     }
     if (!shows_quorum_beside_rival(cluster, node)) {
         node->shown_since_ms = 0;

@@ -98,7 +98,7 @@ void world_reset(struct world *world, uint64_t seed, bool tracing)
     world->first_ack = world->last_ack = NULL;
     world->excused = 0;
     world->core_defects = 0;
-    world->overlap_ms = 0;
+    memset(world->overlap_ms, 0, sizeof(world->overlap_ms));
     world->deliveries = world->rings = world->reform_permille = 0;
     world->faults = 0;
     memset(world->counts, 0, sizeof world->counts);

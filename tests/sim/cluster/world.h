@@ -369,6 +369,9 @@ struct cluster_settings {
     node_mask keep_active; /* nodes with keep_active_partition_tie_breaker on */
 };
 
+/* Whose programs the nodes of a cluster run. */
+enum programs { PROGRAMS_OURS, PROGRAMS_UPSTREAM_CORE, PROGRAMS_UPSTREAM_DEVICE, PROGRAMS_KINDS };
+
 /* Between real cores (lan.h). */
 struct lan {
     uint32_t loss_permille;
@@ -559,7 +562,8 @@ struct world {
     uint64_t rings;           /* that real cores formed, counted at each member */
     uint64_t reform_permille; /* the slowest ring after the last fault, of its bound */
     uint64_t core_defects;    /* the same, but votequorum itself is to blame */
-    uint64_t overlap_ms;      /* the longest time for which a dropped node has shown quorum beside a rival */
+    /* The longest time for which a dropped node has shown quorum beside a rival. */
+    uint64_t overlap_ms[PROGRAMS_KINDS];
     uint64_t faults;
     uint64_t counts[COUNT_KINDS];
     uint32_t strike_permille; /* scenario_halves_strike */
