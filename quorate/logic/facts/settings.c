@@ -10,6 +10,8 @@
 #include "common/base/text.h"
 
 #define DEPTH_MAX 16
+/* Room for a name and a dot at each depth, and for the label of one section. */
+#define PATH_SIZE ((DEPTH_MAX + 1) * (CONF_LINE_MAX + 2))
 
 static void copy_printable(char to[FACTS_TEXT_SIZE], const char *from)
 {
@@ -88,7 +90,7 @@ static void find_label(struct conf_reader reader, bool (*is_label)(const char *)
 void settings_read_file(const void *text, size_t size, struct settings_facts *settings)
 {
     size_t ends[DEPTH_MAX + 1] = {0}, depth = 0;
-    char path[FACTS_TEXT_SIZE], label[CONF_LINE_MAX + 1];
+    char path[PATH_SIZE], label[CONF_LINE_MAX + 1];
     struct conf_reader reader;
     unsigned nodes = 0;
 
