@@ -15,7 +15,6 @@ static bool needs_device(const struct state *state)
            !cib_has_watchdog_fencing(state->options);
 }
 
-/* The history has the latest event first. Without a fence device, Pacemaker does not even try. */
 bool fencing_has_failed(const struct state *state, const xmlNode *node)
 {
     xmlNodeSet *events;
@@ -23,13 +22,18 @@ bool fencing_has_failed(const struct state *state, const xmlNode *node)
 
     if (!xml_has(node, "unclean", "true") || !state_can_act(state))
         return false;
+    /* The history has the latest event first. */
     events = xml_select(state->status, "/*//fence_event[@status!='pending' and @action!='on']");
     failed = xml_has(xml_find(events, "target", xml_attribute(node, "name")), "status", "failed");
     xmlXPathFreeNodeSet(events);
+    /* Without a fence device, Pacemaker does not even try. */
     return failed || (needs_device(state) && !xml_exists(state->cib, FENCE_DEVICES));
 }
 
-/* With start-failure-is-fatal=false, a start is retried for ever. The last operation comes last. */
+/*
+ * Returns whether a start keeps failing. With start-failure-is-fatal=false, it is retried for ever. The last
+ * operation comes last.
+ */
 static bool retries_in_vain(const xmlNode *history)
 {
     bool start_has_failed = false;
@@ -41,7 +45,10 @@ static bool retries_in_vain(const xmlNode *history)
     return start_has_failed && cib_score(xml_attribute(history, "fail-count")) >= FAILURES_MANY;
 }
 
-/* A device that runs on another node now counts too: that node may be the one to be fenced. */
+/*
+ * Adds an issue for each fence device that has failed. One that runs on another node now counts too: that
+ * node may be the one to be fenced.
+ */
 static void add_failed_devices(const struct state *state, json_t *issues)
 {
     xmlNodeSet *devices;
@@ -60,7 +67,7 @@ static void add_failed_devices(const struct state *state, json_t *issues)
     xmlXPathFreeNodeSet(devices);
 }
 
-/* Whether the fencer may have to run an agent to learn which nodes a device can fence. */
+/* Returns whether the fencer may have to run an agent to learn which nodes a device can fence. */
 static bool has_dynamic_device(const struct state *state)
 {
     return xml_exists(state->cib, FENCE_DEVICES "[@template or not(" HOST_LISTS ") or " PARAMETERS
@@ -91,8 +98,9 @@ static bool lists_real_device(const struct state *state, xmlDoc *list)
 }
 
 /*
- * The fencer knows only the devices that this node may use. That settles the matter for the other node of
- * two. In a larger cluster, a third node may have a device.
+ * Adds an issue for each node that the fencer cannot fence. Returns false if it does not answer. It knows
+ * only the devices that this node may use. That settles the matter for the other node of two. In a larger
+ * cluster, a third node may have a device.
  */
 static bool ask_fencer(const struct state *state, json_t *issues)
 {

@@ -49,7 +49,7 @@ json_t *guests_read_sections(const char *path)
     return sections;
 }
 
-/* A flag may be written without a value. */
+/* Returns whether the flag is on. It may be written without a value. */
 static bool has_flag(const json_t *section, const char *key)
 {
     return set_has(section, key) && text(section, key)[0] != '0';
@@ -71,7 +71,7 @@ static uint64_t nodes_in(const struct cluster *cluster, const char *list)
 
 /* ---- groups and rules ---- */
 
-/* HA prefers the nodes of a group or rule. Unless that is strict, it falls back on the others. */
+/* Narrows the targets to the nodes of a group or rule. Unless that is strict, HA falls back on the others. */
 static void apply_affinity(const struct cluster *cluster, const json_t *rule, struct guest *guest)
 {
     uint64_t preferred = guest->targets & nodes_in(cluster, text(rule, "nodes"));
@@ -101,7 +101,7 @@ static void apply_rules(const struct cluster *cluster, struct guest *guest)
 
 /* ---- disks and devices ---- */
 
-/* A job changes direction when the guest moves to its target. */
+/* Returns the nodes that have a replica. A job changes direction when the guest moves to its target. */
 static uint64_t replicas_of(const struct cluster *cluster, const struct guest *guest)
 {
     uint64_t nodes = 0;
@@ -117,7 +117,10 @@ static uint64_t replicas_of(const struct cluster *cluster, const struct guest *g
     return nodes;
 }
 
-/* `disk` is "STORAGE:VOLUME,OPTION=VALUE,...", or has a path or "none" in place of the volume. */
+/*
+ * Notes which nodes can reach a disk. `disk` is "STORAGE:VOLUME,OPTION=VALUE,...", or has a path or "none" in
+ * place of the volume.
+ */
 static void apply_disk(const struct cluster *cluster, const char *disk, struct guest *guest)
 {
     const json_t *storage;
@@ -147,7 +150,10 @@ static void apply_disk(const struct cluster *cluster, const char *disk, struct g
         guest->doubt = "maybe_local";
 }
 
-/* Pending changes count, because a start applies them. Snapshots and other sections follow those. */
+/*
+ * Notes the guest's disks and devices. Pending changes count, because a start applies them. Snapshots and
+ * other sections follow those.
+ */
 static void apply_configuration(const struct cluster *cluster, struct guest *guest)
 {
     char path[PATH_MAX], *rest = NULL;

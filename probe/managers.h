@@ -26,7 +26,7 @@ struct unavailability {
 bool proxmox_describe(json_t *answer);
 bool pacemaker_describe(json_t *answer);
 
-/* Whether this is one of Pacemaker's words for "false", which SBD shares. */
+/* Returns whether this is one of Pacemaker's words for "false", which SBD shares. */
 bool cib_is_false(const char *word);
 
 /* Describes SBD. Call it last: a reset by SBD overrides what the manager would do without quorum. */
@@ -41,10 +41,10 @@ typedef const char *forecast_function(const void *state, json_t *issues);
  */
 void forecast_describe(json_t *answer, uint64_t digest, forecast_function *function, const void *state);
 
-/* Whether the caller has asked for this forecast: "failure", "doctor" or "shutdown". */
+/* Returns whether the caller has asked for this forecast: "failure", "doctor" or "shutdown". */
 bool forecast_is_for(const char *question);
 
-/* Whether a list such as "n1 n2" or "n1:2,n2:1" has this name. */
+/* Returns whether a list such as "n1 n2" or "n1:2,n2:1" has this name. */
 static inline bool list_has(const char *list, const char *name)
 {
     static const char separators[] = " \t,;:=";

@@ -46,7 +46,10 @@ static struct name service_of(const xmlNode *resource)
     return id_of(is_bundled(resource) ? resource->parent->parent : resource);
 }
 
-/* crm_mon goes on listing a resource on a dead node until that is fenced. "cached" means online. */
+/*
+ * Returns whether the resource works on a node other than `except`. crm_mon goes on listing it on a dead node
+ * until that is fenced. "cached" means online.
+ */
 static bool works(const xmlNode *resource, const char *except)
 {
     if (resource_has_failed(resource) || xml_has(resource, "role", "Starting") ||
@@ -59,9 +62,12 @@ static bool works(const xmlNode *resource, const char *except)
     return false;
 }
 
-static bool replica_works(const xmlNode *replica, const char *except)
+/* Does the same, but for a part of a bundle demands that its whole replica works. */
+static bool instance_works(const xmlNode *resource, const char *except)
 {
-    for (const xmlNode *part = replica->children; part != NULL; part = part->next) {
+    if (!is_bundled(resource))
+        return works(resource, except);
+    for (const xmlNode *part = resource->parent->children; part != NULL; part = part->next) {
         if (!works(part, except))
             return false;
     }
@@ -84,7 +90,7 @@ json_t *roles_list(const xmlNodeSet *resources, const char *except)
         struct name service = service_of(resource);
         enum role role = resource_is_promoted(resource) ? ROLE_PROMOTED : ROLE_STARTED;
 
-        if (is_bundled(resource) ? replica_works(resource->parent, except) : works(resource, except))
+        if (instance_works(resource, except))
             json_object_set_new(roles, service.text, json_integer(MAX(role, roles_get(roles, service.text))));
     }
     return roles;
@@ -113,7 +119,7 @@ static const xmlNode *node_of(const struct state *state, const xmlNode *resource
     return xml_find(state->nodes, "name", xml_attribute(resource->children, "name"));
 }
 
-/* crm_mon also calls a resource unmanaged if Pacemaker has blocked it. */
+/* Returns whether it is unmanaged on purpose. crm_mon also calls it so if Pacemaker has blocked it. */
 static bool is_left_alone(const struct state *state, const xmlNode *resource)
 {
     if (!is_blocked(resource))
@@ -195,7 +201,7 @@ static bool is_excused(const xmlNode *resource, const json_t *off, const json_t 
     return xml_is_element(resource->parent, "group") && set_has(off, id_of(resource->prev).text);
 }
 
-/* A ticket may belong to another site, and a rule may name working hours. */
+/* Adds the tickets that another site may have, and the resources whose rule may name working hours. */
 static void add_tickets_and_schedules(const struct state *state, json_t *off, json_t *excused)
 {
     xmlNodeSet *set = xml_select(state->cib, CONSTRAINTS "/*[@ticket or .//date_spec]");
@@ -338,7 +344,7 @@ struct explanation {
     bool is_suspect;     /* Pacemaker may have given up, which shows once it is idle */
 };
 
-/* `is_idle` says that Pacemaker is known to have nothing left to do. */
+/* Says why the resource does not work. `is_idle`: Pacemaker is known to have nothing left to do. */
 static struct explanation explain(const struct state *state, const xmlNode *resource, bool is_idle)
 {
     const xmlNode *place = node_of(state, resource), *unclean = xml_find(state->nodes, "unclean", "true");

@@ -54,7 +54,11 @@ static int duration_s(const char *text)
         return number < 0 ? -1 : 0;
     if (strcasecmp(unit, "ms") == 0)
         return MAX(number / 1000, 1);
-    return unit[0] == 'h' ? MIN(number, 1000) * 3600 : unit[0] == 'm' ? number * 60 : number;
+    if (unit[0] == 'h')
+        return MIN(number, 1000) * 3600;
+    if (unit[0] == 'm')
+        return number * 60;
+    return number;
 }
 
 const char *cib_option(const xmlNodeSet *options, const char *name)
@@ -62,7 +66,10 @@ const char *cib_option(const xmlNodeSet *options, const char *name)
     return xml_attribute(xml_find(options, "name", name), "value");
 }
 
-/* Pacemaker 3.0.2 renamed the stonith-* options. It prefers the new names, and older versions ignore them. */
+/*
+ * Returns whether Pacemaker knows the fencing-* options. Version 3.0.2 renamed the stonith-* options. It
+ * prefers the new names, and older versions ignore them.
+ */
 static bool knows_new_names(const xmlNodeSet *options)
 {
     const char *version = cib_option(options, "dc-version");
@@ -75,8 +82,9 @@ static bool knows_new_names(const xmlNodeSet *options)
 
 static const char *renamed_option(const xmlNodeSet *options, const char *new_name, const char *old_name)
 {
-    return cib_option(
-        options, knows_new_names(options) && cib_option(options, new_name)[0] != '\0' ? new_name : old_name);
+    if (knows_new_names(options) && cib_option(options, new_name)[0] != '\0')
+        return cib_option(options, new_name);
+    return cib_option(options, old_name);
 }
 
 static int watchdog_wait_s(const xmlNodeSet *options)
@@ -84,15 +92,15 @@ static int watchdog_wait_s(const xmlNodeSet *options)
     return duration_s(renamed_option(options, "fencing-watchdog-timeout", "stonith-watchdog-timeout"));
 }
 
-/* Pacemaker refuses to run with a positive watchdog timeout but without SBD. */
 bool cib_has_watchdog_fencing(const xmlNodeSet *options)
 {
     int wait_s = watchdog_wait_s(options);
 
+    /* Pacemaker refuses to run with a positive watchdog timeout but without SBD. */
     return wait_s > 0 || (wait_s < 0 && access(Q_RUNDIR "/sbd.pid", F_OK) == 0);
 }
 
-/* <master> is the old form of a promotable clone. */
+/* Returns whether a promotable resource is configured. <master> is the old form of a promotable clone. */
 static bool has_promotable(xmlDoc *cib)
 {
     xmlNodeSet *pairs = xml_select(cib, "/cib/configuration//meta_attributes/nvpair[@name='promotable']");
@@ -266,7 +274,7 @@ static json_t *list_nodes(const struct state *state)
     return nodes;
 }
 
-/* Pacemaker's name for this node need not be the host's, so the device says which ID it has. */
+/* Finds this node by the ID that the device gives, because Pacemaker's name for it need not be the host's. */
 const xmlNode *state_own_node(const struct state *state)
 {
     const char *id = getenv("QUORATE_NODE_ID");
@@ -278,8 +286,8 @@ const xmlNode *state_own_node(const struct state *state)
 }
 
 /*
- * Services are about to leave a node that is unavailable, unless they are unmanaged, as all are in
- * maintenance mode, or tolerate its bad health.
+ * Returns whether the service stays on its node. It is about to leave one that is unavailable, unless it is
+ * unmanaged, as all are in maintenance mode, or tolerates its bad health.
  */
 static bool stays(const struct state *state, const xmlNode *resource, const char *unavailable)
 {
@@ -287,7 +295,7 @@ static bool stays(const struct state *state, const xmlNode *resource, const char
            (unavailable == unhealthy && cib_is_true(cib_meta(state, resource, "allow-unhealthy-nodes")));
 }
 
-/* As for priority-fencing-delay, promotion adds 1 to a priority other than 0. */
+/* Returns the node's weight. As for priority-fencing-delay, promotion adds 1 to a priority other than 0. */
 static long long weigh(const struct state *state, const xmlNode *node)
 {
     const char *unavailable = state_why_unavailable(state, node).text;
@@ -350,7 +358,7 @@ static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
     return 0;
 }
 
-/* Whether Pacemaker has nothing left to do. A state file has no controller that could be asked. */
+/* Returns whether Pacemaker has nothing left to do. A state file has no controller that could be asked. */
 static bool is_idle(const struct state *state)
 {
     const xmlNode *dc = xml_find(state->nodes, "is_dc", "true");
@@ -455,7 +463,10 @@ static void describe_state(struct state *state, json_t *answer)
         forecast_describe(answer, digest_of(state), make_forecast, state);
 }
 
-/* Whether the cluster, a node or a resource is unmanaged. Pacemaker's exit then leaves services running. */
+/*
+ * Returns whether the cluster, a node or a resource is unmanaged. Pacemaker's exit then leaves services
+ * running.
+ */
 static bool has_unmanaged(xmlDoc *cib)
 {
     xmlNodeSet *pairs =

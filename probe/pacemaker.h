@@ -40,7 +40,7 @@ bool cib_is_true(const char *word);
 long long cib_score(const char *text);
 const char *cib_option(const xmlNodeSet *options, const char *name); /* "" if it is not set */
 
-/* Whether diskless SBD can fence any node. */
+/* Returns whether diskless SBD can fence any node. */
 bool cib_has_watchdog_fencing(const xmlNodeSet *options);
 
 /* Compares two IDs. Instances of a clone may be called "db:1". */
@@ -53,10 +53,10 @@ bool cib_same_resource(const char *one, const char *other);
 const char *cib_meta(const struct state *state, const xmlNode *resource, const char *name);
 #define META_ATTRIBUTES "priority allow-unhealthy-nodes is-managed maintenance promoted-max master-max"
 
-/* Whether the administrator has told Pacemaker to leave this very resource alone. */
+/* Returns whether the administrator has told Pacemaker to leave this very resource alone. */
 bool state_is_unmanaged(const struct state *state, const xmlNode *resource);
 
-/* Whether Pacemaker has quorum and a designated controller. A state file needs no controller. */
+/* Returns whether Pacemaker has quorum and a designated controller. A state file needs no controller. */
 bool state_can_act(const struct state *state);
 
 bool resource_is_promoted(const xmlNode *resource);
@@ -78,7 +78,7 @@ enum role { ROLE_STOPPED, ROLE_STARTED, ROLE_PROMOTED };
 json_t *roles_list(const xmlNodeSet *resources, const char *except);
 enum role roles_get(const json_t *roles, const char *service);
 
-/* Whether an element of state.failures has reached its migration-threshold. `history` may be NULL. */
+/* Returns whether `history`, an element of state.failures or NULL, has reached its migration-threshold. */
 bool history_is_over_threshold(const xmlNode *history);
 
 /*
@@ -90,7 +90,7 @@ json_t *outages_list_issues(const struct state *state, const json_t *confirmed, 
 
 /* ---- fencing.c ---- */
 
-/* Whether the node has to be fenced, and that has failed. The state needs the fencing history. */
+/* Returns whether the node has to be fenced, and that has failed. The state needs the fencing history. */
 bool fencing_has_failed(const struct state *state, const xmlNode *node);
 
 /* Adds to the answer's issues the fence devices that have failed, and the nodes for which there is none. */

@@ -93,7 +93,7 @@ static json_t *find_running_here(void)
     return ids;
 }
 
-/* During a live migration, a guest has a process on both nodes. It counts for the one that owns it. */
+/* Drops the guests that another node owns. During a live migration, a guest has a process on both nodes. */
 static void drop_incoming(struct state *state)
 {
     const char *id;
@@ -169,7 +169,10 @@ static const char *why_not_working(const struct state *state, const char *id, co
     return "starting";
 }
 
-/* Goes by the configuration, because HA's state lacks a guest until a master has taken it up. */
+/*
+ * Lists the HA guests that do not work. It goes by the configuration, because HA's state lacks a guest until
+ * a master has taken it up.
+ */
 static json_t *list_issues(const struct state *state)
 {
     json_t *issues = json_array(), *resources = guests_read_sections(PROXMOX "/ha/resources.cfg"), *wanted;
@@ -209,7 +212,7 @@ static json_t *read_lrm_status(const char *name)
     return json_load_file(path, 0, NULL);
 }
 
-/* Whether HA has work for this node, as a guest's owner (the key "node") or as its "target". */
+/* Returns whether HA has work for this node, as a guest's owner (the key "node") or as its "target". */
 static bool has_ha_guest(const struct state *state, const char *key)
 {
     const char *name;
@@ -226,7 +229,10 @@ static bool has_ha_guest(const struct state *state, const char *key)
     return false;
 }
 
-/* HA's master arms the watchdog too, but disarms it when it loses quorum. An active pve-ha-lrm does not. */
+/*
+ * Returns whether the watchdog would reset this node without quorum. HA's master arms it too, but disarms it
+ * when it loses quorum. An active pve-ha-lrm does not.
+ */
 static bool would_be_reset(const struct state *state)
 {
     json_t *lrm = read_lrm_status(text(state->members, "nodename"));
@@ -277,8 +283,9 @@ static json_t *list_nodes(const struct state *state)
 }
 
 /*
- * Guests survive a loss of quorum unless the watchdog is armed, so that counts most. It is also armed on the
- * target of a migration, and for minutes after the last HA guest has left, so having one comes next.
+ * Returns this node's weight. Guests survive a loss of quorum unless the watchdog is armed, so that counts
+ * most. It is also armed on the target of a migration, and for minutes after the last HA guest has left, so
+ * having one comes next.
  */
 static long long weigh(const struct state *state, bool is_armed)
 {

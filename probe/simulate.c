@@ -135,7 +135,7 @@ static void add_losses(const struct state *state, json_t *before, const json_t *
     }
 }
 
-/* What is starting or moving now is first allowed to arrive. */
+/* Simulates the loss of each online member. What is starting or moving now is first allowed to arrive. */
 static bool try_each_node(const struct state *state, const char *path, json_t *issues)
 {
     json_t *before = settle(path, "", TRANSITIONS_MAX);

@@ -31,9 +31,9 @@ const char *xml_attribute(const xmlNode *element, const char *name)
 {
     const xmlAttr *found = xmlHasProp(element, (const xmlChar *)name);
 
-    return found != NULL && found->children != NULL && found->children->content != NULL
-               ? (const char *)found->children->content
-               : "";
+    if (found == NULL || found->children == NULL || found->children->content == NULL)
+        return "";
+    return (const char *)found->children->content;
 }
 
 bool xml_has(const xmlNode *element, const char *name, const char *value)

@@ -39,6 +39,8 @@ static int64_t pending_s(const struct facts *facts, const struct service *issue)
 
 enum outage outage_of(const struct facts *facts, const struct service *issue)
 {
+    int64_t limit_s = facts->proxmox.is_here ? PROXMOX_PENDING_S : SERVICES_PENDING_S;
+
     if (!facts->core.quorate)
         return OUTAGE_NONE;
     if (issue->cause == CAUSE_MAYBE_INTENDED || waits_for_its_node(facts, issue))
@@ -47,7 +49,7 @@ enum outage outage_of(const struct facts *facts, const struct service *issue)
         return OUTAGE_DOWN;
     if (!service_is_pending(issue))
         return OUTAGE_NONE;
-    if (pending_s(facts, issue) < (facts->proxmox.is_here ? PROXMOX_PENDING_S : SERVICES_PENDING_S))
+    if (pending_s(facts, issue) < limit_s)
         return OUTAGE_PENDING;
     return OUTAGE_DOWN;
 }

@@ -20,7 +20,10 @@ static const char *const obstacles[] = {
 
 /* ---- one service ---- */
 
-/* False for an issue, and for an instance of a clone that also runs on another node that is available. */
+/*
+ * Returns whether this is an instance that has to move if its node goes. That of a clone need not, if the
+ * clone also runs on another node that is available.
+ */
 static bool must_move(const struct services_report *report, const struct service *service)
 {
     for (const struct service *one = report->services; one < report->services + report->service_count;
@@ -47,7 +50,10 @@ static bool has_other_node(const struct facts *facts, const struct service *serv
     return false;
 }
 
-/* Maintenance mode makes a node's services unmanaged, but they are meant to be managed again. */
+/*
+ * Returns whether the service must move, but no other node is available. Maintenance mode makes a node's
+ * services unmanaged, but they are meant to be managed again.
+ */
 static bool lacks_node(const struct facts *facts, const struct service *service)
 {
     if (service->is_unmanaged && facts->services.nodes[service->node].unavailable[0] == '\0')
@@ -97,7 +103,10 @@ static void say_unmanaged(const struct facts *facts, const struct service *issue
         remedy_add(f, "Remove is-managed=false or maintenance=true from it, or from its group or clone.");
 }
 
-/* If no other node is available at all, the findings about those nodes say so. */
+/*
+ * Reports a service that would not fail over. If no other node is available at all, the findings about those
+ * nodes say so.
+ */
 bool check_takeover(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = facts->core.nodes, *end = node + facts->core.node_count;
@@ -164,7 +173,10 @@ static bool has_obstacle(const struct services_report *report, const struct serv
     return false;
 }
 
-/* A service with an obstacle is listed by that issue, and not a second time as an instance. */
+/*
+ * Returns whether the service stops with its node. One with an obstacle is listed by that issue, and not a
+ * second time as an instance.
+ */
 static bool stops(const struct facts *facts, const struct service *service)
 {
     if (!must_move(&facts->services, service) || has_obstacle(&facts->services, service))
@@ -210,7 +222,7 @@ static enum can_stop find_obstacles(const struct facts *facts, const struct node
     return is_doubt(worst) ? CAN_STOP_UNKNOWN : CAN_STOP_NO;
 }
 
-/* NULL: the forecast holds. */
+/* Returns why the forecast does not hold, as a sentence; or NULL if it does. */
 static const char *find_problem(const struct services_report *report)
 {
     if (report->problem[0] != '\0')
@@ -261,9 +273,11 @@ enum can_stop takeover_find(const struct facts *facts, const struct node_facts *
         return CAN_STOP_NO;
     }
     if (unmanaged.count > 0) {
-        SAY(why->text, "%s would stop with %s, because only %s fail over. Move or stop the other %s first.",
-            unmanaged.text, node->name, facts->proxmox.is_here ? "HA guests" : "managed services",
-            facts->proxmox.is_here ? "guests" : "services");
+        SAY(why->text, "%s would stop with %s, because ", unmanaged.text, node->name);
+        if (facts->proxmox.is_here)
+            SAY(why->text, "only HA guests fail over. Move or stop the other guests first.");
+        else
+            SAY(why->text, "only managed services fail over. Move or stop the other services first.");
         return CAN_STOP_NO;
     }
     /* An idle node without quorum is of no use to the services. */

@@ -10,8 +10,9 @@
 #include "quorate/logic/words/words.h"
 
 /*
- * For the shutdown of a member. Appends sentences to `why`: the reason or, with a yes, what moves and what
- * stops. A service may stop if no_takeover is silenced for it, unless the shutdown would then hang.
+ * Returns whether the services allow the shutdown of a member. Appends sentences to `why`: the reason or,
+ * with a yes, what moves and what stops. A service may stop if no_takeover is silenced for it, unless the
+ * shutdown would then hang.
  */
 enum can_stop takeover_find(const struct facts *facts, const struct node_facts *node, struct words *why);
 

@@ -14,7 +14,9 @@ const struct services_node *services_find_node(const struct facts *facts, const 
     for (uint32_t i = 0; i < facts->services.node_count; i++) {
         const struct services_node *one = &facts->services.nodes[i];
 
-        if (one->id != 0 ? one->id == node->id : strcmp(one->name, node->name) == 0)
+        if (one->id != 0 && one->id == node->id)
+            return one;
+        if (one->id == 0 && strcmp(one->name, node->name) == 0)
             return one;
     }
     return NULL;
@@ -154,7 +156,10 @@ static bool is_known_to_be_idle(const struct facts *facts)
            services_list(facts, own, is_running).count == 0;
 }
 
-/* Proxmox stops feeding its watchdog when the ring breaks. SBD does so when it learns of the lost quorum. */
+/*
+ * Says when the watchdog resets this node. Proxmox stops feeding it when the ring breaks. SBD does so when it
+ * learns of the lost quorum.
+ */
 static void add_reset(const struct facts *facts, char *text, size_t size)
 {
     const struct ring_facts *ring = &facts->core.ring;
@@ -178,7 +183,7 @@ static void add_reset(const struct facts *facts, char *text, size_t size)
         words_add(text, size, " Its services keep running until then, so do not start them elsewhere.");
 }
 
-/* Whether the policy is against a service that still runs. Demotion leaves the unpromoted instances. */
+/* Returns whether the policy is against a service that still runs. Demotion leaves unpromoted instances. */
 static bool defies_policy(const struct facts *facts, const struct service *service)
 {
     enum services_policy policy = facts->services.without_quorum;

@@ -9,13 +9,13 @@
 
 #include "quorate/logic/words/words.h"
 
-/* What the probe says about a member; NULL if it says nothing, or the node is missing. */
+/* Returns what the probe says about a member; NULL if it says nothing, or the node is missing. */
 const struct services_node *services_node(const struct facts *facts, const struct node_facts *node);
 
-/* The same, also for a missing node. */
+/* Does the same, also for a missing node. */
 const struct services_node *services_find_node(const struct facts *facts, const struct node_facts *node);
 
-/* The running instances, then the issues, and then NULL. */
+/* Returns the running instances, then the issues, and then NULL. */
 const struct service *services_get(const struct facts *facts, uint32_t index);
 
 /* Says why the node cannot take services: "is in standby", "is missing". Returns NULL if it can. */
@@ -24,30 +24,30 @@ const char *services_why_unavailable(const struct facts *facts, const struct nod
 /* Returns since when a quorate node has had quorum, in seconds since 1970; 0 if that is not known. */
 int64_t services_quorum_since(const struct facts *facts);
 
-/* "db (promoted), web and 3 more": what runs on a member. */
+/* Lists what runs on a member: "db (promoted), web and 3 more". */
 struct words services_on(const struct facts *facts, const struct node_facts *node);
 
-/* "runs db (promoted), web and 3 more", "is in standby" or "runs no services"; nothing if that is unknown. */
+/* Says "runs db and web", "is in standby" or "runs no services"; nothing if that is unknown. */
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text,
                             size_t size);
 
-/* "db", "db (promoted)" or "db (failed)". */
+/* Returns "db", "db (promoted)" or "db (failed)". */
 struct words services_name(const struct service *service);
 
 /* Lists those instances and issues of a member that `wanted` accepts. */
 typedef bool service_filter(const struct facts *facts, const struct service *service);
 struct words services_list(const struct facts *facts, const struct node_facts *node, service_filter *wanted);
 
-/* What a loss of quorum would lead to, as a clause: "services stop". */
+/* Returns what a loss of quorum would lead to, as a clause: "services stop". */
 const char *services_consequence(const struct facts *facts);
 
-/* For a node that has no quorum: what happens to its services now, and how much time is left. */
+/* Says what happens to the services of this node, which has no quorum, and how much time is left. */
 void services_without_quorum(const struct facts *facts, char *text, size_t size);
 
-/* The weight that the arbiter has for this node. */
+/* Returns the weight that the arbiter has for this node. */
 struct wire_weight services_weight(const struct facts *facts, uint32_t node_id);
 
-/* Whether the vote follows the services, or why not. Nothing without services, or without an arbiter. */
+/* Says whether the vote follows the services, or why not; nothing without services or an arbiter. */
 void services_rule(const struct facts *facts, char *text, size_t size);
 
 #endif
