@@ -192,6 +192,15 @@ static bool set_fixed_responses(struct http_server *server)
     return true;
 }
 
+static void free_server(struct http_server *server)
+{
+    for (int i = 0; i < SITE_CONTENTS; i++) {
+        if (server->responses[i] != NULL)
+            MHD_destroy_response(server->responses[i]);
+    }
+    free(server);
+}
+
 struct http_server *http_server_new(int listener, bool any_host)
 {
     struct http_server *server = calloc(1, sizeof(*server));
@@ -208,23 +217,10 @@ struct http_server *http_server_new(int listener, bool any_host)
             (size_t)CLIENT_MEMORY, listener < 0 ? MHD_OPTION_END : MHD_OPTION_LISTEN_SOCKET, listener,
             MHD_OPTION_END);
     if (server->daemon == NULL) {
-        http_server_free(server);
+        free_server(server);
         return NULL;
     }
     return server;
-}
-
-void http_server_free(struct http_server *server)
-{
-    if (server == NULL)
-        return;
-    if (server->daemon != NULL)
-        MHD_stop_daemon(server->daemon);
-    for (int i = 0; i < SITE_CONTENTS; i++) {
-        if (server->responses[i] != NULL)
-            MHD_destroy_response(server->responses[i]);
-    }
-    free(server);
 }
 
 bool http_server_connect(struct http_server *server, int fd)

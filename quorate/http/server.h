@@ -16,10 +16,9 @@ struct http_server;
 
 /*
  * Takes over a listening, non-blocking socket; -1: connections come from http_server_connect only.
- * `any_host`: see site.h. NULL: no memory.
+ * `any_host`: see site.h. The server lasts as long as the process. NULL: no memory.
  */
 struct http_server *http_server_new(int listener, bool any_host);
-void http_server_free(struct http_server *server);
 
 /* Serves a connected, non-blocking socket, which it takes over. This is for tests and fuzzers. */
 bool http_server_connect(struct http_server *server, int fd);

@@ -37,7 +37,7 @@ static int64_t pending_s(const struct facts *facts, const struct service *issue)
     return MIN(issue->pending_s, facts->now - services_quorum_since(facts));
 }
 
-enum outage outage_of(const struct facts *facts, const struct service *issue)
+static enum outage outage_of(const struct facts *facts, const struct service *issue)
 {
     int64_t limit_s = facts->proxmox.is_here ? PROXMOX_PENDING_S : SERVICES_PENDING_S;
 

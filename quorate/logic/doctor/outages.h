@@ -17,8 +17,6 @@ enum outage {
     OUTAGE_DOWN
 };
 
-enum outage outage_of(const struct facts *facts, const struct service *issue);
-
 /* Lists the services in that state: "db and web". */
 struct words outages_list(const struct facts *facts, enum outage outage);
 
