@@ -143,14 +143,9 @@ void describe_key(const struct config_file_facts *file, const struct q_buf *text
 
 /* ---- all of it ---- */
 
-const struct config_file_facts *describe_config(const struct facts *facts)
-{
-    return facts->core.state == SOURCE_ANSWERS ? &facts->core.running : &facts->file;
-}
-
 uint16_t describe_arbiter_port(const struct facts *facts, const char *host)
 {
-    const struct config_file_facts *config = describe_config(facts);
+    const struct config_file_facts *config = facts_conf(facts);
     char hosts[FACTS_TEXT_SIZE], *rest = hosts, configured[CLAIM_LIST_SIZE] = "", given[CLAIM_LIST_SIZE] = "";
     uint64_t port = ARBITER_PORT_DEFAULT;
 

@@ -20,9 +20,6 @@ void describe_node(const struct facts *facts, const char *host, uint16_t port, s
  */
 void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[CLAIM_KEY_SIZE]);
 
-/* Returns the running configuration, or else the file's. */
-const struct config_file_facts *describe_config(const struct facts *facts);
-
 /* Returns the port at which the cluster is configured to use `host`; 0: it does not use that host. */
 uint16_t describe_arbiter_port(const struct facts *facts, const char *host);
 

@@ -37,7 +37,7 @@ static enum q_err redeem_code(const struct facts *facts, struct join_params para
 
     describe_node(facts, params.host, params.port, &claim, name);
     /* A cluster that is being renamed has its vote under the old name. */
-    if (strcmp(params.cluster, describe_config(facts)->value[CONF_CLUSTER_NAME]) != 0)
+    if (strcmp(params.cluster, facts_conf(facts)->value[CONF_CLUSTER_NAME]) != 0)
         claim.has_device = claim.is_served = false;
     claim.is_served |= is_accepted;
     if (params.node == NULL && certs_node_name_problem(name) == NULL)
@@ -86,7 +86,7 @@ static enum q_err confirm_replacement(const struct setup_options *options, const
                                       const struct join_params *params, struct q_failure *why)
 {
     bool moves = params->replace && describe_arbiter_port(facts, params->host) != params->port;
-    bool renames = strcmp(params->cluster, describe_config(facts)->value[CONF_CLUSTER_NAME]) != 0;
+    bool renames = strcmp(params->cluster, facts_conf(facts)->value[CONF_CLUSTER_NAME]) != 0;
 
     if (!facts->device.connected || (!moves && !renames))
         return Q_OK;
@@ -125,8 +125,7 @@ enum q_err run_enrol(struct call *call, struct q_failure *why)
     setvbuf(stdout, NULL, _IOLBF, 0);
     umask(077);
     certs_place_choose(enrol->pem, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
-    params.cluster =
-        enrol->cluster != NULL ? enrol->cluster : describe_config(facts)->value[CONF_CLUSTER_NAME];
+    params.cluster = enrol->cluster != NULL ? enrol->cluster : facts_conf(facts)->value[CONF_CLUSTER_NAME];
     params.port = options->port != 0 ? (uint16_t)options->port : describe_arbiter_port(facts, host);
     if (params.port == 0)
         params.port = ARBITER_PORT_DEFAULT;
