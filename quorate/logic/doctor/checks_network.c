@@ -90,13 +90,12 @@ bool check_loss(const struct facts *facts, struct finding *f)
 bool check_latency(const struct facts *facts, struct finding *f)
 {
     uint64_t slowest_us = 0, round_ms;
-    uint32_t members = 0;
+    uint32_t members = facts_count_nodes(&facts->core, facts_is_member);
 
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         const struct node_facts *node = &facts->core.nodes[i];
         uint64_t best_us = UINT64_MAX;
 
-        members += node->is_member;
         for (int link = 0; link < FACTS_LINKS_MAX; link++)
             if (node->is_member && node->links[link].known && node->links[link].up &&
                 node->links[link].latency_us < best_us)

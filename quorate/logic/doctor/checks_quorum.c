@@ -128,10 +128,9 @@ void say_way_out(const struct facts *facts, struct finding *f)
 /* Votes that count although nobody can cast them any more. */
 static uint32_t votes_of_removed_nodes(const struct core_facts *core)
 {
-    uint32_t known = core->device_votes;
+    uint32_t known = core->device_votes + facts_count_votes(core, facts_is_member) +
+                     facts_count_votes(core, facts_is_missing);
 
-    for (uint32_t i = 0; i < core->node_count; i++)
-        known += core->nodes[i].is_configured || core->nodes[i].is_member ? core->nodes[i].votes : 0;
     return core->expected_votes > known ? core->expected_votes - known : 0;
 }
 

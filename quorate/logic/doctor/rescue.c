@@ -137,9 +137,9 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
     const struct core_facts *core = &facts->core;
     const struct device_facts *device = &facts->device;
     bool named[FACTS_NODES_MAX] = {false};
-    uint32_t member_votes = 0;
+    uint32_t member_votes = facts_count_votes(core, facts_is_member);
     struct word_list names = {0};
-    bool can_suffice;
+    bool can_suffice = member_votes + core->device_votes >= core->quorum;
 
     *rescue = (struct rescue){.way = RESCUE_REFUSED};
     for (; *words != NULL; words++)
@@ -149,9 +149,6 @@ void rescue_plan(const struct facts *facts, const char *const *words, struct res
     rescue->count = names.count;
     if (!core->quorate)
         stale_add_loss(facts, rescue->loss, sizeof(rescue->loss));
-    for (uint32_t i = 0; i < core->node_count; i++)
-        member_votes += core->nodes[i].is_member ? core->nodes[i].votes : 0;
-    can_suffice = member_votes + core->device_votes >= core->quorum;
     if (device->connected && can_suffice && device->is_ours) {
         rescue->way = RESCUE_CONFIRM;
     } else if (device->connected && can_suffice) {

@@ -34,6 +34,11 @@ const char *const conf_key_names[CONF_KEY_COUNT] = {
     [CONF_DEVICE_STALE_NODE] = "quorum.device.net.stale_node",
 };
 
+bool facts_is_configured(const struct node_facts *node)
+{
+    return node->is_configured;
+}
+
 bool facts_is_member(const struct node_facts *node)
 {
     return node->is_member;
@@ -207,12 +212,28 @@ const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
     return NULL;
 }
 
-uint32_t facts_all_votes(const struct core_facts *core)
+uint32_t facts_count_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *))
 {
-    uint32_t votes = core->device_votes;
+    uint32_t count = 0;
 
     for (uint32_t i = 0; i < core->node_count; i++)
-        votes += core->nodes[i].is_configured ? core->nodes[i].votes : 0;
+        count += wanted(&core->nodes[i]);
+    return count;
+}
+
+uint32_t facts_count_votes(const struct core_facts *core, bool (*wanted)(const struct node_facts *))
+{
+    uint32_t votes = 0;
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        votes += wanted(&core->nodes[i]) ? core->nodes[i].votes : 0;
+    return votes;
+}
+
+uint32_t facts_all_votes(const struct core_facts *core)
+{
+    uint32_t votes = core->device_votes + facts_count_votes(core, facts_is_configured);
+
     return votes > core->expected_votes ? votes : core->expected_votes;
 }
 
@@ -223,11 +244,7 @@ bool facts_vote_is_forced(const struct facts *facts)
 
 uint32_t facts_count_configured(const struct core_facts *core)
 {
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < core->node_count; i++)
-        count += core->nodes[i].is_configured;
-    return count;
+    return facts_count_nodes(core, facts_is_configured);
 }
 
 const struct node_facts *facts_peer(const struct core_facts *core)
@@ -339,10 +356,8 @@ static unsigned lacking_on_node(const struct facts *facts)
 
     if (facts->core.state != SOURCE_ANSWERS)
         return ~(unsigned)(NEEDS_ARBITER | NEEDS_EXAMINATION);
-    for (uint32_t i = 0; i < facts->core.node_count; i++) {
-        if (facts_is_missing(&facts->core.nodes[i]))
-            lacking |= NEEDS_ALL_NODES;
-    }
+    if (facts_count_nodes(&facts->core, facts_is_missing) > 0)
+        lacking |= NEEDS_ALL_NODES;
     if (facts->services.problem[0] != '\0')
         lacking |= NEEDS_PROBE;
     if (facts->services.forecast == FORECAST_DUE || facts->services.forecast_problem[0] != '\0')

@@ -503,6 +503,10 @@ bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts 
 const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
                                                   const struct candidate_facts **first);
 
+/* Return how many nodes a filter (see below) accepts, and how many votes those have. */
+uint32_t facts_count_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *));
+uint32_t facts_count_votes(const struct core_facts *core, bool (*wanted)(const struct node_facts *));
+
 /* Returns the length of the node list. */
 uint32_t facts_count_configured(const struct core_facts *core);
 
@@ -519,6 +523,7 @@ bool facts_vote_is_forced(const struct facts *facts);
 const struct node_facts *facts_node(const struct core_facts *core, uint32_t id);
 
 /* Filters for lists of nodes. A missing node is in the node list, but not in the ring. */
+bool facts_is_configured(const struct node_facts *node);
 bool facts_is_member(const struct node_facts *node);
 bool facts_is_missing(const struct node_facts *node);
 

@@ -18,15 +18,6 @@ static bool has_quorum(const struct core_facts *core)
            facts_node(core, core->own_id) != NULL;
 }
 
-static uint32_t count_members(const struct core_facts *core)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < core->node_count; i++)
-        count += core->nodes[i].is_member;
-    return count;
-}
-
 /* ---- which failures ---- */
 
 static size_t add_members(const struct core_facts *core, enum failure_kind kind, struct failure *failures)
@@ -43,7 +34,7 @@ static size_t add_members(const struct core_facts *core, enum failure_kind kind,
 size_t outlook_failures(const struct facts *facts, struct failure failures[OUTLOOK_FAILURES_MAX])
 {
     const struct core_facts *core = &facts->core;
-    uint32_t members = count_members(core);
+    uint32_t members = facts_count_nodes(core, facts_is_member);
     size_t count;
 
     if (!has_quorum(core))
@@ -247,7 +238,7 @@ static void add_doubt(const struct outlook *outlook, char *text, size_t size)
 
 static void add_partition(const struct core_facts *core, struct failure failure, char *text, size_t size)
 {
-    bool cut_off[FACTS_NODES_MAX] = {0}, is_pair = count_members(core) == 2;
+    bool cut_off[FACTS_NODES_MAX] = {0}, is_pair = facts_count_nodes(core, facts_is_member) == 2;
     struct words names;
 
     for (uint32_t i = 0; i < core->node_count; i++)
@@ -287,7 +278,8 @@ static bool members_lose(const struct core_facts *core, const struct outlook *ou
 /* No policy keeps the services running when the last node itself goes down. */
 static const char *fate_of_services(const struct facts *facts, enum failure_kind kind)
 {
-    if ((kind == FAILURE_NODE || kind == FAILURE_SHUTDOWN) && count_members(&facts->core) == 1)
+    if ((kind == FAILURE_NODE || kind == FAILURE_SHUTDOWN) &&
+        facts_count_nodes(&facts->core, facts_is_member) == 1)
         return "services stop";
     return services_consequence(facts);
 }

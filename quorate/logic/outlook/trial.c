@@ -547,13 +547,10 @@ static void build_core_input(const struct trial *trial, enum side side, struct c
 static uint32_t quorum_of_peer(const struct trial *trial, const struct core_input *input)
 {
     const struct core_facts *core = &trial->facts->core;
-    uint32_t listed_votes = 0;
 
     if (!assumes(trial, ASSUME_NOT_DOWNSCALED))
         return core->allow_downscale || core->two_node != input->options.two_node ? 0 : core->quorum;
-    for (uint32_t i = 0; i < core->node_count; i++)
-        listed_votes += core->nodes[i].is_configured ? core->nodes[i].votes : 0;
-    return votequorum_quorum_if(&input->view, listed_votes);
+    return votequorum_quorum_if(&input->view, facts_count_votes(core, facts_is_configured));
 }
 
 static bool is_quorate(const struct trial *trial, struct core_input *input, size_t voter)

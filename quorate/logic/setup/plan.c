@@ -31,18 +31,9 @@ static bool has_device(const struct config_file_facts *conf)
     return conf->value[CONF_DEVICE_MODEL][0] != '\0';
 }
 
-static uint32_t votes_of(const struct core_facts *core, bool (*counts)(const struct node_facts *))
-{
-    uint32_t votes = 0;
-
-    for (uint32_t i = 0; i < core->node_count; i++)
-        votes += counts(&core->nodes[i]) ? core->nodes[i].votes : 0;
-    return votes;
-}
-
 static uint32_t node_votes(const struct core_facts *core)
 {
-    return votes_of(core, facts_is_member) + votes_of(core, facts_is_missing);
+    return facts_count_votes(core, facts_is_member) + facts_count_votes(core, facts_is_missing);
 }
 
 static uint32_t device_votes(const struct core_facts *core, const struct config_file_facts *conf)
@@ -52,7 +43,8 @@ static uint32_t device_votes(const struct core_facts *core, const struct config_
 
 bool plan_needs_vote(const struct core_facts *core)
 {
-    return core->quorate && votes_of(core, facts_is_member) < core->quorum && !core->auto_tie_breaker;
+    return core->quorate && facts_count_votes(core, facts_is_member) < core->quorum &&
+           !core->auto_tie_breaker;
 }
 
 /* ---- comparing a file with the running corosync ---- */
@@ -287,7 +279,7 @@ static bool find_worse_outcome(const struct facts *facts, const struct facts *af
 /* The votes that the members can lose, of `total`, while one of them remains quorate. */
 static uint32_t spare_votes(const struct core_facts *core, uint32_t total)
 {
-    return total < core->quorum ? 0 : MIN(total - core->quorum, votes_of(core, facts_is_member) - 1);
+    return total < core->quorum ? 0 : MIN(total - core->quorum, facts_count_votes(core, facts_is_member) - 1);
 }
 
 static struct words count_nodes(uint32_t count)
@@ -305,7 +297,7 @@ static struct words count_nodes(uint32_t count)
 static void compare_outlooks(const struct facts *facts, struct plan *plan, struct q_buf *out)
 {
     const struct core_facts *old = &facts->core, *new = &plan->after.core;
-    uint32_t members = votes_of(old, facts_is_member);
+    uint32_t members = facts_count_votes(old, facts_is_member);
     char sentence[OUTLOOK_TEXT_SIZE];
     struct outlook worse;
 
