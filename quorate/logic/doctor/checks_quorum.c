@@ -62,7 +62,7 @@ struct words node_units(const struct facts *facts)
 
 bool check_core(const struct facts *facts, struct finding *f)
 {
-    if (!facts_is_node(facts) && (facts->arbiter.is_set_up || facts->arbiter.state == SOURCE_ANSWERS))
+    if (!facts_is_node(facts) && facts_is_arbiter(facts))
         return false;
     f->is_outage = facts->history == NULL || !facts->history->had_neighbours;
     switch (facts->core.state) {

@@ -7,14 +7,13 @@
 static enum q_err check_host(const struct facts *facts, const char *name, struct q_failure *why)
 {
     struct check_scope scope = findings_scope(name);
-    bool is_arbiter = facts->arbiter.is_set_up || facts->arbiter.state == SOURCE_ANSWERS;
 
-    if (scope.needs_node && is_arbiter && !facts_is_node(facts))
+    if (scope.needs_node && facts_is_arbiter(facts) && !facts_is_node(facts))
         return q_fail(
             why, Q_ERR_INVALID,
             "Only a node reports %s, and this host is an arbiter. Run quorate doctor to see what it reports.",
             name);
-    if (scope.needs_arbiter && !is_arbiter && facts_is_node(facts))
+    if (scope.needs_arbiter && !facts_is_arbiter(facts) && facts_is_node(facts))
         return q_fail(why, Q_ERR_INVALID, "Only an arbiter reports %s. Silence it on the arbiter's host.",
                       name);
     return Q_OK;

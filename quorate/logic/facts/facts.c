@@ -55,6 +55,11 @@ bool facts_is_node(const struct facts *facts)
     return facts->file.known || facts->core.state == SOURCE_ANSWERS || facts->core.state == SOURCE_DENIED;
 }
 
+bool facts_is_arbiter(const struct facts *facts)
+{
+    return facts->arbiter.is_set_up || facts->arbiter.state == SOURCE_ANSWERS;
+}
+
 const struct config_file_facts *facts_conf(const struct facts *facts)
 {
     return facts->core.running.known ? &facts->core.running : &facts->file;
@@ -375,12 +380,11 @@ static unsigned lacking_on_node(const struct facts *facts)
 
 unsigned facts_lacking(const struct facts *facts)
 {
-    bool is_arbiter = facts->arbiter.is_set_up || facts->arbiter.state == SOURCE_ANSWERS;
     unsigned lacking = facts_is_node(facts) ? lacking_on_node(facts) : 0;
 
-    if (facts->files_timed_out || (!is_arbiter && !facts_is_node(facts)))
+    if (facts->files_timed_out || (!facts_is_arbiter(facts) && !facts_is_node(facts)))
         return ~0U;
-    if (is_arbiter && facts->arbiter.state != SOURCE_ANSWERS)
+    if (facts_is_arbiter(facts) && facts->arbiter.state != SOURCE_ANSWERS)
         lacking |= NEEDS_ARBITER;
     if (facts->examination_timed_out)
         lacking |= NEEDS_EXAMINATION;

@@ -473,6 +473,9 @@ uint32_t facts_vote_lasts_s(const struct device_facts *device);
 /* Returns whether this host is a node of a cluster, or is meant to be one. */
 bool facts_is_node(const struct facts *facts);
 
+/* Returns whether this host runs an arbiter, or is meant to. */
+bool facts_is_arbiter(const struct facts *facts);
+
 /* Returns the running configuration, or the file if corosync does not run. The next two go by it. */
 const struct config_file_facts *facts_conf(const struct facts *facts);
 bool facts_device_is_configured(const struct facts *facts);

@@ -233,7 +233,7 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
         is_about_arbiter =
             facts->core.quorate && headline->countdown_s == 0 && is_about_served_cluster(findings);
     else
-        is_about_arbiter = facts->arbiter.state == SOURCE_ANSWERS || facts->arbiter.is_set_up;
+        is_about_arbiter = facts_is_arbiter(facts);
     if (is_about_arbiter)
         find_for_arbiter(facts, findings, headline);
     else
