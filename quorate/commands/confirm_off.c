@@ -125,8 +125,7 @@ static enum q_err ask_user(const struct setup_options *options, const struct res
     char text[sizeof(rescue->text)] = "";
     enum q_err err = Q_OK;
 
-    words_add(
-        text, sizeof(text),
+    SAY(text,
         "You confirm that %s %s switched off or fenced, and that any arbiter which this cluster used "
         "before its present one is gone for good. Otherwise this causes split brain and can destroy data.",
         rescue->names, rescue->count == 1 ? "is" : "are");

@@ -90,7 +90,7 @@ static enum q_err choose_node(struct plan *plan, const char *typed, struct q_fai
     json_object_foreach(plan->names, name, unused)
     {
         if (name[0] != '\0')
-            words_add(list, sizeof(list), "%s%s", list[0] != '\0' ? ", " : "", name);
+            SAY(list, "%s%s", list[0] != '\0' ? ", " : "", name);
         if (certs_node_match(name, wanted) == CERTS_MATCH_FULL) {
             plan->params.node = name;
         } else if (certs_node_match(name, typed) != CERTS_MATCH_NONE) {

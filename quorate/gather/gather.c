@@ -70,8 +70,8 @@ static void note_time_and_refusal(const struct connect_test_params *params, stru
             facts->tested.ahead_s = ahead_s;
         if (answer.outcome == ASK_REFUSED) {
             facts->connect_test.has_passed = false;
-            words_add(facts->connect_test.why, sizeof(facts->connect_test.why), "%sThe arbiter says: %.512s.",
-                      facts->connect_test.why[0] != '\0' ? " " : "", answer.reason);
+            SAY(facts->connect_test.why, "%sThe arbiter says: %.512s.",
+                facts->connect_test.why[0] != '\0' ? " " : "", answer.reason);
         }
     }
     q_buf_fini(&out);
@@ -94,8 +94,7 @@ static void test_one_host(struct facts *facts)
     uint64_t port = ARBITER_PORT_DEFAULT;
 
     if (port_text[0] != '\0' && !text_parse_number(port_text, 1, UINT16_MAX, &port)) {
-        words_add(facts->connect_test.why, sizeof(facts->connect_test.why),
-                  "\"%s\" is not a port (1 to 65535).", port_text);
+        SAY(facts->connect_test.why, "\"%s\" is not a port (1 to 65535).", port_text);
         return;
     }
     params.port = (uint16_t)port;
@@ -105,12 +104,11 @@ static void test_one_host(struct facts *facts)
     facts->connect_test.obstacle = OBSTACLE_NETWORK;
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
     err = connect_test_run(&params, &result, &why);
-    if (err == Q_OK)
-        why.text[0] = '\0';
     facts->connect_test.has_passed = err == Q_OK;
     facts->connect_test.obstacle = result.obstacle;
     facts->connect_test.why[0] = '\0';
-    words_add(facts->connect_test.why, sizeof(facts->connect_test.why), "%s", why.text);
+    if (err != Q_OK)
+        SAY(facts->connect_test.why, "%s", why.text);
     if (result.arbiter_not_after != 0 &&
         (facts->tested.not_after == 0 || result.arbiter_not_after < facts->tested.not_after))
         facts->tested.not_after = result.arbiter_not_after;
@@ -216,7 +214,7 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
         if (is_stuck(gatherers[i])) {
             /* An empty report would mean that there is no resource manager. */
             if (gatherers[i] == gather_recent_services)
-                words_add(facts->services.problem, sizeof(facts->services.problem), SERVICES_PROBE_LATE);
+                SAY(facts->services.problem, SERVICES_PROBE_LATE);
             workers->skipped++;
             continue;
         }
@@ -355,7 +353,7 @@ static bool test_each_host(struct facts *facts)
     memcpy(hosts, facts_conf(facts)->value[CONF_DEVICE_HOST], sizeof(hosts));
     for (const char *host; (host = strtok_r(rest, ", \t", &rest)) != NULL;) {
         facts->connect_test = (struct connect_test_facts){0};
-        words_add(facts->connect_test.host, sizeof(facts->connect_test.host), "%s", host);
+        SAY(facts->connect_test.host, "%s", host);
         if (!start(&workers, (gatherer *const[]){test_one_host}, 1, facts))
             return false;
         /* While the device is connected, a busy machine is the likelier cause of silence. */

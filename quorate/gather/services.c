@@ -40,7 +40,7 @@ static void read_shared(const struct q_buf *text, struct proxmox_facts *proxmox)
         if (strcmp(reader.name, "config_version") == 0)
             proxmox->shared_version = strtoull(reader.value, NULL, 10);
         if (strpbrk(reader.value, " \t") != NULL && proxmox->spaced_key[0] == '\0')
-            words_add(proxmox->spaced_key, sizeof(proxmox->spaced_key), "%s", reader.name);
+            SAY(proxmox->spaced_key, "%s", reader.name);
     }
 }
 
@@ -89,7 +89,7 @@ static void ask(struct facts *facts, bool may_recall)
     if (!gather_wants_node() || access(COROSYNC_CONF, F_OK) != 0)
         return;
     /* This stays if the process is killed. The probe's time ends earlier, so that none of it is left. */
-    words_add(report->problem, sizeof(report->problem), SERVICES_PROBE_LATE);
+    SAY(report->problem, SERVICES_PROBE_LATE);
     if (!may_recall || !services_probe_recall(report))
         (void)services_probe_run(facts->timeout_ms * 3 / 4, -1, report);
     gather_proxmox(facts);

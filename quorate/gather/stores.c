@@ -106,7 +106,7 @@ static enum q_err answer(const void *context, struct q_buf *out, struct q_failur
     alarm(CHILD_LIFE_S); /* in case it hangs and outlives its parent */
     err = (question->cluster != NULL ? read_node : read_arbiter)(question, &contents, why);
     if (err != Q_OK && err != Q_ERR_EXPIRED) /* the dates say that */
-        words_add(contents.problem, sizeof(contents.problem), "%s", why->text);
+        SAY(contents.problem, "%s", why->text);
     q_buf_append(out, &contents, sizeof(contents));
     return Q_OK;
 }
@@ -135,11 +135,11 @@ static void examine(const struct question *question, struct store_facts *store)
     char path[CERTS_PATH_SIZE];
     struct stat st;
 
-    words_add(store->directory, sizeof(store->directory), "%s", question->place.dir);
+    SAY(store->directory, "%s", question->place.dir);
     for (size_t i = 0; i < ARRAY_COUNT(secrets); i++) {
         if (stat(certs_path(question->place.dir, secrets[i], path), &st) == 0 &&
             ((st.st_mode & S_IWOTH) != 0 || (!S_ISDIR(st.st_mode) && (st.st_mode & S_IROTH) != 0)))
-            words_add(store->exposed, sizeof(store->exposed), " %s", path);
+            SAY(store->exposed, " %s", path);
     }
     read_contents(question, &store->contents);
 }
@@ -170,7 +170,7 @@ static void note_if_unreadable(const char *path, const struct passwd *user, stru
     if (st.st_uid != user->pw_uid)
         bit >>= st.st_gid == user->pw_gid ? 3 : 6;
     if ((st.st_mode & bit) == 0)
-        words_add(arbiter->unreadable, sizeof(arbiter->unreadable), " %s", path);
+        SAY(arbiter->unreadable, " %s", path);
 }
 
 static void find_unreadable(const char *dir, struct arbiter_facts *arbiter)

@@ -400,7 +400,7 @@ static void summarize(const struct facts *facts, struct failure failure, const c
         return;
     }
     summary->said++;
-    words_add(summary->rest, sizeof(summary->rest), "%s", separator);
+    SAY(summary->rest, "%s", separator);
     add_prediction(facts, &outlook, summary->rest, sizeof(summary->rest));
     if ((summary->doubts_said & outlook.doubt) == 0)
         add_doubt(&outlook, summary->rest, sizeof(summary->rest));
@@ -462,8 +462,7 @@ void outlook_can_stop(const struct facts *facts, const struct node_facts *node, 
         return;
     }
     if (node != NULL && !node->is_member) {
-        words_add(advice->text, sizeof(advice->text),
-                  "Yes. %s is missing already, and the cluster has quorum without it.", node->name);
+        SAY(advice->text, "Yes. %s is missing already, and the cluster has quorum without it.", node->name);
         return;
     }
     outlook_find(facts, (struct failure){node != NULL ? FAILURE_SHUTDOWN : FAILURE_ARBITER, node}, &outlook);
@@ -471,15 +470,15 @@ void outlook_can_stop(const struct facts *facts, const struct node_facts *node, 
         advice->answer = CAN_STOP_NO;
     else if (!spares_all(core, outlook.failure, outlook.surely))
         advice->answer = CAN_STOP_UNKNOWN;
-    words_add(advice->text, sizeof(advice->text), "%s", words[advice->answer]);
+    SAY(advice->text, "%s", words[advice->answer]);
     if (advice->answer == CAN_STOP_NO && node != NULL && node == facts_arbiter_node(facts))
-        words_add(advice->text, sizeof(advice->text), "The arbiter runs on %s. ", node->name);
+        SAY(advice->text, "The arbiter runs on %s. ", node->name);
     if (advice->answer != CAN_STOP_UNKNOWN) {
         add_prediction(facts, &outlook, advice->text, sizeof(advice->text));
         return;
     }
-    words_add(advice->text, sizeof(advice->text), "Shutting down %s may cost other nodes their quorum.",
-              node != NULL ? node->name : "the arbiter");
+    SAY(advice->text, "Shutting down %s may cost other nodes their quorum.",
+        node != NULL ? node->name : "the arbiter");
     add_doubt(&outlook, advice->text, sizeof(advice->text));
     advice->command = outlook_command(&outlook);
 }

@@ -634,7 +634,7 @@ void events_compare_arbiter(struct history *history, const struct arbiter_facts 
         text[0] = '\0';
         snprintf(name, sizeof(name), "cluster_%s", served_state_names[cluster->state]);
         if (cluster->state == CLUSTER_VANISHED)
-            words_add(text, sizeof(text), "%s: no node is connected.", words_name(cluster->name).text);
+            SAY(text, "%s: no node is connected.", words_name(cluster->name).text);
         else
             served_describe(cluster, text, sizeof(text));
         served_reason(cluster, add(history, now_ms, name, cluster->name, "%s%s", text, when.text)->cause,
