@@ -93,9 +93,7 @@ static json_t *vote_lasts(const struct device_facts *device)
 {
     uint32_t seconds = facts_vote_lasts_s(device);
 
-    if (seconds == WIRE_FOREVER_S)
-        return json_string("always");
-    return seconds > 0 ? json_integer(seconds) : json_null();
+    return seconds > 0 ? q_json_lease(seconds) : json_null();
 }
 
 /* null where no device answers. */

@@ -25,8 +25,7 @@ static bool is_selected(const char *wanted, const char *identity)
 {
     if (wanted == NULL || strcmp(wanted, IDENTITY_ALL) == 0)
         return true;
-    return strcmp(wanted, IDENTITY_NONE) == 0 ? identity[0] == '\0'
-                                              : strncmp(identity, wanted, strlen(wanted)) == 0;
+    return strcmp(wanted, IDENTITY_NONE) == 0 ? identity[0] == '\0' : text_starts_with(identity, wanted);
 }
 
 static void note_name(struct plan *plan, const char *cluster, const char *node,

@@ -25,24 +25,14 @@
 #define NODES_MAX 250000                 /* of all clusters, for the same reason */
 #define TIME_MAX_S INT64_C(253402300799) /* the end of the year 9999 */
 
-/* Room for one more cluster; NULL: no memory, or too many. */
+/* Adds an empty cluster. NULL: no memory, or too many. */
 static struct cluster_facts *add_cluster(struct arbiter_facts *arbiter)
 {
-    uint32_t count = arbiter->cluster_count;
-    struct cluster_facts *clusters = arbiter->clusters;
-
-    if (count == PAGES_MAX * PAGE_SIZE)
+    if (arbiter->cluster_count == PAGES_MAX * PAGE_SIZE ||
+        !ARRAY_HAS_ROOM(arbiter->clusters, arbiter->cluster_count, arbiter->cluster_capacity))
         return NULL;
-    /* The room doubles whenever the count reaches a power of two. */
-    if ((count & (count - 1)) == 0) {
-        clusters = reallocarray(clusters, count == 0 ? 1 : 2 * (size_t)count, sizeof(*clusters));
-        if (clusters == NULL)
-            return NULL;
-        arbiter->clusters = clusters;
-    }
-    clusters[count] = (struct cluster_facts){0};
-    arbiter->cluster_count++;
-    return &clusters[count];
+    arbiter->clusters[arbiter->cluster_count] = (struct cluster_facts){0};
+    return &arbiter->clusters[arbiter->cluster_count++];
 }
 
 /* Finds or adds a node. The pointer is valid until the next call. NULL: no memory, or too many. */
@@ -188,7 +178,7 @@ struct reading {
 static const char *after(const char *line, const char *label)
 {
     line += strspn(line, " ");
-    if (strncmp(line, label, strlen(label)) != 0)
+    if (!text_starts_with(line, label))
         return NULL;
     line += strlen(label);
     return line + strspn(line, " \t");

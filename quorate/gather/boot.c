@@ -412,7 +412,6 @@ static void examine_program(struct facts *facts, const char *program)
 /* The device finds out only at the next run, which with "mode: sync" is the one that matters. */
 static void examine_heuristics(struct facts *facts)
 {
-    static const char prefix[] = "quorum.device.heuristics.exec_";
     const struct settings_facts *settings = &facts->core.settings;
     char options[WORDS_SIZE] = "";
 
@@ -422,7 +421,7 @@ static void examine_heuristics(struct facts *facts)
     for (const char *key = NULL; (key = settings_next(settings, key)) != NULL;) {
         const char *command, *program;
 
-        if (strncmp(key, prefix, strlen(prefix)) != 0)
+        if (!text_starts_with(key, "quorum.device.heuristics.exec_"))
             continue;
         command = settings_get(settings, key);
         program = command[0] == '"' ? kept_text("%.*s", (int)strcspn(command + 1, "\""), command + 1)

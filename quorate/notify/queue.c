@@ -66,12 +66,10 @@ struct backlog {
     uint64_t due_ms; /* of the next attempt, by the monotonic clock */
 };
 
-static void remove_entry(struct backlog *backlog, size_t index)
+static void remove_oldest(struct backlog *backlog)
 {
-    struct entry *entry = &backlog->entries[index];
-
-    (void)unlink(file_of(backlog->target, entry->number));
-    memmove(entry, entry + 1, (--backlog->count - index) * sizeof(*entry));
+    (void)unlink(file_of(backlog->target, backlog->entries[0].number));
+    ARRAY_REMOVE(backlog->entries, backlog->count, 0);
 }
 
 /*
@@ -91,10 +89,10 @@ static bool overtake(struct backlog *backlog)
             is_out_of_order = true;
         else
             fprintf(stderr, "%s Giving up the message \"%s\".\n", why.text, backlog->entries[0].notice.title);
-        remove_entry(backlog, 0);
+        remove_oldest(backlog);
     }
     if (!is_out_of_order)
-        remove_entry(backlog, 0);
+        remove_oldest(backlog);
     return true;
 }
 
@@ -106,7 +104,7 @@ static void attempt(struct backlog *backlog)
     enum q_err err = notify_send(backlog->target, oldest, &why);
 
     if (err == Q_OK)
-        remove_entry(backlog, 0);
+        remove_oldest(backlog);
     if (err == Q_OK || (err == Q_ERR_INVALID && backlog->count > 1 && overtake(backlog))) {
         notify_note_failure(backlog->target, NULL);
         backlog->pause_ms = 0;
@@ -118,7 +116,7 @@ static void attempt(struct backlog *backlog)
     if (backlog->pause_ms >= FAILING_PAUSE_MS)
         notify_note_failure(backlog->target, why.text);
     if (backlog->count > 1 && clock_wall_ms() - oldest->time_ms > RETRY_MS)
-        remove_entry(backlog, 0);
+        remove_oldest(backlog);
     else
         backlog->due_ms = clock_monotonic_ms() + (uint64_t)backlog->pause_ms;
 }
@@ -137,7 +135,7 @@ static void receive(struct backlog *backlog)
         return;
     }
     if (backlog->count == ARRAY_COUNT(backlog->entries))
-        remove_entry(backlog, 0);
+        remove_oldest(backlog);
     backlog->entries[backlog->count++] = entry;
     backlog->due_ms = 0; /* a new alarm does not wait for the pause of an old one */
 }

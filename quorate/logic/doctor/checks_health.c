@@ -13,8 +13,8 @@
 /* Whether the condition's own text asks for an edit of corosync.conf. */
 static bool asks_for_edit(const struct condition_facts *condition)
 {
-    return strncmp(condition->code, "config_", strlen("config_")) == 0 ||
-           strcmp(condition->code, "unequal_votes") == 0 || strcmp(condition->code, "not_registered") == 0;
+    return text_starts_with(condition->code, "config_") || strcmp(condition->code, "unequal_votes") == 0 ||
+           strcmp(condition->code, "not_registered") == 0;
 }
 
 bool check_condition(const struct facts *facts, const char *daemon, const struct condition_facts *condition,

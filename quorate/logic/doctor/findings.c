@@ -245,7 +245,7 @@ struct check_scope findings_scope(const char *name)
     const struct check *check = find_row(name);
 
     if (check == NULL) {
-        bool is_arbiters = strncmp(name, "qnetd.", strlen("qnetd.")) == 0;
+        bool is_arbiters = text_starts_with(name, "qnetd.");
 
         return (struct check_scope){.needs_node = !is_arbiters, .needs_arbiter = is_arbiters};
     }
@@ -533,9 +533,9 @@ static struct check find_check(const char *name)
 
     if (find_row(name) != NULL)
         return *find_row(name);
-    if (strncmp(name, "qdevice.", strlen("qdevice.")) == 0)
+    if (text_starts_with(name, "qdevice."))
         condition.needs = NEEDS_DEVICE;
-    if (strncmp(name, "qnetd.", strlen("qnetd.")) == 0)
+    if (text_starts_with(name, "qnetd."))
         condition.needs = NEEDS_ARBITER;
     return condition;
 }

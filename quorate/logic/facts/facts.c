@@ -349,7 +349,7 @@ void facts_read_upstream_device(const char *text, struct device_facts *device)
     if (read_line(text, "KAP Tie-breaker", value, sizeof(value)))
         device->keeps_active = strcmp(value, "Enabled") == 0;
     device->rules.has_heuristics = read_line(text, "Heuristics result", value, sizeof(value));
-    if (device->rules.has_heuristics && strncmp(value, "Undefined", strlen("Undefined")) != 0)
+    if (device->rules.has_heuristics && !text_starts_with(value, "Undefined"))
         device->heuristics = value[0] == 'P' ? WIRE_HEURISTICS_PASS : WIRE_HEURISTICS_FAIL;
     if (read_line(text, "Poll timer running", value, sizeof(value)))
         device->votes_yes = strcmp(value, "Yes (cast vote)") == 0;

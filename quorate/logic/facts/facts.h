@@ -332,6 +332,7 @@ struct arbiter_facts {
     uint64_t decisions;                 /* it has made since its start */
     uint32_t node_count;                /* of all clusters */
     uint32_t cluster_count;
+    size_t cluster_capacity;
     struct cluster_facts *clusters;         /* the worst first */
     uint32_t in_state[CLUSTER_STATE_COUNT]; /* how many of them */
 };

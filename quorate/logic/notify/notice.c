@@ -159,7 +159,7 @@ static struct words locate_services(const struct facts *facts)
 
 static bool is_about_cluster(const struct alert *alert)
 {
-    return strncmp(alert->name, "clusters_", strlen("clusters_")) == 0;
+    return text_starts_with(alert->name, "clusters_");
 }
 
 /* Says who has the vote. An arbiter knows nothing about services. */
@@ -252,7 +252,7 @@ static void add_beyond_title(struct words *rest, const char *text, const char *t
     size_t length = strlen(title);
 
     for (size_t i = 0; i < ARRAY_COUNT(joints) && strncmp(text, title, length) == 0; i++) {
-        if (strncmp(text + length, joints[i][0], strlen(joints[i][0])) == 0) {
+        if (text_starts_with(text + length, joints[i][0])) {
             SAY(rest->text, "%s%s", joints[i][1], text + length + strlen(joints[i][0]));
             return;
         }

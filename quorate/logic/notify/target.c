@@ -9,7 +9,7 @@
 
 static bool skip(const char **text, const char *start)
 {
-    if (strncmp(*text, start, strlen(start)) != 0)
+    if (!text_starts_with(*text, start))
         return false;
     *text += strlen(start);
     return true;
@@ -58,7 +58,7 @@ static bool parse_http(const char *url, struct target *target)
     path = host + strcspn(host, "/?#");
     while ((at = memchr(host, '@', (size_t)(path - host))) != NULL)
         host = at + 1;
-    is_ntfy = is_ntfy || strncmp(host, "ntfy.", strlen("ntfy.")) == 0;
+    is_ntfy = is_ntfy || text_starts_with(host, "ntfy.");
     target->kind = is_ntfy ? TARGET_NTFY : kind_of_webhook(path);
     SAY(target->address, "%s", url);
     SAY(target->label, "%s at ", names[target->kind]);

@@ -126,8 +126,7 @@ static enum q_err note(struct layout *layout, const struct conf_reader *reader, 
      * Corosync reads "a.b: c" as the key b in a section a, which an edit of that section would miss. A
      * heuristic inside the device section is harmless, because it stays or goes with that section.
      */
-    if (strchr(reader->name, '.') != NULL && strncmp(path, "logging.", strlen("logging.")) != 0 &&
-        !is_heuristic)
+    if (strchr(reader->name, '.') != NULL && !text_starts_with(path, "logging.") && !is_heuristic)
         return q_fail(why, Q_ERR_INVALID, "The name in line %" PRIu32 " has a dot.", reader->line);
     layout->node_count += strcmp(path, "nodelist.node.") == 0;
     if (strcmp(path, "nodelist.node.quorum_votes") == 0 && strcmp(reader->value, "1") != 0)

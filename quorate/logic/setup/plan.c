@@ -52,7 +52,7 @@ bool plan_needs_vote(const struct core_facts *core)
 bool plan_same_quorum(const struct config_file_facts *one, const struct config_file_facts *other)
 {
     for (int key = 0; key < CONF_KEY_COUNT; key++)
-        if (strncmp(conf_key_names[key], "quorum.", strlen("quorum.")) == 0 &&
+        if (text_starts_with(conf_key_names[key], "quorum.") &&
             strcmp(one->value[key], other->value[key]) != 0)
             return false;
     return one->known && other->known;
