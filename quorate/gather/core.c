@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Gathers the facts that corosync knows, from cmap and votequorum (docs/spec/votequorum.md section 7). */
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -39,13 +40,29 @@ static uint64_t as_number(const union value *value, size_t size)
     return size == 4 ? value->u32 : value->u64;
 }
 
-static uint64_t number(cmap_handle_t cmap, const char *key, bool *found)
+/* Returns whether the key is set. If it is not, *number becomes 0. */
+static bool find_number(cmap_handle_t cmap, const char *key, uint64_t *number)
 {
     union value value = {0};
     size_t size = sizeof(value);
+    bool found = cmap_get(cmap, key, &value, &size, NULL) == CS_OK;
 
-    *found = cmap_get(cmap, key, &value, &size, NULL) == CS_OK;
-    return *found ? as_number(&value, size) : 0;
+    *number = found ? as_number(&value, size) : 0;
+    return found;
+}
+
+/* Returns the value of the key that the format gives, or 0 if it is not set. */
+__attribute__((format(printf, 2, 3))) static uint64_t number(cmap_handle_t cmap, const char *format, ...)
+{
+    char key[CMAP_KEYNAME_MAXLEN + 1];
+    uint64_t value;
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(key, sizeof(key), format, args);
+    va_end(args);
+    (void)find_number(cmap, key, &value);
+    return value;
 }
 
 /* A value as corosync.conf would have it; "": not set. */
@@ -123,12 +140,9 @@ static struct node_facts *node_of(struct core_facts *core, uint32_t id)
 static void read_configured(cmap_handle_t cmap, unsigned position, struct core_facts *core)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1], value[FACTS_TEXT_SIZE];
-    struct node_facts *node;
+    struct node_facts *node = node_of(core, (uint32_t)number(cmap, "nodelist.node.%u.nodeid", position));
     uint64_t votes;
-    bool found;
 
-    snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", position);
-    node = node_of(core, (uint32_t)number(cmap, key, &found));
     if (node == NULL)
         return;
     node->is_configured = true;
@@ -141,8 +155,7 @@ static void read_configured(cmap_handle_t cmap, unsigned position, struct core_f
     if (value[0] != '\0' || node->links[0].address[0] != '\0')
         snprintf(node->name, sizeof(node->name), "%s", value[0] != '\0' ? value : node->links[0].address);
     snprintf(key, sizeof(key), "nodelist.node.%u.quorum_votes", position);
-    votes = number(cmap, key, &found);
-    if (found)
+    if (find_number(cmap, key, &votes))
         node->votes = (uint32_t)votes;
 }
 
@@ -153,7 +166,6 @@ static void read_nodes(cmap_handle_t cmap, struct core_facts *core)
     cmap_iter_handle_t iteration;
     unsigned position;
     uint32_t id;
-    bool found;
 
     if (cmap_iter_init(cmap, "nodelist.node.", &iteration) == CS_OK) {
         while (cmap_iter_next(cmap, iteration, key, NULL, NULL) == CS_OK) {
@@ -174,8 +186,7 @@ static void read_nodes(cmap_handle_t cmap, struct core_facts *core)
             if (node == NULL)
                 continue;
             node->is_member = strcmp(status, "joined") == 0;
-            snprintf(key, sizeof(key), "runtime.members.%" PRIu32 ".config_version", id);
-            node->config_version = number(cmap, key, &found);
+            node->config_version = number(cmap, "runtime.members.%" PRIu32 ".config_version", id);
             snprintf(key, sizeof(key), "runtime.members.%" PRIu32 ".ip", id);
             text(cmap, key, node->addresses);
         }
@@ -274,35 +285,23 @@ static void drop_removed_nodes(struct core_facts *core)
 
 /* ---- links ---- */
 
-static void read_links(cmap_handle_t statistics, struct core_facts *core)
+static void read_link(cmap_handle_t statistics, uint32_t node_id, int index, struct link_facts *link)
 {
-    for (uint32_t i = 0; i < core->node_count; i++) {
-        for (int number_of_link = 0; number_of_link < FACTS_LINKS_MAX && core->nodes[i].id != core->own_id;
-             number_of_link++) {
-            struct link_facts *link = &core->nodes[i].links[number_of_link];
-            char key[CMAP_KEYNAME_MAXLEN + 1];
-            int used = snprintf(key, sizeof(key), "stats.knet.node%" PRIu32 ".link%d.", core->nodes[i].id,
-                                number_of_link);
-            bool found;
+    char key[CMAP_KEYNAME_MAXLEN + 1], prefix[64];
+    uint64_t connected;
 
-            snprintf(key + used, sizeof(key) - (size_t)used, "connected");
-            link->up = number(statistics, key, &link->known) != 0;
-            if (!link->known)
-                continue;
-            snprintf(key + used, sizeof(key) - (size_t)used, "latency_ave");
-            link->latency_us = (uint32_t)number(statistics, key, &found);
-            snprintf(key + used, sizeof(key) - (size_t)used, "down_count");
-            link->down_count = (uint32_t)number(statistics, key, &found);
-            snprintf(key + used, sizeof(key) - (size_t)used, "rx_ping_packets");
-            link->pings_heard = number(statistics, key, &found);
-            snprintf(key + used, sizeof(key) - (size_t)used, "tx_ping_packets");
-            link->pings_sent = number(statistics, key, &found);
-            snprintf(key + used, sizeof(key) - (size_t)used, "rx_pong_packets");
-            link->pings_answered = number(statistics, key, &found);
-            snprintf(key + used, sizeof(key) - (size_t)used, "mtu");
-            link->mtu = (uint32_t)number(statistics, key, &found);
-        }
-    }
+    snprintf(prefix, sizeof(prefix), "stats.knet.node%" PRIu32 ".link%d", node_id, index);
+    snprintf(key, sizeof(key), "%s.connected", prefix);
+    link->known = find_number(statistics, key, &connected);
+    if (!link->known)
+        return;
+    link->up = connected != 0;
+    link->latency_us = (uint32_t)number(statistics, "%s.latency_ave", prefix);
+    link->down_count = (uint32_t)number(statistics, "%s.down_count", prefix);
+    link->pings_heard = number(statistics, "%s.rx_ping_packets", prefix);
+    link->pings_sent = number(statistics, "%s.tx_ping_packets", prefix);
+    link->pings_answered = number(statistics, "%s.rx_pong_packets", prefix);
+    link->mtu = (uint32_t)number(statistics, "%s.mtu", prefix);
 }
 
 /* ---- the ring ---- */
@@ -318,10 +317,8 @@ static void read_pauses(cmap_handle_t statistics, struct ring_facts *ring)
         char key[CMAP_KEYNAME_MAXLEN + 1];
         union value value = {0};
         size_t size = sizeof(value);
-        bool found;
 
-        snprintf(key, sizeof(key), "stats.schedmiss.%d.timestamp", i);
-        if (number(statistics, key, &found) < since_ms)
+        if (number(statistics, "stats.schedmiss.%d.timestamp", i) < since_ms)
             return; /* the newest comes first */
         snprintf(key, sizeof(key), "stats.schedmiss.%d.delay", i);
         if (cmap_get(statistics, key, &value, &size, NULL) != CS_OK)
@@ -355,13 +352,15 @@ static void read_conditions(cmap_handle_t statistics, struct conditions_facts *c
 static void read_statistics(cmap_handle_t statistics, struct core_facts *core)
 {
     struct ring_facts *ring = &core->ring;
-    bool found;
 
-    ring->tokens_lost = number(statistics, "stats.srp.operational_token_lost", &ring->known);
-    ring->messages = number(statistics, "stats.srp.mcast_tx", &found);
-    ring->sent_again = number(statistics, "stats.srp.mcast_retx", &found);
+    ring->known = find_number(statistics, "stats.srp.operational_token_lost", &ring->tokens_lost);
+    ring->messages = number(statistics, "stats.srp.mcast_tx");
+    ring->sent_again = number(statistics, "stats.srp.mcast_retx");
     read_pauses(statistics, ring);
-    read_links(statistics, core);
+    for (struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
+        for (int link = 0; link < FACTS_LINKS_MAX && node->id != core->own_id; link++)
+            read_link(statistics, node->id, link, &node->links[link]);
+    }
     read_conditions(statistics, &core->conditions);
 }
 
@@ -388,13 +387,10 @@ static void disconnect(void)
 static enum source connect_all(void)
 {
     votequorum_callbacks_t callbacks = {.votequorum_nodelist_notify_fn = on_members};
-    bool still_there;
+    uint64_t own_id;
 
-    if (corosync.has_cmap) {
-        (void)number(corosync.cmap, "runtime.votequorum.this_node_id", &still_there);
-        if (!still_there)
-            disconnect();
-    }
+    if (corosync.has_cmap && !find_number(corosync.cmap, "runtime.votequorum.this_node_id", &own_id))
+        disconnect();
     if (!corosync.has_cmap) {
         cs_error_t error =
             qb_listener_check("cmap", NULL) == Q_OK ? cmap_initialize(&corosync.cmap) : CS_ERR_LIBRARY;
@@ -421,7 +417,7 @@ void gather_core(struct facts *facts)
     struct core_facts *core = &facts->core;
     enum source state = connect_all();
     cmap_handle_t cmap = corosync.cmap;
-    bool found;
+    uint64_t reload_status;
 
     *core = (struct core_facts){0};
     if (state != SOURCE_ANSWERS) {
@@ -431,11 +427,11 @@ void gather_core(struct facts *facts)
     for (int key = 0; key < CONF_KEY_COUNT; key++)
         text(cmap, conf_key_names[key], core->running.value[key]);
     core->running.known = true;
-    core->own_id = (uint32_t)number(cmap, "runtime.votequorum.this_node_id", &found);
-    core->waits_for_all = number(cmap, "runtime.votequorum.wait_for_all_status", &found) != 0;
-    core->expected_votes_barrier = (uint32_t)number(cmap, "runtime.votequorum.ev_barrier", &found);
-    core->reload_refused = number(cmap, "config.reload_status", &found) != CS_OK && found;
-    core->has_reloaded = found;
+    core->own_id = (uint32_t)number(cmap, "runtime.votequorum.this_node_id");
+    core->waits_for_all = number(cmap, "runtime.votequorum.wait_for_all_status") != 0;
+    core->expected_votes_barrier = (uint32_t)number(cmap, "runtime.votequorum.ev_barrier");
+    core->has_reloaded = find_number(cmap, "config.reload_status", &reload_status);
+    core->reload_refused = core->has_reloaded && reload_status != CS_OK;
     if (core->reload_refused)
         read_reload_error(cmap, core->reload_error);
     read_settings(cmap, &core->settings);
@@ -445,8 +441,8 @@ void gather_core(struct facts *facts)
     drop_removed_nodes(core);
     if (corosync.has_statistics)
         read_statistics(corosync.statistics, core);
-    core->ring.token_ms = (uint32_t)number(cmap, "runtime.config.totem.token", &found);
-    core->ring.consensus_ms = (uint32_t)number(cmap, "runtime.config.totem.consensus", &found);
+    core->ring.token_ms = (uint32_t)number(cmap, "runtime.config.totem.token");
+    core->ring.consensus_ms = (uint32_t)number(cmap, "runtime.config.totem.consensus");
     read_own_address(cmap, core);
     core->state = SOURCE_ANSWERS;
 }
