@@ -27,8 +27,6 @@
 #include "quorate/logic/words/words.h"
 #include "quorate/programs.h"
 
-#define CORE_PID_FILE Q_RUNDIR "/corosync.pid"
-#define DEVICE_PID_FILE Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid"
 #define NOTES Q_RUNDIR "/quorate"
 #define UNITS "/etc/systemd/system/"
 #define OWN_UNITS UNITS "%s.service{,.d/*.conf}"

@@ -68,13 +68,13 @@ static void gather_process(struct facts *facts)
     struct stat st;
     int pid, policy;
 
-    if (!find_line(Q_RUNDIR "/corosync.pid", "", line) || sscanf(line, "%d", &pid) != 1 || pid <= 0)
+    if (!find_line(CORE_PID_FILE, "", line) || sscanf(line, "%d", &pid) != 1 || pid <= 0)
         return;
     policy = sched_getscheduler(pid);
     facts->without_real_time = policy >= 0 && (policy & ~SCHED_RESET_ON_FORK) == SCHED_OTHER;
     snprintf(status, sizeof(status), "/proc/%d/status", pid);
     facts->without_locked_memory = find_line(status, "VmLck:", line) && strtol(line, NULL, 10) == 0;
-    if (stat(Q_RUNDIR "/corosync.pid", &st) == 0)
+    if (stat(CORE_PID_FILE, &st) == 0)
         facts->corosync_started = st.st_mtime;
 }
 
@@ -84,8 +84,7 @@ static bool device_has_process(void)
     char line[LINE_SIZE], status[64];
     int pid;
 
-    if (!find_line(Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid", "", line) ||
-        sscanf(line, "%d", &pid) != 1)
+    if (!find_line(DEVICE_PID_FILE, "", line) || sscanf(line, "%d", &pid) != 1)
         return false;
     snprintf(status, sizeof(status), "/proc/%d/status", pid);
     /* A zombie has no memory. */

@@ -12,6 +12,8 @@
 #include "common/os/arbiter_paths.h"
 #include "quorate/logic/facts/facts.h"
 
+#define CORE_PID_FILE Q_RUNDIR "/corosync.pid" /* a crash leaves it behind */
+#define DEVICE_PID_FILE Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid"
 #define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"
 
 enum gather_depth {

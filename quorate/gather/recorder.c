@@ -19,7 +19,6 @@
 #define LOOK_MS 200 /* for corosync, and at the vote */
 #define READY_FD (STDERR_FILENO + 1)
 #define END_S 2
-#define COROSYNC_PID_FILE Q_RUNDIR "/corosync.pid" /* a crash leaves it behind */
 
 static volatile sig_atomic_t is_ending;
 static int logged_vote = -1; /* -1: none since corosync's start */
@@ -127,7 +126,7 @@ static _Noreturn void record(pid_t parent, int ready)
     }
     while (!is_ending) {
         has_run = track() || has_run;
-        if (has_run && !is_ending && access(COROSYNC_PID_FILE, F_OK) != 0) {
+        if (has_run && !is_ending && access(CORE_PID_FILE, F_OK) != 0) {
             event_log_exited();
             has_run = false;
         }

@@ -15,7 +15,6 @@
 #include "quorate/logic/words/services.h"
 
 #define NOW 1800000000 /* 2027-01-15T08:00:00Z */
-#define DAY_S 86400
 #define EXTENDED_S 299 /* whole seconds that are left of a lease of five minutes */
 #define SERVED_MAX 1000
 #define SERVED_NODES_MAX 4

@@ -5,7 +5,6 @@
 
 #include "quorate/logic/doctor/checks.h"
 
-#define DAY_S 86400
 #define WARN_DAYS 30
 #define CLOCK_OFFSET_MAX_S 60
 

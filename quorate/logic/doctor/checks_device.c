@@ -7,7 +7,6 @@
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/vote.h"
 
-#define DAY_S 86400
 #define WARN_DAYS 30
 
 /* For a finding that says why the device is not connected. */

@@ -6,7 +6,6 @@
 #include "quorate/logic/doctor/checks.h"
 #include "quorate/logic/words/events.h"
 
-#define DAY_S 86400
 #define DOWN_MAX 3         /* a link that goes down more often, and more than once a day, is unstable */
 #define SENT_AGAIN_MIN 100 /* fewer are lost when nodes come and go */
 #define UNMEASURED_MTU 576 /* libknet reports less until it has measured the path */

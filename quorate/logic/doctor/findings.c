@@ -12,7 +12,6 @@
 #include "quorate/logic/words/services.h"
 
 #define CAUSES_MAX 4
-#define DAY_S 86400
 
 const char *const severity_names[] = {"good", "advice", "warning", "problem"};
 

@@ -15,7 +15,6 @@
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/words.h"
 
-#define DAY_S 86400
 #define LOOK_GAP_MS 15000 /* a sender or an open page looks more often */
 #define CERTIFICATE_DAYS 30
 #define TIME_MAX_MS INT64_C(253402300799000) /* the end of the year 9999 */

@@ -9,7 +9,6 @@
 #include "common/base/array.h"
 #include "common/base/printable.h"
 
-#define DAY_S 86400
 #define QUOTED_MAX 64 /* bytes of a name that are shown */
 /* Longer lines are hard to read, and shorter ones have no room for a word. */
 #define COLUMNS_MIN 20

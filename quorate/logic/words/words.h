@@ -12,6 +12,8 @@
 #include "common/base/text.h"
 #include "quorate/logic/facts/facts.h"
 
+#define DAY_S 86400
+
 /* Stands before and after each command in a text. Only words_wrap() and words_unmark() remove it. */
 #define WORDS_MARK '\001'
 

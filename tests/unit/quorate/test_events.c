@@ -9,7 +9,6 @@
 #include "tests/unit/support/unit.h"
 
 #define NOW 1800000000
-#define DAY_S 86400
 #define REFUSED "vote 0 vote=refused rule=lowest_id"
 
 static struct facts facts;

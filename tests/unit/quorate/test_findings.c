@@ -9,7 +9,6 @@
 #include "tests/unit/support/unit.h"
 
 #define NOW 1800000000
-#define DAY_S 86400
 
 static struct facts facts;
 static struct findings findings;
