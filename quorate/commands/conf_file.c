@@ -38,8 +38,7 @@ static enum q_err read_text(const char *path, struct q_buf *text, struct q_failu
 
 static bool is_same(const struct q_buf *one, const struct q_buf *other)
 {
-    return one->size == other->size &&
-           (one->size == 0 || memcmp(q_buf_bytes(one), q_buf_bytes(other), one->size) == 0);
+    return one->size == other->size && memcmp(q_buf_bytes(one), q_buf_bytes(other), one->size) == 0;
 }
 
 /* The directory is empty while pve-cluster is stopped, and gives ENOTCONN after it has crashed. */

@@ -50,8 +50,7 @@ struct facts *setup_check_node(const struct setup_options *options, struct q_fai
 
 static void print_and_free(FILE *file, struct q_buf *text)
 {
-    if (text->size > 0)
-        fwrite(q_buf_bytes(text), 1, text->size, file);
+    fwrite(q_buf_bytes(text), 1, text->size, file);
     q_buf_fini(text);
 }
 

@@ -19,8 +19,6 @@ static void say_what_follows(const struct facts *facts, struct finding *f)
         f->short_remedy[0] = '\0';
         SAY(f->short_remedy, "Bring the arbiter or %s back, and do not reboot this node.",
             words_missing(&facts->core).text);
-    }
-    if (f->is_outage && words_missing(&facts->core).count > 0) {
         remedy_add(f, "As a last resort, you can force quorum.");
         say_way_out(facts, f);
     }

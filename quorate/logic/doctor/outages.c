@@ -67,6 +67,12 @@ struct words outages_list(const struct facts *facts, enum outage outage)
 
 /* ---- findings about nodes and the cluster ---- */
 
+/* Returns this command of Pacemaker's, or the one that stands for all of them on Proxmox VE. */
+static const char *status_command(const struct facts *facts, const char *for_pacemaker)
+{
+    return facts->proxmox.is_here ? "ha-manager status" : for_pacemaker;
+}
+
 /*
  * Returns the first member that the administrator has taken out of service, unless that is accepted; or NULL.
  */
@@ -138,7 +144,7 @@ static void say_how_to_make_available(const struct facts *facts, const struct se
     else if (node->reason == REASON_STOPPED)
         remedy_add(f, "Run `systemctl start %s` on %s.", is_proxmox ? "pve-ha-lrm" : "pacemaker", node->name);
     else
-        remedy_add(f, "Run `%s` to see why.", is_proxmox ? "ha-manager status" : "crm_mon -1");
+        remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_mon -1"));
 }
 
 bool check_node_unavailable(const struct facts *facts, struct finding *f)
@@ -198,9 +204,9 @@ bool check_cannot_fence(const struct facts *facts, struct finding *f)
 
     if (node == NULL || !facts->core.quorate)
         return false;
-    SAY(f->what, "Pacemaker cannot fence %s, and recovers no services until it has.", node->name);
     add_outage(facts, CAUSE_UNFENCED, f);
     if (node->fencing_has_failed || f->is_outage) {
+        SAY(f->what, "Pacemaker cannot fence %s, and recovers no services until it has.", node->name);
         SAY(f->title, "%s cannot be fenced%s", node->name, f->is_outage ? ", and services are down" : "");
         if (!f->is_outage)
             SAY(f->short_what, "Until then, no service is recovered.");
@@ -209,7 +215,6 @@ bool check_cannot_fence(const struct facts *facts, struct finding *f)
     }
     if (services_list(facts, f->subject.node, is_unfenceable).count == 0)
         return false;
-    f->what[0] = '\0';
     SAY(f->what, "No fence device can fence %s, so if that node died, its services would not fail over.",
         node->name);
     remedy_add(f,
@@ -245,11 +250,6 @@ static void say_how_to_recover(const struct facts *facts, const struct service *
                    name.text);
         SAY(f->short_remedy, "Run `crm_mon -1rf` to see the failure.");
     }
-}
-
-static const char *status_command(const struct facts *facts)
-{
-    return facts->proxmox.is_here ? "ha-manager status" : "crm_mon -1rf";
 }
 
 static void say_no_manager(const struct facts *facts, struct finding *f)
@@ -288,7 +288,7 @@ bool check_service_down(const struct facts *facts, struct finding *f)
     } else if (issue->cause == CAUSE_STARTING) {
         SAY(f->what, "%s %s: it has been waiting for %s.", name.text, state,
             text_duration((uint64_t)pending_s(facts, issue) / 60 * 60).text);
-        remedy_add(f, "Run `%s` to see why.", status_command(facts));
+        remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_mon -1rf"));
     } else if (issue->cause == CAUSE_UNFENCED) {
         SAY(f->what, "%s %s: Pacemaker cannot fence %s.", name.text, state, node_of(facts, issue));
         say_how_to_fence(issue->node < facts->services.node_count ? node_of(facts, issue) : "NODE", f);
@@ -304,8 +304,7 @@ bool check_service_down(const struct facts *facts, struct finding *f)
             "%s %s: no node is available and allowed to take it, or something that it needs is down.",
             name.text, state);
         name_unavailable_nodes(facts, f);
-        remedy_add(f, "Run `%s` to see why.",
-                   facts->proxmox.is_here ? "ha-manager status" : "crm_simulate -Ls");
+        remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_simulate -Ls"));
     }
     return true;
 }
@@ -328,7 +327,7 @@ bool check_service_pending(const struct facts *facts, struct finding *f)
             node_of(facts, issue));
     else
         SAY(f->what, "%s is not %s yet.", name.text, issue->is_promoted ? "promoted" : "running");
-    remedy_add(f, "Wait a moment, or run `%s` to see the progress.", status_command(facts));
+    remedy_add(f, "Wait a moment, or run `%s` to see the progress.", status_command(facts, "crm_mon -1rf"));
     return true;
 }
 
@@ -350,7 +349,7 @@ bool check_service_stopped(const struct facts *facts, struct finding *f)
             "%s. That may be on purpose: it is unmanaged, or depends on the time, a ticket or a disabled "
             "resource.",
             f->title);
-    remedy_add(f, "Run `%s` to see why.", facts->proxmox.is_here ? "ha-manager status" : "crm_simulate -Ls");
+    remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_simulate -Ls"));
     return true;
 }
 

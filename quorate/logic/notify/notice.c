@@ -108,11 +108,6 @@ struct words notice_title(const struct alert *alert, const char *host)
 
 /* ---- where the services run, or who has the vote ---- */
 
-static bool runs_services(const struct facts *facts, const struct node_facts *node)
-{
-    return services_on(facts, node).count > 0;
-}
-
 static void locate_with_quorum(const struct facts *facts, struct words *line)
 {
     const struct core_facts *core = &facts->core;
@@ -123,10 +118,12 @@ static void locate_with_quorum(const struct facts *facts, struct words *line)
         SAY(line->text, "In %s, %s. ", text_duration(outlook_countdown_s(facts)).text,
             services_consequence(facts));
     for (uint32_t i = 0; i < core->node_count; i++) {
-        is_busy[i] = runs_services(facts, &core->nodes[i]);
+        struct words running = services_on(facts, &core->nodes[i]);
+
+        is_busy[i] = running.count > 0;
         if (is_busy[i])
             SAY(places.text, "%s%s runs %s.", places.count++ > 0 ? " " : "", core->nodes[i].name,
-                services_on(facts, &core->nodes[i]).text);
+                running.text);
     }
     if (facts->services.problem[0] != '\0')
         SAY(line->text, "This node has quorum, but it is unknown where the services run.");

@@ -84,7 +84,7 @@ struct words services_on(const struct facts *facts, const struct node_facts *nod
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text, size_t size)
 {
     const struct services_node *place = services_node(facts, node);
-    struct words list = services_list(facts, node, is_running);
+    struct words list = services_on(facts, node);
 
     if (place == NULL)
         return;
@@ -153,7 +153,7 @@ static bool is_known_to_be_idle(const struct facts *facts)
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
 
     return facts->services.problem[0] == '\0' && own != NULL && services_node(facts, own) != NULL &&
-           services_list(facts, own, is_running).count == 0;
+           services_on(facts, own).count == 0;
 }
 
 /*
