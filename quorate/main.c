@@ -56,13 +56,12 @@ static enum q_err show(struct call *call, enum gather_depth depth, put_function 
     const struct facts *facts;
     put_function *put = call->json ? json_put : put_text;
     static struct findings findings;
-    struct q_buf out;
+    struct q_buf out = {0};
     int status;
 
     if (ask(call, depth, &facts, why) != Q_OK)
         return Q_ERR_IO;
     findings_find(facts, &findings);
-    q_buf_init(&out);
     words_set_columns(terminal_columns());
     put(facts, &findings, terminal_has_colour(), &out);
     /* The doctor shows no headline. */
@@ -77,13 +76,12 @@ static enum q_err run_can_stop(struct call *call, struct q_failure *why)
     const struct facts *facts;
     const struct node_facts *node;
     struct stop_advice advice;
-    struct q_buf out;
+    struct q_buf out = {0};
 
     if (ask(call, GATHER_SHUTDOWN, &facts, why) != Q_OK)
         return Q_ERR_IO;
     if (can_stop_answer(facts, call->words[1], &node, &advice, why) != Q_OK)
         return Q_ERR_NOT_FOUND;
-    q_buf_init(&out);
     if (call->json)
         json_put_stop_advice(node, &advice, &out);
     else

@@ -65,11 +65,9 @@ static void put_summary(const struct facts *facts, struct q_buf *out)
 static bool put_snapshot(struct collector *collector, const struct findings *findings, struct q_buf *out)
 {
     const struct facts *now = collector->facts;
-    struct q_buf parts[SNAPSHOT_PARTS];
+    struct q_buf parts[SNAPSHOT_PARTS] = {0};
     struct snapshot snapshot;
 
-    for (int i = 0; i < SNAPSHOT_PARTS; i++)
-        q_buf_init(&parts[i]);
     put_json(collector, findings, &parts[SNAPSHOT_JSON]);
     metrics_put(now, findings, false, &parts[SNAPSHOT_METRICS]);
     put_summary(now, &parts[SNAPSHOT_SUMMARY]);
@@ -146,7 +144,7 @@ enum q_err run_serve(struct call *call, struct q_failure *why)
     static struct collector collector;
     static struct findings findings;
     bool is_asked = false;
-    struct q_buf out;
+    struct q_buf out = {0};
     pid_t http;
     int channel;
 
@@ -157,7 +155,6 @@ enum q_err run_serve(struct call *call, struct q_failure *why)
     if (channel < 0)
         return q_fail(why, Q_ERR_IO, "Cannot start %s: %s", PROGRAM_HTTP, strerror(errno));
     gather_follow_events();
-    q_buf_init(&out);
     for (;;) {
         if (poll(&(struct pollfd){.fd = channel, .events = POLLIN}, 1, SENDER_TICK_MS) > 0) {
             if (read(channel, &(char){0}, 1) != 1)

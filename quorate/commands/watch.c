@@ -18,45 +18,36 @@
 
 #define INTERVAL_MS 1000
 
-struct watch {
-    const struct facts *facts;
-    struct q_buf out; /* the latest events */
-    bool json;
-    bool is_terminal;
-};
-
-/* Takes the reference. */
-static void put(struct watch *watch, json_t *event)
+/* Appends an event as a line, or as a paragraph for a terminal. Takes the reference. */
+static void put_text(json_t *event, bool is_terminal, struct q_buf *out)
 {
     const char *time = json_string_value(json_object_get(event, "time"));
     const char *text = json_string_value(json_object_get(event, "text"));
     const char *cause = json_string_value(json_object_get(event, "cause"));
     char clock[16], sentences[2 * FACTS_WHY_SIZE];
 
-    if (watch->json) {
-        q_json_write(event, JSON_COMPACT, &watch->out);
-        return;
-    }
     if (time != NULL && text != NULL) {
         snprintf(clock, sizeof(clock), "%.8s  ", time + strnlen(time, strlen("2026-12-31T")));
         snprintf(sentences, sizeof(sentences), "%s", text);
         if (cause != NULL)
             SAY(sentences, " %s", cause);
-        if (watch->is_terminal)
-            words_wrap(&watch->out, clock, sentences);
+        if (is_terminal)
+            words_wrap(out, clock, sentences);
         else
-            text_append(&watch->out, "%s%s\n", clock, sentences);
+            text_append(out, "%s%s\n", clock, sentences);
     }
     json_decref(event);
 }
 
-static void put_events(struct watch *watch)
+static void put_events(const struct history *history, bool json, bool is_terminal, struct q_buf *out)
 {
-    const struct history *history = watch->facts->history;
-
     for (uint64_t i = history->first_new; i < history->count; i++) {
-        if (events_get(history, i) != NULL)
-            put(watch, json_from_event(events_get(history, i)));
+        const struct event *event = events_get(history, i);
+
+        if (event != NULL && json)
+            q_json_write(json_from_event(event), JSON_COMPACT, out);
+        else if (event != NULL)
+            put_text(json_from_event(event), is_terminal, out);
     }
 }
 
@@ -64,37 +55,33 @@ static void put_events(struct watch *watch)
 enum q_err run_watch(struct call *call, struct q_failure *why)
 {
     static struct findings findings;
-    static struct watch watch;
     bool is_terminal = terminal_can_draw() && !call->json;
     struct terminal terminal = {0};
-    struct q_buf screen;
+    struct q_buf events = {0}, screen = {0};
 
-    watch.json = call->json;
-    watch.is_terminal = is_terminal;
     gather_follow_events();
-    q_buf_init(&watch.out);
-    q_buf_init(&screen);
     while (ferror(stdout) == 0) {
-        watch.facts = gather(call->timeout_ms, GATHER_HOST);
-        if (watch.facts == NULL)
+        const struct facts *facts = gather(call->timeout_ms, GATHER_HOST);
+
+        if (facts == NULL)
             return q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons.");
-        q_buf_reset(&watch.out);
+        q_buf_reset(&events);
         q_buf_reset(&screen);
         words_set_columns(terminal_columns());
-        put_events(&watch);
-        findings_find(watch.facts, &findings);
+        put_events(facts->history, call->json, is_terminal, &events);
+        findings_find(facts, &findings);
         if (is_terminal) {
             q_buf_append_u8(&screen, '\n');
-            screen_put(watch.facts, &findings, terminal_has_colour(), &screen);
+            screen_put(facts, &findings, terminal_has_colour(), &screen);
         }
-        gather_free(watch.facts);
+        gather_free(facts);
         terminal_erase(&terminal);
-        (void)fwrite(q_buf_bytes(&watch.out), 1, watch.out.size, stdout);
+        (void)fwrite(q_buf_bytes(&events), 1, events.size, stdout);
         terminal_draw(&terminal, &screen);
         (void)fflush(stdout);
         (void)poll(NULL, 0, INTERVAL_MS);
     }
-    q_buf_fini(&watch.out);
+    q_buf_fini(&events);
     q_buf_fini(&screen);
     return Q_OK;
 }
