@@ -418,21 +418,17 @@ static struct explanation examine(const struct state *state, const struct survey
     return explain(state, resource, set_has(survey->confirmed, service.text));
 }
 
-static const char *name_of(const xmlNode *node)
-{
-    return node != NULL ? xml_attribute(node, "name") : NULL;
-}
-
 /* Adds an issue to an object, by a key that all instances of the service share. */
 static void note(json_t *issues, const char *kind, const char *service, struct explanation found,
                  bool promoted)
 {
+    const char *node = found.node != NULL ? xml_attribute(found.node, "name") : NULL;
     char key[sizeof(struct name) + 16];
 
     snprintf(key, sizeof(key), "%s %s", kind, service);
     /* One instance may be merely waiting for another, which Pacemaker has given up. */
     if (!found.is_suspect || !set_has(issues, key))
-        json_object_set_new(issues, key, issue_new(service, found.cause, name_of(found.node), promoted));
+        json_object_set_new(issues, key, issue_new(service, found.cause, node, promoted));
 }
 
 json_t *outages_list_issues(const struct state *state, const json_t *confirmed, json_t *suspects)

@@ -6,6 +6,11 @@
 #include "common/control/json.h"
 #include "quorate/gather/gather.h"
 
+static uint32_t number(const json_t *object, const char *key)
+{
+    return (uint32_t)json_integer_value(json_object_get(object, key));
+}
+
 static void read_weights(const json_t *status, struct device_facts *device)
 {
     const json_t *own = json_object_get(status, "weight"), *all = json_object_get(status, "weights");
@@ -13,15 +18,9 @@ static void read_weights(const json_t *status, struct device_facts *device)
 
     device->weight = (struct wire_weight){json_is_integer(own), (uint64_t)json_integer_value(own)};
     for (uint32_t i = 0; i < json_array_size(all) && i < WIRE_WEIGHTS_MAX; weights->count = ++i) {
-        weights->node_ids[i] =
-            (uint32_t)json_integer_value(json_object_get(json_array_get(all, i), "node_id"));
+        weights->node_ids[i] = number(json_array_get(all, i), "node_id");
         weights->values[i] = (uint64_t)json_integer_value(json_object_get(json_array_get(all, i), "weight"));
     }
-}
-
-static uint32_t number(const json_t *object, const char *key)
-{
-    return (uint32_t)json_integer_value(json_object_get(object, key));
 }
 
 /* The inverse of q_json_lease(). */
