@@ -142,13 +142,13 @@ static void observe(struct run *run)
 
 /* ---- the steps ---- */
 
-static enum q_err record(struct run *run, enum change_state state, const char *detail, struct q_failure *why)
+static void record(struct run *run, enum change_state state, const char *detail)
 {
     /* Until this run takes over, the command that has to be repeated is the interrupted one. */
     const char *command =
         run->is_unfinished && !run->has_begun ? run->earlier.command : run->rollout.own.command;
 
-    return job_record(run->is_unfinished ? CHANGE_UNFINISHED : state, command, detail, why);
+    (void)job_record(run->is_unfinished ? CHANGE_UNFINISHED : state, command, detail, NULL);
 }
 
 /* Makes the last check before the first action, and records that the change is unfinished. */
@@ -184,7 +184,7 @@ static void advance(struct run *run)
     if (run->rollout.own.stage != ROLLOUT_VERIFIED)
         return;
     run->is_unfinished = false;
-    (void)record(run, CHANGE_NONE, "", NULL);
+    record(run, CHANGE_NONE, "");
 }
 
 static void step_back(struct run *run)
@@ -239,7 +239,7 @@ static void wait_long(struct run *run)
         return;
     strcpy(run->waiting, line);
     run->rollout.is_in_long_wait = true;
-    (void)record(run, CHANGE_WAITING, line, NULL);
+    record(run, CHANGE_WAITING, line);
     if (detaches)
         printf("This node continues in the background for up to a day, and logs to " JOB_LOG ".\n%s",
                run->rollout.own.stage == ROLLOUT_STAGED && !run->is_unfinished
@@ -358,7 +358,7 @@ static void tell_failure(struct run *run, const struct q_failure *why)
     bool was_detached = run->is_detached;
 
     if (!was_detached) {
-        (void)record(run, CHANGE_FAILED, run->cause, NULL);
+        record(run, CHANGE_FAILED, run->cause);
         fprintf(stderr, "quorate: %s\n", why->text);
         if (!detach(run, EXIT_NOT_DONE))
             return;
@@ -367,14 +367,14 @@ static void tell_failure(struct run *run, const struct q_failure *why)
            clock_monotonic_ms() < until_ms && peers_exchange(LONG_LOOK_MS, NULL) == Q_OK)
         continue;
     if (!was_detached && !job_is_superseded())
-        (void)record(run, CHANGE_NONE, run->cause, NULL);
+        record(run, CHANGE_NONE, run->cause);
 }
 
 static enum q_err conclude(struct run *run, enum rollout_step end, struct q_failure *why)
 {
     if (end == ROLLOUT_END && !run->rollout.own.is_undoing) {
         peers_leave();
-        (void)record(run, CHANGE_NONE, "", NULL);
+        record(run, CHANGE_NONE, "");
         change_clean_up(run->change);
         if (run->change->request.action == CONF_JOIN && !run->change->new_device.is_enabled)
             puts("corosync does not start at boot on this node, so neither does corosync-qdevice.\n"
@@ -382,8 +382,7 @@ static enum q_err conclude(struct run *run, enum rollout_step end, struct q_fail
         return report_votes(run, why);
     }
     explain(run, end, why);
-    (void)record(run, run->is_detached || job_is_superseded() ? CHANGE_FAILED : CHANGE_NONE, run->cause,
-                 NULL);
+    record(run, run->is_detached || job_is_superseded() ? CHANGE_FAILED : CHANGE_NONE, run->cause);
     if (end == ROLLOUT_END && rollout_has_failure_to_tell(&run->rollout))
         tell_failure(run, why);
     peers_leave();

@@ -104,7 +104,7 @@ static bool pass_on(int channel, struct q_buf *out)
 }
 
 /* Returns the channel to it; -1, with errno: there is none. */
-static int start_http(const char *program, const struct serve_options *options, pid_t *http)
+static int start_http(const struct serve_options *options, pid_t *http)
 {
     /* Only root can change to another user. Without a data directory nobody else can ask the daemons. */
     const char *user = arbiter_data_dir() != NULL && geteuid() != 0 ? "" : options->user;
@@ -121,7 +121,7 @@ static int start_http(const char *program, const struct serve_options *options, 
     if (errno == 0)
         errno = posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
     if (errno == 0)
-        errno = posix_spawn(http, program, &actions, NULL, (char *const *)(uintptr_t)argv, environment);
+        errno = posix_spawn(http, PROGRAM_HTTP, &actions, NULL, (char *const *)(uintptr_t)argv, environment);
     posix_spawn_file_actions_destroy(&actions);
     close(ends[0]);
     return errno != 0 || fcntl(ends[1], F_SETFL, O_NONBLOCK) != 0 ? -1 : ends[1];
@@ -151,7 +151,7 @@ enum q_err run_serve(struct call *call, struct q_failure *why)
     /* As our daemons do. The HTTP process inherits this. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGUSR2, SIG_IGN);
-    channel = start_http(PROGRAM_HTTP, &call->serve, &http);
+    channel = start_http(&call->serve, &http);
     if (channel < 0)
         return q_fail(why, Q_ERR_IO, "Cannot start %s: %s", PROGRAM_HTTP, strerror(errno));
     gather_follow_events();
