@@ -64,9 +64,7 @@ static enum q_err show(struct call *call, enum gather_depth depth, put_function 
     findings_find(facts, &findings);
     words_set_columns(terminal_columns());
     put(facts, &findings, terminal_has_colour(), &out);
-    /* The doctor shows no headline. */
-    status = put_text == screen_put_doctor ? findings_exit_status(&findings)
-                                           : headline_exit_status(facts, &findings);
+    status = headline_exit_status(facts, &findings);
     gather_free(facts);
     return print(call, &out, status);
 }

@@ -44,7 +44,7 @@ static void run_doctor(char **words)
 {
     (void)words;
     screen_put_doctor(&facts, &findings, false, &out);
-    text_append(&out, "[exit %d]\n", findings_exit_status(&findings));
+    text_append(&out, "[exit %d]\n", headline_exit_status(&facts, &findings));
 }
 
 static void run_metrics(char **words)

@@ -282,5 +282,7 @@ void screen_put_doctor(const struct facts *facts, const struct findings *finding
 
     headline_find(facts, findings, &headline);
     put_headline(&headline, colour, out);
+    if (headline.state == HEADLINE_UNKNOWN && findings->problems == 0) /* no finding says why */
+        words_wrap(out, "", headline.cause);
     findings_put_all(facts, findings, colour, out);
 }
