@@ -8,6 +8,7 @@
 #include <limits.h>
 
 #include "common/base/services_report.h"
+#include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
 
@@ -209,7 +210,7 @@ bool guests_migrate_at_shutdown(void)
 {
     struct q_buf file = {0};
     bool migrates = file_read_path(PROXMOX "/datacenter.cfg", &file) &&
-                    strstr((const char *)q_buf_bytes(&file), "shutdown_policy=migrate") != NULL;
+                    text_has_setting((const char *)q_buf_bytes(&file), "ha:", "shutdown_policy=migrate");
 
     q_buf_fini(&file);
     return migrates;

@@ -84,6 +84,20 @@ bool text_starts_with(const char *text, const char *start)
     return strncmp(text, start, strlen(start)) == 0;
 }
 
+bool text_has_setting(const char *text, const char *key, const char *value)
+{
+    while (*text != '\0') {
+        size_t length;
+
+        text += strspn(text, " \t\n");
+        length = strcspn(text, "\n");
+        if (text_starts_with(text, key) && memmem(text, length, value, strlen(value)) != NULL)
+            return true;
+        text += length;
+    }
+    return false;
+}
+
 bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value)
 {
     uint64_t number = 0;

@@ -28,6 +28,12 @@ struct utc_text text_utc(int64_t seconds);
 
 bool text_starts_with(const char *text, const char *start);
 
+/*
+ * Returns whether a line of the text begins with `key`, after any blanks, and contains `value`. So a line
+ * that is commented out does not count.
+ */
+bool text_has_setting(const char *text, const char *key, const char *value);
+
 /* Parses the whole text, ignoring case. Returns false if it is not valid, and leaves *value unchanged. */
 bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value); /* digits */
 bool text_parse_bool(const char *text, bool *value); /* on, yes, 1; off, no, 0 */

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/conf_reader.h"
+#include "common/base/text.h"
 #include "common/base/well_known.h"
 #include "common/os/file.h"
 #include "common/probe/probe.h"
@@ -46,18 +47,21 @@ static void read_shared(const struct q_buf *text, struct proxmox_facts *proxmox)
 
 static bool device_stops_early(void)
 {
-    static const char wanted[] = "pve-ha-lrm.service";
-    struct q_buf text = {0};
     glob_t files = {0};
-    bool is_early;
+    bool has_unit = false, is_ordered = false;
 
     (void)glob(DEVICE_UNIT_FILES, GLOB_BRACE, NULL, &files);
-    for (size_t i = 0; i < files.gl_pathc; i++)
-        (void)file_read_path(files.gl_pathv[i], &text);
-    is_early = text.size > 0 && memmem(q_buf_bytes(&text), text.size, wanted, strlen(wanted)) == NULL;
+    for (size_t i = 0; i < files.gl_pathc && !is_ordered; i++) {
+        struct q_buf text = {0};
+
+        if (file_read_path(files.gl_pathv[i], &text) && text.size > 0) {
+            has_unit = true;
+            is_ordered = text_has_setting((const char *)q_buf_bytes(&text), "Before", "pve-ha-lrm.service");
+        }
+        q_buf_fini(&text);
+    }
     globfree(&files);
-    q_buf_fini(&text);
-    return is_early;
+    return has_unit && !is_ordered;
 }
 
 static void gather_proxmox(struct facts *facts)

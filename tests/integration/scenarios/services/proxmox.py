@@ -176,6 +176,7 @@ def proxmox_bound_guests(lab):
         ({**_REPLICATED, _JOBS: ""}, _NO),
         ({**_REPLICATED, _GUEST: "scsi0: tank:disk,replicate=0\n"}, _NO),
         ({"datacenter.cfg": "ha: shutdown_policy=freeze\n"}, _NO),
+        ({"datacenter.cfg": "#ha: shutdown_policy=migrate\n"}, _NO),  # the datacenter's notes are such lines
     )
     _check_guest(proxmox, one, cases).kill()
     proxmox.write({".rrd": "pve-vm-9.0/101:0:guest:stopped:0\n"})
@@ -264,7 +265,7 @@ def proxmox_pitfalls(lab):
     proxmox.start_guest(one, "vm:100", ha=True)
     units = admin.root(one, "/etc/systemd/system")
     (units / "corosync-qdevice.service.d").mkdir(parents=True)
-    (units / "corosync-qdevice.service").write_text("[Unit]\nAfter=corosync.service\n")
+    (units / "corosync-qdevice.service").write_text("[Unit]\nAfter=pve-ha-lrm.service\n#Before=pve-ha-lrm.service\n")
     line = re.search(r"Before=.*\.service", doctor.wait_finding(one, "proxmox_order")["remedy"])[0]
     (units / "corosync-qdevice.service.d/override.conf").write_text(f"[Unit]\n{line}\n")
     doctor.wait_gone(one, "proxmox_order")
