@@ -35,6 +35,17 @@ void q_buf_append_u16(struct q_buf *buf, uint16_t value); /* big-endian, as the 
 void q_buf_append_u32(struct q_buf *buf, uint32_t value);
 void q_buf_append_u64(struct q_buf *buf, uint64_t value);
 
+/* Returns the big-endian number in `size` bytes, at most eight. */
+static inline uint64_t q_big_endian(const uint8_t *bytes, size_t size)
+{
+    uint64_t value = 0;
+
+    for (size_t i = 0; i < size; i++) {
+        value = value << 8 | bytes[i];
+    }
+    return value;
+}
+
 /* Overwrites two or four bytes already held, at `offset` from the first byte held. */
 void q_buf_put_u16(struct q_buf *buf, size_t offset, uint16_t value);
 void q_buf_put_u32(struct q_buf *buf, size_t offset, uint32_t value);

@@ -118,13 +118,7 @@ enum q_err message_stream_receive(struct message_stream *stream, struct message_
     }
 }
 
-/* The size of the message at `bytes`, header included; the queue always holds whole messages. */
-static size_t message_size(const uint8_t *bytes)
-{
-    return WIRE_HEADER_SIZE +
-           ((size_t)bytes[2] << 24 | (size_t)bytes[3] << 16 | (size_t)bytes[4] << 8 | bytes[5]);
-}
-
+/* Drops what has been sent. The queue always holds whole messages after the first. */
 static void count_sent(struct message_stream *stream, size_t count)
 {
     while (count >= stream->out_first_remaining && stream->out_messages > 0) {
@@ -132,7 +126,7 @@ static void count_sent(struct message_stream *stream, size_t count)
         q_buf_consume(&stream->out, stream->out_first_remaining);
         stream->out_messages--;
         if (stream->out_messages > 0)
-            stream->out_first_remaining = message_size(q_buf_bytes(&stream->out));
+            stream->out_first_remaining = (size_t)wire_announced_size(q_buf_bytes(&stream->out));
         else
             stream->out_first_remaining = 0;
     }
@@ -169,7 +163,7 @@ enum q_err message_stream_send(struct message_stream *stream, const struct messa
 {
     size_t count = 0;
 
-    assert(size >= WIRE_HEADER_SIZE && size == message_size(bytes));
+    assert(size >= WIRE_HEADER_SIZE && size == wire_announced_size(bytes));
     if (stream->out.size == 0 && !more) {
         enum q_err err = tls_channel_write(&stream->channel, bytes, size, &count);
 

@@ -5,6 +5,7 @@
  */
 #include "common/wire/wire.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "common/wire/tables.h"
@@ -27,14 +28,9 @@ struct tlv {
     struct wire_bytes value;
 };
 
-static uint64_t big_endian(const uint8_t *bytes, size_t size)
+static uint32_t u32_at(const uint8_t *bytes)
 {
-    uint64_t value = 0;
-
-    for (size_t i = 0; i < size; i++) {
-        value = value << 8 | bytes[i];
-    }
-    return value;
+    return (uint32_t)q_big_endian(bytes, 4);
 }
 
 /* Takes the next TLV from the cursor. Returns false if what is left is not a whole TLV. */
@@ -45,11 +41,11 @@ static bool next_tlv(struct tlv_cursor *cursor, struct tlv *out)
     if (cursor->left < WIRE_TLV_HEADER_SIZE) {
         return false;
     }
-    size = (size_t)big_endian(cursor->next + 2, 2);
+    size = (size_t)q_big_endian(cursor->next + 2, 2);
     if (size > cursor->left - WIRE_TLV_HEADER_SIZE) {
         return false;
     }
-    out->type = (uint16_t)big_endian(cursor->next, 2);
+    out->type = (uint16_t)q_big_endian(cursor->next, 2);
     out->value = (struct wire_bytes){cursor->next + WIRE_TLV_HEADER_SIZE, size};
     cursor->next += WIRE_TLV_HEADER_SIZE + size;
     cursor->left -= WIRE_TLV_HEADER_SIZE + size;
@@ -74,7 +70,7 @@ static bool has(const struct values *values, uint32_t slot)
 /* A whole value as a number; 0 if it is absent. */
 static uint64_t number(const struct values *values, uint32_t slot)
 {
-    return has(values, slot) ? big_endian(values->value[slot].data, values->value[slot].size) : 0;
+    return has(values, slot) ? q_big_endian(values->value[slot].data, values->value[slot].size) : 0;
 }
 
 static uint32_t number32(const struct values *values, uint32_t slot)
@@ -87,40 +83,36 @@ static struct wire_bytes view(const struct values *values, uint32_t slot)
     return has(values, slot) ? values->value[slot] : (struct wire_bytes){NULL, 0};
 }
 
+/* Returns the bytes of a value of fixed size. An absent value reads as zeros. */
+static const uint8_t *fixed(const struct values *values, uint32_t slot)
+{
+    static const uint8_t zeros[64];
+
+    assert(wire_tlv_rules[slot].size <= sizeof(zeros));
+    return has(values, slot) ? values->value[slot].data : zeros;
+}
+
 static struct wire_ring_id ring_id(const struct values *values)
 {
-    const uint8_t *data;
+    const uint8_t *data = fixed(values, WIRE_TLV_RING_ID);
 
-    if (!has(values, WIRE_TLV_RING_ID)) {
-        return (struct wire_ring_id){0, 0};
-    }
-    data = values->value[WIRE_TLV_RING_ID].data;
-    return (struct wire_ring_id){(uint32_t)big_endian(data, 4), big_endian(data + 4, 8)};
+    return (struct wire_ring_id){u32_at(data), q_big_endian(data + 4, 8)};
 }
 
 static struct wire_lease lease(const struct values *values)
 {
-    const uint8_t *data;
+    const uint8_t *data = fixed(values, WIRE_SLOT_LEASE);
 
-    if (!has(values, WIRE_SLOT_LEASE)) {
-        return (struct wire_lease){0, 0};
-    }
-    data = values->value[WIRE_SLOT_LEASE].data;
-    return (struct wire_lease){(uint32_t)big_endian(data, 4), (uint32_t)big_endian(data + 4, 4)};
+    return (struct wire_lease){u32_at(data), u32_at(data + 4)};
 }
 
 static struct wire_tie_breaker tie_breaker(const struct values *values)
 {
-    struct wire_tie_breaker result = {0};
-    const uint8_t *data;
+    const uint8_t *data = fixed(values, WIRE_TLV_TIE_BREAKER);
+    struct wire_tie_breaker result = {.mode = (enum wire_tie_breaker_mode)data[0]};
 
-    if (!has(values, WIRE_TLV_TIE_BREAKER)) {
-        return result;
-    }
-    data = values->value[WIRE_TLV_TIE_BREAKER].data;
-    result.mode = (enum wire_tie_breaker_mode)data[0];
     if (result.mode == WIRE_TIE_BREAKER_NODE_ID) {
-        result.node_id = (uint32_t)big_endian(data + 1, 4);
+        result.node_id = u32_at(data + 1);
     }
     return result;
 }
@@ -198,55 +190,40 @@ static bool decode_body(struct tlv_cursor cursor, struct values *values, struct 
 
 static struct wire_agreement agreement_at(const uint8_t *bytes)
 {
-    return (struct wire_agreement){big_endian(bytes, 8), (uint32_t)big_endian(bytes + 8, 4),
-                                   (uint32_t)big_endian(bytes + 12, 4)};
-}
-
-static struct wire_agreement agreement(const struct values *values)
-{
-    struct wire_bytes value = view(values, WIRE_SLOT_AGREEMENT);
-
-    return value.size > 0 ? agreement_at(value.data) : (struct wire_agreement){0};
+    return (struct wire_agreement){q_big_endian(bytes, 8), u32_at(bytes + 8), u32_at(bytes + 12)};
 }
 
 static struct wire_device_state device_state(const struct values *values)
 {
-    struct wire_bytes value = view(values, WIRE_SLOT_DEVICE_STATE);
+    const uint8_t *data = fixed(values, WIRE_SLOT_DEVICE_STATE);
 
-    if (value.size == 0) {
-        return (struct wire_device_state){0};
-    }
-    return (struct wire_device_state){.stored = agreement_at(value.data),
-                                      .setting_s = (uint32_t)big_endian(value.data + 16, 4),
-                                      .device_timeout_ms = (uint32_t)big_endian(value.data + 20, 4),
-                                      .extended_s = (uint32_t)big_endian(value.data + 24, 4),
-                                      .extended_number = big_endian(value.data + 28, 8),
-                                      .claim = value.data[36] & WIRE_STATE_CLAIM_MASK,
-                                      .promised = (value.data[36] & WIRE_STATE_PROMISED) != 0,
-                                      .elected = (value.data[36] & WIRE_STATE_ELECTED) != 0,
-                                      .forced = (value.data[36] & WIRE_STATE_FORCED) != 0,
-                                      .stale_waits = (value.data[36] & WIRE_STATE_STALE_WAITS) != 0,
-                                      .promoted = (value.data[36] & WIRE_STATE_PROMOTED) != 0,
-                                      .ring_change_ms = (uint32_t)big_endian(value.data + 37, 4),
-                                      .heuristics_ms = (uint32_t)big_endian(value.data + 41, 4)};
+    return (struct wire_device_state){.stored = agreement_at(data),
+                                      .setting_s = u32_at(data + 16),
+                                      .device_timeout_ms = u32_at(data + 20),
+                                      .extended_s = u32_at(data + 24),
+                                      .extended_number = q_big_endian(data + 28, 8),
+                                      .claim = data[36] & WIRE_STATE_CLAIM_MASK,
+                                      .promised = (data[36] & WIRE_STATE_PROMISED) != 0,
+                                      .elected = (data[36] & WIRE_STATE_ELECTED) != 0,
+                                      .forced = (data[36] & WIRE_STATE_FORCED) != 0,
+                                      .stale_waits = (data[36] & WIRE_STATE_STALE_WAITS) != 0,
+                                      .promoted = (data[36] & WIRE_STATE_PROMOTED) != 0,
+                                      .ring_change_ms = u32_at(data + 37),
+                                      .heuristics_ms = u32_at(data + 41)};
 }
 
 static struct wire_extended extended(const struct values *values)
 {
-    const uint8_t *data = view(values, WIRE_SLOT_EXTENDED).data;
+    const uint8_t *data = fixed(values, WIRE_SLOT_EXTENDED);
 
-    if (data == NULL) {
-        return (struct wire_extended){0};
-    }
-    return (struct wire_extended){(uint32_t)big_endian(data, 4), (uint32_t)big_endian(data + 4, 4),
-                                  big_endian(data + 8, 8)};
+    return (struct wire_extended){u32_at(data), u32_at(data + 4), q_big_endian(data + 8, 8)};
 }
 
 static void fill_numbers(struct wire_numbers *out, struct wire_bytes value)
 {
     out->count = (uint32_t)(value.size / 8);
     for (size_t i = 0; i < out->count; i++) {
-        out->values[i] = big_endian(value.data + 8 * i, 8);
+        out->values[i] = q_big_endian(value.data + 8 * i, 8);
     }
 }
 
@@ -265,9 +242,9 @@ static void fill_weights(struct wire_weights *out, const struct values *values)
     out->count = (uint32_t)(bytes.size / WIRE_WEIGHTS_ENTRY_SIZE);
     for (uint32_t i = 0; i < out->count; i++) {
         const uint8_t *entry = bytes.data + i * WIRE_WEIGHTS_ENTRY_SIZE;
-        uint64_t value = big_endian(entry + 4, 8);
+        uint64_t value = q_big_endian(entry + 4, 8);
 
-        out->node_ids[i] = (uint32_t)big_endian(entry, 4);
+        out->node_ids[i] = u32_at(entry);
         out->values[i] = value < WIRE_WEIGHT_MAX ? value : WIRE_WEIGHT_MAX;
     }
 }
@@ -356,7 +333,7 @@ static void fill(struct wire_message *out, const struct values *values)
         break;
     case WIRE_SET_OPTION_REPLY:
         fill_set_option(&out->u.set_option, values);
-        out->u.set_option.agreement = agreement(values);
+        out->u.set_option.agreement = agreement_at(fixed(values, WIRE_SLOT_AGREEMENT));
         out->u.set_option.extended = extended(values);
         fill_weights(&out->u.set_option.weights, values);
         break;
@@ -420,9 +397,9 @@ bool wire_decode(const uint8_t *bytes, size_t size, struct wire_message *out)
         out->type = WIRE_PREINIT;
         return false;
     }
-    type = big_endian(bytes, 2);
+    type = q_big_endian(bytes, 2);
     out->type = (enum wire_type)type;
-    if (!wire_type_is_known((uint32_t)type) || big_endian(bytes + 2, 4) != size - WIRE_HEADER_SIZE) {
+    if (!wire_type_is_known((uint32_t)type) || q_big_endian(bytes + 2, 4) != size - WIRE_HEADER_SIZE) {
         return false;
     }
     body = (struct tlv_cursor){bytes + WIRE_HEADER_SIZE, size - WIRE_HEADER_SIZE};

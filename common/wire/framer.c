@@ -35,11 +35,9 @@ static bool is_skipping(const struct wire_framer *framer)
     return framer->skip_error != WIRE_ERROR_NONE;
 }
 
-/* Size of the whole message whose header lies at `bytes`: up to 2^32 + 5. */
-static uint64_t announced_size(const uint8_t *bytes)
+uint64_t wire_announced_size(const uint8_t *header)
 {
-    return WIRE_HEADER_SIZE +
-           ((uint64_t)bytes[2] << 24 | (uint64_t)bytes[3] << 16 | (uint64_t)bytes[4] << 8 | bytes[5]);
+    return WIRE_HEADER_SIZE + q_big_endian(header + 2, 4);
 }
 
 size_t wire_framer_wanted(const struct wire_framer *framer)
@@ -48,8 +46,9 @@ size_t wire_framer_wanted(const struct wire_framer *framer)
     uint64_t end = framer->skip_remaining;
 
     if (!is_skipping(framer)) {
-        end = buffered < WIRE_HEADER_SIZE ? WIRE_HEADER_SIZE
-                                          : announced_size(q_buf_bytes(&framer->buf) + framer->message_size);
+        end = buffered < WIRE_HEADER_SIZE
+                  ? WIRE_HEADER_SIZE
+                  : wire_announced_size(q_buf_bytes(&framer->buf) + framer->message_size);
     }
     if (end <= buffered) {
         return 1; /* a whole message is waiting: the owner should have called wire_framer_next */
@@ -98,10 +97,10 @@ static enum wire_frame skip(struct wire_framer *framer, struct wire_frame_messag
 /* Why the message whose header lies at `bytes` is refused; the type is looked at first. */
 static enum wire_error refusal(const struct wire_framer *framer, const uint8_t *bytes)
 {
-    if (!wire_type_is_known((uint32_t)bytes[0] << 8 | bytes[1])) {
+    if (!wire_type_is_known((uint32_t)q_big_endian(bytes, 2))) {
         return WIRE_ERROR_UNSUPPORTED_MESSAGE;
     }
-    return announced_size(bytes) > framer->size_max ? WIRE_ERROR_MESSAGE_TOO_LONG : WIRE_ERROR_NONE;
+    return wire_announced_size(bytes) > framer->size_max ? WIRE_ERROR_MESSAGE_TOO_LONG : WIRE_ERROR_NONE;
 }
 
 enum wire_frame wire_framer_next(struct wire_framer *framer, struct wire_frame_message *out)
@@ -125,7 +124,7 @@ enum wire_frame wire_framer_next(struct wire_framer *framer, struct wire_frame_m
         return WIRE_FRAME_MORE;
     }
     bytes = q_buf_bytes(&framer->buf);
-    size = announced_size(bytes);
+    size = wire_announced_size(bytes);
     framer->skip_error = refusal(framer, bytes);
     if (framer->skip_error != WIRE_ERROR_NONE) {
         framer->skip_remaining = size;

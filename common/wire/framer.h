@@ -37,6 +37,9 @@ struct wire_frame_message {
     enum wire_error skip_error; /* WIRE_FRAME_SKIPPED: unsupported message or message too long */
 };
 
+/* Returns the size of the whole message that begins with this header: up to 2^32 + 5. */
+uint64_t wire_announced_size(const uint8_t *header);
+
 void wire_framer_init(struct wire_framer *framer, size_t size_max);
 void wire_framer_fini(struct wire_framer *framer);
 void wire_framer_set_size_max(struct wire_framer *framer, size_t size_max);

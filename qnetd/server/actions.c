@@ -160,7 +160,7 @@ static bool send_now(struct server_actions *actions, struct connection *connecti
 
 static int message_type(const uint8_t *bytes)
 {
-    return bytes[0] << 8 | bytes[1];
+    return (int)q_big_endian(bytes, 2);
 }
 
 /* Holds a message back until the next keep-alive has succeeded. */
