@@ -98,6 +98,28 @@ static void append_numbers(struct q_buf *buf, const struct wire_numbers *numbers
     }
 }
 
+static uint8_t state_flags(const struct wire_device_state *state)
+{
+    uint8_t flags = state->claim & WIRE_STATE_CLAIM_MASK;
+
+    if (state->promised) {
+        flags |= WIRE_STATE_PROMISED;
+    }
+    if (state->elected) {
+        flags |= WIRE_STATE_ELECTED;
+    }
+    if (state->forced) {
+        flags |= WIRE_STATE_FORCED;
+    }
+    if (state->stale_waits) {
+        flags |= WIRE_STATE_STALE_WAITS;
+    }
+    if (state->promoted) {
+        flags |= WIRE_STATE_PROMOTED;
+    }
+    return flags;
+}
+
 static void append_device_state(struct q_buf *buf, const struct wire_device_state *state)
 {
     append_agreement(buf, state->stored);
@@ -105,11 +127,7 @@ static void append_device_state(struct q_buf *buf, const struct wire_device_stat
     q_buf_append_u32(buf, state->device_timeout_ms);
     q_buf_append_u32(buf, state->extended_s);
     q_buf_append_u64(buf, state->extended_number);
-    q_buf_append_u8(
-        buf, (uint8_t)((state->claim & WIRE_STATE_CLAIM_MASK) | (state->promised ? WIRE_STATE_PROMISED : 0) |
-                       (state->elected ? WIRE_STATE_ELECTED : 0) | (state->forced ? WIRE_STATE_FORCED : 0) |
-                       (state->stale_waits ? WIRE_STATE_STALE_WAITS : 0) |
-                       (state->promoted ? WIRE_STATE_PROMOTED : 0)));
+    q_buf_append_u8(buf, state_flags(state));
     q_buf_append_u32(buf, state->ring_change_ms);
     q_buf_append_u32(buf, state->heuristics_ms);
 }
