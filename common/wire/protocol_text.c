@@ -4,6 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/base/array.h"
+
 const char *algorithm_text(uint32_t algorithm)
 {
     static const char *const texts[WIRE_ALGORITHM_COUNT] = {"Test", "Fifty-Fifty split", "2 Node LMS", "LMS"};
@@ -30,34 +32,17 @@ const char *message_type_text(enum wire_type type)
 
 const char *vote_text(enum wire_vote vote)
 {
-    switch (vote) {
-    case WIRE_VOTE_UNDEFINED:
-        return "Undefined";
-    case WIRE_VOTE_ACK:
-        return "ACK";
-    case WIRE_VOTE_NACK:
-        return "NACK";
-    case WIRE_VOTE_ASK_LATER:
-        return "Ask later";
-    case WIRE_VOTE_WAIT_FOR_REPLY:
-        return "Wait for reply";
-    case WIRE_VOTE_NO_CHANGE:
-        return "No change";
-    }
-    return "Unknown";
+    static const char *const texts[] = {"Undefined",      "ACK",      "NACK", "Ask later",
+                                        "Wait for reply", "No change"};
+
+    return (unsigned)vote < ARRAY_COUNT(texts) ? texts[vote] : "Unknown";
 }
 
 const char *heuristics_text(enum wire_heuristics heuristics)
 {
-    switch (heuristics) {
-    case WIRE_HEURISTICS_UNDEFINED:
-        return "Undefined";
-    case WIRE_HEURISTICS_PASS:
-        return "Pass";
-    case WIRE_HEURISTICS_FAIL:
-        return "Fail";
-    }
-    return "Unknown";
+    static const char *const texts[] = {"Undefined", "Pass", "Fail"};
+
+    return (unsigned)heuristics < ARRAY_COUNT(texts) ? texts[heuristics] : "Unknown";
 }
 
 void tie_breaker_text(struct wire_tie_breaker tie_breaker, char *text, size_t size)

@@ -99,19 +99,9 @@ static void put_general(const struct device *device, const struct agent_status *
 
 static const char *state_text(const struct agent_status *status)
 {
-    switch (status->link) {
-    case AGENT_IDLE:
+    if (status->link == AGENT_IDLE)
         return "Connect failed";
-    case AGENT_RESOLVING:
-    case AGENT_CONNECTING:
-    case AGENT_PREINIT:
-    case AGENT_SECURING:
-    case AGENT_INIT:
-        return "Connecting";
-    case AGENT_READY:
-        return "Connected";
-    }
-    return "";
+    return status->link == AGENT_READY ? "Connected" : "Connecting";
 }
 
 static const char *keep_active_text(const struct agent_config *config, const struct agent_status *status)

@@ -221,6 +221,10 @@ static json_t *with_connection(json_t *object, const struct status_source *sourc
                   vote_value(member->vote.verdict), "vote_confirmed", !member->vote.unconfirmed));
 }
 
+/* With "held" and "expiring", the node may be casting ACK. */
+static const char *const grant_names[] = {
+    [GRANT_NONE] = "none", [GRANT_HELD] = "held", [GRANT_EXPIRING] = "expiring"};
+
 static json_t *member_value(const struct status_source *source, const struct cluster *cluster,
                             const struct member *member)
 {
@@ -229,7 +233,7 @@ static json_t *member_value(const struct status_source *source, const struct clu
     json_t *object =
         json_pack("{s:o, s:b, s:b, s:s, s:s, s:o, s:b}", "node_id", number(member->node_id), "connected",
                   member->conn != 0, "reporting", member_is_reporting(cluster, member), "effective_vote",
-                  vote, "grant", status_grant_text((int)member->grant.state), "expiring_until",
+                  vote, "grant", grant_names[member->grant.state], "expiring_until",
                   is_expiring ? moment_value(source, grant_end_ms(&member->grant)) : json_null(),
                   "from_before_restart", member->grant.restored);
 
@@ -283,6 +287,14 @@ static json_t *name_value(struct wire_bytes name)
     return json_string(label);
 }
 
+static json_t *identity_value(const struct cluster_identity *identity)
+{
+    char text[CLUSTER_IDENTITY_TEXT_SIZE];
+
+    cluster_identity_text(identity, text);
+    return text_or_null(text);
+}
+
 static json_t *tie_breaker_value(struct wire_tie_breaker tie_breaker)
 {
     static const char *const modes[] = {"", "lowest", "highest", "node"};
@@ -293,44 +305,41 @@ static json_t *tie_breaker_value(struct wire_tie_breaker tie_breaker)
                      by_node ? number(tie_breaker.node_id) : json_null());
 }
 
+static const char *const phase_names[] = {[CLUSTER_EMPTY] = "empty",
+                                          [CLUSTER_UNSTABLE] = "unstable",
+                                          [CLUSTER_WAITING] = "waiting",
+                                          [CLUSTER_PERSISTING] = "persisting",
+                                          [CLUSTER_SETTLED] = "settled"};
+
 /* Until when the present phase lasts at most. */
 static uint64_t phase_until_ms(const struct cluster *cluster)
 {
-    switch (cluster->phase) {
-    case CLUSTER_UNSTABLE:
+    if (cluster->phase == CLUSTER_UNSTABLE)
         return cluster->unstable_until_ms;
-    case CLUSTER_WAITING:
-        return cluster->waiting_until_ms;
-    case CLUSTER_EMPTY:
-    case CLUSTER_PERSISTING:
-    case CLUSTER_SETTLED:
-        return 0;
-    }
-    return 0;
+    return cluster->phase == CLUSTER_WAITING ? cluster->waiting_until_ms : 0;
 }
 
 static json_t *cluster_value(const struct status_source *source, const struct cluster *cluster)
 {
-    char identity[CLUSTER_IDENTITY_TEXT_SIZE], text[STATUS_WARNING_SIZE];
+    char text[STATUS_WARNING_SIZE];
     json_t *object, *nodes = json_array();
     const char *stale_node = cluster_refuses_stale(cluster) ? "wait" : "vote";
 
-    cluster_identity_text(&cluster->identity, identity);
     for (const struct member *member = cluster->members; member != NULL; member = member->next)
         q_json_append(&nodes, member_value(source, cluster, member));
-    object = json_pack("{s:o, s:o, s:s, s:o, s:o}", "name", name_value(cluster->name), "identity",
-                       text_or_null(identity), "algorithm", wire_algorithm_name(cluster->algorithm),
-                       "tie_breaker", tie_breaker_value(cluster->tie_breaker), "connected_nodes",
-                       number(cluster->connected_count));
     object =
-        with(object,
-             json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "phase", status_phase_text((int)cluster->phase),
-                       "phase_until", moment_value(source, phase_until_ms(cluster)), "waiting_for",
-                       text_or_null(cluster->waiting_for), "warning", text_or_null(cluster->warning),
-                       "quarantine_until",
-                       quarantine_value(source, arbiter_grace_period_end_ms(source->arbiter, cluster)),
-                       "reason", text_or_null(cluster->verdict.reason), "decided",
-                       moment_value(source, cluster->decided_ms)));
+        json_pack("{s:o, s:o, s:s, s:o, s:o}", "name", name_value(cluster->name), "identity",
+                  identity_value(&cluster->identity), "algorithm", wire_algorithm_name(cluster->algorithm),
+                  "tie_breaker", tie_breaker_value(cluster->tie_breaker), "connected_nodes",
+                  number(cluster->connected_count));
+    object = with(object,
+                  json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "phase", phase_names[cluster->phase],
+                            "phase_until", moment_value(source, phase_until_ms(cluster)), "waiting_for",
+                            text_or_null(cluster->waiting_for), "warning", text_or_null(cluster->warning),
+                            "quarantine_until",
+                            quarantine_value(source, arbiter_grace_period_end_ms(source->arbiter, cluster)),
+                            "reason", text_or_null(cluster->verdict.reason), "decided",
+                            moment_value(source, cluster->decided_ms)));
     object =
         with(object, json_pack("{s:s, s:o, s:o, s:o}", "stale_node", stale_node, "current_nodes",
                                q_json_nodes(&cluster->agreement.freshness.current), "without_arbiter",
@@ -493,14 +502,6 @@ void status_overview_json(const struct status_source *source, uint64_t offset, u
         entry = TAILQ_NEXT(entry, all);
     }
     write_page(source, clusters, entry != NULL, index, out);
-}
-
-static json_t *identity_value(const struct cluster_identity *identity)
-{
-    char text[CLUSTER_IDENTITY_TEXT_SIZE];
-
-    cluster_identity_text(identity, text);
-    return text_or_null(text);
 }
 
 void status_roster_json(const struct status_source *source, struct wire_bytes cluster_name, struct q_buf *out)

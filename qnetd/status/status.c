@@ -12,36 +12,6 @@ int64_t status_wall_ms(const struct status_source *source, uint64_t at_ms)
     return source->now_wall_ms + (int64_t)(at_ms - source->now_ms);
 }
 
-const char *status_grant_text(int grant_state)
-{
-    switch ((enum grant_state)grant_state) {
-    case GRANT_NONE:
-        return "none";
-    case GRANT_HELD:
-        return "held";
-    case GRANT_EXPIRING:
-        return "expiring";
-    }
-    return "unknown";
-}
-
-const char *status_phase_text(int phase)
-{
-    switch ((enum cluster_phase)phase) {
-    case CLUSTER_EMPTY:
-        return "empty";
-    case CLUSTER_UNSTABLE:
-        return "unstable";
-    case CLUSTER_WAITING:
-        return "waiting";
-    case CLUSTER_PERSISTING:
-        return "persisting";
-    case CLUSTER_SETTLED:
-        return "settled";
-    }
-    return "unknown";
-}
-
 const char *status_refusals(const struct status_source *source, char text[STATUS_WARNING_SIZE])
 {
     const struct refusal *newest;

@@ -85,8 +85,4 @@ const char *status_without_arbiter(const struct status_source *source, const str
 /* Returns the wall clock time of a moment of the arbiter's clock. */
 int64_t status_wall_ms(const struct status_source *source, uint64_t at_ms);
 
-/* Names a grant's state, or a cluster's phase. With "held" and "expiring", the node may be casting ACK. */
-const char *status_grant_text(int grant_state);
-const char *status_phase_text(int phase);
-
 #endif
