@@ -63,7 +63,7 @@ void state_file_read(const struct state_file *file, struct agent_event *event)
 {
     const char *problem = NULL;
     char path[PATH_MAX];
-    struct q_buf bytes;
+    struct q_buf bytes = {0};
     int fd;
 
     *event = (struct agent_event){.type = AGENT_EV_RESTORED};
@@ -72,7 +72,6 @@ void state_file_read(const struct state_file *file, struct agent_event *event)
     fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
         return;
-    q_buf_init(&bytes);
     if (fd < 0 || !file_read(fd, FILE_SIZE_MAX, &bytes))
         problem = strerror(errno);
     else if (!decode(&bytes, &event->u.restored.stored))

@@ -155,8 +155,3 @@ void q_buf_reset(struct q_buf *buf)
     buf->size = 0;
     buf->failed = false;
 }
-
-void q_buf_release(struct q_buf *buf)
-{
-    q_buf_fini(buf);
-}

@@ -19,7 +19,10 @@ struct q_buf {
     bool failed;     /* an append could not be carried out */
 };
 
+/* Makes an empty buffer, as {0} does. */
 void q_buf_init(struct q_buf *buf);
+
+/* Frees the memory. The buffer is then empty, and can be used again. */
 void q_buf_fini(struct q_buf *buf);
 
 /* Returns the buf->size bytes that are held; never NULL. Valid until the next append or reserve. */
@@ -55,8 +58,5 @@ void q_buf_consume(struct q_buf *buf, size_t size);
 
 /* Empties the buffer; `failed` is cleared, the allocation kept. */
 void q_buf_reset(struct q_buf *buf);
-
-/* Empties the buffer and gives its memory back: for idle connections. */
-void q_buf_release(struct q_buf *buf);
 
 #endif

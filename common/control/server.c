@@ -128,7 +128,7 @@ static bool advance(struct control_client *client)
         client->answered = true;
         control_server_answer(config, (const char *)q_buf_bytes(&client->in), client->in.size, &client->out,
                               &client->stop_daemon);
-        q_buf_release(&client->in);
+        q_buf_fini(&client->in);
         if (client->out.failed)
             return false;
     }

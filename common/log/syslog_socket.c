@@ -20,7 +20,6 @@
 void syslog_socket_init(struct syslog_socket *log, const char *path, const char *ident)
 {
     *log = (struct syslog_socket){.fd = -1, .path = path, .ident = ident};
-    q_buf_init(&log->queue);
 }
 
 void syslog_socket_fini(struct syslog_socket *log)
@@ -81,7 +80,7 @@ bool syslog_socket_flush(struct syslog_socket *log)
             return true;
         q_buf_consume(&log->queue, sizeof(size) + size);
     }
-    q_buf_release(&log->queue);
+    q_buf_fini(&log->queue);
     return false;
 }
 

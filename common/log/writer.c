@@ -80,10 +80,9 @@ static void write_records(const struct q_buf *records, uint64_t lost_count)
 
 static void *run(void *data)
 {
-    struct q_buf taken;
+    struct q_buf taken = {0};
 
     (void)data;
-    q_buf_init(&taken);
     pthread_mutex_lock(&state.mutex);
     while (!state.stopping || state.waiting.size > 0) {
         struct q_buf swapped = taken;

@@ -47,9 +47,8 @@ static bool logs_notifications(void)
 
 static struct q_buf start_line(const char *words)
 {
-    struct q_buf line;
+    struct q_buf line = {0};
 
-    q_buf_init(&line);
     text_append(&line, "%" PRId64 " %s", clock_wall_ms(), words);
     return line;
 }

@@ -13,12 +13,9 @@
 
 void message_stream_init(struct message_stream *stream, int fd, const struct message_stream_limits *limits)
 {
-    stream->fd = fd;
+    *stream = (struct message_stream){.fd = fd};
     tls_channel_init(&stream->channel, fd);
     wire_framer_init(&stream->framer, limits->receive_size);
-    q_buf_init(&stream->out);
-    stream->out_messages = 0;
-    stream->out_first_remaining = 0;
 }
 
 /* Closing a socket with unread input resets the connection, and the peer may lose what was sent last. */
@@ -154,7 +151,7 @@ enum q_err message_stream_flush(struct message_stream *stream)
             return err;
         count_sent(stream, count);
     }
-    q_buf_release(&stream->out);
+    q_buf_fini(&stream->out);
     return Q_OK;
 }
 

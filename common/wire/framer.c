@@ -12,7 +12,6 @@
 void wire_framer_init(struct wire_framer *framer, size_t size_max)
 {
     *framer = (struct wire_framer){.size_max = size_max, .skip_error = WIRE_ERROR_NONE};
-    q_buf_init(&framer->buf);
 }
 
 void wire_framer_fini(struct wire_framer *framer)
@@ -72,7 +71,7 @@ void wire_framer_fed(struct wire_framer *framer, size_t size)
 {
     q_buf_commit(&framer->buf, size);
     if (framer->buf.size == 0) {
-        q_buf_release(&framer->buf);
+        q_buf_fini(&framer->buf);
     }
 }
 
@@ -86,7 +85,7 @@ static enum wire_frame skip(struct wire_framer *framer, struct wire_frame_messag
     q_buf_consume(&framer->buf, size);
     framer->skip_remaining -= size;
     if (framer->skip_remaining > 0) {
-        q_buf_release(&framer->buf);
+        q_buf_fini(&framer->buf);
         return WIRE_FRAME_MORE;
     }
     *out = (struct wire_frame_message){.skip_error = framer->skip_error};
@@ -117,7 +116,7 @@ enum wire_frame wire_framer_next(struct wire_framer *framer, struct wire_frame_m
         return skip(framer, out);
     }
     if (framer->buf.size == 0) {
-        q_buf_release(&framer->buf);
+        q_buf_fini(&framer->buf);
         return WIRE_FRAME_MORE;
     }
     if (framer->buf.size < WIRE_HEADER_SIZE) {

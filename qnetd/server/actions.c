@@ -204,7 +204,7 @@ static void release_connection(struct server_actions *actions, struct connection
         connection->held_count--;
     }
     LIST_REMOVE(connection, holding);
-    q_buf_release(&connection->held);
+    q_buf_fini(&connection->held);
 }
 
 void server_actions_release(struct server_actions *actions, uint64_t keepalive)

@@ -183,9 +183,8 @@ static void put_cluster(struct q_buf *out, const struct arbiter_settings *settin
 static void begin_trace(struct history *history, const struct arbiter *arbiter, const struct cluster *cluster,
                         uint64_t now_ms)
 {
-    struct q_buf text;
+    struct q_buf text = {0};
 
-    q_buf_init(&text);
     put_cluster(&text, arbiter_settings(arbiter), cluster);
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         put_join(&text, m);
@@ -211,13 +210,12 @@ __attribute__((format(printf, 4, 5))) static void add_line(struct history *histo
                                                            uint64_t cluster_id, const char *format, ...)
 {
     char line[1100];
-    struct q_buf text;
+    struct q_buf text = {0};
     va_list arguments;
 
     va_start(arguments, format);
     vsnprintf(line, sizeof(line), format, arguments);
     va_end(arguments);
-    q_buf_init(&text);
     text_append(&text, "%s\n", line);
     add(history, at_ms, cluster_id, false, &text);
 }
@@ -266,11 +264,10 @@ static void add_message(struct history *history, const struct arbiter *arbiter,
     const struct wire_message *message = event->u.message.message;
     const struct cluster *cluster;
     const struct member *member = arbiter_member(arbiter, event->conn, &cluster);
-    struct q_buf text;
+    struct q_buf text = {0};
 
     if (member == NULL || (history->was_whole && is_whole(cluster)))
         return;
-    q_buf_init(&text);
     put_message(&text, member, message, history->vote_seq);
     add(history, event->now_ms, cluster->id, false, &text);
 }

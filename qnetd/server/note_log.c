@@ -12,11 +12,6 @@
 
 #define PREFIX_SIZE 256
 
-void note_log_init(struct note_log *log)
-{
-    memset(log, 0, sizeof(*log));
-}
-
 static bool unauthenticated_may(struct note_log *log, uint64_t now_ms)
 {
     uint64_t left_out = 0;

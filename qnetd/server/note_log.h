@@ -33,13 +33,12 @@ struct note_log_source {
     struct log_budget budget;
 };
 
+/* Initially zero. */
 struct note_log {
     struct log_budget unauthenticated;
     struct note_log_source clusters[NOTE_LOG_CLUSTERS]; /* by hash, modulo; the most recent one */
     struct note_log_source repeats[NOTE_LOG_REPEATS];   /* likewise */
 };
-
-void note_log_init(struct note_log *log);
 
 /*
  * Logs an ARBITER_ACT_NOTE or ARBITER_ACT_CLOSE. `peer` is the address of the connection concerned, or NULL.

@@ -710,7 +710,6 @@ enum q_err server_init(struct server *server, struct q_failure *why)
         .roster = server->roster,
     };
     actions_init(&server->action_list, sizeof(struct arbiter_action));
-    note_log_init(&server->note_log);
 
     if (connection_table_init(table, &limits) != Q_OK ||
         loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK ||

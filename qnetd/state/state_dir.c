@@ -94,9 +94,8 @@ static bool visit_records(struct state_dir *state, visit_fn visit, void *context
     int fd = openat(state->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     DIR *stream = fd < 0 ? NULL : fdopendir(fd);
     const struct dirent *entry;
-    struct q_buf bytes;
+    struct q_buf bytes = {0};
 
-    q_buf_init(&bytes);
     while (stream != NULL && (entry = readdir(stream)) != NULL) {
         struct grant_record record;
 
@@ -141,12 +140,11 @@ static const char *why_incomplete(struct state_dir *state, const struct pid_lock
                                   struct state_marker *marker)
 {
     struct record_summary summary = {0};
-    struct q_buf text;
+    struct q_buf text = {0};
     bool known;
 
     if (state->fd < 0)
         return "the state directory cannot be used";
-    q_buf_init(&text);
     known = read_file(state->fd, MARKER_NAME, STATE_MARKER_SIZE_MAX, &text) &&
             state_marker_decode((const char *)q_buf_bytes(&text), text.size, marker);
     q_buf_fini(&text);

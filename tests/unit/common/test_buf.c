@@ -165,7 +165,7 @@ static void released_memory_is_gone(void **state)
     (void)state;
     q_buf_init(&buf);
     q_buf_append(&buf, "bytes", 5);
-    q_buf_release(&buf);
+    q_buf_fini(&buf);
     assert_null(buf.data);
     assert_int_equal(buf.capacity, 0);
     assert_int_equal(buf.size, 0);
