@@ -13,16 +13,11 @@ static int completed_fd = -1;
 static _Noreturn void await_child(pid_t child, int fd)
 {
     char word;
-    ssize_t got;
     int status;
 
-    do {
-        got = read(fd, &word, 1);
-    } while (got < 0 && errno == EINTR);
-    if (got == 1)
+    if (TEMP_FAILURE_RETRY(read(fd, &word, 1)) == 1)
         _exit(0);
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR)
-        ;
+    (void)TEMP_FAILURE_RETRY(waitpid(child, &status, 0));
     _exit(WIFEXITED(status) && WEXITSTATUS(status) != 0 ? WEXITSTATUS(status) : 1);
 }
 
@@ -67,8 +62,7 @@ void daemonize_completed(void)
             close(null_fd);
     }
     /* If the parent has ended there is nothing to report. All our daemons ignore SIGPIPE. */
-    while (write(completed_fd, "1", 1) < 0 && errno == EINTR)
-        ;
+    (void)TEMP_FAILURE_RETRY(write(completed_fd, "1", 1));
     close(completed_fd);
     completed_fd = -1;
 }

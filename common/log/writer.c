@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/buf.h"
+#include "common/os/file.h"
 #include "common/os/thread.h"
 
 #define DRAIN_S 1
@@ -32,28 +33,12 @@ static struct {
 
 /* ---- writing ---- */
 
-static void write_all(int fd, const void *bytes, size_t size)
-{
-    const char *next = bytes;
-
-    while (size > 0) {
-        ssize_t written = write(fd, next, size);
-
-        if (written < 0 && errno == EINTR)
-            continue;
-        if (written <= 0)
-            return; /* keep running when the disk is full */
-        next += written;
-        size -= (size_t)written;
-    }
-}
-
 static void carry_out(const struct log_entry *record, const void *line)
 {
     if (record->size == 0)
         close(record->fd);
     else
-        write_all(record->fd, line, record->size);
+        (void)file_write_all(record->fd, line, record->size); /* keep running when the disk is full */
 }
 
 static void write_records(const struct q_buf *records, uint64_t lost_count)
@@ -70,7 +55,7 @@ static void write_records(const struct q_buf *records, uint64_t lost_count)
                 told, sizeof(told),
                 "%" PRIu64 " lines were dropped: the log could not be written fast enough\n", lost_count);
 
-            write_all(record.fd, told, (size_t)length);
+            (void)file_write_all(record.fd, told, (size_t)length);
             lost_count = 0;
         }
     }

@@ -55,15 +55,19 @@ static int create(int directory_fd, const char *name)
     return openat(directory_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 }
 
-static bool write_all(int fd, const char *next, size_t size)
+bool file_write_all(int fd, const void *bytes, size_t size)
 {
-    while (size > 0) {
-        ssize_t done = write(fd, next, size);
+    const char *next = bytes;
 
-        if (done < 0 && errno != EINTR)
+    while (size > 0) {
+        ssize_t done = TEMP_FAILURE_RETRY(write(fd, next, size));
+
+        if (done == 0)
+            errno = ENOSPC;
+        if (done <= 0)
             return false;
-        next += done > 0 ? done : 0;
-        size -= done > 0 ? (size_t)done : 0;
+        next += done;
+        size -= (size_t)done;
     }
     return true;
 }
@@ -72,7 +76,7 @@ bool file_write(int directory_fd, const char *name, const void *bytes, size_t si
 {
     int fd = create(directory_fd, name);
 
-    return fd >= 0 && close_with(fd, write_all(fd, bytes, size));
+    return fd >= 0 && close_with(fd, file_write_all(fd, bytes, size));
 }
 
 /* Changes only what differs. Proxmox's file system sets owner and mode by itself, and refuses these calls. */
@@ -98,7 +102,7 @@ bool file_write_durably(int directory_fd, const char *name, const void *bytes, s
         return false;
     if (like != NULL && !file_set_access(fd, like))
         return close_with(fd, false);
-    return close_with(fd, write_all(fd, bytes, size) && fsync(fd) == 0);
+    return close_with(fd, file_write_all(fd, bytes, size) && fsync(fd) == 0);
 }
 
 bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size)

@@ -18,6 +18,9 @@ bool file_read(int fd, size_t limit, struct q_buf *bytes);
 /* Reads a file by its path like file_read, up to 16 MiB. */
 bool file_read_path(const char *path, struct q_buf *bytes);
 
+/* Writes all the bytes to a descriptor, which stays open. */
+bool file_write_all(int fd, const void *bytes, size_t size);
+
 /* Makes a new file of mode 0600. It never writes to an existing one, which another user may own. */
 bool file_write(int directory_fd, const char *name, const void *bytes, size_t size);
 

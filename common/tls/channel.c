@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -285,11 +286,8 @@ void tls_channel_fini(struct tls_channel *ch)
 
 static enum q_err plain_read(struct tls_channel *ch, void *buf, size_t size, size_t *count)
 {
-    ssize_t n;
+    ssize_t n = TEMP_FAILURE_RETRY(recv(ch->fd, buf, size, MSG_DONTWAIT));
 
-    do {
-        n = recv(ch->fd, buf, size, MSG_DONTWAIT);
-    } while (n < 0 && errno == EINTR);
     if (n > 0) {
         *count = (size_t)n;
         return Q_OK;
@@ -336,11 +334,8 @@ enum q_err tls_channel_read(struct tls_channel *ch, void *buf, size_t size, size
 
 static enum q_err plain_write(struct tls_channel *ch, const void *buf, size_t size, size_t *count)
 {
-    ssize_t n;
+    ssize_t n = TEMP_FAILURE_RETRY(send(ch->fd, buf, size, MSG_DONTWAIT | MSG_NOSIGNAL));
 
-    do {
-        n = send(ch->fd, buf, size, MSG_DONTWAIT | MSG_NOSIGNAL);
-    } while (n < 0 && errno == EINTR);
     if (n >= 0) {
         *count = (size_t)n;
         return Q_OK;

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <openssl/ssl.h>
 
@@ -32,9 +33,7 @@ static int on_read(BIO *bio, char *buf, size_t size, size_t *count)
         return 0;
     }
     ch->reads_left--;
-    do {
-        n = recv(ch->fd, buf, size, MSG_DONTWAIT);
-    } while (n < 0 && errno == EINTR);
+    n = TEMP_FAILURE_RETRY(recv(ch->fd, buf, size, MSG_DONTWAIT));
     if (n < 0) {
         if (errno == EAGAIN || errno == EWOULDBLOCK) {
             ch->would_block = true;
@@ -76,9 +75,7 @@ static int on_write(BIO *bio, const char *buf, size_t size, size_t *count)
 
     BIO_clear_retry_flags(bio);
     *count = 0;
-    do {
-        n = send(ch->fd, buf, size, MSG_DONTWAIT | MSG_NOSIGNAL);
-    } while (n < 0 && errno == EINTR);
+    n = TEMP_FAILURE_RETRY(send(ch->fd, buf, size, MSG_DONTWAIT | MSG_NOSIGNAL));
     if (n < 0) {
         ch->send_broken = ch->send_broken || only_stops_writing(ch, errno);
         if (errno == EAGAIN || errno == EWOULDBLOCK || ch->send_broken) {
