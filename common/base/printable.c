@@ -5,52 +5,36 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool is_continuation(uint8_t byte)
+/* Returns the length (1 to 4) of the UTF-8 sequence that begins with this byte, or 0 if none does. */
+static size_t utf8_length(uint8_t first)
 {
-    return (byte & 0xc0) == 0x80;
-}
-
-/* Length in bytes (1 to 4) of the valid UTF-8 character that starts at bytes[0]; 0: not valid UTF-8. */
-static size_t utf8_length(const uint8_t *bytes, size_t byte_count)
-{
-    if (byte_count == 0)
-        return 0;
-    if (bytes[0] < 0x80)
+    if (first < 0x80)
         return 1;
-    if (bytes[0] >= 0xc2 && bytes[0] <= 0xdf)
-        return byte_count >= 2 && is_continuation(bytes[1]) ? 2 : 0;
-    if (bytes[0] >= 0xe0 && bytes[0] <= 0xef) {
-        if (byte_count < 3 || !is_continuation(bytes[1]) || !is_continuation(bytes[2]))
-            return 0;
-        if (bytes[0] == 0xe0 && bytes[1] < 0xa0) /* longer than needed */
-            return 0;
-        if (bytes[0] == 0xed && bytes[1] >= 0xa0) /* surrogates */
-            return 0;
-        return 3;
-    }
-    if (bytes[0] >= 0xf0 && bytes[0] <= 0xf4) {
-        if (byte_count < 4 || !is_continuation(bytes[1]) || !is_continuation(bytes[2]) ||
-            !is_continuation(bytes[3]))
-            return 0;
-        if (bytes[0] == 0xf0 && bytes[1] < 0x90)
-            return 0;
-        if (bytes[0] == 0xf4 && bytes[1] >= 0x90) /* above U+10FFFF */
-            return 0;
-        return 4;
-    }
-    return 0;
+    if (first < 0xc0 || first >= 0xf8)
+        return 0;
+    if (first < 0xe0)
+        return 2;
+    return first < 0xf0 ? 3 : 4;
 }
 
-/* Length of the character at bytes[0] if it can be shown unchanged, else 0. */
+/* Returns the length of the character at bytes[0] if it is valid UTF-8 and no control character, else 0. */
 static size_t plain_length(const uint8_t *bytes, size_t byte_count)
 {
-    size_t length = utf8_length(bytes, byte_count);
+    /* By length. Lower code points are C0 or C1 controls, or have a shorter encoding. */
+    static const uint32_t lowest[] = {[1] = 0x20, [2] = 0xa0, [3] = 0x800, [4] = 0x10000};
+    size_t length = utf8_length(bytes[0]);
+    uint32_t code = bytes[0] & (0xffu >> length);
 
-    if (length == 1 && (bytes[0] < 0x20 || bytes[0] == 0x7f))
+    if (length == 0 || length > byte_count)
         return 0;
-    if (length == 2 && bytes[0] == 0xc2 && bytes[1] < 0xa0) /* C1 controls */
+    for (size_t i = 1; i < length; i++) {
+        if ((bytes[i] & 0xc0) != 0x80)
+            return 0;
+        code = code << 6 | (bytes[i] & 0x3f);
+    }
+    if (code >= 0xd800 && code <= 0xdfff) /* surrogates */
         return 0;
-    return length;
+    return code >= lowest[length] && code != 0x7f && code <= 0x10ffff ? length : 0;
 }
 
 bool printable_is_plain(const void *bytes, size_t byte_count)
