@@ -15,10 +15,12 @@
 
 #define READ_SIZE 16384
 
-static void fail(struct control_answer *answer, enum control_outcome outcome, const char *text)
+/* Records the failure, and returns false. */
+static bool fail(struct control_answer *answer, enum control_outcome outcome, const char *text)
 {
     answer->outcome = outcome;
     snprintf(answer->error_text, sizeof(answer->error_text), "%s", text);
+    return false;
 }
 
 /* Waits for readiness, or a signal. False: timed out. */
@@ -77,11 +79,9 @@ static bool send_request(int fd, const char *request, size_t size, uint64_t dead
         } else if (errno == EPIPE || errno == ECONNRESET) {
             return true; /* there may be a reply to read, or nothing */
         } else if (errno != EAGAIN && errno != EINTR) {
-            fail(answer, CONTROL_INTERNAL, "Can't send command");
-            return false;
+            return fail(answer, CONTROL_INTERNAL, "Can't send command");
         } else if (!wait_for(fd, POLLOUT, deadline_ms)) {
-            fail(answer, CONTROL_TIMED_OUT, "the daemon does not read the request");
-            return false;
+            return fail(answer, CONTROL_TIMED_OUT, "the daemon does not read the request");
         }
     }
     return true;
@@ -93,25 +93,20 @@ static bool receive_all(int fd, uint64_t deadline_ms, struct control_answer *ans
         uint8_t *room = q_buf_reserve(&answer->body, READ_SIZE);
         ssize_t count;
 
-        if (room == NULL) {
-            fail(answer, CONTROL_INTERNAL, "Out of memory");
-            return false;
-        }
-        if (answer->body.size > CONTROL_ANSWER_SIZE_MAX) {
-            fail(answer, CONTROL_UNKNOWN_REPLY, "The answer is too large: ask for one cluster at a time");
-            return false;
-        }
+        if (room == NULL)
+            return fail(answer, CONTROL_INTERNAL, "Out of memory");
+        if (answer->body.size > CONTROL_ANSWER_SIZE_MAX)
+            return fail(answer, CONTROL_UNKNOWN_REPLY,
+                        "The answer is too large: ask for one cluster at a time");
         count = recv(fd, room, READ_SIZE, 0);
         if (count > 0) {
             q_buf_commit(&answer->body, (size_t)count);
         } else if (count == 0 || errno == ECONNRESET) {
             return true;
         } else if (errno != EAGAIN && errno != EINTR) {
-            fail(answer, CONTROL_NO_REPLY, strerror(errno));
-            return false;
+            return fail(answer, CONTROL_NO_REPLY, strerror(errno));
         } else if (!wait_for(fd, POLLIN, deadline_ms)) {
-            fail(answer, CONTROL_TIMED_OUT, "the daemon does not answer");
-            return false;
+            return fail(answer, CONTROL_TIMED_OUT, "the daemon does not answer");
         }
     }
 }

@@ -12,7 +12,7 @@ static json_t *parse(const struct control_answer *answer, size_t *budget, enum t
 {
     json_t *value = control_json(answer, budget);
 
-    if (value != NULL && json_is_object(value))
+    if (json_is_object(value))
         return value;
     json_decref(value);
     if (*budget == 0) {
@@ -26,6 +26,7 @@ static json_t *parse(const struct control_answer *answer, size_t *budget, enum t
     return NULL;
 }
 
+/* Returns the answer. On failure it explains on stderr, sets *status to the exit status, and returns NULL. */
 static json_t *ask(const struct control_tool *options, const char *words, size_t *budget,
                    enum tool_exit *status)
 {
@@ -44,21 +45,9 @@ static json_t *ask(const struct control_tool *options, const char *words, size_t
     return value;
 }
 
-/*
- * Asks the arbiter, and returns its answer. On failure it explains on stderr, sets *status to the exit
- * status, and returns NULL.
- */
-static json_t *ask_json(const struct control_tool *options, const char *words, enum tool_exit *status)
-{
-    size_t budget = CONTROL_JSON_BUDGET;
-
-    return ask(options, words, &budget, status);
-}
-
 /* Collects the clusters page by page, so that no single answer holds the arbiter up. */
-static json_t *ask_list(const struct control_tool *options, enum tool_exit *status)
+static json_t *ask_list(const struct control_tool *options, size_t *budget, enum tool_exit *status)
 {
-    size_t budget = CONTROL_JSON_BUDGET;
     json_t *whole = NULL;
     json_int_t offset = 0;
 
@@ -68,15 +57,13 @@ static json_t *ask_list(const struct control_tool *options, enum tool_exit *stat
 
         snprintf(words, sizeof(words), "list json offset %" JSON_INTEGER_FORMAT " limit %d", offset,
                  PAGE_SIZE);
-        page = ask(options, words, &budget, status);
+        page = ask(options, words, budget, status);
         if (page == NULL) {
             json_decref(whole);
             return NULL;
         }
         next = json_object_get(page, "next");
-        offset = json_integer_value(next);
-        if (!json_is_integer(next))
-            offset = -1;
+        offset = json_is_integer(next) ? json_integer_value(next) : -1;
         json_object_del(page, "next");
         if (whole == NULL) {
             whole = page;
@@ -89,17 +76,13 @@ static json_t *ask_list(const struct control_tool *options, enum tool_exit *stat
     }
 }
 
-static enum tool_exit print_value(json_t *value, enum tool_exit status)
-{
-    (void)q_json_print(value, JSON_INDENT(2));
-    return status;
-}
-
 enum tool_exit tool_run_json(const struct control_tool *options)
 {
+    size_t budget = CONTROL_JSON_BUDGET;
     enum tool_exit status;
-    json_t *value = options->operation == TOOL_LIST ? ask_list(options, &status)
-                                                    : ask_json(options, "status json", &status);
+    json_t *value = options->operation == TOOL_LIST ? ask_list(options, &budget, &status)
+                                                    : ask(options, "status json", &budget, &status);
 
-    return print_value(value, status);
+    (void)q_json_print(value, JSON_INDENT(2));
+    return status;
 }

@@ -43,21 +43,12 @@ static const char help[] = USAGE
 
 /* ---- text ---------------------------------------------------------------------------------------------- */
 
-static const char *operation_word(int operation)
-{
-    if (operation == TOOL_STATUS)
-        return "status";
-    if (operation == TOOL_HISTORY)
-        return "history";
-    return operation == TOOL_LIST ? "list" : "shutdown";
-}
-
-static enum tool_exit run_text(const struct control_tool *options)
+static enum tool_exit run_text(const struct control_tool *options, const char *words, bool verbose)
 {
     struct control_answer answer;
     enum tool_exit status;
 
-    control_tool_ask(options, operation_word(options->operation), options->verbose, &answer);
+    control_tool_ask(options, words, verbose, &answer);
     status = control_tool_explain(options, &answer);
     if (answer.outcome == CONTROL_OK) {
         /* Never pass control characters from the answer on to the terminal. */
@@ -92,19 +83,12 @@ static bool user_agrees(uint32_t node_id)
 
 static enum tool_exit run_confirm_off(const struct control_tool *tool, uint32_t node_id, bool yes)
 {
-    struct control_answer answer;
-    enum tool_exit status;
     char words[64];
 
     if (!yes && !user_agrees(node_id))
         return TOOL_EXIT_USAGE;
     snprintf(words, sizeof(words), "confirm-off node %u", node_id);
-    control_tool_ask(tool, words, false, &answer);
-    status = control_tool_explain(tool, &answer);
-    if (answer.outcome == CONTROL_OK)
-        fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
-    control_answer_fini(&answer);
-    return status;
+    return run_text(tool, words, false);
 }
 
 /* ---- command line -------------------------------------------------------------------------------------- */
@@ -134,9 +118,12 @@ int main(int argc, char **argv)
         fprintf(stderr, TOOL_PROGRAM ": --confirm-off needs the cluster's name: add -c NAME\n");
         return TOOL_EXIT_USAGE;
     case TOOL_SHUTDOWN:
+        return (int)run_text(&options, "shutdown", options.verbose);
     case TOOL_HISTORY:
-        return (int)run_text(&options);
+        return (int)run_text(&options, "history", options.verbose);
     default: /* status, list */
-        return (int)(options.json ? tool_run_json(&options) : run_text(&options));
+        if (options.json)
+            return (int)tool_run_json(&options);
+        return (int)run_text(&options, options.operation == TOOL_LIST ? "list" : "status", options.verbose);
     }
 }
