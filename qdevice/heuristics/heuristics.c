@@ -341,11 +341,9 @@ enum q_err heuristics_new(bool use_path, uint32_t processes_max, struct heuristi
     return Q_OK;
 }
 
-enum q_err heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
+enum q_err heuristics_attach(struct heuristics *h, qb_loop_t *loop,
                              const struct heuristics_handlers *handlers, void *context)
 {
-    struct heuristics *h = heuristics;
-
     h->loop = loop;
     h->handlers = *handlers;
     h->context = context;
@@ -358,9 +356,8 @@ enum q_err heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
     return Q_OK;
 }
 
-enum q_err heuristics_configure(struct heuristics *heuristics, const struct heuristics_config *config)
+enum q_err heuristics_configure(struct heuristics *h, const struct heuristics_config *config)
 {
-    struct heuristics *h = heuristics;
     bool same_timing = h->mode == config->mode && h->interval_ms == config->interval_ms;
     struct q_buf commands = {0};
     bool same;
@@ -404,10 +401,8 @@ void heuristics_run(struct heuristics *h, enum agent_run run, uint64_t sequence,
     send_run(h);
 }
 
-void heuristics_free(struct heuristics *heuristics)
+void heuristics_free(struct heuristics *h)
 {
-    struct heuristics *h = heuristics;
-
     if (h == NULL)
         return;
     loop_timer_close(&h->regular_timer);

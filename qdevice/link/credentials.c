@@ -39,10 +39,8 @@ struct tls_credentials *credentials_open(const struct qdevice_settings *settings
 
     find_source(settings, &source);
     tls_file_watch_reset(files, &source);
-    if (tls_credentials_load(&source, TLS_ROLE_CLIENT, &credentials, why) != Q_OK) {
-        tls_credentials_unref(credentials);
+    if (tls_credentials_load(&source, TLS_ROLE_CLIENT, &credentials, why) != Q_OK)
         return NULL;
-    }
     facts = tls_credentials_facts(credentials);
     log_line(LOG_INFO, "TLS: certificate %s from %s", facts->own.subject, facts->source);
     condition_update(facts->warning != NULL, "certificate_store", LOG_WARNING, "TLS: %s", facts->warning);

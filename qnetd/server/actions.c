@@ -294,8 +294,8 @@ static void carry_out_note(struct server_actions *actions, const struct actions 
 
     if (note_log_write(actions->note_log, actions->arbiter, list, action, peer, clock_monotonic_ms()) &&
         action->kind == ARBITER_NOTE_DECISION)
-        decisions_add(actions->decisions, clock_wall_ms(), action->priority, name,
-                      actions_text(list, action->cause), actions_text(list, action->data));
+        decisions_add(actions->decisions, clock_wall_ms(), name, actions_text(list, action->cause),
+                      actions_text(list, action->data));
 }
 
 void server_actions_carry_out(struct server_actions *actions, const struct actions *list)

@@ -11,7 +11,7 @@ void decisions_fini(struct decisions *decisions)
     memset(decisions, 0, sizeof(*decisions));
 }
 
-void decisions_add(struct decisions *decisions, int64_t wall_ms, int priority, struct wire_bytes cluster_name,
+void decisions_add(struct decisions *decisions, int64_t wall_ms, struct wire_bytes cluster_name,
                    const char *cause, const char *text)
 {
     uint64_t seq = ++decisions->newest_seq;
@@ -36,7 +36,6 @@ void decisions_add(struct decisions *decisions, int64_t wall_ms, int priority, s
     *entry = (struct decision){
         .seq = seq,
         .wall_ms = wall_ms,
-        .priority = priority,
         .cause = text_copy + text_size,
         .cluster_name = {.data = (const uint8_t *)name, .size = cluster_name.size},
         .text = text_copy,

@@ -19,7 +19,6 @@
 struct decision {
     uint64_t seq;
     int64_t wall_ms;
-    int priority; /* of syslog(3) */
     struct wire_bytes cluster_name;
     const char *text, *cause; /* behind the name, in the same allocation */
 };
@@ -33,7 +32,7 @@ struct decisions {
 void decisions_fini(struct decisions *decisions);
 
 /* Appends a decision. Without memory the entry is left out and its number is not used. */
-void decisions_add(struct decisions *decisions, int64_t wall_ms, int priority, struct wire_bytes cluster_name,
+void decisions_add(struct decisions *decisions, int64_t wall_ms, struct wire_bytes cluster_name,
                    const char *cause, const char *text);
 
 /* Returns the oldest decision that is kept and has a number above `seq`; NULL: none. */

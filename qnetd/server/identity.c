@@ -93,7 +93,6 @@ void identity_reload(struct identity *identity, const struct settings *settings)
         return;
     }
     if (load(settings, false, &identity->files, &fresh, &why) != Q_OK) {
-        tls_credentials_unref(fresh);
         condition_set(
             "certificates_unusable", LOG_ERR,
             "Reload failed, still using the previous credentials: %s Fix this before the arbiter restarts",

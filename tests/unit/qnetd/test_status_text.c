@@ -287,7 +287,7 @@ static void json_tells_decisions(void **state)
 
     (void)state;
     for (int i = 0; i < 3; i++)
-        decisions_add(&decisions, 1000 * i, 5, name, "", "text");
+        decisions_add(&decisions, 1000 * i, name, "", "text");
     q_buf_init(&buf);
     status_decisions_json(&source, (struct wire_bytes){0}, &buf);
     root = load(&buf);
@@ -312,7 +312,7 @@ static void the_oldest_decisions_give_way(void **state)
     (void)state;
     assert_null(decisions_after(&decisions, 0));
     for (int i = 0; i < DECISIONS_KEPT + 10; i++)
-        decisions_add(&decisions, 0, 5, name, "", "text");
+        decisions_add(&decisions, 0, name, "", "text");
     oldest = decisions_after(&decisions, 0);
     assert_int_equal(oldest->seq, 11);
     assert_int_equal(decisions_after(&decisions, DECISIONS_KEPT + 9)->seq, DECISIONS_KEPT + 10);
