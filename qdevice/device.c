@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "common/base/array.h"
 #include "common/base/cause.h"
 #include "common/daemon/real_time.h"
 #include "common/daemon/systemd.h"
@@ -271,8 +272,7 @@ static void step(void *context, struct agent_event *event)
             late.u.disconnected.text = next.text;
             late.u.disconnected.obstacle = next.obstacle;
         }
-        device->follow_up_count--;
-        memmove(device->follow_ups, device->follow_ups + 1, device->follow_up_count * sizeof(next));
+        ARRAY_REMOVE(device->follow_ups, device->follow_up_count, 0);
         one_step(device, &late);
     }
     device->stepping = false;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/tls/peer_names.h"
 
 #define ENDING ".cluster"
@@ -23,20 +24,18 @@ static const char *name_of(const struct identities *identities, const struct clu
 
 static void note(struct identities *to, const char *name, const struct cluster_identity *identity)
 {
-    struct identities_entry *grown;
+    struct identities_entry *entry;
 
     if (!cluster_identity_is_set(identity) || certs_name_problem(name) != NULL ||
         name_of(to, identity) != NULL)
         return;
-    grown = realloc(to->items, (to->count + 1) * sizeof(*grown));
-    if (grown == NULL) {
+    if (!ARRAY_HAS_ROOM(to->items, to->count, to->capacity)) {
         to->failed = true;
         return;
     }
-    to->items = grown;
-    grown += to->count++;
-    grown->identity = *identity;
-    snprintf(grown->name, sizeof(grown->name), "%s", name);
+    entry = &to->items[to->count++];
+    entry->identity = *identity;
+    snprintf(entry->name, sizeof(entry->name), "%s", name);
 }
 
 static void note_file(struct identities *to, const struct certs_directory *directory, const char *file)

@@ -25,7 +25,7 @@ struct identities_entry {
 
 struct identities {
     struct identities_entry *items;
-    size_t count;
+    size_t count, capacity;
     bool failed; /* no memory for some */
 };
 

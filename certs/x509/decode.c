@@ -21,32 +21,16 @@ static int no_password(char *buf, int size, int writing, void *context)
     return -1;
 }
 
-static bool whole(const unsigned char *end, const void *bytes, size_t size)
-{
-    return end == (const unsigned char *)bytes + size;
-}
-
-static X509 *der_certificate(const void *bytes, size_t size)
+/* Decodes an object of this type that takes up all the bytes. NULL if they are anything else. */
+static void *der_object(const ASN1_ITEM *type, const void *bytes, size_t size)
 {
     const unsigned char *at = bytes;
-    X509 *cert = d2i_X509(NULL, &at, (long)size);
+    ASN1_VALUE *object = ASN1_item_d2i(NULL, &at, (long)size, type);
 
     ERR_clear_error();
-    if (cert != NULL && whole(at, bytes, size))
-        return cert;
-    X509_free(cert);
-    return NULL;
-}
-
-static X509_REQ *der_request(const void *bytes, size_t size)
-{
-    const unsigned char *at = bytes;
-    X509_REQ *request = d2i_X509_REQ(NULL, &at, (long)size);
-
-    ERR_clear_error();
-    if (request != NULL && whole(at, bytes, size))
-        return request;
-    X509_REQ_free(request);
+    if (at == (const unsigned char *)bytes + size)
+        return object;
+    ASN1_item_free(object, type);
     return NULL;
 }
 
@@ -67,8 +51,8 @@ static bool contains(const void *bytes, size_t size, const char *text)
 /* Describes the file's actual contents, for a user who gave the wrong one. */
 static const char *what_it_is(const void *bytes, size_t size)
 {
-    X509 *cert = der_certificate(bytes, size);
-    X509_REQ *request = der_request(bytes, size);
+    X509 *cert = der_object(ASN1_ITEM_rptr(X509), bytes, size);
+    X509_REQ *request = der_object(ASN1_ITEM_rptr(X509_REQ), bytes, size);
     PKCS12 *p12 = der_pkcs12(bytes, size);
     const char *what = "neither PEM nor DER";
 
@@ -144,7 +128,7 @@ enum q_err certs_decode_certificates(const char *name, const void *bytes, size_t
                                      struct q_failure *why)
 {
     STACK_OF(X509) *list = sk_X509_new_null();
-    X509 *single = der_certificate(bytes, size);
+    X509 *single = der_object(ASN1_ITEM_rptr(X509), bytes, size);
     BIO *bio = BIO_new_mem_buf(bytes, (int)size);
     enum q_err err;
 
@@ -177,7 +161,7 @@ enum q_err certs_decode_request(const char *name, const void *bytes, size_t size
 {
     BIO *bio;
 
-    *out = der_request(bytes, size);
+    *out = der_object(ASN1_ITEM_rptr(X509_REQ), bytes, size);
     if (*out != NULL)
         return Q_OK;
     bio = BIO_new_mem_buf(bytes, (int)size);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/hash.h"
 #include "common/base/printable.h"
 #include "common/os/clock.h"
@@ -85,8 +86,7 @@ void condition_clear(const char *code)
         return;
     log_line(LOG_NOTICE, "Resolved after %" PRIu64 " s [%s]", (clock_monotonic_ms() - entry->began_ms) / 1000,
              code);
-    entry_count--;
-    memmove(entry, entry + 1, (size_t)(entries + entry_count - entry) * sizeof(*entry));
+    ARRAY_REMOVE(entries, entry_count, (size_t)(entry - entries));
 }
 
 void conditions_tick(void)

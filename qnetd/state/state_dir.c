@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
@@ -277,16 +278,12 @@ static size_t find_failed(const struct state_dir *state, const char name[STATE_D
 
 static void add_failed(struct state_dir *state, const char name[STATE_DIR_NAME_SIZE])
 {
-    void *names;
-
     if (find_failed(state, name) < state->failed_count)
         return;
-    names = realloc(state->failed_names, (state->failed_count + 1) * sizeof(*state->failed_names));
-    if (names == NULL) {
+    if (!ARRAY_HAS_ROOM(state->failed_names, state->failed_count, state->failed_capacity)) {
         state->failed_list_lost = true;
         return;
     }
-    state->failed_names = names;
     memcpy(state->failed_names[state->failed_count++], name, sizeof(*state->failed_names));
 }
 

@@ -49,7 +49,7 @@ struct state_dir {
     uint64_t unknown_since_ms; /* CLOCK_BOOTTIME: grants from before this time may not be known; 0: all are */
     uint64_t unknown_ms_max;   /* after this long they have all ended */
     char (*failed_names)[STATE_DIR_NAME_SIZE]; /* records that could not be written */
-    size_t failed_count;
+    size_t failed_count, failed_capacity;
     bool failed_list_lost;    /* no memory for the list */
     const char *start_reason; /* why the knowledge at the start was not complete; NULL: it was */
 };
