@@ -150,14 +150,9 @@ static enum q_err load_material(const struct tls_credentials_source *src, enum t
     m->trusted = sk_X509_new_null();
     if (m->chain == NULL || m->trusted == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory while loading credentials.");
-    switch (src->kind) {
-    case TLS_SOURCE_NSS:
+    if (src->kind == TLS_SOURCE_NSS)
         return tls_material_from_nss(&src->nss, role, m, why);
-    case TLS_SOURCE_PEM:
-        return tls_material_from_pem(&src->pem, m, why);
-    }
-    assert(!"unknown kind of source");
-    return Q_ERR_INVALID;
+    return tls_material_from_pem(&src->pem, m, why);
 }
 
 static enum q_err build(struct tls_credentials *creds, struct tls_material *m,
