@@ -75,3 +75,11 @@ enum tool_exit control_tool_explain(const struct control_tool *tool, const struc
     }
     return TOOL_EXIT_INTERNAL;
 }
+
+int control_tool_finish(const struct control_tool *tool, enum tool_exit status)
+{
+    if (fflush(stdout) == 0 && !ferror(stdout))
+        return (int)status;
+    fprintf(stderr, "%s: Cannot write the output\n", tool->program.name);
+    return TOOL_EXIT_INTERNAL;
+}

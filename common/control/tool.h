@@ -43,4 +43,7 @@ void control_tool_ask(const struct control_tool *tool, const char *words, bool v
 /* Explains on stderr an answer other than CONTROL_OK; returns the exit status for it. */
 enum tool_exit control_tool_explain(const struct control_tool *tool, const struct control_answer *answer);
 
+/* Flushes stdout, and returns the exit status: `status`, or an error if some of the output was lost. */
+int control_tool_finish(const struct control_tool *tool, enum tool_exit status);
+
 #endif

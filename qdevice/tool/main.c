@@ -67,5 +67,5 @@ int main(int argc, char **argv)
                                    .socket_path = Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"};
 
     control_tool_init(&options, NULL, argc, argv);
-    return (int)run(&options);
+    return control_tool_finish(&options, run(&options));
 }

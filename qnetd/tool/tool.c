@@ -17,7 +17,7 @@
 #define USAGE "usage: " TOOL_PROGRAM " [-Hhlsv] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
 
 static const char help[] = USAGE
-    "       " TOOL_PROGRAM " --history [-c cluster_name]\n"
+    "       " TOOL_PROGRAM " --history\n"
     "       " TOOL_PROGRAM " -c cluster_name --confirm-off NODE_ID [--yes]\n"
     "\n"
     "Shows and controls the running arbiter, corosync-qnetd.\n"
@@ -93,6 +93,25 @@ static enum tool_exit run_confirm_off(const struct control_tool *tool, uint32_t 
 
 /* ---- command line -------------------------------------------------------------------------------------- */
 
+static enum tool_exit run(const struct control_tool *options, uint32_t off_node_id, bool yes)
+{
+    switch (options->operation) {
+    case TOOL_CONFIRM_OFF:
+        if (options->cluster != NULL)
+            return run_confirm_off(options, off_node_id, yes);
+        fprintf(stderr, TOOL_PROGRAM ": --confirm-off needs the cluster's name: add -c NAME\n");
+        return TOOL_EXIT_USAGE;
+    case TOOL_SHUTDOWN:
+        return run_text(options, "shutdown", options->verbose);
+    case TOOL_HISTORY:
+        return run_text(options, "history", options->verbose);
+    default: /* status, list */
+        if (options->json)
+            return tool_run_json(options);
+        return run_text(options, options->operation == TOOL_LIST ? "list" : "status", options->verbose);
+    }
+}
+
 int main(int argc, char **argv)
 {
     struct control_tool options = {.program = {TOOL_PROGRAM, help, USAGE, .usage_status = TOOL_EXIT_USAGE},
@@ -111,19 +130,5 @@ int main(int argc, char **argv)
     };
 
     control_tool_init(&options, rows, argc, argv);
-    switch (options.operation) {
-    case TOOL_CONFIRM_OFF:
-        if (options.cluster != NULL)
-            return (int)run_confirm_off(&options, off_node_id, yes);
-        fprintf(stderr, TOOL_PROGRAM ": --confirm-off needs the cluster's name: add -c NAME\n");
-        return TOOL_EXIT_USAGE;
-    case TOOL_SHUTDOWN:
-        return (int)run_text(&options, "shutdown", options.verbose);
-    case TOOL_HISTORY:
-        return (int)run_text(&options, "history", options.verbose);
-    default: /* status, list */
-        if (options.json)
-            return (int)tool_run_json(&options);
-        return (int)run_text(&options, options.operation == TOOL_LIST ? "list" : "status", options.verbose);
-    }
+    return control_tool_finish(&options, run(&options, off_node_id, yes));
 }

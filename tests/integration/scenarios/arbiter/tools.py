@@ -5,6 +5,7 @@ import json
 
 from lab import tooltext
 from lab.admin import quorate
+from lab.programs import program
 from lab.wait import Failure, check, check_equal, wait_for
 
 from .. import ANY_MIX, ANY_NODES, scenario
@@ -192,6 +193,17 @@ def device_tool_against_arbiter(lab):
         check_equal(fields.get(name), value, name)
     if "Echo reply received" not in fields:
         wait_for("an echo reply", lambda: "Echo reply received" in cluster.nodes[1].device_tool("-s", "-v").out, 10)
+
+
+@scenario()
+def tools_on_a_full_disk(lab):
+    """A tool whose output is lost says so, and fails."""
+    arbiter = lab.arbiter()
+    node = lab.cluster().nodes[1]
+    for host, tool in ((arbiter.host, "corosync-qnetd-tool"), (node.host, "corosync-qdevice-tool")):
+        for form in ("text", "json"):
+            result = host.run(["sh", "-c", '"$@" >/dev/full', "sh", program(tool, "ours"), "-s", f"--format={form}"])
+            check(result.status == 2 and "Cannot write" in result.err, f"{tool}, {form}: {result}")
 
 
 @scenario(ANY_MIX)
