@@ -20,8 +20,6 @@ arbiter repeats itself.
 import dataclasses
 import itertools
 
-_RELAPSE_WITHIN_NS = 3_000_000
-
 
 @dataclasses.dataclass(frozen=True)
 class Belief:
@@ -62,6 +60,8 @@ class Watch:
         self.rings = []
         self.told = []
         """The whole log as (event, {what: value}), without times."""
+        self.relapse_within_ms = 3
+        """A scenario may raise this only if it checks that the device has had no ACK for the ring."""
         self._read = 0
 
     def update(self):
@@ -111,7 +111,7 @@ class Watch:
             and len(self.beliefs) > 1
             and self.beliefs[-2].quorate
             and self.rings[-1][0] < last.since_ns
-            and belief.since_ns - last.since_ns < _RELAPSE_WITHIN_NS
+            and belief.since_ns - last.since_ns < self.relapse_within_ms * 1e6
         ):
             belief = dataclasses.replace(belief, relapse=True)
         self.beliefs.append(belief)

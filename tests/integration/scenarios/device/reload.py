@@ -2,6 +2,8 @@
 """Our device and `corosync-cfgtool -R`, while one node depends on the arbiter's vote: changes allowed at run time do not
 cost the vote; invalid ones are refused and the former configuration stays."""
 
+import re
+
 from lab.our_device import check_no_overlap, our_cluster, reload, split, status, wait_cast
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
@@ -207,6 +209,10 @@ def _under_load(arbiter, groups, changes, config):
         _, cluster = our_cluster(lab, arbiter, nodes=sum(map(len, groups)), **config)
         favourites, others = groups
         start, reloads = now_ns(), []
+        losers = [cluster.nodes[node_id] for node_id in others]
+        for node in losers:
+            if node.core_flavour == "upstream":
+                node.watch.relapse_within_ms = 1000  # it may come anywhere in the backlog of reloads
 
         def reload_without_waiting():
             reloads.extend(one.host.start(["/usr/sbin/corosync-cfgtool", "-R"]) for one in cluster.nodes.values())
@@ -221,6 +227,9 @@ def _under_load(arbiter, groups, changes, config):
                 reload_without_waiting()
                 pause_ms(200)
             cluster.wait_quorate(favourites, not_quorate=others)
+            for node in losers:
+                verdicts = re.findall(rf"(N?ACK) for ring {re.escape(node.watch.ring)}\b", node.device.text())
+                check_equal(set(verdicts), {"NACK"}, f"the verdicts of node {node.id}")
             cluster.heal()
             reload_without_waiting()
             cluster.wait_all()
