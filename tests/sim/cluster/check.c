@@ -486,6 +486,10 @@ void check_on_record(const struct sim_cluster *cluster)
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct node *node = &cluster->nodes[i];
 
+        /* As in ORDER. docs/design/safety.md assumes that a node is stopped before it is removed. */
+        if (node->ledger.gone && !node->up && !(cluster->config & node_bit(node))) {
+            continue;
+        }
         /* Of votes from before the record was begun nobody can know, and the record says so. */
         if (ledger_in_force(node) && !(readable && names(&record, node->id)) &&
             !(node->ledger.gone && (!readable || record.incomplete))) {
