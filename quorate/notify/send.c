@@ -121,7 +121,8 @@ static enum q_err post(const struct target *target, const char *const *headers, 
     if (result == CURLE_PEER_FAILED_VERIFICATION)
         return q_fail(why, Q_ERR_IO,
                       "its certificate is from an unknown CA, is for another name, or has expired");
-    if (result != CURLE_OK)
+    /* A final status counts even if the answer then breaks off, or a delivered message would be repeated. */
+    if (result != CURLE_OK && status / 100 < 2)
         return q_fail(why, Q_ERR_IO, "%s", curl_easy_strerror(result));
     return status / 100 == 2 ? Q_OK : explain_refusal(target, status, answer, why);
 }

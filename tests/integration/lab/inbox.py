@@ -15,12 +15,13 @@ Message = collections.namedtuple("Message", "title body headers json time")
 
 
 class Inbox:
-    """It answers with `status`, or with 400 to a title that has the words `refused`.
+    """It answers with `status`, or with 400 to a title that has the words `refused`. If `breaks_off`, it
+    closes the connection before the end of its answer.
 
     With a `directory` it uses TLS, and `ca` is its self-signed certificate there."""
 
     def __init__(self, address, directory=None, note=print):
-        self.messages, self.status, self.refused = [], 200, None
+        self.messages, self.status, self.refused, self.breaks_off = [], 200, None, False
         inbox = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -38,6 +39,8 @@ class Inbox:
                     note(f"message: {members.get('urgency')}: {title}: {body}")
                     inbox.messages.append(Message(title, body, self.headers, members, time.monotonic()))
                 self.send_response_only(status)
+                if inbox.breaks_off:
+                    self.send_header("Content-Length", "1000")
                 self.end_headers()
                 if status != 200:
                     self.wfile.write(f"No room\nfor {self.path}".encode())

@@ -278,6 +278,7 @@ def notify_targets(lab):
     inbox.status = 200
     check_equal(inbox.wait("is not running").headers["Priority"], "4", "the priority of the retried message")
     wait_gone(arbiter, "notify_failing")
+    inbox.breaks_off = True  # the status has said that the message arrived
     shown += [quorate(arbiter, "notify", "--test"), quorate(arbiter, "notify", "--remove", url), sender.text()]
     shown += [quorate(arbiter, "notify", "--remove", url, status=FAILED)]
     check("secret" not in str(shown), f"the URL in {shown}")
