@@ -88,21 +88,28 @@ def passes(program, test):
     return done.returncode == 0
 
 
+def functions_in(*paths):
+    return set(re.findall(r" T (\w+)", output_of("nm", *paths))) - {"main"}
+
+
 def find_tests(source, commands):
-    """The tests of the component's pure logic that contain this file, the quickest first."""
-    component, seconds = source.parts[0], {}
-    functions = set(re.findall(r" T (\w+)", output_of("nm", source.with_suffix(".o"))))
+    """The tests of the component's pure logic that contain this file, the quickest first. All tests are linked with all
+    libraries, so only their symbols show what they use."""
+    component, functions, seconds = source.parts[0], functions_in(source.with_suffix(".o")), {}
+    foreign = functions_in(f"lib{component}.a", "libquorate_logic.a") - functions_in(f"lib{component}_logic.a")
     for suite, path in map(str.split, (BUILD / "tests.list").read_text(encoding="utf-8").splitlines()):
-        name, link = Path(path).name, commands[path]
-        if f"lib{component}_logic.a" not in link or re.search(f"lib{component}.a|libquorate", link):
+        name, link, linked = Path(path).name, commands[path], functions_in(path)
+        if suite == "sim" or (suite != "trace" and foreign & linked):
             continue
-        if name in SLOW - {f"test_{source.stem}"} or not functions <= set(output_of("nm", path).split()):
+        if name in SLOW - {f"test_{source.stem}"} or not functions <= linked:
             continue
         corpus = (SRC / f"tests/fuzz/corpus/{name.removeprefix('fuzz_')}.hex",) if suite == "fuzz" else ()
         test, start = Test(path, link, corpus, 600), time.monotonic()
         if not passes(BUILD / path, test):
             sys.exit(f"{path} fails without a mutant.")
         seconds[test] = time.monotonic() - start
+    if not seconds:
+        sys.exit(f"No test contains {source}.")
     return [test._replace(limit_s=1 + round(10 * seconds[test])) for test in sorted(seconds, key=seconds.get)]
 
 
