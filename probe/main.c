@@ -5,6 +5,15 @@
 
 #include "probe/managers.h"
 
+static void describe_this_host(json_t *answer)
+{
+    /* cron's $PATH lacks Pacemaker's tools. */
+    setenv("PATH", "/usr/sbin:/usr/local/sbin:/usr/bin:/usr/local/bin", true);
+    if (!proxmox_describe(answer))
+        (void)pacemaker_describe(answer);
+    sbd_describe(answer);
+}
+
 int main(int argc, char **argv)
 {
     json_t *answer;
@@ -14,14 +23,13 @@ int main(int argc, char **argv)
         fprintf(stderr, "%s takes no arguments. See SERVICES in quorate(8).\n", argv[0]);
         return EXIT_FAILURE;
     }
-    /* cron's $PATH lacks Pacemaker's tools. Whoever examines a state file may bring other ones. */
-    if (getenv("CIB_file") == NULL)
-        setenv("PATH", "/usr/sbin:/usr/local/sbin:/usr/bin:/usr/local/bin", true);
     setenv("TZ", "UTC0", true); /* crm_mon prints local times, without their zone */
     answer = json_object();
-    if (!proxmox_describe(answer))
+    /* With a state file of Pacemaker, the answer must not depend on what this host runs. */
+    if (getenv("CIB_file") != NULL)
         (void)pacemaker_describe(answer);
-    sbd_describe(answer);
+    else
+        describe_this_host(answer);
     printed = json_dumpf(answer, stdout, JSON_INDENT(2)) == 0 && puts("") >= 0 && fflush(stdout) == 0;
     json_decref(answer);
     return printed ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -45,9 +45,19 @@ _PR_SET_PDEATHSIG = 1
 
 _OVERLAID = ("etc", "usr/bin", "usr/sbin", "usr/lib", "usr/libexec", "usr/share", "usr/local/bin", "usr/local/sbin")
 """Not /usr as a whole, because the source tree may be in /usr/src."""
-_SEARCHED = ("etc", "etc/default", "usr/bin", "usr/sbin", "usr/libexec", "usr/local/bin", "usr/local/sbin")
+_SEARCHED = (
+    "etc",
+    "etc/default",
+    "etc/systemd/system",
+    "etc/systemd/system/multi-user.target.wants",
+    "usr/bin",
+    "usr/sbin",
+    "usr/libexec",
+    "usr/local/bin",
+    "usr/local/sbin",
+)
 """Where the machine's files are hidden if their names start with one of `_HIDDEN`."""
-_HIDDEN = ("corosync", "quorate")
+_HIDDEN = ("corosync", "quorate", "pacemaker", "pve", "sbd")
 _ACCOUNTS = (("coroqnetd", "coroqnetd", 64998), ("hacluster", "haclient", 64999), ("postgres", "postgres", 64997))
 """The users that the packages' maintainer scripts would create: name, group, and the ID of both."""
 _LAYERS = pathlib.Path("/sys")
@@ -92,7 +102,7 @@ def die_with_parent():
 
 
 def _hide_cluster_software(upper):
-    """Hide Corosync and Quorate as the machine has them, except where an unpacked program covers the file anyway."""
+    """Hide the machine's own cluster software, except where an unpacked program covers the file anyway."""
     for directory in _SEARCHED:
         (upper / directory).mkdir(parents=True, exist_ok=True)
         unpacked = _names(UPSTREAM / directory)
