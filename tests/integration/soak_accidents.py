@@ -229,5 +229,4 @@ def main():
 
 
 if __name__ == "__main__":
-    os.umask(0o022)
     sys.exit(main())

@@ -147,7 +147,7 @@ def overlay_upstream():
 
     The linker's cache does not list the unpacked libraries, but the linker also searches its default directories. The
     kernel reads the layers with root's rights, so unprivileged users can run the programs wherever the clone is."""
-    umask = os.umask(0o022)
+    os.umask(0o022)  # for good: daemons that run as other users must be able to read what the tests create
     in_container = _is_in_container()
     mount("tmpfs", _LAYERS, "tmpfs", 0, "mode=755")
     # Overlayfs would split a path at commas and colons, and the path of the clone may contain them.
@@ -171,7 +171,6 @@ def overlay_upstream():
     os.makedirs("/etc/corosync", exist_ok=True)
     mount("tmpfs", "/etc/corosync", "tmpfs", 0, "mode=755")
     _check(_libc.umount2(os.fsencode(_LAYERS), _MNT_DETACH), f"umount of {_LAYERS}")
-    os.umask(umask)
 
 
 def _exit_like(status):
