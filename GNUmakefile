@@ -32,7 +32,7 @@ WORKERS ?= 14
 ARCHS ?= amd64 arm64 armv7
 RELEASES ?= bookworm trixie
 PREFIX ?= /usr
-CONFIGURE_FLAGS ?= --prefix=$(PREFIX) --sysconfdir=/etc --localstatedir=/var --runstatedir=/run --enable-werror
+CONFIGURE_FLAGS ?= --prefix=$(PREFIX) --sysconfdir=/etc --localstatedir=/var --runstatedir=/run $(if $(CI),--enable-werror)
 CC_MAIN ?= gcc
 CC_ASAN ?= clang
 # -g1 is enough for backtraces, and builds faster. To see variables in a debugger: make clean; make CFLAGS='-O0 -g'
@@ -174,7 +174,12 @@ cases: build/Makefile
 	+@$(SUB) -C build tests/cases/run_case
 	@PYTHONPATH=tests /usr/bin/python3 -B tests/cases/test_cases.py
 
-quick: test-build
+# Only here and in CI is a warning an error. So objects that another target has compiled since the last run are compiled again.
+quick:
+	@[[ ! -d build ]] || find build -path build/static -prune -o -name '*.o' \
+	    $(if $(wildcard build/werror.stamp),-newer build/werror.stamp) -exec rm {} +
+	+@$(MAKE) --no-print-directory test-build WERROR=-Werror
+	@touch build/werror.stamp
 	@$(PYTEST) -n $$(($(JOBS) + 1)) $(SKIPS) -m quick
 
 check: test-build

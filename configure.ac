@@ -141,7 +141,8 @@ Q_LDFLAGS=
 m4_foreach_w([q_flag], [-Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wswitch-enum
         -Wformat -Wformat-security -Wundef -Wvla -Wpointer-arith -Wwrite-strings -fno-common],
     [Q_TRY_CFLAG(q_flag, [Q_CFLAGS])])
-AS_IF([test "$enable_werror" = yes], [Q_CFLAGS="$Q_CFLAGS -Werror"])
+AS_IF([test "$enable_werror" = yes], [WERROR=-Werror])
+AC_SUBST([WERROR])
 
 # Hardening. All code here ends up in programs, so everything is compiled for PIE.
 m4_foreach_w([q_flag], [-fPIE -fstack-protector-strong -fstack-clash-protection -fcf-protection=full -fno-plt],
