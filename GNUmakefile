@@ -38,7 +38,9 @@ CC_ASAN ?= clang
 # -g1 is enough for backtraces, and builds faster. To see variables in a debugger: make clean; make CFLAGS='-O0 -g'
 CFLAGS ?= -O2 -g1
 SUB := $(MAKE) --no-print-directory -j$(JOBS)
-PYTEST := /usr/bin/python3 -B -m pytest -q
+# The system's Python comes first, because that is the one for which the distribution installs pytest.
+PYTHON := $(or $(wildcard /usr/bin/python3),python3) -B
+PYTEST := $(PYTHON) -m pytest -q
 PYTEST_MANY := $(PYTEST) -n $(WORKERS) --dist loadgroup
 # Outside CI, `make quick` and `make check` run what this machine allows.
 SKIPS := $(if $(CI),,--allow-skips)
@@ -125,17 +127,15 @@ packages-arm64:
 
 # -- configure -------------------------------------------------------------------------------------
 deps:
-	@.ci/packages build
-
-DEPS_HINT = { echo 'On Debian, `sudo make deps` installs what the build needs.' >&2; exit 1; }
+	@.ci/packages build || .ci/requirements
 
 configure: configure.ac Makefile.am autogen.sh $(wildcard */local.mk */*/local.mk */*/*/local.mk)
-	@./autogen.sh || $(DEPS_HINT)
+	@./autogen.sh
 	@touch $@
 
 build/Makefile: configure
 	@(mkdir -p build && cd build && ../configure -q CC='$(CC_MAIN)' CFLAGS='$(CFLAGS)' $(CONFIGURE_FLAGS)) || \
-	    $(DEPS_HINT)
+	    .ci/requirements
 
 build-asan/Makefile: configure
 	@mkdir -p build-asan && cd build-asan && \
@@ -161,7 +161,8 @@ namespaces:
 	@lacking=$$(.ci/namespaces) || { echo "make $(MAKECMDGOALS) needs $$lacking." >&2; exit 1; }
 
 test-build:
-	@.ci/packages build test
+	@.ci/packages build test || (($$? == 3)) # without dpkg, the user has to install them
+	@$(PYTHON) -c 'import pytest, xdist' 2>/dev/null || .ci/requirements
 	+@.ci/progress 'Building Quorate and its tests' $(SUB) check-build
 	@$(PYTEST) --collect-only >/dev/null || $(PYTEST) --collect-only # compiles the tests once, not in every worker
 
@@ -172,7 +173,7 @@ sanitized-build:
 
 cases: build/Makefile
 	+@$(SUB) -C build tests/cases/run_case
-	@PYTHONPATH=tests /usr/bin/python3 -B tests/cases/test_cases.py
+	@PYTHONPATH=tests $(PYTHON) tests/cases/test_cases.py
 
 # Only here and in CI is a warning an error. So objects that another target has compiled since the last run are compiled again.
 quick:

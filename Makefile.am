@@ -101,6 +101,7 @@ check-build: all-am $(check_PROGRAMS) $(check_DATA)
 
 # For packagers: lint and the tests in C. Those that need root or a missing tool may be skipped.
 check-local: check-build
+	@$(PYTHON3) -c 'import pytest' 2>/dev/null || { echo 'The tests need pytest (on Debian, python3-pytest).' >&2; exit 1; }
 	cd $(top_srcdir) && Q_BUILD='$(abs_builddir)' $(PYTHON3) -B -m pytest -q -m '(quick or sanitized) and not scenario' --allow-skips
 
 # For the build of a package: the protocol and the voting rules. They take seconds, and need neither root nor pytest.
