@@ -6,9 +6,12 @@
 #   build-asan/      AddressSanitizer and UndefinedBehaviorSanitizer (clang)
 #   build-fuzz/      the fuzz targets with libFuzzer (clang)
 #   build-coverage/  with line counters (gcc)
-# A tree that was configured in place, the usual way of a tarball, has a Makefile: then that one is used.
 
-ifneq ($(wildcard Makefile),)
+# After `./configure` in this directory, autoconf allows no build in another one. Then automake's Makefile takes over,
+# except for the targets that need no build of their own.
+CONFIGURED_IN_PLACE := $(wildcard Makefile)
+ALWAYS_HERE := help deps format demo packages packages-arm64
+ifneq ($(and $(CONFIGURED_IN_PLACE),$(filter-out $(ALWAYS_HERE),$(or $(MAKECMDGOALS),all))),)
 include Makefile
 else
 SHELL := /bin/bash
@@ -44,7 +47,7 @@ PYTEST := $(PYTHON) -m pytest -q
 PYTEST_MANY := $(PYTEST) -n $(WORKERS) --dist loadgroup
 # Outside CI, `make quick` and `make check` run what this machine allows.
 SKIPS := $(if $(CI),,--allow-skips)
-SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
+SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)$(if $(CONFIGURED_IN_PLACE),,/build)'
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:

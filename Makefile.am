@@ -18,10 +18,10 @@ AM_LDFLAGS = $(Q_LDFLAGS)
 
 # The compiler writes down which headers an object was made from. (Automake's own way starts three processes for each object at configure.)
 AM_CPPFLAGS += -MMD -MP
-# `make static` has builds of its own below static/, and upstream/ and guest/ hold unpacked packages.
--include $(shell find . \( -path './static/*' -o -path ./upstream -o -path ./guest \) -type d -prune -o -name '*.d' -type f -print)
+# Other builds are below build*/ and static/, and upstream/ and guest/ hold unpacked packages.
+-include $(shell find . \( -path './build*' -o -path './static/*' -o -path ./upstream -o -path ./guest \) -type d -prune -o -name '*.d' -type f -print)
 clean-local:
-	find . -name '*.d' -type f ! -path './upstream/*' ! -path './guest/*' -delete
+	find . -name '*.d' -type f ! -path './build*' ! -path './upstream/*' ! -path './guest/*' -delete
 	rm -rf pycache
 
 # Optimising the tests' own code takes far longer than running it.
@@ -110,6 +110,17 @@ VOTING_TESTS = $(filter $(addprefix tests/unit/,common/test_wire_% qnetd/test_de
 check-voting: $(VOTING_TESTS)
 	for test in $(VOTING_TESTS); do ./$$test || exit; done
 .PHONY: bench-build check-build check-voting install-core-tools uninstall-core-tools
+
+# These targets belong to GNUmakefile, which runs configure itself.
+WRAPPER_TARGETS = help deps format demo packages packages-arm64 static image release cases quick namespaces test-build \
+	sanitized-build check-all check-ci check-sanitized check-packages soak coverage bench
+.PHONY: $(WRAPPER_TARGETS)
+$(WRAPPER_TARGETS):
+	@if test '$(srcdir)' = .; then \
+	    echo 'make $@ configures its own build. Run `make distclean` first, which undoes ./configure.'; \
+	else \
+	    echo 'Run `make $@` in the source directory, $(srcdir).'; \
+	fi >&2; exit 1
 
 # -- distribution ---------------------------------------------------------------------------------
 # The tarball has every source file, whichever parts are enabled, and nothing that was built.

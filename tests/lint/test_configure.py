@@ -8,6 +8,7 @@ import pytest
 
 from build_info import BUILD, SRC
 from lint import tree
+from lint.test_documents import make_targets
 
 
 def expand(build, variables):
@@ -27,6 +28,13 @@ def test_no_warning_or_hardening_flag_is_dropped():
     wanted = set(" ".join(lists).split()) - {"-fcf-protection=full", "-fstack-clash-protection"}
     assert "-Wformat-security" in wanted
     assert wanted - set(expand(BUILD, "$(AM_CFLAGS) $(AM_LDFLAGS)")) == set()
+
+
+@pytest.mark.quick
+def test_every_target_has_a_rule_after_a_plain_configure(complete_build):
+    rules = re.findall(r"^([a-z][a-z -]*):", (BUILD / "Makefile").read_text(encoding="utf-8"), re.MULTILINE)
+    known = {*" ".join(rules).split(), *expand(BUILD, "$(WRAPPER_TARGETS)")}
+    assert make_targets() - known == {"configure", "hand-over"}
 
 
 @pytest.mark.ci
