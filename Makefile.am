@@ -87,6 +87,18 @@ include tests/integration/local.mk
 include tests/bench/local.mk
 endif
 
+# -- installing -----------------------------------------------------------------------------------
+# Most of our files have the names of upstream's, so check first that no package owns them. automake has no hook that
+# runs before an installation. Each of its steps therefore depends on the check, which also holds under `make -j`.
+INSTALL_STEPS = binPROGRAMS sbinPROGRAMS libexecPROGRAMS binSCRIPTS man8 completionDATA exampleDATA systemdsystemunitDATA \
+	documents
+CHECKED_TARGETS = install uninstall install-core-tools uninstall-core-tools
+$(addprefix install-,$(INSTALL_STEPS)): before-install
+$(addprefix uninstall-,$(INSTALL_STEPS)): before-uninstall
+.PHONY: $(addprefix before-,$(CHECKED_TARGETS))
+$(addprefix before-,$(CHECKED_TARGETS)): all-am
+	@test -n '$(DESTDIR)' || $(srcdir)/.ci/check-install $(subst before-,,$@)
+
 # -- running the tests ----------------------------------------------------------------------------
 # tests.list tells tests/test_programs.py which programs there are, as lines of suite and path.
 tests.list: Makefile

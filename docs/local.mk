@@ -6,6 +6,6 @@ if BUILD_DEVICE
 man_MANS += docs/man/corosync-qdevice.8 docs/man/corosync-qdevice-tool.8 docs/man/corosync-qdevice-net-certutil.8
 endif
 if BUILD_CORE
-man_MANS += docs/man/corosync-core.8 docs/man/corosync.conf.5
+man_MANS += docs/man/corosync-core.8
 endif
 man_MANS += docs/man/quorate.8

@@ -36,6 +36,7 @@ FILES = (
     r"(/usr)?/lib/systemd/system/quorate\.service",
     r"/usr/lib/sysusers\.d/quorate\.conf",
     r"/usr/libexec/quorate-(http|services)",
+    r"/usr/share/man/man5/corosync\.conf\.5",
     r"/usr/share/bash-completion/completions/quorate",
     r"/usr/share/doc/quorate/examples/(corosync-(qnetd|qdevice|core)\.default|alerts\.yml|grafana-arbiter\.json)",
 )
@@ -105,7 +106,8 @@ def test_install_and_uninstall(tmp_path):
     """One test, so that two workers never run make in the build directory at the same time."""
     top = str(tmp_path)
     make(top, "install")
-    assert not [path for path in installed(top) if os.path.basename(path) in CORE_TOOLS], "these need their own target"
+    names = {os.path.basename(path) for path in installed(top)}
+    assert not names & {*CORE_TOOLS, "corosync.conf.5"}, "these need their own target"
 
     make(top, "install-core-tools")
     paths = installed(top)
@@ -120,6 +122,13 @@ def test_install_and_uninstall(tmp_path):
 
     make(top, "uninstall", "uninstall-core-tools")
     assert not installed(top)
+
+
+def test_every_step_of_automake_waits_for_the_check_of_owners():
+    text = (BUILD / "Makefile").read_text(encoding="utf-8").replace("\\\n", "")
+    steps = set(re.findall(r"^install-(\w+[A-Z\d]):", text, re.M))
+    assert "binPROGRAMS" in steps
+    assert steps <= set(re.search(r"^INSTALL_STEPS =(.*)", text, re.M)[1].split())
 
 
 def test_finds_a_weak_program_with_its_own_rmdir(tmp_path):
