@@ -10,6 +10,7 @@ AM_CPPFLAGS = -include config.h -I$(top_srcdir) $(Q_CPPFLAGS) \
 	-DQ_CONFDIR='"$(sysconfdir)/corosync"' \
 	-DQ_RUNDIR='"$(runstatedir)"' \
 	-DQ_STATEDIR='"$(localstatedir)/lib"' \
+	-DQ_DOCDIR='"$(docdir)"' \
 	-DQ_BINDIR='"$(bindir)"' \
 	-DQ_LIBEXECDIR='"$(libexecdir)"'
 AM_CFLAGS = $(Q_CFLAGS) $(WERROR) $(LIBQB_CFLAGS) $(OPENSSL_CFLAGS) $(NSS_CFLAGS) $(JANSSON_CFLAGS) $(COROSYNC_CFLAGS) \

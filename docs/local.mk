@@ -9,3 +9,14 @@ if BUILD_CORE
 man_MANS += docs/man/corosync-core.8
 endif
 man_MANS += docs/man/quorate.8
+
+# The guides, because messages and manual pages refer to them. A message names one as Q_DOCDIR "/howto/NAME.md".
+DOCUMENTS = $(patsubst $(srcdir)/docs/%,%,$(wildcard $(addprefix $(srcdir)/docs/,*.md *.png */*.md)))
+.PHONY: install-documents uninstall-documents
+install-data-local: install-documents
+uninstall-local: uninstall-documents
+install-documents:
+	$(MKDIR_P) $(foreach directory,$(sort $(dir $(DOCUMENTS))),'$(DESTDIR)$(docdir)/$(directory)')
+	@for name in $(DOCUMENTS); do $(INSTALL_DATA) $(srcdir)/docs/$$name '$(DESTDIR)$(docdir)'/$$name || exit; done
+uninstall-documents:
+	@for name in $(DOCUMENTS); do rm -f '$(DESTDIR)$(docdir)'/$$name; done

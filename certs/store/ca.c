@@ -265,7 +265,7 @@ static enum q_err check_order(const struct certs_ca *a, const struct certs_order
     if (a->store.material.ca_key == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND,
                       "The CA's private key is not in %s, because this arbiter uses an external CA. Have "
-                      "that CA sign the request; see docs/howto/certificates.md.",
+                      "that CA sign the request; see " Q_DOCDIR "/howto/certificates.md.",
                       a->store.directory.path);
     return certs_ca_check_case(a, order->common_name, why);
 }

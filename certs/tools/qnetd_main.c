@@ -209,8 +209,8 @@ static int sign_key(const struct qnetd_certutil *call, EVP_PKEY *key)
         err = certs_ca_export(ca, call->name, cert, path, &why);
     if (err == Q_OK && roll_over_has_begun(ca))
         fputs("Note: a CA rollover is in progress. Make the node trust both CAs before you import this "
-              "certificate with -M. On a new node, -i does that; for existing nodes, see "
-              "docs/howto/certificates.md.\n",
+              "certificate with -M. On a new node, -i does that; for existing nodes, see " Q_DOCDIR
+              "/howto/certificates.md.\n",
               stderr);
     if (err == Q_OK)
         tool_stored("Certificate", path);

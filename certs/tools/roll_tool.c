@@ -128,8 +128,8 @@ int roll_run(const struct certs_place *place, const struct certs_ca_params *para
     } else if (err == Q_OK && begins) {
         err = roll_over_begin(stores.ca, params, &why);
         done = "A new CA was added; a running corosync-qnetd loads it within seconds. Now run on each node: "
-               "corosync-qdevice-net-certutil --renew (for upstream tools see "
-               "docs/howto/certificates.md). Then run --roll-over finish here.";
+               "corosync-qdevice-net-certutil --renew (for upstream tools see " Q_DOCDIR
+               "/howto/certificates.md). Then run --roll-over finish here.";
     } else if (err == Q_OK) {
         err = check_ready(stores.ca, place, force, &why);
         if (err == Q_OK)

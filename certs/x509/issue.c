@@ -182,7 +182,7 @@ static enum q_err set_times(struct making *m)
         issuer_end = tls_time(X509_get0_notAfter(m->signer->cert));
     if (!certs_validity(now, m->order->lifetime_s, issuer_end, &validity))
         return q_fail(m->why, Q_ERR_EXPIRED,
-                      "The CA has expired. See \"Replace the CA\" in docs/howto/certificates.md.");
+                      "The CA has expired. See \"Replace the CA\" in " Q_DOCDIR "/howto/certificates.md.");
     if (ASN1_TIME_set(X509_getm_notBefore(m->cert), (time_t)validity.not_before) == NULL ||
         ASN1_TIME_set(X509_getm_notAfter(m->cert), (time_t)validity.not_after) == NULL)
         return certs_fail_memory(m->why);

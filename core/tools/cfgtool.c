@@ -35,7 +35,7 @@ static const char help[] =
     "  -b, --brief             with -s: one character per node (n: this node, 1: link enabled,\n"
     "                          2: connected, 3: both)\n"
     "  -i, --interface=LINK    only this link: its number, or this node's address on it\n"
-    "      --format=text|json  json: see docs/reference/json.md\n"
+    "      --format=text|json  see " Q_DOCDIR "/reference/json.md\n"
     "  -h, --help              this text\n"
     "      --version           the version of Quorate\n"
     "\n"

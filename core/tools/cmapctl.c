@@ -44,7 +44,7 @@ static const char help[] =
     "  -m, --map=MAP           icmap (default) or stats, the statistics\n"
     "  -b, --binary            show values of type bin, too\n"
     "  -q, --quiet             values without keys and types\n"
-    "      --format=text|json  json: see docs/reference/json.md\n"
+    "      --format=text|json  see " Q_DOCDIR "/reference/json.md\n"
     "  -h, --help              this text\n"
     "      --version           the version of Quorate\n"
     "\n"

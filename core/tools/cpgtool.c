@@ -22,7 +22,7 @@ static const char help[] =
     "  -n, --names             names of groups only\n"
     "  -d, --delimiter=TEXT    one line for each process, with TEXT between its fields\n"
     "  -e, --raw               names as they are, with control characters\n"
-    "      --format=text|json  json: see docs/reference/json.md\n"
+    "      --format=text|json  see " Q_DOCDIR "/reference/json.md\n"
     "  -h, --help              this text\n"
     "      --version           the version of Quorate\n"
     "\n"

@@ -30,7 +30,7 @@ static const char help[] =
     "  -a, --all               the names or addresses of all links\n"
     "  -H, --hexadecimal       node ids in hexadecimal\n"
     "  -p, --parsable          always show the Qdevice column\n"
-    "      --format=text|json  json: see docs/reference/json.md\n"
+    "      --format=text|json  see " Q_DOCDIR "/reference/json.md\n"
     "  -V                      the version of Corosync\n"
     "      --version           the version of Quorate\n"
     "  -h, --help              this text\n"

@@ -20,7 +20,7 @@ static const char help[] =
           "  -v, --verbose           more detail, and why the node does or does not have the vote\n"
           "  -p, --socket=PATH       control socket (default: " Q_RUNDIR
           "/corosync-qdevice/corosync-qdevice.sock)\n"
-          "      --format=text|json  json: see docs/reference/json.md\n"
+          "      --format=text|json  see " Q_DOCDIR "/reference/json.md\n"
           "      --timeout=SECONDS   how long to wait for the device's answer (default: 10)\n"
           "  -h                      usage\n"
           "      --help              this text\n"

@@ -32,7 +32,7 @@ static const char help[] = USAGE
     "  -c, --cluster=NAME      only this cluster\n"
     "  -p, --socket=PATH       control socket (default: " Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock)\n"
     "      --yes               do not ask for confirmation\n"
-    "      --format=text|json  json: see docs/reference/json.md\n"
+    "      --format=text|json  see " Q_DOCDIR "/reference/json.md\n"
     "      --timeout=SECONDS   how long to wait for the arbiter's answer (default: 10)\n"
     "  -h                      usage\n"
     "      --help              this text\n"

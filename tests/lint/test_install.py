@@ -117,6 +117,10 @@ def test_install_and_uninstall(tmp_path):
     if "\nprefix = /usr\n" in (BUILD / "Makefile").read_text(encoding="utf-8"):
         assert programs == sorted(places.values())
         assert not [wanted for wanted in FILES if not any(re.fullmatch(wanted, path) for path in paths)]
+    cited = {
+        document for path in programs for document in re.findall(r"[\w/.+-]+\.md\b", output("strings", top + path))
+    }
+    assert cited and not cited - paths, "a message cites a document that is not installed"
     tree.assert_none([finding for path in programs for finding in check_hardened(top + path)])
     tree.assert_none(check_overrides(top + path for path in sorted(paths) if os.access(top + path, os.X_OK)))
 
