@@ -67,6 +67,7 @@ sudo make release       build everything that is published into build/release/ (
 
 sudo make demo          a real cluster loses its link, a node and its arbiter
                         (TIMELINE=ours or upstream: what those daemons do meanwhile)
+make demo               without root or namespaces, the arbiter alone
 make format             format the C and Python files
 make cases              write what quorate says now into tests/cases
 make quick              lint, unit tests, cases, traces and fuzz corpora (a minute)
@@ -222,10 +223,12 @@ bench: namespaces test-build
 	+@$(SUB) -C build bench-build
 	@$(SCRIPT_ENV) tests/bench/run.py
 
-demo: namespaces
-	@.ci/packages build test pacemaker
+# Packages that cannot be had are no reason to stop: the build may do without them, and demo.py shows what can run here.
+demo:
+	@{ .ci/namespaces >/dev/null && .ci/packages build test pacemaker; } || (($$? == 3)) || .ci/packages build || true
+	@command -v openssl >/dev/null && $(PYTHON) -c 'import ssl' || .ci/requirements
 	+@.ci/progress 'Building Quorate' $(SUB) all
-	@$(SCRIPT_ENV) tests/integration/demo.py $(if $(TIMELINE),--timeline $(TIMELINE))
+	@$(SCRIPT_ENV) $(PYTHON) tests/integration/demo.py $(if $(TIMELINE),--timeline $(TIMELINE))
 
 # -- everything else is automake's -------------------------------------------------------------------
 clean:

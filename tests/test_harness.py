@@ -88,13 +88,6 @@ def test_make_check_allows_skips_only_outside_ci():
 
 
 @pytest.mark.ci
-@pytest.mark.parametrize("capability", ["sys_admin", "net_admin"])
-def test_demo_refuses_before_it_builds(capability):
-    done = _make("demo", wrapper=["setpriv", f"--bounding-set=-{capability}"])
-    assert done.returncode != 0 and not done.stdout and "--privileged" in done.stderr, done
-
-
-@pytest.mark.ci
 def test_tiers_name_scenarios_of_every_file():
     """A misspelt name would silently drop a scenario from CI."""
     status, output = _pytest("--collect-only", "-q", "--mix", "all", "tests/integration/scenarios")

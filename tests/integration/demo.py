@@ -2,12 +2,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The demo: the quick start on three simulated hosts, with Debian's corosync and Pacemaker, and then three accidents.
 
-Needs root, takes about a minute, and leaves nothing behind. Q_BUILD is our build directory (default: build/).
+It takes about a minute, and leaves nothing behind unless it fails. Q_BUILD is our build directory (default: build/).
+On a machine that cannot run a cluster, demo_arbiter.py takes its place. That is decided before the cluster starts, so
+that it never hides a failure.
 """
 
 import argparse
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -17,12 +20,16 @@ sys.path.insert(0, str(HERE))
 sys.dont_write_bytecode = True
 
 # pylint: disable=wrong-import-position
+import demo_arbiter  # noqa: E402
 import demo_timeline  # noqa: E402
 from lab import admin, doctor, isolate, runner  # noqa: E402
 from lab.pacemaker import Pacemaker  # noqa: E402
 from lab.programs import QUICK_START, Mix  # noqa: E402
 from lab.services import wait_says  # noqa: E402
 from lab.wait import Failure, check, pause_ms  # noqa: E402
+
+_COMPLAINT = re.compile(r"\b(?:crit|err|error|fatal|denied)\b", re.IGNORECASE)
+_LINES_PER_LOG = 4
 
 
 class Story:
@@ -34,6 +41,7 @@ class Story:
         self.site = admin.Site(lab)
         self.cluster, (self.one, self.two) = self.site.cluster, self.site.nodes
         for node in self.site.nodes:
+            node.host.path("log", "units").mkdir()  # so that the device's log outlives the sandbox
             doctor.own_etc(node)
             node.host.run(["/usr/bin/mount", "-t", "tmpfs", "none", "/etc/systemd/system"], ok=True)
             check(admin.systemctl(node, "enable", "corosync"), "corosync starts at boot")
@@ -110,20 +118,38 @@ def tell_story(lab, screen):
 
 
 def inside(scratch, flavour):
-    """In the sandbox."""
+    """Run the cluster's demo in a sandbox, and return the exit status."""
     isolate.enter()
     screen = demo_timeline.Screen()
-    runner.prepare(scratch, flavour or "ours")
-    with runner.make_lab(scratch, "lab", Mix("demo", flavour, flavour, flavour) if flavour else QUICK_START) as lab:
-        try:
+    mix = Mix("demo", flavour, flavour, flavour) if flavour else QUICK_START
+    try:
+        runner.prepare(scratch, flavour or "ours")
+        with runner.make_lab(scratch, "lab", mix) as lab:
             if flavour:
                 demo_timeline.perform(lab, screen, flavour)
             else:
                 tell_story(lab, screen)
-        except Failure as failure:
-            screen.line(f"This did not go as it should: {failure}", "bad")
-            return 1
+    except (Failure, OSError) as failure:
+        screen.line(f"The demo has failed: {failure}", "bad")
+        return 1
     return 0
+
+
+def show_logs(scratch):
+    """Print the first errors in each daemon's log, since later ones follow from those, or else the end of the log."""
+    for path in sorted([*scratch.glob("*.log"), *scratch.glob("lab/*/output/*"), *scratch.glob("lab/*/log/**/*.log")]):
+        lines = path.read_text(errors="replace").splitlines()
+        errors = [line for line in lines if _COMPLAINT.search(line)]
+        if lines and "watcher" not in path.name:
+            print(f"\n{path.relative_to(scratch)}:", *(errors[:_LINES_PER_LOG] or lines[-_LINES_PER_LOG:]), sep="\n  ")
+    print(f"\nThe whole logs are in {scratch}")
+
+
+def cluster_lacks(build):
+    """Return what the cluster's demo needs and cannot have here, in words; empty if nothing."""
+    if 'S["BUILD_DEVICE_TRUE"]="#"' in (build / "config.status").read_text(errors="replace"):
+        return "corosync-qdevice, which this build leaves out"
+    return runner.missing(also_unpacked=["usr/sbin/pacemakerd"])
 
 
 def main():
@@ -131,21 +157,28 @@ def main():
     parser.add_argument("--timeline", choices=("ours", "upstream"), help="show what these daemons do instead")
     parser.add_argument("--inside", metavar="SCRATCH", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
-    os.environ.setdefault("Q_BUILD", str(HERE.parent.parent / "build"))
+    build = pathlib.Path(os.environ.setdefault("Q_BUILD", str(HERE.parent.parent / "build")))
     if arguments.inside:
         return inside(pathlib.Path(arguments.inside), arguments.timeline)
-    lacking = runner.missing()
-    if lacking:
-        print(f"The demo needs {lacking}.")
-        return 1
+    lacking = cluster_lacks(build)
+    if lacking and arguments.timeline:
+        return f"The timeline needs {lacking}."
     scratch = runner.make_scratch()
     try:
-        return subprocess.run([sys.executable, __file__, *sys.argv[1:], "--inside", scratch], check=False).returncode
+        if lacking:
+            print(f"This shows the arbiter alone, because a real cluster needs {lacking}.")
+            status = demo_arbiter.run(scratch, demo_timeline.Screen())
+        else:
+            status = subprocess.call([sys.executable, __file__, *sys.argv[1:], "--inside", scratch])
     except KeyboardInterrupt:
+        shutil.rmtree(scratch, ignore_errors=True)
         print("\nInterrupted; everything is removed.")
         return 130
-    finally:
-        shutil.rmtree(scratch, ignore_errors=True)
+    if status == 0:
+        shutil.rmtree(scratch)
+    else:
+        show_logs(scratch)
+    return status
 
 
 if __name__ == "__main__":

@@ -401,10 +401,14 @@ class Probe:
         while self.receive_until(Type.ECHO_REPLY).number(Option.SEQ) != self.echoes:
             pass
 
+    def confirm(self, vote_info):
+        """Tell the arbiter that this VOTE_INFO has taken effect."""
+        self.send(message(Type.VOTE_INFO_REPLY, u32(Option.SEQ, vote_info.number(Option.SEQ))))
+
     def wait_vote(self, vote):
         """Wait for VOTE_INFO with this vote, and confirm each one."""
         while True:
             answer = self.receive_until(Type.VOTE_INFO)
-            self.send(message(Type.VOTE_INFO_REPLY, u32(Option.SEQ, answer.number(Option.SEQ))))
+            self.confirm(answer)
             if answer.vote == vote:
                 return answer

@@ -48,24 +48,31 @@ def foreign_paths(build):
     if all(said.get(name) == path for name, path in PATHS.items()):
         return ""
     wrong = " ".join(f"{name}={said.get(name, '?')}" for name, path in PATHS.items() if said.get(name) != path)
-    options = " ".join(f"--{name}={path}" for name, path in PATHS.items())
-    return f"a build with Debian's paths, and this one has {wrong}: configure it with {options} (or use `make` in a fresh clone)"
+    return f"a build with Debian's paths, and this one has {wrong}: run `make distclean`, and try again"
 
 
-def missing():
-    """What this machine, or the build in Q_BUILD, lacks, in words; empty if nothing."""
+def _try_network():
+    """Make a host with a cable, as every lab does. Call it inside the sandbox."""
+    with tempfile.TemporaryDirectory(prefix="qr-") as scratch, Lab(scratch) as lab:
+        lab.host("n1", {"lan": 1})
+
+
+def missing(also_unpacked=()):
+    """Return what this machine, or the build in Q_BUILD, lacks, in words that follow "needs"; empty if nothing."""
     namespaces = subprocess.run([SRC / ".ci/namespaces"], stdout=subprocess.PIPE, text=True, check=False)
     if namespaces.returncode != 0:
         return namespaces.stdout.strip()
+    if not shutil.which("dpkg-query"):
+        return "upstream's daemons from Debian's packages, and this system has no dpkg"
     packages = sorted({package for path, package in NEEDS.items() if not os.path.exists(path)})
     if packages:
         return "Debian packages: apt-get install " + " ".join(packages)
-    if not all((UPSTREAM / path).exists() for path in NEEDS_UNPACKED):
-        return f"upstream's daemons in {UPSTREAM}: run `.ci/packages test`, which unpacks them without installing them"
+    if not all((UPSTREAM / path).exists() for path in (*NEEDS_UNPACKED, *also_unpacked)):
+        return f"upstream's daemons in {UPSTREAM}: run `.ci/packages test pacemaker`, which unpacks them without installing them"
     try:
-        isolate.call(lambda: None, _PROBE_TIMEOUT_S)
+        isolate.call(_try_network, _PROBE_TIMEOUT_S)
     except Failure as error:
-        return f"overlayfs, to show upstream's daemons inside the sandbox ({str(error).splitlines()[0]})"
+        return f"a kernel with overlayfs, bridges, veth and IPv6 ({str(error).splitlines()[0]})"
     return foreign_paths(os.environ["Q_BUILD"]) if "Q_BUILD" in os.environ else ""
 
 
