@@ -9,6 +9,7 @@
 
 #include "common/daemon/systemd.h"
 #include "common/log/log.h"
+#include "common/os/arbiter_paths.h"
 #include "common/os/clock.h"
 #include "common/wire/protocol_text.h"
 #include "qnetd/logic/lease.h"
@@ -149,6 +150,19 @@ static void on_revocations(void *data)
     server_drop_revoked(&daemon->server);
 }
 
+/* Takes the PID lock. An arbiter without root, or without its data directory, fails here first. */
+static enum q_err take_lock(struct daemon *daemon, struct q_failure *why)
+{
+    struct q_failure failure;
+    enum q_err err = pid_lock_take(&daemon->lock, daemon->settings->daemon.lock_file, &failure);
+
+    if (err == Q_ERR_IO)
+        return q_fail(why, err, "%s. " ARBITER_DATA_ADVICE, failure.text);
+    if (err != Q_OK)
+        *why = failure;
+    return err;
+}
+
 /* Opens everything. On failure why is the line for the log; stop is needed in any case. */
 static enum q_err start(struct daemon *daemon, const struct settings *settings, struct q_failure *why)
 {
@@ -175,7 +189,7 @@ static enum q_err start(struct daemon *daemon, const struct settings *settings, 
         daemon_loop_new((struct daemon_handlers){.reload = reload, .tick = on_tick, .context = daemon});
     if (daemon->loop == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Cannot create the event loop");
-    err = pid_lock_take(&daemon->lock, settings->daemon.lock_file, why);
+    err = take_lock(daemon, why);
     if (err != Q_OK)
         return err;
     err = identity_open(&daemon->identity, settings, why);

@@ -6,6 +6,7 @@
 #ifndef QUORATE_QUORATE_PROGRAMS_H
 #define QUORATE_QUORATE_PROGRAMS_H
 
+#include "common/os/arbiter_paths.h"
 #include "common/os/capture.h"
 
 #ifdef Q_STATIC
@@ -17,7 +18,8 @@
 #define PROGRAM_ARBITER Q_BINDIR "/corosync-qnetd"
 #define PROGRAM_ENROL Q_LIBEXECDIR "/corosync-qnetd-enrol"
 #define PROGRAM_HTTP Q_LIBEXECDIR "/quorate-http"
-#define PROGRAMS_ARBITER_HINT "Install the package quorate-arbiter."
+#define PROGRAMS_ARBITER_HINT                                                                                \
+    "This command needs the package quorate-arbiter, or make install. " ARBITER_DATA_ADVICE
 #endif
 #define PROGRAM_REPORT Q_BINDIR "/quorate-report" /* the static executable has no such command */
 

@@ -143,13 +143,16 @@ static int initialize(struct qnetd_certutil *call)
     if (!daemon_has_user())
         return tool_fail_text(TOOL_FAILED,
                               "The user %s, which corosync-qnetd runs as, does not exist yet, so no "
-                              "certificates were created. Run systemd-sysusers, then retry.",
+                              "certificates were created. After make install, run systemd-sysusers, then "
+                              "retry. " ARBITER_DATA_ADVICE,
                               INVITATIONS_USER);
     add_host_name(call);
     if (!certs_place_exists(&place))
         puts("Creating new key and cert db\nCreating new CA");
     (void)invitations_make_parent(NULL); /* the arbiter can do without it */
     err = certs_ca_create(&place, &params, &why);
+    if (err == Q_ERR_ACCESS && geteuid() != 0 && arbiter_data_dir() == NULL)
+        return tool_fail_text(TOOL_FAILED, "%s " ARBITER_DATA_ADVICE, why.text);
     if (err == Q_OK)
         err = withdraw_codes(&why);
     if (err != Q_OK)

@@ -64,6 +64,8 @@ enum tool_exit control_tool_explain(const struct control_tool *tool, const struc
         return TOOL_EXIT_INTERNAL;
     case CONTROL_CANNOT_CONNECT:
         fprintf(stderr, "%s: %s: %s\n", program, tool->cannot_connect, answer->error_text);
+        if (answer->is_denied)
+            fprintf(stderr, "This user may not use %s. Run the command with sudo.\n", tool->socket_path);
         return TOOL_EXIT_UNREACHABLE;
     case CONTROL_TIMED_OUT:
         fprintf(stderr, "%s: Timed out: %s\n", program, answer->error_text);

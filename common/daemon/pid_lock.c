@@ -18,21 +18,32 @@ static void take_identity(const struct stat *status, struct pid_lock_trace *trac
     trace->modified_ns = (int64_t)status->st_mtim.tv_sec * 1000000000 + status->st_mtim.tv_nsec;
 }
 
-/* Creates the file's directory if it is missing, one level only. A failure shows when the file is opened. */
-static void prepare_directory(const char *path, struct pid_lock_trace *before)
+/* Creates the file's directory if it is missing, one level only. Returns mkdir's errno, or 0. */
+static int prepare_directory(const char *path, struct pid_lock_trace *before)
 {
     char *copy = strdup(path);
     struct stat status;
     const char *directory;
+    int error = 0;
 
     if (copy == NULL)
-        return;
+        return ENOMEM;
     directory = dirname(copy);
     if (stat(directory, &status) == 0)
         take_identity(&status, before);
-    else
-        (void)!mkdir(directory, 0770);
+    else if (mkdir(directory, 0770) != 0 && errno != EEXIST)
+        error = errno;
     free(copy);
+    return error;
+}
+
+static enum q_err fail_to_open(const char *path, int error, struct q_failure *why)
+{
+    if (error == EACCES && geteuid() != 0)
+        return q_fail(why, Q_ERR_IO,
+                      "Cannot open lock file %s: %s. Start the daemon with systemctl, or with sudo", path,
+                      strerror(error));
+    return q_fail(why, Q_ERR_IO, "Cannot open lock file %s: %s", path, strerror(error));
 }
 
 static void read_trace(int fd, struct pid_lock_trace *trace)
@@ -81,20 +92,20 @@ enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failu
 {
     struct flock request = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     char text[32];
-    int length;
+    int length, directory_error;
     bool existed;
     int fd;
 
     memset(lock, 0, sizeof(*lock));
     lock->fd = -1;
     lock->before.pid = lock->directory_before.pid = -1;
-    prepare_directory(path, &lock->directory_before);
+    directory_error = prepare_directory(path, &lock->directory_before);
     fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
     existed = fd >= 0;
     if (fd < 0 && errno == ENOENT)
         fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
     if (fd < 0)
-        return q_fail(why, Q_ERR_IO, "Cannot open lock file %s: %s", path, strerror(errno));
+        return fail_to_open(path, directory_error != 0 ? directory_error : errno, why);
     if (fcntl(fd, F_SETLK, &request) != 0) {
         if (errno == EACCES || errno == EAGAIN)
             return close_with(

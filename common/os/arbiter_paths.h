@@ -11,6 +11,11 @@
 
 #define ARBITER_DATA_VARIABLE "QUORATE_DATA"
 
+/* Ends the errors that a user meets who runs the arbiter without root, or straight from the build. */
+#define ARBITER_DATA_ADVICE                                                                                  \
+    "To run an arbiter as any user, without installing it, export " ARBITER_DATA_VARIABLE                    \
+    "=DIR with a new directory, and run corosync-qnetd-certutil -i and then corosync-qnetd -f."
+
 enum arbiter_path {
     ARBITER_PATH_CERTIFICATES, /* the parent of the next two */
     ARBITER_PATH_NSS,

@@ -102,7 +102,10 @@ static const char *enrolment_problem(const json_t *status)
         return "it runs without TLS (-s off)";
     if (program[0] == '\0')
         return "it runs with -S enrolment=off";
-    return access(program, X_OK) != 0 ? "its program corosync-qnetd-enrol is missing" : NULL;
+    if (access(program, X_OK) != 0)
+        return "its program corosync-qnetd-enrol is missing, which comes with the package or with make "
+               "install";
+    return NULL;
 }
 
 static enum q_err check_arbiter(const struct setup_options *options, json_t **status,
