@@ -242,7 +242,9 @@ static int run(void)
     bool started = start(&daemon, &command_line, &why) == Q_OK;
 
     if (started) {
-        log_line(LOG_NOTICE, "Arbiter %s started", PACKAGE_VERSION);
+        log_line(LOG_NOTICE, "Arbiter %s started, and listens on port %u of %s", PACKAGE_VERSION,
+                 (unsigned)command_line.listen_port,
+                 command_line.listen_address != NULL ? command_line.listen_address : "this host");
         systemd_ready();
         daemon_loop_run();
     } else {

@@ -384,6 +384,14 @@ static bool is_plain_text_behind_starttls(struct arbiter *a, struct session *ses
     return true;
 }
 
+static void refuse_without_tls(struct arbiter *a, struct session *session, const struct wire_message *message)
+{
+    if (message->type == WIRE_INIT)
+        emit_session_note(a, LOG_WARNING, session,
+                          "refused, because it did not start TLS, which this arbiter requires (-s req)");
+    emit_error(a, session, WIRE_ERROR_TLS_REQUIRED, message);
+}
+
 void session_on_message(struct arbiter *a, struct session *session, const struct arbiter_event *event)
 {
     const struct wire_message *message = event->u.message.message;
@@ -404,7 +412,7 @@ void session_on_message(struct arbiter *a, struct session *session, const struct
     else if (message->type == WIRE_STARTTLS)
         on_starttls(a, session, message);
     else if (a->settings.tls == WIRE_TLS_REQUIRED && !session->secured)
-        emit_error(a, session, WIRE_ERROR_TLS_REQUIRED, message);
+        refuse_without_tls(a, session, message);
     else if (message->type == WIRE_INIT)
         init_on_message(a, session, message);
     else if (session->state != SESSION_READY)

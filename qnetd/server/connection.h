@@ -45,6 +45,8 @@ struct connection {
     TAILQ_ENTRY(connection) handshaking; /* in connection_table.handshakes */
     char peer[LISTENER_PEER_SIZE];
     uint32_t origin; /* see listener_peer */
+    /* The client's last message was PREINIT, and not that of a connection test, which carries fields. */
+    bool has_only_greeted;
 
     /* For the roster. */
     char *node_name;                 /* as its INIT said, printable, until it is a member; NULL: none */

@@ -121,3 +121,19 @@ void note_log_closed(struct note_log *log, const char *peer, const char *why, ui
         log_line(demote_repeat(log, LOG_WARNING, peer, why, now_ms), "client %s: connection closed: %s", peer,
                  why);
 }
+
+void note_log_tls_mismatch(struct note_log *log, const char *peer, enum wire_tls_supported tls,
+                           uint64_t now_ms)
+{
+    const char *why;
+
+    if (tls == WIRE_TLS_REQUIRED)
+        why = "the client did not start TLS, which this arbiter requires. If that node has tls: off, give it "
+              "a certificate and set tls: on, or start the arbiter with -s on";
+    else if (tls == WIRE_TLS_UNSUPPORTED)
+        why = "the client left when it was offered no TLS. If that node needs TLS, start the arbiter without "
+              "-s off";
+    else
+        return;
+    note_log_closed(log, peer, why, now_ms);
+}

@@ -51,4 +51,8 @@ bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const s
 /* Logs why the shell closes a connection, for which no cluster is named. */
 void note_log_closed(struct note_log *log, const char *peer, const char *why, uint64_t now_ms);
 
+/* Logs a client that hung up after PREINIT, as a device does that cannot use the arbiter's `tls` mode. */
+void note_log_tls_mismatch(struct note_log *log, const char *peer, enum wire_tls_supported tls,
+                           uint64_t now_ms);
+
 #endif

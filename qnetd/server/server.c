@@ -150,6 +150,9 @@ static void disconnect(struct server *server, struct connection *connection)
         note_log_closed(&server->note_log, connection->peer, why, clock_monotonic_ms());
         if (tls_channel_disputed(&connection->stream.channel))
             refusals_add(&server->refusals, connection->peer, why, clock_monotonic_ms());
+    } else if (connection->has_only_greeted && !secure) {
+        note_log_tls_mismatch(&server->note_log, connection->peer, server->settings->logic.tls,
+                              clock_monotonic_ms());
     }
     connection_close(&server->connections, connection);
     server_step(server, &event);
@@ -200,6 +203,8 @@ static void on_frame(struct server *server, struct connection *connection, enum 
         event.u.message.message = &server->message;
         event.u.message.raw = (struct wire_bytes){bytes->bytes, bytes->size};
         connection->can_wait |= (server->message.present & WIRE_HAS_CAN_WAIT) != 0;
+        connection->has_only_greeted =
+            server->message.type == WIRE_PREINIT && (server->message.present & WIRE_HAS_FIELDS) == 0;
     }
     connection->heard_ms = clock_monotonic_ms();
     if (event.type == ARBITER_EV_MESSAGE && server_actions_note_stop(connection, &server->message))

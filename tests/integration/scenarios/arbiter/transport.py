@@ -35,6 +35,9 @@ def _tls_refuses(server, device):
         cluster = lab.cluster(wait=False, tls=device)
         for node in cluster.nodes.values():
             _device_refuses(lab, node)
+        if lab.arbiter_flavour == "ours":
+            reason = "did not start TLS" if server == "req" else "was offered no TLS"
+            wait_for("the reason in the arbiter's log", lambda: reason in arbiter.process.text(), _ENDS_AT_ONCE_S)
         cluster.wait_quorate([1, 2])
         if lab.device_flavour == "ours":
             arbiter.stop()
