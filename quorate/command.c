@@ -15,6 +15,8 @@ static const struct command_option common[COMMAND_OPTIONS_MAX] = {
 
 const struct command *command_find(const struct command *table, const char *name, struct q_failure *why)
 {
+    if (strcmp(name, "enroll") == 0) /* the American spelling */
+        name = "enrol";
     for (const struct command *command = table; command->name != NULL; command++)
         if (strcmp(command->name, name) == 0)
             return command;

@@ -12,6 +12,7 @@
 #include "common/os/arbiter_paths.h"
 #include "common/os/options.h"
 #include "common/os/terminal.h"
+#include "common/os/version.h"
 #include "quorate/command.h"
 #include "quorate/data/data.h"
 #include "quorate/gather/gather.h"
@@ -102,6 +103,14 @@ static enum q_err run_metrics(struct call *call, struct q_failure *why)
     return show(call, GATHER_HOST, metrics_put, why);
 }
 
+static enum q_err run_version(struct call *call, struct q_failure *why)
+{
+    (void)call;
+    (void)why;
+    printf(PROGRAM " %s (%s)\n", PACKAGE_VERSION, version_build);
+    return Q_OK;
+}
+
 /* ---- the command line ---- */
 
 static enum q_err run_help(struct call *call, struct q_failure *why);
@@ -156,6 +165,8 @@ static const struct command commands[] = {
                  DATA}},
     {"report", "", "write a support archive, without keys", run_report, 0, 0,
      .notes = "The archive goes into the current directory."},
+    {"version", "", "print the version", run_version, 0, 0,
+     .notes = "It is the same as quorate --version."},
     {"help", "[COMMAND]", "list the commands, or the options of one", run_help, 0, 1,
      .notes = "The manual page is quorate(8)."},
 
@@ -301,7 +312,7 @@ static enum q_err use_data(const struct command *command, const char *directory,
 {
     enum q_err err;
 
-    if (directory == NULL || directory[0] == '\0' || command->run == run_help)
+    if (directory == NULL || directory[0] == '\0' || command->run == run_help || command->run == run_version)
         return Q_OK;
     if (!command_has_option(command, "data"))
         return q_fail(why, Q_ERR_INVALID, "%s does not work while " ARBITER_DATA_VARIABLE " is set.",

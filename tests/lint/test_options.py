@@ -170,6 +170,11 @@ def test_command_of_quorate_has_its_own_help_and_options(command):
         assert refused.returncode == 3 and f"{command} has no option {name}." in refused.stderr
 
 
+@pytest.mark.parametrize("guess, meaning", [("version", "--version"), ("enroll --help", "enrol --help")])
+def test_quorate_understands_the_obvious_guess(guess, meaning):
+    assert quorate(*guess.split()).stdout == quorate(*meaning.split()).stdout != ""
+
+
 TABLE = 'struct option_row own[] = {\n    {\'x\', "extra", .flag = 1},\n    {KEY, "more"},\n};\n'
 WRONG = {
     "a command with an unknown option": lambda: check_document("x", "`corosync-qnetd-tool --nonsense`", accepted()),
