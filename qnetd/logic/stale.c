@@ -98,6 +98,11 @@ static void drop_reinstalled(struct cluster *cluster, uint32_t node_id)
 {
     struct agreement *agreement = &cluster->agreement;
 
+    /* The remaining nodes have not run without this one, so no time can be named at which they began to. */
+    if (node_set_has(&agreement->freshness.current, node_id))
+        agreement->freshness.since_s = 0;
+    if (node_set_has(&cluster->handback.current, node_id))
+        cluster->handback.since_s = 0;
     node_set_remove(&agreement->nodes, node_id);
     node_set_remove(&agreement->freshness.current, node_id);
     node_set_remove(&cluster->handback.current, node_id);
@@ -194,7 +199,7 @@ static void displace(struct arbiter *a, struct cluster *cluster, const struct me
     struct freshness *freshness = &cluster->agreement.freshness;
 
     emit_cluster_note(a, LOG_NOTICE, cluster, 0,
-                      "node %u ran later than the nodes that get the vote now, so its data may be newer",
+                      "node %u may have run later than the nodes that get the vote now, and have newer data",
                       node_set_lowest(&freshness->current));
     node_set_move(&freshness->displaced, &freshness->current);
     cluster->handback.until_ms = 0;
@@ -213,6 +218,8 @@ static void grow(struct arbiter *a, struct cluster *cluster)
     node_set_intersect(&freshness->current, &cluster->config);
     if (node_set_unite(&freshness->current, &cluster->winner) != Q_OK)
         a->out->failed = true;
+    if (node_set_is_subset(&cluster->config, &freshness->current))
+        freshness->since_s = 0; /* or it would be told to a node that is added later */
     if (node_set_overlap(&freshness->displaced, &cluster->winner))
         node_set_fini(&freshness->displaced);
 }

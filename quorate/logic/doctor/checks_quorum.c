@@ -282,7 +282,7 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
         !fields_has_id(device->cause.line, "current", facts->core.own_id)) {
         struct words current = words_field(&facts->core, device->cause.line, "current");
 
-        SAY(f->short_what, "The arbiter waits for %s, which had quorum last.", current.text);
+        SAY(f->short_what, "The arbiter waits for %s, which may have newer data.", current.text);
         if (facts->services.has_promotable)
             SAY(f->short_remedy, "Stop Pacemaker and corosync here, and then start %s.", current.text);
         else

@@ -90,7 +90,7 @@ bool check_stale(const struct facts *facts, struct finding *f)
     newer = words_chosen(core, is_newer, "and");
     if (!core->quorate || newer.count == 0)
         return false;
-    SAY(f->what, "This node may be stale: %s ran without it, and may have newer data.", newer.text);
+    SAY(f->what, "This node may be stale: %s may have newer data.", newer.text);
     remedy_add(f, "Bring %s back soon. %s", newer.text,
                facts->proxmox.is_here
                    ? "When the nodes meet, one copy of " PROXMOX

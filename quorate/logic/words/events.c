@@ -165,7 +165,7 @@ static const char *explain_loss(const struct cause *why)
         return "The connection to the arbiter was lost.";
     case VOTE_WITHHELD:
         if (why->wait == WAIT_STALE)
-            return "Other nodes had run without this node.";
+            return "Other nodes might have had newer data.";
         return "The other node might still have held the vote under an extended lease.";
     case VOTE_REFUSED:
         return explain_refusal(why->rule);

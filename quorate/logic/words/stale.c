@@ -69,12 +69,18 @@ void stale_add_reason(const char *fields, struct words current, char *text, size
 {
     uint32_t since_s = fields_number(fields, "since");
 
+    if (since_s == 0) {
+        words_add(text, size,
+                  "The arbiter withholds its vote, because %s may have newer data. A node that is new, or "
+                  "has lost its state file, counts as stale.",
+                  current.text);
+        return;
+    }
     words_add(text, size,
               "The arbiter withholds its vote, because %s had quorum last, and may have newer data.",
               current.text);
-    if (since_s != 0)
-        words_add(text, size, " %s had quorum alone from %s UTC on.",
-                  current.count == 1 ? "That node" : "Those nodes", text_utc(since_s).minute);
+    words_add(text, size, " %s had quorum alone from %s UTC on.",
+              current.count == 1 ? "That node" : "Those nodes", text_utc(since_s).minute);
 }
 
 /* Nodes that start together need no vote, and the resource manager may then promote a stale one. */

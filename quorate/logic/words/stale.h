@@ -21,7 +21,7 @@ const char *stale_rule_obstacle(const struct facts *facts);
 /* Appends what happens to a stale node, unless that does not concern this cluster or there is an obstacle. */
 void stale_add_rule(const struct facts *facts, char *text, size_t size);
 
-/* Appends that the `current` nodes of these fields had quorum last, and since when. */
+/* Appends why the arbiter waits for the `current` nodes. They ran alone only if the fields say when. */
 void stale_add_reason(const char *fields, struct words current, char *text, size_t size);
 
 /* Appends in which order to start a cluster that has stopped, if there are `current` nodes. */

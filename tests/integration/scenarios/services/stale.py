@@ -191,7 +191,7 @@ def _check_stale(cluster, restart_arbiter):
     """The first half stops first, and later runs alone."""
     nodes = list(cluster.nodes.values())
     early, late = nodes[: len(nodes) // 2], nodes[len(nodes) // 2 :]
-    warning = f"This node may be stale: {' and '.join(node.host.name for node in late)} ran without it"
+    warning = f"This node may be stale: {' and '.join(node.host.name for node in late)} may have newer data"
 
     def start(some):
         for node in some:
