@@ -303,7 +303,8 @@ void stale_explain_refusal(const struct cluster *cluster, struct verdict *verdic
     fields_add(verdict->cause, "wait=%s", cause_wait_names[WAIT_STALE]);
     cluster_add_current(cluster, verdict->cause);
     snprintf(verdict->reason, sizeof(verdict->reason),
-             "%s %s may have newer data. To continue without that data, run on a waiting node: "
+             "%s %s may have newer data. On a waiting node, run quorate to see how to keep it, or give it up "
+             "with: "
              "quorate confirm-off %s",
              current->count == 1 ? "node" : "nodes", nodes, arguments);
 }

@@ -31,6 +31,7 @@ AFTERMATH_S = 30
 HEARTBEAT_S = 8
 START_S = 90
 START_INTERVAL_S = 5
+UNITS = "pacemaker corosync corosync-qdevice"
 JOBS = 2 * len(os.sched_getaffinity(0))
 """With more clusters at a time, the resource agent is short of CPU, and a promotion takes minutes."""
 
@@ -96,13 +97,29 @@ def wait_served(database):
     check(database.wait(START_S, database.serves), "the service runs")
 
 
-def start_in_order(database, last):
-    """Start the node that stopped last, which our arbiter must name, and the other one when the service runs."""
+def keep_out(database, i):
+    """Step 2 of the guide, which the status of the waiting node must name too: disable the units, then stop them."""
+    if is_ours(database):
+        said = wait_says(database.nodes[i], f"systemctl disable {UNITS}")
+        assert said.index("systemctl disable") < said.index(f"systemctl stop {UNITS}") < said.index("confirm-off"), said
+    database.disabled.add(i)
+    database.stop_units(i)
+
+
+def start_in_order(database, last, other_has_crashed=False):
+    """Steps 3 to 6: start the node that stopped last, which our arbiter must name, and later the other one."""
+    other = 3 - last
     if is_ours(database):
         wait_says(database.lab.the_arbiter, f"start n{last} first")
     database.boot(last)
     database.wait_promoted(last)
-    database.boot(3 - last)
+    if other_has_crashed:
+        lost, _ = database.damage()
+        assert lost <= 1 or not is_ours(database), f"n{last} lacks {lost} rows, so n{other} must not be rebuilt"
+        database.rebuild(other)
+    database.boot(other)
+    database.disabled.discard(other)
+    database.wait_replicating(other)
 
 
 def stop_all(database):
@@ -124,7 +141,7 @@ def wrong_node_first(database, last):
     if database.wait(15, database.cluster.quorate):
         return
     wait_says(database.nodes[3 - last], f"n{last} had quorum last")
-    database.shut_down(3 - last)
+    keep_out(database, 3 - last)
     start_in_order(database, last)
 
 
@@ -149,21 +166,26 @@ def fail_over_and_cut_power(database):
 
 def power_cut(database):
     fail_over_and_cut_power(database)
-    start_in_order(database, 1)
+    start_in_order(database, 1, other_has_crashed=True)
 
 
 def end_fence_loop(database):
-    """n2 starts alone. If it fences itself, the cluster is disabled there, and this returns True."""
+    """n2 starts alone. If it fences itself, it is kept out after its next boot, and this returns True."""
     fail_over_and_cut_power(database)
     database.boot(2)
     database.wait(2)
     check(database.wait(START_S, lambda: database.boot_times or database.serves()), "n2 is fenced, or serves")
-    return database.boot_times.pop(2, None) is not None
+    if not database.boot_times:
+        return False
+    database.wait(START_S, lambda: not database.boot_times)
+    keep_out(database, 2)
+    database.wait(START_S, lambda: not database.boot_times)
+    return True
 
 
 def fence_loop(database):
     if end_fence_loop(database):
-        start_in_order(database, 1)
+        start_in_order(database, 1, other_has_crashed=True)
 
 
 def last_node_is_dead(database):

@@ -10,6 +10,8 @@
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/vote.h"
 
+#define CLUSTER_UNITS "pacemaker corosync corosync-qdevice"
+
 static bool has_device(const struct node_facts *node)
 {
     return node->has_device;
@@ -208,15 +210,32 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
     }
 }
 
+/*
+ * Gives the steps of "Start a cluster that has stopped" in docs/howto/waiting.md. The units are disabled
+ * first, because Pacemaker fences its own node if a stop fails, and the node would then boot and rejoin.
+ * Fencing cuts the power, hence the sync.
+ */
+static void say_how_to_keep_out(const char *current, struct finding *f)
+{
+    remedy_add(f,
+               "This node may be promoted if it meets %s too soon. To keep the latest data, run "
+               "`systemctl disable " CLUSTER_UNITS "; sync` here, and then `systemctl stop " CLUSTER_UNITS
+               "`.",
+               current);
+    remedy_add(f, "Start %s, and wait until the services have fully started there.", current);
+    remedy_add(f,
+               "If this node crashed as the primary, save its data, check the data on %s, and only then "
+               "rebuild this node's copy.",
+               current);
+    remedy_add(f, "Then start the units here, and enable those that were enabled.");
+}
+
 static void say_how_to_end_stale_wait(const struct facts *facts, struct finding *f)
 {
     struct words current = words_field(&facts->core, facts->device.cause.line, "current");
 
     if (facts->services.has_promotable)
-        remedy_add(f,
-                   "Stop Pacemaker and corosync on this node, or it may be promoted when the nodes meet. "
-                   "Switch %s on, and rejoin once the services have fully started there.",
-                   current.text);
+        say_how_to_keep_out(current.text, f);
     else
         remedy_add(f, "Switch %s on, or fix the network.", current.text);
     remedy_add(f, "Going on without %s loses the latest writes, if any service ran there.", current.text);
@@ -284,7 +303,9 @@ static void say_briefly_why_no_quorum(const struct facts *facts, struct finding 
 
         SAY(f->short_what, "The arbiter waits for %s, which may have newer data.", current.text);
         if (facts->services.has_promotable)
-            SAY(f->short_remedy, "Stop Pacemaker and corosync here, and then start %s.", current.text);
+            SAY(f->short_remedy,
+                "Disable and then stop pacemaker, corosync and corosync-qdevice here, before you start %s.",
+                current.text);
         else
             SAY(f->short_remedy, "Start %s.", current.text);
         return;

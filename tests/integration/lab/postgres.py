@@ -56,6 +56,8 @@ class Database:
         """pacemakerd of each node that is on."""
         self.boot_times = {}
         """When each node that has just been fenced starts the cluster again."""
+        self.disabled = set()
+        """The nodes that do not start the cluster when they boot after fencing."""
         self.broken = set()
         """(net, node ID) of each cable that is pulled."""
         self._create(self.nodes[primary], self.nodes[3 - primary])
@@ -88,10 +90,17 @@ class Database:
         )
         subprocess.run(["cp", "-a", primary.host.path("lib", "postgresql"), standby.host.path("lib")], check=True)
         for node in (primary, standby):
-            data = node.host.path("lib", "postgresql", "data")
-            (data / "postgresql.conf").write_text(_SETTINGS.format(home=_HOME, own=node.id, other=3 - node.id))
-            (data / "pg_hba.conf").write_text("local all all trust\nhost all,replication all all trust\n")
-        # PAF first promotes the node that was shut down as a primary, so the other one must have run as a standby.
+            self._configure(node)
+        self._run_as_standby(standby)
+
+    @staticmethod
+    def _configure(node):
+        data = node.host.path("lib", "postgresql", "data")
+        (data / "postgresql.conf").write_text(_SETTINGS.format(home=_HOME, own=node.id, other=3 - node.id))
+        (data / "pg_hba.conf").write_text("local all all trust\nhost all,replication all all trust\n")
+
+    def _run_as_standby(self, standby):
+        """Start and stop the database once, because PAF takes one that has never run as a standby for a primary."""
         standby.host.run(["/usr/bin/install", "-o", "postgres", "/dev/null", f"{_HOME}/data/standby.signal"], ok=True)
         for verb in ("start", "stop"):
             self._run(standby, "pg_ctl", verb, "-D", f"{_HOME}/data", "-l", f"{_HOME}/log", ok=True)
@@ -130,10 +139,31 @@ class Database:
         for i in order:
             self.power_off(i)
 
-    def boot(self, i, with_manager=True):
+    def stop_units(self, i):
+        """Stop the cluster as systemd would. If Pacemaker cannot stop the database, it fences the node meanwhile."""
+        manager = self.managers[i]
+        manager.signal(signal.SIGTERM)
+        assert self.wait(pacemaker.WAIT_S, lambda: not manager.running), f"Pacemaker does not stop on n{i}"
+        if i in self.managers:
+            self.shut_down(i)
+
+    def rebuild(self, i):
+        """Save the data of a node on which the cluster is stopped, and replace it with a copy of the other node's."""
+        node = self.nodes[i]
+        self._plug_in(i)
+        node.host.run(["/usr/bin/mv", f"{_HOME}/data", f"{_HOME}/saved"], ok=True)
+        options = ["--no-sync", "--checkpoint=fast", "-h", f"n{3 - i}", "-D", f"{_HOME}/data"]
+        self._run(node, "pg_basebackup", *options, ok=True)
+        self._configure(node)
+        self._run_as_standby(node)
+
+    def _plug_in(self, i):
         for net in Wires.NETS:
             if (net, i) not in self.broken:
                 self.lab.wires.heal(net, f"n{i}")
+
+    def boot(self, i, with_manager=True):
+        self._plug_in(i)
         self.nodes[i].restart_watcher()
         self.nodes[i].start()
         if with_manager:
@@ -151,7 +181,8 @@ class Database:
                 request.unlink()
             if i in self.boot_times and self.boot_times[i] < time.monotonic():
                 del self.boot_times[i]
-                self.boot(i)
+                if i not in self.disabled:
+                    self.boot(i)
 
     def wait(self, seconds, condition=lambda: False):
         """Let this time pass, or less if the condition comes true. Returns whether it has."""
@@ -179,6 +210,12 @@ class Database:
 
     def serves(self):
         return max(self._acknowledged().values(), default=0) > time.monotonic() - _GAP_S
+
+    def wait_replicating(self, i):
+        """Wait until this standby has every row that has been acknowledged so far."""
+        query = ["-h", _HOME, "-Atc", f"SELECT pg_is_in_recovery() FROM written WHERE id = {max(self._acknowledged())}"]
+        has_row = self.wait(pacemaker.WAIT_S, lambda: self._run(self.nodes[i], "psql", *query).out == "t\n")
+        assert has_row, f"n{i} does not follow the primary"
 
     def damage(self):
         """How many acknowledged rows the primary lacks, and the seconds without service; None if it has not returned."""
