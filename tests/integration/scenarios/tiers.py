@@ -9,7 +9,7 @@ _CHECK = """
     setup_two_nodes backup_and_restore doctor_two_nodes certs_join_from_nothing
     two_ffsplit_lowest two_lms_highest[all_ours] four_ffsplit_lowest arbiter_killed_in_split_ffsplit
     swapped_in_split[our_arbiter] device_isolated_ours_ffsplit device_core_hung_ffsplit_2 core_life_opp_udpu
-    hostile_truncated_messages
+    hostile_truncated_messages readme_starts_an_arbiter_without_root errors_without_root_say_what_to_do
 """
 """The README's commands, and the main accidents. `make check` has to build and run these in four minutes."""
 

@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What a user without root meets after a plain `make`."""
+
+import os
+
+from lab.programs import program
+from packages.system import block
+
+from .. import scenario
+
+_HOME = "/var/lib/home"
+_PROGRAMS = ("corosync-qnetd", "corosync-qnetd-certutil", "corosync-qnetd-tool", "quorate/quorate")
+
+
+def _host_with_a_build(lab):
+    """Return a host on which nothing of ours is installed, and the user nobody has a build."""
+    os.unlink("/usr/libexec/corosync-qnetd-enrol")  # in this sandbox only
+    host = lab.host("laptop", {"arb": 9})
+    host.run(["/usr/bin/install", "-d", "-o", "nobody", _HOME, f"{_HOME}/build"], ok=True)
+    host.run(["/usr/bin/install", *(program(name, "ours") for name in _PROGRAMS), f"{_HOME}/build"], ok=True)
+    return host
+
+
+def _as_nobody(host, script):
+    user = ["/usr/bin/setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]
+    return host.run([*user, "env", "-C", _HOME, f"HOME={_HOME}", "bash", "-ec", script])
+
+
+@scenario()
+def readme_starts_an_arbiter_without_root(lab):
+    """The README's commands work as they stand."""
+    done = _as_nobody(_host_with_a_build(lab), block("README.md", "try") + "\nbuild/corosync-qnetd-tool -H")
+    assert done.status == 0, done
+    assert "*:5403" in done.out
+
+
+@scenario()
+def errors_without_root_say_what_to_do(lab):
+    """Each evident way to start or ask an arbiter fails with advice."""
+    host = _host_with_a_build(lab)
+    assert "with sudo" in _as_nobody(host, "build/corosync-qnetd-tool -l").err
+    host.run(["/usr/bin/rmdir", "/run/corosync-qnetd"], ok=True)
+    assert "Permission denied" in _as_nobody(host, "build/corosync-qnetd -f").err
+    for command in ("corosync-qnetd", "corosync-qnetd-certutil -i", "quorate arbiter --data new"):
+        done = _as_nobody(host, f"build/{command}")
+        assert done.status != 0 and "export QUORATE_DATA=DIR" in done.err, done
