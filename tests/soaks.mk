@@ -132,8 +132,11 @@ soak-image: ## the container image under Docker, in a fresh Debian 13: 10 minute
 	@.ci/debian trixie sh -c 'make packages image ARCHS=$(ARCHITECTURE) && .ci/packages debian-test && \
 	    $(PYTEST) tests/packages/test_image.py'
 
-soak-debian: ## make check and the packages, in a fresh Debian 12 and 13: 20 minutes
-	@for release in bookworm trixie; do .ci/debian $$release make check check-packages || exit; done
+soak-debian: ## the README's commands in a fresh Debian 12 and 13 (RELEASES=...), and on other people's machines: 45 minutes
+	@for release in $(RELEASES); do .ci/debian $$release make check check-packages || exit; done
+	@.ci/debian $(lastword $(RELEASES)) sh -c '.ci/packages arbiter && $(PYTEST) tests/packages/test_machines.py'
+	@.ci/debian sid sh -ec 'sed "s/ sid / experimental /" /etc/apt/sources.list >/etc/apt/sources.list.d/openssl-4.list; \
+	    make deps; apt-get -qq install -t experimental libssl-dev >/dev/null; pkg-config --atleast-version=4 openssl; make demo'
 
 soak-unstable: ## make check, Pacemaker and FIPS mode, in a fresh Debian unstable: 20 minutes
 	@.ci/debian sid sh -c 'make check && .ci/packages pacemaker fips && \

@@ -13,3 +13,11 @@ jobs:
     with:
       command: .ci/run
       minutes: 40
+  # The README's commands on a machine that is not Debian, and has a lot installed already.
+  ubuntu:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - run: sudo make demo
+      - run: sudo make check CI=true

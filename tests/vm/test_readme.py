@@ -32,8 +32,10 @@ def read_pages():
 
 
 def follow(machine, commands):
-    """Run a page's commands unchanged, and say yes when apt asks."""
-    return machine.must(commands.replace("apt install", "apt install -y -o Dpkg::Options::=--force-confdef"))
+    """Run a page's commands unchanged, and say yes when apt asks. The administrator has a strict umask."""
+    return machine.must(
+        "umask 077\n" + commands.replace("apt install", "apt install -y -o Dpkg::Options::=--force-confdef")
+    )
 
 
 def wait_shows(node, command, sample):
