@@ -157,8 +157,9 @@ static int read_configuration(const struct core_settings *settings, struct confi
                  "set transport: knet, crypto_cipher: aes256 and crypto_hash: sha256 in the totem section");
     if (chdir(loaded->config.system.state_dir) == 0)
         return 0;
-    (void)q_fail(&why, Q_ERR_IO, "Cannot chdir to state directory %s. %s", loaded->config.system.state_dir,
-                 strerror(errno));
+    (void)q_fail(&why, Q_ERR_IO,
+                 "system.state_dir %s cannot be entered: %s; create the directory, or name one that exists",
+                 loaded->config.system.state_dir, strerror(errno));
     return fail(EXIT_STATE_DIRECTORY, why.text);
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define NOTHING CONF_EVENT_ERROR
+#define UNCLOSED "the file ends inside a section"
 
 void conf_reader_init(struct conf_reader *reader, const void *text, size_t size)
 {
@@ -52,7 +53,7 @@ static enum conf_event read_section(struct conf_reader *reader, const char *line
 {
     if (bracket == line) {
         reader->name[0] = '\0';
-        return fail(reader, CONF_EVENT_SECTION, "Missing section name before opening bracket '{'",
+        return fail(reader, CONF_EVENT_SECTION, "this section has no name",
                     "write the section's name before the bracket");
     }
     copy_trimmed(reader->name, line, (size_t)(bracket - line), ':');
@@ -60,8 +61,7 @@ static enum conf_event read_section(struct conf_reader *reader, const char *line
         strcpy(reader->name, ":"); /* as the upstream daemon has it */
     if (bracket[1] != '\0')
         return fail(
-            reader, strchr(bracket, '}') == NULL ? CONF_EVENT_SECTION : NOTHING,
-            "Extra characters after opening bracket '{'",
+            reader, strchr(bracket, '}') == NULL ? CONF_EVENT_SECTION : NOTHING, "text follows the '{'",
             "nothing may follow the bracket, not even a comment, and a value cannot contain a bracket");
     return enter(reader, CONF_EVENT_SECTION);
 }
@@ -79,11 +79,9 @@ static enum conf_event read_end(struct conf_reader *reader, const char *line)
 {
     if (strcmp(line, "}") != 0)
         return fail(reader, reader->depth > 0 ? CONF_EVENT_END : NOTHING,
-                    "Extra characters before or after closing bracket '}'",
-                    "put the bracket on a line of its own");
+                    "the '}' shares its line with other text", "put the bracket on a line of its own");
     if (reader->depth == 0)
-        return fail(reader, NOTHING, "Unexpected closing brace",
-                    "no section is open here; there is one closing bracket too many before this one");
+        return fail(reader, NOTHING, "this '}' closes no section", "remove it, or a surplus one above it");
     return enter(reader, CONF_EVENT_END);
 }
 
@@ -98,11 +96,11 @@ static bool read_line(struct conf_reader *reader, char line[CONF_LINE_MAX + 1])
     reader->next = newline == NULL ? reader->end : newline + 1;
     reader->line++;
     if (size > CONF_LINE_MAX) {
-        fail(reader, NOTHING, "Line too long", "lines, including comments, are limited to 510 characters");
+        fail(reader, NOTHING, "this line exceeds 510 characters", "shorten it, even if it is a comment");
         return false;
     }
     if (memchr(start, '\0', size) != NULL) {
-        fail(reader, NOTHING, "Line contains a NUL byte", "the file must be plain text");
+        fail(reader, NOTHING, "this line contains a NUL byte", "the file must be plain text");
         return false;
     }
     while (size > 0 && (is_blank(start[size - 1]) || start[size - 1] == '\r'))
@@ -115,8 +113,8 @@ static enum conf_event read_end_of_text(struct conf_reader *reader)
 {
     if (reader->depth == 0)
         return CONF_EVENT_END_OF_TEXT;
-    if (reader->error == NULL || strcmp(reader->error, "Missing closing brace") != 0)
-        return fail(reader, NOTHING, "Missing closing brace", "a section that was opened is never closed");
+    if (reader->error == NULL || strcmp(reader->error, UNCLOSED) != 0)
+        return fail(reader, NOTHING, UNCLOSED, "add the missing '}'");
     return enter(reader, CONF_EVENT_END);
 }
 
@@ -144,6 +142,6 @@ enum conf_event conf_reader_next(struct conf_reader *reader)
         return read_key(reader, line, found);
     if (strchr(line, '}') != NULL)
         return read_end(reader, line);
-    return fail(reader, NOTHING, "Line is not opening or closing section or key value",
+    return fail(reader, NOTHING, "this line has neither a colon nor a bracket",
                 "write \"key: value\", \"section {\" or \"}\"");
 }

@@ -42,10 +42,9 @@ enum conf_fact_kind {
 
 struct conf_fact {
     bool found;
-    bool no_answer;   /* not found because the name service did not answer */
-    int error_number; /* why not found; 0: not known */
-    uint64_t number;  /* id or size */
-    char *text;       /* found: the host name; otherwise the reason, as the upstream daemon words it; or "" */
+    bool no_answer;  /* not found because the name service did not answer */
+    uint64_t number; /* id or size */
+    char *text;      /* found: the host name; otherwise the reason, as the upstream daemon words it; or "" */
     struct conf_address *addresses;
     size_t address_count;
 };

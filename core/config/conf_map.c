@@ -77,8 +77,8 @@ struct conf_place conf_map_place(const struct conf_map *map, const char *key)
         map == NULL || key == NULL ? NULL : (const struct origin *)name_tree_find(&map->origins, key);
 
     if (origin == NULL)
-        return (struct conf_place){.key = key};
-    return (struct conf_place){origin->file, origin->line, key};
+        return (struct conf_place){.file = NULL};
+    return (struct conf_place){origin->file, origin->line};
 }
 
 static bool note_origin(struct map_reading *r, const char *name, uint32_t line)
@@ -102,30 +102,36 @@ static bool note_origin(struct map_reading *r, const char *name, uint32_t line)
 /* ---- findings ---- */
 
 /* An error in the current line. */
-#define fail(r, key, advice, ...)                                                                            \
-    conf_report_add((r)->report, LOG_ERR, CONF_STAGE_PARSER,                                                 \
-                    (struct conf_place){(r)->file, (r)->reader.line, key}, advice, __VA_ARGS__)
+#define fail(r, advice, ...)                                                                                 \
+    conf_report_add((r)->report, LOG_ERR, CONF_STAGE_READ, (struct conf_place){(r)->file, (r)->reader.line}, \
+                    advice, __VA_ARGS__)
+
+/*
+ * Reports a name that cmap refuses, up to its first invalid character. If the colon after a key was
+ * forgotten, the rest is the key's value, which may be a secret.
+ */
+static void fail_about_name(struct map_reading *r, const char *name)
+{
+    int length = (int)strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-/:");
+
+    fail(r, "write \"key: value\", with a full name of 3 to 255 letters, digits and . _ - /",
+         "\"%.*s%s\" cannot be the name of a key", length, name, name[length] != '\0' ? "..." : "");
+}
 
 /* ---- storing ---- */
 
 static void store_value(struct map_reading *r, const char *name, struct cmap_value value, uint32_t line)
 {
     enum cs_error error = cmap_store_set(&r->map->keys, name, value, NULL);
-    const char *why;
 
-    if (error == CS_ERROR_OK) {
+    if (error == CS_ERROR_OK)
         r->no_memory |= !note_origin(r, name, line);
-        return;
-    }
-    if (error == CS_ERROR_NO_MEMORY) {
+    else if (error == CS_ERROR_NO_MEMORY)
         r->no_memory = true;
-        return;
-    }
-    why = error == CS_ERROR_NAME_TOO_LONG  ? "CS_ERR_NAME_TOO_LONG"
-          : error == CS_ERROR_NO_RESOURCES ? "CS_ERR_NO_RESOURCES"
-                                           : "CS_ERR_INVALID_PARAM";
-    fail(r, NULL, "a key's full name must have 3 to 255 characters from A-Z a-z 0-9 . _ - / :",
-         "Can't store key \"%s\" into icmap, returned error is %s", name, why);
+    else if (error == CS_ERROR_NO_RESOURCES)
+        fail(r, "remove the keys that are not needed", "there is no room for the key %s", name);
+    else
+        fail_about_name(r, name);
 }
 
 /* Text or number, as `type` says; a number has been checked before. */
@@ -148,8 +154,8 @@ static void hold(struct map_reading *r, const char *key, const char *value)
 
     if (++r->held_count > HELD_MAX) {
         if (r->held_count == HELD_MAX + 1)
-            fail(r, NULL, "spread them over several sections", "Section \"%s\" has more than %d keys",
-                 r->path, HELD_MAX);
+            fail(r, "spread them over several sections", "section \"%s\" has more than %d keys", r->path,
+                 HELD_MAX);
         return;
     }
     held = calloc(1, sizeof(*held) + strlen(key) + strlen(value) + 2);
@@ -200,8 +206,8 @@ static void end_logger_subsys(struct map_reading *r)
     char prefix[NAME_SIZE];
 
     if (subsys == NULL) {
-        fail(r, NULL, "name the subsystem, as in \"subsys: TOTEM\"",
-             "No subsys key in logger_subsys directive");
+        fail(r, "name the subsystem, as in \"subsys: TOTEM\"",
+             "this logger_subsys section lacks the key subsys");
         return;
     }
     snprintf(prefix, sizeof(prefix), "logging.logger_subsys.%s", subsys);
@@ -215,7 +221,8 @@ static void end_logging_daemon(struct map_reading *r)
     char prefix[NAME_SIZE];
 
     if (name == NULL) {
-        fail(r, NULL, "name the daemon, as in \"name: corosync\"", "No name key in logging_daemon directive");
+        fail(r, "name the daemon, as in \"name: corosync\"",
+             "this logging_daemon section lacks the key name");
         return;
     }
     if (strcmp(name, "corosync") == 0 && subsys == NULL)
@@ -259,9 +266,8 @@ static void read_account(struct map_reading *r, enum conf_fact_kind kind, const 
     if (account == NULL)
         return;
     if (!account->found) {
-        fail(r, NULL, is_user ? "give the name or number of a user" : "give the name or number of a group",
-             "The '%s' %s is not found in /etc/%s, please read the documentation.", value,
-             is_user ? "user" : "group", is_user ? "passwd" : "group");
+        fail(r, "create it, or give its number", "uidgid.%s is \"%s\", but this host has no such %s",
+             is_user ? "uid" : "gid", value, is_user ? "user" : "group");
         return;
     }
     snprintf(name, sizeof(name), "uidgid.config.%s.%" PRIu64, is_user ? "uid" : "gid", account->number);
@@ -287,20 +293,18 @@ static bool check_value(struct map_reading *r, enum conf_section section, const 
                         const char *name)
 {
     enum cmap_type type = conf_value_type(section, key);
-    struct q_failure why;
-    char text[64];
+    char allowed[256];
     uint64_t number;
 
-    if (conf_word_is_wrong(section, key, value, r->facts, &why)) {
-        fail(r, name, NULL, "%s", why.text);
+    if (conf_word_is_wrong(section, key, value, r->facts, allowed, sizeof(allowed))) {
+        fail(r, NULL, "%s cannot be \"%s\"; use %s", name, value, allowed);
         return false;
     }
     if (type == CMAP_TEXT || conf_parse_integer(value, type, &number))
         return true;
-    conf_integer_range(type, text, sizeof(text));
-    fail(r, NULL, "give a decimal number and nothing else",
-         "Value of key \"%s\" is expected to be integer in range (%s), but \"%s\" was given", name, text,
-         value);
+    conf_integer_range(type, allowed, sizeof(allowed));
+    fail(r, NULL, "%s cannot be \"%s\"; use a whole number from %s, with nothing after it", name, value,
+         allowed);
     return false;
 }
 
@@ -313,8 +317,7 @@ static bool name_key(struct map_reading *r, enum conf_section section, const cha
         snprintf(name, NAME_SIZE, "%s%s%s", r->path, r->path[0] == '\0' ? "" : ".", key);
     if (strlen(r->path) + 1 + strlen(key) <= CONF_PATH_MAX)
         return true;
-    fail(r, NULL, "the full name, including all sections, is limited to 254 characters",
-         "New key makes total cmap path too long");
+    fail(r, "shorten it", "the name of this key, with its sections, exceeds %d characters", CONF_PATH_MAX);
     return false;
 }
 
@@ -326,8 +329,7 @@ static void read_key(struct map_reading *r)
     char name[NAME_SIZE];
 
     if (r->is_uidgid_file && section != CONF_UIDGID) {
-        fail(r, NULL, "files of uidgid.d contain uidgid sections and nothing else",
-             "uidgid: Only uid and gid are allowed items");
+        fail(r, "move it into one, or to corosync.conf", "this key is outside a uidgid section");
         return;
     }
     if (!name_key(r, section, key, name) || !check_value(r, section, key, value, name))
@@ -340,7 +342,7 @@ static void read_key(struct map_reading *r)
         if (strcmp(key, "memberaddr") == 0)
             hold(r, key, value);
         else
-            fail(r, name, NULL, "Only memberaddr is allowed in member section");
+            fail(r, "use memberaddr", "%s is an unknown key", name);
         break;
     case CONF_LOGGER_SUBSYS:
     case CONF_LOGGING_DAEMON:
@@ -352,7 +354,7 @@ static void read_key(struct map_reading *r)
         else if (strcmp(key, "gid") == 0)
             read_account(r, CONF_FACT_GROUP, value);
         else
-            fail(r, name, NULL, "uidgid: Only uid and gid are allowed items");
+            fail(r, "use uid or gid", "%s is an unknown key", name);
         break;
     case CONF_TOP:
     case CONF_TOTEM:
@@ -379,18 +381,17 @@ static bool check_section(struct map_reading *r, enum conf_section outer, const 
     if (name[0] == '\0')
         return false; /* the grammar has reported it */
     if (r->is_uidgid_file && strcmp(name, "uidgid") != 0) {
-        fail(r, NULL, "files of uidgid.d contain uidgid sections and nothing else",
-             "uidgid: Can't add subsection different than uidgid");
+        fail(r, "move it to corosync.conf", "section \"%s\" does not belong in uidgid.d", name);
         return false;
     }
     if (!conf_section_may_nest(outer)) {
-        fail(r, NULL, "a bracket before it may be missing", "Section \"%s\" cannot be inside section \"%s\"",
-             name, r->path);
+        fail(r, "a bracket before it may be missing", "section \"%s\" cannot be inside section \"%s\"", name,
+             r->path);
         return false;
     }
     if (strlen(r->path) + 1 + strlen(name) > CONF_PATH_MAX) {
-        fail(r, NULL, "a key's full name, including all sections, is limited to 254 characters",
-             "Start of section makes total cmap path too long");
+        fail(r, "shorten it", "the name of this section, with those around it, exceeds %d characters",
+             CONF_PATH_MAX);
         return false;
     }
     return true;
@@ -456,7 +457,7 @@ static void read_events(struct map_reading *r)
                 read_key(r);
             break;
         case CONF_EVENT_ERROR:
-            fail(r, NULL, r->reader.advice, "%s", r->reader.error);
+            fail(r, r->reader.advice, "%s", r->reader.error);
             break;
         case CONF_EVENT_END_OF_TEXT:
             assert(r->depth == 0 && r->ignored_depth == 0 && r->held == NULL);

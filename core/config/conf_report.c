@@ -16,7 +16,6 @@ void conf_report_init(struct conf_report *report)
 static void finding_fini(struct conf_finding *finding)
 {
     free(finding->file);
-    free(finding->key);
     free(finding->text);
     free(finding->advice);
 }
@@ -53,8 +52,8 @@ void conf_report_add(struct conf_report *report, int severity, enum conf_stage s
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    if (!copy(&finding.file, place.file) || !copy(&finding.key, place.key) || !copy(&finding.text, text) ||
-        !copy(&finding.advice, advice) || !ARRAY_HAS_ROOM(report->items, report->count, report->capacity)) {
+    if (!copy(&finding.file, place.file) || !copy(&finding.text, text) || !copy(&finding.advice, advice) ||
+        !ARRAY_HAS_ROOM(report->items, report->count, report->capacity)) {
         finding_fini(&finding);
         report->no_memory = true;
         return;
@@ -79,9 +78,7 @@ static int exit_status(enum conf_stage stage)
         return 16;
     case CONF_STAGE_SERVICE:
         return 20;
-    case CONF_STAGE_PARSER:
     case CONF_STAGE_READ:
-    case CONF_STAGE_CHECK:
         break;
     }
     return 8;
@@ -111,25 +108,12 @@ static void append(char *text, size_t size, const char *format, ...)
 
 void conf_finding_text(const struct conf_finding *finding, char *text, size_t size)
 {
-    bool has_place = finding->stage != CONF_STAGE_PARSER && finding->file != NULL;
-
     text[0] = '\0';
-    if (finding->severity == LOG_ERR && finding->stage == CONF_STAGE_PARSER)
-        append(text, size, "parser error: %s:%u: ", finding->file, finding->line);
-    else if (finding->severity == LOG_ERR &&
-             (finding->stage == CONF_STAGE_LOGGING || finding->stage == CONF_STAGE_CHECK))
-        append(text, size, "parse error in config: ");
+    if (finding->file != NULL && finding->line > 0)
+        append(text, size, "%s:%u: ", finding->file, finding->line);
+    else if (finding->file != NULL)
+        append(text, size, "%s: ", finding->file);
     append(text, size, "%s", finding->text);
-    if (!has_place && finding->key == NULL && finding->advice == NULL)
-        return;
-    append(text, size, " [");
-    if (has_place)
-        append(text, size, "%s:", finding->file);
-    if (has_place && finding->line > 0)
-        append(text, size, "%u:", finding->line);
-    if (finding->key != NULL)
-        append(text, size, "%s%s", has_place ? " " : "", finding->key);
     if (finding->advice != NULL)
-        append(text, size, "%s%s", finding->key != NULL ? ": " : has_place ? " " : "", finding->advice);
-    append(text, size, "]");
+        append(text, size, "; %s", finding->advice);
 }

@@ -2,9 +2,8 @@
 /*
  * Collects the errors and warnings about a configuration, for the log or for `-t`. Pure.
  *
- * Each has upstream's wording, because people and scripts search for that, followed by its location and a
- * remedy. They are in the order in which upstream's daemon finds them, so the first error and the exit status
- * match.
+ * Each names the key and its value, and says what to do. They are in the order in which upstream's daemon
+ * finds them, so the subject of the first error and the exit status match.
  */
 #ifndef QUORATE_CORE_CONFIG_CONF_REPORT_H
 #define QUORATE_CORE_CONFIG_CONF_REPORT_H
@@ -17,29 +16,25 @@
 #define CONF_FINDINGS_MAX 100 /* more are only counted */
 #define CONF_FINDING_TEXT_SIZE 2048
 
-/* How the upstream daemon words it, and with which status it ends (docs/spec/corosync-conf.md sections 1 and
- * 8). */
+/* The part of the start that fails, which decides the exit status (docs/spec/corosync-conf.md section 1). */
 enum conf_stage {
-    CONF_STAGE_PARSER,  /* "parser error: FILE:LINE: ...", 8 */
-    CONF_STAGE_LOGGING, /* "parse error in config: ...", 7 */
-    CONF_STAGE_STATE,   /* as it is, 16: the state directory */
-    CONF_STAGE_READ,    /* as it is, 8 */
-    CONF_STAGE_CHECK,   /* "parse error in config: ...", 8 */
-    CONF_STAGE_SERVICE  /* as it is, 20: votequorum refuses to start; not looked at by -t */
+    CONF_STAGE_LOGGING, /* 7: the logging settings */
+    CONF_STAGE_READ,    /* 8: the syntax, and most settings */
+    CONF_STAGE_STATE,   /* 16: the state directory */
+    CONF_STAGE_SERVICE  /* 20: the quorum settings */
 };
 
 /* A position in the configuration. */
 struct conf_place {
     const char *file; /* NULL: nowhere in particular */
     uint32_t line;    /* 0: not in one line */
-    const char *key;  /* the cmap key; NULL: none */
 };
 
 struct conf_finding {
     int severity; /* LOG_ERR or LOG_WARNING */
     enum conf_stage stage;
     uint32_t line;
-    char *file, *key; /* or NULL */
+    char *file; /* or NULL */
     char *text;
     char *advice; /* or NULL */
 };
@@ -56,7 +51,7 @@ struct conf_report {
 void conf_report_init(struct conf_report *report);
 void conf_report_fini(struct conf_report *report);
 
-/* advice: a sentence, or NULL. */
+/* Adds a finding. The text names the key; `advice` (may be NULL) continues it after a semicolon. */
 void conf_report_add(struct conf_report *report, int severity, enum conf_stage stage, struct conf_place place,
                      const char *advice, const char *format, ...) __attribute__((format(printf, 6, 7)));
 
@@ -66,7 +61,7 @@ const struct conf_finding *conf_report_first_error(const struct conf_report *rep
 int conf_report_exit_status(const struct conf_report *report);
 
 /*
- * One line: the upstream daemon's sentence, then the place and the advice in brackets, where they add to it.
+ * Writes the finding as "FILE:LINE: TEXT; ADVICE", without the parts that it lacks.
  * Always terminated. It may contain bytes from the file: the caller makes it printable.
  */
 void conf_finding_text(const struct conf_finding *finding, char *text, size_t size);

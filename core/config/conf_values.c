@@ -196,7 +196,7 @@ void conf_integer_range(enum cmap_type type, char *text, size_t size)
 {
     struct range range = range_of(type);
 
-    snprintf(text, size, "%" PRId64 "..%" PRIu64, range.minimum, range.maximum);
+    snprintf(text, size, "%" PRId64 " to %" PRIu64, range.minimum, range.maximum);
 }
 
 /* ---- words ---- */
@@ -216,11 +216,12 @@ static bool is_one_of(const char *value, const char *const *words)
     return false;
 }
 
-/* "Should be a, b or c" */
+/* Writes the words as "a, b or c". */
 static void list_words(const char *const *words, char *text, size_t size)
 {
-    size_t length = strlen(text);
+    size_t length = 0;
 
+    text[0] = '\0';
     for (size_t i = 0; words[i] != NULL && length < size; i++) {
         const char *glue = i == 0 ? "" : words[i + 1] == NULL ? " or " : ", ";
         length += (size_t)snprintf(text + length, size - length, "%s%s", glue, words[i]);
@@ -228,26 +229,22 @@ static void list_words(const char *const *words, char *text, size_t size)
 }
 
 bool conf_word_is_wrong(enum conf_section section, const char *key, const char *value,
-                        const struct conf_facts *facts, struct q_failure *why)
+                        const struct conf_facts *facts, char *allowed, size_t size)
 {
     const struct {
         enum conf_section section;
         const char *key;
         const char *const *words;
-        const char *sentence;
-        bool is_list; /* the words follow the sentence */
     } rules[] = {
-        {CONF_TOTEM, "ip_version", ip_versions, "Invalid ip_version type", false},
-        {CONF_TOTEM, "crypto_model", facts->crypto_models, "Invalid crypto model. Should be ", true},
-        {CONF_TOTEM, "crypto_cipher", ciphers, "Invalid cipher type. Should be ", true},
-        {CONF_TOTEM, "crypto_hash", hashes, "Invalid hash type. Should be ", true},
-        {CONF_TOTEM, "knet_compression_model", facts->compression_models,
-         "Invalid compression model. Should be ", true},
-        {CONF_SYSTEM, "qb_ipc_type", ipc_types, "Invalid system.qb_ipc_type", false},
-        {CONF_SYSTEM, "sched_rr", yes_no, "Invalid system.sched_rr value", false},
-        {CONF_SYSTEM, "move_to_root_cgroup", yes_no_auto, "Invalid system.move_to_root_cgroup", false},
-        {CONF_SYSTEM, "allow_knet_handle_fallback", yes_no, "Invalid system.allow_knet_handle_fallback",
-         false},
+        {CONF_TOTEM, "ip_version", ip_versions},
+        {CONF_TOTEM, "crypto_model", facts->crypto_models},
+        {CONF_TOTEM, "crypto_cipher", ciphers},
+        {CONF_TOTEM, "crypto_hash", hashes},
+        {CONF_TOTEM, "knet_compression_model", facts->compression_models},
+        {CONF_SYSTEM, "qb_ipc_type", ipc_types},
+        {CONF_SYSTEM, "sched_rr", yes_no},
+        {CONF_SYSTEM, "move_to_root_cgroup", yes_no_auto},
+        {CONF_SYSTEM, "allow_knet_handle_fallback", yes_no},
     };
 
     for (size_t i = 0; i < ARRAY_COUNT(rules); i++) {
@@ -255,9 +252,7 @@ bool conf_word_is_wrong(enum conf_section section, const char *key, const char *
             continue;
         if (is_one_of(value, rules[i].words))
             return false;
-        (void)q_fail(why, Q_ERR_INVALID, "%s", rules[i].sentence);
-        if (rules[i].is_list)
-            list_words(rules[i].words, why->text, sizeof(why->text));
+        list_words(rules[i].words, allowed, size);
         return true;
     }
     return false;

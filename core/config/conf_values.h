@@ -45,11 +45,11 @@ bool conf_interface_key_is_known(const char *key);
 bool conf_parse_integer(const char *text, enum cmap_type type, uint64_t *number);
 /* A DSCP of 0 to 63 as a number or by its name in lower case (RFC 2474, 2597, 3246). */
 bool conf_parse_dscp(const char *text, uint8_t *dscp);
-/* "-128..127" and so on. */
+/* Writes the range of the type, such as "-128 to 127". */
 void conf_integer_range(enum cmap_type type, char *text, size_t size);
 
-/* Writes the upstream daemon's sentence if the value is not one of the words allowed for the key. */
+/* Tells whether the key takes only certain words and the value is none of them. If so, lists those words. */
 bool conf_word_is_wrong(enum conf_section section, const char *key, const char *value,
-                        const struct conf_facts *facts, struct q_failure *why);
+                        const struct conf_facts *facts, char *allowed, size_t size);
 
 #endif

@@ -38,8 +38,12 @@ const char *config_text(struct config_reading *r, const char *key);
  */
 const struct conf_address *config_resolve(struct config_reading *r, const char *text, bool *is_wanted);
 
-/* Reports a name or address that config_resolve could not resolve. what: "node", "bindnet", "mcast". */
-void config_fail_address(struct config_reading *r, const char *key, const char *what, const char *text);
+/* Reports a name or address that config_resolve could not resolve. */
+void config_fail_address(struct config_reading *r, const char *key, const char *text);
+
+/* Reports that the key cannot have this text. */
+void config_fail_word(struct config_reading *r, enum conf_stage stage, const char *key, const char *text,
+                      const char *advice);
 
 void config_read_logging(struct config_reading *r);
 void config_read_nodes(struct config_reading *r);

@@ -24,8 +24,8 @@ static uint64_t number_or(struct config_reading *r, size_t link, const char *key
 
 /* ---- this node's own addresses ---- */
 
-/* Sets *address and *kept_text if `text` (may be NULL) resolves. `what`: as for config_fail_address. */
-static void set_address(struct config_reading *r, const char *key, const char *what, const char *text,
+/* Sets *address and *kept_text if `text` (may be NULL) resolves. */
+static void set_address(struct config_reading *r, const char *key, const char *text,
                         struct conf_address *address, const char **kept_text)
 {
     bool is_wanted = true;
@@ -35,7 +35,7 @@ static void set_address(struct config_reading *r, const char *key, const char *w
         *address = *found;
         *kept_text = config_keep(r, text);
     } else if (!is_wanted) {
-        config_fail_address(r, key, what, text);
+        config_fail_address(r, key, text);
     }
 }
 
@@ -50,7 +50,7 @@ void config_read_local_addresses(struct config_reading *r)
         struct core_link *l = &r->config->links[link];
         char key[CMAP_NAME_MAX + 1];
         snprintf(key, sizeof(key), "nodelist.node.%u.ring%zu_addr", node->position, link);
-        set_address(r, key, "bindnet", node->address_texts[link], &l->local, &l->local_text);
+        set_address(r, key, node->address_texts[link], &l->local, &l->local_text);
     }
 }
 
@@ -92,16 +92,13 @@ static void warn_of_old_keys(struct config_reading *r)
     for (size_t link = 0; link < CORE_LINKS_MAX; link++) {
         const char *member;
         if (cmap_store_text(r->keys, link_key(link, "bindnetaddr", name)) != NULL && has_nodelist)
-            config_warn(r, name, "migrate to the nodelist",
-                        "interface section bindnetaddr is used together with nodelist. "
-                        "Nodelist one is going to be used.");
+            config_warn(r, name, "remove it",
+                        "%s is ignored wherever the nodelist gives this node an address", name);
         link_key(link, "member.", name);
         member = cmap_store_next(r->keys, name, "", &value);
-        if (member != NULL && has_nodelist)
-            config_warn(r, member, "migrate to the nodelist",
-                        "member section is used together with nodelist. Members ignored.");
-        else if (member != NULL)
-            config_warn(r, member, "migrate to the nodelist", "member section is deprecated.");
+        if (member != NULL)
+            config_warn(r, member, "list the nodes only in the nodelist", "%s is obsolete, and is ignored",
+                        member);
     }
 }
 
@@ -113,9 +110,9 @@ static void read_section(struct config_reading *r, size_t link)
 
     text = cmap_store_text(r->keys, link_key(link, "bindnetaddr", name));
     if (l->local.family == 0)
-        set_address(r, name, "bindnet", text, &l->local, &l->local_text);
+        set_address(r, name, text, &l->local, &l->local_text);
     text = cmap_store_text(r->keys, link_key(link, "mcastaddr", name));
-    set_address(r, name, "mcast", text, &l->multicast, &l->multicast_text);
+    set_address(r, name, text, &l->multicast, &l->multicast_text);
     text = cmap_store_text(r->keys, link_key(link, "broadcast", name));
     l->is_broadcast = text != NULL && strcmp(text, "yes") == 0;
     text = cmap_store_text(r->keys, link_key(link, "knet_transport", name));
@@ -124,7 +121,7 @@ static void read_section(struct config_reading *r, size_t link)
         config_warn(r, name, "replace this link with one that uses udp",
                     "with sctp, the ring is not secure, even if it is encrypted");
     if (text != NULL && !l->is_sctp && strcmp(text, "udp") != 0)
-        config_fail(r, CONF_STAGE_READ, name, NULL, "Unrecognised knet_transport. expected 'udp' or 'sctp'");
+        config_fail_word(r, CONF_STAGE_READ, name, text, "use udp or sctp");
 }
 
 void config_read_interfaces(struct config_reading *r)

@@ -35,7 +35,6 @@ struct rule {
     const struct word *words;
     size_t word_count;
     bool any_case;
-    const char *sentence; /* NULL: "unknown value for KEY" */
 };
 
 static void read_word(struct config_reading *r, const char *prefix, const struct rule *rule, int *number)
@@ -57,23 +56,20 @@ static void read_word(struct config_reading *r, const char *prefix, const struct
         snprintf(allowed + length, sizeof(allowed) - length, "%s%s", i == 0 ? "use one of: " : ", ",
                  rule->words[i].text);
     }
-    if (rule->sentence != NULL)
-        config_fail(r, CONF_STAGE_LOGGING, name, allowed, "%s.", rule->sentence);
-    else
-        config_fail(r, CONF_STAGE_LOGGING, name, allowed, "unknown value for %s.", rule->key);
+    config_fail_word(r, CONF_STAGE_LOGGING, name, text, allowed);
 }
 
-#define RULE(key, words, any_case, sentence)                                                                 \
+#define RULE(key, words, any_case)                                                                           \
     &(const struct rule)                                                                                     \
     {                                                                                                        \
-        key, words, ARRAY_COUNT(words), any_case, sentence                                                   \
+        key, words, ARRAY_COUNT(words), any_case                                                             \
     }
 
 static void read_switch(struct config_reading *r, const char *prefix, const char *key, bool *value)
 {
     int number = *value;
 
-    read_word(r, prefix, RULE(key, switches, false, NULL), &number);
+    read_word(r, prefix, RULE(key, switches, false), &number);
     *value = number;
 }
 
@@ -90,8 +86,8 @@ static void read_log_file(struct config_reading *r, const char *prefix, struct c
     target->logfile = path;
     fact = conf_facts_ask(r->facts, CONF_FACT_LOG_FILE, path);
     if (fact != NULL && !fact->found)
-        config_fail(r, CONF_STAGE_LOGGING, name, "name a file in a directory that exists",
-                    "Can't open logfile '%s' for reason: %s (%d).", path, fact->text, fact->error_number);
+        config_fail(r, CONF_STAGE_LOGGING, name, "name a writable file in a directory that exists",
+                    "%s %s cannot be opened: %s", name, path, fact->text);
 }
 
 static void warn_of_old_key(struct config_reading *r, const char *prefix, const char *key, const char *now)
@@ -111,18 +107,14 @@ static void read_target(struct config_reading *r, const char *prefix, struct cor
     warn_of_old_key(r, prefix, "syslog_level", "syslog_priority");
     read_switch(r, prefix, "to_stderr", &target->to_stderr);
     read_switch(r, prefix, "to_syslog", &target->to_syslog);
-    read_word(r, prefix, RULE("syslog_facility", facilities, false, "unknown syslog facility specified"),
-              &target->syslog_facility);
-    read_word(r, prefix, RULE("syslog_level", priorities, true, "unknown syslog level specified"),
-              &target->syslog_priority);
-    read_word(r, prefix, RULE("syslog_priority", priorities, true, "unknown syslog priority specified"),
-              &target->syslog_priority);
+    read_word(r, prefix, RULE("syslog_facility", facilities, false), &target->syslog_facility);
+    read_word(r, prefix, RULE("syslog_level", priorities, true), &target->syslog_priority);
+    read_word(r, prefix, RULE("syslog_priority", priorities, true), &target->syslog_priority);
     read_log_file(r, prefix, target);
     read_switch(r, prefix, "to_file", &target->to_logfile);
     read_switch(r, prefix, "to_logfile", &target->to_logfile);
-    read_word(r, prefix, RULE("logfile_priority", priorities, true, "unknown logfile priority specified"),
-              &target->logfile_priority);
-    read_word(r, prefix, RULE("debug", debugs, false, NULL), &debug);
+    read_word(r, prefix, RULE("logfile_priority", priorities, true), &target->logfile_priority);
+    read_word(r, prefix, RULE("debug", debugs, false), &debug);
     target->debug = (enum core_debug)debug;
 }
 
@@ -132,10 +124,10 @@ static void read_format(struct config_reading *r)
     int timestamp = CORE_TIMESTAMP_HIRES;
     int unused; /* these keys are checked, but have no effect */
 
-    read_word(r, "logging.", RULE("fileline", on_off, false, NULL), &unused);
-    read_word(r, "logging.", RULE("function_name", on_off, false, NULL), &unused);
-    read_word(r, "logging.", RULE("timestamp", timestamps, false, NULL), &timestamp);
-    read_word(r, "logging.", RULE("blackbox", on_off, false, NULL), &unused);
+    read_word(r, "logging.", RULE("fileline", on_off, false), &unused);
+    read_word(r, "logging.", RULE("function_name", on_off, false), &unused);
+    read_word(r, "logging.", RULE("timestamp", timestamps, false), &timestamp);
+    read_word(r, "logging.", RULE("blackbox", on_off, false), &unused);
     logging->timestamp = (enum core_timestamp)timestamp;
 }
 

@@ -9,9 +9,7 @@
 
 #define ERROR_MESSAGE "config.reload_error_message" /* as corosync 3.1.9 and later have it */
 
-#define RECREATE                                                                                             \
-    "To reconfigure an interface it must be deleted and recreated. "                                         \
-    "A working interface needs to be available to corosync at all times"
+#define RECREATE "restart corosync on all nodes, or with knet add a new link and then remove this one"
 
 /* Read at start only. */
 static const char *const fixed_keys[] = {
@@ -56,11 +54,9 @@ static const char *const swept_prefixes[] = {
     "runtime.config.totem.interface.",
 };
 
-static void fail(struct conf_report *report, const struct conf_map *map, const char *key, const char *advice,
-                 const char *text)
-{
-    conf_report_add(report, LOG_ERR, CONF_STAGE_READ, conf_map_place(map, key), advice, "%s", text);
-}
+/* Reports why a reload is refused, at the key's line. */
+#define fail(report, map, key, advice, ...)                                                                  \
+    conf_report_add(report, LOG_ERR, CONF_STAGE_READ, conf_map_place(map, key), advice, __VA_ARGS__)
 
 /* ---- fixed keys ---- */
 
@@ -76,8 +72,7 @@ static enum q_err keep_fixed(struct conf_map *map, const struct cmap_store *live
     if (cmap_value_equal(&now, &next))
         return Q_OK;
     conf_report_add(report, LOG_WARNING, CONF_STAGE_READ, conf_map_place(map, key),
-                    "it takes effect when the daemon is started again",
-                    "Modified entry '%s' in corosync.conf cannot be changed at run-time", key);
+                    "restart corosync to apply the change", "%s keeps its previous value at a reload", key);
     error = now.type == CMAP_NONE ? cmap_store_delete(&map->keys, key, NULL)
                                   : cmap_store_set(&map->keys, key, now, NULL);
     return error == CS_ERROR_OK ? Q_OK : Q_ERR_NO_MEMORY;
@@ -105,30 +100,36 @@ static void check_addresses(const struct core_config *now, const struct core_con
         const struct core_node *before = core_config_node(now, node->id);
         for (size_t link = 0; before != NULL && link < CORE_LINKS_MAX; link++) {
             char key[CMAP_NAME_MAX + 1];
-            char text[512];
             if (node->addresses[link].family == 0 || before->addresses[link].family == 0 ||
                 conf_address_equal(&node->addresses[link], &before->addresses[link]))
                 continue;
             snprintf(key, sizeof(key), "nodelist.node.%u.ring%zu_addr", node->position, link);
-            snprintf(text, sizeof(text),
-                     "new config has different address for link %zu (addr changed from %s to %s). "
-                     "Internal value was NOT changed.",
-                     link, before->addresses[link].text, node->addresses[link].text);
-            fail(report, map, key, RECREATE, text);
+            fail(report, map, key, RECREATE, "a reload cannot change %s from %s to %s", key,
+                 before->addresses[link].text, node->addresses[link].text);
         }
     }
 }
 
-static void fail_about_link(struct conf_report *report, const struct conf_map *map, size_t link,
-                            const char *key, const char *what)
+static void check_link_text(struct conf_report *report, const struct conf_map *map, size_t link,
+                            const char *key, const char *before, const char *after)
 {
     char name[CMAP_NAME_MAX + 1];
-    char text[256];
 
+    if (strcmp(before, after) == 0)
+        return;
     snprintf(name, sizeof(name), "totem.interface.%zu.%s", link, key);
-    snprintf(text, sizeof(text), "New config has different %s for link %zu. Internal value was NOT changed.",
-             what, link);
-    fail(report, map, name, RECREATE, text);
+    fail(report, map, name, RECREATE, "a reload cannot change %s from %s to %s", name, before, after);
+}
+
+static void check_link_number(struct conf_report *report, const struct conf_map *map, size_t link,
+                              const char *key, unsigned before, unsigned after)
+{
+    char name[CMAP_NAME_MAX + 1];
+
+    if (before == after)
+        return;
+    snprintf(name, sizeof(name), "totem.interface.%zu.%s", link, key);
+    fail(report, map, name, RECREATE, "a reload cannot change %s from %u to %u", name, before, after);
 }
 
 /* A link that stays keeps its sockets. */
@@ -137,23 +138,21 @@ static void check_links(const struct core_config *now, const struct core_config 
 {
     if (now->ip_dscp != next->ip_dscp)
         fail(report, map, "totem.ip_dscp", "change it while the daemon is stopped",
-             "Modified entry 'totem.ip_dscp' in corosync.conf cannot be changed at run-time");
+             "a reload cannot change totem.ip_dscp from %d to %d", now->ip_dscp, next->ip_dscp);
     for (size_t link = 0; link < CORE_LINKS_MAX; link++) {
         const struct core_link *before = &now->links[link];
         const struct core_link *after = &next->links[link];
 
         if (!before->exists || !after->exists)
             continue;
-        if (before->is_sctp != after->is_sctp)
-            fail_about_link(report, map, link, "knet_transport", "knet transport");
-        if (before->port != after->port)
-            fail_about_link(report, map, link, "mcastport", "port");
+        check_link_text(report, map, link, "knet_transport", before->is_sctp ? "sctp" : "udp",
+                        after->is_sctp ? "sctp" : "udp");
+        check_link_number(report, map, link, "mcastport", before->port, after->port);
         if (now->transport != CORE_TRANSPORT_UDP)
             continue;
         if (!conf_address_equal(&before->multicast, &after->multicast))
-            fail_about_link(report, map, link, "mcastaddr", "multicast address");
-        if (before->ttl != after->ttl)
-            fail_about_link(report, map, link, "ttl", "ttl");
+            check_link_text(report, map, link, "mcastaddr", before->multicast.text, after->multicast.text);
+        check_link_number(report, map, link, "ttl", before->ttl, after->ttl);
     }
 }
 
@@ -164,14 +163,12 @@ static void check_local_node(const struct core_config *now, const struct core_co
     const struct core_node *local = &now->nodes[now->local_index];
     const struct core_node *same_place = &next->nodes[next->local_index];
     char key[CMAP_NAME_MAX + 1];
-    char text[256];
 
     if (same_place->id == local->id)
         return;
     snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", same_place->position);
-    snprintf(text, sizeof(text), "The id of this node cannot change from %u to %u while it runs", local->id,
-             same_place->id);
-    fail(report, map, key, "stop the daemon, change the list everywhere, and start it again", text);
+    fail(report, map, key, "stop the daemon, change the list everywhere, and start it again",
+         "the nodeid of this node cannot change from %u to %u while it runs", local->id, same_place->id);
 }
 
 enum q_err config_reload_check(const struct core_config *now, const struct core_config *next,

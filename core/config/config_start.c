@@ -32,7 +32,7 @@ static void check_priority(const struct core_config *config, const struct conf_m
         config_priority_number(priority, &number))
         return;
     conf_report_add(report, LOG_ERR, CONF_STAGE_READ, conf_map_place(map, "system.priority"),
-                    "use max, min or a nice value", "Priority value %s is invalid", priority);
+                    "use max, min or a nice value", "system.priority cannot be \"%s\"", priority);
 }
 
 /* Where the ring is stricter: the upstream daemon fails with a netmtu of 1 but starts with 100, or with
@@ -43,8 +43,8 @@ static void check_netmtu(const struct core_config *config, const struct conf_map
     uint32_t netmtu = config->totem.netmtu;
 
     if (netmtu < TOTEM_NETMTU_MIN || netmtu > TOTEM_NETMTU_MAX)
-        conf_report_add(report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(map, "totem.netmtu"), NULL,
-                        "The netmtu parameter (%u) must be between %d and %d.", netmtu, TOTEM_NETMTU_MIN,
+        conf_report_add(report, LOG_ERR, CONF_STAGE_READ, conf_map_place(map, "totem.netmtu"), NULL,
+                        "totem.netmtu cannot be %u; use %d to %d", netmtu, TOTEM_NETMTU_MIN,
                         TOTEM_NETMTU_MAX);
 }
 
@@ -76,10 +76,9 @@ static void check_votequorum(const struct core_config *config, const struct conf
     err = votequorum_settings_start(&settings, &votequorum, &complaints);
     report->no_memory |= err == Q_ERR_NO_MEMORY;
     for (size_t i = 0; complaints.texts[i] != NULL; i++)
-        conf_report_add(
-            report, i == 0 && err == Q_ERR_INVALID ? LOG_ERR : LOG_WARNING, CONF_STAGE_SERVICE,
-            (struct conf_place){.file = conf_map_place(map, "quorum.provider").file, .key = "quorum"},
-            i == 0 ? complaints.remedy : NULL, "%s", complaints.texts[i]);
+        conf_report_add(report, i == 0 && err == Q_ERR_INVALID ? LOG_ERR : LOG_WARNING, CONF_STAGE_SERVICE,
+                        (struct conf_place){.file = conf_map_place(map, "quorum.provider").file},
+                        i == 0 ? complaints.remedy : NULL, "%s", complaints.texts[i]);
     votequorum_settings_fini(&settings);
 }
 
@@ -91,12 +90,13 @@ void config_start_check(const struct core_config *config, const struct conf_map 
     check_netmtu(config, map, report);
     check_priority(config, map, report);
     if (config->transport != CORE_TRANSPORT_KNET && config->links[0].local.family == 0)
-        conf_report_add(report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(map, "totem.transport"),
+        conf_report_add(report, LOG_ERR, CONF_STAGE_READ, conf_map_place(map, "totem.transport"),
                         "give every node a ring0_addr, or use knet",
                         "udp and udpu use only link 0, and this node has no address on it");
     if (provider != NULL && strcmp(provider, "corosync_votequorum") != 0)
         conf_report_add(report, LOG_ERR, CONF_STAGE_SERVICE, conf_map_place(map, "quorum.provider"),
-                        "use corosync_votequorum, the only provider", "Invalid quorum provider");
+                        "use corosync_votequorum, the only provider", "quorum.provider cannot be \"%s\"",
+                        provider);
     else if (provider != NULL)
         check_votequorum(config, map, report);
 }

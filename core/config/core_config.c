@@ -78,18 +78,24 @@ const struct conf_address *config_resolve(struct config_reading *r, const char *
     return NULL;
 }
 
-void config_fail_address(struct config_reading *r, const char *key, const char *what, const char *text)
+void config_fail_address(struct config_reading *r, const char *key, const char *text)
 {
     const struct conf_fact *fact = conf_facts_ask(r->facts, CONF_FACT_ADDRESSES, text);
     bool no_answer = fact != NULL && fact->no_answer;
-    char advice[256];
 
-    snprintf(advice, sizeof(advice), "the name service did not answer: %s", no_answer ? fact->text : "");
     r->report->transient_count += no_answer;
-    config_fail(r, CONF_STAGE_READ, key,
-                no_answer ? advice
-                          : "it must be an address, or a name that resolves to one that ip_version allows",
-                "failed to parse %s address '%s'", what, text);
+    if (no_answer)
+        config_fail(r, CONF_STAGE_READ, key, "check DNS, or write the address here",
+                    "%s is \"%s\", and the name service did not answer: %s", key, text, fact->text);
+    else
+        config_fail(r, CONF_STAGE_READ, key, "correct it, or add the name to /etc/hosts",
+                    "%s is \"%s\", which gives no address that totem.ip_version allows", key, text);
+}
+
+void config_fail_word(struct config_reading *r, enum conf_stage stage, const char *key, const char *text,
+                      const char *advice)
+{
+    config_fail(r, stage, key, advice, "%s cannot be \"%s\"", key, text);
 }
 
 /* ---- totem: transport, crypto, words ---- */
@@ -110,8 +116,7 @@ static bool read_transport(struct config_reading *r)
     else if (strcmp(text, "udp") == 0)
         r->config->transport = CORE_TRANSPORT_UDP;
     else
-        config_fail(r, CONF_STAGE_READ, "totem.transport", NULL,
-                    "Invalid transport type. Should be udpu, udp or knet");
+        config_fail_word(r, CONF_STAGE_READ, "totem.transport", text, "use knet, udpu or udp");
     return r->report->error_count == 0;
 }
 
@@ -127,12 +132,11 @@ static void check_key_file(struct config_reading *r, const char *key)
     if (fact == NULL)
         return;
     if (!fact->found)
-        config_fail(r, CONF_STAGE_READ, key,
-                    "every node needs the same key file: corosync-keygen creates one", "%s", fact->text);
+        config_fail(r, CONF_STAGE_READ, key, NULL, "%s", fact->text);
     else if (fact->number < CORE_KEY_SIZE_MIN)
-        config_fail(r, CONF_STAGE_READ, key, "a key must have 128 to 4096 bytes: corosync-keygen creates one",
-                    "Could only read %u bits of minimum %u bits from %s.", (unsigned)fact->number * 8,
-                    CORE_KEY_SIZE_MIN * 8, path);
+        config_fail(r, CONF_STAGE_READ, key, CORE_KEY_FILE_ADVICE,
+                    "totem.keyfile %s has %u bytes, but needs at least %d", path, (unsigned)fact->number,
+                    CORE_KEY_SIZE_MIN);
 }
 
 static void read_key(struct config_reading *r)
@@ -150,11 +154,11 @@ static void read_key(struct config_reading *r)
     config->key_text = key_text;
     size = strlen(key_text) + 1; /* the upstream daemon counts the terminator */
     if (size < CORE_KEY_SIZE_MIN)
-        config_fail(r, CONF_STAGE_READ, "totem.key", "it must have at least 127 characters",
-                    "key is too short");
+        config_fail(r, CONF_STAGE_READ, "totem.key", "use at least 127", "totem.key has %zu characters",
+                    size - 1);
     else if (size > CORE_KEY_SIZE_MAX)
-        config_fail(r, CONF_STAGE_READ, "totem.key", "it may have at most 4095 characters",
-                    "key is too long");
+        config_fail(r, CONF_STAGE_READ, "totem.key", "use at most 4095", "totem.key has %zu characters",
+                    size - 1);
 }
 
 static void read_crypto(struct config_reading *r)
@@ -173,7 +177,7 @@ static void read_crypto(struct config_reading *r)
     else if (strcmp(config->crypto_cipher, "none") != 0)
         config_fail(r, CONF_STAGE_READ, cipher != NULL ? "totem.crypto_cipher" : "totem.secauth",
                     "set crypto_hash too, for example to sha256",
-                    "crypto_cipher requires crypto_hash with value other than none");
+                    "totem.crypto_cipher is %s, but totem.crypto_hash is none", config->crypto_cipher);
 }
 
 /* The word itself is checked later, in the upstream daemon's order. */
@@ -182,8 +186,7 @@ static void read_link_mode(struct config_reading *r)
     const char *mode = cmap_store_text(r->keys, "totem.link_mode");
 
     if (mode != NULL && strlen(mode) > LINK_MODE_LENGTH_MAX)
-        config_fail(r, CONF_STAGE_READ, "totem.link_mode", "use active, passive or rr",
-                    "totem.link_mode is too long");
+        config_fail_word(r, CONF_STAGE_READ, "totem.link_mode", mode, "use passive, active or rr");
     r->config->link_mode = is_word(mode, "active") ? CORE_LINK_ACTIVE
                            : is_word(mode, "rr")   ? CORE_LINK_RR
                                                    : CORE_LINK_PASSIVE;
@@ -194,9 +197,8 @@ static void read_ip_dscp(struct config_reading *r)
     const char *text = cmap_store_text(r->keys, "totem.ip_dscp");
 
     if (text != NULL && !conf_parse_dscp(text, &r->config->ip_dscp))
-        config_fail(r, CONF_STAGE_READ, "totem.ip_dscp",
-                    "use a number from 0 to 63, cs0 to cs7, af11 to af43, or ef",
-                    "Invalid ip_dscp value '%s'", text);
+        config_fail_word(r, CONF_STAGE_READ, "totem.ip_dscp", text,
+                         "use a number from 0 to 63, cs0 to cs7, af11 to af43, or ef");
 }
 
 static void read_ip_version(struct config_reading *r)
@@ -271,7 +273,7 @@ static void check_state_dir(struct config_reading *r)
 
     if (fact != NULL && !fact->found)
         config_fail(r, CONF_STAGE_STATE, "system.state_dir", "create the directory, or name one that exists",
-                    "Cannot chdir to state directory %s. %s", r->config->system.state_dir, fact->text);
+                    "system.state_dir %s cannot be entered: %s", r->config->system.state_dir, fact->text);
 }
 
 /* ---- all of it ---- */

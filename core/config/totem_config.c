@@ -113,17 +113,15 @@ struct checking {
     struct conf_report *report;
 };
 
-static void check_minimum(const struct checking *c, const char *what, const char *key, uint32_t value_ms,
-                          uint32_t minimum_ms)
+static void check_minimum(const struct checking *c, const char *key, uint32_t value_ms, uint32_t minimum_ms)
 {
     char advice[96];
 
     if (value_ms >= minimum_ms)
         return;
     snprintf(advice, sizeof(advice), "set it to %u or more, or leave it out", minimum_ms);
-    conf_report_add(c->report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(c->map, key), advice,
-                    "The %s parameter (%d ms) may not be less than (%u ms).", what, (int)value_ms,
-                    minimum_ms);
+    conf_report_add(c->report, LOG_ERR, CONF_STAGE_READ, conf_map_place(c->map, key), advice,
+                    "%s is only %u ms", key, value_ms);
 }
 
 /* token_retransmit as given or as derived. */
@@ -131,13 +129,14 @@ static void check_retransmit(const struct checking *c, const struct totem_settin
                              const struct cmap_store *keys)
 {
     if (number_of(keys, "totem.token_retransmit") != 0)
-        check_minimum(c, "token retransmit timeout", "totem.token_retransmit", s->token_retransmit_ms,
-                      TIMEOUT_MS_MIN);
+        check_minimum(c, "totem.token_retransmit", s->token_retransmit_ms, TIMEOUT_MS_MIN);
     else if (s->token_ms >= TIMEOUT_MS_MIN && s->token_retransmit_ms < TIMEOUT_MS_MIN)
-        conf_report_add(c->report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(c->map, "totem.token"),
-                        "token / (token_retransmits_before_loss_const + 0.2) must be 30 ms or more: "
+        conf_report_add(c->report, LOG_ERR, CONF_STAGE_READ, conf_map_place(c->map, "totem.token"),
                         "raise the first or lower the second",
-                        "Not appropriate token or token_retransmits_before_loss_const value set");
+                        "totem.token (%u ms) and totem.token_retransmits_before_loss_const (%u) leave %u ms "
+                        "between retransmissions, below the minimum of %d",
+                        s->token_ms, s->token_retransmits_before_loss_const, s->token_retransmit_ms,
+                        TIMEOUT_MS_MIN);
 }
 
 static void check_consensus(const struct checking *c, const struct totem_settings *s,
@@ -146,12 +145,12 @@ static void check_consensus(const struct checking *c, const struct totem_setting
     /* consequences of a wrong token have been reported */
     if (s->token_ms < TIMEOUT_MS_MIN && number_of(keys, "totem.consensus") == 0)
         return;
-    check_minimum(c, "consensus timeout", "totem.consensus", s->consensus_ms, TIMEOUT_MS_MIN);
+    check_minimum(c, "totem.consensus", s->consensus_ms, TIMEOUT_MS_MIN);
     if (s->consensus_ms >= TIMEOUT_MS_MIN && s->join_ms >= TIMEOUT_MS_MIN && s->consensus_ms < s->join_ms)
-        conf_report_add(c->report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(c->map, "totem.consensus"),
-                        "consensus (1.2 times token if it is not set) must not be less than join",
-                        "The consensus timeout parameter (%d ms) may not be less than join timeout (%d ms).",
-                        (int)s->consensus_ms, (int)s->join_ms);
+        conf_report_add(c->report, LOG_ERR, CONF_STAGE_READ, conf_map_place(c->map, "totem.consensus"),
+                        "lower join, or raise consensus, which defaults to 1.2 times token",
+                        "totem.consensus (%u ms) is shorter than totem.join (%u ms)", s->consensus_ms,
+                        s->join_ms);
 }
 
 void totem_config_check(const struct totem_settings *s, const struct cmap_store *keys,
@@ -159,21 +158,19 @@ void totem_config_check(const struct totem_settings *s, const struct cmap_store 
 {
     const struct checking c = {map, report};
 
-    check_minimum(&c, "max_network_delay", "totem.max_network_delay", s->max_network_delay_ms,
-                  TIMEOUT_MS_MIN);
-    check_minimum(&c, "token timeout", "totem.token", s->token_ms, TIMEOUT_MS_MIN);
+    check_minimum(&c, "totem.max_network_delay", s->max_network_delay_ms, TIMEOUT_MS_MIN);
+    check_minimum(&c, "totem.token", s->token_ms, TIMEOUT_MS_MIN);
     if (s->token_warning_percent > 100)
-        conf_report_add(report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(map, "totem.token_warning"),
-                        "it is a percentage of the token timeout",
-                        "The token warning parameter (%d%%) must be between 0 (disabled) and 100.",
-                        (int)s->token_warning_percent);
+        conf_report_add(report, LOG_ERR, CONF_STAGE_READ, conf_map_place(map, "totem.token_warning"),
+                        "use a percentage up to 100, or 0 for no warnings",
+                        "totem.token_warning cannot be %u", s->token_warning_percent);
     check_retransmit(&c, s, keys);
     if (s->token_ms >= TIMEOUT_MS_MIN && s->token_retransmit_ms >= TIMEOUT_MS_MIN)
-        check_minimum(&c, "token hold timeout", "totem.hold", s->hold_ms, HOLD_MS_MIN);
-    check_minimum(&c, "join timeout", "totem.join", s->join_ms, TIMEOUT_MS_MIN);
+        check_minimum(&c, "totem.hold", s->hold_ms, HOLD_MS_MIN);
+    check_minimum(&c, "totem.join", s->join_ms, TIMEOUT_MS_MIN);
     check_consensus(&c, s, keys);
-    check_minimum(&c, "merge timeout", "totem.merge", s->merge_ms, TIMEOUT_MS_MIN);
-    check_minimum(&c, "downcheck timeout", "totem.downcheck", s->downcheck_ms, TIMEOUT_MS_MIN);
+    check_minimum(&c, "totem.merge", s->merge_ms, TIMEOUT_MS_MIN);
+    check_minimum(&c, "totem.downcheck", s->downcheck_ms, TIMEOUT_MS_MIN);
 }
 
 enum q_err totem_config_update(struct totem_settings *settings, const struct cmap_store *keys,

@@ -155,43 +155,39 @@ static void take_votes(struct votequorum_settings *settings, const struct votequ
 /* ---- contradictions ------------------------------------------------------------------------------------ */
 
 struct conflict {
-    const char *text; /* the upstream daemon's words; NULL: there is no conflict */
+    const char *text; /* NULL: there is no conflict */
     const char *remedy;
 };
 
-#define NO_NODES "configuration error: nodelist or quorum.expected_votes must be configured!"
-#define TWO_NODE_AND_DEVICE                                                                                  \
-    "configuration error: two_node and quorum device cannot be configured at the same time!"
+#define NO_NODES "this node is missing from the nodelist, and quorum.expected_votes is not set"
+#define TWO_NODE_AND_DEVICE "quorum.two_node is on, which conflicts with quorum.device"
 #define ODD_WITH_LMS                                                                                         \
-    "configuration error: auto_tie_breaker & last_man_standing not available in odd sized cluster"
+    "quorum.auto_tie_breaker and quorum.last_man_standing are both on, and the sum of votes is odd"
 
 /* Settings that conflict with a device, except two_node. `options` are those in effect. */
 static struct conflict device_conflict(const struct votequorum_config *config,
                                        const struct votequorum_options *options, const struct sum *sum)
 {
     if (options->last_man_standing)
-        return (struct conflict){
-            "configuration error: quorum.device is not compatible with last_man_standing",
-            "remove the device, or last_man_standing and start the daemon again"};
+        return (struct conflict){"quorum.last_man_standing is on, which conflicts with quorum.device",
+                                 "remove the device, or last_man_standing and start the daemon again"};
     if (options->tie_breaker != VOTEQUORUM_TIE_BREAKER_NONE)
-        return (struct conflict){"configuration error: quorum.device is not compatible with auto_tie_breaker",
+        return (struct conflict){"quorum.auto_tie_breaker is on, which conflicts with quorum.device",
                                  "remove the device, or auto_tie_breaker and start the daemon again"};
     if (options->allow_downscale)
-        return (struct conflict){"configuration error: quorum.device is not compatible with allow_downscale",
+        return (struct conflict){"quorum.allow_downscale is on, which conflicts with quorum.device",
                                  "remove the device, or allow_downscale and start the daemon again"};
     if (!config->has_device_votes && config->expected_votes > 0)
-        return (struct conflict){
-            "configuration error: quorum.device.votes must be specified when quorum.expected_votes is set",
-            "set quorum.device.votes, or remove expected_votes"};
+        return (struct conflict){"quorum.device.votes has no default beside quorum.expected_votes",
+                                 "set quorum.device.votes, or remove expected_votes"};
     if (!config->has_device_votes && !sum->all_one)
-        return (struct conflict){
-            "configuration error: quorum.device.votes must be specified when not all nodes votes 1",
-            "set quorum.device.votes"};
+        return (struct conflict){"quorum.device.votes has no default if a node's quorum_votes is not 1",
+                                 "set quorum.device.votes"};
     if (config->has_device_votes && config->device_votes > 0 && config->expected_votes > 0 &&
         (uint64_t)config->expected_votes < (uint64_t)config->device_votes + NODE_VOTES_MIN)
         return (struct conflict){
-            "configuration error: quorum.device.votes is too high or expected_votes is too low",
-            "expected_votes must exceed quorum.device.votes by two or more"};
+            "quorum.expected_votes minus quorum.device.votes leaves the nodes fewer than 2 votes",
+            "raise the first or lower the second"};
     return (struct conflict){NULL, NULL};
 }
 
@@ -249,8 +245,9 @@ static enum q_err read_list(const char *text, struct votequorum_settings *settin
     }
     if (*text != '\0')
         complain(complaints,
-                 count > 0 ? "auto_tie_breaker_node: what follows the last node id is ignored"
-                           : "auto_tie_breaker_node is not a list of node ids: auto_tie_breaker is disabled");
+                 count > 0
+                     ? "auto_tie_breaker_node: what follows the last node id is ignored"
+                     : "auto_tie_breaker_node does not begin with a node id: auto_tie_breaker is disabled");
     else if (count == 0)
         complain(complaints, "auto_tie_breaker_node is empty: auto_tie_breaker is disabled");
     settings->options.tie_breaker_nodes = settings->tie_breaker_nodes;
@@ -348,7 +345,7 @@ enum q_err votequorum_settings_update(struct votequorum_settings *settings,
             settings->options.two_node = false;
             if (settings->wait_for_all_is_implied)
                 settings->options.wait_for_all = false;
-            complain(complaints, TWO_NODE_AND_DEVICE " two_node is ignored");
+            complain(complaints, TWO_NODE_AND_DEVICE ": two_node is ignored");
         }
         settings->device_can_operate = conflict.text == NULL;
         if (conflict.text != NULL)

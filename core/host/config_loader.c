@@ -18,8 +18,8 @@
 
 static void cannot_read(struct conf_report *report, const char *path, const char *reason)
 {
-    conf_report_add(report, LOG_ERR, CONF_STAGE_READ, (struct conf_place){.file = NULL}, NULL,
-                    "Can't read file %s: %s", path, reason);
+    conf_report_add(report, LOG_ERR, CONF_STAGE_READ, (struct conf_place){.file = NULL},
+                    "check its path and permissions", "%s cannot be read: %s", path, reason);
 }
 
 static enum q_err read_into_map(struct config_loaded *loaded, const char *path, bool is_uidgid_file,

@@ -219,11 +219,13 @@ void host_facts_look_up(enum conf_fact_kind kind, const char *name, struct conf_
         find_key_file(name, fact);
         break;
     case CONF_FACT_LOG_FILE:
-    case CONF_FACT_DIRECTORY:
-        fact->error_number = kind == CONF_FACT_LOG_FILE ? try_log_file(name) : try_directory(name);
-        fact->found = fact->error_number == 0;
+    case CONF_FACT_DIRECTORY: {
+        int error = kind == CONF_FACT_LOG_FILE ? try_log_file(name) : try_directory(name);
+
+        fact->found = error == 0;
         if (!fact->found)
-            snprintf(fact->text, CONF_FACT_TEXT_SIZE, "%s", strerror(fact->error_number));
+            snprintf(fact->text, CONF_FACT_TEXT_SIZE, "%s", strerror(error));
         break;
+    }
     }
 }

@@ -89,8 +89,8 @@ enum q_err logging_configure(const struct core_logging *settings, struct q_failu
 
             close_files(&next);
             return q_fail(why, error == ENOMEM ? Q_ERR_NO_MEMORY : Q_ERR_IO,
-                          "Can't open logfile '%s' for reason: %s (%d).", target->logfile, strerror(error),
-                          error);
+                          "The log file %s cannot be opened: %s; set logfile to a writable path",
+                          target->logfile, strerror(error));
         }
     }
     log_set_routes(&next.routes);
@@ -110,7 +110,7 @@ enum q_err logging_reopen(void)
             continue;
         fd = open_file(current.paths[i]);
         if (fd < 0) {
-            condition_set("log_file", LOG_ERR, "Can't open logfile '%s' again: %s", current.paths[i],
+            condition_set("log_file", LOG_ERR, "The log file %s cannot be reopened: %s", current.paths[i],
                           strerror(errno));
             err = Q_ERR_IO;
             continue;

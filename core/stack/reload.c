@@ -47,7 +47,7 @@ static void refuse_new_id(const struct core_node *member, const struct core_node
     snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", entry->position);
     conf_report_add(report, LOG_ERR, CONF_STAGE_READ, conf_map_place(map, key),
                     "stop corosync on that node, then reload again",
-                    "The id of %s cannot change from %u to %u while it runs", name_of(member), member->id,
+                    "the nodeid of %s cannot change from %u to %u while it runs", name_of(member), member->id,
                     entry->id);
 }
 

@@ -11,7 +11,6 @@ enum q_err key_file_read(const char *path, uint8_t key[CORE_KEY_SIZE_MAX], size_
                          struct q_failure *why)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    const char *verb = fd < 0 ? "open" : "read";
     ssize_t got = 0;
     enum q_err err = Q_OK;
 
@@ -23,10 +22,12 @@ enum q_err key_file_read(const char *path, uint8_t key[CORE_KEY_SIZE_MAX], size_
         *size += got > 0 ? (size_t)got : 0;
     }
     if (fd < 0 || got < 0) {
-        err = q_fail(why, Q_ERR_IO, "Could not %s %s: %s", verb, path, strerror(errno));
+        err = q_fail(why, Q_ERR_IO, "totem.keyfile %s cannot be read: %s; " CORE_KEY_FILE_ADVICE, path,
+                     strerror(errno));
     } else if (*size < CORE_KEY_SIZE_MIN) {
-        err = q_fail(why, Q_ERR_INVALID, "Could only read %zu bits of minimum %d bits from %s.", 8 * *size,
-                     8 * CORE_KEY_SIZE_MIN, path);
+        err = q_fail(why, Q_ERR_INVALID,
+                     "totem.keyfile %s has %zu bytes, but needs at least %d; " CORE_KEY_FILE_ADVICE, path,
+                     *size, CORE_KEY_SIZE_MIN);
     }
     if (fd >= 0)
         close(fd);

@@ -14,7 +14,7 @@
 
 /*
  * The first CORE_KEY_SIZE_MAX bytes of the file. Q_ERR_IO; Q_ERR_INVALID: fewer than CORE_KEY_SIZE_MIN. `why`
- * names the file, in the upstream daemon's words.
+ * names the file.
  */
 enum q_err key_file_read(const char *path, uint8_t key[CORE_KEY_SIZE_MAX], size_t *size,
                          struct q_failure *why);

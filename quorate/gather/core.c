@@ -82,7 +82,10 @@ static void text(cmap_handle_t cmap, const char *key, char shown[FACTS_TEXT_SIZE
     printable_disarm(shown, strlen(shown), false);
 }
 
-/* If a key's colon is missing, the "name" that corosync quotes includes the value, which may be a secret. */
+/*
+ * Reads why the last reload failed. If a key's colon is missing, the "name" that upstream's corosync quotes
+ * includes the value, which may be a secret. Our core cuts the name itself.
+ */
 static void read_reload_error(cmap_handle_t cmap, char error[FACTS_TEXT_SIZE])
 {
     static const char before_name[] = "Can't store key ";

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The core's configuration compared with the upstream daemon's: what each says about many files, and the keys it creates.
 
-For every file of core_config_cases.py the upstream `corosync -t` and ours must end with the same status and give the same
-first reason; ours adds where and what to do. For some good files the upstream daemon is started and its keys are compared;
-and it is given other files to reload.
+For every file of core_config_cases.py the upstream `corosync -t` and ours must exit with the same status, and
+their first errors must be about the same line or key. For some good files the upstream daemon is started and its keys
+are compared; and it is given other files to reload.
 """
 import concurrent.futures
 import contextlib
@@ -30,7 +30,42 @@ TEST_TIMEOUT_S = 600
 JOBS = 4  # they mostly wait
 # Lines of the upstream daemon's log that are not configuration errors.
 OTHER = re.compile(r"^(notice|info|debug|warning|trace) |exiting with status|^$|^\s*$")
-MIGRATE = "Please migrate config file to nodelist."
+# A keyword of upstream's message, and what our message must name then. The first row that matches counts.
+SUBJECTS = (
+    (r"(/\S+:\d+): ", r"\1: "),
+    (r"value for (\w+)", r".\1 "),
+    (r"unknown (syslog|logfile) (\w+)", r".\1_\2 "),
+    (r"logfile '(.*)'", r".logfile \1 "),
+    (r"\b(to_file|syslog_level)\b", r".\1 "),
+    (r"chdir", "system.state_dir"),
+    (r"Priority", "system.priority"),
+    (r"provider", "quorum.provider"),
+    (r"\b(ttl|knet_transport|bindnetaddr|member)\b", r".\1"),
+    (r"link priority", ".knet_link_priority"),
+    (r"link.mode", "totem.link_mode"),
+    (r"requires crypto_hash", "totem.crypto_hash"),
+    (r"crypto_hash", "cannot encrypt"),
+    (r"(\d) is too many", r"one link, not \1"),
+    (r"transport", "totem.transport"),
+    (r"bits|^Could not", "totem.keyfile"),
+    (r"^key ", "totem.key "),
+    (r"version", "totem.version"),
+    (r"before_loss", "totem.token_retransmits_before_loss_const"),
+    (r"token (retransmit|warning)", r"totem.token_\1 "),
+    (r"(\w+)(?: timeout)? parameter", r"totem.\1 "),
+    (r"Nodeid (\d+)", r".nodeid is \1,"),
+    (r"nodeid|node ID", ".nodeid"),
+    (r"address '(.*)'", r'addr is "\1"'),
+    (r"ring number (\d+)", r"link \1;"),
+    (r"port .* (\d)", r"no ring\1_addr"),
+    (r"[Mm]ulticast .* (\d)", r"interface.\1.mcastaddr"),
+    (r"No interfaces", "no node has an address"),
+    (r"local host", "this host"),
+    (r"'name'", ".name "),
+    (r"number of links", "_addr is set for"),
+    (r"link (\d) .* families", r".ring\1_addr is"),
+    (r"migrate", "nodelist"),
+)
 
 
 def prepare(scratch):
@@ -128,6 +163,17 @@ def write(text, files, path=CONF):
     path.write_bytes(text.replace("@DIR@", str(files)).encode("utf-8", "surrogateescape"))
 
 
+def same_subject(theirs, mine):
+    """Tell whether our message is about the same line or key as upstream's, and has the same limits."""
+    numbers = re.findall(r"(?:\(|\.\.)(\d+)(?= ms|%|\.\.|\),)", theirs)
+    if not set(numbers) <= set(re.findall(r"\d+", mine)):
+        return False
+    for keyword, subject in SUBJECTS:
+        if match := re.search(keyword, theirs):
+            return match.expand(subject) in mine
+    return False
+
+
 def difference(name, text, files):
     """How the two differ on this file; "" if they do not."""
     path = CONF.with_name("%d.conf" % threading.get_ident())
@@ -136,10 +182,10 @@ def difference(name, text, files):
     our_status, our_errors, our_warnings, _ = ours(path)
     if our_status != status:
         return "%s: status %d, upstream %d %s: %s" % (name, our_status, status, errors[:1], our_errors[:1])
-    if errors and not (our_errors and our_errors[0].startswith(errors[0])):
+    if errors and not (our_errors and same_subject(errors[0], our_errors[0])):
         return "%s: upstream %r, ours %r" % (name, errors[0], our_errors[:1])
     for warning in warnings:
-        if status == 0 and warning != MIGRATE and not any(one.startswith(warning) for one in our_warnings):
+        if status == 0 and not any(same_subject(warning, one) for one in our_warnings):
             return "%s: does not warn: %s" % (name, warning)
     return ""
 
@@ -164,7 +210,7 @@ def test_only_ours_refuses(text, files):
 def test_warns_about_sctp(files):
     write(cases.conf("interface {\nknet_transport: sctp\n}"), files)
     status, _, warnings, _ = ours(CONF)
-    assert status == 0 and any(one.startswith("with sctp") for one in warnings), warnings
+    assert status == 0 and any("with sctp" in one for one in warnings), warnings
 
 
 # ---- keys ----
@@ -400,10 +446,14 @@ NOT_STARTED = {
 def test_does_not_start(text, files):
     write(text, files)
     status, _, found = run(TOOL, CONF, "--start")
-    errors = [line[2:].split(" [")[0] for line in found.splitlines() if line[:2] == "E "]
+    errors = [line[2:] for line in found.splitlines() if line[:2] == "E "]
     their_status, _, log = run(UPSTREAM, "-f")
     assert status == their_status, (status, errors, their_status, log)
-    assert errors[0] in log, (errors, log)
+    if reason := re.search(r"configuration error: (.*)", log):
+        keys = re.findall(r"[\w.]*\w[_.]\w+", reason[1])
+        assert keys and all(key in errors[0] for key in keys), (errors, log)
+    else:
+        assert same_subject(re.search(r".*[Ii]nvalid.*", log)[0], errors[0]), (errors, log)
     assert run(TOOL, CONF)[0] == run(UPSTREAM, "-t")[0] == 0
 
 
@@ -444,11 +494,12 @@ def test_uidgid_directory(files):
         status, errors, _ = upstream(CONF)
         our_status, our_errors, _, _ = ours(CONF)
         assert status == our_status, (text, errors, our_errors)
-        assert not errors or our_errors[0].startswith(errors[0]), (errors, our_errors)
+        assert not errors or same_subject(errors[0], our_errors[0]), (errors, our_errors)
 
 
 @sandboxed
 def test_missing_file(files):
     status, errors, _ = upstream("/nonexistent")
     our_status, our_errors, _, _ = ours("/nonexistent")
-    assert status == our_status == 8 and our_errors[0] == errors[0], (errors, our_errors)
+    assert status == our_status == 8
+    assert all(re.search("/nonexistent.*No such file", said[0]) for said in (errors, our_errors)), (errors, our_errors)

@@ -119,7 +119,7 @@ static void test_timers(void **state)
     assert_int_equal(live_u32("totem.token"), 2000);
     assert_int_equal(live_u32("runtime.config.totem.consensus"), 2400);
     assert_int_equal(live_u32("runtime.config.totem.interface.0.knet_ping_timeout"), 1000);
-    load_bad(conf("token: 5\n", ONE, TWO, ""), "The token timeout parameter");
+    load_bad(conf("token: 5\n", ONE, TWO, ""), "totem.token is only 5 ms");
     assert_int_equal(live_u32("totem.token"), 2000);
 }
 
@@ -132,7 +132,7 @@ static void test_fixed_keys_keep_their_value(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(changed); i++) {
         load_good(conf(changed[i], ONE, TWO, ""), 1);
-        assert_non_null(strstr(next.report.items[0].text, "in corosync.conf cannot be changed at run-time"));
+        assert_non_null(strstr(next.report.items[0].text, "keeps its previous value at a reload"));
     }
     assert_string_equal(live_text("totem.cluster_name"), "demo");
     assert_string_equal(live_text("totem.transport"), "");
@@ -168,19 +168,18 @@ static void test_what_is_refused(void **state)
 {
     (void)state;
     load_bad(conf("", ONE, "ring0_addr: 10.4.0.3\n", ""),
-             "new config has different address for link 0 (addr changed from 10.4.0.2 to 10.4.0.3). "
-             "Internal value was NOT changed.");
-    load_bad(conf("", "ring0_addr: 10.5.0.1\n", TWO, ""), "new config has different address for link 0");
+             "a reload cannot change nodelist.node.1.ring0_addr from 10.4.0.2 to 10.4.0.3");
+    load_bad(conf("", "ring0_addr: 10.5.0.1\n", TWO, ""), "ring0_addr from 10.4.0.1 to 10.5.0.1");
     load_bad(conf("interface {\nknet_transport: sctp\n}\n", ONE, TWO, ""),
-             "New config has different knet transport");
-    load_bad(conf("ip_dscp: ef\n", ONE, TWO, ""), "'totem.ip_dscp' in corosync.conf cannot be changed");
+             "totem.interface.0.knet_transport from udp to sctp");
+    load_bad(conf("ip_dscp: ef\n", ONE, TWO, ""), "totem.ip_dscp from 0 to 46");
     load_bad(conf("", "ring0_addr: 10.4.0.1\nnodeid: 5\n", TWO, ""),
-             "The id of this node cannot change from 1 to 5");
-    load_bad(conf("", "ring0_addr: 10.4.0.9\nname: x\n", TWO, ""), "No valid name found for local host");
-    load_bad(conf("", ONE, TWO, "}\n"), "Unexpected closing brace");
+             "the nodeid of this node cannot change from 1 to 5");
+    load_bad(conf("", "ring0_addr: 10.4.0.9\nname: x\n", TWO, ""), "is missing from the nodelist");
+    load_bad(conf("", ONE, TWO, "}\n"), "closes no section");
     load_bad(conf("interface {\nmcastport: 6000\n}\n", ONE, TWO, ""),
-             "New config has different port for link 0");
-    load_bad(conf("", ONE, TWO, "logging {\ndebug: foo\n}\n"), "unknown value for debug");
+             "totem.interface.0.mcastport from 5405 to");
+    load_bad(conf("", ONE, TWO, "logging {\ndebug: foo\n}\n"), "logging.debug cannot be \"foo\"");
     assert_string_equal(live_text("logging.debug"), "");
 }
 
@@ -189,17 +188,17 @@ static void test_contradictions_about_quorum_are_refused(void **state)
 {
     (void)state;
     load_bad(conf("", ONE, TWO, "quorum {\ntwo_node: 1\ndevice {\nmodel: net\nvotes: 1\n}\n}\n"),
-             "two_node and quorum device cannot be configured at the same time!");
+             "quorum.two_node is on, which conflicts");
     assert_non_null(strstr(conf_report_first_error(&next.report)->advice, "remove two_node"));
     load_bad(conf("", ONE, TWO, "quorum {\nexpected_votes: 3\ndevice {\nmodel: net\n}\n}\n"),
-             "quorum.device.votes must be specified");
+             "quorum.device.votes has no default");
     load_bad(conf("", ONE, TWO "quorum_votes: 2\n", "quorum {\ndevice {\nmodel: net\n}\n}\n"),
-             "quorum.device.votes must be specified");
+             "quorum.device.votes has no default");
     /* It is not in the file any more, but in effect until the next start. */
     tear_down(state);
     start(conf("", ONE, TWO, "quorum {\nauto_tie_breaker: 1\n}\n"));
     load_bad(conf("", ONE, TWO, "quorum {\ndevice {\nmodel: net\nvotes: 1\n}\n}\n"),
-             "quorum.device is not compatible with auto_tie_breaker");
+             "quorum.auto_tie_breaker is on, which conflicts");
 }
 
 static void test_udp_groups(void **state)
@@ -209,11 +208,11 @@ static void test_udp_groups(void **state)
     start(conf("transport: udp\n", ONE, TWO, ""));
     load_good(conf("transport: udp\n", ONE, TWO, ""), 0);
     load_bad(conf("transport: udp\ninterface {\nmcastaddr: 239.1.1.1\n}\n", ONE, TWO, ""),
-             "New config has different multicast address for link 0");
+             "cannot change totem.interface.0.mcastaddr");
     load_bad(conf("transport: udp\ninterface {\nttl: 3\n}\n", ONE, TWO, ""),
-             "New config has different ttl for link 0");
+             "cannot change totem.interface.0.ttl");
     load_bad(conf("transport: udp\ninterface {\nbroadcast: yes\n}\n", ONE, TWO, ""),
-             "New config has different multicast address for link 0");
+             "cannot change totem.interface.0.mcastaddr");
 }
 
 static void test_links(void **state)
@@ -253,7 +252,7 @@ static void test_crypto_logging_quorum(void **state)
 {
     (void)state;
     load_good(conf("crypto_hash: sha256\nkeyfile: /key128\n", ONE, TWO, ""), 0);
-    load_bad(conf("crypto_hash: sha256\nkeyfile: /missing\n", ONE, TWO, ""), "Could not open it");
+    load_bad(conf("crypto_hash: sha256\nkeyfile: /missing\n", ONE, TWO, ""), "No such file");
     load_good(conf("", ONE, TWO, "logging {\ndebug: on\n}\n"), 0);
     assert_string_equal(live_text("logging.debug"), "on");
     load_good(conf("", ONE, TWO, "quorum {\nexpected_votes: 5\n}\n"), 0);

@@ -104,16 +104,22 @@ static void test_every_error_is_told_with_its_line(void **state)
         load("totem {\nversion: x\nfoo\ntoken: 12 ms\nip_version: 4\n}\nuidgid {\nuid: nobody\n}\n}\n"),
         Q_ERR_INVALID);
     assert_int_equal(loaded.report.error_count, 6);
-    assert_string_equal(finding(0),
-                        "parser error: /etc/conf:2: Value of key \"totem.version\" is expected to be integer "
-                        "in range (0..4294967295), but \"x\" was given "
-                        "[give a decimal number and nothing else]");
-    assert_non_null(strstr(finding(1), "/etc/conf:3: Line is not opening"));
-    assert_non_null(strstr(finding(2), "/etc/conf:4: Value of key \"totem.token\""));
-    assert_non_null(strstr(finding(3), "/etc/conf:5: Invalid ip_version type [totem.ip_version]"));
-    assert_non_null(strstr(finding(4), "/etc/conf:8: The 'nobody' user is not found"));
-    assert_non_null(strstr(finding(5), "/etc/conf:10: Unexpected closing brace"));
+    assert_string_equal(finding(0), "/etc/conf:2: totem.version cannot be \"x\"; use a whole number from 0 "
+                                    "to 4294967295, with nothing after it");
+    assert_non_null(strstr(finding(1), "/etc/conf:3: this line has neither"));
+    assert_non_null(strstr(finding(2), "/etc/conf:4: totem.token cannot be \"12 ms\""));
+    assert_non_null(strstr(finding(3), "/etc/conf:5: totem.ip_version cannot be \"4\"; use ipv4, ipv6,"));
+    assert_non_null(strstr(finding(4), "/etc/conf:8: uidgid.uid is \"nobody\""));
+    assert_non_null(strstr(finding(5), "/etc/conf:10: this '}' closes no section"));
     assert_int_equal(conf_report_exit_status(&loaded.report), 8);
+}
+
+static void test_a_key_without_its_colon_does_not_show_its_value(void **state)
+{
+    (void)state;
+    load_bad("totem {\nkey secret:rest\n}\n", "\"totem.key...\" cannot be the name of a key");
+    load_bad("totem {\nkey=secret:rest\n}\n", "\"totem.key...\" cannot be the name of a key");
+    assert_null(strstr(finding(0), "secret"));
 }
 
 static void test_too_many_findings_are_counted(void **state)
@@ -138,7 +144,7 @@ static void test_a_section_may_not_hold_too_many_keys(void **state)
     for (int i = 0; i < 1025; i++)
         strcat(text, "debug: on\n");
     strcat(text, "}\nlogger_subsys {\nsubsys: CFG\n}\n}\n");
-    load_bad(text, "parser error: /etc/conf:1027: Section \"logging.logger_subsys\" has more than 1024 keys");
+    load_bad(text, "/etc/conf:1027: section \"logging.logger_subsys\" has more than 1024 keys");
     assert_int_equal(loaded.report.error_count, 1);
     assert_string_equal(cmap_store_text(&loaded.map.keys, "logging.logger_subsys.CFG.subsys"), "CFG");
 }
@@ -156,17 +162,15 @@ static void test_a_checked_value_names_its_place(void **state)
 {
     (void)state;
     load_bad("totem {\nversion: 2\ntoken: 5\n}\n" NODES,
-             "parse error in config: The token timeout parameter (5 ms) may not be less than (30 ms). "
-             "[/etc/conf:3: totem.token: set it to 30 or more, or leave it out]");
+             "/etc/conf:3: totem.token is only 5 ms; set it to 30 or more, or leave it out");
     load_good("totem {\nversion: 2\ncrypto_hash: sha256\nkeyfile: /key128\n}\n" NODES);
     load_bad("totem {\nversion: 2\ncrypto_hash: sha256\nkeyfile: /key100\n}\n" NODES,
-             "Could only read 800 bits of minimum 1024 bits from /key100. [/etc/conf:4: totem.keyfile:");
+             "/etc/conf:4: totem.keyfile /key100 has 100 bytes, but needs at least 128; copy it");
     load_bad("totem {\nversion: 2\n}\nlogging {\nlogger_subsys {\nsubsys: CPG\ndebug: x\n}\n}\n" NODES,
-             "unknown value for debug. [/etc/conf:7: logging.logger_subsys.CPG.debug: use one of: on, off, "
-             "trace]");
+             "/etc/conf:7: logging.logger_subsys.CPG.debug cannot be \"x\"; use one of: on, off, trace");
     assert_int_equal(conf_report_exit_status(&loaded.report), 7);
     load_bad("totem {\nversion: 2\n}\nsystem {\nstate_dir: /missing\n}\n" NODES,
-             "Cannot chdir to state directory /missing. No such file or directory");
+             "system.state_dir /missing cannot be entered: No such file or directory");
     assert_int_equal(conf_report_exit_status(&loaded.report), 16);
     /* all that is wrong, not only the first */
     assert_int_equal(load("totem {\nversion: 1\ntoken: 5\nlink_mode: x\n}\n" NODES), Q_ERR_INVALID);
@@ -223,13 +227,13 @@ static void test_which_node_is_this_one(void **state)
         snprintf(text, sizeof(text), "totem {\nversion: 2\n%s}\nnodelist {\n%s}\n",
                  i == 4 ? "version: 2\n" : "", cases[i].nodes);
         if (i == 4) {
-            load_bad(text, "different IP families");
+            load_bad(text, "but another node has 10.4.0.2; use IPv4 or IPv6");
             continue;
         }
         load_good(text);
         assert_int_equal(loaded.config.local_index, cases[i].position);
     }
-    load_bad("totem {\nversion: 2\n}\nnodelist {\n" NODE_2 "}\n", "No valid name found for local host");
+    load_bad("totem {\nversion: 2\n}\nnodelist {\n" NODE_2 "}\n", "is missing from the nodelist");
 }
 
 /* ---- values ---- */
@@ -366,7 +370,7 @@ static void test_more_nodes_than_a_message_can_name(void **state)
         if (nodes == CORE_NODES_MAX)
             load_good(text);
         else
-            load_bad(text, "The nodelist has more than 384 nodes");
+            load_bad(text, "the nodelist has more than 384 nodes");
     }
 }
 
@@ -410,23 +414,20 @@ static void test_derived_timers(void **state)
     }
 }
 
-/* In the upstream daemon's words. */
 static void test_values_below_their_minimum(void **state)
 {
     static const struct {
         const char *lines, *sentence;
     } cases[] = {
-        {"token: 20", "The token timeout parameter (20 ms) may not be less than (30 ms)."},
-        {"join: 29", "The join timeout parameter (29 ms) may not be less than (30 ms)."},
-        {"merge: 1", "The merge timeout parameter (1 ms) may not be less than (30 ms)."},
-        {"max_network_delay: 1", "The max_network_delay parameter (1 ms) may not be less than (30 ms)."},
-        {"token_retransmit: 20",
-         "The token retransmit timeout parameter (20 ms) may not be less than (30 ms)."},
-        {"token: 100", "Not appropriate token or token_retransmits_before_loss_const value set"},
-        {"hold: 5", "The token hold timeout parameter (5 ms) may not be less than (14 ms)."},
-        {"consensus: 100\njoin: 200",
-         "The consensus timeout parameter (100 ms) may not be less than join timeout (200 ms)."},
-        {"token_warning: 101", "The token warning parameter (101%) must be between 0 (disabled) and 100."},
+        {"token: 20", "totem.token is only 20 ms; set it to 30 or more"},
+        {"join: 29", "totem.join is only 29 ms; set it to 30 or more"},
+        {"merge: 1", "totem.merge is only 1 ms; set it to 30 or more"},
+        {"max_network_delay: 1", "totem.max_network_delay is only 1 ms; set it to 30 or more"},
+        {"token_retransmit: 20", "totem.token_retransmit is only 20 ms; set it to 30 or more"},
+        {"token: 100", "totem.token (100 ms) and totem.token_retransmits_before_loss_const (4) leave 23 ms"},
+        {"hold: 5", "totem.hold is only 5 ms; set it to 14 or more"},
+        {"consensus: 100\njoin: 200", "totem.consensus (100 ms) is shorter than totem.join (200 ms)"},
+        {"token_warning: 101", "totem.token_warning cannot be 101; use a percentage"},
     };
     char text[512];
 
@@ -437,7 +438,7 @@ static void test_values_below_their_minimum(void **state)
     }
     load_good("totem {\nversion: 2\nnetmtu: 100\n}\n" NODES);
     config_start_check(&loaded.config, &loaded.map, &loaded.report);
-    assert_non_null(strstr(finding(0), "The netmtu parameter (100) must be between 512 and 65536."));
+    assert_non_null(strstr(finding(0), "totem.netmtu cannot be 100; use 512 to 65536"));
 }
 
 static void test_keys_that_clients_change(void **state)
@@ -459,9 +460,7 @@ static void test_keys_that_clients_change(void **state)
     cmap_store_set_number(keys, "totem.token", CMAP_U32, 5, NULL);
     assert_int_equal(totem_config_update(&settings, keys, 2, report), Q_ERR_INVALID);
     assert_int_equal(settings.token_ms, 3000);
-    assert_string_equal(finding(0),
-                        "parse error in config: The token timeout parameter (5 ms) may not be less than "
-                        "(30 ms). [totem.token: set it to 30 or more, or leave it out]");
+    assert_string_equal(finding(0), "totem.token is only 5 ms; set it to 30 or more, or leave it out");
     cmap_store_delete(keys, "totem.token", NULL);
     assert_int_equal(totem_config_update(&settings, keys, 4, report), Q_OK);
     assert_int_equal(settings.token_ms, 4300);
@@ -477,10 +476,10 @@ static void test_what_only_a_start_looks_at(void **state)
               "}\nsystem {\npriority: x\n}\n" NODES);
     config_start_check(&loaded.config, &loaded.map, &loaded.report);
     assert_int_equal(loaded.report.error_count, 2);
-    assert_string_equal(finding(0), "Priority value x is invalid [/etc/conf:12: system.priority: "
-                                    "use max, min or a nice value]");
+    assert_string_equal(finding(0),
+                        "/etc/conf:12: system.priority cannot be \"x\"; use max, min or a nice value");
     assert_int_equal(conf_report_exit_status(&loaded.report), 8);
-    assert_non_null(strstr(finding(1), "two_node and quorum device cannot be configured at the same time!"));
+    assert_non_null(strstr(finding(1), "quorum.two_node is on, which conflicts with quorum.device"));
     load_good("totem {\nversion: 2\n}\nquorum {\nprovider: corosync_ykd\n}\n" NODES);
     config_start_check(&loaded.config, &loaded.map, &loaded.report);
     assert_int_equal(conf_report_exit_status(&loaded.report), 20);
@@ -502,8 +501,8 @@ static void test_names_without_answer_may_be_asked_for_again(void **state)
                      Q_ERR_INVALID);
     assert_int_equal(loaded.report.transient_count, loaded.report.error_count);
     assert_string_equal(finding(0),
-                        "failed to parse node address 'silent2' [/etc/conf:10: nodelist.node.1.ring0_addr: "
-                        "the name service did not answer: Temporary failure]");
+                        "/etc/conf:10: nodelist.node.1.ring0_addr is \"silent2\", and the name service did "
+                        "not answer: Temporary failure; check DNS, or write the address here");
     assert_int_equal(
         load("totem {\nversion: 2\n}\nnodelist {\nnode {\nring0_addr: n1\nnodeid: 1\n}\n"
              "node {\nring0_addr: unknown\nnodeid: 2\n}\nnode {\nring0_addr: silent3\nnodeid: 3\n}\n}\n"),
@@ -529,7 +528,7 @@ static void test_dscp(void **state)
         if (cases[i].dscp >= 0)
             assert_int_equal(loaded.config.ip_dscp, cases[i].dscp);
         else
-            assert_non_null(strstr(finding(0), "Invalid ip_dscp value"));
+            assert_non_null(strstr(finding(0), "totem.ip_dscp cannot be"));
     }
 }
 
@@ -541,9 +540,8 @@ static void test_loopback_beside_other_addresses(void **state)
     assert_int_equal(loaded.report.count, 1);
     assert_string_equal(
         finding(0),
-        "ring0_addr 127.0.1.1 of node 1 is 127.0.1.1, a loopback address that only reaches "
-        "this host itself [/etc/conf:7: nodelist.node.0.ring0_addr: correct the name in /etc/hosts, or "
-        "write the node's address here]");
+        "/etc/conf:7: ring0_addr 127.0.1.1 of node 1 is 127.0.1.1, a loopback address that only reaches this "
+        "host itself; correct the name in /etc/hosts, or write the node's address here");
     load_good("totem {\nversion: 2\n}\nnodelist {\nnode {\nname: n1\nring0_addr: 127.0.0.1\nnodeid: 1\n}\n"
               "node {\nname: n2\nring0_addr: 127.0.0.2\nnodeid: 2\n}\n}\n");
     assert_int_equal(loaded.report.count, 0);
@@ -556,6 +554,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_sections_are_always_balanced),
         TEST(test_every_error_is_told_with_its_line),
+        TEST(test_a_key_without_its_colon_does_not_show_its_value),
         TEST(test_too_many_findings_are_counted),
         TEST(test_a_section_may_not_hold_too_many_keys),
         TEST(test_what_is_inside_of_an_unusable_section_is_left_alone),

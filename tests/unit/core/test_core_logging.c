@@ -199,8 +199,7 @@ static void a_file_that_cannot_be_leaves_all_as_it_was(void **state)
     (void)state;
     open_log();
     assert_int_equal(logging_configure(&settings, &why), Q_ERR_IO);
-    assert_non_null(
-        strstr(why.text, "Can't open logfile '/nowhere/x.log' for reason: No such file or directory (2)."));
+    assert_non_null(strstr(why.text, "/nowhere/x.log cannot be opened: No such file or directory"));
     log_line_for(LOGGING_MAIN, LOG_NOTICE, "goes on");
     logging_close();
     assert_non_null(strstr(text_of("a.log"), "goes on"));

@@ -384,9 +384,9 @@ static void test_what_cannot_be(void **state)
     encrypt(1, "nss", "aes256", "sha256");
     write_key(127, 'a');
     expect_failure(1, Q_ERR_INVALID, key_path);
-    expect_failure(1, Q_ERR_INVALID, "Could only read 1016 bits of minimum 1024 bits from");
+    expect_failure(1, Q_ERR_INVALID, "has 127 bytes, but needs at least 128");
     unlink(key_path);
-    expect_failure(1, Q_ERR_IO, "Could not open /tmp/transport-key-");
+    expect_failure(1, Q_ERR_IO, "totem.keyfile /tmp/transport-key-");
     write_key(5000, 'a');
     encrypt(1, "nss", "aes999", "sha256");
     expect_failure(1, Q_ERR_IO, "aes999");

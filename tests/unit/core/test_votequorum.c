@@ -731,7 +731,7 @@ static void a_reload_without_this_node_changes_nothing(void **state)
     vq_cluster_run(&cluster);
     assert_int_equal(vq_cluster_quorate(&cluster), 7);
     assert_string_equal(shown(3), "3 3 3 2 0x2");
-    assert_non_null(strstr(cluster.nodes[3].notes, "nodelist or quorum.expected_votes must be configured"));
+    assert_non_null(strstr(cluster.nodes[3].notes, "this node is missing from the nodelist"));
 }
 
 /* One node that is a majority is quorate before it has a ring, and does not invent one. */

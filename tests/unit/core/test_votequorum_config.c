@@ -83,7 +83,7 @@ static void without_a_node_list_votes_and_expected_votes_are_said(void **state)
 {
     (void)state;
     config.node_count = 0;
-    check_refused("configuration error: nodelist or quorum.expected_votes must be configured!");
+    check_refused("this node is missing from the nodelist, and quorum.expected_votes is not set");
     config.expected_votes = 5;
     config.votes = 2;
     check_started();
@@ -95,7 +95,7 @@ static void a_node_that_is_not_in_the_list_needs_expected_votes(void **state)
 {
     (void)state;
     config.node_id = 3;
-    check_refused("configuration error: nodelist or quorum.expected_votes must be configured!");
+    check_refused("this node is missing from the nodelist, and quorum.expected_votes is not set");
 }
 
 static void a_device_counts_its_votes_itself_unless_they_are_set(void **state)
@@ -169,7 +169,7 @@ static void wait_for_all_follows_two_node_unless_it_is_set(void **state)
 
 /* ---- contradictions at start --------------------------------------------------------------------------- */
 
-#define NOT_WITH "configuration error: quorum.device is not compatible with "
+#define CONFLICTS " is on, which conflicts with quorum.device"
 
 /* All at once, then one less each time: which is reported first. */
 static void contradictions_with_a_device_are_refused_in_order(void **state)
@@ -182,18 +182,17 @@ static void contradictions_with_a_device_are_refused_in_order(void **state)
     config.allow_downscale = true;
     config.expected_votes = 3;
     nodes[1].votes = 2;
-    check_refused("configuration error: two_node and quorum device cannot be configured at the same time!");
+    check_refused("quorum.two_node" CONFLICTS);
     config.two_node = false;
-    check_refused(NOT_WITH "last_man_standing");
+    check_refused("quorum.last_man_standing" CONFLICTS);
     config.last_man_standing = false;
-    check_refused(NOT_WITH "auto_tie_breaker");
+    check_refused("quorum.auto_tie_breaker" CONFLICTS);
     config.auto_tie_breaker = false;
-    check_refused(NOT_WITH "allow_downscale");
+    check_refused("quorum.allow_downscale" CONFLICTS);
     config.allow_downscale = false;
-    check_refused(
-        "configuration error: quorum.device.votes must be specified when quorum.expected_votes is set");
+    check_refused("quorum.device.votes has no default beside quorum.expected_votes");
     config.expected_votes = 0;
-    check_refused("configuration error: quorum.device.votes must be specified when not all nodes votes 1");
+    check_refused("quorum.device.votes has no default if a node's quorum_votes is not 1");
     nodes[1].votes = 1;
     check_started();
 }
@@ -201,7 +200,7 @@ static void contradictions_with_a_device_are_refused_in_order(void **state)
 static void expected_votes_leave_two_to_the_nodes(void **state)
 {
     static const char text[] =
-        "configuration error: quorum.device.votes is too high or expected_votes is too low";
+        "quorum.expected_votes minus quorum.device.votes leaves the nodes fewer than 2 votes";
 
     (void)state;
     with_device(true, 2);
@@ -230,7 +229,7 @@ static void a_tie_breaker_in_an_odd_cluster_waits_for_all_or_is_off(void **state
     assert_non_null(complaints.texts[0]);
     config.last_man_standing = true;
     check_refused(
-        "configuration error: auto_tie_breaker & last_man_standing not available in odd sized cluster");
+        "quorum.auto_tie_breaker and quorum.last_man_standing are both on, and the sum of votes is odd");
     config.has_wait_for_all = true;
     config.wait_for_all = true;
     check_started();
@@ -361,7 +360,7 @@ static void later_a_device_gives_way_to_what_was_started_with(void **state)
     check_started();
     with_device(true, 1);
     assert_int_equal(update(), Q_OK);
-    assert_string_equal(complaints.texts[0], NOT_WITH "last_man_standing");
+    assert_string_equal(complaints.texts[0], "quorum.last_man_standing" CONFLICTS);
     assert_false(settings.device_can_operate);
 }
 

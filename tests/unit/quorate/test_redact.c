@@ -63,7 +63,7 @@ static void test_an_error_hides_everything(void **state)
 {
     (void)state;
     assert_string_equal(redacted("a: b\n}\nc: d\n"),
-                        "# Left out, because of an error in line 2: Unexpected closing brace\n");
+                        "# Left out, because of an error in line 2: this '}' closes no section\n");
 }
 
 int main(void)

@@ -82,7 +82,7 @@ def _faulty_configurations(lab):
     good = path.read_text(encoding="ascii")
     ours = program("corosync-core", "ours")
     cases = (
-        ("version: 2", "version: 3", 8, "version 2"),
+        ("version: 2", "version: 3", 8, "totem.version cannot be 3"),
         ("token: 1000", "token: 5", 8, "corosync.conf:5"),
         ("to_syslog: no", "to_syslog: perhaps", 7, "logging.to_syslog"),
         (
@@ -145,7 +145,10 @@ def _names(lab):
 
     names.say("unknown")
     result = node.host.run([ours, "-f"])
-    check(result.status == 8 and "failed to parse" in result.err, f"a start with a name that does not exist: {result}")
+    check(
+        result.status == 8 and "gives no address" in result.err,
+        f"a start with a name that does not exist: {result}",
+    )
 
 
 register(

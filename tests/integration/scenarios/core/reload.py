@@ -80,7 +80,7 @@ def _libknet(lab):
     timers = "interface {\n        linknumber: 1\n        knet_ping_interval: 5\n        knet_ping_timeout: 10\n    }"
     pongs = "interface {\n        linknumber: 1\n        knet_pong_count: 50000\n    }"  # a ping interval of 0
     crypto = "crypto_model: openssl\n    crypto_cipher: aes256\n    crypto_hash: sha256"
-    _refused(cluster, "token: 1000", "token: 1200\n    " + timers, "knet_ping_timeout parameter (10 ms)")
+    _refused(cluster, "token: 1000", "token: 1200\n    " + timers, "knet_ping_timeout is 10 ms")
     _refused(cluster, "token: 1000", "token: 1200\n    " + pongs, "libknet cannot use knet_ping_interval 0")
     _refused(cluster, "token: 1000", "token: 1200\n    " + crypto, "openssl", "aes256")
     _refused(cluster, "to_syslog: no", "to_syslog: no\n    logfile: /nowhere/log", "/nowhere/log")
@@ -116,9 +116,7 @@ def _compression(lab):
     groups.add(1, "group", 100, 50000)  # its announcement is long enough to be compressed
     groups.settle()
     check_equal(_key(node, "runtime.config.totem.knet_compression_model"), "zstd", "the model in effect")
-    wait_for(
-        "the warning", lambda: "knet_compression_model' in corosync.conf cannot be changed" in node.corosync.text(), 10
-    )
+    wait_for("the warning", lambda: "knet_compression_model keeps its previous value" in node.corosync.text(), 10)
     cluster.check_quorate_since([1, 2], start)
 
 

@@ -352,9 +352,11 @@ def _report_of(node):
 @scenario(OUR_CORE)
 def report_of_untidy_files(lab):
     """Secrets stay out of the archive if they are dotted keys, if either device has logged them, and if the file is
-    broken and the core quotes it."""
+    broken and upstream's core quotes it."""
     lab.arbiter()
-    cluster = lab.cluster(start=False, heuristics={"mode": "on", "exec_a": "/usr/bin/ls /Sesame"})
+    cluster = lab.cluster(
+        start=False, cores={1: "upstream"}, heuristics={"mode": "on", "exec_a": "/usr/bin/ls /Sesame"}
+    )
     for node, flavour in zip(cluster.nodes.values(), ("ours", "upstream")):
         lab.device_flavour = flavour
         node.start()

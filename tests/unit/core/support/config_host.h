@@ -86,11 +86,8 @@ static inline void config_host_answer(enum conf_fact_kind kind, const char *text
     case CONF_FACT_LOG_FILE:
     case CONF_FACT_DIRECTORY:
         fact->found = strncmp(text, "/missing", 8) != 0;
-        if (!fact->found) {
-            fact->error_number = 2;
-            strcpy(fact->text,
-                   kind == CONF_FACT_KEY_FILE ? "Could not open it" : "No such file or directory");
-        }
+        if (!fact->found)
+            strcpy(fact->text, "No such file or directory");
         return;
     }
 }
