@@ -139,8 +139,8 @@ static enum q_err complete(struct store_material *m, const struct certs_director
 
     if (ca_signing(m) != NULL && m->own.cert != NULL && m->own.key != NULL)
         return q_fail(why, Q_ERR_BUSY,
-                      "Certificate database (%s) already exists. Delete it to initialize new db, which locks "
-                      "out all nodes. To add a node, run quorate invite",
+                      "A CA already exists in %s. To add a node, run quorate invite. Removing that directory "
+                      "to start over locks out all nodes",
                       directory->path);
     if (!signs)
         err = check_nothing_issued(directory, why);

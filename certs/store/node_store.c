@@ -33,8 +33,9 @@ enum q_err certs_node_create(const struct certs_place *place, const STACK_OF(X50
         return err;
     err = store_load(&store, place, &node_owner, CERTS_CREATE, why);
     if (err == Q_OK && sk_X509_num(store.material.own.ca_certs) > 0)
-        err = q_fail(why, Q_ERR_BUSY,
-                     "Certificate database already exists. Delete it to continue (it is in %s)", place->dir);
+        err =
+            q_fail(why, Q_ERR_BUSY,
+                   "A CA certificate already exists in %s. To start over, remove that directory", place->dir);
     if (err == Q_OK)
         err = store_save(&store, &wanted, why);
     return store_close(&store, err);

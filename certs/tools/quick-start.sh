@@ -44,8 +44,8 @@ deliver() { # HOST FILE TARGET WORD...: runs the words on the target, with a cop
     return $status
 }
 
-[ $# -ge 6 ] || stop 2 "No QNetd server address provided."
-[ $# -ge 7 ] || stop 2 "No nodes provided."
+[ $# -ge 6 ] || stop 2 "Name the arbiter's host, and then the nodes."
+[ $# -ge 7 ] || stop 2 "Name the nodes after the arbiter's host."
 shift 5
 for host; do
     case $host in -* | '') stop 2 "\"$host\" is not a host";; esac
@@ -57,11 +57,11 @@ trap 'rm -rf "$here"' EXIT
 # Nothing is done anywhere before all nodes are found to be ready.
 for node; do
     # shellcheck disable=SC2016 # expanded there
-    on "$node" sh -c 'command -v "$0" >/dev/null' "$0" || stop 1 "Node $node doesn't have $0 installed"
+    on "$node" sh -c 'command -v "$0" >/dev/null' "$0" || stop 1 "Cannot run $0 on $node. Check ssh, and install it there."
     if on "$node" test -e "$unfinished"; then
         on "$node" rm -rf "$node_db" || failed "$node" "Removing an unfinished database"
     elif on "$node" test -e "$node_db/cert9.db"; then
-        stop 1 "Node $node seems to be already initialized. Please delete $node_db"
+        stop 1 "$node has certificates already. To start over, remove $node_db there."
     fi
 done
 for node; do

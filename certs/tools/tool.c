@@ -64,17 +64,19 @@ bool tool_read_file(const char *path, struct q_buf *bytes)
     struct q_failure why;
     struct stat st;
 
-    if (path == NULL || path[0] == '\0' || stat(path, &st) != 0 || !S_ISREG(st.st_mode)) {
-        fprintf(stderr, "Can't open certificate file %s\n", path != NULL ? path : "");
-        if (path == NULL)
-            fputs("Name the file with option -c.\n", stderr);
+    if (path == NULL || path[0] == '\0') {
+        fputs("Name the file with option -c.\n", stderr);
+        return false;
+    }
+    if (stat(path, &st) != 0 || !S_ISREG(st.st_mode)) {
+        fprintf(stderr, "Cannot find a regular file at %s. Check the path.\n", path);
         return false;
     }
     if (st.st_size > (off_t)CERTS_FILE_SIZE_MAX)
         errno = EFBIG;
     else if (file_read_path(path, bytes))
         return true;
-    (void)certs_fail_errno(&why, "Can't open certificate file", path);
+    (void)certs_fail_errno(&why, "Cannot read", path);
     q_buf_fini(bytes);
     fprintf(stderr, "%s\n", why.text);
     return false;
@@ -99,7 +101,7 @@ bool tool_check_name(const char *name)
     const char *problem;
 
     if (name == NULL || name[0] == '\0') {
-        fputs("You have to specify cluster name\n", stderr);
+        fputs("Name the cluster with option -n.\n", stderr);
         return false;
     }
     problem = certs_name_problem(name);

@@ -79,7 +79,7 @@ static bool send_request(int fd, const char *request, size_t size, uint64_t dead
         } else if (errno == EPIPE || errno == ECONNRESET) {
             return true; /* there may be a reply to read, or nothing */
         } else if (errno != EAGAIN && errno != EINTR) {
-            return fail(answer, CONTROL_INTERNAL, "Can't send command");
+            return fail(answer, CONTROL_INTERNAL, "The request could not be sent; try again");
         } else if (!wait_for(fd, POLLOUT, deadline_ms)) {
             return fail(answer, CONTROL_TIMED_OUT, "the daemon does not read the request");
         }
@@ -125,7 +125,7 @@ static void read_status_line(struct control_answer *answer)
         return;
     }
     if (length > CONTROL_STATUS_LINE_MAX) {
-        fail(answer, CONTROL_INTERNAL, "Status line returned by IPC server is too long");
+        fail(answer, CONTROL_INTERNAL, "The answer begins with an overlong line; check the socket's path");
         return;
     }
     for (size_t i = 0; i < length; i++) {
@@ -139,7 +139,8 @@ static void read_status_line(struct control_answer *answer)
     else if (strcasecmp(line, "Error") == 0)
         answer->outcome = CONTROL_REFUSED;
     else
-        fail(answer, CONTROL_UNKNOWN_REPLY, "Unknown status line returned by IPC server");
+        fail(answer, CONTROL_UNKNOWN_REPLY,
+             "The answer begins with neither OK nor Error; check the socket's path");
     if (answer->outcome == CONTROL_REFUSED)
         printable_disarm(answer->body.data + answer->body.start, answer->body.size, true);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Code shared by corosync-qnetd-tool and corosync-qdevice-tool: options, requests, error messages and exit
- * statuses. Cluster managers parse these messages (docs/spec/tools.md section 2.1).
+ * statuses. pcs reads one of these messages (docs/spec/tools.md section 2.1).
  */
 #ifndef QUORATE_COMMON_CONTROL_TOOL_H
 #define QUORATE_COMMON_CONTROL_TOOL_H
@@ -23,7 +23,7 @@ enum { TOOL_STATUS = 's', TOOL_SHUTDOWN = 'H' };
 struct control_tool {
     /* Preset by the tool. */
     struct option_program program;
-    const char *cannot_connect; /* "Can't connect to qnetd socket (is QNetd running?)" */
+    const char *cannot_connect; /* the error if nothing accepts the connection */
     const char *socket_path;
 
     int operation; /* key of the option that selects it */

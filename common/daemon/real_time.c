@@ -96,14 +96,13 @@ void real_time_request(const struct real_time_params *params)
         return;
     ordinary_error = set_highest_ordinary(params->is_inherited);
     if (ordinary_error == 0)
-        log_line(
-            LOG_WARNING,
-            "Could not set SCHED_RR at priority %d: %s. Running at the highest ordinary priority instead; %s",
-            params->priority, strerror(error), params->consequence);
+        log_line(LOG_WARNING,
+                 "Real-time priority %d (SCHED_RR) was denied: %s. Running at the highest ordinary priority "
+                 "instead; %s",
+                 params->priority, strerror(error), params->consequence);
     else
-        log_line(
-            LOG_WARNING,
-            "Could not set SCHED_RR at priority %d: %s, nor the highest ordinary priority: %s. Running at "
-            "ordinary priority; %s",
-            params->priority, strerror(error), strerror(ordinary_error), params->consequence);
+        log_line(LOG_WARNING,
+                 "Real-time priority %d (SCHED_RR) was denied: %s, and so was the highest ordinary priority: "
+                 "%s. Running at ordinary priority; %s",
+                 params->priority, strerror(error), strerror(ordinary_error), params->consequence);
 }

@@ -119,10 +119,11 @@ static enum q_err apply_settings(const struct option_row *rows, char *list, stru
         while (row != NULL && strcasecmp(row->name, name) != 0)
             row = follow(row + 1);
         if (row == NULL)
-            return q_fail(why, Q_ERR_INVALID, "Option -S: Unknown option '%s'", name);
+            return q_fail(why, Q_ERR_INVALID, "Option -S: there is no setting '%s'; see the manual page",
+                          name);
         if (!store(row, value))
-            return q_fail(why, Q_ERR_INVALID, "Option -S: Invalid value '%s' for option '%s'", value,
-                          row->name);
+            return q_fail(why, Q_ERR_INVALID, "Option -S: %s cannot be '%s'; see the manual page", row->name,
+                          value);
         if (row->is_obsolete)
             (void)q_fail(why, Q_OK, "Option '%s' is obsolete and has no effect", row->name);
     }
@@ -180,7 +181,7 @@ static enum q_err parse(const struct option_row *rows, bool like_script, int arg
     if (key != -1 && like_script) {
         const char *option = optopt > 0 && optopt < 128 ? kept_text("-%c", optopt) : argv[optind - 1];
 
-        fprintf(stderr, key == ':' ? "Option %s requires an argument.\n" : "Invalid option: %s\n", option);
+        fprintf(stderr, key == ':' ? "Give a value after %s.\n" : "There is no option %s.\n", option);
     }
     return key == -1 ? Q_OK : q_fail(why, Q_ERR_INVALID, "%s", "");
 }

@@ -30,9 +30,8 @@ void terminal_erase(struct terminal *terminal);
 void terminal_draw(struct terminal *terminal, const struct q_buf *text);
 
 /*
- * Prints a line of advice on standard error, but only if that is a terminal. Programs such as pcs compare
- * all that a tool prints with upstream's text, so our tools add to that text through this function. The
- * exception is what a script must know too: why a reload was refused, or which nodes it did not reach.
+ * Prints a line of advice on standard error, but only if that is a terminal. Use it after an error that
+ * another program reads (docs/reference/upstream-texts.md).
  */
 void terminal_hint(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

@@ -31,7 +31,8 @@ static void set_nice(const char *priority)
     if (nice_value == 0)
         return;
     if (setpriority(PRIO_PROCESS, 0, nice_value) != 0)
-        log_line(LOG_WARNING, "Could not set priority %d: %s", (int)nice_value, strerror(errno));
+        log_line(LOG_WARNING, "system.priority %d is not in effect: %s. Give corosync CAP_SYS_NICE",
+                 (int)nice_value, strerror(errno));
 }
 
 void scheduling_apply(const struct core_system *settings)
@@ -67,13 +68,17 @@ void scheduling_lock_memory(void)
     struct rlimit unlimited = {RLIM_INFINITY, RLIM_INFINITY};
 
     if (setrlimit(RLIMIT_MEMLOCK, &unlimited) != 0 && !may_lock_all()) {
-        log_line(LOG_WARNING, "Could not increase RLIMIT_MEMLOCK, not locking memory: %s (%d)",
-                 strerror(errno), errno);
+        log_line(LOG_WARNING,
+                 "Swapping can stall this node, because RLIMIT_MEMLOCK cannot be raised: %s. Set "
+                 "LimitMEMLOCK=infinity for the service",
+                 strerror(errno));
         return;
     }
     /* Later mappings are locked page by page on first use: thread stacks and client buffers are mostly
      * empty. */
     if (mlockall(MCL_CURRENT) != 0 || mlockall(MCL_FUTURE | MCL_ONFAULT) != 0)
-        log_line(LOG_WARNING, "Could not lock memory of service to avoid page faults: %s (%d)",
-                 strerror(errno), errno);
+        log_line(LOG_WARNING,
+                 "Swapping can stall this node, because mlockall failed: %s. Check free memory, and that "
+                 "corosync has CAP_IPC_LOCK",
+                 strerror(errno));
 }

@@ -66,7 +66,7 @@ int main(int argc, char **argv)
     error = request_dump();
     after = written_ns();
     if (error != CS_OK)
-        core_tool_fail(error, "Failed to initialize the cmap API. Error %s", cs_strerror(error));
+        core_tool_fail(error, "Cannot ask corosync for its black box");
     if (after == 0 || (error == CS_OK && before == after)) {
         fprintf(stderr, "There is no black box: corosync-core keeps none, and upstream's may have "
                         "logging.blackbox: off. See the log: journalctl -t corosync\n");

@@ -98,11 +98,11 @@ static bool read_nodes(struct cfgtool *connection, struct nodes *nodes)
             break;
         grown = reallocarray(nodes->status, nodes->count + 1, sizeof(*grown));
         if (grown == NULL)
-            return core_tool_fail(CS_ERR_NO_MEMORY, "Unable to get node status") == CORE_TOOL_OK;
+            return core_tool_fail(CS_ERR_NO_MEMORY, "Cannot read the links") == CORE_TOOL_OK;
         nodes->status = grown;
         error = corosync_cfg_node_status_get(connection->cfg, id, CFG_NODE_STATUS_V1, &grown[nodes->count]);
         if (error != CS_OK)
-            return core_tool_fail(error, "Unable to get node status for nodeid %u", id) == CORE_TOOL_OK;
+            return core_tool_fail(error, "Cannot read the links of node %u", id) == CORE_TOOL_OK;
         grown[nodes->count++].nodeid = id;
     }
     qsort(nodes->status, nodes->count, sizeof(*nodes->status), by_id);
@@ -268,7 +268,7 @@ static int show(struct cfgtool *connection, const struct cfgtool_options *option
     if (error == CS_OK)
         error = core_tool_connected("cmap", cmap_initialize(&connection->cmap));
     if (error != CS_OK)
-        return core_tool_fail(error, "Unable to get node status");
+        return core_tool_fail(error, "Cannot read the links");
     if (cmap_get_string(connection->cmap, "totem.transport", &connection->transport) != CS_OK)
         connection->transport = strdup("knet");
     if (connection->transport == NULL || !read_nodes(connection, &nodes))
@@ -286,7 +286,7 @@ static int show_addresses(struct cfgtool *connection, const struct cfgtool_optio
     json_t *array;
 
     if (error != CS_OK)
-        return core_tool_fail(error, "Could not get node address for nodeid %" PRIu64, options->node_id);
+        return core_tool_fail(error, "Cannot read the addresses of node %" PRIu64, options->node_id);
     if (!options->json) {
         for (size_t i = 0; i < addresses.count; i++)
             printf("%s%s", i == 0 ? "" : " ", addresses.text[i]);
@@ -342,13 +342,13 @@ static int reload(struct cfgtool *connection)
     }
     /* The core has not read the file, so the key would describe an earlier reload. */
     if (error == CS_ERR_TRY_AGAIN) {
-        fprintf(stderr, "Could not reload configuration. Error %s: %s\n", cs_strerror(error),
+        fprintf(stderr, "The reload failed (Error %s): %s\n", cs_strerror(error),
                 "corosync is busy or a new membership is forming; nothing has changed, so try again");
         return (int)error;
     }
     if (has_cmap && cmap_get_string(connection->cmap, "config.reload_error_message", &why) != CS_OK)
         why = NULL;
-    fprintf(stderr, "Could not reload configuration. Error %s: %s\n", cs_strerror(error),
+    fprintf(stderr, "The reload failed (Error %s): %s\n", cs_strerror(error),
             why != NULL ? why : "see the corosync log; nothing has changed");
     free(why);
     return (int)error;
@@ -368,7 +368,7 @@ static int shut_down(struct cfgtool *connection, bool force)
         poll(&nothing, 1, RETRY_MS);
         error = corosync_cfg_try_shutdown(connection->cfg, how);
     }
-    return error == CS_OK ? CORE_TOOL_OK : core_tool_fail(error, "Could not shutdown (error = %d)", error);
+    return error == CS_OK ? CORE_TOOL_OK : core_tool_fail(error, "Cannot stop corosync");
 }
 
 static int run(struct cfgtool *connection, const struct cfgtool_options *options)
@@ -382,14 +382,12 @@ static int run(struct cfgtool *connection, const struct cfgtool_options *options
         return reload(connection);
     case REOPEN:
         error = corosync_cfg_reopen_log_files(connection->cfg);
-        return error == CS_OK ? CORE_TOOL_OK
-                              : core_tool_fail(error, "Could not reopen corosync logging files. Error %s",
-                                               cs_strerror(error));
+        return error == CS_OK ? CORE_TOOL_OK : core_tool_fail(error, "Cannot reopen the log files");
     case KILL:
         error =
             corosync_cfg_kill_node(connection->cfg, (unsigned)options->node_id, "Killed by corosync-cfgtool");
         return error == CS_OK ? CORE_TOOL_OK
-                              : core_tool_fail(error, "Could not kill node (error = %s)", cs_strerror(error));
+                              : core_tool_fail(error, "Cannot kill node %" PRIu64, options->node_id);
     case SHUTDOWN:
         return shut_down(connection, options->force);
     default:
@@ -430,11 +428,7 @@ int main(int argc, char **argv)
     if (options.operation == KILL)
         printf("Killing node %" PRIu64 "\n", options.node_id);
     error = core_tool_connected("cfg", corosync_cfg_initialize(&connection.cfg, NULL));
-    /* Upstream prints the error's name for two operations, and its number for the others. */
-    if (error != CS_OK && (options.operation == RELOAD || options.operation == REOPEN))
-        return core_tool_fail(error, "Could not initialize corosync configuration API error %s",
-                              cs_strerror(error));
     if (error != CS_OK)
-        return core_tool_fail(error, "Could not initialize corosync configuration API error %d", error);
+        return core_tool_fail(error, "Cannot connect to corosync");
     return run(&connection, &options);
 }

@@ -252,7 +252,7 @@ static int get(cmap_handle_t map, const struct cmapctl_options *options, char **
         cs_error_t error = read_value(map, *names, &value, bytes);
 
         if (error != CS_OK)
-            return core_tool_fail(error, "Can't get key %s. Error %s", *names, cs_strerror(error));
+            return core_tool_fail(error, "Cannot read %s", *names);
         show(options, *names, &value);
     }
     return finish_list(options, CORE_TOOL_OK);
@@ -310,7 +310,7 @@ static int track(cmap_handle_t map, struct cmapctl_options *options, char **name
     for (; *names != NULL; names++) {
         error = cmap_track_add(map, *names, events, on_change, options, &tracker);
         if (error != CS_OK)
-            return core_tool_fail(error, "Failed to add tracking function. Error %s", cs_strerror(error));
+            return core_tool_fail(error, "Cannot track %s", *names);
     }
     if (!options->json)
         printf("Type \"q\" to finish\n");
@@ -347,8 +347,7 @@ static int set_bytes(cmap_handle_t map, const char *key, cmap_value_types_t type
 {
     cs_error_t error = cmap_set(map, key, bytes, size, type);
 
-    return error == CS_OK ? CORE_TOOL_OK
-                          : core_tool_fail(error, "Failed to set key %s. Error %s", key, cs_strerror(error));
+    return error == CS_OK ? CORE_TOOL_OK : core_tool_fail(error, "Cannot set %s", key);
 }
 
 /* The value is in a file. */
@@ -362,7 +361,7 @@ static int set_binary(cmap_handle_t map, const char *key, const char *path)
     if (fd >= 0 && file_read(fd, CMAP_VALUE_MAX, &bytes))
         status = set_bytes(map, key, CMAP_VALUETYPE_BINARY, q_buf_bytes(&bytes), bytes.size);
     else
-        fprintf(stderr, "Can't open input file: %s\n", strerror(errno));
+        fprintf(stderr, "Cannot read the value from %s: %s\n", path, strerror(errno));
     q_buf_fini(&bytes);
     return status;
 }
@@ -379,10 +378,9 @@ static int set(cmap_handle_t map, const char *key, const char *type_text, const 
     if (type != 0 && parse_number((enum cmap_type)type, text, &number))
         return set_bytes(map, key, type, &number, cmap_type_size((enum cmap_type)type));
     if (type == 0)
-        fprintf(stderr, "Unknown type %s\n", type_text);
+        fprintf(stderr, "\"%s\" is not a type; use str, bin, flt, dbl, i8 to i64, or u8 to u64\n", type_text);
     else
-        fprintf(stderr, "%s is not valid %s%s\n", text, type_text,
-                type < CMAP_VALUETYPE_FLOAT ? " integer" : " type value");
+        fprintf(stderr, "%s cannot be \"%s\"; give a number that fits the type %s\n", key, text, type_text);
     return CORE_TOOL_FAILED;
 }
 
@@ -390,8 +388,7 @@ static int delete_key(cmap_handle_t map, const char *key)
 {
     cs_error_t error = cmap_delete(map, key);
 
-    return error == CS_OK ? CORE_TOOL_OK
-                          : core_tool_fail(error, "Can't delete key %s. Error %s", key, cs_strerror(error));
+    return error == CS_OK ? CORE_TOOL_OK : core_tool_fail(error, "Cannot delete %s", key);
 }
 
 static int delete_prefix(cmap_handle_t map, const char *prefix)
@@ -456,7 +453,7 @@ static int load_line(cmap_handle_t map, char *line)
                    : CORE_TOOL_FAILED;
     if (split_value(line, &type, &value))
         return set(map, key, type, value);
-    fprintf(stderr, "Both type and value for key %s are required\n", key);
+    fprintf(stderr, "The line for %s is incomplete; write KEY TYPE VALUE\n", key);
     return CORE_TOOL_FAILED;
 }
 
@@ -469,7 +466,7 @@ static int load(cmap_handle_t map, const char *path)
     int status = CORE_TOOL_OK;
 
     if (file == NULL) {
-        fprintf(stderr, "Couldn't open file %s: %s\n", path, strerror(errno));
+        fprintf(stderr, "Cannot read %s: %s\n", path, strerror(errno));
         return CORE_TOOL_FAILED;
     }
     while (getline(&line, &size, file) >= 0) {
@@ -505,9 +502,9 @@ static bool has_words(int operation, char **words)
     if (operation == LIST || operation == LOAD || operation == CLEAR)
         return true;
     if (words[0] == NULL)
-        fprintf(stderr, "Expected key after options\n");
+        fprintf(stderr, "Name at least one key\n");
     else if (operation == SET && (words[1] == NULL || words[2] == NULL))
-        fprintf(stderr, "At least 3 parameters are expected for set\n");
+        fprintf(stderr, "Option -s needs KEY TYPE VALUE\n");
     else
         return true;
     return false;
@@ -572,6 +569,6 @@ int main(int argc, char **argv)
                                               ? CMAP_MAP_STATS
                                               : CMAP_MAP_ICMAP));
     if (error != CS_OK)
-        return core_tool_fail(error, "Failed to initialize the cmap API. Error %s", cs_strerror(error));
+        return core_tool_fail(error, "Cannot connect to corosync");
     return run(map, &options, argv + optind);
 }

@@ -122,7 +122,7 @@ static int show(const struct cpgtool *connection, const struct cpgtool_options *
     cs_error_t error = cpg_iteration_initialize(connection->cpg, what, NULL, &iterator);
 
     if (error != CS_OK)
-        return core_tool_fail(error, "Cannot initialize cpg iterator error %d", error);
+        return core_tool_fail(error, "Cannot read the groups");
     if (!options->json && !options->names_only) {
         const char *d = options->delimiter;
 
@@ -134,7 +134,7 @@ static int show(const struct cpgtool *connection, const struct cpgtool_options *
     error = show_members(connection, options, iterator);
     cpg_iteration_finalize(iterator);
     if (error != CS_OK)
-        return core_tool_fail(error, "Cannot read the groups. Error %s", cs_strerror(error));
+        return core_tool_fail(error, "Cannot read the groups");
     if (!options->json)
         return CORE_TOOL_OK;
     clock_text(clock_wall_ms(), now);
@@ -158,9 +158,9 @@ int main(int argc, char **argv)
 
     options_read(&program, rows, argc, argv);
     if ((error = core_tool_connected("cpg", cpg_initialize(&connection.cpg, NULL))) != CS_OK)
-        return core_tool_fail(error, "Could not initialize corosync cpg API error %d", error);
+        return core_tool_fail(error, "Cannot connect to corosync");
     if ((error = core_tool_connected("cfg", corosync_cfg_initialize(&connection.cfg, NULL))) != CS_OK)
-        return core_tool_fail(error, "Could not initialize corosync configuration API error %d", error);
+        return core_tool_fail(error, "Cannot connect to corosync");
     connection.groups = json_array();
     return show(&connection, &options);
 }

@@ -91,7 +91,7 @@ int main(int argc, char **argv)
         return CORE_TOOL_FAILED;
     }
     if (!write_key(options.key_file, key, options.size)) {
-        fprintf(stderr, PROGRAM ": Could not create %s: %s\n", options.key_file, strerror(errno));
+        fprintf(stderr, PROGRAM ": Cannot write the key to %s: %s\n", options.key_file, strerror(errno));
         return EXIT_NOT_WRITTEN;
     }
     printf("Writing corosync key to %s.\n", options.key_file);

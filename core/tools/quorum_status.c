@@ -9,6 +9,7 @@
 
 #include "common/base/array.h"
 #include "common/os/clock.h"
+#include "common/os/terminal.h"
 #include "core/tools/nodes.h"
 #include "core/tools/tool.h"
 
@@ -39,20 +40,25 @@ bool quorum_connect(struct quorum_connection *connection)
     uint32_t type;
     cs_error_t error;
 
-    if ((error = core_tool_connected("cmap", cmap_initialize(&connection->cmap))) != CS_OK)
-        core_tool_fail(error, "Cannot initialize CMAP service");
-    else if ((error = core_tool_connected("cfg", corosync_cfg_initialize(&connection->cfg, NULL))) != CS_OK ||
-             (error = corosync_cfg_local_get(connection->cfg, &connection->own_id)) != CS_OK)
-        core_tool_fail(error, "Cannot initialize CFG service");
+    error = core_tool_connected("cmap", cmap_initialize(&connection->cmap));
+    if (error != CS_OK) {
+        /* pcs takes a node for stopped if this sentence is the whole output. */
+        fputs("Cannot initialize CMAP service\n", stderr);
+        terminal_hint("%s", core_tool_meaning(error));
+        return false;
+    }
+    if ((error = core_tool_connected("cfg", corosync_cfg_initialize(&connection->cfg, NULL))) != CS_OK ||
+        (error = corosync_cfg_local_get(connection->cfg, &connection->own_id)) != CS_OK)
+        core_tool_fail(error, "Cannot connect to corosync's cfg service");
     else if ((error = core_tool_connected(
                   "quorum", quorum_model_initialize(&connection->quorum, QUORUM_MODEL_V1,
                                                     (quorum_model_data_t *)&model, &type, NULL))) != CS_OK)
-        core_tool_fail(error, "Cannot initialize QUORUM service");
+        core_tool_fail(error, "Cannot connect to corosync's quorum service");
     else if (cmap_get_string(connection->cmap, "quorum.provider", &connection->provider) != CS_OK)
         fprintf(stderr, "This cluster counts no votes: the configuration has no quorum.provider\n");
     else if ((error = core_tool_connected("votequorum", votequorum_initialize(&connection->votes, NULL))) !=
              CS_OK)
-        core_tool_fail(error, "Cannot initialize VOTEQUORUM service");
+        core_tool_fail(error, "Cannot connect to corosync's votequorum service");
     else
         return true;
     return false;

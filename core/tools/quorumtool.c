@@ -95,26 +95,25 @@ static int run(struct quorum_connection *connection, const struct quorumtool_opt
     switch (options->operation) {
     case EXPECTED:
         error = votequorum_setexpected(connection->votes, (unsigned)options->expected);
-        return error == CS_OK ? CORE_TOOL_OK
-                              : core_tool_fail(error, "Unable to set expected votes: %s", cs_strerror(error));
+        return error == CS_OK
+                   ? CORE_TOOL_OK
+                   : core_tool_fail(error, "Cannot change the expected votes to %" PRIu64, options->expected);
     case VOTES:
         error = votequorum_setvotes(connection->votes, node, (unsigned)options->votes);
         return error == CS_OK ? CORE_TOOL_OK
-                              : core_tool_fail(error, "Unable to set votes %" PRIu64 " for nodeid: %u: %s",
-                                               options->votes, node, cs_strerror(error));
+                              : core_tool_fail(error, "Cannot change the votes of node %u to %" PRIu64, node,
+                                               options->votes);
     case UNREGISTER:
         error = votequorum_getinfo(connection->votes, connection->own_id, &status.own);
         if (error == CS_OK && (status.own.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0)
             error = votequorum_qdevice_unregister(connection->votes, status.own.qdevice_name);
-        return error == CS_OK
-                   ? CORE_TOOL_OK
-                   : core_tool_fail(error, "Unable to unregister quorum device: %s", cs_strerror(error));
+        return error == CS_OK ? CORE_TOOL_OK : core_tool_fail(error, "Cannot unregister the device");
     default:
         error = quorum_trackstart(connection->quorum, options->operation == MONITOR
                                                           ? CS_TRACK_CURRENT | CS_TRACK_CHANGES
                                                           : CS_TRACK_CURRENT);
         if (error != CS_OK)
-            return core_tool_fail(error, "Unable to start quorum status tracking: %s", cs_strerror(error));
+            return core_tool_fail(error, "Cannot read the state of quorum");
         return (options->operation == MONITOR ? monitor : show)(connection, options, &status);
     }
 }

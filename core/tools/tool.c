@@ -7,9 +7,8 @@
 
 #include "common/control/json.h"
 #include "common/os/qb_listener.h"
-#include "common/os/terminal.h"
 
-static const char *meaning(cs_error_t error)
+const char *core_tool_meaning(cs_error_t error)
 {
     switch ((int)error) {
     case CS_ERR_LIBRARY:
@@ -45,8 +44,7 @@ int core_tool_fail(cs_error_t error, const char *format_, ...)
     va_start(arguments, format_);
     vfprintf(stderr, format_, arguments);
     va_end(arguments);
-    fputc('\n', stderr);
-    terminal_hint("%s", meaning(error));
+    fprintf(stderr, ": %s (Error %s)\n", core_tool_meaning(error), cs_strerror(error));
     return CORE_TOOL_FAILED;
 }
 

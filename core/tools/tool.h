@@ -16,9 +16,12 @@
 
 enum { CORE_TOOL_OK = 0, CORE_TOOL_FAILED = 1 };
 
+/* Returns what the error means, and what to do where that is known. */
+const char *core_tool_meaning(cs_error_t error);
+
 /*
- * Says on stderr what failed, in upstream's words. On a terminal, a second line says what the error means.
- * Returns CORE_TOOL_FAILED.
+ * Says on stderr what failed, followed by the error's meaning and "(Error CS_ERR_...)", which pcs searches
+ * for. Returns CORE_TOOL_FAILED.
  */
 int core_tool_fail(cs_error_t error, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

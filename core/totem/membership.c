@@ -487,8 +487,8 @@ void membership_on_foreign(struct totem *m, uint32_t node_id, const struct totem
 void membership_fail_to_receive(struct totem *m)
 {
     act_note(m, LOG_ERR,
-             "FAILED TO RECEIVE: this node does not receive the ring's messages (%u token visits without "
-             "progress), so it forms a ring alone",
+             "This node misses the ring's messages (%u token visits without progress), so it forms a ring "
+             "alone. Check the firewall and the MTU",
              m->aru_unchanged);
     totem_nodes_add(&m->failed, m->me);
     m->failed_to_receive = true;

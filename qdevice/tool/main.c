@@ -63,7 +63,7 @@ static enum tool_exit run(const struct control_tool *options)
 int main(int argc, char **argv)
 {
     struct control_tool options = {.program = {PROGRAM, help, USAGE, .usage_status = TOOL_EXIT_USAGE},
-                                   .cannot_connect = "Can't connect to QDevice socket (is QDevice running?)",
+                                   .cannot_connect = "Cannot reach corosync-qdevice (check that it runs)",
                                    .socket_path = Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"};
 
     control_tool_init(&options, NULL, argc, argv);

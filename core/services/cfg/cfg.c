@@ -131,8 +131,7 @@ static enum q_err on_reload(struct cfg *cfg, const struct service_event *event, 
     /* Earlier announcements were about another key. Nodes that still wait repeat theirs after the reload. */
     if (!cfg->crypto_waits)
         node_set_fini(&cfg->crypto_loaded);
-    outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Config reload requested by node %u",
-                event->u.delivered.sender);
+    outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Node %u asks for a reload", event->u.delivered.sender);
     outbox_task(out, OUTBOX_RELOAD, reload.conn != 0, NULL);
     return reloads_add(&cfg->running, reload);
 }
@@ -261,7 +260,8 @@ static void on_kill(const struct cfg *cfg, const struct service_event *event, st
         return;
     length = totem_get_u16(bytes + KILL_REASON_LENGTH, order);
     printable(reason, bytes + KILL_REASON, length < KILL_REASON_SIZE ? length : KILL_REASON_SIZE);
-    outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Killed by node %u : %s", event->u.delivered.sender, reason);
+    outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Node %u tells this node to exit: %s",
+                event->u.delivered.sender, reason);
     if (strcmp(reason, "dlm_controld") == 0) /* it gives only its name */
         snprintf(sentence, sizeof(sentence),
                  "Exiting because dlm_controld on node %u asked for it: this node's locks can no longer be "

@@ -30,7 +30,7 @@ static void leave(struct cfg *cfg, struct outbox *out)
 
 void cfg_shutdown_delivered(struct cfg *cfg, uint32_t sender, struct outbox *out)
 {
-    outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Node %u was shut down by sysadmin", sender);
+    outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Node %u is stopping on request", sender);
     if (sender == cfg->node_id && cfg->shutdown == CFG_ENDING)
         leave(cfg, out);
 }

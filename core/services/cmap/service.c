@@ -319,8 +319,9 @@ static void on_activate(struct cmap_service *service, struct outbox *out)
     if (service->version_highest == version)
         return;
     outbox_note(out, SERVICE_CMAP, LOG_ERR,
-                "Received config version (%llu) is different than my config version (%llu)! Exiting",
-                (unsigned long long)service->version_highest, (unsigned long long)version);
+                "Exiting, because totem.config_version is %llu here, but %llu on another node. Copy "
+                "corosync.conf from there, and start corosync again",
+                (unsigned long long)version, (unsigned long long)service->version_highest);
     outbox_task(out, OUTBOX_LEAVE, 1, NULL);
 }
 

@@ -77,7 +77,7 @@ void votequorum_await_device(struct votequorum *vq)
     vq->device_deadline_ms = vq->now_ms + vq->settings.device_sync_timeout_ms;
     printable_text(vq->device_name, strlen(vq->device_name), name, sizeof(name));
     outbox_note(vq->out, SERVICE_VOTEQUORUM, LOG_INFO,
-                "waiting for quorum device %s poll (but maximum for %u ms)", name,
+                "the new ring waits for the vote of %s, for up to %u ms", name,
                 vq->settings.device_sync_timeout_ms);
 }
 
@@ -96,7 +96,7 @@ void votequorum_on_device_time(struct votequorum *vq)
     vq->device_deadline_ms = SERVICE_NEVER;
     printable_text(vq->device_name, strlen(vq->device_name), name, sizeof(name));
     outbox_note(vq->out, SERVICE_VOTEQUORUM, LOG_WARNING,
-                "lost contact with quorum device %s: its vote no longer counts", name);
+                "the device %s is silent, so its vote no longer counts; check corosync-qdevice", name);
     set_flags(vq, device_flags(vq) &
                       ~(uint32_t)(VOTEQUORUM_FLAG_DEVICE_ALIVE | VOTEQUORUM_FLAG_DEVICE_CAST_VOTE));
     end_wait(vq);

@@ -234,7 +234,7 @@ static void log_waiting(struct votequorum *vq)
     struct votequorum_view view = votequorum_view(vq);
 
     outbox_note(vq->out, SERVICE_VOTEQUORUM, LOG_NOTICE,
-                "Waiting for all cluster members. Current votes: %u expected_votes: %u",
+                "No quorum with %u of %u votes, because of wait_for_all. Start the missing nodes",
                 votequorum_total_votes(&view, votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_CAST_VOTE)),
                 votequorum_own(vq)->expected_votes);
 }

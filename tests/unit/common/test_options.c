@@ -123,9 +123,9 @@ static void unknown_names_and_bad_values_are_told(void **state)
 {
     (void)state;
     assert_int_equal(apply("nonsense=1"), Q_ERR_INVALID);
-    assert_string_equal(why.text, "Option -S: Unknown option 'nonsense'");
+    assert_string_equal(why.text, "Option -S: there is no setting 'nonsense'; see the manual page");
     assert_int_equal(apply("number=1"), Q_ERR_INVALID);
-    assert_string_equal(why.text, "Option -S: Invalid value '1' for option 'number'");
+    assert_string_equal(why.text, "Option -S: number cannot be '1'; see the manual page");
     assert_int_equal(apply("number"), Q_ERR_INVALID);
     assert_int_equal(apply("number=100"), Q_ERR_INVALID);
     assert_int_equal(apply("number=+5"), Q_ERR_INVALID);

@@ -289,7 +289,8 @@ static void a_member_is_killed(void **state)
     assert_int_equal(driver.out.list.count, 0);
     ipc_put_u32(bytes, 16, ME);
     deliver(1, bytes, 288);
-    assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)), "Killed by node 1 : because");
+    assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)),
+                        "Node 1 tells this node to exit: because");
     assert_string_equal(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE)),
                         "Exiting because a program on node 1 asked for it: because");
     memcpy(bytes + 32, "dlm_controld", 13);
@@ -320,7 +321,8 @@ static void reasons_are_what_they_may_be(void **state)
     totem_put_u16(bytes + 24, 5, TOTEM_BIG_ENDIAN);
     memcpy(bytes + 32, "a\n\x1b\xff+more", 9);
     driver_deliver(&driver, 3, TOTEM_BIG_ENDIAN, bytes, 288);
-    assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)), "Killed by node 3 : a???+");
+    assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)),
+                        "Node 3 tells this node to exit: a???+");
     memset(bytes + 24, 'x', 264);
     driver_deliver(&driver, 3, TOTEM_BIG_ENDIAN, bytes, 288);
     assert_int_equal(strlen(strstr(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE)), "xxx")), 256);
@@ -372,7 +374,7 @@ static void we_leave(void)
     memcpy(bytes, message(2, 16), 16);
     deliver(1, bytes, 16); /* somebody else's */
     assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)),
-                        "Node 1 was shut down by sysadmin");
+                        "Node 1 is stopping on request");
     assert_int_equal(driver.out.list.count, 1);
     deliver(ME, bytes, 16);
     (void)out_task(&driver, 0, OUTBOX_LEAVE);
@@ -587,8 +589,7 @@ static void reloads_are_answered_one_by_one(void **state)
     memcpy(second, message(3, 32), 32);
     deliver(1, first, 32); /* another node's, whatever it says */
     assert_int_equal(out_task(&driver, 0, OUTBOX_RELOAD)->number, 0);
-    assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)),
-                        "Config reload requested by node 1");
+    assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)), "Node 1 asks for a reload");
     deliver(ME, first, 32);
     assert_int_equal(out_task(&driver, 0, OUTBOX_RELOAD)->number, 1);
     cfg_reloaded(cfg, CS_ERROR_OK, fresh());

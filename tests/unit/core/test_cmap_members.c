@@ -285,7 +285,8 @@ static void an_old_configuration_leaves(void **state)
     hear_version(2, 3);
     sync_step(SERVICE_EV_SYNC_ACTIVATE);
     assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)),
-                        "Received config version (4) is different than my config version (3)! Exiting");
+                        "Exiting, because totem.config_version is 3 here, but 4 on another node. Copy "
+                        "corosync.conf from there, and start corosync again");
     (void)out_task(&driver, 0, OUTBOX_LEAVE);
 }
 

@@ -73,8 +73,8 @@ static void the_log_does_not_claim_a_priority_that_was_refused(void **state)
     (void)state;
     if (in_child(start_core_without_any_right, text, sizeof(text)) == IMPOSSIBLE)
         skip();
-    assert_non_null(strstr(text, "Could not set SCHED_RR at priority 99"));
-    assert_non_null(strstr(text, "nor the highest ordinary priority"));
+    assert_non_null(strstr(text, "priority 99 (SCHED_RR) was denied"));
+    assert_non_null(strstr(text, "so was the highest ordinary priority"));
     assert_null(strstr(text, "instead"));
 }
 

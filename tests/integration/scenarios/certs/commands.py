@@ -51,27 +51,27 @@ def certs_in_a_container(lab):
 
 @scenario()
 def certs_command_lines(lab):
-    """For wrong command lines, statuses, streams and words are those of the upstream scripts, run for comparison."""
+    """For wrong command lines, statuses and streams are those of the upstream scripts, and ours name what is wrong."""
     hands = Hands(lab)
     node = hands.nodes[0]
     calls = (
-        ("qnetd", ["-x"]),
-        ("qnetd", ["-c"]),
-        ("qnetd", ["-s"]),
-        ("qnetd", ["-s", "-c", "/nowhere", "-n", "a"]),
-        ("qnetd", ["-s", "-c", "/etc/passwd"]),
-        ("device", ["-x"]),
-        ("device", ["-n"]),
-        ("device", ["-i", "-c", "/nowhere"]),
-        ("device", ["-r"]),
-        ("device", ["-m", "-c", "/nowhere"]),
-        ("device", ["-M", "-c", "/nowhere"]),
-        ("device", ["-Q"]),
-        ("device", ["-Q", "-n", "a"]),
-        ("device", ["-Q", "-n", "a", "arbiter"]),
-        ("device", ["-r", "-n", "a"]),
+        ("qnetd", ["-x"], "-x"),
+        ("qnetd", ["-c"], "-c"),
+        ("qnetd", ["-s"], "-c"),
+        ("qnetd", ["-s", "-c", "/nowhere", "-n", "a"], "/nowhere"),
+        ("qnetd", ["-s", "-c", "/etc/passwd"], "-n"),
+        ("device", ["-x"], "-x"),
+        ("device", ["-n"], "-n"),
+        ("device", ["-i", "-c", "/nowhere"], "/nowhere"),
+        ("device", ["-r"], "-n"),
+        ("device", ["-m", "-c", "/nowhere"], "/nowhere"),
+        ("device", ["-M", "-c", "/nowhere"], "/nowhere"),
+        ("device", ["-Q"], "-n"),
+        ("device", ["-Q", "-n", "a"], "arbiter"),
+        ("device", ["-Q", "-n", "a", "arbiter"], "nodes"),
+        ("device", ["-r", "-n", "a"], "-i"),
     )
-    for tool, words in calls:
+    for tool, words, named in calls:
         ours, upstream = (
             hands.qnetd(flavour, *words, status=None)
             if tool == "qnetd"
@@ -79,8 +79,7 @@ def certs_command_lines(lab):
             for flavour in ("ours", "upstream")
         )
         check_equal(ours.status, upstream.status, f"{tool} {words}: status")
-        first = upstream.err.split("\n", 1)[0].split(" Use ")[0].rstrip(".")
-        check(first in ours.err, f"{tool} {words}: {first!r} in {ours.err!r}")
+        check(upstream.err and f" {named}" in ours.err, f"{tool} {words}: {named!r} in {ours.err!r}")
     for result in (
         hands.qnetd("ours"),
         hands.qnetd("ours", "-h"),
@@ -109,7 +108,7 @@ def certs_requests_refused(lab):
         "does not contain a certificate request",
     )
     hands.qnetd("ours", "-i")
-    _refused(hands.qnetd("ours", "-i", status=None), 1, "already exists. Delete it to initialize new db")
+    _refused(hands.qnetd("ours", "-i", status=None), 1, "A CA already exists")
 
     def request(name, *options):
         run(

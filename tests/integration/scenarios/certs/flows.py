@@ -176,7 +176,7 @@ def certs_quick_start(lab):
     check("Signing the request on arbiter failed" in failed.err, f"which step failed: {failed}")
     quick()
     again = quick(status=1)
-    check("already initialized" in again.err, f"a second quick start: {again}")
+    check("already" in again.err, f"a second quick start: {again}")
     hands.start()
 
 

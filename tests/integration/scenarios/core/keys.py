@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """cmap keys that take effect when they are changed, and nodes with different configuration versions."""
 
+import re
+
 from lab.wait import check, now_ns, wait_for
 
 from .. import OUR_CORE, register
@@ -120,7 +122,7 @@ def _older_leaves(letters):
         one.watch.update().died(now_ns())
         check(status == 0, f"it ends with status {status}")
         check(
-            "Received config version (4) is different than my config version (3)! Exiting" in one.corosync.text(),
+            re.search(r"config.version\D+(3\D+4|4\D+3)\b", one.corosync.text()),
             one.corosync.text(),
         )
         _wait_value(two, "runtime.members.1.config_version", "3")

@@ -76,7 +76,6 @@ def _phrases(core):
             "[QUORUM] Members[1]: 1",
             _COMPLETED,
             "[TOTEM ] A new membership (RING) was formed. Members joined: 1",
-            "[VOTEQ ] Waiting for all cluster members. Current votes: 1 expected_votes: 3",
             absent=["primary component"],
         )
         second.start_corosync()

@@ -202,9 +202,7 @@ def _logs(lab):
     node.corosync.signal(signal.SIGHUP)
     wait_for("a new log file", log.exists, 10)
     node.reload()
-    wait_for(
-        "the reload in the log of CFG", lambda: "[CFG   ] Config reload requested by node 1" in cfg.read_text(), 10
-    )
+    wait_for("the reload in the log of CFG", lambda: "[CFG   ] Node 1 asks for a reload" in cfg.read_text(), 10)
     check("[CFG " not in log.read_text(), "lines of CFG are in the other file")
 
     # A key of the map takes effect at once, and wrong ones are ignored.

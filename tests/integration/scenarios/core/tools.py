@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Compares corosync-quorumtool and the other tools with upstream's, in each state of a node and over either core.
 
-Output and exit status must match, except that ours adds the reason for a refused reload after a colon. LINES lists the
-other differences.
+Standard output and exit status must match, and errors must have the same cause. LINES lists the differences.
 """
 
 import json
@@ -17,6 +16,7 @@ from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import OUR_CORE, register
 from .shutdown import Voter
+from .tool_errors import same_error
 from .twins import Follower
 
 SETTLED_S = 20
@@ -131,30 +131,16 @@ def _even(text):
     return re.sub(r"^Date: .*$", "Date:", re.sub(r"\b3\.1\.\d+", "3.1.x", text), flags=re.MULTILINE)
 
 
-def _errors(text):
-    """Numbers of errors have become names."""
-    return re.sub(r"(error (?:= )?)2\b", r"\1CS_ERR_LIBRARY", text).splitlines()
-
-
 def _same(line, upstream, ours):
     if line.startswith("better: "):
         return ours[0] != 0 and ours[2]
     if line.startswith("words: "):
         return upstream[0] == ours[0] and (ours[1] or ours[2])
-    if upstream[0] == 0 and "Could not reload configuration" in upstream[2] and ours[0] != 0:
+    if upstream[0] == 0 and "not reload" in upstream[2] and ours[0] != 0:
         upstream = (ours[0], *upstream[1:])  # the tool of 3.1.9 ends with 0 after a reload that failed
     # Only ours names the nodes that a reload does not reach (core_key_unused).
-    theirs, mine = _errors(upstream[2]), _errors(
-        re.sub(r"Warning: node \d is not in the ring and will not reload.*\n", "", ours[2])
-    )
-    return (
-        upstream[:2] == ours[:2]
-        and len(theirs) == len(mine)
-        and all(
-            one == other or "Could not reload" in one and other.startswith(one + ": ")
-            for one, other in zip(theirs, mine)
-        )
-    )
+    mine = re.sub(r"Warning: node \d is not in the ring and will not reload.*\n", "", ours[2])
+    return upstream[:2] == ours[:2] and same_error(upstream[2], mine)
 
 
 def _compare(lab, node, state):

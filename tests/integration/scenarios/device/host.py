@@ -20,7 +20,7 @@ def device_stays_in_its_cgroup(lab):
     node.device_wrapper = ["/usr/bin/prlimit", "--rtprio=0", "/usr/bin/setpriv", "--bounding-set=-sys_nice"]
     node.start_device_alone()
     node.wait_device_answers()
-    check("Could not set SCHED_RR" in node.device.text(), f"a warning: {node.device.text()}")
+    check("(SCHED_RR) was denied" in node.device.text(), f"a warning: {node.device.text()}")
     check_equal(
         node.host.run(["/usr/bin/cat", "/sys/fs/cgroup/cgroup.procs"], ok=True).out, "", "moves into the root group"
     )

@@ -116,7 +116,7 @@ def device_tool_json(lab):
 
 @scenario(ANY_CORE)
 def device_tool_exits(lab):
-    """No device, a dead device's socket, usage errors: our tool has the upstream tool's exit status and words; each
+    """No device, a dead device's socket, usage errors: our tool has the upstream tool's exit status and cause; each
     tool shuts down the other flavour's device."""
     lab.arbiter("ours")
     cluster = lab.cluster()
@@ -127,7 +127,8 @@ def device_tool_exits(lab):
             wanted, got = _tool(node, "upstream", *case), _tool(node, "ours", *case)
             check_equal(got.status, wanted.status, f"exit status of {case} {when}")
             if wanted.status != 1:
-                check_equal((got.out, got.err), (wanted.out, wanted.err), f"words of {case} {when}")
+                check_equal(got.out, wanted.out, f"output of {case} {when}")
+                check_equal(got.err.split(": ")[-1], wanted.err.split(": ")[-1], f"cause of {case} {when}")
 
     node.kill_device()
     compare("after a crash")
