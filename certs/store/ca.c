@@ -20,7 +20,7 @@ const struct store_owner ca_owner = {
     .nickname = CERTS_NICK_SERVER,
     .file = CERTS_PEM_SERVER,
     .reader_group = "coroqnetd",
-    .missing = "Certificate database doesn't exists. Use corosync-qnetd-certutil -i to create it",
+    .missing = "The arbiter has no certificates yet. Create them with corosync-qnetd-certutil -i",
     .trust = 'T',
     .signs = true};
 

@@ -10,9 +10,8 @@
 static const struct store_owner node_owner = {
     .nickname = CERTS_NICK_CLUSTER,
     .file = CERTS_PEM_NODE,
-    .missing =
-        "Certificate database doesn't exists. Use corosync-qdevice-net-certutil -i to create it, or, with a "
-        "code from the arbiter, quorate enrol",
+    .missing = "This node has no certificates yet. Run quorate enrol with a code from the arbiter, or begin "
+               "with corosync-qdevice-net-certutil -i",
     .trust = 'C'};
 
 enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *why)

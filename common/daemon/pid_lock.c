@@ -109,7 +109,7 @@ enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failu
     if (fcntl(fd, F_SETLK, &request) != 0) {
         if (errno == EACCES || errno == EAGAIN)
             return close_with(
-                fd, q_fail(why, Q_ERR_BUSY, "Another instance is running: lock file %s is held", path));
+                fd, q_fail(why, Q_ERR_BUSY, "This daemon runs already, and holds the lock file %s", path));
         return close_with(fd, q_fail(why, Q_ERR_IO, "Cannot lock %s: %s", path, strerror(errno)));
     }
     if (!is_still_at(fd, path))

@@ -287,7 +287,7 @@ def data_dir_lost_certificates(lab):
     arbiter = _OrdinaryArbiter(lab)
     arbiter.start()
     ca = (arbiter.outside / "certificates/pem/ca.key").read_bytes()
-    check("Another instance" in arbiter.quorate("arbiter", status=1), "one arbiter for each directory")
+    check("runs already" in arbiter.quorate("arbiter", status=1), "one arbiter for each directory")
     arbiter.quorate("backup", "/var/log/backup", user=0)
     check_equal(arbiter.host.path("log", "backup").stat().st_mode & 0o777, 0o600, "mode of the backup")
     check("exists" in arbiter.quorate("backup", "/var/log/backup", user=0, status=3), "a backup is not overwritten")
