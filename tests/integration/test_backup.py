@@ -5,36 +5,25 @@ strace kills the commands at their system calls, or makes the calls fail, as in 
 """
 
 import collections
-import functools
 import json
 import os
 import pathlib
 import re
-import subprocess
 
 import pytest
 
-from build_info import BUILD, SANITIZED
+from build_info import SANITIZED
 from lab import isolate, runner
+from lab.one_host import BIN, ROOTS, WORK, run, sandboxed
 
 Path = pathlib.Path
-BIN, WORK, DATA = Path("/run/build"), Path("/run/work"), Path("/var/lib/home/data")
+DATA = Path("/var/lib/home/data")
 OPTIONS = Path("/etc/default/corosync-qnetd")
-ROOTS = ("/etc/corosync", "/etc/default", "/var/lib")
 BACKUP = WORK / "a-14:30.backup"
 UNIT = "corosync-qnetd"
 PRELOAD = {}
 """For each library of the lab, what to put before a command."""
 CALLS = "rename renameat renameat2 mkdir mkdirat rmdir unlinkat fchmod fchown write fsync".split()
-
-
-def run(*argv, status=0, **options):
-    """Returns the exit status if `status` is None, or else all output as one line."""
-    done = subprocess.run(
-        list(map(str, argv)), input="", capture_output=True, text=True, check=False, timeout=300, **options
-    )
-    assert status in (None, done.returncode), str(done)
-    return done.returncode if status is None else " ".join((done.stdout + done.stderr).split())
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -43,28 +32,6 @@ def libraries(tmp_path_factory):
         library = tmp_path_factory.mktemp(name) / "library.so"
         runner.compile_c(f"{name}.c", library, "-shared", "-fPIC")
         PRELOAD[name] = ["env", f"LD_PRELOAD={library}", "ASAN_OPTIONS=verify_asan_link_order=0"]
-
-
-def sandboxed(test):
-    """Runs the test on a host without an arbiter or systemd."""
-
-    def inside(arguments):
-        for path in (*ROOTS, "/run"):
-            isolate.mount("tmpfs", path, "tmpfs", 0, "mode=755")
-        BIN.mkdir()
-        WORK.mkdir()
-        isolate.mount(BUILD, BIN, None, isolate.MS_BIND)
-        os.chdir(WORK)
-        run("ip", "link", "set", "lo", "up")
-        test(**arguments)
-
-    @functools.wraps(test)
-    def outside(**arguments):
-        if lacking := runner.missing():
-            pytest.skip("needs " + lacking)
-        isolate.call(lambda: inside(arguments), 3600)
-
-    return outside
 
 
 def wipe():
