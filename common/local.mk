@@ -66,6 +66,7 @@ libshell_a_SOURCES = \
 	common/probe/decode.c \
 	common/probe/pending.c \
 	common/probe/probe.c \
+	common/tls/bare_ca.c \
 	common/tls/channel.c \
 	common/tls/channel_bio.c \
 	common/tls/credentials.c \

@@ -10,6 +10,7 @@
 #include "certs/logic/name.h"
 #include "certs/x509/issue.h"
 #include "common/base/cert_names.h"
+#include "common/tls/bare_ca.h"
 #include "common/tls/peer_names.h"
 
 #define SUBJECT_SIZE 256
@@ -31,7 +32,7 @@ enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failur
     for (int i = 0; i < sk_X509_num(ca_certs); i++) {
         X509 *cert = sk_X509_value(ca_certs, i);
 
-        if (X509_check_ca(cert) == 0)
+        if (X509_check_ca(cert) == 0 && !tls_ca_is_bare(cert))
             return q_fail(why, Q_ERR_INVALID,
                           "The certificate %s is not a CA certificate (basicConstraints is not CA:TRUE, or "
                           "keyUsage lacks keyCertSign). Use the signing CA's certificate, normally the "
@@ -83,10 +84,11 @@ static enum q_err report(X509_STORE_CTX *context, struct q_failure *why)
                   X509_verify_cert_error_string(code), remedy(code));
 }
 
-/* Like the daemons, accepts a certificate that is not yet valid (common/tls/expiry.h). */
+/* Like the daemons, accepts a certificate that is not yet valid (common/tls/expiry.h), and a bare CA. */
 static int on_finding(int ok, X509_STORE_CTX *context)
 {
-    return ok || X509_STORE_CTX_get_error(context) == X509_V_ERR_CERT_NOT_YET_VALID;
+    return ok || X509_STORE_CTX_get_error(context) == X509_V_ERR_CERT_NOT_YET_VALID ||
+           tls_bare_ca_excuses(context);
 }
 
 static enum q_err verify_with(const struct certs_identity *identity, int purpose, unsigned long flags,

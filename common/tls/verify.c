@@ -6,6 +6,7 @@
 #include <openssl/x509_vfy.h>
 
 #include "common/base/cert_names.h"
+#include "common/tls/bare_ca.h"
 #include "common/tls/credentials_internal.h"
 #include "common/tls/peer_names.h"
 #include "common/tls/vetting.h"
@@ -61,7 +62,7 @@ static int on_finding(int ok, X509_STORE_CTX *store_ctx)
     if (ok)
         return 1;
     /* A clock that is behind costs no connection (expiry.h). OpenSSL goes on with its other checks. */
-    if (code == X509_V_ERR_CERT_NOT_YET_VALID ||
+    if (code == X509_V_ERR_CERT_NOT_YET_VALID || tls_bare_ca_excuses(store_ctx) ||
         (code == X509_V_ERR_CERT_HAS_EXPIRED && creds->accept_expired_peer && depth == 0)) {
         X509_STORE_CTX_set_error(store_ctx, X509_V_OK);
         return 1;

@@ -2,6 +2,7 @@
 # The unit tests of certs/. tests/unit/local.mk says how to add one.
 
 certs_tests = \
+	tests/unit/certs/test_bare_ca \
 	tests/unit/certs/test_certs_issue \
 	tests/unit/certs/test_certs_logic \
 	tests/unit/certs/test_certs_roll \
@@ -14,6 +15,7 @@ certs_test_libs = $(CERTS_LIBS)
 $(certs_tests): LDADD = $(certs_test_libs) $(CMOCKA_LIBS)
 $(certs_tests): $(filter %.a,$(certs_test_libs))
 
+tests_unit_certs_test_bare_ca_SOURCES = tests/unit/certs/test_bare_ca.c $(TLS_TEST_SOURCES)
 tests_unit_certs_test_certs_roll_SOURCES = tests/unit/certs/test_certs_roll.c $(TLS_TEST_SOURCES)
 tests_unit_certs_test_certs_store_SOURCES = tests/unit/certs/test_certs_store.c tests/unit/support/certs.c
 tests_unit_certs_test_enrol_SOURCES = tests/unit/certs/test_enrol.c tests/unit/support/certs.c

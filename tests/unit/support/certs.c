@@ -175,6 +175,8 @@ struct test_cert test_cert_make(const struct test_cert_params *params, const str
         snprintf(constraints, sizeof(constraints), "critical,CA:TRUE,pathlen:%d", params->path_length);
         add_extension(made.cert, NID_basic_constraints, constraints);
     }
+    if (params->extension.value != NULL)
+        add_extension(made.cert, params->extension.nid, params->extension.value);
     if (params->alternatives != NULL)
         add_alternatives(made.cert, params->alternatives);
     must(X509_sign(made.cert, by->key, EVP_sha256()) > 0, "signature");

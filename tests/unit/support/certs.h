@@ -34,6 +34,11 @@ struct test_cert_params {
     long not_after_offset_s;  /* from now; 0: in ten years */
     bool is_ca;
     int path_length; /* of a CA; 0 as upstream's */
+    /* This extension is added if it has a value, which is in the syntax of x509v3_config(5). */
+    struct {
+        int nid;
+        const char *value;
+    } extension;
 };
 
 /* issuer NULL: self-signed. */
