@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include <openssl/x509v3.h>
 
@@ -27,24 +28,32 @@ static void sort_one(struct record *record, X509 *cert)
     struct tls_peer_names *names;
     STACK_OF(X509) *list = current ? record->current : record->former;
 
-    if (X509_cmp_current_time(X509_get0_notAfter(cert)) < 0 ||
-        (!current && !certs_ca_trusts(record->ca, cert)) || tls_peer_names_new(cert, &names, NULL) != Q_OK)
+    if (tls_time(X509_get0_notAfter(cert)) < time(NULL) || (!current && !certs_ca_trusts(record->ca, cert)) ||
+        tls_peer_names_new(cert, &names, NULL) != Q_OK)
         return;
     if (revoked_when(&record->revoked, names) == 0 && sk_X509_push(list, cert) > 0)
         X509_up_ref(cert);
     tls_peer_names_free(names);
 }
 
+/* Returns the encoded subjectAltName, or NULL if there is none. */
+static const ASN1_OCTET_STRING *alternative_names(const X509 *cert)
+{
+    int index = X509_get_ext_by_NID(cert, NID_subject_alt_name, -1);
+
+    return index >= 0 ? X509_EXTENSION_get_data(X509_get_ext(cert, index)) : NULL;
+}
+
 /* Whether both say the same of the same node. A certificate without alternative names is a whole cluster's,
  * and nobody knows how many have it. */
 static bool same_node(const X509 *a, const X509 *b)
 {
-    X509_EXTENSION *of_a = X509_get_ext(a, X509_get_ext_by_NID(a, NID_subject_alt_name, -1));
-    X509_EXTENSION *of_b = X509_get_ext(b, X509_get_ext_by_NID(b, NID_subject_alt_name, -1));
+    const ASN1_OCTET_STRING *of_a = alternative_names(a);
+    const ASN1_OCTET_STRING *of_b = alternative_names(b);
 
     return of_a != NULL && of_b != NULL &&
            X509_NAME_cmp(X509_get_subject_name(a), X509_get_subject_name(b)) == 0 &&
-           ASN1_OCTET_STRING_cmp(X509_EXTENSION_get_data(of_a), X509_EXTENSION_get_data(of_b)) == 0;
+           ASN1_OCTET_STRING_cmp(of_a, of_b) == 0;
 }
 
 /* Returns how many have no certificate of the CA that signs, and names them on standard error. */

@@ -87,17 +87,29 @@ static bool add_to_name(X509_NAME *name, const char *field, const char *text)
                                       (int)strlen(text), -1, 0) == 1;
 }
 
+/* Makes the name OU=unit,CN=common_name, without a NULL unit or an empty common name. NULL on failure. */
+static X509_NAME *new_subject(const char *unit, const char *common_name)
+{
+    X509_NAME *name = X509_NAME_new();
+
+    if (name == NULL || (unit != NULL && !add_to_name(name, "OU", unit)) ||
+        (common_name[0] != '\0' && !add_to_name(name, "CN", common_name))) {
+        X509_NAME_free(name);
+        return NULL;
+    }
+    return name;
+}
+
 enum q_err certs_request_new(EVP_PKEY *key, const char *common_name, const char *node_name, X509_REQ **out,
                              struct q_failure *why)
 {
     X509_REQ *request = X509_REQ_new();
+    X509_NAME *subject = new_subject(node_name, common_name);
+    bool is_named = request != NULL && subject != NULL && X509_REQ_set_subject_name(request, subject) == 1;
 
+    X509_NAME_free(subject);
     *out = NULL;
-    if (request == NULL)
-        return certs_fail_memory(why);
-    if (X509_REQ_set_version(request, X509_REQ_VERSION_1) != 1 ||
-        (node_name != NULL && !add_to_name(X509_REQ_get_subject_name(request), "OU", node_name)) ||
-        (common_name[0] != '\0' && !add_to_name(X509_REQ_get_subject_name(request), "CN", common_name)) ||
+    if (!is_named || X509_REQ_set_version(request, X509_REQ_VERSION_1) != 1 ||
         X509_REQ_set_pubkey(request, key) != 1 || X509_REQ_sign(request, key, EVP_sha256()) == 0) {
         X509_REQ_free(request);
         return certs_fail_openssl(why, "Cannot create a request");
@@ -149,15 +161,18 @@ static enum q_err set_serial(struct making *m)
 
 static enum q_err set_names(struct making *m)
 {
-    X509_NAME *subject = X509_get_subject_name(m->cert);
+    X509_NAME *subject;
     const X509_NAME *issuer;
     char number[32];
+    bool is_named;
 
     snprintf(number, sizeof(number), "number %llu", (unsigned long long)m->order->serial);
-    if ((m->order->numbered && !add_to_name(subject, "OU", number)) ||
-        !add_to_name(subject, "CN", m->order->common_name))
+    subject = new_subject(m->order->numbered ? number : NULL, m->order->common_name);
+    is_named = subject != NULL && X509_set_subject_name(m->cert, subject) == 1;
+    X509_NAME_free(subject);
+    if (!is_named)
         return certs_fail_openssl(m->why, "Cannot add the name to the certificate");
-    issuer = m->signer->cert != NULL ? X509_get_subject_name(m->signer->cert) : subject;
+    issuer = X509_get_subject_name(m->signer->cert != NULL ? m->signer->cert : m->cert);
     return X509_set_issuer_name(m->cert, issuer) == 1 ? Q_OK : certs_fail_memory(m->why);
 }
 

@@ -73,17 +73,20 @@ static void add_ca_extension(X509 *cert)
 static X509 *issue(struct ca *ca, const char *common_name, EVP_PKEY *key)
 {
     X509 *cert = X509_new();
+    X509_NAME *subject = X509_NAME_new();
     bool is_ca = ca->cert == NULL;
 
-    if (cert == NULL || X509_set_version(cert, X509_VERSION_3) != 1 ||
+    if (cert == NULL || subject == NULL || X509_set_version(cert, X509_VERSION_3) != 1 ||
         ASN1_INTEGER_set(X509_get_serialNumber(cert), ca->serial++) != 1 ||
         X509_gmtime_adj(X509_getm_notBefore(cert), -DAY_S) == NULL ||
         X509_gmtime_adj(X509_getm_notAfter(cert), VALID_DAYS * DAY_S) == NULL ||
-        X509_NAME_add_entry_by_txt(X509_get_subject_name(cert), "CN", MBSTRING_UTF8,
-                                   (const unsigned char *)common_name, -1, -1, 0) != 1 ||
+        X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, (const unsigned char *)common_name, -1, -1,
+                                   0) != 1 ||
+        X509_set_subject_name(cert, subject) != 1 ||
         X509_set_issuer_name(cert, X509_get_subject_name(is_ca ? cert : ca->cert)) != 1 ||
         X509_set_pubkey(cert, key) != 1)
         die("cannot fill in a certificate");
+    X509_NAME_free(subject);
     if (is_ca)
         add_ca_extension(cert);
     if (X509_sign(cert, ca->key, EVP_sha256()) == 0)

@@ -141,11 +141,14 @@ static void of_a_request_only_the_key_is_taken(void **state)
     const struct world *w = *state;
     STACK_OF(X509_EXTENSION) *asked = sk_X509_EXTENSION_new_null();
     X509_REQ *request = new_request();
+    X509_NAME *subject = X509_NAME_new();
     EVP_PKEY *key;
     X509 *cert;
 
-    X509_NAME_add_entry_by_txt(X509_REQ_get_subject_name(request), "CN", MBSTRING_UTF8,
-                               (const unsigned char *)CERTS_SERVER_NAME, -1, -1, 0);
+    X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, (const unsigned char *)CERTS_SERVER_NAME, -1, -1,
+                               0);
+    X509_REQ_set_subject_name(request, subject);
+    X509_NAME_free(subject);
     sk_X509_EXTENSION_push(asked, X509V3_EXT_nconf(NULL, NULL, "basicConstraints", "critical,CA:TRUE"));
     sk_X509_EXTENSION_push(asked, X509V3_EXT_nconf(NULL, NULL, "subjectAltName", "DNS:Qnetd Server"));
     X509_REQ_add_extensions(request, asked);
