@@ -73,6 +73,7 @@ libshell_a_SOURCES = \
 	common/tls/credentials_pem.c \
 	common/tls/expiry.c \
 	common/tls/file_watch.c \
+	common/tls/flaw.c \
 	common/tls/material.c \
 	common/tls/message_stream.c \
 	common/tls/peer_names.c \

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include <openssl/err.h>
+#include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
@@ -11,7 +12,9 @@
 #include "certs/x509/issue.h"
 #include "common/base/cert_names.h"
 #include "common/tls/bare_ca.h"
+#include "common/tls/flaw.h"
 #include "common/tls/peer_names.h"
+#include "common/tls/vetting.h"
 
 #define SUBJECT_SIZE 256
 
@@ -34,18 +37,16 @@ enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failur
 
         if (X509_check_ca(cert) == 0 && !tls_ca_is_bare(cert))
             return q_fail(why, Q_ERR_INVALID,
-                          "The certificate %s is not a CA certificate (basicConstraints is not CA:TRUE, or "
-                          "keyUsage lacks keyCertSign). Use the signing CA's certificate, normally the "
-                          "arbiter's qnetd-cacert.crt.",
-                          subject_of(cert, subject));
+                          "The certificate %s is not a CA certificate (%s). Use the signing CA's "
+                          "certificate, normally the arbiter's qnetd-cacert.crt.",
+                          subject_of(cert, subject), tls_flaw_text(X509_V_ERR_INVALID_CA, cert));
     }
     return Q_OK;
 }
 
 /* --- One certificate ------------------------------------------------------------------------------- */
 
-/* Advice for a verification error from OpenSSL. */
-static const char *remedy(int code)
+static bool means_unknown_issuer(int code)
 {
     switch (code) {
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
@@ -53,14 +54,23 @@ static const char *remedy(int code)
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* Advice for a verification error from OpenSSL. */
+static const char *remedy(int code)
+{
+    if (means_unknown_issuer(code))
         return " (field issuer: none of the CAs signed it). Use the CA that signed it, and append any "
                "intermediates to the certificate file";
+    switch (code) {
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
         return " (field issuer: a CA of this name is trusted here, but another one signed it). The "
                "arbiter's "
                "certificates have probably been recreated: begin again with its qnetd-cacert.crt";
-    case X509_V_ERR_INVALID_PURPOSE:
-        return " (field extendedKeyUsage or keyUsage)";
     case X509_V_ERR_CERT_HAS_EXPIRED:
         return " (field notAfter). Get a new certificate";
     case X509_V_ERR_EE_KEY_TOO_SMALL:
@@ -73,15 +83,13 @@ static const char *remedy(int code)
     }
 }
 
-static enum q_err report(X509_STORE_CTX *context, struct q_failure *why)
+static enum q_err report(int code, X509 *at, struct q_failure *why)
 {
-    int code = X509_STORE_CTX_get_error(context);
-    X509 *at = X509_STORE_CTX_get_current_cert(context);
     char subject[SUBJECT_SIZE];
 
     return q_fail(why, code == X509_V_ERR_CERT_HAS_EXPIRED ? Q_ERR_EXPIRED : Q_ERR_INVALID,
                   "The certificate %s would not be accepted: %s%s.", subject_of(at, subject),
-                  X509_verify_cert_error_string(code), remedy(code));
+                  tls_flaw_text(code, at), remedy(code));
 }
 
 /* Like the daemons, accepts a certificate that is not yet valid (common/tls/expiry.h), and a bare CA. */
@@ -91,7 +99,17 @@ static int on_finding(int ok, X509_STORE_CTX *context)
            tls_bare_ca_excuses(context);
 }
 
-static enum q_err verify_with(const struct certs_identity *identity, int purpose, unsigned long flags,
+/* The options and the outcome of one call of X509_verify_cert. */
+struct verification {
+    int purpose;
+    unsigned long flags;
+    /* Level 0 accepts keys and hashes of any strength. */
+    int security_level;
+    /* This is set to OpenSSL's error if the chain is refused. */
+    int code;
+};
+
+static enum q_err verify_with(const struct certs_identity *identity, struct verification *v,
                               struct q_failure *why)
 {
     X509_STORE *store = X509_STORE_new();
@@ -99,7 +117,7 @@ static enum q_err verify_with(const struct certs_identity *identity, int purpose
     enum q_err err = Q_OK;
 
     if (store == NULL || context == NULL ||
-        X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN | flags) != 1)
+        X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN | v->flags) != 1)
         err = certs_fail_memory(why);
     if (err == Q_OK)
         X509_STORE_set_verify_cb(store, on_finding);
@@ -108,10 +126,14 @@ static enum q_err verify_with(const struct certs_identity *identity, int purpose
             err = certs_fail_memory(why);
     }
     if (err == Q_OK && (X509_STORE_CTX_init(context, store, identity->cert, identity->intermediates) != 1 ||
-                        X509_STORE_CTX_set_purpose(context, purpose) != 1))
+                        X509_STORE_CTX_set_purpose(context, v->purpose) != 1))
         err = certs_fail_memory(why);
-    if (err == Q_OK && X509_verify_cert(context) <= 0)
-        err = report(context, why);
+    if (err == Q_OK)
+        X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context), v->security_level);
+    if (err == Q_OK && X509_verify_cert(context) <= 0) {
+        v->code = X509_STORE_CTX_get_error(context);
+        err = report(v->code, X509_STORE_CTX_get_current_cert(context), why);
+    }
     X509_STORE_CTX_free(context);
     X509_STORE_free(store);
     ERR_clear_error();
@@ -122,10 +144,12 @@ static enum q_err verify_with(const struct certs_identity *identity, int purpose
  * CA is said to have signed. */
 static enum q_err verify(const struct certs_identity *identity, int purpose, struct q_failure *why)
 {
-    enum q_err err = verify_with(identity, purpose, 0, why);
+    struct verification now = {.purpose = purpose};
+    struct verification any_time = {.purpose = purpose, .flags = X509_V_FLAG_NO_CHECK_TIME};
+    enum q_err err = verify_with(identity, &now, why);
     struct q_failure other;
 
-    if (err != Q_ERR_EXPIRED || verify_with(identity, purpose, X509_V_FLAG_NO_CHECK_TIME, &other) == Q_OK)
+    if (err != Q_ERR_EXPIRED || verify_with(identity, &any_time, &other) == Q_OK)
         return err;
     return q_fail(why, Q_ERR_INVALID, "%s", other.text);
 }
@@ -189,4 +213,50 @@ enum q_err chain_check_server(const struct certs_identity *identity, struct q_fa
 enum q_err chain_check_name(X509 *cert, const char *cluster_name, struct q_failure *why)
 {
     return check_name(cert, cluster_name, "the arbiter knows the cluster as", why);
+}
+
+/* --- Certificates that the daemons refuse ------------------------------------------------------------ */
+
+/* Returns the security level of the daemons' TLS, which comes from OpenSSL's build and configuration. */
+static int daemon_security_level(void)
+{
+    SSL_CTX *context = SSL_CTX_new(TLS_method());
+    int level = context != NULL ? SSL_CTX_get_security_level(context) : 0;
+
+    SSL_CTX_free(context);
+    return level;
+}
+
+/* Checks that the daemons would load each CA, and that some CA allows the peers' `usage` (XKU_...). */
+static enum q_err check_trusted(const STACK_OF(X509) * ca_certs, uint32_t usage, struct q_failure *why)
+{
+    char subject[SUBJECT_SIZE];
+    uint32_t allowed = 0;
+
+    for (int i = 0; i < sk_X509_num(ca_certs); i++) {
+        X509 *ca = sk_X509_value(ca_certs, i);
+        const char *problem = tls_vetting_certificate(ca, &(int){0});
+
+        if (problem != NULL)
+            return q_fail(why, Q_ERR_INVALID, "The CA %s is refused: %s.", subject_of(ca, subject), problem);
+        allowed |= X509_get_extended_key_usage(ca);
+    }
+    return (allowed & usage) != 0 ? Q_OK
+                                  : report(X509_V_ERR_INVALID_PURPOSE, sk_X509_value(ca_certs, 0), why);
+}
+
+bool chain_is_unsuitable(const struct certs_identity *identity, enum tls_role role, struct q_failure *why)
+{
+    bool is_server = role == TLS_ROLE_SERVER;
+    struct verification v = {.purpose = is_server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT,
+                             .flags = X509_V_FLAG_NO_CHECK_TIME,
+                             .security_level = daemon_security_level()};
+    EVP_PKEY *key = X509_get0_pubkey(identity->cert);
+
+    if (key == NULL)
+        return false;
+    if (verify_with(identity, &v, why) == Q_ERR_INVALID)
+        return !means_unknown_issuer(v.code) && v.code != X509_V_ERR_CERT_SIGNATURE_FAILURE;
+    return certs_key_check(key, why) != Q_OK ||
+           check_trusted(identity->ca_certs, is_server ? XKU_SSL_CLIENT : XKU_SSL_SERVER, why) != Q_OK;
 }

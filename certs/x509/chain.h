@@ -9,6 +9,7 @@
 
 #include "certs/failure.h"
 #include "certs/x509/identity.h"
+#include "common/tls/credentials.h"
 
 /* Checks that there is a CA, and that each may sign. Expired ones pass, so that they can be renewed. */
 enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failure *why);
@@ -24,5 +25,14 @@ enum q_err chain_check_server(const struct certs_identity *identity, struct q_fa
 
 /* Returns whether the arbiter would take the certificate for this cluster's: Q_ERR_INVALID if not. */
 enum q_err chain_check_name(X509 *cert, const char *cluster_name, struct q_failure *why);
+
+/*
+ * Returns whether the identity's certificates are intact, but of a kind that is not accepted in this role;
+ * then `why` names the field. The identity must have a certificate and a CA. Names and times are not checked.
+ *
+ * Unlike the checks above, this applies OpenSSL's security level, as the daemons do. The tools must still
+ * work with a weak CA, so that it can be backed up and replaced.
+ */
+bool chain_is_unsuitable(const struct certs_identity *identity, enum tls_role role, struct q_failure *why);
 
 #endif

@@ -78,6 +78,24 @@ static SSL_CTX *new_ctx(const struct tls_material *m, enum tls_role role)
     return NULL;
 }
 
+/* Explains why new_ctx() has failed. OpenSSL applies its security level to our own certificates too. */
+static const char *why_no_ctx(void)
+{
+    unsigned long code = ERR_peek_error();
+    int reason = ERR_GET_LIB(code) == ERR_LIB_SSL ? ERR_GET_REASON(code) : 0;
+
+    switch (reason) {
+    case SSL_R_EE_KEY_TOO_SMALL:
+        return "the certificate's key is too short";
+    case SSL_R_CA_KEY_TOO_SMALL:
+        return "an intermediate CA's key is too short";
+    case SSL_R_CA_MD_TOO_WEAK:
+        return "a certificate is signed with a weak hash, such as SHA-1";
+    default:
+        return tls_openssl_reason();
+    }
+}
+
 /* --- Facts ---------------------------------------------------------------------------------------- */
 
 static void note_certificate(const X509 *cert, struct tls_cert_facts *facts)
@@ -168,7 +186,7 @@ static enum q_err build(struct tls_credentials *creds, struct tls_material *m,
     creds->ctx = new_ctx(m, creds->role);
     if (creds->ctx == NULL)
         return q_fail(why, Q_ERR_INVALID, "The credentials of %s cannot be used: %s.", m->source,
-                      tls_openssl_reason());
+                      why_no_ctx());
     tls_verify_install(creds);
     err = note_facts(&creds->facts, m, why);
     if (err != Q_OK)

@@ -8,6 +8,7 @@
 #include "common/base/cert_names.h"
 #include "common/tls/bare_ca.h"
 #include "common/tls/credentials_internal.h"
+#include "common/tls/flaw.h"
 #include "common/tls/peer_names.h"
 #include "common/tls/vetting.h"
 
@@ -57,6 +58,7 @@ static int on_finding(int ok, X509_STORE_CTX *store_ctx)
     const struct tls_credentials *creds = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl_of(store_ctx)));
     int code = X509_STORE_CTX_get_error(store_ctx);
     int depth = X509_STORE_CTX_get_error_depth(store_ctx);
+    X509 *cert = X509_STORE_CTX_get_current_cert(store_ctx);
     char reason[256];
 
     if (ok)
@@ -67,8 +69,8 @@ static int on_finding(int ok, X509_STORE_CTX *store_ctx)
         X509_STORE_CTX_set_error(store_ctx, X509_V_OK);
         return 1;
     }
-    snprintf(reason, sizeof(reason), "%s%s", reason_of(code), X509_verify_cert_error_string(code));
-    explain(store_ctx, X509_STORE_CTX_get_current_cert(store_ctx), reason);
+    snprintf(reason, sizeof(reason), "%s%s", reason_of(code), tls_flaw_text(code, cert));
+    explain(store_ctx, cert, reason);
     return 0;
 }
 

@@ -39,6 +39,15 @@ static void note_dates(const struct certs_identity *identity, struct store_conte
     }
 }
 
+static enum q_err check_chain(const struct certs_identity *identity, enum tls_role role,
+                              struct store_contents *contents, struct q_failure *why)
+{
+    contents->is_unsuitable = chain_is_unsuitable(identity, role, why);
+    if (contents->is_unsuitable)
+        return Q_ERR_INVALID;
+    return role == TLS_ROLE_SERVER ? chain_check_server(identity, why) : chain_check_client(identity, why);
+}
+
 static enum q_err read_node(const struct question *question, struct store_contents *contents,
                             struct q_failure *why)
 {
@@ -53,13 +62,13 @@ static enum q_err read_node(const struct question *question, struct store_conten
     if (err == Q_OK)
         err = chain_check_name(identity.cert, question->cluster, why);
     if (err == Q_OK)
-        err = chain_check_client(&identity, why);
+        err = check_chain(&identity, TLS_ROLE_CLIENT, contents, why);
     certs_identity_fini(&identity);
     return err;
 }
 
 static enum q_err examine_arbiter(const struct certs_ca *ca, const struct question *question,
-                                  struct q_failure *why)
+                                  struct store_contents *contents, struct q_failure *why)
 {
     STACK_OF(X509) *issued = NULL;
     struct revocations revoked;
@@ -77,7 +86,7 @@ static enum q_err examine_arbiter(const struct certs_ca *ca, const struct questi
     if (certs_ca_identity(ca)->cert == NULL)
         return q_fail(why, Q_ERR_INVALID,
                       "The arbiter has no certificate of its own; corosync-qnetd-certutil -i creates one.");
-    return chain_check_server(certs_ca_identity(ca), why);
+    return check_chain(certs_ca_identity(ca), TLS_ROLE_SERVER, contents, why);
 }
 
 static enum q_err read_arbiter(const struct question *question, struct store_contents *contents,
@@ -92,7 +101,7 @@ static enum q_err read_arbiter(const struct question *question, struct store_con
         return err;
     note_dates(certs_ca_identity(ca), contents);
     contents->is_in_rollover = roll_over_has_begun(ca);
-    err = examine_arbiter(ca, question, why);
+    err = examine_arbiter(ca, question, contents, why);
     certs_ca_close(ca);
     return err;
 }

@@ -123,7 +123,7 @@ static const struct field fields[] = {
 
     FACT(certificate.not_before), FACT(certificate.not_after), FACT(store.exposed),
     FACT(store.contents.problem), FACT(store.contents.ca_not_after), FACT(tested.failures),
-    FACT(tested.ahead_s),
+    FACT(tested.ahead_s), FACT(store.contents.is_unsuitable),
 
     FACT(arbiter.is_ours), FACT(arbiter.was_stopped), FACT(arbiter.address), FACT(arbiter.port),
     FACT(arbiter.is_ours),
@@ -131,6 +131,7 @@ static const struct field fields[] = {
     FACT(arbiter.not_after), FACT(arbiter.unit.starts_at_boot), FACT(arbiter.etcd_problem),
     FACT(arbiter.group_warning), FACT(arbiter.store.contents.problem), FACT(arbiter.store.contents.not_after),
     FACT(arbiter.store.contents.ca_not_after), FACT(arbiter.store.contents.is_in_rollover),
+    FACT(arbiter.store.contents.is_unsuitable),
 
     FACT(core.settings.is_complete),
     FACT(change.state), FACT(change.is_running), FACT(change.command), FACT(change.detail),

@@ -26,8 +26,17 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
     if (store->contents.problem[0] == '\0')
         return false;
     SAY(f->subject.name, "%s", store->directory);
-    SAY(f->what, "The arbiter's certificates in %s are missing or damaged.", store->directory);
     SAY(f->evidence, "%s", store->contents.problem);
+    if (store->contents.is_unsuitable) {
+        SAY(f->what, "The arbiter's certificates in %s do not meet Quorate's requirements.",
+            store->directory);
+        remedy_add(f, "If the arbiter's own certificate is the cause, run `corosync-qnetd-certutil --renew`. "
+                      "If the CA is, run `corosync-qnetd-certutil --roll-over begin` and "
+                      "`corosync-qnetd-certutil --roll-over finish --force`, which locks out every node, and "
+                      "then invite all nodes again. With an external CA, import new certificates instead.");
+        return true;
+    }
+    SAY(f->what, "The arbiter's certificates in %s are missing or damaged.", store->directory);
     remedy_add(f,
                "If you have a backup, run `quorate restore FILE --replace`. A new CA would lock out every "
                "node: without a backup, run `corosync-qnetd-certutil -i`, and then invite all nodes again.");

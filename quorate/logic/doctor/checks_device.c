@@ -40,13 +40,17 @@ static bool has_expired(const struct facts *facts)
 
 void say_how_to_enrol(const struct facts *facts, struct finding *f)
 {
+    bool is_unsuitable = facts->store.contents.is_unsuitable;
     char host[FACTS_TEXT_SIZE];
 
     facts_arbiter_host(facts, host);
+    if (is_unsuitable)
+        remedy_add(f, "First run `quorate doctor` on the arbiter's host, in case the CA has to be replaced.");
     remedy_add(f,
-               "Run `quorate invite %s` on the arbiter's host, then run `quorate enrol %s` on this node. "
+               "Run `quorate invite %s` on the arbiter's host, then run `quorate enrol %s%s` on this node. "
                "With upstream's arbiter, follow corosync-qdevice-net-certutil(8).",
-               words_shell(facts_conf(facts)->value[CONF_CLUSTER_NAME]).text, words_shell(host).text);
+               words_shell(facts_conf(facts)->value[CONF_CLUSTER_NAME]).text,
+               is_unsuitable ? "--replace " : "", words_shell(host).text);
 }
 
 /* A clock that is ahead looks just like an expired certificate, so the administrator is shown the date. */
@@ -149,7 +153,8 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_REFUSED:
         SAY(f->what, "This node and its arbiter, %s, do not accept each other's certificates.", arbiter);
-        remedy_add(f, "If the clocks of both are right, this node needs a new certificate.");
+        if (!facts->store.contents.is_unsuitable)
+            remedy_add(f, "If the clocks of both are right, this node needs a new certificate.");
         say_how_to_enrol(facts, f);
         break;
     case OBSTACLE_SETTINGS:
@@ -166,6 +171,17 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
             remedy_add(f, "Run `journalctl -u corosync-qdevice -n 30` to see why.");
         break;
     }
+}
+
+/* Gives the evidence. The store names a certificate's flaw, where a test connection may only get an alert. */
+static void say_why_not_connected(const struct facts *facts, struct finding *f)
+{
+    enum obstacle obstacle = facts_obstacle(facts);
+    const struct store_contents *store = &facts->store.contents;
+    bool is_about_certificates = obstacle == OBSTACLE_NO_CERTIFICATE || obstacle == OBSTACLE_REFUSED;
+
+    SAY(f->evidence, "%s",
+        is_about_certificates && store->is_unsuitable ? store->problem : facts->connect_test.why);
 }
 
 /* Upstream's device exits when it meets one of these, so starting it again would not help. */
@@ -203,7 +219,7 @@ bool check_device(const struct facts *facts, struct finding *f)
     if (is_fatal(facts, facts_obstacle(facts))) {
         say_obstacle(facts, facts_obstacle(facts), f);
         SAY(f->what, " corosync-qdevice is not running.");
-        SAY(f->evidence, "%s", facts->connect_test.why);
+        say_why_not_connected(facts, f);
         remedy_add(f, "Then run `systemctl enable --now corosync-qdevice` here.");
         return true;
     }
@@ -268,7 +284,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
         (device->extended_left_s > 0 && outlook_countdown_s(facts) == 0))
         SAY(f->what, " %s", vote);
     say_what_follows(facts, f);
-    SAY(f->evidence, "%s", facts->connect_test.why);
+    say_why_not_connected(facts, f);
     return true;
 }
 

@@ -253,6 +253,8 @@ struct store_contents {
     char problem[FACTS_WHY_SIZE];    /* any but an expiry */
     int64_t not_after, ca_not_after; /* of its own certificate, and of the CA that expires first */
     bool is_in_rollover;
+    /* The problem is that the certificates, although intact, are of a kind that is not accepted. */
+    bool is_unsuitable;
 };
 
 /* The certificate store of this node, or of the arbiter on this host. */
