@@ -59,14 +59,17 @@ enum q_err roll_over_begin(struct certs_ca *a, const struct certs_ca_params *par
     return err == Q_OK ? save(a, why) : err;
 }
 
-/* Drops all former CAs that we have made. Somebody else's CA that was put beside them stays. */
-static void drop_former(STACK_OF(X509) * ca_certs)
+/*
+ * Drops the former CAs: those with our name, and the issuer of the arbiter's certificate `own`, which may
+ * have been made by hand under any name. Somebody else's CA that was put beside them stays.
+ */
+static void drop_former(STACK_OF(X509) * ca_certs, X509 *own)
 {
     char name[sizeof(CERTS_CA_NAME)];
 
     for (int i = sk_X509_num(ca_certs) - 1; i > 0; i--) {
         tls_name_field(X509_get_subject_name(sk_X509_value(ca_certs, i)), NID_commonName, name, sizeof(name));
-        if (strcmp(name, CERTS_CA_NAME) == 0)
+        if (strcmp(name, CERTS_CA_NAME) == 0 || certs_is_signed_by(own, sk_X509_value(ca_certs, i)))
             X509_free(sk_X509_delete(ca_certs, i));
     }
 }
@@ -75,10 +78,10 @@ enum q_err roll_over_finish(struct certs_ca *a, const struct certs_ca_params *pa
 {
     enum q_err err = check_own(a, why);
 
-    if (err == Q_OK && roll_over_has_begun(a))
-        err = ca_new_server(&a->store.material, params, why);
     if (err != Q_OK)
         return err;
-    drop_former(a->store.material.own.ca_certs);
-    return save(a, why);
+    drop_former(a->store.material.own.ca_certs, a->store.material.own.cert);
+    if (roll_over_has_begun(a))
+        err = ca_new_server(&a->store.material, params, why);
+    return err == Q_OK ? save(a, why) : err;
 }
