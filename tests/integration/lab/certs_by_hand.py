@@ -75,12 +75,16 @@ class Hands:
 
     def upstream_flow(self, arbiter_tool, node_tool, *options):
         """The five steps of certificates.md section 1. `options` are passed to every call, such as --pem."""
-        first, ca, answer = self.nodes[0], "/etc/corosync/ca.crt", "/etc/corosync/answer"
         made = self.qnetd(arbiter_tool, "-i", *options)
         exported = re.search(r"^QNetd CA certificate is exported as (/.+)$", made.out, re.M)
         check(exported, f"where the CA is: {made}")
+        self.certify_nodes(exported[1], arbiter_tool, node_tool, *options)
+
+    def certify_nodes(self, exported_ca, arbiter_tool, node_tool, *options):
+        """Run the steps that follow the creation of the CA, which is in this file on the arbiter."""
+        first, ca, answer = self.nodes[0], "/etc/corosync/ca.crt", "/etc/corosync/answer"
         for node in self.nodes:
-            self.carry(self.arbiter.host, exported[1], node, ca)
+            self.carry(self.arbiter.host, exported_ca, node, ca)
             self.device(node, node_tool, "-i", "-c", ca, *options)
         request = stored(self.device(first, node_tool, "-r", "-n", self.name, *options))
         self.carry(first, request, self.arbiter.host, answer)
@@ -111,6 +115,23 @@ def run(host, *argv, status=0):
     if status is not None and result.status != status:
         raise Failure(f"{' '.join(map(str, argv))} on {host.name}: status {result.status}, not {status}: {result}")
     return result
+
+
+def make_bare_ca(run_on_arbiter, subject="CN=QNet CA"):
+    """Make the arbiter's database with certutil alone, so that no certificate has any extension."""
+    script = f"""
+        PATH=/usr/bin:/bin
+        mkdir -p {ARBITER_DB}
+        cd {ARBITER_DB}
+        touch pwdfile.txt
+        echo 100 >serial.txt
+        head -c 64 /dev/urandom >noise.txt
+        certutil -N -d . --empty-password
+        certutil -S -d . -z noise.txt -v 120 -m 1 -n "QNet CA" -s "{subject}" -t CT,, -x
+        certutil -S -d . -z noise.txt -v 120 -m 2 -n "QNetd Cert" -s "CN=Qnetd Server" -t u,u,u -c "QNet CA"
+        certutil -L -d . -n "QNet CA" -a >qnetd-cacert.crt
+    """
+    run_on_arbiter("/bin/sh", "-ec", script)
 
 
 def stored(result):

@@ -21,7 +21,7 @@ _CI = """
     tools_crossed json_and_decisions tls_req_device_required both_families certificates_reloaded
 
     certs_check_of_a_new_node certs_clock_of_node_nss certs_command_lines certs_ours_for_upstream_daemons
-    certs_pcs_calls certs_identity_upstream certs_pvecm certs_roll_over
+    certs_pcs_calls certs_identity_upstream certs_pvecm certs_roll_over certs_bare_ca
 
     core_long_pause core_port_taken core_half_deaf_ooo_knet core_groups_opo_udpu core_process_name
     core_keys_take_effect core_log_phrases_ours core_options_two_node core_options_device_ffsplit core_pacemaker

@@ -7,8 +7,9 @@ import shutil
 import stat
 import subprocess
 
+from lab import doctor
 from lab.admin import Site
-from lab.certs_by_hand import ARBITER_DB, AS_PCS, NODE_DB, Hands, run, seen_from_outside, stored
+from lab.certs_by_hand import ARBITER_DB, AS_PCS, NODE_DB, Hands, make_bare_ca, run, seen_from_outside, stored
 from lab.programs import program
 from lab.wait import check, check_equal, now_ns, wait_for
 
@@ -55,6 +56,27 @@ def certs_upstream_tool_on_arbiter(lab):
         hands.qnetd(flavour, "-s", "-c", "/etc/corosync/answer", "-n", hands.name)
         check_equal(int(serial.read_text()), number, f"the upstream script's last serial number after {flavour}")
     hands.start()
+
+
+@scenario()
+def certs_bare_ca(lab):
+    """A CA without any extension gives our devices the vote, first from upstream's arbiter and then from ours. The doctor
+    finds nothing wrong with it, and the vote decides a partition."""
+    hands = Hands(lab, arbiter="upstream")
+    arbiter, cluster = hands.arbiter, hands.cluster
+    make_bare_ca(lambda *argv: run(arbiter.host, *argv))
+    hands.certify_nodes(f"{ARBITER_DB}/qnetd-cacert.crt", "upstream", "upstream")
+    hands.start()
+
+    arbiter.stop()
+    arbiter.start(flavour="ours")
+    arbiter.wait_all_known()
+    wait_for("our arbiter's votes", lambda: arbiter.votes(hands.name) == {1: "ACK", 2: "ACK"}, 60)
+    cluster.wait_all()
+    for machine in (arbiter, *cluster.nodes.values()):
+        doctor.wait_certificates_fine(machine)
+    cluster.partition([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
 
 
 @scenario()
