@@ -14,6 +14,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
@@ -163,7 +164,8 @@ def main():
     lacking = cluster_lacks(build)
     if lacking and arguments.timeline:
         return f"The timeline needs {lacking}."
-    scratch = runner.make_scratch()
+    # The arbiter alone runs no program from this directory, and needs a short path for its socket.
+    scratch = pathlib.Path(tempfile.mkdtemp(prefix="qr-")) if lacking else runner.make_scratch()
     try:
         if lacking:
             print(f"This shows the arbiter alone, because a real cluster needs {lacking}.")

@@ -11,7 +11,7 @@ import shutil
 import subprocess
 import tempfile
 
-from build_info import SRC, UPSTREAM
+from build_info import SRC, UPSTREAM, use_executable_tmpdir
 
 from . import certs, isolate
 from .cluster import Lab
@@ -78,6 +78,7 @@ def missing(also_unpacked=()):
 
 def make_scratch():
     """A new directory for a run."""
+    use_executable_tmpdir()
     return pathlib.Path(tempfile.mkdtemp(prefix="qr-"))
 
 

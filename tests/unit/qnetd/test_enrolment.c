@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How the arbiter passes nodes that enrol on to a separate program, without ever waiting for it. */
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,15 +12,17 @@
 #include "qnetd/server/enrolment.h"
 #include "tests/unit/support/unit.h"
 
-static char dir[] = "/tmp/test_enrolment.XXXXXX", program[sizeof(dir) + 16], word[] = "none";
+static char dir[PATH_MAX], program[sizeof(dir) + 16], word[] = "none";
 static struct settings settings = {.enrol_program = program, .nss.dir = word, .nss.nickname = word};
 static struct enrolment enrolment;
 
 static int set_up(void **state)
 {
+    const char *parent = getenv("TMPDIR"); /* /tmp may be mounted with noexec */
     FILE *file;
 
     (void)state;
+    snprintf(dir, sizeof(dir), "%s/test_enrolment.XXXXXX", parent != NULL ? parent : "/tmp");
     assert_non_null(mkdtemp(dir));
     snprintf(program, sizeof(program), "%s/program", dir);
     file = fopen(program, "w");

@@ -204,11 +204,9 @@ void test_cert_free(struct test_cert *cert)
 
 char *test_dir_make(void)
 {
-    const char *parent = getenv("TMPDIR");
+    const char *parent = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp"; /* stores sync their files */
     char *dir;
 
-    if (parent == NULL)
-        parent = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp"; /* stores sync their files */
     must(asprintf(&dir, "%s/quorate-test-XXXXXX", parent) > 0, "no memory");
     must(mkdtemp(dir) != NULL, dir);
     return dir;

@@ -50,7 +50,10 @@ struct test_cert test_cert_leaf(const char *common_name, const struct test_cert 
 
 void test_cert_free(struct test_cert *cert);
 
-/* A fresh directory under $TMPDIR or /tmp; test_dir_remove removes it with everything in it. */
+/*
+ * Makes a fresh directory, which test_dir_remove removes with everything in it. It is not below $TMPDIR,
+ * because some tests become another user, who may be unable to enter that.
+ */
 char *test_dir_make(void);
 void test_dir_remove(char *dir);
 
