@@ -19,9 +19,9 @@ static enum q_err explain_no_connection(const char *socket, struct q_failure *wh
                       arbiter_data_dir());
     if (access(COROSYNC_CONF, F_OK) == 0 && access(arbiter_path(ARBITER_PATH_CERTIFICATES), F_OK) != 0)
         return q_fail(why, Q_ERR_CLOSED, "This host is a node. Run this command on the arbiter's host.");
-    return q_fail(
-        why, Q_ERR_CLOSED,
-        "The arbiter is not running on this host. Start it with systemctl enable --now corosync-qnetd.");
+    return q_fail(why, Q_ERR_CLOSED,
+                  "The arbiter is not running on this host. Start it with systemctl enable --now "
+                  "corosync-qnetd. If it has a data directory, name that with --data.");
 }
 
 enum q_err daemon_ask(const struct daemon_request *request, struct control_answer *answer,

@@ -11,7 +11,7 @@ static const struct store_owner node_owner = {
     .nickname = CERTS_NICK_CLUSTER,
     .file = CERTS_PEM_NODE,
     .missing = "This node has no certificates yet. Run quorate enrol with a code from the arbiter, or begin "
-               "with corosync-qdevice-net-certutil -i",
+               "with corosync-qdevice-net-certutil -i -c CA_FILE",
     .trust = 'C'};
 
 enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *why)

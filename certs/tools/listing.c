@@ -142,14 +142,14 @@ void listing_add(struct listing *listing, const char *role, X509 *cert)
         return;
     }
     if (!listing->any)
-        printf("%-8s %-10s %-24s %-8s %-16s %s\n", "Serial", "For", "Name", "Identity", "Node", "Valid");
+        printf("%-19s %-10s %-24s %-8s %-16s %s\n", "Serial", "For", "Name", "Identity", "Node", "Valid");
     listing->any = true;
     if (holder.revoked_s != 0)
         iso_time((time_t)holder.revoked_s, validity + strlen(validity));
     else
         expiry_text(tls_time(X509_get0_notBefore(cert)), tls_time(X509_get0_notAfter(cert)),
                     (time_t)listing->now, validity, sizeof(validity));
-    printf("%-8s %-10s %-24s %-8.8s %-16s %s\n", serial, role, name, or_dash(holder.identity),
+    printf("%-19s %-10s %-24s %-8.8s %-16s %s\n", serial, role, name, or_dash(holder.identity),
            or_dash(holder.node), validity);
 }
 

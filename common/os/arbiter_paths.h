@@ -14,7 +14,7 @@
 /* Ends the errors that a user meets who runs the arbiter without root, or straight from the build. */
 #define ARBITER_DATA_ADVICE                                                                                  \
     "To run an arbiter as any user, without installing it, export " ARBITER_DATA_VARIABLE                    \
-    "=DIR with a new directory, and run corosync-qnetd-certutil -i and then corosync-qnetd -f."
+    "=DIR, and run corosync-qnetd -f. For a new DIR, run corosync-qnetd-certutil -i first."
 
 enum arbiter_path {
     ARBITER_PATH_CERTIFICATES, /* the parent of the next two */

@@ -70,10 +70,11 @@ static enum q_err check_files(struct nss_load *l, const char **prefix)
         *prefix = prefixes[kind];
         return Q_OK;
     }
-    return q_fail(l->why, Q_ERR_NOT_FOUND,
-                  "There is no certificate database (cert9.db or cert8.db) in %s. Create it with "
-                  "corosync-qnetd-certutil or corosync-qdevice-net-certutil, or correct the setting.",
-                  dir);
+    return q_fail(
+        l->why, Q_ERR_NOT_FOUND,
+        "There is no certificate database (cert9.db or cert8.db) in %s. On the arbiter, create it with "
+        "corosync-qnetd-certutil -i. On a node, run quorate enrol or corosync-qdevice-net-certutil.",
+        dir);
 }
 
 /* --- Inside the database -------------------------------------------------------------------------- */

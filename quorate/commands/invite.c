@@ -7,6 +7,7 @@
 
 #include "certs/enrol/invite.h"
 #include "common/base/well_known.h"
+#include "common/os/kept_text.h"
 #include "common/control/json.h"
 #include "quorate/commands/arbiter.h"
 #include "quorate/logic/setup/conf_edit.h"
@@ -103,8 +104,9 @@ static const char *enrolment_problem(const json_t *status)
     if (program[0] == '\0')
         return "it runs with -S enrolment=off";
     if (access(program, X_OK) != 0)
-        return "its program corosync-qnetd-enrol is missing, which comes with the package or with make "
-               "install";
+        return kept_text(
+            "its program %s is missing (install it, or name another path with -S enrol_program=PATH)",
+            program);
     return NULL;
 }
 

@@ -15,7 +15,10 @@
 static enum q_err run_script(const char *conf, const char *log_file, struct q_failure *why)
 {
     execl(PROGRAM_REPORT, PROGRAM_REPORT, conf, log_file, NULL);
-    return q_fail(why, Q_ERR_IO, "Cannot run " PROGRAM_REPORT ": %s", strerror(errno));
+    return q_fail(why, Q_ERR_IO,
+                  "Cannot run " PROGRAM_REPORT
+                  ": %s. It comes with the package quorate, or with make install.",
+                  strerror(errno));
 }
 
 /* Replaces this process with the script, so it returns only on failure. */

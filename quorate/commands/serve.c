@@ -153,7 +153,9 @@ enum q_err run_serve(struct call *call, struct q_failure *why)
     signal(SIGUSR2, SIG_IGN);
     channel = start_http(&call->serve, &http);
     if (channel < 0)
-        return q_fail(why, Q_ERR_IO, "Cannot start %s: %s", PROGRAM_HTTP, strerror(errno));
+        return q_fail(why, Q_ERR_IO,
+                      "Cannot start %s: %s. It comes with the package quorate, or with make install.",
+                      PROGRAM_HTTP, strerror(errno));
     gather_follow_events();
     for (;;) {
         if (poll(&(struct pollfd){.fd = channel, .events = POLLIN}, 1, SENDER_TICK_MS) > 0) {

@@ -44,3 +44,6 @@ def errors_without_root_say_what_to_do(lab):
     for command in ("corosync-qnetd", "corosync-qnetd-certutil -i", "quorate arbiter --data new"):
         done = _as_nobody(host, f"build/{command}")
         assert done.status != 0 and "export QUORATE_DATA=DIR" in done.err, done
+    assert "--data DIR" in _as_nobody(host, "build/quorate").out
+    done = _as_nobody(host, block("README.md", "try") + "\nbuild/quorate invite alpha n1")
+    assert "-S enrol_program=PATH" in done.err, done
