@@ -29,6 +29,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/http/site.c \
 	quorate/logic/http/snapshot.c \
 	quorate/logic/notify/alerts.c \
+	quorate/logic/notify/backlog.c \
 	quorate/logic/notify/notice.c \
 	quorate/logic/notify/target.c \
 	quorate/logic/outlook/outlook.c \

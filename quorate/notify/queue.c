@@ -14,17 +14,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/base/array.h"
 #include "common/base/hash.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
+#include "quorate/logic/notify/backlog.h"
 #include "quorate/notify/send.h"
 
-#define QUEUE_SIZE (1024 * 1024) /* bytes: 256 messages */
-#define FIRST_PAUSE_MS 1000
-#define FAILING_PAUSE_MS 8000 /* reached with the fourth failure, which is reported */
-#define LAST_PAUSE_MS 60000
-#define RETRY_MS 3600000
+#define QUEUE_SIZE (BACKLOG_MAX * PIPE_BUF)
 
 struct entry {
     uint64_t number; /* of its file; 0: it has none */
@@ -57,87 +53,55 @@ static const char *file_of(const struct target *target, uint64_t number)
 
 /* ---- the process of one target ---- */
 
-/* The messages that have not arrived yet, the oldest first. */
-struct backlog {
-    const struct target *target;
-    struct entry entries[QUEUE_SIZE / PIPE_BUF];
-    size_t count;
-    int pause_ms;    /* after the latest failure; 0: there was none since the latest success */
-    uint64_t due_ms; /* of the next attempt, by the monotonic clock */
-};
-
-static void remove_oldest(struct backlog *backlog)
+static void on_removed(const void *context, const struct backlog_message *message)
 {
-    (void)unlink(file_of(backlog->target, backlog->entries[0].number));
-    ARRAY_REMOVE(backlog->entries, backlog->count, 0);
+    const struct target *target = context;
+
+    if (!message->has_arrived)
+        fprintf(stderr, "Giving up the message \"%s\" for %s.\n", message->notice.title, target->label);
+    (void)unlink(file_of(target, message->number));
 }
 
-/*
- * Tries the newest message, after the target has refused the oldest. If it arrives, the fault was with the
- * oldest, and the older ones get one last attempt each. If one of those arrives too, the newest stays to be
- * sent again, so that the last word is the true one. Returns whether the target works.
- */
-static bool overtake(struct backlog *backlog)
+static enum attempt result_of(enum q_err err)
 {
-    bool is_out_of_order = false;
-    struct q_failure why;
-
-    if (notify_send(backlog->target, &backlog->entries[backlog->count - 1].notice, &why) != Q_OK)
-        return false;
-    while (backlog->count > 1) {
-        if (notify_send(backlog->target, &backlog->entries[0].notice, &why) == Q_OK)
-            is_out_of_order = true;
-        else
-            fprintf(stderr, "%s Giving up the message \"%s\".\n", why.text, backlog->entries[0].notice.title);
-        remove_oldest(backlog);
-    }
-    if (!is_out_of_order)
-        remove_oldest(backlog);
-    return true;
-}
-
-/* Tries the oldest message. An old one gives way to newer ones, but the latest is still true, so it stays. */
-static void attempt(struct backlog *backlog)
-{
-    const struct notice *oldest = &backlog->entries[0].notice;
-    struct q_failure why;
-    enum q_err err = notify_send(backlog->target, oldest, &why);
-
     if (err == Q_OK)
-        remove_oldest(backlog);
-    if (err == Q_OK || (err == Q_ERR_INVALID && backlog->count > 1 && overtake(backlog))) {
-        notify_note_failure(backlog->target, NULL);
-        backlog->pause_ms = 0;
-        return;
-    }
-    if (backlog->pause_ms == 0)
+        return ATTEMPT_ARRIVED;
+    if (err == Q_ERR_AGAIN)
+        return ATTEMPT_UNSENT;
+    return err == Q_ERR_INVALID ? ATTEMPT_REFUSED : ATTEMPT_FAILED;
+}
+
+/* Tries the message that is due. */
+static void attempt(const struct target *target, struct backlog *backlog)
+{
+    struct q_failure why;
+    enum q_err err = notify_send(target, &backlog->messages[backlog->next].notice, &why);
+
+    if (err != Q_OK && backlog->failures == 0)
         fprintf(stderr, "%s Trying again.\n", why.text);
-    backlog->pause_ms = MIN(MAX(2 * backlog->pause_ms, FIRST_PAUSE_MS), LAST_PAUSE_MS);
-    if (backlog->pause_ms >= FAILING_PAUSE_MS)
-        notify_note_failure(backlog->target, why.text);
-    if (backlog->count > 1 && clock_wall_ms() - oldest->time_ms > RETRY_MS)
-        remove_oldest(backlog);
-    else
-        backlog->due_ms = clock_monotonic_ms() + (uint64_t)backlog->pause_ms;
+    backlog_record(backlog, result_of(err), clock_monotonic_ms());
+    if (err == Q_OK)
+        notify_note_failure(target, NULL);
+    else if (backlog->is_failing)
+        notify_note_failure(target, why.text);
 }
 
 /* Takes an entry from the pipe. An event is run at once, and only once: a hook may do anything for it. */
-static void receive(struct backlog *backlog)
+static void receive(const struct target *target, struct backlog *backlog)
 {
     struct q_failure why;
     struct entry entry;
+    int64_t age_ms;
 
     if (read(STDIN_FILENO, &entry, sizeof(entry)) != (ssize_t)sizeof(entry))
         _exit(0); /* the sender has ended */
     if (strcmp(entry.notice.event, NOTICE_EVENT) != 0) {
-        if (notify_send(backlog->target, &entry.notice, &why) != Q_OK)
+        if (notify_send(target, &entry.notice, &why) != Q_OK)
             fprintf(stderr, "%s The event was %s.\n", why.text, entry.notice.event);
         return;
     }
-    if (backlog->count == ARRAY_COUNT(backlog->entries))
-        remove_oldest(backlog);
-    backlog->entries[backlog->count++] = entry;
-    backlog->due_ms = 0; /* a new alarm does not wait for the pause of an old one */
+    age_ms = clock_wall_ms() - entry.notice.time_ms;
+    backlog_add(backlog, entry.number, &entry.notice, (uint64_t)MAX(age_ms, 0), clock_monotonic_ms());
 }
 
 /* Returns the timeout for poll(). */
@@ -157,15 +121,16 @@ static _Noreturn void work(const struct target *target, int pipe)
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* the next sender delivers the rest */
     dup2(pipe, STDIN_FILENO);
     closefrom(STDERR_FILENO + 1);
-    backlog.target = target;
+    backlog.on_removed = on_removed;
+    backlog.context = target;
     for (;;) {
         int timeout_ms = time_until_attempt_ms(&backlog);
-        bool is_fresh = timeout_ms == 0 && backlog.pause_ms == 0; /* so it keeps its place among the events */
+        bool is_fresh = timeout_ms == 0 && backlog.failures == 0; /* so it keeps its place among the events */
 
         if (!is_fresh && poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, timeout_ms) > 0)
-            receive(&backlog);
+            receive(target, &backlog);
         else if (backlog.count > 0)
-            attempt(&backlog);
+            attempt(target, &backlog);
     }
 }
 

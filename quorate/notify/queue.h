@@ -2,7 +2,7 @@
 /*
  * Delivers messages in order, and retries. Each target has its own process, with a pipe as its queue, so one
  * that hangs delays neither the others nor the caller. Failures go to standard error. SIGPIPE must be
- * ignored. A message that the target refuses does not hold back later ones. A hook's events are not retried.
+ * ignored. logic/notify/backlog.h decides when a message is tried. A hook's events are not retried.
  *
  * Until a message is delivered, it also has a file in the outbox, from which a new process gets it again. So
  * a full disk stops no message, and a restart loses none.

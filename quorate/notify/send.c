@@ -101,6 +101,7 @@ static enum q_err post(const struct target *target, const char *const *headers, 
     struct curl_slist *list = NULL;
     CURL *curl = curl_easy_init();
     char answer[ANSWER_SIZE] = "";
+    curl_off_t sent = 0;
     long status = 0;
 
     for (; *headers != NULL; headers++)
@@ -112,18 +113,19 @@ static enum q_err post(const struct target *target, const char *const *headers, 
         (ca_file == NULL || SET(CAINFO, ca_file))) {
         result = curl_easy_perform(curl);
         curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+        curl_easy_getinfo(curl, CURLINFO_SIZE_UPLOAD_T, &sent);
     }
     curl_easy_cleanup(curl);
     curl_slist_free_all(list);
     if (result == CURLE_SSL_CACERT_BADFILE)
-        return q_fail(why, Q_ERR_IO,
+        return q_fail(why, Q_ERR_AGAIN,
                       "this host has no CA certificates. Install ca-certificates, or set SSL_CERT_FILE");
     if (result == CURLE_PEER_FAILED_VERIFICATION)
-        return q_fail(why, Q_ERR_IO,
+        return q_fail(why, Q_ERR_AGAIN,
                       "its certificate is from an unknown CA, is for another name, or has expired");
     /* A final status counts even if the answer then breaks off, or a delivered message would be repeated. */
     if (result != CURLE_OK && status / 100 < 2)
-        return q_fail(why, Q_ERR_IO, "%s", curl_easy_strerror(result));
+        return q_fail(why, sent > 0 ? Q_ERR_IO : Q_ERR_AGAIN, "%s", curl_easy_strerror(result));
     return status / 100 == 2 ? Q_OK : explain_refusal(target, status, answer, why);
 }
 
@@ -189,9 +191,11 @@ static enum q_err run(const char *const *argv, const char *input, const char *na
     if (err == Q_ERR_AGAIN)
         return q_fail(why, Q_ERR_IO, "%s did not end within %d s", name, PROGRAM_TIMEOUT_S);
     if (err != Q_OK)
-        return q_fail(why, Q_ERR_IO, "%s", strerror(errno));
+        return q_fail(why, err == Q_ERR_IO ? Q_ERR_AGAIN : Q_ERR_IO, "%s", strerror(errno));
+    /* A script may have delivered the message before it came to a command that is missing. */
     if (program.status == CAPTURE_CANNOT_RUN)
-        return q_fail(why, Q_ERR_IO, "%s, or a program that it needs, is not installed", name);
+        return q_fail(why, access(argv[0], X_OK) == 0 ? Q_ERR_IO : Q_ERR_AGAIN,
+                      "%s, or a program that it needs, is not installed", name);
     if (program.status != 0)
         return q_fail(why, Q_ERR_INVALID, "%s exited with status %d", name, program.status);
     return Q_OK;

@@ -9,7 +9,8 @@
 
 /*
  * Makes one attempt, which blocks for 30 s at most. Q_ERR_INVALID: the target has refused, perhaps only this
- * message. Q_ERR_IO: any other failure. `why` is then a sentence that does not contain the URL.
+ * message. Q_ERR_AGAIN: nothing was sent. Q_ERR_IO: any other failure. After a failure, `why` is a
+ * sentence that does not contain the URL.
  */
 enum q_err notify_send(const struct target *target, const struct notice *notice, struct q_failure *why);
 

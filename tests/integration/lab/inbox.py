@@ -16,12 +16,13 @@ Message = collections.namedtuple("Message", "title body headers json time")
 
 class Inbox:
     """It answers with `status`, or with 400 to a title that has the words `refused`. If `breaks_off`, it
-    closes the connection before the end of its answer.
+    closes the connection before the end of its answer, and if `is_mute`, before the start.
 
     With a `directory` it uses TLS, and `ca` is its self-signed certificate there."""
 
     def __init__(self, address, directory=None, note=print):
         self.messages, self.status, self.refused, self.breaks_off = [], 200, None, False
+        self.is_mute = False
         inbox = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -38,6 +39,8 @@ class Inbox:
                 if status == 200:
                     note(f"message: {members.get('urgency')}: {title}: {body}")
                     inbox.messages.append(Message(title, body, self.headers, members, time.monotonic()))
+                if inbox.is_mute:
+                    return
                 self.send_response_only(status)
                 if inbox.breaks_off:
                     self.send_header("Content-Length", "1000")

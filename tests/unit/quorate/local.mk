@@ -2,6 +2,7 @@
 # The unit tests of quorate/. tests/unit/local.mk says how to add one.
 
 quorate_tests = \
+	tests/unit/quorate/test_backlog \
 	tests/unit/quorate/test_conf_edit \
 	tests/unit/quorate/test_events \
 	tests/unit/quorate/test_findings \

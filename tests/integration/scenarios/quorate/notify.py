@@ -146,8 +146,11 @@ def notify_loses_no_alarm(lab):
     A webhook refuses one message for good, and gets the next at once."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     _start_sender(arbiter, inbox)
-    script = 'echo $1 >>/var/log/runs; test -e /var/log/up && case $1 in state_*) echo "$3" >>/var/log/got; esac'
-    runs, got, up = (arbiter.host.path("log", name) for name in ("runs", "got", "up"))
+    # The receiver returns after the first attempt of the second message.
+    script = """cd /var/log; echo $1 >>runs; test $1 = state_changed || exit 1
+        test -e up && echo "$3" >>got && exit
+        case $3 in *back) touch up; esac; exit 1"""
+    runs, got = (arbiter.host.path("log", name) for name in ("runs", "got"))
     runs.touch()
     got.touch()
     add_hook(arbiter, "relay", script)
@@ -158,7 +161,6 @@ def notify_loses_no_alarm(lab):
     arbiter.start()
     wait_for("the next event", lambda: "arbiter_started" in runs.read_text(), 30)
     inbox.wait("is back")
-    up.touch()
     wait_for("both messages", lambda: len(got.read_text().splitlines()) > 1, 90)
     check_equal(
         got.read_text().splitlines(), ["The arbiter was shut down", "The arbiter is back"], "the hook's messages"
@@ -169,6 +171,22 @@ def notify_loses_no_alarm(lab):
         "events",
     )
     wait_for("an empty outbox", lambda: not os.listdir(root(arbiter, "/var/lib/quorate/outbox")), 30)
+
+
+@scenario()
+def notify_retries_slow_down(lab):
+    """A hook delivers and then fails, and a webhook never answers. Both are reported before a fourth attempt."""
+    arbiter, inbox = lab.arbiter(), _inbox(lab)
+    _start_sender(arbiter, inbox)
+    add_hook(arbiter, "relay", "test $1 = state_changed && echo $1 >>/var/log/got; exit 1")
+    wait_for("the first look", root(arbiter, "/var/lib/quorate/notified").exists, 90)
+    inbox.is_mute = True
+    arbiter.kill()
+    inbox.wait("is not running")
+    wait_finding(arbiter, "notify_failing", "exited with status 1")
+    wait_finding(arbiter, "notify_failing", "the webhook")
+    assert len(arbiter.host.path("log", "got").read_text().split()) < 4
+    assert sum("is not running" in one.title for one in inbox.messages) < 4
 
 
 @scenario(ANY_NODES)

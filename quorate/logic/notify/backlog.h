@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Decides when the messages that wait for one target are tried. Pure.
+ *
+ * An attempt that fails may still have delivered its message: a hook has reached one of its two services, or
+ * a server's answer was lost. Each retry then rings the phone again. So a message gets four such attempts in
+ * six minutes, then one every 15 minutes, and one an hour after two hours. An attempt that has sent nothing
+ * disturbs nobody, and is repeated within a minute.
+ *
+ * Only the newest message is known to be true, so it must arrive last. Messages are therefore tried in
+ * rounds, from the oldest to the newest. A round begins when the newest is due, and skips the older messages
+ * that have used up their attempts for now. If the newest has overtaken one, it is sent again after that one.
+ *
+ * Times are milliseconds of the monotonic clock.
+ */
+#ifndef QUORATE_QUORATE_LOGIC_NOTIFY_BACKLOG_H
+#define QUORATE_QUORATE_LOGIC_NOTIFY_BACKLOG_H
+
+#include "quorate/logic/notify/notice.h"
+
+#define BACKLOG_MAX 256
+
+enum attempt {
+    ATTEMPT_NONE,
+    ATTEMPT_ARRIVED,
+    /* Nothing has been sent. */
+    ATTEMPT_UNSENT,
+    /* The target has refused, perhaps only this message, which may have been delivered all the same. */
+    ATTEMPT_REFUSED,
+    /* The target has failed or timed out, and the message may have been delivered. */
+    ATTEMPT_FAILED
+};
+
+struct backlog_message {
+    /* The caller identifies the message by this number. */
+    uint64_t number;
+    struct notice notice;
+    bool has_arrived;
+    /* This many attempts may have delivered the message. The first and the last ended at these times. */
+    unsigned attempts;
+    uint64_t first_ms, last_ms;
+    /* After this time, a failure ends the message, unless it is the newest. */
+    uint64_t expires_ms;
+    enum attempt in_this_round;
+};
+
+/* All 0 at first, except for `on_removed` and `context`. */
+struct backlog {
+    /* This is called for each message that has arrived or is given up. */
+    void (*on_removed)(const void *context, const struct backlog_message *message);
+    const void *context;
+    /* Unless `count` is 0, the caller tries messages[next] at `due_ms`. The oldest message comes first. */
+    struct backlog_message messages[BACKLOG_MAX];
+    size_t count, next;
+    uint64_t due_ms;
+    /* This many rounds have failed since a message last arrived. */
+    unsigned failures;
+    /* The administrator should be told that the target does not work. */
+    bool is_failing;
+};
+
+/* Adds a message that was written `age_ms` ago, and begins a round. A full backlog gives up its oldest. */
+void backlog_add(struct backlog *backlog, uint64_t number, const struct notice *notice, uint64_t age_ms,
+                 uint64_t now_ms);
+
+/* Records the result of trying messages[next], and plans the next attempt. */
+void backlog_record(struct backlog *backlog, enum attempt result, uint64_t now_ms);
+
+#endif

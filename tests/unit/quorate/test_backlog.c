@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* quorate notify: when messages are retried, and in which order. Each message is named by a letter. */
+#include <string.h>
+
+#include "quorate/logic/notify/backlog.h"
+#include "tests/unit/support/unit.h"
+
+static struct backlog backlog;
+static uint64_t now_ms;
+static char given_up[BACKLOG_MAX];
+
+static void on_removed(const void *context, const struct backlog_message *message)
+{
+    (void)context;
+    if (!message->has_arrived)
+        SAY(given_up, "%c", (char)message->number);
+}
+
+static void add(char letter)
+{
+    backlog_add(&backlog, (uint64_t)letter, &(struct notice){0}, 0, now_ms);
+}
+
+/* Begins at second 0, with the message A. */
+static int start(void **state)
+{
+    (void)state;
+    memset(&backlog, 0, sizeof(backlog));
+    backlog.on_removed = on_removed;
+    now_ms = 0;
+    given_up[0] = '\0';
+    add('A');
+    return 0;
+}
+
+/* Gives all attempts up to a second this result. Returns their messages and seconds: "A0 A5 B5". */
+static const char *run_until(uint64_t end_s, enum attempt result)
+{
+    static char tried[4096];
+
+    tried[0] = '\0';
+    while (backlog.count > 0 && backlog.due_ms <= end_s * 1000) {
+        now_ms = backlog.due_ms;
+        SAY(tried, "%s%c%u", tried[0] != '\0' ? " " : "", (char)backlog.messages[backlog.next].number,
+            (unsigned)(now_ms / 1000));
+        backlog_record(&backlog, result, now_ms);
+    }
+    now_ms = end_s * 1000;
+    return tried;
+}
+
+static void answer(char letter, enum attempt result)
+{
+    assert_int_equal(backlog.due_ms, now_ms);
+    assert_int_equal(backlog.messages[backlog.next].number, letter);
+    backlog_record(&backlog, result, now_ms);
+}
+
+static void a_message_that_was_not_sent_is_retried_within_a_minute(void **state)
+{
+    (void)state;
+    assert_string_equal(run_until(200, ATTEMPT_UNSENT), "A0 A1 A3 A7 A15 A31 A63 A123 A183");
+}
+
+static void a_message_that_may_have_arrived_is_retried_ever_more_slowly(void **state)
+{
+    for (enum attempt result = ATTEMPT_REFUSED; result <= ATTEMPT_FAILED; result++) {
+        start(state);
+        assert_string_equal(run_until(4 * 3600, result),
+                            "A0 A5 A60 A360 A1260 A2160 A3060 A3960 A4860 A5760 A6660 A10260 A13860");
+    }
+}
+
+static void any_mix_of_failures_is_reported_within_seven_seconds(void **state)
+{
+    for (unsigned mix = 0; mix < 16; mix++) {
+        start(state);
+        for (unsigned i = 0; backlog.due_ms <= 7000; i++) {
+            backlog_record(&backlog, (mix >> i) & 1 ? ATTEMPT_FAILED : ATTEMPT_UNSENT, backlog.due_ms);
+            assert_false(i == 0 && backlog.is_failing);
+        }
+        assert_true(backlog.is_failing);
+        run_until(3600, ATTEMPT_ARRIVED);
+        assert_false(backlog.is_failing);
+    }
+}
+
+static void a_new_message_is_tried_at_once_and_ends_each_round(void **state)
+{
+    (void)state;
+    run_until(100, ATTEMPT_REFUSED);
+    add('B');
+    assert_string_equal(run_until(1400, ATTEMPT_REFUSED), "A100 B100 B105 B160 B460 A1360 B1360");
+    assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "A2260 B2260");
+}
+
+static void the_newest_message_waits_for_only_one_timeout(void **state)
+{
+    (void)state;
+    add('B');
+    add('C');
+    assert_string_equal(run_until(0, ATTEMPT_FAILED), "A0 C0");
+    assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "A5 B5 C5");
+}
+
+static void a_message_that_has_overtaken_another_is_repeated_after_it(void **state)
+{
+    (void)state;
+    run_until(400, ATTEMPT_FAILED);
+    add('B');
+    assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "B400 A1260 B1260");
+}
+
+static void a_refused_message_is_given_up_when_the_next_arrives(void **state)
+{
+    (void)state;
+    add('B');
+    answer('A', ATTEMPT_REFUSED);
+    assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "B0");
+    assert_string_equal(given_up, "A");
+}
+
+static void a_failing_message_is_given_up_when_overtaken_twice(void **state)
+{
+    (void)state;
+    add('B');
+    answer('A', ATTEMPT_FAILED);
+    answer('B', ATTEMPT_ARRIVED);
+    answer('A', ATTEMPT_FAILED);
+    assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "B0");
+    assert_string_equal(given_up, "A");
+}
+
+static void only_the_newest_message_outlasts_a_day_of_failures(void **state)
+{
+    for (enum attempt result = ATTEMPT_UNSENT; result <= ATTEMPT_FAILED; result++) {
+        start(state);
+        add('B');
+        add('C');
+        run_until(3599, result);
+        assert_string_equal(given_up, "");
+        run_until(86400, result);
+        assert_string_equal(given_up, "AB");
+        assert_int_equal(backlog.count, 1);
+    }
+}
+
+static void a_full_backlog_gives_up_its_oldest_message(void **state)
+{
+    (void)state;
+    for (int i = 0; i < BACKLOG_MAX; i++)
+        add('B');
+    assert_string_equal(given_up, "A");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_message_that_was_not_sent_is_retried_within_a_minute, start),
+        cmocka_unit_test_setup(a_message_that_may_have_arrived_is_retried_ever_more_slowly, start),
+        cmocka_unit_test_setup(any_mix_of_failures_is_reported_within_seven_seconds, start),
+        cmocka_unit_test_setup(a_new_message_is_tried_at_once_and_ends_each_round, start),
+        cmocka_unit_test_setup(the_newest_message_waits_for_only_one_timeout, start),
+        cmocka_unit_test_setup(a_message_that_has_overtaken_another_is_repeated_after_it, start),
+        cmocka_unit_test_setup(a_refused_message_is_given_up_when_the_next_arrives, start),
+        cmocka_unit_test_setup(a_failing_message_is_given_up_when_overtaken_twice, start),
+        cmocka_unit_test_setup(only_the_newest_message_outlasts_a_day_of_failures, start),
+        cmocka_unit_test_setup(a_full_backlog_gives_up_its_oldest_message, start),
+    };
+
+    cmocka_set_message_output(CM_OUTPUT_TAP);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
