@@ -228,7 +228,7 @@ static json_t *served_clusters(const struct arbiter_facts *arbiter)
     array = json_array();
     for (uint32_t i = 0; i < arbiter->cluster_count; i++) {
         const struct cluster_facts *one = &arbiter->clusters[i];
-        const struct served_node *last = one->state == CLUSTER_VANISHED ? served_last_heard(one) : NULL;
+        const struct served_node *last = one->connected == 0 ? served_last_heard(one) : NULL;
         char reason[FACTS_WHY_SIZE] = "";
 
         served_explain(one, reason, sizeof(reason));

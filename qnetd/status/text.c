@@ -49,6 +49,16 @@ static void put_group(const struct group_view *group, struct q_buf *out)
         text_append(out, "Times registered again:\t\t%" PRIu64 "\n", group->rejoined);
 }
 
+/* Returns whether all devices of the cluster have announced a clean stop. */
+static bool was_shut_down(const struct roster_cluster *cluster)
+{
+    for (const struct roster_node *node = cluster->nodes; node != NULL; node = node->next) {
+        if (!node->was_stopped)
+            return false;
+    }
+    return true;
+}
+
 static void put_vanished(const struct roster *roster, struct q_buf *out)
 {
     const struct roster_cluster *cluster;
@@ -64,12 +74,13 @@ static void put_vanished(const struct roster *roster, struct q_buf *out)
         if (!cluster->is_vanished || count++ >= VANISHED_SHOWN_MAX)
             continue;
         clock_text_s((time_t)last->last_seen_s, time_text);
-        text_append(out, "Vanished cluster:\t\t%.*s, last seen %s%s\n", (int)cluster->name.size,
-                    (const char *)cluster->name.data, last->is_before_restart ? "before the restart at " : "",
-                    time_text);
+        text_append(out, "%s%.*s, last seen %s%s\n",
+                    was_shut_down(cluster) ? "Was shut down, or has left:\t" : "Vanished cluster:\t\t",
+                    (int)cluster->name.size, (const char *)cluster->name.data,
+                    last->is_before_restart ? "before the restart at " : "", time_text);
     }
     if (count > VANISHED_SHOWN_MAX)
-        text_append(out, "More vanished clusters:\t\t%u\n", count - VANISHED_SHOWN_MAX);
+        text_append(out, "More absent clusters:\t\t%u\n", count - VANISHED_SHOWN_MAX);
 }
 
 static void put_own_lines(const struct status_source *source, struct q_buf *out)

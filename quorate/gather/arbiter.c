@@ -342,6 +342,8 @@ void gather_arbiter(struct facts *facts)
     }
     json_decref(status);
     served_assess(arbiter);
-    for (uint32_t i = 0; i < arbiter->in_state[CLUSTER_VANISHED]; i++)
-        note_last_seen(&arbiter->clusters[i], facts->now);
+    for (uint32_t i = 0; i < arbiter->cluster_count; i++) {
+        if (arbiter->clusters[i].connected == 0)
+            note_last_seen(&arbiter->clusters[i], facts->now);
+    }
 }

@@ -61,15 +61,13 @@ static void describe_cluster(struct finding *f)
 
     served_describe(cluster, f->evidence, sizeof(f->evidence));
     f->costs_vote = true;
-    f->is_outage = cluster->voting == 0;
+    f->is_outage = cluster->state >= CLUSTER_WITHOUT_VOTE;
     f->is_planned = !cluster->is_split && cluster->voting == cluster->connected;
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         if (!cluster->nodes[i].connected && !cluster->nodes[i].was_stopped)
             f->is_planned = false;
     }
-    if (f->is_planned && cluster->connected == 0)
-        SAY(f->title, "Cluster %s was shut down", name.text);
-    else if (f->is_planned)
+    if (f->is_planned && cluster->connected > 0)
         SAY(f->title, "%s of %s %s shut down", absent.text, name.text, absent.count == 1 ? "was" : "were");
     else if (cluster->state == CLUSTER_PARTLY && absent.count > 0)
         SAY(f->title, "The arbiter has lost %s of %s", absent.text, name.text);
@@ -92,10 +90,12 @@ static void say_where_it_listens(const struct arbiter_facts *arbiter, struct fin
 bool check_clusters_vanished(const struct facts *facts, struct finding *f)
 {
     struct words name = words_name(f->subject.name), current = served_current(f->subject.cluster);
+    bool is_shut_down = f->subject.cluster->state == CLUSTER_SHUT_DOWN;
 
     describe_cluster(f);
-    if (f->is_planned) {
-        SAY(f->what, "Cluster %s was shut down.", name.text);
+    if (is_shut_down) {
+        f->severity = SEVERITY_WARNING;
+        SAY(f->what, "%s.", f->title);
         if (current.count == 0) {
             SAY(f->short_remedy, "Start its nodes when you need it again.");
             remedy_add(f, "Start its nodes.");
@@ -109,6 +109,8 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
     }
     stale_add_start_order(current, f->short_remedy, sizeof(f->short_remedy));
     stale_add_start_order(current, f->remedy.text, sizeof(f->remedy.text));
+    if (is_shut_down)
+        remedy_add(f, "To keep the cluster off, run `quorate silence %s`.", finding_id(f).text);
     remedy_add(f, "If the cluster no longer uses this arbiter, run `quorate forget %s`.",
                words_shell(f->subject.name).text);
     return true;

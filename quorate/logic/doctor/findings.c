@@ -230,6 +230,11 @@ enum q_err findings_can_silence(const char *name, const char *subject, struct q_
                       "\"%s\" is not a check that can be silenced. Name a warning or a piece of advice, as "
                       "quorate doctor shows it under each.",
                       name);
+    if (check != NULL && check->check == check_clusters_vanished) { /* a warning after a clean shutdown */
+        if (subject != NULL)
+            return Q_OK;
+        return q_fail(why, Q_ERR_INVALID, "%s can be silenced only for one cluster. Add its name.", name);
+    }
     if (check != NULL && check->severity == SEVERITY_PROBLEM)
         return q_fail(why, Q_ERR_INVALID, "%s is always a problem, and a problem cannot be silenced.", name);
     if (check != NULL && check->check == check_service_pending)
@@ -288,7 +293,9 @@ bool findings_is_silenced(const struct facts *facts, const char *name, const cha
     struct words key = findings_silence_key(name, subject);
 
     for (uint32_t i = 0; i < facts->silenced_count; i++) {
-        if (strcmp(facts->silenced[i], name) == 0 || strcmp(facts->silenced[i], key.text) == 0)
+        if (strcmp(facts->silenced[i], name) == 0 && findings_can_silence(name, NULL, NULL) == Q_OK)
+            return true;
+        if (subject != NULL && strcmp(facts->silenced[i], key.text) == 0)
             return true;
     }
     return false;
@@ -438,9 +445,15 @@ static bool get_subject(const struct facts *facts, uint32_t index, struct subjec
     return true;
 }
 
+/* Returns whether the check reports clusters in this state. */
+static bool reports_state(const struct check *check, enum cluster_state state)
+{
+    return check->state == (state == CLUSTER_SHUT_DOWN ? CLUSTER_VANISHED : state);
+}
+
 static bool fails(const struct facts *facts, const struct check *check, uint32_t index, struct finding *f)
 {
-    if (f->subject.cluster != NULL && f->subject.cluster->state != check->state)
+    if (f->subject.cluster != NULL && !reports_state(check, f->subject.cluster->state))
         return false;
     return check->check != NULL ? check->check(facts, f) : check_boot(facts, check->boot, index, f);
 }
@@ -544,6 +557,9 @@ static enum absence absence_of_cluster(const struct arbiter_facts *arbiter, cons
 {
     const struct cluster_facts *cluster = served_find(arbiter, name);
 
+    /* The shutdown has a finding of its own, which replaces this one, or is silenced. */
+    if (cluster != NULL && cluster->state == CLUSTER_SHUT_DOWN)
+        return ABSENCE_REMOVED;
     if (cluster != NULL)
         return cluster->state < check->state ? ABSENCE_FIXED : ABSENCE_UNKNOWN;
     /* Upstream's arbiter does not list a cluster that has vanished. Nor does ours without its etcd. */

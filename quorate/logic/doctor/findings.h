@@ -59,7 +59,7 @@ bool findings_is_surplus(const struct findings *findings, unsigned index);
 
 /*
  * Checks the arguments of quorate silence. `subject` is NULL for all of a check's findings. Q_ERR_INVALID:
- * there is no such check, it is always a problem, or it has no subjects.
+ * there is no such check, it is always a problem, it has no subjects, or it needs one.
  */
 enum q_err findings_can_silence(const char *name, const char *subject, struct q_failure *why);
 

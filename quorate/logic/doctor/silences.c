@@ -78,6 +78,9 @@ enum q_err silences_check(const struct facts *facts, const struct findings *find
     if (present != NULL && present->severity == SEVERITY_PROBLEM && strcmp(name, "node_missing") != 0)
         return q_fail(why, Q_ERR_INVALID, "%s is a problem on this host, and a problem cannot be silenced.",
                       name);
+    if (strcmp(name, "clusters_vanished") == 0)
+        SAY(limit->text, "That covers a clean shutdown of all nodes, even one by a UPS. If a node leaves "
+                         "without notice, it is still a problem.");
     if (facts->silenced_count == FACTS_SILENCED_MAX && !findings_is_silenced(facts, name, subject))
         return q_fail(
             why, Q_ERR_INVALID,

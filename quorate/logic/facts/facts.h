@@ -290,6 +290,7 @@ enum cluster_state {
     CLUSTER_WHOLE,        /* every node is connected and has the vote */
     CLUSTER_PARTLY,       /* some have not */
     CLUSTER_SPLIT,        /* connected nodes are in different partitions */
+    CLUSTER_SHUT_DOWN,    /* no node is connected, and all have announced a clean stop */
     CLUSTER_WITHOUT_VOTE, /* no connected node has the vote */
     CLUSTER_VANISHED,     /* no node is connected; an upstream arbiter does not list such a cluster */
     CLUSTER_STATE_COUNT
@@ -300,7 +301,7 @@ struct cluster_facts {
     char name[FACTS_TEXT_SIZE];
     char decision[FACTS_TEXT_SIZE]; /* "ffsplit: 1 against 1, ..."; an upstream arbiter does not say */
     struct cause cause;             /* the same as fields; see overview_cause() in qnetd/status/json.c */
-    char last_seen[32];             /* if it has vanished: "16:07", with the date unless that was today */
+    char last_seen[32];             /* if no node is connected: "16:07", with the date unless it is today */
     uint32_t expected_votes;        /* the most that any of our devices reports */
     uint32_t node_count;
     struct served_node *nodes; /* those that are configured or connected, ascending by id */

@@ -32,7 +32,7 @@ static const char *const event_names[ALERTS_EVENTS] = {"quorum_lost", "node_rese
 /*
  * Returns the name under which a check's findings are one alert. A failure passes through several states that
  * exclude each other: a cluster is split, loses the node that is fenced, and is split again when that boots.
- * Only a change of priority is news then.
+ * Only a change of priority is news then, and the beginning and end of a whole cluster's shutdown.
  */
 static const char *family_of(const char *name)
 {
@@ -83,6 +83,13 @@ static enum priority told_of(const struct alerts *alerts, const char *name)
     return alerts->list[i].told;
 }
 
+/* Returns whether the latest message said that a cluster was shut down. One that has vanished is urgent. */
+static bool has_told_shutdown(const struct alert *alert)
+{
+    return strcmp(alert->name, "clusters_vanished") == 0 && alert->told != PRIORITY_NONE &&
+           alert->told != PRIORITY_URGENT;
+}
+
 /* The subject comes last, because it may be empty. */
 void alerts_save(const struct alerts *alerts, struct q_buf *out)
 {
@@ -114,6 +121,7 @@ void alerts_init(struct alerts *alerts, const char *saved, uint64_t now_ms)
             told > PRIORITY_URGENT)
             continue;
         one.seen = one.told = (enum priority)told;
+        one.is_shut_down = has_told_shutdown(&one);
         place = get(alerts, one.name, one.subject);
         if (place != NULL)
             *place = one;
@@ -190,7 +198,11 @@ static void note_told_events(struct alerts *alerts, const struct facts *facts)
 static enum priority rate_finding(const struct alerts *alerts, struct alert *alert, uint64_t now_ms)
 {
     const struct finding *f = alert->finding;
+    bool is_shut_down = f->subject.cluster != NULL && f->subject.cluster->state == CLUSTER_SHUT_DOWN;
 
+    if (is_shut_down != alert->is_shut_down)
+        alert->began_ms = alert->changed_ms = now_ms;
+    alert->is_shut_down = is_shut_down;
     if (alert->seen == PRIORITY_NONE) {
         alert->began_ms = now_ms;
         /* A node can crash after its device was stopped. Then the ring loses its token. */
@@ -263,10 +275,11 @@ bool alert_is_flapping(const struct alert *alert)
 static int64_t left_ms(const struct alert *alert, uint64_t now_ms)
 {
     int64_t lasted_ms = (int64_t)(now_ms - alert->changed_ms);
+    bool has_new_stage = alert->finding != NULL && alert->is_shut_down != has_told_shutdown(alert);
 
-    if (alert->seen == alert->told)
+    if (alert->seen == alert->told && !has_new_stage)
         return INT64_MAX;
-    if (alert->seen < alert->told)
+    if (alert->seen <= alert->told)
         return (alert_is_flapping(alert) ? CALM_MS : FOR_MS) - lasted_ms;
     /* Separate spells count half. */
     lasted_ms = MAX(lasted_ms, (int64_t)alert->pending_ms / 2);
@@ -276,7 +289,7 @@ static int64_t left_ms(const struct alert *alert, uint64_t now_ms)
 /* Good news wakes nobody. */
 static enum priority priority_of_change(const struct alert *alert)
 {
-    if (alert->seen > alert->told)
+    if (alert->seen > alert->told || (alert->finding != NULL && alert->is_shut_down))
         return alert->seen;
     return alert->finding == NULL && alert->is_removed ? PRIORITY_LOW : MIN(alert->told, PRIORITY_DEFAULT);
 }
@@ -334,7 +347,8 @@ static void set_title(struct alert *alert)
     else if (f->title[0] == '\0')
         SAY(alert->title, "%s", words_title(f->what).text);
     else if (f->is_planned && alert->seen == PRIORITY_HIGH)
-        SAY(alert->title, "%s more than %s ago", f->title, text_duration(PLANNED_MS / 1000).text);
+        SAY(alert->title, "%s%s more than %s ago", f->title, alert->is_shut_down ? "," : "",
+            text_duration(PLANNED_MS / 1000).text);
     else
         SAY(alert->title, "%s", f->title);
 }
@@ -347,6 +361,7 @@ static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
         bool is_alike =
             strcmp(family_of(alert->name), family_of(leader.name)) == 0 && alert->seen == leader.seen;
         int64_t early_ms = is_alike ? FOR_MS : 0;
+        bool is_planned = alert->told == PRIORITY_LOW || alert->is_shut_down || has_told_shutdown(alert);
 
         if (left_ms(alert, now_ms) > early_ms)
             continue;
@@ -354,7 +369,7 @@ static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
             set_title(alert);
         alert->news = priority_of_change(alert);
         if (alert->seen < alert->told && !alert->is_recovering)
-            alert->penalty += alert->told == PRIORITY_LOW ? PLANNED_PENALTY : PENALTY;
+            alert->penalty += is_planned ? PLANNED_PENALTY : PENALTY;
         alert->is_recovering = alert->seen < alert->told;
         alert->told = alert->seen;
         alert->pending_ms = 0;

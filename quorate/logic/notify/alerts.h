@@ -39,6 +39,8 @@ struct alert {
     bool is_recovering; /* its latest message was an improvement; further ones add no penalty */
     bool is_crash;      /* although the finding says that it is planned */
     bool is_event;      /* its end is no news */
+    /* The latest finding said that a whole cluster was shut down. */
+    bool is_shut_down;
 
     /* About the latest look only. */
     const struct finding *finding; /* NULL: there was none */

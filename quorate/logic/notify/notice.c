@@ -164,7 +164,8 @@ static struct words locate_vote(const struct arbiter_facts *arbiter, const struc
 {
     const struct cluster_facts *cluster =
         is_about_cluster(leader) ? served_find(arbiter, leader->subject) : NULL;
-    uint32_t lacking = arbiter->in_state[CLUSTER_WITHOUT_VOTE] + arbiter->in_state[CLUSTER_VANISHED];
+    uint32_t lacking = arbiter->in_state[CLUSTER_WITHOUT_VOTE] + arbiter->in_state[CLUSTER_VANISHED] +
+                       arbiter->in_state[CLUSTER_SHUT_DOWN];
     uint32_t voting = arbiter->cluster_count - lacking;
     struct words line = {0};
 

@@ -162,7 +162,8 @@ static void say_clusters(const struct findings *findings, const struct finding *
     const struct cluster_facts *cluster = first->subject.cluster;
     uint32_t count = 1;
 
-    while (first + count < findings->list + findings->problems && strcmp(first[count].name, first->name) == 0)
+    while (first + count < findings->list + findings->problems &&
+           strcmp(first[count].name, first->name) == 0 && first[count].severity == first->severity)
         count++;
     served_title(cluster, count, headline->text, sizeof(headline->text));
     headline->state = cluster->state >= CLUSTER_WITHOUT_VOTE ? HEADLINE_DOWN : HEADLINE_DEGRADED;

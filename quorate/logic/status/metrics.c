@@ -212,16 +212,19 @@ static void put_device(const struct facts *facts, struct q_buf *out)
 
 /* ---- the arbiter on this host ---- */
 
-/* Appends the metric of the vanished clusters, which come first in the list. */
+/* Appends the metric of the clusters of which no node is connected. */
 static void put_vanished(const struct arbiter_facts *arbiter, struct q_buf *out)
 {
     static const char name[] = "quorate_arbiter_cluster_last_seen_timestamp_seconds";
+    uint32_t named = 0;
 
-    for (uint32_t i = 0; i < arbiter->in_state[CLUSTER_VANISHED] && i < VANISHED_MAX; i++) {
+    for (uint32_t i = 0; i < arbiter->cluster_count && named < VANISHED_MAX; i++) {
         const struct served_node *last = served_last_heard(&arbiter->clusters[i]);
 
-        if (i == 0)
-            head(out, name, "gauge", "When a cluster that has vanished was last connected");
+        if (arbiter->clusters[i].connected > 0)
+            continue;
+        if (named++ == 0)
+            head(out, name, "gauge", "When an absent cluster was last connected");
         text_append(out, "%s{", name);
         put_label(out, "cluster", arbiter->clusters[i].name);
         text_append(out, "} %" PRId64 "\n", last != NULL ? last->last_contact : 0);
@@ -231,7 +234,7 @@ static void put_vanished(const struct arbiter_facts *arbiter, struct q_buf *out)
 /* States instead of names: there may be thousands of clusters. */
 static void put_served(const struct arbiter_facts *arbiter, struct q_buf *out)
 {
-    static const char *const states[] = {"whole", "partly", "split", "without_vote", "vanished"};
+    static const char *const states[] = {"whole", "partly", "split", "shut_down", "without_vote", "vanished"};
     static const char name[] = "quorate_arbiter_clusters";
     uint32_t nodes = 0;
 
@@ -243,9 +246,11 @@ static void put_served(const struct arbiter_facts *arbiter, struct q_buf *out)
     for (uint32_t i = 0; i < arbiter->cluster_count; i++)
         nodes += arbiter->clusters[i].connected;
     head(out, name, "gauge", "Clusters by how many of their nodes are connected and have a vote");
-    /* An upstream arbiter does not know which clusters have vanished, so 0 would be a guess. */
-    for (int i = 0; i < (arbiter->is_ours ? CLUSTER_STATE_COUNT : CLUSTER_VANISHED); i++)
-        text_append(out, "%s{state=\"%s\"} %" PRIu32 "\n", name, states[i], arbiter->in_state[i]);
+    /* An upstream arbiter does not know which clusters are absent, so 0 would be a guess. */
+    for (int i = 0; i < CLUSTER_STATE_COUNT; i++) {
+        if (arbiter->is_ours || (i != CLUSTER_SHUT_DOWN && i != CLUSTER_VANISHED))
+            text_append(out, "%s{state=\"%s\"} %" PRIu32 "\n", name, states[i], arbiter->in_state[i]);
+    }
     put_vanished(arbiter, out);
     put_one(out, "quorate_arbiter_nodes", "Nodes that are connected", nodes);
     if (arbiter->is_ours)

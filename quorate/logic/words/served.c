@@ -12,14 +12,17 @@
 #define CLUSTERS_NAMED_MAX 3
 #define DIGEST_FACTOR 1000003
 
-const char *const served_state_names[CLUSTER_STATE_COUNT] = {"healthy", "degraded", "split", "no_vote",
-                                                             "vanished"};
+/* The devices also stop cleanly when pcs or pvecm removes the arbiter from a cluster that keeps running. */
+#define WAS_SHUT_DOWN "was shut down, or has left"
+
+const char *const served_state_names[CLUSTER_STATE_COUNT] = {"healthy",   "degraded", "split",
+                                                             "shut_down", "no_vote",  "vanished"};
 
 /* ---- states ---- */
 
 static void assess(struct cluster_facts *cluster)
 {
-    uint32_t partition = 0;
+    uint32_t partition = 0, stopped = 0;
     bool is_split = false;
 
     cluster->connected = cluster->voting = 0;
@@ -27,8 +30,10 @@ static void assess(struct cluster_facts *cluster)
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         const struct served_node *node = &cluster->nodes[i];
 
-        if (!node->connected)
+        if (!node->connected) {
+            stopped += node->was_stopped;
             continue;
+        }
         cluster->connected++;
         cluster->digest = cluster->digest * DIGEST_FACTOR + 2 * (uint64_t)node->id + node->has_vote;
         cluster->voting += node->has_vote;
@@ -36,7 +41,9 @@ static void assess(struct cluster_facts *cluster)
             partition = node->partition;
         is_split = is_split || (node->partition != 0 && node->partition != partition);
     }
-    if (cluster->connected == 0)
+    if (stopped > 0 && stopped == cluster->node_count)
+        cluster->state = CLUSTER_SHUT_DOWN;
+    else if (cluster->connected == 0)
         cluster->state = CLUSTER_VANISHED;
     else if (cluster->voting == 0)
         cluster->state = CLUSTER_WITHOUT_VOTE;
@@ -163,7 +170,9 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
     const char *name = quoted.text, *has = voting.count == 1 ? "has" : "have";
     const char *does = refused.count == 1 ? "does" : "do";
 
-    if (cluster->state == CLUSTER_VANISHED && last != NULL && last->before_restart)
+    if (cluster->state == CLUSTER_SHUT_DOWN)
+        words_add(text, size, "%s " WAS_SHUT_DOWN ": last seen %s.", name, cluster->last_seen);
+    else if (cluster->state == CLUSTER_VANISHED && last != NULL && last->before_restart)
         words_add(text, size, "%s: last seen before the arbiter restarted (%s).", name, cluster->last_seen);
     else if (cluster->state == CLUSTER_VANISHED)
         words_add(text, size, "%s: last seen %s.", name, cluster->last_seen);
@@ -232,7 +241,8 @@ void served_explain(const struct cluster_facts *cluster, char *text, size_t size
 
 void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size)
 {
-    uint32_t count = arbiter->cluster_count - arbiter->in_state[CLUSTER_VANISHED];
+    uint32_t count =
+        arbiter->cluster_count - arbiter->in_state[CLUSTER_VANISHED] - arbiter->in_state[CLUSTER_SHUT_DOWN];
 
     words_add(text, size, "This arbiter serves %" PRIu32 " cluster%s.", count, words_plural(count));
     if (arbiter->in_state[CLUSTER_WHOLE] == arbiter->cluster_count)
@@ -252,6 +262,7 @@ void served_title(const struct cluster_facts *cluster, uint32_t count, char *tex
         [CLUSTER_WHOLE] = {"has the vote", "have the vote"},
         [CLUSTER_PARTLY] = {"is degraded", "are degraded"},
         [CLUSTER_SPLIT] = {"is split", "are split"},
+        [CLUSTER_SHUT_DOWN] = {WAS_SHUT_DOWN, "were shut down, or have left"},
         [CLUSTER_WITHOUT_VOTE] = {"does not have the vote", "do not have the vote"},
         [CLUSTER_VANISHED] = {"has vanished", "have vanished"}};
 

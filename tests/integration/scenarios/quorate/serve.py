@@ -508,7 +508,7 @@ def page_countdown(lab):
 
 @scenario()
 def page_states(lab):
-    """What the pages of nodes and arbiter show, on a desktop and a phone: healthy, split, one node off, arbiter gone, cluster vanished."""
+    """What the pages of nodes and arbiter show, on a desktop and a phone: healthy, split, one node off, arbiter gone, cluster shut down."""
     lab.device_flavour = "ours"
     arbiter = lab.arbiter()
     cluster = healthy_cluster(lab, links=1)
@@ -600,14 +600,15 @@ def page_states(lab):
         _look(
             browser,
             third,
-            "arbiter-vanished",
-            ("bad", "alpha: last seen"),
+            "arbiter-shut-down",
+            ("warn", "alpha was shut down, or has left"),
             "unknown",
             ["unknown", "Unknown whether services run there", "n1 bad: no contact", "n2 bad: no contact"],
         )
         status, _, text = third.ask("health")
         check(
-            status == 503 and "alpha: last seen" in text, f"health of an arbiter that misses a cluster: {status} {text}"
+            status == 200 and "alpha was shut down, or has left" in text,
+            f"health of an arbiter that misses a cluster: {status} {text}",
         )
         browser.check_clean()
 

@@ -3,7 +3,7 @@
 
 import json
 
-from lab.doctor import quorate
+from lab.doctor import own_etc, quorate
 from lab.group import Group
 from lab.our_device import our_cluster, wait_agreed, wait_extended
 from lab.wait import Failure, check, check_equal, wait_for
@@ -125,6 +125,28 @@ def arbiter_misses_cluster(lab):
     arbiter.stop()
     arbiter.start()
     check_equal(_served(arbiter), [], "clusters after quorate forget and a restart")
+
+
+@scenario()
+def arbiter_accepts_shutdown(lab):
+    """A clean shutdown of all nodes is still one after a reboot of the arbiter. Its silence covers no crash."""
+    arbiter, cluster = our_cluster(lab)
+    one, two = cluster.nodes.values()
+    two.stop()
+    one.stop()
+    _wait_written(arbiter, "know that all have stopped", lambda text: text.count('"stopped":true') == 2)
+    arbiter.power_off()
+    arbiter.boot()
+    assert _wait_state(arbiter, "shut_down")["last_seen"]
+    assert "Was shut down, or has left:\talpha" in arbiter.tool("-s", "-v").out
+    own_etc(arbiter)
+    assert quorate(arbiter, "silence", "clusters_vanished", "alpha").status == 0
+    assert "Silenced: clusters_vanished alpha" in quorate(arbiter, "doctor").out
+    one.start()
+    _wait_state(arbiter, "degraded")
+    one.kill()
+    _wait_state(arbiter, "vanished")
+    assert quorate(arbiter).status == 2
 
 
 @scenario()
