@@ -211,6 +211,39 @@ static json_t *list_services(const struct state *state)
     return services;
 }
 
+/* Returns the element's ID as a new string, without the number of a clone's instance: "db" for "db:0". */
+static json_t *configured_id(const xmlNode *element)
+{
+    const char *id = xml_attribute(element, "id");
+
+    return json_stringn(id, strcspn(id, ":"));
+}
+
+/*
+ * Maps each resource to its group, clone or bundle, and each numbered instance to its resource. Only the
+ * status has the resources that Pacemaker makes for a bundle.
+ */
+static json_t *map_configured(const struct state *state)
+{
+    xmlNodeSet *all = xml_select(
+        state->status, "/*/resources//*[self::resource or self::group or self::clone or self::bundle]");
+    json_t *parents = json_object();
+
+    for (int i = 0; i < all->nodeNr; i++) {
+        const xmlNode *element = all->nodeTab[i], *parent = element->parent;
+        json_t *id = configured_id(element);
+
+        if (xml_is_element(parent, "replica"))
+            parent = parent->parent;
+        json_object_set_new(parents, json_string_value(id), configured_id(parent));
+        if (strchr(xml_attribute(element, "id"), ':') != NULL && xml_is_element(element, "resource"))
+            json_object_set(parents, xml_attribute(element, "id"), id);
+        json_decref(id);
+    }
+    xmlXPathFreeNodeSet(all);
+    return parents;
+}
+
 /* ---- nodes ---- */
 
 bool state_can_act(const struct state *state)
@@ -456,6 +489,7 @@ static void describe_state(struct state *state, json_t *answer)
                                      has_unchecked_replicas(state) ? " Replication was not checked." : ""));
     json_object_set_new(answer, "nodes", list_nodes(state));
     json_object_set_new(answer, "services", list_services(state));
+    json_object_set_new(answer, "configured", map_configured(state));
     fencing_add_issues(state, answer);
     if (!state_can_act(state))
         answer_set(answer, "forecast_problem", "Pacemaker has no quorum, or no designated controller.");

@@ -131,9 +131,10 @@ static bool is_running(const struct state *state, const char *id, const json_t *
     return has(ha, "state", "started") && set_has(ha, "running") && why_unavailable(state, node).text == NULL;
 }
 
-static json_t *list_services(const struct state *state)
+/* Adds the members "services" and "configured". */
+static void describe_guests(const struct state *state, json_t *answer)
 {
-    json_t *services = json_array(), *guest;
+    json_t *services = json_array(), *configured = json_object(), *guest;
     const char *id;
 
     json_object_foreach(json_object_get(state->guests, "ids"), id, guest)
@@ -143,12 +144,14 @@ static json_t *list_services(const struct state *state)
         char name[32];
 
         snprintf(name, sizeof(name), "%s:%s", has(guest, "type", "qemu") ? "vm" : "ct", id);
+        answer_set(configured, name, "");
         ha = json_object_get(json_object_get(state->ha, "service_status"), name);
         if (is_running(state, id, ha) && set_has(json_object_get(state->members, "nodelist"), node))
             json_array_append_new(
                 services, json_pack("{s:s, s:s, s:b}", "name", name, "node", node, "unmanaged", ha == NULL));
     }
-    return services;
+    json_object_set_new(answer, "services", services);
+    json_object_set_new(answer, "configured", configured);
 }
 
 /* ---- HA guests that do not work ---- */
@@ -320,7 +323,7 @@ static void describe_state(const struct state *state, json_t *answer)
     answer_set(answer, "checked", "Free memory and the age of replicas were not checked.");
     json_object_set_new(answer, "maintenance", json_boolean(set_has(state->ha, "disarm")));
     json_object_set_new(answer, "nodes", list_nodes(state));
-    json_object_set_new(answer, "services", list_services(state));
+    describe_guests(state, answer);
     json_object_set_new(answer, "issues", list_issues(state));
     if (!uses_ha(state))
         return;

@@ -93,6 +93,13 @@ struct service {
     bool is_unmanaged;  /* nothing would start it elsewhere */
 };
 
+/* A service that the manager knows, running or not; or a group, clone or bundle. */
+struct configured_service {
+    char name[SERVICES_NAME_SIZE];
+    /* The service is a member of this group, clone or bundle, unless that is "". */
+    char parent[SERVICES_NAME_SIZE];
+};
+
 struct services_report {
     char manager[SERVICES_NAME_SIZE]; /* "Pacemaker"; "": none, or not known */
     char problem[SERVICES_TEXT_SIZE]; /* why it is not known what runs where, as a sentence */
@@ -118,10 +125,13 @@ struct services_report {
     int32_t fence_wait_s;              /* for a reset by SBD; negative: twice watchdog_s */
     bool has_fencing_names;            /* Pacemaker's options are called fencing-*, not stonith-* */
 
-    uint32_t node_count, service_count, issue_count;
+    /* The list `configured` has every name that the manager knows. */
+    bool has_all_names;
+    uint32_t node_count, service_count, issue_count, configured_count;
     struct services_node nodes[SERVICES_NODES_MAX];
     struct service services[SERVICES_MAX];
     struct service issues[SERVICES_MAX];
+    struct configured_service configured[SERVICES_MAX];
 };
 
 /* Returns the index of the node with this name, or report->node_count if there is none or `name` is NULL. */

@@ -90,6 +90,28 @@ static bool add_all(json_t *array, bool (*add)(json_t *, struct services_report 
     return array == NULL || json_is_array(array);
 }
 
+/* Reads the configured names. Too many are no error, because the weight must not be lost over them. */
+static bool read_configured(json_t *object, struct services_report *report)
+{
+    const char *name;
+    json_t *parent;
+
+    json_object_foreach(object, name, parent)
+    {
+        struct configured_service *service = &report->configured[report->configured_count];
+
+        if (report->configured_count == SERVICES_MAX)
+            return true;
+        if (!json_is_string(parent))
+            return false;
+        COPY(service->name, name);
+        COPY(service->parent, json_string_value(parent));
+        report->configured_count++;
+    }
+    report->has_all_names = object != NULL;
+    return object == NULL || json_is_object(object);
+}
+
 static bool read_fencing(json_t *root, struct services_report *report)
 {
     static const char *const policies[] = {"", "stop", "demote", "freeze", "ignore", "fence", "reset", NULL};
@@ -158,6 +180,8 @@ static const char *read_report(json_t *root, struct services_report *report)
         return "list of services";
     if (!add_all(json_object_get(root, "issues"), add_issue, report))
         return "list of issues";
+    if (!read_configured(json_object_get(root, "configured"), report))
+        return "object of configured services";
     if (!read_forecast(root, report))
         return "forecast";
     return read_fencing(root, report) ? NULL : "without_quorum, watchdog or fencing";

@@ -111,6 +111,24 @@ def test_bundle_counts_for_its_host(probe):
     assert probe(bundle, status=GUEST)["weight"] == 2 * PRIORITY + 3001
 
 
+_GROUP = f'<group id="g">{dummy("a")}{dummy("b", **{"target-role": "Stopped"})}</group>'
+_UNIQUE = meta("c", **{"globally-unique": "true"})
+_DISABLED = meta("c", **{"target-role": "Stopped"})
+
+
+@_cases(
+    nothing=("", {}),
+    fence_device=(FENCE_DEVICE, {"fence": ""}),
+    group=(_GROUP, {"g": "", "a": "g", "b": "g"}),
+    cloned_group=(f'<clone id="c">{_GROUP}</clone>', {"c": "", "g": "c", "a": "g", "b": "g"}),
+    disabled_clone=(f'<clone id="c">{_DISABLED}{_GROUP}</clone>', {"c": "", "g": "c", "a": "g", "b": "g"}),
+    unique_clone=(f'<clone id="c">{_UNIQUE}{dummy("a")}</clone>', {"c": "", "a": "c", "a:0": "a"}),
+    bundle=('<bundle id="b"><podman image="i"/></bundle>', {"b": "", "b-podman-0": "b"}),
+)
+def test_each_configured_name_has_its_parent(probe, case):
+    assert probe(case[0]).get("configured") == case[1]
+
+
 _STANDBY, _HEALTH = "crm_attribute -N n1 -n standby -v on", "crm_attribute -N n1 -n #health-disk -v"
 _TOLERANT = dummy("a", **{"allow-unhealthy-nodes": "true"})
 

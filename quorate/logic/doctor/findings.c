@@ -12,6 +12,7 @@
 #include "quorate/logic/words/services.h"
 
 #define CAUSES_MAX 4
+#define PARENTS_MAX 3 /* an instance has its resource, a group and a clone */
 
 const char *const severity_names[] = {"good", "advice", "warning", "problem"};
 
@@ -288,7 +289,8 @@ static bool check_silenced_names(const struct facts *facts, struct finding *f)
     return false;
 }
 
-bool findings_is_silenced(const struct facts *facts, const char *name, const char *subject)
+/* Returns whether there is a silence for the whole check, or for exactly this subject. */
+static bool has_silence(const struct facts *facts, const char *name, const char *subject)
 {
     struct words key = findings_silence_key(name, subject);
 
@@ -296,6 +298,22 @@ bool findings_is_silenced(const struct facts *facts, const char *name, const cha
         if (strcmp(facts->silenced[i], name) == 0 && findings_can_silence(name, NULL, NULL) == Q_OK)
             return true;
         if (subject != NULL && strcmp(facts->silenced[i], key.text) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool findings_is_silenced(const struct facts *facts, const char *name, const char *subject)
+{
+    if (has_silence(facts, name, subject))
+        return true;
+    if (facts->silenced_count == 0 || subject == NULL || findings_scope(name).subject != SUBJECT_SERVICE)
+        return false;
+    for (int level = 0; level < PARENTS_MAX; level++) {
+        subject = services_parent(facts, subject);
+        if (subject == NULL || subject[0] == '\0')
+            return false;
+        if (has_silence(facts, name, subject))
             return true;
     }
     return false;

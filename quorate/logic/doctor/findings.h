@@ -63,7 +63,7 @@ bool findings_is_surplus(const struct findings *findings, unsigned index);
  */
 enum q_err findings_can_silence(const char *name, const char *subject, struct q_failure *why);
 
-/* Returns whether the administrator has silenced this subject of the check, or the whole check. */
+/* Returns whether a silence names this subject, a group or clone that contains it, or the whole check. */
 bool findings_is_silenced(const struct facts *facts, const char *name, const char *subject);
 
 struct check_scope {

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "quorate/logic/words/services.h"
+
 /* A host that is neither node nor arbiter yet may become either. */
 static enum q_err check_host(const struct facts *facts, const char *name, struct q_failure *why)
 {
@@ -31,6 +33,26 @@ static enum q_err check_node(const struct core_facts *core, const char *name, co
         return q_fail(why, Q_ERR_INVALID,
                       "%s is this node, which never misses itself. Silence it on the other nodes.", subject);
     return Q_OK;
+}
+
+/* Refuses a name that the manager does not know. While that is stopped, any name may be right. */
+static enum q_err check_service(const struct facts *facts, const char *subject, struct q_failure *why)
+{
+    const struct service *service;
+
+    if (!facts->services.has_all_names || services_parent(facts, subject) != NULL)
+        return Q_OK;
+    /* The administrator's own probe may have added this service to the manager's. */
+    for (uint32_t i = 0; (service = services_get(facts, i)) != NULL; i++) {
+        if (strcmp(service->name, subject) == 0)
+            return Q_OK;
+    }
+    if (facts->proxmox.is_here)
+        return q_fail(why, Q_ERR_INVALID,
+                      "This cluster has no guest \"%s\". Name a guest as in vm:100 or ct:101.", subject);
+    return q_fail(why, Q_ERR_INVALID,
+                  "This cluster has no service or group named \"%s\". Run crm_mon -1r to list them.",
+                  subject);
 }
 
 /* Whether the whole cluster, less these votes, would lose quorum with one more node. */
@@ -66,12 +88,15 @@ enum q_err silences_check(const struct facts *facts, const struct findings *find
 {
     const struct finding *present = findings_get(findings, name, subject);
     bool names_node = subject != NULL && findings_scope(name).subject == SUBJECT_NODE;
+    bool names_service = subject != NULL && findings_scope(name).subject == SUBJECT_SERVICE;
 
     *limit = (struct words){0};
     if (findings_can_silence(name, subject, why) != Q_OK || check_host(facts, name, why) != Q_OK)
         return Q_ERR_INVALID;
     if (names_node && facts->core.state == SOURCE_ANSWERS &&
         check_node(&facts->core, name, subject, why) != Q_OK)
+        return Q_ERR_INVALID;
+    if (names_service && check_service(facts, subject, why) != Q_OK)
         return Q_ERR_INVALID;
     if (check_votes(facts, name, limit, why) != Q_OK)
         return Q_ERR_INVALID;

@@ -37,6 +37,15 @@ const struct service *services_get(const struct facts *facts, uint32_t index)
     return index < report->issue_count ? &report->issues[index] : NULL;
 }
 
+const char *services_parent(const struct facts *facts, const char *name)
+{
+    for (uint32_t i = 0; i < facts->services.configured_count; i++) {
+        if (strcmp(facts->services.configured[i].name, name) == 0)
+            return facts->services.configured[i].parent;
+    }
+    return NULL;
+}
+
 const char *services_why_unavailable(const struct facts *facts, const struct node_facts *node)
 {
     const struct services_node *place = services_node(facts, node);

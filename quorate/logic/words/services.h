@@ -18,6 +18,9 @@ const struct services_node *services_find_node(const struct facts *facts, const 
 /* Returns the running instances, then the issues, and then NULL. */
 const struct service *services_get(const struct facts *facts, uint32_t index);
 
+/* Returns the group, clone or bundle that has this member; "" if none has, and NULL for an unknown name. */
+const char *services_parent(const struct facts *facts, const char *name);
+
 /* Says why the node cannot take services: "is in standby", "is missing". Returns NULL if it can. */
 const char *services_why_unavailable(const struct facts *facts, const struct node_facts *node);
 

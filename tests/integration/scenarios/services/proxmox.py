@@ -134,6 +134,8 @@ def proxmox_can_stop(lab):
         wait_says(one, "has quorum", "counts 3 of 3 votes", "does not answer in time", command="--timeout=3")
     guest.kill()
     wait_says(one, "Yes.", command="can-stop")
+    admin.quorate(one, "silence", "no_takeover", "vm:101")
+    admin.quorate(one, "silence", "no_takeover", "101", status=admin.FAILED, says=["has no guest"])
 
 
 _GUEST, _RULES, _JOBS = "nodes/n1/qemu-server/101.conf", "ha/rules.cfg", "replication.cfg"
