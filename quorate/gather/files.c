@@ -119,6 +119,7 @@ static void gather_units(struct facts *facts)
     facts->arbiter.unit.starts_at_boot = starts_at_boot("corosync-qnetd");
     facts->notify.sender_is_manual =
         facts->device_unit.known && !starts_at_boot("quorate-notify") && !starts_at_boot("quorate");
+    facts->pacemaker_is_manual = facts->device_unit.known && !starts_at_boot("pacemaker");
     facts->core_is_manual = !starts_at_boot("corosync") && !starts_at_boot("corosync-core") &&
                             !starts_at_boot("pacemaker") && !starts_at_boot("pve-cluster");
 }

@@ -99,7 +99,7 @@ struct field {
 static const struct field fields[] = {
     FACT(host), FACT(core_is_manual), FACT(key_is_public), FACT(without_real_time), FACT(clock_is_free),
     FACT(without_locked_memory), FACT(arbiter_interface), FACT(examination_timed_out),
-    FACT(silenced_count),
+    FACT(silenced_count), FACT(pacemaker_is_manual),
 
     FACT(core.quorate), FACT(core.quorum), FACT(core.expected_votes), FACT(core.waits_for_all),
     FACT(core.counts_votes), FACT(core.auto_tie_breaker), FACT(core.two_node), FACT(core.loopback_name),

@@ -195,6 +195,22 @@ bool check_core_boot(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/* Reports a node that would boot with corosync only. If neither starts, check_core_boot() names both. */
+bool check_pacemaker_boot(const struct facts *facts, struct finding *f)
+{
+    bool core_starts = !facts->core_is_manual || facts->device_unit.starts_at_boot;
+
+    if (!core_starts || !facts->pacemaker_is_manual || strcmp(facts->services.manager, "Pacemaker") != 0)
+        return false;
+    SAY(f->what,
+        "Pacemaker is not started at boot, so after a reboot this node votes, but runs no services.");
+    SAY(f->short_remedy, "Run `systemctl enable pacemaker` here.");
+    remedy_add(
+        f, "Run `systemctl enable pacemaker`. If you start it by hand on purpose, run `quorate silence %s`.",
+        f->name);
+    return true;
+}
+
 bool check_host_name(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;

@@ -128,6 +128,7 @@ static const struct check {
      .follows = {"node_missing", "maintenance", "node_unavailable", "no_takeover"}},
     {"service_failing", check_service_failing, SEVERITY_WARNING, .subject = SUBJECT_SERVICE,
      .follows = {"service_down", "service_pending"}},
+    {"pacemaker_boot", check_pacemaker_boot, SEVERITY_WARNING, .follows = {"corosync"}, .needs = NEEDS_PROBE},
     {"proxmox_file", check_proxmox_file, SEVERITY_WARNING, .follows = {"change_unfinished", "change"},
      .needs = NEEDS_PROBE},
     {"proxmox_value", check_proxmox_value, SEVERITY_WARNING, .needs = NEEDS_PROBE},

@@ -412,6 +412,8 @@ struct facts {
     struct device_facts device;
     struct unit_facts device_unit;
     bool core_is_manual; /* systemd does not start corosync at boot */
+    /* This host has systemd, which does not start Pacemaker at boot. */
+    bool pacemaker_is_manual;
     struct change_facts change;
     struct notify_facts notify;
     struct services_report services;

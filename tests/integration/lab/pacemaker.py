@@ -71,8 +71,15 @@ admin_epoch="0" epoch="1" num_updates="0" have-quorum="1"><configuration>
 </configuration><status>{status}</status></cib>"""
 
 
+BOOT_LINK = "/etc/systemd/system/multi-user.target.wants/pacemaker.service"
+
+
 def install(node, text=None):
-    """Make the directories that the package would have made, and perhaps a configuration."""
+    """Make the directories that the package would have made, and perhaps a configuration.
+
+    Where systemctl.py stands in for systemd, Pacemaker then looks enabled, although the tests start it by hand."""
+    if root(node, "/run/units").exists():
+        node.host.run(["/usr/bin/install", "-D", "/dev/null", BOOT_LINK], ok=True)
     command = ["/usr/bin/install", "-m", "770", "-o", "hacluster", "-g", "haclient"]
     node.host.run([*command, "-d", *_DIRECTORIES], ok=True)
     if text:

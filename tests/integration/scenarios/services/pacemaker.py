@@ -171,3 +171,14 @@ def services_sbd(lab):
     doctor.wait_gone(two, "sbd_watchdog")  # its remedy is for diskless SBD only
     doctor.wait_finding(two, "sbd_disk", "shorter sync_timeout")
     check("SBD resets" not in wait_says(two, "no quorum"), "with a disk, SBD tolerates the loss")
+
+
+@scenario()
+def pacemaker_not_enabled(lab):
+    """It is a warning if systemd would start corosync at boot, but not Pacemaker."""
+    site = admin.Site(lab)
+    one = site.nodes[0]
+    pacemaker.Pacemaker(site.cluster, on=2)
+    doctor.wait_gone(one, "pacemaker_boot")
+    admin.root(one, pacemaker.BOOT_LINK).unlink()
+    doctor.wait_finding(one, "pacemaker_boot", "systemctl enable pacemaker")
