@@ -163,8 +163,9 @@ static const char *why_not_working(const struct state *state, const char *id, co
 {
     if (has(ha, "state", "recovery"))
         return "unplaced";
+    /* HA protects no guest that is missing from its state, as all are if its daemons have never run. */
     if (is_running(state, id, ha))
-        return has(ha, "state", "error") ? "unmanaged" : NULL;
+        return ha == NULL || has(ha, "state", "error") ? "unmanaged" : NULL;
     if (has(ha, "state", "error"))
         return "failed";
     if (has(ha, "state", "freeze") || set_has(state->ha, "disarm"))

@@ -98,7 +98,7 @@ static void say_unmanaged(const struct facts *facts, const struct service *issue
     SAY(f->what, "%s is not managed, so it is not restarted, and does not fail over.",
         words_name(issue->name).text);
     if (facts->proxmox.is_here)
-        remedy_add(f, "Run `ha-manager status` to see why.");
+        remedy_add(f, "Run `ha-manager status` to see why, and check that pve-ha-crm and pve-ha-lrm run.");
     else
         remedy_add(f, "Remove is-managed=false or maintenance=true from it, or from its group or clone.");
 }

@@ -107,6 +107,22 @@ def proxmox_after_reset(lab):
 
 
 @scenario()
+def proxmox_ha_never_ran(lab):
+    """A guest that runs and is in HA's resources is a warning on every node, until HA has taken it up."""
+    _, proxmox, one, two = _start(lab)
+    proxmox.start_guest(one, "vm:100")
+    proxmox.write({"ha/resources.cfg": "vm: 100\n", "ha/manager_status": ""})
+    for node in (one, two):
+        doctor.wait_finding(node, "no_takeover", "vm:100 is not managed")
+    proxmox.write({"ha/resources.cfg": "vm: 100\n\tstate ignored\n"})
+    doctor.wait_gone(one, "no_takeover")
+    proxmox.write({"ha/resources.cfg": "vm: 100\n", "ha/manager_status": {"service_status": {}}})
+    doctor.wait_finding(one, "no_takeover", "pve-ha-crm")
+    proxmox.write({"ha/manager_status": {"service_status": {"vm:100": {"node": "n1", "state": "started"}}}})
+    doctor.wait_gone(one, "no_takeover")
+
+
+@scenario()
 def proxmox_can_stop(lab):
     """Only HA guests fail over, and only to a node whose HA works."""
     _, proxmox, one, two = _start(lab)
