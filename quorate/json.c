@@ -292,15 +292,17 @@ json_t *json_from_event(const struct event *event)
 static json_t *events(const struct facts *facts)
 {
     json_t *array = json_array();
+    const struct event *list[EVENTS_LISTED_MAX];
 
-    for (uint64_t i = events_first_of_day(facts->history, facts->now); i < facts->history->count; i++)
-        json_array_append_new(array, json_from_event(events_get(facts->history, i)));
+    for (size_t i = events_list_day(facts, list); i-- > 0;)
+        json_array_append_new(array, json_from_event(list[i]));
     return array;
 }
 
-static json_t *events_since(const struct history *history)
+static json_t *events_since(const struct facts *facts)
 {
-    int64_t since_ms = events_known_since_ms(history);
+    bool is_only_arbiter = facts->arbiter_history != NULL && !facts_is_node(facts);
+    int64_t since_ms = events_known_since_ms(is_only_arbiter ? facts->arbiter_history : facts->history);
 
     return since_ms != 0 ? q_json_time(since_ms) : json_null();
 }
@@ -319,7 +321,7 @@ json_t *json_from(const struct facts *facts, const struct findings *findings)
                      "cluster", cluster(&facts->core), "arbiter", arbiter(facts), "outlook", text(outlook),
                      "what_if", what_if(facts), "services", services(facts), "served_clusters",
                      served_clusters(&facts->arbiter), "findings", all_findings(findings, &top), "events",
-                     events(facts), "events_since", events_since(facts->history));
+                     events(facts), "events_since", events_since(facts));
 }
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out)

@@ -48,9 +48,15 @@ const char *const cause_rule_names[RULE_OTHER] = {
 };
 
 const char *const cause_decided_names[DECIDED_OTHER] = {
-    [DECIDED_LEASE] = "lease",           [DECIDED_LEASE_ENDED] = "lease_ended",
-    [DECIDED_REMOVED] = "removed",       [DECIDED_CONFIRMED_OFF] = "confirmed_off",
-    [DECIDED_NACK_AGAIN] = "nack_again", [DECIDED_WAIT_OVER] = "wait_over",
+    [DECIDED_LEASE] = "lease",
+    [DECIDED_LEASE_ENDED] = "lease_ended",
+    [DECIDED_REMOVED] = "removed",
+    [DECIDED_CONFIRMED_OFF] = "confirmed_off",
+    [DECIDED_NACK_AGAIN] = "nack_again",
+    [DECIDED_WAIT_OVER] = "wait_over",
+    [DECIDED_CONNECTED] = "connected",
+    [DECIDED_STOPPED] = "stopped",
+    [DECIDED_LOST] = "lost",
 };
 
 /* Returns the index of the key's value in `names`: 0 without the key, and `other` for an unknown value. */

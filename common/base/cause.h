@@ -81,6 +81,9 @@ enum cause_decided {
     DECIDED_CONFIRMED_OFF, /* by an administrator */
     DECIDED_NACK_AGAIN,    /* a refused node still reports quorum */
     DECIDED_WAIT_OVER,     /* the winners get the vote */
+    DECIDED_CONNECTED,     /* a node has arrived */
+    DECIDED_STOPPED,       /* its device has announced a clean stop, and has left */
+    DECIDED_LOST,          /* it has left without notice */
     DECIDED_OTHER
 };
 

@@ -103,10 +103,18 @@ void server_actions_note_name(struct connection *connection, const struct wire_m
 void server_actions_note_nodes(struct server_actions *actions, struct connection *connection,
                                const struct wire_message *message)
 {
-    if (message->type == WIRE_NODE_LIST && connection->roster_node != NULL &&
-        (message->u.node_list.list_type == WIRE_LIST_INITIAL_CONFIG ||
-         message->u.node_list.list_type == WIRE_LIST_CHANGED_CONFIG))
-        roster_configure(actions->roster, actions->arbiter, connection->roster_node->cluster);
+    const struct roster_node *node = connection->roster_node;
+
+    if (message->type != WIRE_NODE_LIST || node == NULL ||
+        (message->u.node_list.list_type != WIRE_LIST_INITIAL_CONFIG &&
+         message->u.node_list.list_type != WIRE_LIST_CHANGED_CONFIG))
+        return;
+    /* A test of the connection sends no node list, and so leaves no trace. */
+    if (!connection->has_arrived)
+        decisions_add_presence(actions->decisions, clock_wall_ms(), node->cluster->name, DECIDED_CONNECTED,
+                               node->id, 0);
+    connection->has_arrived = true;
+    roster_configure(actions->roster, actions->arbiter, node->cluster);
 }
 
 bool server_actions_note_stop(struct connection *connection, const struct wire_message *message)
@@ -128,10 +136,15 @@ void server_actions_on_member_closed(void *context, struct connection *connectio
 {
     struct server_actions *actions = context;
     int64_t silent_ms = (int64_t)(clock_monotonic_ms() - connection->heard_ms);
+    struct roster_node *node = connection->roster_node;
 
-    if (connection->roster_node != NULL)
-        roster_leave(actions->roster, actions->arbiter, connection->roster_node,
-                     (clock_wall_ms() - silent_ms) / 1000);
+    if (node == NULL)
+        return;
+    if (connection->has_arrived)
+        decisions_add_presence(actions->decisions, clock_wall_ms(), node->cluster->name,
+                               node->was_stopped ? DECIDED_STOPPED : DECIDED_LOST, node->id,
+                               (uint32_t)(silent_ms / 1000));
+    roster_leave(actions->roster, actions->arbiter, node, (clock_wall_ms() - silent_ms) / 1000);
     connection->roster_node = NULL;
 }
 

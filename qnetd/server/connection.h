@@ -52,6 +52,8 @@ struct connection {
     char *node_name;                 /* as its INIT said, printable, until it is a member; NULL: none */
     uint64_t heard_ms;               /* its last complete message */
     struct roster_node *roster_node; /* NULL until it is a member */
+    /* The log of decisions has its node's arrival, and so will get its departure. */
+    bool has_arrived;
 
     /* In a group of arbiters, answers are held back (actions.h). */
     bool needs_proof;    /* true from INIT_REPLY on */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qnetd/server/decisions.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -41,6 +42,19 @@ void decisions_add(struct decisions *decisions, int64_t wall_ms, struct wire_byt
         .text = text_copy,
     };
     *place = entry;
+}
+
+void decisions_add_presence(struct decisions *decisions, int64_t wall_ms, struct wire_bytes cluster_name,
+                            enum cause_decided what, uint32_t node_id, uint32_t silent_s)
+{
+    struct fields cause = fields_of("decided=%s node=%u", cause_decided_names[what], node_id);
+    char text[64];
+
+    if (what == DECIDED_LOST)
+        fields_add(cause.line, "silent_s=%u", silent_s);
+    snprintf(text, sizeof(text), "node %u: %s", node_id, cause_decided_names[what]);
+    decisions_add(decisions, wall_ms, cluster_name, cause.line, text);
+    decisions->presence_count++;
 }
 
 const struct decision *decisions_after(const struct decisions *decisions, uint64_t seq)

@@ -2,6 +2,8 @@
 /*
  * A ring buffer of the latest decisions, numbered from 1 since the daemon started. The server adds to it, and
  * the control socket reads it. It is not saved, because the log already has every decision.
+ *
+ * Nodes that arrive and leave get entries too, because the page of quorate takes its history from here.
  */
 #ifndef QUORATE_QNETD_SERVER_DECISIONS_H
 #define QUORATE_QNETD_SERVER_DECISIONS_H
@@ -9,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/cause.h"
 #include "common/wire/wire.h"
 
 #define DECISIONS_KEPT 1024
@@ -23,10 +26,14 @@ struct decision {
     const char *text, *cause; /* behind the name, in the same allocation */
 };
 
-/* Initially zero. */
+/* Initially zero, except for started_ms. */
 struct decisions {
     struct decision *entries[DECISIONS_KEPT]; /* entry of seq n at n % DECISIONS_KEPT */
     uint64_t newest_seq;                      /* 0: none yet */
+    /* This many of all entries so far were arrivals and departures. */
+    uint64_t presence_count;
+    /* The daemon started at this time of the wall clock. */
+    int64_t started_ms;
 };
 
 void decisions_fini(struct decisions *decisions);
@@ -34,6 +41,13 @@ void decisions_fini(struct decisions *decisions);
 /* Appends a decision. Without memory the entry is left out and its number is not used. */
 void decisions_add(struct decisions *decisions, int64_t wall_ms, struct wire_bytes cluster_name,
                    const char *cause, const char *text);
+
+/*
+ * Appends that a node has arrived or left. `what` is DECIDED_CONNECTED, DECIDED_STOPPED or DECIDED_LOST. The
+ * node was last heard `silent_s` earlier.
+ */
+void decisions_add_presence(struct decisions *decisions, int64_t wall_ms, struct wire_bytes cluster_name,
+                            enum cause_decided what, uint32_t node_id, uint32_t silent_s);
 
 /* Returns the oldest decision that is kept and has a number above `seq`; NULL: none. */
 const struct decision *decisions_after(const struct decisions *decisions, uint64_t seq);

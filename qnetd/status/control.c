@@ -24,7 +24,8 @@ struct filter {
     bool json;
     uint64_t offset; /* list in JSON */
     uint64_t limit;
-    uint64_t node; /* confirm-off */
+    uint64_t since; /* decisions */
+    uint64_t node;  /* confirm-off */
     struct wire_bytes cluster_name;
 };
 
@@ -35,6 +36,8 @@ static uint64_t *find_number(struct filter *filter, const struct control_request
         return &filter->offset;
     if (control_request_is(request, index, "limit"))
         return &filter->limit;
+    if (control_request_is(request, index, "since"))
+        return &filter->since;
     if (control_request_is(request, index, "node"))
         return &filter->node;
     return NULL;
@@ -114,7 +117,7 @@ static void on_decisions(void *context, const struct control_request *request, s
     struct filter filter = read_filter(request);
 
     if (filter.json)
-        status_decisions_json(source, filter.cluster_name, &reply->body);
+        status_decisions_json(source, filter.cluster_name, filter.since, &reply->body);
     else
         reply->error = "Decisions are available only as json";
 }

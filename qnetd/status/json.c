@@ -148,6 +148,9 @@ void status_json(const struct status_source *source, struct q_buf *out)
         root = with(root, json_pack("{s:o}", "group", group_value(source->group)));
     if (source->state != NULL)
         root = with(root, json_pack("{s:o}", "state", state_value(source->state)));
+    if (source->decisions != NULL)
+        root = with(root, json_pack("{s:o, s:o}", "started", q_json_time(source->decisions->started_ms),
+                                    "presence_entries", number(source->decisions->presence_count)));
     root =
         with(root, json_pack("{s:o, s:o, s:o, s:o}", "quarantine_until",
                              quarantine_value(source, arbiter_quarantine_end_ms(source->arbiter)),
@@ -533,10 +536,10 @@ static bool is_wanted(const struct decision *decision, struct wire_bytes cluster
             memcmp(decision->cluster_name.data, cluster_name.data, cluster_name.size) == 0);
 }
 
-void status_decisions_json(const struct status_source *source, struct wire_bytes cluster_name,
+void status_decisions_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t since,
                            struct q_buf *out)
 {
-    const struct decision *decision = decisions_after(source->decisions, 0);
+    const struct decision *decision = decisions_after(source->decisions, since);
     json_t *array = json_array();
 
     for (; decision != NULL; decision = decisions_after(source->decisions, decision->seq)) {

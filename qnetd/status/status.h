@@ -58,7 +58,9 @@ void status_overview_json(const struct status_source *source, uint64_t offset, u
 /* Appends a cluster of the roster, with each certificate's name and identity. An unknown one has no nodes. */
 void status_roster_json(const struct status_source *source, struct wire_bytes cluster_name,
                         struct q_buf *out);
-void status_decisions_json(const struct status_source *source, struct wire_bytes cluster_name,
+
+/* Appends the decisions whose numbers are above `since`. */
+void status_decisions_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t since,
                            struct q_buf *out);
 
 #define STATUS_WARNING_SIZE 512

@@ -4,6 +4,7 @@
  * listing thousands of clusters never delays a vote. Upstream's answers in text (docs/spec/tools.md section
  * 5.2).
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include "common/base/printable.h"
 #include "common/control/json.h"
 #include "quorate/gather/gather.h"
+#include "quorate/logic/words/events.h"
 #include "quorate/logic/words/served.h"
 
 #define ARBITER_SOCKET arbiter_path(ARBITER_PATH_SOCKET)
@@ -70,8 +72,8 @@ static void take_text(const json_t *object, const char *key, char *shown, size_t
     copy_text(q_json_string(object, key), shown, size);
 }
 
-/* The answer to one request; NULL: none, or not in JSON, which the arbiter's state tells apart. */
-static json_t *ask(const char *request, uint64_t timeout_ms, struct arbiter_facts *arbiter)
+/* The answer to one request; NULL: none, or not in JSON, which *state tells apart. */
+static json_t *ask(const char *request, uint64_t timeout_ms, enum source *state)
 {
     struct control_answer answer;
     size_t budget = CONTROL_JSON_BUDGET;
@@ -79,9 +81,9 @@ static json_t *ask(const char *request, uint64_t timeout_ms, struct arbiter_fact
 
     control_ask(ARBITER_SOCKET, request, strlen(request), timeout_ms, &answer);
     if (answer.outcome == CONTROL_CANNOT_CONNECT)
-        arbiter->state = answer.is_denied ? SOURCE_DENIED : SOURCE_ABSENT;
+        *state = answer.is_denied ? SOURCE_DENIED : SOURCE_ABSENT;
     else
-        arbiter->state = answer.outcome == CONTROL_TIMED_OUT ? SOURCE_SILENT : SOURCE_ANSWERS;
+        *state = answer.outcome == CONTROL_TIMED_OUT ? SOURCE_SILENT : SOURCE_ANSWERS;
     if (answer.outcome == CONTROL_OK)
         value = control_json(&answer, &budget);
     control_answer_fini(&answer);
@@ -148,7 +150,7 @@ static bool read_clusters(uint64_t timeout_ms, struct arbiter_facts *arbiter)
 
         snprintf(request, sizeof(request), "overview offset %" JSON_INTEGER_FORMAT " limit %d\n", offset,
                  PAGE_SIZE);
-        page = ask(request, timeout_ms, arbiter);
+        page = ask(request, timeout_ms, &arbiter->state);
         if (page == NULL)
             return false;
         json_array_foreach(json_object_get(page, "clusters"), index, one)
@@ -163,6 +165,53 @@ static bool read_clusters(uint64_t timeout_ms, struct arbiter_facts *arbiter)
         json_decref(page);
     }
     return true;
+}
+
+/* Reads the entries that the arbiter has added to its log. Returns false if it does not answer. */
+static bool read_entries(const struct facts *facts, struct history *history)
+{
+    uint64_t last_read = events_follow_arbiter(history, facts);
+    char request[64], cluster[FACTS_TEXT_SIZE];
+    json_t *answer, *one;
+    enum source state;
+    size_t index;
+
+    if (last_read == facts->arbiter.newest_entry)
+        return true;
+    snprintf(request, sizeof(request), "decisions since %" PRIu64 " json\n", last_read);
+    answer = ask(request, facts->timeout_ms, &state);
+    if (answer == NULL)
+        return false;
+    json_array_foreach(json_object_get(answer, "decisions"), index, one)
+    {
+        const struct arbiter_entry entry = {.number =
+                                                (uint64_t)json_integer_value(json_object_get(one, "seq")),
+                                            .time_ms = moment(q_json_read_time_s(one, "time")) * 1000,
+                                            .cluster = cluster,
+                                            .cause = q_json_string(one, "cause")};
+
+        /* A later entry waits for the next look, because this one may lack the name of its node. */
+        if (entry.number > facts->arbiter.newest_entry)
+            break;
+        take_text(one, "cluster", cluster, sizeof(cluster));
+        events_read_entry(history, &facts->arbiter, &entry);
+    }
+    json_decref(answer);
+    return true;
+}
+
+void gather_arbiter_history(struct facts *facts)
+{
+    static struct history history;
+    static bool has_log; /* the arbiter that answered last */
+    bool answers = facts->arbiter.state == SOURCE_ANSWERS;
+
+    if (answers)
+        has_log = facts->arbiter.started != 0;
+    if (!has_log)
+        return;
+    history.is_recorded = answers && read_entries(facts, &history);
+    facts->arbiter_history = &history;
 }
 
 /* ---- upstream's ---- */
@@ -308,7 +357,7 @@ void gather_conditions(const json_t *status, struct conditions_facts *conditions
 void gather_arbiter(struct facts *facts)
 {
     struct arbiter_facts *arbiter = &facts->arbiter;
-    json_t *status = ask("status json\n", facts->timeout_ms, arbiter);
+    json_t *status = ask("status json\n", facts->timeout_ms, &arbiter->state);
     static bool has_run;
     char path[CERTS_PATH_SIZE];
 
@@ -330,7 +379,11 @@ void gather_arbiter(struct facts *facts)
             take_text(status, "certificate_directory", arbiter->certificate_directory,
                       sizeof(arbiter->certificate_directory));
         gather_conditions(status, &arbiter->conditions);
-        arbiter->decisions = (uint64_t)json_integer_value(json_object_get(status, "newest_decision"));
+        arbiter->newest_entry = (uint64_t)json_integer_value(json_object_get(status, "newest_decision"));
+        arbiter->decisions =
+            arbiter->newest_entry - (uint64_t)json_integer_value(json_object_get(status, "presence_entries"));
+        arbiter->started = moment(q_json_read_time_s(status, "started"));
+        take_text(status, "started", arbiter->started_text, sizeof(arbiter->started_text));
         take_text(json_object_get(status, "group"), "problem", arbiter->etcd_problem,
                   sizeof(arbiter->etcd_problem));
         take_text(json_object_get(status, "group"), "warning", arbiter->group_warning,

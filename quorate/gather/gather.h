@@ -40,6 +40,9 @@ void gather_stop(void);
  */
 void gather_follow_events(void);
 
+/* Makes gather() read the log of the arbiter on this host into facts->arbiter_history. */
+void gather_follow_arbiter_log(void);
+
 /* Returns false with a data directory: quorate is then about that arbiter only, even on a node. */
 static inline bool gather_wants_node(void)
 {
@@ -59,6 +62,7 @@ void gather_route(struct facts *facts);
 void gather_silenced(struct facts *facts);
 void gather_history(struct facts *facts); /* in the process itself, after the core */
 void gather_arbiter(struct facts *facts); /* in the process itself, since its clusters are on the heap */
+void gather_arbiter_history(struct facts *facts); /* in the process itself, after the arbiter */
 
 /* Renews the probe's forecast as far as `depth` needs it: now if `may_wait`, or else for a later call. */
 void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait);

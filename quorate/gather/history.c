@@ -117,11 +117,16 @@ static void compare_arbiter(struct history *history, const struct facts *facts)
     before.clusters = copy;
 }
 
-static bool is_following;
+static bool is_following, is_following_arbiter_log;
 
 void gather_follow_events(void)
 {
     is_following = true;
+}
+
+void gather_follow_arbiter_log(void)
+{
+    is_following_arbiter_log = true;
 }
 
 void gather_history(struct facts *facts)
@@ -144,6 +149,8 @@ void gather_history(struct facts *facts)
         events_compare(&history, facts, clock_wall_ms());
         compare_arbiter(&history, facts);
     }
+    if (is_following_arbiter_log)
+        gather_arbiter_history(facts);
     history.first_unseen = history.count;
     history.is_recorded = event_log_has_writer();
     facts->history = &history;

@@ -338,6 +338,11 @@ struct arbiter_facts {
     size_t cluster_capacity;
     struct cluster_facts *clusters;         /* the worst first */
     uint32_t in_state[CLUSTER_STATE_COUNT]; /* how many of them */
+    /* Its log of decisions has had this many entries, including the nodes that arrived and left. */
+    uint64_t newest_entry;
+    /* It started at this time, in seconds since 1970; 0 if it does not say. The text has milliseconds too. */
+    int64_t started;
+    char started_text[40];
 };
 
 enum change_state {
@@ -439,6 +444,8 @@ struct facts {
     unsigned examination_lacked; /* facts_lacking() when those were examined */
     bool files_timed_out;
     const struct history *history; /* NULL: not known */
+    /* These events are from the log of the arbiter on this host. Only the page has them; otherwise NULL. */
+    const struct history *arbiter_history;
     uint32_t silenced_count;
     char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* see findings_silence_key() */
 };

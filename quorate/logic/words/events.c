@@ -640,3 +640,89 @@ void events_compare_arbiter(struct history *history, const struct arbiter_facts 
                       EVENTS_CAUSE_SIZE);
     }
 }
+
+uint64_t events_follow_arbiter(struct history *history, const struct facts *facts)
+{
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+
+    if (strcmp(history->arbiter_started, arbiter->started_text) != 0) {
+        snprintf(history->arbiter_started, sizeof(history->arbiter_started), "%s", arbiter->started_text);
+        history->entries_read = 0;
+        history->since_ms = arbiter->started * 1000;
+        add(history, history->since_ms, "arbiter_started", facts->host, "The arbiter started.");
+    }
+    return history->entries_read;
+}
+
+/* Returns whether a decision leaves all connected nodes without the vote, and not just for a moment. */
+static bool withholds_vote(const struct cause *cause)
+{
+    if (cause->wait == WAIT_EXTENDED_LEASE || cause->wait == WAIT_NO_RECORD || cause->wait == WAIT_STALE)
+        return true;
+    return cause->rule == RULE_DISPUTED || cause->rule == RULE_NO_HALF || cause->rule == RULE_PROMISED;
+}
+
+static const char *name_of_entry(const struct cause *cause)
+{
+    if (cause->decided == DECIDED_CONNECTED)
+        return "cluster_node_joined";
+    if (cause->decided == DECIDED_STOPPED || cause->decided == DECIDED_LOST)
+        return "cluster_node_left";
+    return withholds_vote(cause) ? "cluster_no_vote" : "cluster_decision";
+}
+
+void events_read_entry(struct history *history, const struct arbiter_facts *arbiter,
+                       const struct arbiter_entry *entry)
+{
+    static const struct cluster_facts forgotten;
+    const struct cluster_facts *cluster = served_find(arbiter, entry->cluster);
+    const struct cause cause = cause_read(entry->cause);
+    char text[FACTS_WHY_SIZE] = "";
+    struct event *event;
+
+    /* The entries before this one have made room for newer ones before they were read. */
+    if (entry->number != history->entries_read + 1)
+        history->since_ms = entry->time_ms;
+    history->entries_read = entry->number;
+    if (!served_decision(cluster != NULL ? cluster : &forgotten, &cause, text, sizeof(text)))
+        return;
+    event = add(history, entry->time_ms, name_of_entry(&cause), entry->cluster, "%s: %s",
+                words_name(entry->cluster).text, text);
+    event->is_planned = cause.decided == DECIDED_STOPPED;
+}
+
+/* Returns whether the arbiter's log tells the same as this event, which comes from comparing two looks. */
+static bool is_in_arbiters_log(const struct event *event)
+{
+    return text_starts_with(event->name, "cluster_") || strcmp(event->name, "arbiter_started") == 0;
+}
+
+size_t events_list_day(const struct facts *facts, const struct event *list[EVENTS_LISTED_MAX])
+{
+    const struct history *own = facts->history, *log = facts->arbiter_history;
+    uint64_t own_first = events_first_of_day(own, facts->now), own_end = own->count;
+    uint64_t log_first = 0, log_end = 0;
+    size_t count = 0;
+
+    if (log != NULL) {
+        log_first = events_first_of_day(log, facts->now);
+        log_end = log->count;
+    }
+    for (;;) {
+        const struct event *seen = own_end > own_first ? events_get(own, own_end - 1) : NULL;
+        const struct event *logged = log_end > log_first ? events_get(log, log_end - 1) : NULL;
+
+        if (seen == NULL && logged == NULL)
+            break;
+        /* The times of the log are whole seconds. */
+        if (seen == NULL || (logged != NULL && logged->time_ms / 1000 >= seen->time_ms / 1000)) {
+            list[count++] = logged;
+            log_end--;
+            continue;
+        }
+        if (log == NULL || !is_in_arbiters_log(seen))
+            list[count++] = seen;
+        own_end--;
+    }
+    return count;
+}

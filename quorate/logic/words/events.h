@@ -6,6 +6,9 @@
  * (common/os/event_log.h), so none is missed, however brief. Corosync does not notify votequorum's clients
  * of links; they, certificates and the clusters of an arbiter are found by comparing one look at the
  * host with the next.
+ *
+ * The page looks only while somebody has it open. So it keeps a second history, which is read from the
+ * arbiter's log of decisions, and shows that instead of the changes of clusters that it has noticed itself.
  */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_EVENTS_H
 #define QUORATE_QUORATE_LOGIC_WORDS_EVENTS_H
@@ -13,7 +16,8 @@
 #include "quorate/logic/facts/facts.h"
 
 #define EVENTS_MAX 500
-#define EVENTS_LINE_SIZE 8192 /* of the event log */
+#define EVENTS_LISTED_MAX (2 * EVENTS_MAX) /* from both histories */
+#define EVENTS_LINE_SIZE 8192              /* of the event log */
 #define EVENTS_CAUSE_SIZE 640
 #define EVENTS_TIME_SIZE 40
 
@@ -60,6 +64,9 @@ struct history {
     uint32_t members[FACTS_NODES_MAX];
     int64_t compared_ms, arbiter_compared_ms; /* the previous looks at corosync and the arbiter; 0: none */
     int64_t certificate_told;                 /* expiry of the certificate that was last reported */
+    /* The arbiter that started at this time has been read up to this entry of its log. */
+    char arbiter_started[EVENTS_TIME_SIZE];
+    uint64_t entries_read;
 };
 
 /* Gives the names for the lines that follow. */
@@ -84,6 +91,25 @@ void events_compare(struct history *history, const struct facts *facts, int64_t 
 /* Adds what has changed between two looks at the arbiter on this host. The nodes of `before` are not read. */
 void events_compare_arbiter(struct history *history, const struct arbiter_facts *before,
                             const struct facts *facts, int64_t now_ms);
+
+/*
+ * Prepares the page's second history for reading the arbiter's log, and notices a restart. Returns the number
+ * of the last entry that has been read.
+ */
+uint64_t events_follow_arbiter(struct history *history, const struct facts *facts);
+
+struct arbiter_entry {
+    uint64_t number;
+    int64_t time_ms;
+    const char *cluster, *cause;
+};
+
+/* Reads the next entry of that log. One that we have no words for is left out. */
+void events_read_entry(struct history *history, const struct arbiter_facts *arbiter,
+                       const struct arbiter_entry *entry);
+
+/* Lists the events of the last 24 hours from both histories, the newest first. Returns how many. */
+size_t events_list_day(const struct facts *facts, const struct event *list[EVENTS_LISTED_MAX]);
 
 /* Returns the event with this number, or NULL if it has not happened yet, or has made room for newer ones. */
 const struct event *events_get(const struct history *history, uint64_t number);

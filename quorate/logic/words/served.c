@@ -280,6 +280,7 @@ static bool add_decided(const struct cluster_facts *cluster, const struct cause 
 {
     struct words node = name_field(cluster, cause->line, "node");
     struct words winners = name_field(cluster, cause->line, "winners");
+    uint32_t silent_s = fields_number(cause->line, "silent_s");
     char length[WIRE_DURATION_TEXT_SIZE];
 
     switch (cause->decided) {
@@ -301,6 +302,17 @@ static bool add_decided(const struct cluster_facts *cluster, const struct cause 
         return true;
     case DECIDED_WAIT_OVER:
         words_add(text, size, "The wait is over, and the vote goes to %s.", winners.text);
+        return true;
+    case DECIDED_CONNECTED:
+        words_add(text, size, "%s connected to the arbiter.", node.text);
+        return true;
+    case DECIDED_STOPPED:
+        words_add(text, size, "%s " WAS_SHUT_DOWN ".", node.text);
+        return true;
+    case DECIDED_LOST:
+        words_add(text, size, "The arbiter lost %s.", node.text);
+        if (silent_s > 0)
+            words_add(text, size, " That node was last heard %s earlier.", text_duration(silent_s).text);
         return true;
     case DECIDED_NONE:
     case DECIDED_OTHER:

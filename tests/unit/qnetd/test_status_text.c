@@ -289,7 +289,7 @@ static void json_tells_decisions(void **state)
     for (int i = 0; i < 3; i++)
         decisions_add(&decisions, 1000 * i, name, "", "text");
     q_buf_init(&buf);
-    status_decisions_json(&source, (struct wire_bytes){0}, &buf);
+    status_decisions_json(&source, (struct wire_bytes){0}, 0, &buf);
     root = load(&buf);
     assert_int_equal(json_integer_value(json_object_get(root, "newest")), 3);
     assert_int_equal(json_array_size(json_object_get(root, "decisions")), 3);
@@ -298,9 +298,27 @@ static void json_tells_decisions(void **state)
     assert_string_equal(json_string_value(json_object_get(first, "cluster")), "a\\xff");
     json_decref(root);
     q_buf_init(&buf);
-    status_decisions_json(&source, (struct wire_bytes){(const uint8_t *)"b", 1}, &buf);
+    status_decisions_json(&source, (struct wire_bytes){(const uint8_t *)"b", 1}, 0, &buf);
     root = load(&buf);
     assert_int_equal(json_array_size(json_object_get(root, "decisions")), 0);
+    json_decref(root);
+}
+
+static void a_reader_gets_only_the_departure_that_it_lacks(void **state)
+{
+    static const struct wire_bytes name = {(const uint8_t *)"a", 1};
+    struct q_buf buf = {0};
+    json_t *root, *entries;
+
+    (void)state;
+    decisions_add_presence(&decisions, 1000, name, DECIDED_CONNECTED, 2, 0);
+    decisions_add_presence(&decisions, 20000, name, DECIDED_LOST, 2, 12);
+    status_decisions_json(&source, (struct wire_bytes){0}, 1, &buf);
+    root = load(&buf);
+    entries = json_object_get(root, "decisions");
+    assert_int_equal(json_array_size(entries), 1);
+    assert_string_equal(json_string_value(json_object_get(json_array_get(entries, 0), "cause")),
+                        "decided=lost node=2 silent_s=12");
     json_decref(root);
 }
 
@@ -337,6 +355,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_overview_lists_nodes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(json_comes_in_pages, set_up, tear_down),
         cmocka_unit_test_setup_teardown(json_tells_decisions, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_reader_gets_only_the_departure_that_it_lacks, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_oldest_decisions_give_way, set_up, tear_down),
     };
 

@@ -12,7 +12,7 @@
 #define REFUSED "vote 0 vote=refused rule=lowest_id"
 
 static struct facts facts;
-static struct history history;
+static struct history history, arbiter_history;
 static int64_t now_ms;
 static uint64_t told;
 
@@ -291,6 +291,66 @@ static void earlier_boots_are_read_despite_damage(void **state)
     expect_no_more();
 }
 
+/* Reads an entry about the cluster alpha, which the arbiter has written at this second after NOW. */
+static void read_entry(uint64_t number, int64_t second, const char *cause)
+{
+    events_read_entry(&arbiter_history, &facts.arbiter,
+                      &(struct arbiter_entry){number, (NOW + second) * 1000, "alpha", cause});
+}
+
+/* Makes this host an arbiter too, which has started at NOW. */
+static int start_arbiter(void **state)
+{
+    static struct served_node node = {.id = 2, .name = "a2"};
+    static struct cluster_facts cluster = {.name = "alpha", .node_count = 1, .nodes = &node};
+
+    start(state);
+    arbiter_history = (struct history){.is_recorded = true};
+    facts.arbiter_history = &arbiter_history;
+    facts.arbiter = (struct arbiter_facts){.state = SOURCE_ANSWERS,
+                                           .started = NOW,
+                                           .started_text = "first",
+                                           .cluster_count = 1,
+                                           .clusters = &cluster};
+    assert_int_equal(events_follow_arbiter(&arbiter_history, &facts), 0);
+    return 0;
+}
+
+static void the_arbiters_log_replaces_what_a_late_look_has_noticed(void **state)
+{
+    static const struct arbiter_facts before = {.state = SOURCE_ABSENT};
+    const struct event *list[EVENTS_LISTED_MAX];
+
+    (void)state;
+    log_line(20000, "quorum 0");
+    events_compare_arbiter(&history, &before, &facts, facts.now * 1000);
+    read_entry(1, 10, "decided=lost node=2");
+    read_entry(2, 30, "decided=stopped node=2");
+    assert_int_equal(events_list_day(&facts, list), 4);
+    assert_true(list[0]->is_planned);
+    assert_string_equal(list[1]->name, "quorum_lost");
+    assert_string_equal(list[2]->text, "alpha: The arbiter lost a2.");
+    assert_int_equal(list[2]->time_ms / 1000, NOW + 10);
+    assert_string_equal(list[3]->name, "arbiter_started");
+    facts.arbiter_history = NULL;
+    assert_int_equal(events_list_day(&facts, list), 3);
+    assert_string_equal(list[0]->name, "cluster_healthy");
+}
+
+static void the_time_before_lost_entries_or_a_restart_is_unknown(void **state)
+{
+    (void)state;
+    read_entry(1, 10, "decided=connected node=2");
+    assert_int_equal(events_known_since_ms(&arbiter_history) / 1000, NOW);
+    read_entry(7, 20, "decided=lost node=2");
+    assert_int_equal(events_follow_arbiter(&arbiter_history, &facts), 7);
+    assert_int_equal(events_known_since_ms(&arbiter_history) / 1000, NOW + 20);
+    facts.arbiter.started = NOW + 30;
+    strcpy(facts.arbiter.started_text, "second");
+    assert_int_equal(events_follow_arbiter(&arbiter_history, &facts), 0);
+    assert_int_equal(events_known_since_ms(&arbiter_history) / 1000, NOW + 30);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -308,6 +368,8 @@ int main(void)
         cmocka_unit_test_setup(a_shutdown_is_no_failure, start),
         cmocka_unit_test_setup(earlier_boots_are_read_despite_damage, start),
         cmocka_unit_test_setup(old_events_make_room, start),
+        cmocka_unit_test_setup(the_arbiters_log_replaces_what_a_late_look_has_noticed, start_arbiter),
+        cmocka_unit_test_setup(the_time_before_lost_entries_or_a_restart_is_unknown, start_arbiter),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

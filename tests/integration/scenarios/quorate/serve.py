@@ -2,6 +2,7 @@
 """quorate serve: its responses, its resistance to bad clients, and its page in Chromium."""
 
 import contextlib
+import datetime
 import html
 import json
 import os
@@ -20,6 +21,7 @@ from lab.browser import Browser
 from lab.programs import program
 from lab.doctor import healthy_cluster, leave_alone, own_etc, quorate
 from lab.host import wait_gone
+from lab.our_device import our_cluster
 from lab.pacemaker import Pacemaker
 from lab.services import wait_says, wait_weights
 from lab.wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
@@ -314,6 +316,38 @@ def serve_on_demand(lab):
     check_equal(serve.ask("metrics")[0], 503, "the status while the collector hangs")
     serve.process.signal(signal.SIGCONT)
     wait_for("answers again", lambda: serve.ask("metrics")[0] == 200, _NOTICED_S)
+
+
+@scenario()
+def serve_what_nobody_watched(lab):
+    """A node crashes and returns, and the other is shut down, before the arbiter's page runs. The page has all that."""
+    arbiter, cluster = our_cluster(lab)
+    one, two = cluster.nodes.values()
+    before = int(time.time())
+    two.power_off()
+    cluster.wait_quorate([1])
+    two.boot()
+    cluster.wait_all()
+    wait_says(arbiter, "The arbiter lost n2.", command="log")
+    after = time.time()
+    one.stop()
+    wait_says(arbiter, "n1 was shut down, or has left.", command="log")
+    serve = Serve(lab, arbiter.host, "arb", 254)
+
+    def events(name):
+        return [event for event in serve.status()["events"] if event["name"] == name]
+
+    crash, stop = events("cluster_node_left")
+    assert crash["text"].startswith("alpha: The arbiter lost n2.") and not crash["planned"] and stop["planned"]
+    assert before <= datetime.datetime.fromisoformat(crash["time"]).timestamp() <= after
+    assert len(events("cluster_node_joined")) == 3
+    assert serve.status()["events_since"] == events("arbiter_started")[0]["time"]
+
+    arbiter.stop()
+    arbiter.start()
+    wait_for("the return of n2", lambda: len(events("cluster_node_joined")) == 4, _NOTICED_S)
+    assert events("cluster_node_left") == [crash, stop]
+    assert serve.status()["events_since"] == events("arbiter_started")[1]["time"]
 
 
 def _keep_screenshot(browser, name):
