@@ -5,12 +5,14 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/random.h>
+
+#include <openssl/rand.h>
 
 #include "common/daemon/systemd.h"
 #include "common/log/log.h"
 #include "common/os/arbiter_paths.h"
 #include "common/os/clock.h"
+#include "common/os/loop_timer.h"
 #include "common/wire/protocol_text.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/server/server.h"
@@ -113,8 +115,10 @@ static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
     struct server *server = &daemon->server;
     struct arbiter_settings logic = daemon->settings->logic;
 
-    if (getrandom(&logic.seed, sizeof(logic.seed), 0) != (ssize_t)sizeof(logic.seed))
-        return q_fail(why, Q_ERR_IO, "The kernel provides no random numbers");
+    /* Before Linux 3.17 there is no getrandom(), and OpenSSL reads the devices instead. */
+    if (RAND_bytes((unsigned char *)&logic.seed, sizeof(logic.seed)) != 1)
+        return q_fail(why, Q_ERR_IO,
+                      "The kernel provides no random numbers. Check /dev/random and /dev/urandom");
     if (durable_dir_open(&daemon->durable, daemon->loop, daemon->settings->durable_dir, step, server) != Q_OK)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
     roster_init(&daemon->roster, &daemon->durable, daemon->settings->etcd != NULL);
@@ -290,5 +294,6 @@ int main(int argc, char **argv)
     struct q_failure why;
     enum q_err parsed = settings_parse(&command_line, argc, argv, &why);
 
+    loop_timer_allow_fallback();
     return daemon_main(&program, &command_line.daemon, parsed, why.text);
 }

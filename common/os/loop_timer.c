@@ -2,11 +2,19 @@
 #include "common/os/loop_timer.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <poll.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
 #include "common/os/clock.h"
+
+static bool may_fall_back;
+
+void loop_timer_allow_fallback(void)
+{
+    may_fall_back = true;
+}
 
 static int32_t on_ready(int32_t fd, int32_t revents, void *data)
 {
@@ -26,6 +34,10 @@ enum q_err loop_timer_open(struct loop_timer *timer, qb_loop_t *loop, enum qb_lo
 {
     *timer = (struct loop_timer){.at_ms = LOOP_TIMER_NEVER, .on_due = on_due, .data = data};
     timer->fd = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
+    if (timer->fd < 0 && errno == EINVAL && may_fall_back) {
+        timer->fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+        timer->is_fallback = true;
+    }
     if (timer->fd < 0)
         return Q_ERR_IO;
     timer->loop = loop;
@@ -47,20 +59,36 @@ static void set(struct loop_timer *timer, int flags, const struct itimerspec *wh
         assert(0); /* the descriptor and the time are valid */
 }
 
+static void set_ms(struct loop_timer *timer, int flags, uint64_t ms)
+{
+    struct itimerspec when = {
+        .it_value = {.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000}};
+
+    if (ms == 0)
+        when.it_value.tv_nsec = 1; /* at once, because 0 means never */
+    set(timer, flags, &when);
+}
+
+static uint64_t ms_until(uint64_t at_ms)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+
+    return at_ms > now_ms ? at_ms - now_ms : 0;
+}
+
 void loop_timer_set(struct loop_timer *timer, uint64_t at_ms)
 {
-    struct itimerspec when = {{0, 0}, {0, 0}}; /* never */
+    static const struct itimerspec never = {{0, 0}, {0, 0}};
 
     if (at_ms == timer->at_ms)
         return;
     timer->at_ms = at_ms;
-    if (at_ms != LOOP_TIMER_NEVER) {
-        when.it_value.tv_sec = (time_t)(at_ms / 1000);
-        when.it_value.tv_nsec = (long)(at_ms % 1000) * 1000000;
-        if (at_ms == 0)
-            when.it_value.tv_nsec = 1; /* in the past, because 0 means never */
-    }
-    set(timer, TFD_TIMER_ABSTIME, &when);
+    if (at_ms == LOOP_TIMER_NEVER)
+        set(timer, 0, &never);
+    else if (timer->is_fallback) /* the two clocks differ by the time that the machine has been suspended */
+        set_ms(timer, 0, ms_until(at_ms));
+    else
+        set_ms(timer, TFD_TIMER_ABSTIME, at_ms);
 }
 
 void loop_timer_set_in_ms(struct loop_timer *timer, uint64_t ms)

@@ -22,10 +22,20 @@
 struct loop_timer {
     qb_loop_t *loop; /* NULL: not open */
     int fd;
+    /* The descriptor counts CLOCK_MONOTONIC: see loop_timer_allow_fallback(). */
+    bool is_fallback;
     uint64_t at_ms;
     void (*on_due)(void *data);
     void *data;
 };
+
+/*
+ * Lets this process's timers use CLOCK_MONOTONIC where timerfds lack CLOCK_BOOTTIME (before Linux 3.15).
+ * Deadlines remain times of clock_monotonic_ms(). Such a timer is never early, but it stands still while the
+ * machine is suspended. Only the arbiter may allow that: its late timer delays a vote, whereas a node's would
+ * keep a vote or a ring beyond its end.
+ */
+void loop_timer_allow_fallback(void);
 
 /* Creates a timer in the loop, which is not set yet. Q_ERR_IO: errno says why. */
 enum q_err loop_timer_open(struct loop_timer *timer, qb_loop_t *loop, enum qb_loop_priority priority,

@@ -57,6 +57,15 @@ static bool is_loopback(const struct sockaddr *address)
                                           : ntohl(four->sin_addr.s_addr) >> 24 == 127;
 }
 
+/* Limits what the kernel queues for a client. Before Linux 3.12, only the whole send buffer has a limit. */
+static bool limit_unsent(int fd)
+{
+    const int size = UNSENT_MAX;
+
+    return setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &size, sizeof(size)) == 0 ||
+           setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &size, sizeof(size)) == 0;
+}
+
 /* A listening socket; -1: the error has been printed. */
 static int open_listener(const struct options *options)
 {
@@ -66,7 +75,7 @@ static int open_listener(const struct options *options)
     bool in_brackets = options->listen[0] == '[' && colon != NULL && colon[-1] == ']';
     struct addrinfo *found = NULL;
     char host[64], what[128];
-    int fd = -1, on = 1, unsent = UNSENT_MAX;
+    int fd = -1, on = 1;
     uint64_t port;
 
     snprintf(what, sizeof(what), "Cannot listen on %s", options->listen);
@@ -84,8 +93,7 @@ static int open_listener(const struct options *options)
                           "that, add --public");
     }
     fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
-                    setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent)) != 0 ||
+    if (fd >= 0 && (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 || !limit_unsent(fd) ||
                     bind(fd, found->ai_addr, found->ai_addrlen) != 0 || listen(fd, SOMAXCONN) != 0)) {
         close(fd);
         fd = -1;
