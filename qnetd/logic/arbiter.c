@@ -106,6 +106,7 @@ static enum q_err restore_grants(struct arbiter *a, struct cluster *cluster,
     for (uint32_t i = 0; i < record->holder_count && err == Q_OK && !MUTATION(expiring_grants); i++)
         err = restore_holder(a, cluster, &record->holders[i]);
     cluster->record.is_written = err == Q_OK;
+    cluster->record.stored_count = record->holder_count;
     return err;
 }
 

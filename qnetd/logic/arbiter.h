@@ -198,6 +198,8 @@ struct arbiter_action {
     int priority;        /* NOTE, CLOSE: of syslog(3) */
     enum arbiter_note_kind kind;
     uint32_t node_id; /* NOTE: 0 if not about a node */
+    /* PERSIST: the stored record covers every grant too, so it can still be trusted if this write fails. */
+    bool is_rewrite;
 };
 
 /* ---- the machine --------------------------------------------------------------------------------------- */

@@ -158,6 +158,11 @@ struct cluster_record {
     struct cluster *next_due;
     uint64_t generation; /* of the newest PERSIST */
     uint64_t retry_ms;   /* a failed PERSIST is tried again then */
+    /* The stored record names so many holders, and the newest PERSIST so many. */
+    uint32_t stored_count;
+    uint32_t emitted_count;
+    /* After a failed rewrite, the record is not pruned before this time. */
+    uint64_t prune_from_ms;
     struct node_set active;
     struct node_set config;
     struct cluster_identity identity;

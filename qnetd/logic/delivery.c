@@ -18,8 +18,6 @@
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 
-#define PERSIST_RETRY_MS 1000
-
 /*
  * A confirmed NACK has been cast, but votequorum withdraws the vote only when its own message about it has
  * gone round the ring: not before a new ring has formed, if the old one has just lost a member
@@ -166,10 +164,7 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
     at = MIN(at, cluster->waiting_until_ms);
     if (cluster->phase == CLUSTER_WAITING && grace_end_ms(a, cluster) > a->now_ms)
         at = MIN(at, grace_end_ms(a, cluster));
-    if (cluster->phase == CLUSTER_PERSISTING)
-        at = MIN(at, cluster->record.retry_ms);
-    if (cluster->record.incomplete && grace_is_early(a, cluster)) /* then it can be completed */
-        at = MIN(at, grace_end_ms(a, cluster));
+    at = MIN(at, record_deadline_ms(a, cluster));
     deadline_set(&a->deadlines, &cluster->deadline, at);
 }
 
@@ -186,7 +181,7 @@ static bool needs_update(const struct cluster *cluster, const struct member *mem
     return member->vote.extended_s != extended_offer_s(member) || (member->has_lease && has_old_reason);
 }
 
-/* Ends every change to a cluster: updates extended leases, the agreement and their record, and the timer. */
+/* Ends every change to a cluster: updates extended leases, the agreement, both records and the timer. */
 static void conclude(struct arbiter *a, struct cluster *cluster)
 {
     extended_plan(a, cluster);
@@ -196,6 +191,7 @@ static void conclude(struct arbiter *a, struct cluster *cluster)
     agreement_negotiate(a, cluster);
     stale_follow_winner(a, cluster);
     durable_update(a, cluster);
+    record_prune(a, cluster);
     extended_announce(a, cluster);
     services_announce(a, cluster);
     presence_announce(a, cluster);
@@ -286,13 +282,15 @@ void delivery_finish_step(struct arbiter *a)
 void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t generation,
                            enum arbiter_persist_result result)
 {
-    if (!record_on_persisted(cluster, generation, result))
+    if (!record_on_persisted(a, cluster, generation, result))
         return;
     if (a->settings.shared)
         durable_on_written(a, cluster, result == ARBITER_PERSIST_DONE);
     if (cluster->phase != CLUSTER_PERSISTING) {
         if (a->settings.shared)
             delivery_evaluate(a, cluster);
+        else
+            conclude(a, cluster);
         return;
     }
     if (result == ARBITER_PERSIST_FAILED) {
@@ -635,6 +633,8 @@ void delivery_on_confirmation(struct arbiter *a, struct session *session, uint32
     end_of_vote(member);
     if (session->cluster->phase == CLUSTER_WAITING)
         delivery_evaluate(a, session->cluster);
+    else
+        record_prune(a, session->cluster);
 }
 
 void delivery_on_inquorate(struct arbiter *a, struct session *session)
@@ -644,6 +644,8 @@ void delivery_on_inquorate(struct arbiter *a, struct session *session)
     end_of_vote(session->member);
     if (session->cluster->phase == CLUSTER_WAITING)
         delivery_evaluate(a, session->cluster);
+    else
+        record_prune(a, session->cluster);
 }
 
 /*

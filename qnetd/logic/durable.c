@@ -119,6 +119,8 @@ void durable_on_written(struct arbiter *a, struct cluster *cluster, bool ok)
     durable->retry_ms = a->now_ms + RETRY_MS;
     for (struct member *m = cluster->members; m != NULL && ok; m = m->next)
         m->grant.saved_s = m->grant.saving_s;
+    if (durable_is_current(cluster)) /* no ACK waits for a later write */
+        durable->awaited_until_ms = 0;
 }
 
 enum q_err durable_restore(struct arbiter *a, struct cluster *cluster, const struct grant_record *record)

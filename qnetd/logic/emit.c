@@ -92,7 +92,10 @@ static struct arbiter_action *add_record(struct arbiter *a, enum arbiter_action_
 
 void emit_persist(struct arbiter *a, const struct cluster *cluster, const struct grant_record *record)
 {
-    add_record(a, ARBITER_ACT_PERSIST, cluster, record)->generation = cluster->record.generation;
+    struct arbiter_action *action = add_record(a, ARBITER_ACT_PERSIST, cluster, record);
+
+    action->generation = cluster->record.generation;
+    action->is_rewrite = cluster->record.is_written;
 }
 
 void emit_save(struct arbiter *a, const struct cluster *cluster, const struct grant_record *record)

@@ -262,6 +262,8 @@ uint64_t grace_end_ms(const struct arbiter *a, const struct cluster *cluster);
 
 /* ---- record.c: what must be on disk before ACKs leave ---- */
 
+#define PERSIST_RETRY_MS 1000
+
 /* Returns whether the newest record, written or only emitted, has all that a restart needs to know. */
 bool record_is_in_place(const struct arbiter *a, const struct cluster *cluster);
 bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster);
@@ -270,12 +272,17 @@ bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster)
  * since its answer releases ACKs, and a reply of this step that says "wait" must not overtake them.
  */
 void record_begin(struct arbiter *a, struct cluster *cluster);
-/* Has the record written again after the step, as its durable part has changed. For settings.shared. */
+/* Has the record written again after the step, with no new grant in it. No ACK waits for that. */
 void record_refresh(struct arbiter *a, struct cluster *cluster);
-/* Emits it, at the end of the step. */
+/* Refreshes the record if it names a node whose grant has wholly ended. */
+void record_prune(struct arbiter *a, struct cluster *cluster);
+/* Emits the record, at the end of the step. */
 void record_emit(struct arbiter *a, struct cluster *cluster);
-/* Takes the answer to PERSIST. Returns false if it is for an earlier record than the newest. */
-bool record_on_persisted(struct cluster *cluster, uint64_t generation, enum arbiter_persist_result result);
+/* Takes the answer to PERSIST. Returns false if that record has been replaced or removed since. */
+bool record_on_persisted(const struct arbiter *a, struct cluster *cluster, uint64_t generation,
+                         enum arbiter_persist_result result);
+/* Returns when the record may have to be written again; may be ARBITER_NEVER. */
+uint64_t record_deadline_ms(const struct arbiter *a, const struct cluster *cluster);
 
 /* ---- arrival.c: which of several returning nodes comes first ---- */
 

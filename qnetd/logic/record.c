@@ -3,6 +3,11 @@
  * Builds the record that must be stored before ACKs are sent: the nodes that will hold a grant, how long each
  * could use it after the arbiter dies, and the active partition. This file tracks what the newest record
  * says, whether or not it has been written yet. delivery.c decides when a new one is needed.
+ *
+ * A restart gives every recorded node its whole lease again. If the record still named a node whose grant
+ * ended long ago, the winners would wait for that lease, and lose quorum meanwhile. So the record is pruned:
+ * it is rewritten without the grants that have wholly ended. Nothing else in it changes, so the stored record
+ * covers every grant whether that write succeeds, fails or hangs, and no ACK waits for it.
  */
 #include <stdlib.h>
 #include <sys/param.h>
@@ -75,6 +80,27 @@ void record_begin(struct arbiter *a, struct cluster *cluster)
     record_refresh(a, cluster);
 }
 
+void record_prune(struct arbiter *a, struct cluster *cluster)
+{
+    const struct cluster_record *record = &cluster->record;
+    uint32_t holder_count = 0;
+
+    /* A decision under way may soon need a record, and etcd takes one write of a cluster at a time. */
+    if (cluster->phase != CLUSTER_SETTLED && cluster->phase != CLUSTER_EMPTY)
+        return;
+    if (!record->is_written || record->in_flight || a->now_ms < record->prune_from_ms)
+        return;
+    for (struct member *m = cluster->members; m != NULL; m = m->next) {
+        /* A connected node of the active partition stays, so that it can regain the vote without a write. */
+        if (m->grant.state == GRANT_NONE && !node_set_has(&record->active, m->node_id))
+            m->grant.recorded_lease_ms = 0;
+        if (m->grant.recorded_lease_ms > 0)
+            holder_count++;
+    }
+    if (holder_count < record->stored_count)
+        record_refresh(a, cluster);
+}
+
 /* From now on, the record is to say what the verdict in force requires. */
 static void take_verdict(struct arbiter *a, struct cluster *cluster)
 {
@@ -93,8 +119,8 @@ void record_emit(struct arbiter *a, struct cluster *cluster)
 
     if (cluster->phase == CLUSTER_PERSISTING)
         take_verdict(a, cluster);
-    else if (!a->settings.shared)
-        return; /* the verdict has changed since record_begin */
+    else if (!a->settings.shared && !cluster->record.is_written)
+        return; /* the verdict has changed since record_begin, or the record has been removed */
     record.active = cluster->record.active;
     record.config = cluster->record.config;
     record.identity = cluster->record.identity;
@@ -112,15 +138,38 @@ void record_emit(struct arbiter *a, struct cluster *cluster)
         durable_add_to(a, cluster, &record);
     emit_persist(a, cluster, &record);
     cluster->record.in_flight = true;
+    cluster->record.emitted_count = record.holder_count;
     free(record.holders);
     free(record.extended);
 }
 
-bool record_on_persisted(struct cluster *cluster, uint64_t generation, enum arbiter_persist_result result)
+bool record_on_persisted(const struct arbiter *a, struct cluster *cluster, uint64_t generation,
+                         enum arbiter_persist_result result)
 {
-    if (generation != cluster->record.generation)
+    struct cluster_record *record = &cluster->record;
+
+    if (generation != record->generation || !record->in_flight)
         return false;
-    cluster->record.in_flight = false;
-    cluster->record.is_written = result == ARBITER_PERSIST_DONE;
+    record->in_flight = false;
+    if (result == ARBITER_PERSIST_DONE) {
+        record->is_written = true;
+        record->stored_count = record->emitted_count;
+        record->prune_from_ms = 0;
+    } else if (record->is_written) {
+        record->prune_from_ms = a->now_ms + PERSIST_RETRY_MS;
+    }
     return true;
+}
+
+uint64_t record_deadline_ms(const struct arbiter *a, const struct cluster *cluster)
+{
+    uint64_t at = ARBITER_NEVER;
+
+    if (cluster->phase == CLUSTER_PERSISTING)
+        at = cluster->record.retry_ms;
+    if (cluster->record.prune_from_ms > a->now_ms)
+        at = MIN(at, cluster->record.prune_from_ms);
+    if (cluster->record.incomplete && grace_is_early(a, cluster)) /* then it can be completed */
+        at = MIN(at, grace_end_ms(a, cluster));
+    return at;
 }

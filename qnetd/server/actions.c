@@ -292,9 +292,12 @@ static void carry_out_persist(struct server_actions *actions, const struct actio
     struct arbiter_event event = {
         .type = ARBITER_EV_PERSISTED,
         .u.persisted = {.cluster_id = action->cluster_id, .generation = action->generation}};
+    const uint8_t *bytes = actions_bytes(list, action->data);
 
-    event.u.persisted.result =
-        state_dir_persist(actions->state, name, actions_bytes(list, action->data), action->data.size);
+    if (action->is_rewrite)
+        event.u.persisted.result = state_dir_rewrite(actions->state, name, bytes, action->data.size);
+    else
+        event.u.persisted.result = state_dir_persist(actions->state, name, bytes, action->data.size);
     queue_event(actions, &event);
 }
 

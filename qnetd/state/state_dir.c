@@ -349,6 +349,18 @@ enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wi
     return revoke_trust(state);
 }
 
+enum arbiter_persist_result state_dir_rewrite(struct state_dir *state, struct wire_bytes cluster_name,
+                                              const uint8_t *bytes, size_t size)
+{
+    char name[STATE_DIR_NAME_SIZE];
+
+    record_file_name(cluster_name, name);
+    if (file_replace(state->fd, name, TEMPORARY_NAME, bytes, size))
+        return ARBITER_PERSIST_DONE;
+    log_line(LOG_DEBUG, "Cannot rewrite %s/%s: %s", state->path, name, strerror(errno));
+    return ARBITER_PERSIST_FAILED;
+}
+
 void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name)
 {
     char name[STATE_DIR_NAME_SIZE];

@@ -6,7 +6,7 @@
  *  - The marker was written during this boot.
  *  - The lock file is exactly as the marker's writer left it, so no other arbiter has run since.
  *  - The writer was alive more recently than a vote can last.
- *  - The writer knew all grants itself, and could write every record.
+ *  - The writer knew all grants itself, and could record every one.
  *
  * Otherwise the arbiter starts with a grace period, which only costs time. If the writer was itself in a
  * grace period, that period continues; a restart does not extend it.
@@ -73,6 +73,10 @@ void state_dir_restore(struct state_dir *state, state_dir_record_fn on_record, v
 enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wire_bytes cluster_name,
                                               const uint8_t *bytes, size_t size);
 void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name);
+
+/* Carries out an ARBITER_ACT_PERSIST with is_rewrite. After a failure, the old record is still trusted. */
+enum arbiter_persist_result state_dir_rewrite(struct state_dir *state, struct wire_bytes cluster_name,
+                                              const uint8_t *bytes, size_t size);
 
 /* Notes in the marker that this arbiter is alive, and notices if the marker has been deleted. */
 void state_dir_touch(struct state_dir *state);

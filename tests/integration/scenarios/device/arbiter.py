@@ -3,6 +3,8 @@
 exits.
 """
 
+import json
+
 from lab.arbiter import ARBITER_NUMBER
 from lab.names import Names
 from lab.our_device import (
@@ -42,6 +44,30 @@ def device_arbiter_restarted(lab):
     cluster.wait_votes({1: "ACK", 2: "NACK"})
     cluster.check_quorate_since([1], start)
     check_no_overlap(lab)
+
+
+@scenario(ANY_CORE)
+def device_last_node_rides_out_restart(lab):
+    """Under lms, two of three nodes lose power in turn. After their grants have ended, the arbiter is killed and
+    restarted: the last node keeps quorum."""
+    arbiter, cluster = our_cluster(lab, nodes=3, algorithm="lms")
+    cluster.nodes[3].power_off()
+    cluster.wait_quorate([1, 2])
+    cluster.wait_votes({1: "ACK", 2: "ACK"})
+    cluster.nodes[2].power_off()
+    cluster.wait_quorate([1])
+
+    def only_one_grant_is_left():
+        (listed,) = json.loads(arbiter.tool("-l", "--format=json").out)["clusters"]
+        return [node["node_id"] for node in listed["nodes"]] == [1]
+
+    wait_for("the end of node 2's grant", only_one_grant_is_left, 60)
+    start = now_ns()
+    arbiter.kill()
+    arbiter.start()
+    cluster.wait_votes({1: "ACK"})
+    cluster.hold("the lease from before the restart runs out", [1], (DEFAULT_LEASE_MS + HOLD_MS) / 1000)
+    cluster.check_quorate_since([1], start)
 
 
 @scenario(ANY_CORE)
