@@ -198,11 +198,16 @@ static void test_mutation_from(const char *mutation, enum sim_cores cores, uint6
     run_mutation(mutation, &campaign);
 }
 
-static void test_several_mutation(const char *mutation, uint64_t within)
+static void test_several_mutation_from(const char *mutation, uint64_t first, uint64_t last)
 {
-    struct campaign campaign = {.first = 1, .last = within, .cores = CORES_MODELLED, .several = true};
+    struct campaign campaign = {.first = first, .last = last, .cores = CORES_MODELLED, .several = true};
 
     run_mutation(mutation, &campaign);
+}
+
+static void test_several_mutation(const char *mutation, uint64_t within)
+{
+    test_several_mutation_from(mutation, 1, within);
 }
 
 static void test_halves_mutation(const char *mutation, uint64_t first)
@@ -237,12 +242,12 @@ static void test_halves_mutations(void)
     test_halves_mutation("not_recorded", 1);
     test_halves_mutation("short_grace", 1);
     test_halves_mutation("stale_record", 1);
-    test_halves_mutation("agreed_with_one", 3238);
+    test_halves_mutation("agreed_with_one", 3366);
     test_halves_mutation("without_agreement", 1);
     test_halves_mutation("reduced_unconfirmed", 1);
-    test_halves_mutation("any_confirmation", 1149);
+    test_halves_mutation("any_confirmation", 2393);
     test_halves_mutation("not_renewed", 1);
-    test_halves_mutation("not_relayed", 1);
+    test_halves_mutation("not_relayed", 2573);
     test_halves_mutation("overlap_waits", 1);
     test_halves_mutation("instant_withdrawal", 1);
     test_halves_mutation("partner_forgotten", 1);
@@ -252,8 +257,8 @@ static void test_halves_mutations(void)
     test_halves_mutation("promise_ignored", 1);
     test_halves_mutation("promise_in_memory", 1);
     test_halves_mutation("elected_early", 1);
-    test_halves_mutation("keeps_own_election", 2008);
-    test_halves_mutation("any_promise", 1439);
+    test_halves_mutation("keeps_own_election", 2138);
+    test_halves_mutation("any_promise", 1595);
     test_halves_mutation("arbiter_ends_promise", 1);
     test_stale_mutation("no_growth", 1);
     test_stale_mutation("shrinks_at_once", 1);
@@ -274,6 +279,10 @@ static void test_mutations(bool is_short)
     test_mutation("quarantine", 1000, false);
     test_mutation("accounted", 1000, false);
     test_mutation("persist_first", 1000, false);
+    test_mutation_from("never_pruned", CORES_MODELLED, 2820, 30000, false);
+    test_mutation("pruned_at_departure", 200, false);
+    test_mutation("pruned_before_withdrawal", 1000, false);
+    test_mutation("pruned_before_extended_end", 1000, false);
     test_mutation("echo_pacing", 200, false);
     test_mutation("lease_end", 200, false);
     test_mutation("stale_ring", 200, false);
@@ -291,7 +300,6 @@ static void test_mutations(bool is_short)
     test_core_mutation("stale_poll", 200);
     if (!is_short) {
         test_halves_mutations();
-        test_several_mutation("overtaking", 1000);
         test_several_mutation("unanswered", 1000);
         test_several_mutation("former_stream", 1000);
         test_core_mutation("parting", 400);
@@ -299,6 +307,7 @@ static void test_mutations(bool is_short)
         test_core_mutation("device_gone", 1000);
         test_core_mutation("consensus_wait", 2000);
         /* One seed in thousands shows these: the search begins where it last found one. */
+        test_several_mutation_from("overtaking", 5807, 30000);
         test_mutation_from("told_ring", CORES_MODELLED, 12235, 30000, false);
         test_mutation_from("lease_start", CORES_MODELLED, 11061, 30000, true);
         test_mutation("lease_end", 1000, true);

@@ -9,6 +9,7 @@
 #include "qnetd/logic/grant_record.h"
 #include "tests/sim/cluster/campaign.h"
 #include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/check_restart.h"
 #include "tests/sim/cluster/disk.h"
 #include "tests/sim/cluster/owner_host.h"
 #include "tests/sim/cluster/scenario_halves.h"
@@ -265,7 +266,7 @@ static bool persist(struct arbiter_host *host, const struct arbiter_action *acti
     assert(index >= 0);
     if (prng_chance(&host->world->prng, host->persist_fail_permille)) {
         result = ARBITER_PERSIST_FAILED;
-    } else if (prng_chance(&host->world->prng, host->persist_volatile_permille)) {
+    } else if (!action->is_rewrite && prng_chance(&host->world->prng, host->persist_volatile_permille)) {
         result = ARBITER_PERSIST_VOLATILE;
         host->disk_complete = false;
         host->disk_volatile = true;
@@ -534,6 +535,7 @@ void arbiter_host_step(struct arbiter_host *host, struct arbiter_event *event, c
     if (campaign_mutation() == NULL) {
         arbiter_check(host->arbiter); /* a broken rule is for our own checkers to find */
     }
+    check_restart(host, event);
     for (size_t i = 0; i < host->actions.count; i++) {
         const struct arbiter_action *action = actions_at(&host->actions, i);
 

@@ -84,6 +84,10 @@ static const struct {
     {"late_handback", MUTATION_late_handback},
     {"primary_hands_back", MUTATION_primary_hands_back},
     {"one_hands_back", MUTATION_one_hands_back},
+    {"never_pruned", MUTATION_never_pruned},
+    {"pruned_at_departure", MUTATION_pruned_at_departure},
+    {"pruned_before_withdrawal", MUTATION_pruned_before_withdrawal},
+    {"pruned_before_extended_end", MUTATION_pruned_before_extended_end},
 };
 
 bool campaign_mutate(const char *name)
@@ -424,6 +428,7 @@ static void print_counts(const struct campaign *campaign)
         [COUNT_STALE] = "a stale node refused",
         [COUNT_HANDED_BACK] = "the current nodes handed back",
         [COUNT_CONFIRMED_OFF] = "a node confirmed to be off",
+        [COUNT_RESUMED] = "the only holders back after a restart",
     };
 
     for (unsigned i = 0; i < COUNT_KINDS; i++) {

@@ -27,7 +27,8 @@ enum kind {
     KIND_PARTITION, /* the arbiter dies while it decides a fresh split */
     KIND_RESTART,   /* it is restarted during a settled split, and dies again while it decides that */
     KIND_UNDERDOG,  /* the same, where the side that holds the votes would lose the tie-breaker */
-    KIND_RIDE /* it is restarted twice in quick succession during a settled split: nobody is to notice */
+    KIND_RIDE, /* it is restarted twice in quick succession during a settled split: nobody is to notice */
+    KIND_LAST  /* the same, after the other nodes have crashed in turn and their grants have ended */
 };
 
 static const struct family {
@@ -67,7 +68,15 @@ static const struct family {
     {"S4 two against two, lms, our agent, real core", KIND_PARTITION, 4, WIRE_ALGORITHM_LMS, true, true},
     {"quick restarts pass unnoticed, ffsplit, our agent, real core", KIND_RIDE, 4, WIRE_ALGORITHM_FFSPLIT,
      true, true},
+    {"the last of three rides out restarts, lms", KIND_LAST, 3, WIRE_ALGORITHM_LMS, true, false},
+    {"the last of four rides out restarts, lms", KIND_LAST, 4, WIRE_ALGORITHM_LMS, true, false},
+    {"the last of three rides out restarts, lms, real core", KIND_LAST, 3, WIRE_ALGORITHM_LMS, true, true},
 };
+
+static bool is_ride(const struct family *family)
+{
+    return family->kind == KIND_RIDE || family->kind == KIND_LAST;
+}
 
 /* One run. Times are virtual. */
 struct run {
@@ -85,7 +94,7 @@ struct run {
     uint64_t next_return_ms;
     uint64_t good_since_ms;
     const struct node *holder; /* who must be served first after the restart; NULL: anybody */
-    const struct node *rider;  /* KIND_RIDE: one of those who depend on the vote */
+    const struct node *rider;  /* in a ride: one of those who depend on the vote */
 };
 
 static struct sim_cluster *cluster_of(const struct run *run)
@@ -155,7 +164,7 @@ static void on_crash(struct run *run)
     if (world->last_ack != NULL && run->testing && ledger_in_force(world->last_ack)) {
         run->holder = world->last_ack;
     }
-    if (run->family->kind != KIND_RIDE) {
+    if (!is_ride(run->family)) {
         hold_all(run);
     }
 }
@@ -166,7 +175,7 @@ static void check_ride(struct run *run)
     for (unsigned i = 0; i < run->family->nodes; i++) {
         const struct node *node = &cluster_of(run)->nodes[i];
 
-        if (node->color == run->rider->color && !node_serves(node)) {
+        if (node->up && node->color == run->rider->color && !node_serves(node)) {
             world_fail(run->world, "RIDE", "node %u loses quorum by a quick restart of the arbiter",
                        node->id);
         }
@@ -213,7 +222,7 @@ static bool run_until_good(struct run *run, uint32_t quiet_ms)
             on_crash(run);
         }
         check_first_served(run);
-        if (run->testing && run->family->kind == KIND_RIDE) {
+        if (run->testing && is_ride(run->family)) {
             check_ride(run);
         }
         if (run->good_since_ms != 0 && world->now_ms >= run->good_since_ms + quiet_ms) {
@@ -275,6 +284,28 @@ static void reach_again(struct run *run)
     }
 }
 
+static bool settle_split(struct run *run)
+{
+    split(run);
+    if (!run_until_good(run, 6 * TIMEOUT_MS)) {
+        return false;
+    }
+    reach_again(run);
+    return run_until_good(run, 6 * TIMEOUT_MS);
+}
+
+/* Crashes all nodes but the first, and lets each one's grant end. */
+static bool crash_in_turn(struct run *run)
+{
+    for (unsigned i = run->family->nodes - 1; i > 0; i--) {
+        node_crash(&cluster_of(run)->nodes[i]);
+        if (!run_until_good(run, 6 * TIMEOUT_MS)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void begin_test(struct run *run)
 {
     struct arbiter_host *host = &run->world->hosts[0];
@@ -283,7 +314,7 @@ static void begin_test(struct run *run)
     run->base_points = host->points;
     run->world->healed_ms = run->world->now_ms;
     run->world->last_ack = NULL;
-    host->restart_ms = run->family->kind == KIND_RIDE ? QUICK_RESTART_MS : RESTART_MS;
+    host->restart_ms = is_ride(run->family) ? QUICK_RESTART_MS : RESTART_MS;
     host->crash_kind = run->crash_kind;
     host->crash_at_point = run->point > 0 ? host->points + run->point : 0;
 }
@@ -301,12 +332,7 @@ static bool run_case(struct run *run, bool tracing)
     if (restart) {
         const struct node *holder;
 
-        split(run);
-        if (!run_until_good(run, 6 * TIMEOUT_MS)) {
-            return false;
-        }
-        reach_again(run);
-        if (!run_until_good(run, 6 * TIMEOUT_MS)) {
+        if (!(run->family->kind == KIND_LAST ? crash_in_turn(run) : settle_split(run))) {
             return false;
         }
         run->rider = holder = world->last_ack;
@@ -394,7 +420,7 @@ void canon_run_one(size_t index, unsigned stride, struct canon_result *result)
 {
     static struct world world;
     struct run run = {.world = &world, .family = &families[index]};
-    bool ride = families[index].kind == KIND_RIDE; /* everybody comes back when it likes */
+    bool ride = is_ride(&families[index]); /* everybody comes back when it likes */
     uint64_t turn = 0;
 
     memset(result, 0, sizeof *result);

@@ -252,6 +252,21 @@ struct cluster_data {
     bool is_protected; /* "stale_node: wait" has come into force, and there has been no doubt since */
 };
 
+/* What the arbiter that served a cluster last has left to its successor (check_restart.h). */
+struct cluster_restart {
+    const struct arbiter_host *host;
+    uint32_t life;
+    /* The newest record names these nodes. */
+    node_mask recorded;
+    /* The newest write of the record has failed. */
+    bool write_failed;
+    /* Only the nodes of this ring had grants, and the record was stored. Otherwise `holders` is 0. */
+    node_mask holders;
+    struct wire_ring_id ring;
+    /* A new arbiter has started, and has yet to serve the holders. */
+    bool is_returning;
+};
+
 struct node_disk {
     struct agent_stored stored;
     struct agent_stored storing; /* of the newest write */
@@ -397,6 +412,7 @@ struct sim_cluster {
     uint32_t election_delay_ms;
     uint32_t group_late_permille;
     struct cluster_data data;
+    struct cluster_restart restart;
     struct lan lan;
     node_mask client_nodes; /* those with a client of process groups, if they run the real core */
     bool reformed;          /* real cores were one ring when it was looked at last */
@@ -510,6 +526,7 @@ enum sim_count {
     COUNT_DISK_RESET,
     COUNT_STALE,       /* a node was refused that lacked a protected write */
     COUNT_HANDED_BACK, /* a winner that was shut down at once had to hand the earlier current nodes back */
+    COUNT_RESUMED,     /* RESUME applied to a restart or a takeover */
     COUNT_KINDS
 };
 

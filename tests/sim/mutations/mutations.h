@@ -101,6 +101,12 @@ enum {
     MUTATION_late_handback,
     MUTATION_primary_hands_back,
     MUTATION_one_hands_back,
+
+    /* record.patch */
+    MUTATION_never_pruned,
+    MUTATION_pruned_at_departure,
+    MUTATION_pruned_before_withdrawal,
+    MUTATION_pruned_before_extended_end,
 };
 
 /* For lease_on_disk: the end of the extended lease that the starting device held before. */
