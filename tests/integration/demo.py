@@ -8,6 +8,7 @@ that it never hides a failure.
 """
 
 import argparse
+import contextlib
 import os
 import pathlib
 import re
@@ -118,32 +119,44 @@ def tell_story(lab, screen):
     screen.line("To watch the daemons at work, run sudo make demo TIMELINE=ours, or TIMELINE=upstream.")
 
 
-def inside(scratch, flavour):
-    """Run the cluster's demo in a sandbox, and return the exit status."""
-    isolate.enter()
-    screen = demo_timeline.Screen()
-    mix = Mix("demo", flavour, flavour, flavour) if flavour else QUICK_START
-    try:
-        runner.prepare(scratch, flavour or "ours")
-        with runner.make_lab(scratch, "lab", mix) as lab:
-            if flavour:
-                demo_timeline.perform(lab, screen, flavour)
-            else:
-                tell_story(lab, screen)
-    except (Failure, OSError) as failure:
-        screen.line(f"The demo has failed: {failure}", "bad")
-        return 1
-    return 0
-
-
 def show_logs(scratch):
     """Print the first errors in each daemon's log, since later ones follow from those, or else the end of the log."""
     for path in sorted([*scratch.glob("*.log"), *scratch.glob("lab/*/output/*"), *scratch.glob("lab/*/log/**/*.log")]):
         lines = path.read_text(errors="replace").splitlines()
         errors = [line for line in lines if _COMPLAINT.search(line)]
-        if lines and "watcher" not in path.name:
+        if lines and path.stem != "watch":  # the lab's own record of quorum
             print(f"\n{path.relative_to(scratch)}:", *(errors[:_LINES_PER_LOG] or lines[-_LINES_PER_LOG:]), sep="\n  ")
-    print(f"\nThe whole logs are in {scratch}")
+
+
+def attempt(scratch, demo):
+    """Call `demo(screen)`, and return the exit status. A failure is shown with the logs."""
+    screen = demo_timeline.Screen()
+    try:
+        demo(screen)
+    except (Failure, OSError) as failure:
+        show_logs(scratch)
+        screen.line(f"\nThe demo has failed: {failure}", "bad")
+        screen.line(f"The whole logs are in {scratch}")
+        return 1
+    return 0
+
+
+def inside(scratch, flavour):
+    """Run the cluster's demo in a sandbox, and return the exit status."""
+    isolate.enter()
+    # The lab outlives the attempt, because killing its daemons would fill their logs with misleading errors.
+    with contextlib.ExitStack() as stack:
+
+        def demo(screen):
+            runner.prepare(scratch, flavour or "ours")
+            mix = Mix("demo", flavour, flavour, flavour) if flavour else QUICK_START
+            lab = stack.enter_context(runner.make_lab(scratch, "lab", mix))
+            if flavour:
+                demo_timeline.perform(lab, screen, flavour)
+            else:
+                tell_story(lab, screen)
+
+        return attempt(scratch, demo)
 
 
 def cluster_lacks(build):
@@ -169,7 +182,7 @@ def main():
     try:
         if lacking:
             print(f"This shows the arbiter alone, because a real cluster needs {lacking}.")
-            status = demo_arbiter.run(scratch, demo_timeline.Screen())
+            status = attempt(scratch, lambda screen: demo_arbiter.run(scratch, screen))
         else:
             status = subprocess.call([sys.executable, __file__, *sys.argv[1:], "--inside", scratch])
     except KeyboardInterrupt:
@@ -178,8 +191,6 @@ def main():
         return 130
     if status == 0:
         shutil.rmtree(scratch)
-    else:
-        show_logs(scratch)
     return status
 
 

@@ -15,7 +15,7 @@ import time
 
 from lab import qnet
 from lab.programs import program
-from lab.wait import Failure, check, check_equal, wait_for
+from lab.wait import check, check_equal, wait_for
 
 _LOOPBACK = "127.0.0.1"
 _WAIT_S = 60
@@ -162,11 +162,6 @@ def perform(screen, arbiter):
 
 
 def run(scratch, screen):
-    """Run the demo with its files in `scratch`, and return the exit status."""
-    try:
-        with Arbiter(scratch) as arbiter:
-            perform(screen, arbiter)
-    except (Failure, OSError) as failure:
-        screen.line(f"The demo has failed: {failure}", "bad")
-        return 1
-    return 0
+    """Run the demo with its files in `scratch`. Raises `Failure` if a vote is wrong."""
+    with Arbiter(scratch) as arbiter:
+        perform(screen, arbiter)
