@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import re
 import tempfile
 
 SRC = pathlib.Path(__file__).resolve().parents[1]
@@ -11,8 +12,14 @@ UPSTREAM = BUILD / "upstream" if (BUILD / "upstream").is_dir() else SRC / "build
 """Where .ci/packages has unpacked upstream's daemons, laid out like a root directory. All builds share it."""
 
 
-def use_executable_tmpdir():
-    """Point TMPDIR into the build if it is mounted with noexec, because the tests and the demo put programs there."""
+def prepare_environment():
+    """Keep the user's environment from changing what the tests and the demo do."""
+    for name in list(os.environ):
+        if re.fullmatch(r"QUORATE_.*|COROSYNC_.*|PCMK_.*|CIB_.*|LANGUAGE", name):
+            del os.environ[name]
+    os.environ["LC_ALL"] = "C.UTF-8"
+    os.environ["PATH"] += ":/usr/sbin"  # which a plain `su` leaves out
+    # The tests run programs from their temporary directories.
     if os.statvfs(tempfile.gettempdir()).f_flag & os.ST_NOEXEC:
         (BUILD / "tmp").mkdir(exist_ok=True)
         tempfile.tempdir = os.environ["TMPDIR"] = str(BUILD / "tmp")

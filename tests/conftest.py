@@ -11,7 +11,7 @@ import tempfile
 
 import pytest
 
-from build_info import BUILD, SANITIZED, SRC, use_executable_tmpdir
+from build_info import BUILD, SANITIZED, SRC, prepare_environment
 
 # Every worker imports all tests, so they need a cache. Keep it out of the clone, which may not belong to root.
 sys.pycache_prefix = str(BUILD / "pycache")
@@ -33,7 +33,7 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     os.umask(0o022)
-    use_executable_tmpdir()
+    prepare_environment()
     os.environ.update(Q_BUILD=str(BUILD), Q_SRC=str(SRC), PYTHONDONTWRITEBYTECODE="1")
     if SANITIZED:
         os.environ["Q_SANITIZED"] = "1"

@@ -149,11 +149,11 @@ def test_everything_works_with_umask_077():
 
 
 def test_demo_and_tests_pass_with_a_foreign_environment():
-    """A German desktop behind a proxy, after a plain `su`, whose PATH lacks sbin."""
+    """A German desktop behind a proxy, after a plain `su`, whose PATH lacks sbin, and with the README's variable."""
     install("locales")
     must("localedef -i de_DE -f UTF-8 de_DE.UTF-8")
     proxy = "all_proxy=http://127.0.0.1:9 ALL_PROXY=http://127.0.0.1:9"
-    Clone().assert_demo_and_tests_pass(f"sudo env PATH=$PATH LANG=de_DE.UTF-8 TZ=CET-1CEST COLUMNS=50 {proxy}")
+    Clone().assert_demo_and_tests_pass(f"sudo env PATH=$PATH LANG=de_DE.UTF-8 TZ=CET-1CEST QUORATE_DATA=/x {proxy}")
 
 
 def test_demo_and_tests_pass_with_a_space_in_the_path():

@@ -11,7 +11,6 @@
 Only one lab may exist per sandbox (`isolate.enter()`). Its mix (programs.py) says whose daemons run.
 """
 
-import os
 import pathlib
 import re
 import signal
@@ -452,8 +451,6 @@ class Lab:
         nodes run our device."""
 
     def __enter__(self):
-        for name in ("SSL_CERT_FILE", "http_proxy", "https_proxy", "HTTPS_PROXY"):  # they describe the real machine
-            os.environ.pop(name, None)
         self.scratch.mkdir(parents=True, exist_ok=True)
         self.wires = Wires()
         if self.witness:

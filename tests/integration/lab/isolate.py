@@ -207,6 +207,9 @@ def enter():
     mount(None, "/", None, MS_REC | MS_PRIVATE)
     mount("proc", "/proc", "proc")
     overlay_upstream()
+    for name in list(os.environ):
+        if name.lower().endswith("_proxy") or name == "SSL_CERT_FILE":  # these describe the real machine's network
+            del os.environ[name]
     worker = os.fork()
     if worker != 0:
         _exit_like(_wait_for(worker))

@@ -11,7 +11,7 @@ import shutil
 import subprocess
 import tempfile
 
-from build_info import SRC, UPSTREAM, use_executable_tmpdir
+from build_info import SRC, UPSTREAM, prepare_environment
 
 from . import certs, isolate
 from .cluster import Lab
@@ -77,8 +77,8 @@ def missing(also_unpacked=()):
 
 
 def make_scratch():
-    """A new directory for a run."""
-    use_executable_tmpdir()
+    """Prepare the environment for a run, and return a new directory for it."""
+    prepare_environment()
     return pathlib.Path(tempfile.mkdtemp(prefix="qr-"))
 
 
