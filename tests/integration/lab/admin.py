@@ -136,7 +136,9 @@ def in_turn(nodes, *words, votes, codes=None):
 def _add_units(node, flavour):
     units = root(node, "/run/systemd/system")
     units.mkdir(parents=True, exist_ok=True)
-    (units / "corosync-qdevice.service").write_text(f"[Service]\nExecStart={program('corosync-qdevice', flavour)} -f\n")
+    (units / "corosync-qdevice.service").write_text(
+        f"[Service]\nExecStart='{program('corosync-qdevice', flavour)}' -f\n"
+    )
     (units / "corosync.service").write_text("[Service]\n")
     run(node.host, "/usr/bin/mount", "-t", "tmpfs", "none", "/lib/systemd/system")
     run(node.host, "/usr/bin/mount", "-t", "tmpfs", "none", "/etc/systemd/system")

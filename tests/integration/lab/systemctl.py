@@ -87,7 +87,7 @@ class Unit:
     def command(self, key, values):
         """Its command line; a variable that is not set is nothing, a set one its words."""
         words = []
-        for word in self.one(key).split():
+        for word in shlex.split(self.one(key)):
             words += values.get(word[1:], "").split() if word.startswith("$") else [word]
         return words
 

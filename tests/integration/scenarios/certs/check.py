@@ -109,7 +109,7 @@ def certs_check_of_the_arbiter(lab):
             "-m",
             "/bin/sh",
             "-c",
-            f"mount --bind /etc/corosync/passwd /etc/passwd && exec {program('corosync-qnetd-certutil', 'ours')} -i",
+            f"mount --bind /etc/corosync/passwd /etc/passwd && exec '{program('corosync-qnetd-certutil', 'ours')}' -i",
         ]
     )
     check(

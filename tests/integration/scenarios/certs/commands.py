@@ -519,7 +519,7 @@ def certs_database_of_another_user(lab):
         trace = "/etc/corosync/trace"
         command = (
             f"strace -fo {trace} -e trace=openat,setuid,ioctl -E ASAN_OPTIONS=detect_leaks=0 "
-            f"{program(name, 'ours')} {options}"
+            f"'{program(name, 'ours')}' {options}"
         )
         done = host.run(["/usr/bin/script", "-qec", command, "/dev/null"])
         good = 'of="arbiter"' in done.out if options.endswith("metrics") else done.status == 0

@@ -70,7 +70,7 @@ def restore_under_running_cluster(lab):
     arbiter.stop()
     unit = pathlib.Path(f"/proc/{host.pid}/root/run/systemd/system/corosync-qnetd.service")
     unit.parent.mkdir(parents=True, exist_ok=True)
-    unit.write_text(f"[Service]\nExecStart={program('corosync-qnetd', 'ours')} -f\n", encoding="ascii")
+    unit.write_text(f"[Service]\nExecStart='{program('corosync-qnetd', 'ours')}' -f\n", encoding="ascii")
     run(host, "/usr/bin/mount", "-t", "tmpfs", "none", "/lib/systemd/system")
     run(
         host, "/usr/bin/mount", "--bind", pathlib.Path(isolate.__file__).with_name("systemctl.py"), "/usr/bin/systemctl"

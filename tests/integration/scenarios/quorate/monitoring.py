@@ -307,7 +307,9 @@ def report_without_secrets(lab):
     for node in (cluster.nodes[1], lab.the_arbiter):
         _lay_links(node.host, "/var/log/elsewhere")
         done = node.host.run(
-            ["/usr/bin/sh", "-c", f"cd /var/log && exec {program('quorate/quorate', 'ours')} report"], env=env, ok=True
+            ["/usr/bin/sh", "-c", f"cd /var/log && exec '{program('quorate/quorate', 'ours')}' report"],
+            env=env,
+            ok=True,
         )
         check(not node.host.path("log", "elsewhere").exists(), "the archive was written through a link")
         archives = [path for path in node.host.path("log").glob("quorate-report-*.tar.gz") if not path.is_symlink()]

@@ -707,7 +707,7 @@ def watch_terminal(lab):
     cluster = healthy_cluster(lab)
     host = cluster.nodes[1].host
     watch = host.start(
-        ["/usr/bin/script", "-qec", f"stty cols 90 rows 40; {program('quorate/quorate', 'ours')} watch", "/dev/null"],
+        ["/usr/bin/script", "-qec", f"stty cols 90 rows 40; '{program('quorate/quorate', 'ours')}' watch", "/dev/null"],
         env={"TERM": "xterm", "LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"},
     )
     wait_for("the first screen", lambda: "2 of 2 links up" in _on_screen(watch), _STARTED_S)

@@ -12,7 +12,7 @@ from .. import scenario
 
 def _in_terminal(command, columns, setting):
     """The command line that runs quorate in a terminal of that width."""
-    line = f"stty cols {columns} rows 60; TERM=xterm NO_COLOR= {setting} exec {program('quorate/quorate', 'ours')} --timeout=20 {command}"
+    line = f"stty cols {columns} rows 60; TERM=xterm NO_COLOR= {setting} exec '{program('quorate/quorate', 'ours')}' --timeout=20 {command}"
     return ["/usr/bin/script", "--quiet", "--flush", "--command", line, "/dev/null"]
 
 
