@@ -25,7 +25,7 @@ def port(tmp_path):
         argv = [BUILD / "corosync-qnetd", "-fd", "-s", "off", "-l", HOST, "-p", str(number), "-S", files]
         with subprocess.Popen([*argv, "-S", f"local_socket_file={tmp_path}/s"], stderr=log) as arbiter:
             try:
-                wait_for_log(tmp_path, " started\n")
+                wait_for_log(tmp_path, " started, and listens")
                 yield number
             finally:
                 arbiter.kill()

@@ -153,7 +153,7 @@ def pid_lock(lab):
     cluster = lab.cluster()
     second = arbiter.start_another(["-p", "6000"])
     check_equal(second.wait(_ENDS_AT_ONCE_S), 1, "exit status of the second arbiter")
-    check("nother" in second.text(), f"it says why: {second.text()}")
+    check("runs already" in second.text(), f"it says why: {second.text()}")
     pid = arbiter.host.run(["/usr/bin/cat", "/run/corosync-qnetd/corosync-qnetd.pid"], ok=True).out
     check_equal(pid, f"{arbiter.process.pid}\n", "PID file")
     _split_once(cluster)

@@ -113,7 +113,7 @@ def certs_check_of_the_arbiter(lab):
         ]
     )
     check(
-        result.status == 1 and "Run systemd-sysusers" in result.err, f"-i before the daemon's user is there: {result}"
+        result.status == 1 and "run systemd-sysusers" in result.err, f"-i before the daemon's user is there: {result}"
     )
     check(not seen_from_outside(arbiter, ARBITER_DB).exists(), "nothing was made")
     evidence = wait_finding(machine, "arbiter_store", "quorate restore")["evidence"]
