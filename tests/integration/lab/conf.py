@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """corosync.conf of a cluster under test."""
 
+from __future__ import annotations  # the demo also imports this under Python 3.9
+
 import dataclasses
 
 from .net import Wires
