@@ -189,20 +189,19 @@ def follow(node, finding, start, where=None):
 
 
 def _systemctl(where, words):
-    match words:
-        case ["start", "corosync", *others]:
-            where.start_corosync()
-            if "corosync-qdevice" in others:
-                where.start_device()
-        case ["enable", "--now", "corosync-qdevice"]:
+    if words[:2] == ["start", "corosync"]:
+        where.start_corosync()
+        if "corosync-qdevice" in words:
             where.start_device()
-        case ["restart", "corosync-qdevice"]:
-            where.device.kill()
-            where.start_device()
-        case ["enable", "--now", "corosync-qnetd"]:
-            where.start()
-        case ["restart", "corosync-qnetd"]:
-            where.stop()
-            where.start()
-        case _:
-            raise Failure(f"the lab cannot run systemctl {words}")
+    elif words == ["enable", "--now", "corosync-qdevice"]:
+        where.start_device()
+    elif words == ["restart", "corosync-qdevice"]:
+        where.device.kill()
+        where.start_device()
+    elif words == ["enable", "--now", "corosync-qnetd"]:
+        where.start()
+    elif words == ["restart", "corosync-qnetd"]:
+        where.stop()
+        where.start()
+    else:
+        raise Failure(f"the lab cannot run systemctl {words}")
