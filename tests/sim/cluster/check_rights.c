@@ -57,6 +57,7 @@ void rights_on_sent(const struct conn *conn, const struct wire_message *message)
     ledger->half = node->ledger.membership;
     ledger->ring_seq = node->ledger.ring.seq;
     ledger->ended_life = ledger->superseded_life = 0;
+    ledger->ring_is_gone = false;
     node->world->counts[COUNT_EXTENDED]++;
 }
 
@@ -104,8 +105,12 @@ void rights_on_report(const struct conn *conn)
             continue;
         }
         lease->seconds = 0;
-        if (holder->now_conn == NULL && holder->ring.seq == lease->ring_seq &&
-            mask_count(report->config) == 2 * mask_count(lease->half)) {
+        if (holder->ring.seq != lease->ring_seq ||
+            mask_count(report->config) != 2 * mask_count(lease->half)) {
+            continue;
+        }
+        lease->ring_is_gone = true;
+        if (holder->now_conn == NULL) {
             lease->superseded_life = conn->host->life;
         }
     }
@@ -219,7 +224,7 @@ static bool has_right(const struct node *node)
 static bool is_superseded(const struct node *node)
 {
     return !node->rights.elected && mask_count(node->rights.members) > 1 &&
-           node->ledger.extended.superseded_life != 0;
+           node->ledger.extended.ring_is_gone;
 }
 
 static void check_pair(const struct node *node, const struct node *other)

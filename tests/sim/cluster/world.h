@@ -143,6 +143,8 @@ struct extended_ledger {
     uint32_t waits_for;       /* the node whose lease that VOTE_INFO named as the reason for a NACK */
     uint64_t waits_until_ms;
     bool elected; /* as the node has reported */
+    /* A majority has reported a later ring. Unlike for superseded_life, the holder may still be connected. */
+    bool ring_is_gone;
 };
 
 /* What the arbiter must assume about the vote of one node, derived from the messages alone (check.h). */
