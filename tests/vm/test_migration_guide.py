@@ -5,7 +5,7 @@ import shutil
 from vm.machines import NODES, check, debian_trees, reboot, wait_three_votes
 from vm.test_packages import first_cluster, quorum_throughout
 from vm.test_readme import follow
-from vm.trees import PACKAGES, RELEASE, blocks, say
+from vm.trees import PACKAGES, blocks, say
 
 DROP_IN = "/etc/systemd/system/corosync-qnetd.service.d/network.conf"
 RESTART_ARBITER = "systemctl daemon-reload; systemctl restart corosync-qnetd"
@@ -31,10 +31,10 @@ def migrate_arbiter(arbiter, guide):
 
 def migrate_node(node, guide):
     output = follow(node, "sudo apt install ./node/*.deb")
-    has_started = node.run("systemctl is-active corosync-qdevice")[0] == 0
-    check(has_started == (RELEASE != "bookworm"), "the installation starts the device only on Debian 13", output)
+    has_started = node.run("corosync-qdevice-tool -s --format=json | grep -q weight")[0] == 0
+    check(has_started, "the installation starts our device", output)
     node.must(guide["sh", "purge"].replace("apt purge", "apt purge -y"))
-    node.must("systemctl start corosync-qdevice; corosync-qdevice-tool -s --format=json")
+    node.must("systemctl start corosync-qdevice")
 
 
 def test_migration_guide(make_machines):
