@@ -105,6 +105,42 @@ void q_json_append(json_t **array, json_t *value)
     }
 }
 
+void q_json_set(json_t **object, const char *key, json_t *value)
+{
+    if (json_object_set_new(*object, key, value) != 0) {
+        json_decref(*object);
+        *object = NULL;
+    }
+}
+
+void q_json_set_integer(json_t **object, const char *key, int64_t value)
+{
+    q_json_set(object, key, json_integer(value));
+}
+
+void q_json_set_bool(json_t **object, const char *key, bool value)
+{
+    q_json_set(object, key, json_boolean(value));
+}
+
+void q_json_set_null(json_t **object, const char *key)
+{
+    q_json_set(object, key, json_null());
+}
+
+void q_json_set_text(json_t **object, const char *key, const char *text)
+{
+    q_json_set(object, key, json_string(text));
+}
+
+void q_json_set_text_or_null(json_t **object, const char *key, const char *text)
+{
+    if (text == NULL || text[0] == '\0')
+        q_json_set_null(object, key);
+    else
+        q_json_set_text(object, key, text);
+}
+
 json_t *q_json_time(int64_t wall_ms)
 {
     char text[CLOCK_TEXT_SIZE];

@@ -1,7 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * JSON between daemons, tools and scripts (docs/reference/json.md). Objects are built with Jansson's
- * json_pack.
+ * JSON between daemons, tools and scripts (docs/reference/json.md). Objects are built one member at a time:
+ *
+ *     json_t *node = json_object();
+ *
+ *     q_json_set_integer(&node, "node_id", id);
+ *     q_json_set_text(&node, "name", name);
+ *     q_json_append(&nodes, node);
+ *
+ * A value that could not be built, for lack of memory or because a text is not UTF-8, is NULL. The object or
+ * array that should contain such a value is released and becomes NULL too, and later calls leave it NULL. So
+ * an answer is never partial, and the caller checks only the outermost value.
  */
 #ifndef QUORATE_COMMON_CONTROL_JSON_H
 #define QUORATE_COMMON_CONTROL_JSON_H
@@ -26,11 +35,21 @@ json_t *control_json(const struct control_answer *answer, size_t *budget);
 /* Returns a string member of an object; "" if there is none. */
 const char *q_json_string(const json_t *object, const char *key);
 
-/*
- * Appends a value to *array, and takes it over. Without memory a value is NULL, here and below. As with
- * json_pack, so is then everything that should contain it.
- */
+/* Appends a value to *array. Takes over the caller's reference to the value, even on failure. */
 void q_json_append(json_t **array, json_t *value);
+
+/* Sets a member of *object. Takes over the caller's reference to the value, even on failure. */
+void q_json_set(json_t **object, const char *key, json_t *value);
+void q_json_set_integer(json_t **object, const char *key, int64_t value);
+void q_json_set_bool(json_t **object, const char *key, bool value);
+void q_json_set_null(json_t **object, const char *key);
+
+/* Sets a member of *object to a copy of the text. A NULL text counts as a failure. */
+void q_json_set_text(json_t **object, const char *key, const char *text);
+
+/* Sets a member of *object to a copy of the text, or to null if the text is NULL or empty. */
+void q_json_set_text_or_null(json_t **object, const char *key, const char *text);
+
 json_t *q_json_time(int64_t wall_ms);
 json_t *q_json_time_s(time_t wall_s);
 json_t *q_json_nodes(const struct node_set *nodes);
