@@ -14,16 +14,16 @@
 struct search {
     const struct holders_sources *sources;
     const struct invitation *wanted;
-    struct claim_holders holders;
-    struct claim_record *records;
+    struct name_users holders;
+    struct enrolment_record *records;
     size_t capacity;
     bool is_on_record; /* the name has a certificate, valid or not */
 };
 
 /* The address "::ffff:10.0.0.1:33390" becomes "10.0.0.1", as in the arbiter's roster. */
-static struct claim_record record_of(const struct invitation *one)
+static struct enrolment_record record_of(const struct invitation *one)
 {
-    struct claim_record record = {
+    struct enrolment_record record = {
         .node = one->node, .ring = &one->ring, .identity = one->identity, .invited_ms = one->created_ms};
     const char *from = one->used_from + (strncmp(one->used_from, "::ffff:", 7) == 0 ? 7 : 0);
     const char *port = strrchr(from, ':');
@@ -79,28 +79,30 @@ static void note_devices(struct search *s)
     json_array_foreach(json_object_get(roster, "nodes"), index, node)
     {
         s->holders.is_connected |= json_is_true(json_object_get(node, "connected"));
-        claim_list_add(s->holders.seen_at, q_json_string(node, "address"));
+        enrollee_list_add(s->holders.seen_at, q_json_string(node, "address"));
     }
     /* Upstream's procedure leaves only one copy of a certificate here, which people move to the node. */
     s->holders.has_certificates |= !s->is_on_record && s->holders.seen_at[0] != '\0';
     json_decref(roster);
 }
 
-static enum q_err check_claim(const struct search *s, const struct claim *claim, struct q_failure *why)
+static enum q_err check_enrollee(const struct search *s, const struct enrollee *enrollee,
+                                 struct q_failure *why)
 {
-    const struct claim_record wanted = record_of(s->wanted);
+    const struct enrolment_record wanted = record_of(s->wanted);
     const char *name = s->wanted->cluster;
     struct cluster_identity identity;
     char text[CLUSTER_IDENTITY_TEXT_SIZE];
-    enum claim_verdict verdict = claim_check(claim, &wanted, s->wanted->is_vouched, &s->holders, &identity);
+    enum enrollee_verdict verdict =
+        enrollee_check(enrollee, &wanted, s->wanted->is_vouched, &s->holders, &identity);
 
     cluster_identity_text(&identity, text);
-    if (verdict == CLAIM_OTHER_IDENTITY)
+    if (verdict == ENROLLEE_OTHER_IDENTITY)
         return q_fail(why, Q_ERR_ACCESS,
                       "the code is for another cluster named \"%s\" than the one that this node's peers have "
                       "enrolled in. Invite this node again with --identity=%s",
                       name, text);
-    if (verdict == CLAIM_NAME_TAKEN)
+    if (verdict == ENROLLEE_NAME_TAKEN)
         return q_fail(why, Q_ERR_ACCESS,
                       "a cluster named \"%s\" already uses this arbiter, and this node does not seem to be "
                       "part of it. Two clusters with one name would take each other's vote, so rename this "
@@ -112,7 +114,7 @@ static enum q_err check_claim(const struct search *s, const struct claim *claim,
 }
 
 enum q_err holders_check(const struct holders_sources *sources, const struct invitation *invitation,
-                         const struct claim *claim, struct q_failure *why)
+                         const struct enrollee *enrollee, struct q_failure *why)
 {
     struct search s = {.sources = sources, .wanted = invitation};
     struct invitation *all = NULL;
@@ -127,7 +129,7 @@ enum q_err holders_check(const struct holders_sources *sources, const struct inv
         err = note_invitations(&s, all, why);
     if (err == Q_OK) {
         note_devices(&s);
-        err = check_claim(&s, claim, why);
+        err = check_enrollee(&s, enrollee, why);
     }
     free(s.records);
     invitations_free(all);

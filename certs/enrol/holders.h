@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Keeps a second cluster from enrolling under a name that is in use. It collects the certificates, used
- * invitations and connected devices of that name; certs/logic/claim.h decides. Blocks.
+ * invitations and connected devices of that name; certs/logic/enrollee.h decides. Blocks.
  */
 #ifndef QUORATE_CERTS_ENROL_HOLDERS_H
 #define QUORATE_CERTS_ENROL_HOLDERS_H
@@ -21,6 +21,6 @@ struct holders_sources {
  * out.
  */
 enum q_err holders_check(const struct holders_sources *sources, const struct invitation *invitation,
-                         const struct claim *claim, struct q_failure *why);
+                         const struct enrollee *enrollee, struct q_failure *why);
 
 #endif

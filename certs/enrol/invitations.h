@@ -15,7 +15,7 @@
 #include <openssl/x509.h>
 
 #include "certs/enrol/code.h"
-#include "certs/logic/claim.h"
+#include "certs/logic/enrollee.h"
 #include "certs/logic/revocations.h"
 #include "certs/store/ca.h"
 
@@ -33,13 +33,13 @@ struct invitation {
     char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* "": whichever has the code */
     /* since 1970, after all revocations of that time (certs_ca_now_ms) */
     int64_t created_ms;
-    int64_t expires_s;       /* the first second in which it is not accepted */
-    bool is_vouched;         /* the administrator has named the identity */
-    int64_t used_s;          /* 0: it was not; else the next three are set */
-    struct claim_ring ring;  /* as the node described it */
-    char used_from[64];      /* address and port */
-    X509 *certificate;       /* owned */
-    struct invitation *next; /* in a list */
+    int64_t expires_s;         /* the first second in which it is not accepted */
+    bool is_vouched;           /* the administrator has named the identity */
+    int64_t used_s;            /* 0: it was not; else the next three are set */
+    struct enrollee_ring ring; /* as the node described it */
+    char used_from[64];        /* address and port */
+    X509 *certificate;         /* owned */
+    struct invitation *next;   /* in a list */
 };
 
 void invitation_fini(struct invitation *invitation);

@@ -67,13 +67,13 @@ static void remove_key(struct joining *j)
 
 /* ---- asking -------------------------------------------------------------------------------------------- */
 
-/* One line of JSON, which read_claim() in serve.c reads. */
-static void write_claim(const struct claim *claim, struct q_buf *out)
+/* One line of JSON, which read_enrollee() in serve.c reads. */
+static void write_enrollee(const struct enrollee *enrollee, struct q_buf *out)
 {
-    q_json_write(json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b}", "names", claim->names, "other_names",
-                           claim->other_names, "host_name", claim->host_name, "ring_addresses",
-                           claim->ring.addresses, "ring_key", claim->ring.key, "has_device",
-                           claim->has_device, "is_served", claim->is_served),
+    q_json_write(json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b}", "names", enrollee->names, "other_names",
+                           enrollee->other_names, "host_name", enrollee->host_name, "ring_addresses",
+                           enrollee->ring.addresses, "ring_key", enrollee->ring.key, "has_device",
+                           enrollee->has_device, "is_served", enrollee->is_served),
                  JSON_COMPACT, out);
 }
 
@@ -87,8 +87,8 @@ static enum q_err ask(struct joining *j, struct ask_answer *answer)
     struct q_buf pem = {0};
     enum q_err err = certs_request_new(j->key, j->cluster, params->node, &request, j->why);
 
-    if (params->claim != NULL)
-        write_claim(params->claim, &pem);
+    if (params->enrollee != NULL)
+        write_enrollee(params->enrollee, &pem);
     if (err == Q_OK)
         err = certs_encode_request(request, true, &pem, j->why);
     if (err == Q_OK)

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "certs/failure.h"
-#include "certs/logic/claim.h"
+#include "certs/logic/enrollee.h"
 #include "certs/logic/name.h"
 #include "certs/store/place.h"
 
@@ -20,10 +20,10 @@ struct join_params {
     const char *code; /* as typed; NULL: renew the certificate that the node has */
     const char *host; /* name or address of the arbiter */
     uint16_t port;
-    const char *cluster;       /* the one that this node is in; "": as the code says */
-    const char *node;          /* what the node calls itself; NULL: nothing */
-    const struct claim *claim; /* NULL for a renewal */
-    bool replace;              /* another arbiter's or cluster's certificates that the node has already */
+    const char *cluster;             /* the one that this node is in; "": as the code says */
+    const char *node;                /* what the node calls itself; NULL: nothing */
+    const struct enrollee *enrollee; /* NULL for a renewal */
+    bool replace; /* another arbiter's or cluster's certificates that the node has already */
 };
 
 /* Says each step on standard output. `cluster` gets the name in the certificate. Q_ERR_ACCESS: the arbiter

@@ -2,7 +2,7 @@
 # Enrolment without ssh (docs/design/enrolment.md): corosync-qnetd-enrol, and the code that it shares with the tools.
 
 libcerts_logic_a_SOURCES += \
-	certs/logic/claim.c \
+	certs/logic/enrollee.c \
 	certs/logic/revocations.c
 
 libcerts_a_SOURCES += \

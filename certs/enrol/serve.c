@@ -33,7 +33,7 @@ struct enrol_session {
     const struct serve_setting *setting;
     struct certs_ca *ca;
     struct exchange exchange;
-    struct claim claim;
+    struct enrollee enrollee;
     struct q_failure why;
     char who[WHO_SIZE]; /* cluster "alpha", node "n1" */
     X509 *cert;         /* the answer */
@@ -87,7 +87,7 @@ static enum q_err check_records(struct enrol_session *v, const struct certs_dire
     if (err == Q_OK && revocations_when(&revoked, &subject) != 0)
         err = refuse_revoked(v, "the certificate that belongs to this code");
     if (err == Q_OK && one->certificate == NULL)
-        err = holders_check(&sources, one, &v->claim, &v->why);
+        err = holders_check(&sources, one, &v->enrollee, &v->why);
     revocations_fini(&revoked);
     return err;
 }
@@ -120,12 +120,13 @@ static enum q_err find_invitation(struct enrol_session *v, const struct certs_di
     if (now_s >= one->expires_s)
         return REFUSE(v, "the code expired %" PRId64 " minutes ago: create a new one on the arbiter",
                       (now_s - one->expires_s) / 60);
-    if (one->certificate == NULL && strcmp(node, one->node) != 0 && !claim_is_node(&v->claim, one->node))
+    if (one->certificate == NULL && strcmp(node, one->node) != 0 &&
+        !enrollee_is_node(&v->enrollee, one->node))
         return REFUSE(v,
                       "the code is for node \"%s\", but this node is \"%s\". The code is still valid. Enter "
                       "this node's own code, or get one with quorate invite %s %s",
                       one->node, node, one->cluster, node);
-    one->ring = v->claim.ring;
+    one->ring = v->enrollee.ring;
     snprintf(one->used_from, sizeof(one->used_from), "%s", v->setting->peer);
     return check_records(v, directory, one);
 }
@@ -224,20 +225,20 @@ static enum q_err certify(struct enrol_session *v, struct certs_directory *direc
 }
 
 /* Returns the size of the line of JSON in front of the request; a renewal has none. */
-static size_t read_claim(const struct q_buf *text, struct claim *claim)
+static size_t read_enrollee(const struct q_buf *text, struct enrollee *enrollee)
 {
     const char *start = (const char *)q_buf_bytes(text), *end = memchr(start, '\n', text->size);
     json_t *json = end != NULL ? json_loadb(start, (size_t)(end - start), 0, NULL) : NULL;
 
     if (json == NULL)
         return 0;
-    snprintf(claim->names, CLAIM_LIST_SIZE, "%s", q_json_string(json, "names"));
-    snprintf(claim->other_names, CLAIM_LIST_SIZE, "%s", q_json_string(json, "other_names"));
-    snprintf(claim->host_name, CLAIM_LIST_SIZE, "%s", q_json_string(json, "host_name"));
-    snprintf(claim->ring.addresses, CLAIM_LIST_SIZE, "%s", q_json_string(json, "ring_addresses"));
-    snprintf(claim->ring.key, CLAIM_KEY_SIZE, "%s", q_json_string(json, "ring_key"));
-    claim->has_device = json_is_true(json_object_get(json, "has_device"));
-    claim->is_served = json_is_true(json_object_get(json, "is_served"));
+    snprintf(enrollee->names, ENROLLEE_LIST_SIZE, "%s", q_json_string(json, "names"));
+    snprintf(enrollee->other_names, ENROLLEE_LIST_SIZE, "%s", q_json_string(json, "other_names"));
+    snprintf(enrollee->host_name, ENROLLEE_LIST_SIZE, "%s", q_json_string(json, "host_name"));
+    snprintf(enrollee->ring.addresses, ENROLLEE_LIST_SIZE, "%s", q_json_string(json, "ring_addresses"));
+    snprintf(enrollee->ring.key, ENROLLEE_KEY_SIZE, "%s", q_json_string(json, "ring_key"));
+    enrollee->has_device = json_is_true(json_object_get(json, "has_device"));
+    enrollee->is_served = json_is_true(json_object_get(json, "is_served"));
     json_decref(json);
     return (size_t)(end + 1 - start);
 }
@@ -247,7 +248,7 @@ static enum q_err grant(struct enrol_session *v, const struct q_buf *text)
     struct certs_directory directory;
     X509_REQ *request = NULL;
     EVP_PKEY *key = NULL;
-    size_t skip = v->exchange.by_code ? read_claim(text, &v->claim) : 0;
+    size_t skip = v->exchange.by_code ? read_enrollee(text, &v->enrollee) : 0;
     enum q_err err =
         certs_decode_request("the message", q_buf_bytes(text) + skip, text->size - skip, &request, &v->why);
 

@@ -377,7 +377,7 @@ static void check_data_dir(int operation)
 
     if (operation == 0 || operation == 'h')
         return;
-    err = creates ? data_dir_claim(&why) : data_dir_check(false, &why);
+    err = creates ? data_dir_create(&why) : data_dir_check(false, &why);
     if (err != Q_OK)
         exit(tool_fail(&why, TOOL_FAILED));
 }

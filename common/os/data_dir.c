@@ -51,7 +51,7 @@ enum q_err data_dir_check(bool may_be_new, struct q_failure *why)
                   directory);
 }
 
-enum q_err data_dir_claim(struct q_failure *why)
+enum q_err data_dir_create(struct q_failure *why)
 {
     const char *directory = arbiter_data_dir();
     enum q_err err = data_dir_check(true, why);

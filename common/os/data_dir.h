@@ -16,6 +16,6 @@
 enum q_err data_dir_check(bool may_be_new, struct q_failure *why);
 
 /* Creates and marks the directory if it is new. Fails if it holds somebody else's files. */
-enum q_err data_dir_claim(struct q_failure *why);
+enum q_err data_dir_create(struct q_failure *why);
 
 #endif

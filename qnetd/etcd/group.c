@@ -282,10 +282,10 @@ static void register_again(struct etcd_group *group)
 
 /* ---- the owner's steps --------------------------------------------------------------------------------- */
 
-static void report_claimed(struct etcd_group *group, const struct owner_action *action,
-                           const struct actions *list)
+static void report_acquire_done(struct etcd_group *group, const struct owner_action *action,
+                                const struct actions *list)
 {
-    struct arbiter_event event = {.type = ARBITER_EV_CLAIMED};
+    struct arbiter_event event = {.type = ARBITER_EV_ACQUIRE_DONE};
     struct grant_record record;
     enum q_err err = Q_ERR_NOT_FOUND;
 
@@ -293,10 +293,10 @@ static void report_claimed(struct etcd_group *group, const struct owner_action *
     if (action->record.size > 0)
         err = grant_record_decode(&record, actions_bytes(list, action->record), action->record.size);
     require(err != Q_ERR_NO_MEMORY);
-    event.u.claimed.name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
-    event.u.claimed.ours = action->owner != 0;
-    event.u.claimed.group = group->group_id;
-    event.u.claimed.record = err == Q_OK ? &record : NULL;
+    event.u.acquire_done.name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
+    event.u.acquire_done.ours = action->owner != 0;
+    event.u.acquire_done.group = group->group_id;
+    event.u.acquire_done.record = err == Q_OK ? &record : NULL;
     group->callbacks.on_event(group->callbacks.data, &event);
     grant_record_fini(&record);
 }
@@ -327,8 +327,8 @@ static void carry_out(struct etcd_group *group, const struct owner_action *actio
     case OWNER_ACT_PROVEN:
         group->callbacks.on_proven(group->callbacks.data, action->keepalive);
         break;
-    case OWNER_ACT_CLAIMED:
-        report_claimed(group, action, list);
+    case OWNER_ACT_ACQUIRE_DONE:
+        report_acquire_done(group, action, list);
         break;
     case OWNER_ACT_PERSISTED:
         group->callbacks.on_event(group->callbacks.data, &persisted);
@@ -361,8 +361,8 @@ static void step(struct etcd_group *group, struct owner_event *event)
 
 static enum owner_event_type event_type_for(const struct arbiter_action *action)
 {
-    if (action->type == ARBITER_ACT_CLAIM)
-        return OWNER_EV_CLAIM;
+    if (action->type == ARBITER_ACT_ACQUIRE)
+        return OWNER_EV_ACQUIRE;
     return action->type == ARBITER_ACT_PERSIST ? OWNER_EV_PERSIST : OWNER_EV_FORGET;
 }
 

@@ -27,7 +27,7 @@ struct etcd_group;
  * may call group_carry_out(), group_next_keepalive() and group_hurry().
  */
 struct group_callbacks {
-    /* Delivers ARBITER_EV_CLAIMED or ARBITER_EV_PERSISTED. */
+    /* Delivers ARBITER_EV_ACQUIRE_DONE or ARBITER_EV_PERSISTED. */
     void (*on_event)(void *data, struct arbiter_event *event);
     /* The keep-alive with this number has succeeded. */
     void (*on_proven)(void *data, uint64_t keepalive);
@@ -51,7 +51,7 @@ enum q_err group_open(qb_loop_t *loop, const struct settings *settings,
 /* Deletes this arbiter's key, so others take over at once. Close all connections first. Accepts NULL. */
 void group_close(struct etcd_group *group);
 
-/* Starts ARBITER_ACT_CLAIM, PERSIST or FORGET. The outcome arrives later, through on_event. */
+/* Starts ARBITER_ACT_ACQUIRE, PERSIST or FORGET. The outcome arrives later, through on_event. */
 void group_carry_out(struct etcd_group *group, const struct arbiter_action *action,
                      const struct actions *list);
 

@@ -170,15 +170,15 @@ static void take_over(struct arbiter *a, struct wire_bytes name, const struct gr
         a->out->failed = true;
 }
 
-static void on_claimed(struct arbiter *a, const struct arbiter_event *event)
+static void on_acquire_done(struct arbiter *a, const struct arbiter_event *event)
 {
-    struct wire_bytes name = event->u.claimed.name;
+    struct wire_bytes name = event->u.acquire_done.name;
     struct cluster *cluster;
 
-    a->group = event->u.claimed.group;
-    if (event->u.claimed.ours)
-        take_over(a, name, event->u.claimed.record);
-    init_on_claimed(a, name, event->u.claimed.ours);
+    a->group = event->u.acquire_done.group;
+    if (event->u.acquire_done.ours)
+        take_over(a, name, event->u.acquire_done.record);
+    init_on_acquire_done(a, name, event->u.acquire_done.ours);
     cluster = clusters_find(a, name);
     if (cluster != NULL)
         clusters_collect(a, cluster);
@@ -278,7 +278,7 @@ static void on_session_event(struct arbiter *a, const struct arbiter_event *even
     case ARBITER_EV_PERSISTED:
     case ARBITER_EV_SAVED:
     case ARBITER_EV_NODE_OFF:
-    case ARBITER_EV_CLAIMED:
+    case ARBITER_EV_ACQUIRE_DONE:
     case ARBITER_EV_TIME:
         return;
     }
@@ -305,8 +305,8 @@ static void dispatch(struct arbiter *a, const struct arbiter_event *event)
     case ARBITER_EV_NODE_OFF:
         on_node_off(a, event->u.node_off.name, event->u.node_off.node_id);
         return;
-    case ARBITER_EV_CLAIMED:
-        on_claimed(a, event);
+    case ARBITER_EV_ACQUIRE_DONE:
+        on_acquire_done(a, event);
         return;
     case ARBITER_EV_TIME:
         on_time(a);

@@ -72,7 +72,7 @@ struct arbiter_settings {
     uint32_t clients_max;     /* -m; 0: no limit */
     /* clients of one cluster, expiring grants included, and nodes in one list; at least 1 */
     uint32_t nodes_per_cluster_max;
-    /* Several arbiters share the records (owner.h): a cluster is claimed before its first node joins. Needs
+    /* Several arbiters share the records (owner.h): a cluster is acquired before its first node joins. Needs
      * `strict`. */
     bool shared;
     uint64_t seed; /* random, different for every start: agreements and leases are numbered from it */
@@ -95,7 +95,7 @@ enum arbiter_event_type {
     ARBITER_EV_PERSISTED,       /* outcome of ARBITER_ACT_PERSIST */
     ARBITER_EV_SAVED,           /* outcome of ARBITER_ACT_SAVE: u.persisted, with DONE or FAILED */
     ARBITER_EV_NODE_OFF,        /* the administrator says that a node is off; see arbiter_check_node_off */
-    ARBITER_EV_CLAIMED,         /* outcome of ARBITER_ACT_CLAIM */
+    ARBITER_EV_ACQUIRE_DONE,    /* outcome of ARBITER_ACT_ACQUIRE */
     ARBITER_EV_TIME             /* a deadline may have passed */
 };
 
@@ -156,7 +156,7 @@ struct arbiter_event {
             bool ours;                         /* false: another arbiter serves this cluster */
             const struct grant_record *record; /* of the cluster; NULL: there was none that can be read */
             uint64_t group;                    /* the same for all arbiters of this store; 0: unknown */
-        } claimed;
+        } acquire_done;
     } u;
 };
 
@@ -172,8 +172,8 @@ enum arbiter_action_type {
     ARBITER_ACT_SAVE,
     /* remove the cluster's record; no answer. Failure is harmless (a restart waits in vain) */
     ARBITER_ACT_FORGET,
-    /* settings.shared: nodes wait to join this cluster; is it ours? One CLAIMED answers all of them */
-    ARBITER_ACT_CLAIM,
+    /* settings.shared: nodes wait to join this cluster; is it ours? One ACQUIRE_DONE answers all of them */
+    ARBITER_ACT_ACQUIRE,
     ARBITER_ACT_NOTE /* text for the log; decisions are also kept for the tools */
 };
 

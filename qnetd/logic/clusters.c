@@ -175,7 +175,7 @@ bool cluster_is_idle(const struct cluster *cluster)
 
 /*
  * The durable record is read only at the start, because the disk may hang later. So an idle cluster stays in
- * memory if it has one. In etcd, the record is read with the next claim.
+ * memory if it has one. In etcd, the record is read with the next ACQUIRE.
  */
 static bool is_remembered(const struct arbiter *a, const struct cluster *cluster)
 {

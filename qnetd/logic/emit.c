@@ -116,9 +116,9 @@ void emit_forget(struct arbiter *a, const struct cluster *cluster)
         name_cluster(a, add_action(a, ARBITER_ACT_FORGET), cluster);
 }
 
-void emit_claim(struct arbiter *a, struct wire_bytes name)
+void emit_acquire(struct arbiter *a, struct wire_bytes name)
 {
-    add_action(a, ARBITER_ACT_CLAIM)->name = actions_put(a->out, name.data, name.size);
+    add_action(a, ARBITER_ACT_ACQUIRE)->name = actions_put(a->out, name.data, name.size);
 }
 
 __attribute__((format(printf, 7, 0))) static struct arbiter_action *

@@ -265,7 +265,7 @@ static enum wire_error hold(struct arbiter *a, struct session *session, const st
     session->held->init.supported_messages = (struct wire_bytes){0};
     session->held->init.supported_options = (struct wire_bytes){0};
     init_add_applicant(a, session);
-    emit_claim(a, (struct wire_bytes){session->name, session->name_size});
+    emit_acquire(a, (struct wire_bytes){session->name, session->name_size});
     return WIRE_ERROR_NONE;
 }
 
@@ -280,7 +280,7 @@ static void take_up(struct arbiter *a, struct session *session)
     init_on_message(a, session, &a->held);
 }
 
-void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours)
+void init_on_acquire_done(struct arbiter *a, struct wire_bytes name, bool ours)
 {
     struct session *next;
 
@@ -293,7 +293,7 @@ void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours)
             continue;
         }
         take_up(a, s);
-        /* It replaced the only member, so the cluster was given back. All wait for the new claim. */
+        /* It replaced the only member, so the cluster was given back. All wait for the new ACQUIRE. */
         if (s->held != NULL)
             return;
     }

@@ -56,7 +56,7 @@ struct session {
 struct arbiter {
     struct arbiter_settings settings;
     uint64_t start_ms;
-    uint64_t group;                               /* as in the newest ARBITER_EV_CLAIMED */
+    uint64_t group;                               /* as in the newest ARBITER_EV_ACQUIRE_DONE */
     bool restored_complete;                       /* every grant of an earlier life is known: new clusters */
     bool restore_failed;                          /* there was no memory for one of them */
     uint32_t unverified_clusters[ORIGIN_BUCKETS]; /* opened without a certificate, by origin */
@@ -101,7 +101,7 @@ void emit_start_tls(struct arbiter *a, const struct session *session);
 void emit_persist(struct arbiter *a, const struct cluster *cluster, const struct grant_record *record);
 void emit_save(struct arbiter *a, const struct cluster *cluster, const struct grant_record *record);
 void emit_forget(struct arbiter *a, const struct cluster *cluster);
-void emit_claim(struct arbiter *a, struct wire_bytes name);
+void emit_acquire(struct arbiter *a, struct wire_bytes name);
 void emit_session_note(struct arbiter *a, int priority, const struct session *session, const char *format,
                        ...) __attribute__((format(printf, 4, 5)));
 void emit_cluster_note(struct arbiter *a, int priority, const struct cluster *cluster, uint32_t node_id,
@@ -140,7 +140,7 @@ void session_end(struct arbiter *a, struct session *session, enum arbiter_discon
 
 void init_on_message(struct arbiter *a, struct session *session, const struct wire_message *message);
 /* Lets the waiting nodes join the cluster, or sends them away, now that its arbiter is known. */
-void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours);
+void init_on_acquire_done(struct arbiter *a, struct wire_bytes name, bool ours);
 /*
  * Adds or removes an applicant, which waits to join a cluster. Each costs the memory of a TLS connection, so
  * a cluster may have as many as it may have nodes; beyond that, its oldest is closed. Both calls may be

@@ -31,16 +31,16 @@ struct peer {
 };
 
 enum holding_state {
-    CLAIMED,  /* a node of the cluster waits; whose is it? */
-    OWNED,    /* the arbiter serves it */
-    RELEASED, /* the arbiter has forgotten it, but its record does not say so yet */
+    ACQUIRING, /* a node of the cluster waits; whose is it? */
+    OWNED,     /* the arbiter serves it */
+    RELEASED,  /* the arbiter has forgotten it, but its record does not say so yet */
 };
 
 /* A cluster that this arbiter serves, or would, or did until now. */
 struct holding {
     struct wire_bytes name;
     enum holding_state state;
-    LIST_ENTRY(holding) claim;
+    LIST_ENTRY(holding) acquisition;
 
     /* The record in the store, as far as is known. */
     uint64_t revision;
@@ -57,7 +57,7 @@ struct holding {
     bool is_postponed;
     LIST_ENTRY(holding) postponed;
 
-    /* CLAIMED: is the arbiter that the record names alive? */
+    /* ACQUIRING: is the arbiter that the record names alive? */
     uint64_t asked;           /* our newest keep-alive when the record was read: only later ones tell */
     uint64_t owner_keepalive; /* the revision of its key in the first of those; 0: none yet */
 };
@@ -74,8 +74,8 @@ struct owner {
     struct rate_limit keepalives;
     struct peer *peers;
     size_t peer_count;
-    void *holdings;                         /* by name, a tsearch tree */
-    LIST_HEAD(, holding) claims, postponed; /* each keep-alive gives them another try */
+    void *holdings;                               /* by name, a tsearch tree */
+    LIST_HEAD(, holding) acquisitions, postponed; /* each keep-alive gives them another try */
     bool has_ended;
     uint64_t now_ms;
     struct actions *out;
@@ -192,7 +192,7 @@ static bool pay_for_write(struct owner *o, struct holding *h)
 
     if (h->is_postponed)
         LIST_REMOVE(h, postponed);
-    h->is_postponed = !may_write && h->state != CLAIMED;
+    h->is_postponed = !may_write && h->state != ACQUIRING;
     if (h->is_postponed)
         LIST_INSERT_HEAD(&o->postponed, h, postponed);
     if (may_write)
@@ -212,7 +212,7 @@ static void write_record(struct owner *o, struct holding *h)
     action->made = o->made;
     action->revision = h->revision;
     action->owner = h->state == RELEASED ? 0 : o->id;
-    if (h->state == CLAIMED && !is_free(o, h) && !MUTATION(living_owner))
+    if (h->state == ACQUIRING && !is_free(o, h) && !MUTATION(living_owner))
         action->absent = h->owner;
     h->written = h->state;
     h->is_due = false;
@@ -229,13 +229,13 @@ static void write_postponed(struct owner *o)
     }
 }
 
-/* ---- claims ---- */
+/* ---- acquisitions ---- */
 
 /*
  * Takes the cluster if it is free. At first nothing is known, so that this reads its record. If it names an
  * arbiter, the next keep-alives show whether that one lives.
  */
-static void claim(struct owner *o, struct holding *h)
+static void try_acquire(struct owner *o, struct holding *h)
 {
     h->asked = o->keepalive;
     h->owner_keepalive = 0;
@@ -245,22 +245,22 @@ static void claim(struct owner *o, struct holding *h)
         o->is_urgent = true;
 }
 
-static void begin_claim(struct owner *o, struct holding *h)
+static void begin_acquisition(struct owner *o, struct holding *h)
 {
-    h->state = CLAIMED;
-    LIST_INSERT_HEAD(&o->claims, h, claim);
+    h->state = ACQUIRING;
+    LIST_INSERT_HEAD(&o->acquisitions, h, acquisition);
     if (!h->in_flight)
-        claim(o, h);
+        try_acquire(o, h);
 }
 
-static void end_claim(struct owner *o, struct holding *h, bool ours)
+static void end_acquisition(struct owner *o, struct holding *h, bool ours)
 {
-    struct owner_action *action = act(o, OWNER_ACT_CLAIMED);
+    struct owner_action *action = act(o, OWNER_ACT_ACQUIRE_DONE);
 
     action->name = actions_put(o->out, h->name.data, h->name.size);
     action->record = actions_put(o->out, q_buf_bytes(&h->record), h->record.size);
     action->owner = ours ? o->id : 0;
-    LIST_REMOVE(h, claim);
+    LIST_REMOVE(h, acquisition);
     if (ours)
         h->state = OWNED;
     else
@@ -276,36 +276,36 @@ static const struct peer *find_peer(const struct owner *o, uint64_t id)
 }
 
 /* After a keep-alive that left later than the record was read. */
-static void pursue_claim(struct owner *o, struct holding *h)
+static void pursue_acquisition(struct owner *o, struct holding *h)
 {
     const struct peer *peer = is_free(o, h) ? NULL : find_peer(o, h->owner);
 
     if (peer == NULL || MUTATION(living_owner)) {
         write_record(o, h);
     } else if (h->owner_keepalive != 0 && h->owner_keepalive != peer->revision) {
-        end_claim(o, h, false);
+        end_acquisition(o, h, false);
     } else {
         h->owner_keepalive = peer->revision;
         o->is_urgent = true; /* the node needs the rest of its lease to go back */
     }
 }
 
-static void pursue_claims(struct owner *o)
+static void pursue_acquisitions(struct owner *o)
 {
     struct holding *next;
 
-    for (struct holding *h = LIST_FIRST(&o->claims); h != NULL; h = next) {
-        next = LIST_NEXT(h, claim);
+    for (struct holding *h = LIST_FIRST(&o->acquisitions); h != NULL; h = next) {
+        next = LIST_NEXT(h, acquisition);
         if (MUTATION(given_back) && h->in_flight && h->written == RELEASED)
-            end_claim(o, h, true);
+            end_acquisition(o, h, true);
         else if (!h->in_flight && h->asked < o->keepalive)
-            pursue_claim(o, h);
+            pursue_acquisition(o, h);
     }
 }
 
 /* ---- what the arbiter wants ---- */
 
-static void on_claim(struct owner *o, const struct owner_event *event)
+static void on_acquire(struct owner *o, const struct owner_event *event)
 {
     struct holding *h = find(o, event->name);
 
@@ -314,7 +314,7 @@ static void on_claim(struct owner *o, const struct owner_event *event)
     else if (h->state != RELEASED)
         return;
     if (h != NULL)
-        begin_claim(o, h);
+        begin_acquisition(o, h);
 }
 
 static void on_record(struct owner *o, const struct owner_event *event)
@@ -335,15 +335,15 @@ static void on_record(struct owner *o, const struct owner_event *event)
 
 /* ---- what the store says ---- */
 
-static void after_claim(struct owner *o, struct holding *h, const struct owner_event *event)
+static void after_acquisition(struct owner *o, struct holding *h, const struct owner_event *event)
 {
-    if (event->answer == OWNER_DONE && h->written == CLAIMED) {
-        end_claim(o, h, true);
+    if (event->answer == OWNER_DONE && h->written == ACQUIRING) {
+        end_acquisition(o, h, true);
         return;
     }
     if (event->answer == OWNER_REFUSED)
         set_record(o, h, event->record);
-    claim(o, h);
+    try_acquire(o, h);
 }
 
 static void after_record(struct owner *o, struct holding *h, const struct owner_event *event)
@@ -390,8 +390,8 @@ static void on_written(struct owner *o, const struct owner_event *event)
             h->owner = h->written == RELEASED ? 0 : o->id;
     }
     switch (h->state) {
-    case CLAIMED:
-        after_claim(o, h, event);
+    case ACQUIRING:
+        after_acquisition(o, h, event);
         return;
     case OWNED:
         after_record(o, h, event);
@@ -445,7 +445,7 @@ static void on_keepalive_done(struct owner *o, const struct owner_event *event)
         o->made = event->revision;
     act(o, OWNER_ACT_PROVEN)->keepalive = o->keepalive;
     see_peers(o, event);
-    pursue_claims(o);
+    pursue_acquisitions(o);
     write_postponed(o);
 }
 
@@ -472,8 +472,8 @@ enum q_err owner_step(struct owner *owner, const struct owner_event *event, stru
     o->now_ms = event->now_ms;
     o->out = out;
     switch (event->type) {
-    case OWNER_EV_CLAIM:
-        on_claim(o, event);
+    case OWNER_EV_ACQUIRE:
+        on_acquire(o, event);
         break;
     case OWNER_EV_PERSIST:
     case OWNER_EV_FORGET:

@@ -2,7 +2,7 @@
 /*
  * Decides which clusters this arbiter serves, when several share their records in etcd. This is a pure state
  * machine with the same contract as the arbiter's (arbiter.h), and it takes the place of a single arbiter's
- * disk. The arbiter's CLAIM, PERSIST and FORGET are its events, and CLAIMED and PERSISTED are its actions.
+ * disk. The arbiter's ACQUIRE, PERSIST and FORGET are its events, ACQUIRE_DONE and PERSISTED its actions.
  *
  * The store keeps two kinds of keys. Each has the revision at which it was last written; revisions only grow.
  *
@@ -16,7 +16,7 @@
  *  - An arbiter evicts another, by deleting its key, if six of its own keep-alives have succeeded since the
  *    other's last one. The evicted arbiter learns that from its next keep-alive, and starts over with a new
  *    ID.
- *  - A cluster can be claimed only if its record names no arbiter, this one, or an evicted one. As after a
+ *  - A cluster can be acquired only if its record names no arbiter, this one, or an evicted one. As after a
  *    restart, all recorded holders then count until their leases have ended.
  *  - A write succeeds only if the record's revision is the expected one and the writer's key still exists.
  *    There is one write at a time. A write that was refused or not answered proves nothing, and is repeated.
@@ -48,7 +48,7 @@ struct owner;
 #define OWNER_BURST_MS 225
 
 enum owner_event_type {
-    OWNER_EV_CLAIM,   /* ARBITER_ACT_CLAIM */
+    OWNER_EV_ACQUIRE, /* ARBITER_ACT_ACQUIRE */
     OWNER_EV_PERSIST, /* ARBITER_ACT_PERSIST */
     OWNER_EV_FORGET,  /* ARBITER_ACT_FORGET */
     OWNER_EV_URGENT,  /* something other than an echo is kept back: a keep-alive leaves as soon as possible */
@@ -71,7 +71,7 @@ struct owner_peer {
 struct owner_event {
     enum owner_event_type type;
     uint64_t now_ms;          /* monotonic */
-    struct wire_bytes name;   /* CLAIM, PERSIST, FORGET, WRITTEN: cluster */
+    struct wire_bytes name;   /* ACQUIRE, PERSIST, FORGET, WRITTEN: cluster */
     struct wire_bytes record; /* PERSIST, FORGET; WRITTEN, refused: what is there */
     uint64_t cluster_id;      /* PERSIST: as in the arbiter's action */
     uint64_t generation;
@@ -90,17 +90,18 @@ enum owner_action_type {
      * is not there (0: no such condition), write `owner` and `record`; otherwise read it.
      */
     OWNER_ACT_WRITE,
-    OWNER_ACT_EVICT,     /* if arbiters/ABSENT has `revision`, delete it; no answer */
-    OWNER_ACT_PROVEN,    /* what was kept back for this `keepalive`, or an earlier one, may leave */
-    OWNER_ACT_CLAIMED,   /* ARBITER_EV_CLAIMED: `owner` is 0 if another arbiter serves the cluster */
-    OWNER_ACT_PERSISTED, /* ARBITER_EV_PERSISTED, done */
-    OWNER_ACT_END        /* others may serve the clusters: close all connections, start over */
+    OWNER_ACT_EVICT,        /* if arbiters/ABSENT has `revision`, delete it; no answer */
+    OWNER_ACT_PROVEN,       /* what was kept back for this `keepalive`, or an earlier one, may leave */
+    OWNER_ACT_ACQUIRE_DONE, /* ARBITER_EV_ACQUIRE_DONE: `owner` is 0 if another arbiter serves the cluster */
+    OWNER_ACT_PERSISTED,    /* ARBITER_EV_PERSISTED, done */
+    OWNER_ACT_END           /* others may serve the clusters: close all connections, start over */
 };
 
 struct owner_action {
     enum owner_action_type type;
-    struct span name;   /* WRITE, CLAIMED */
-    struct span record; /* WRITE, CLAIMED: as given by PERSIST or FORGET; empty: there has never been one */
+    struct span name; /* WRITE, ACQUIRE_DONE */
+    struct span
+        record; /* WRITE, ACQUIRE_DONE: as given by PERSIST or FORGET; empty: there has never been one */
     uint64_t made;
     uint64_t revision;
     uint64_t owner;

@@ -332,7 +332,7 @@ void server_actions_carry_out(struct server_actions *actions, const struct actio
             break;
         case ARBITER_ACT_PERSIST:
         case ARBITER_ACT_FORGET:
-        case ARBITER_ACT_CLAIM:
+        case ARBITER_ACT_ACQUIRE:
             name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
             if (actions->group != NULL)
                 group_carry_out(actions->group, action, list);

@@ -170,7 +170,7 @@ enum q_err change_check_pending(const struct change *change, const struct rollou
                                 const struct facts *facts, struct q_failure *why)
 {
     const struct conf_file *file = &change->file;
-    char key[CLAIM_KEY_SIZE];
+    char key[ENROLLEE_KEY_SIZE];
 
     if (!rollout->own.needs_all)
         return Q_OK;

@@ -6,7 +6,7 @@
 #ifndef QUORATE_QUORATE_COMMANDS_CHANGE_H
 #define QUORATE_QUORATE_COMMANDS_CHANGE_H
 
-#include "certs/logic/claim.h"
+#include "certs/logic/enrollee.h"
 #include "certs/x509/identity.h"
 #include "quorate/commands/conf_file.h"
 #include "quorate/logic/setup/rollout.h"
@@ -20,8 +20,8 @@ struct change {
     struct conf_request request;
     struct conf_file file;
     bool stops_device;
-    char key[CLAIM_KEY_SIZE]; /* describe_key() at the time of the check */
-    bool key_has_changed;     /* gather_key_has_changed() at that time */
+    char key[ENROLLEE_KEY_SIZE]; /* describe_key() at the time of the check */
+    bool key_has_changed;        /* gather_key_has_changed() at that time */
 
     struct certs_identity old_identity, new_identity; /* without a new certificate, both are empty */
     struct device_state old_device, new_device;

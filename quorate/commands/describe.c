@@ -20,17 +20,17 @@
 /* ---- addresses ---- */
 
 /* Loopback addresses are left out, because they are the same on all hosts. */
-static void add_address(char list[CLAIM_LIST_SIZE], const struct sockaddr *address)
+static void add_address(char list[ENROLLEE_LIST_SIZE], const struct sockaddr *address)
 {
     socklen_t size = address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
     char text[NI_MAXHOST];
 
     if (getnameinfo(address, size, text, sizeof(text), NULL, 0, NI_NUMERICHOST) == 0 &&
         strncmp(text, "127.", 4) != 0 && strcmp(text, "::1") != 0)
-        claim_list_add(list, text);
+        enrollee_list_add(list, text);
 }
 
-static void add_resolved(char list[CLAIM_LIST_SIZE], const char *host)
+static void add_resolved(char list[ENROLLEE_LIST_SIZE], const char *host)
 {
     struct addrinfo *found;
 
@@ -44,7 +44,7 @@ static void add_resolved(char list[CLAIM_LIST_SIZE], const char *host)
 
 static bool is_local(const char *host)
 {
-    char addresses[CLAIM_LIST_SIZE] = "";
+    char addresses[ENROLLEE_LIST_SIZE] = "";
     struct ifaddrs *all;
     bool found = false;
 
@@ -52,11 +52,11 @@ static bool is_local(const char *host)
         return false;
     add_resolved(addresses, host);
     for (const struct ifaddrs *one = all; one != NULL && !found; one = one->ifa_next) {
-        char own[CLAIM_LIST_SIZE] = "";
+        char own[ENROLLEE_LIST_SIZE] = "";
 
         if (one->ifa_addr != NULL)
             add_address(own, one->ifa_addr);
-        found = claim_lists_overlap(own, addresses);
+        found = enrollee_lists_overlap(own, addresses);
     }
     freeifaddrs(all);
     return found;
@@ -64,19 +64,19 @@ static bool is_local(const char *host)
 
 /* ---- the nodes ---- */
 
-static void add_node(const struct node_facts *node, bool is_own, struct claim *claim)
+static void add_node(const struct node_facts *node, bool is_own, struct enrollee *enrollee)
 {
-    char *names = is_own ? claim->names : claim->other_names;
+    char *names = is_own ? enrollee->names : enrollee->other_names;
 
-    claim_list_add(names, node->name);
+    enrollee_list_add(names, node->name);
     for (int link = 0; link < FACTS_LINKS_MAX; link++) {
-        claim_list_add(names, node->links[link].address);
-        add_resolved(claim->ring.addresses, node->links[link].address);
+        enrollee_list_add(names, node->links[link].address);
+        add_resolved(enrollee->ring.addresses, node->links[link].address);
     }
 }
 
 /* Lists the file's nodes. Ours has a local address or, while the network is not up, the host's name. */
-static void add_nodes_of_file(const struct q_buf *text, struct claim *claim, char name[FACTS_TEXT_SIZE])
+static void add_nodes_of_file(const struct q_buf *text, struct enrollee *enrollee, char name[FACTS_TEXT_SIZE])
 {
     struct conf_reader reader;
     struct node_facts node;
@@ -94,35 +94,36 @@ static void add_nodes_of_file(const struct q_buf *text, struct claim *claim, cha
     }
     conf_reader_init(&reader, q_buf_bytes(text), text->size);
     for (int i = 0; settings_read_node(&reader, &node); i++) {
-        add_node(&node, i == own, claim);
+        add_node(&node, i == own, enrollee);
         if (i == own)
             memcpy(name, node.name, FACTS_TEXT_SIZE);
     }
 }
 
-static void add_running_nodes(const struct core_facts *core, struct claim *claim, char name[FACTS_TEXT_SIZE])
+static void add_running_nodes(const struct core_facts *core, struct enrollee *enrollee,
+                              char name[FACTS_TEXT_SIZE])
 {
     for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
-        add_node(node, node->id == core->own_id, claim);
+        add_node(node, node->id == core->own_id, enrollee);
         if (node->id == core->own_id)
             memcpy(name, node->name, FACTS_TEXT_SIZE);
-        claim->is_served |= claim->has_device && node->has_device_vote;
+        enrollee->is_served |= enrollee->has_device && node->has_device_vote;
     }
 }
 
 /* ---- the ring's key ---- */
 
-static void digest(const void *key, size_t size, char text[CLAIM_KEY_SIZE])
+static void digest(const void *key, size_t size, char text[ENROLLEE_KEY_SIZE])
 {
     unsigned char bytes[SHA256_DIGEST_LENGTH] = {0};
 
     SHA256(key, size, bytes);
-    for (size_t i = 0; i < CLAIM_KEY_SIZE / 2; i++)
+    for (size_t i = 0; i < ENROLLEE_KEY_SIZE / 2; i++)
         snprintf(text + 2 * i, 3, "%02x", bytes[i]);
 }
 
 /* A key that the ring does not use may differ between its nodes. */
-void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[CLAIM_KEY_SIZE])
+void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[ENROLLEE_KEY_SIZE])
 {
     const char *hash = file->value[CONF_HASH], *path = file->value[CONF_KEYFILE];
     char value[CONF_VALUE_SIZE];
@@ -146,33 +147,35 @@ void describe_key(const struct config_file_facts *file, const struct q_buf *text
 uint16_t describe_arbiter_port(const struct facts *facts, const char *host)
 {
     const struct config_file_facts *config = facts_conf(facts);
-    char hosts[FACTS_TEXT_SIZE], *rest = hosts, configured[CLAIM_LIST_SIZE] = "", given[CLAIM_LIST_SIZE] = "";
+    char hosts[FACTS_TEXT_SIZE], *rest = hosts, configured[ENROLLEE_LIST_SIZE] = "",
+                                 given[ENROLLEE_LIST_SIZE] = "";
     uint64_t port = ARBITER_PORT_DEFAULT;
 
     memcpy(hosts, config->value[CONF_DEVICE_HOST], sizeof(hosts));
     for (const char *one; (one = strsep(&rest, ", \t")) != NULL;) {
-        claim_list_add(configured, one);
+        enrollee_list_add(configured, one);
         add_resolved(configured, one);
     }
-    claim_list_add(given, host);
+    enrollee_list_add(given, host);
     add_resolved(given, host);
     (void)text_parse_number(config->value[CONF_DEVICE_PORT], 1, UINT16_MAX, &port);
-    return facts_device_is_configured(facts) && claim_lists_overlap(configured, given) ? (uint16_t)port : 0;
+    return facts_device_is_configured(facts) && enrollee_lists_overlap(configured, given) ? (uint16_t)port
+                                                                                          : 0;
 }
 
-void describe_node(const struct facts *facts, const char *host, uint16_t port, struct claim *claim,
+void describe_node(const struct facts *facts, const char *host, uint16_t port, struct enrollee *enrollee,
                    char name[FACTS_TEXT_SIZE])
 {
     struct q_buf text = {0};
 
-    *claim = (struct claim){.has_device = describe_arbiter_port(facts, host) == port};
+    *enrollee = (struct enrollee){.has_device = describe_arbiter_port(facts, host) == port};
     memcpy(name, facts->host, FACTS_TEXT_SIZE);
-    claim_list_add(claim->host_name, facts->host);
+    enrollee_list_add(enrollee->host_name, facts->host);
     (void)file_read_path(COROSYNC_CONF, &text);
     if (facts->core.state == SOURCE_ANSWERS)
-        add_running_nodes(&facts->core, claim, name);
+        add_running_nodes(&facts->core, enrollee, name);
     else
-        add_nodes_of_file(&text, claim, name);
-    describe_key(&facts->file, &text, claim->ring.key);
+        add_nodes_of_file(&text, enrollee, name);
+    describe_key(&facts->file, &text, enrollee->ring.key);
     q_buf_fini(&text);
 }

@@ -32,14 +32,14 @@ static enum q_err redeem_code(const struct facts *facts, struct join_params para
                               char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1], struct q_failure *why)
 {
     char code[TYPED_SIZE], name[FACTS_TEXT_SIZE];
-    struct claim claim;
+    struct enrollee enrollee;
     enum q_err err;
 
-    describe_node(facts, params.host, params.port, &claim, name);
+    describe_node(facts, params.host, params.port, &enrollee, name);
     /* A cluster that is being renamed has its vote under the old name. */
     if (strcmp(params.cluster, facts_conf(facts)->value[CONF_CLUSTER_NAME]) != 0)
-        claim.has_device = claim.is_served = false;
-    claim.is_served |= is_accepted;
+        enrollee.has_device = enrollee.is_served = false;
+    enrollee.is_served |= is_accepted;
     if (params.node == NULL && certs_node_name_problem(name) == NULL)
         params.node = name;
     if (isatty(STDIN_FILENO))
@@ -47,7 +47,7 @@ static enum q_err redeem_code(const struct facts *facts, struct join_params para
     if (fgets(code, sizeof(code), stdin) == NULL)
         return q_fail(why, Q_ERR_INVALID, "This node needs a code from quorate invite, on standard input.");
     params.code = code;
-    params.claim = &claim;
+    params.enrollee = &enrollee;
     err = join_cluster(&params, cluster, why);
     explicit_bzero(code, sizeof(code));
     return err;

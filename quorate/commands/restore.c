@@ -183,7 +183,7 @@ static enum certs_form choose_form(const struct restore *restore)
 static enum q_err stage(struct restore *restore, struct q_failure *why)
 {
     struct swap *swap = &restore->swap;
-    enum q_err err = data_dir_claim(why);
+    enum q_err err = data_dir_create(why);
     int64_t now_ms = clock_wall_ms();
     const char *saved;
     char date[24];

@@ -166,7 +166,7 @@ enum q_err data_run_arbiter(uint32_t port, const char *const *options, struct q_
         return q_fail(why, Q_ERR_NOT_FOUND, "Cannot run %s: %s. " PROGRAMS_ARBITER_HINT, PROGRAM_ENROL,
                       strerror(errno));
     umask(077);
-    err = data_dir_claim(why);
+    err = data_dir_create(why);
     if (err == Q_OK)
         err = ensure_ca(why);
     if (err == Q_OK)

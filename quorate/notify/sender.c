@@ -71,7 +71,7 @@ static void save(void)
  * Whether this process is the one that sends. A full disk is no reason to be silent, so a sender goes ahead
  * even if it cannot write the lock. A page does not: it may have a read-only view of another sender's files.
  */
-static bool claim(bool is_page)
+static bool become_sender(bool is_page)
 {
     static struct pid_lock lock = {.fd = -1};
     static int listener;
@@ -81,7 +81,7 @@ static bool claim(bool is_page)
 
         if ((is_page && list->count == 0) || pid_lock_is_held(notify_path(NOTIFY_PATH_LOCK)))
             return false;
-        if (data_dir_check(false, NULL) != Q_OK) /* it has to stay empty until the arbiter has claimed it */
+        if (data_dir_check(false, NULL) != Q_OK) /* it has to stay empty until the arbiter has marked it */
             return false;
         if (arbiter_data_dir() == NULL) {
             (void)mkdir(EVENT_LOG_DIRECTORY, 0755);
@@ -112,7 +112,7 @@ bool sender_tick(bool is_page)
     bool was_sending = is_sending;
 
     list = notify_list();
-    is_sending = claim(is_page) && list->count > 0;
+    is_sending = become_sender(is_page) && list->count > 0;
     if (is_sending || was_sending)
         queue_update(list);
     if (is_sending && !was_sending)

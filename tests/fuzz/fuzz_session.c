@@ -60,7 +60,7 @@ struct state {
     uint64_t persist_generation[CLUSTERS];
     uint64_t save_cluster_id[CLUSTERS]; /* of the newest SAVE */
     uint64_t save_generation[CLUSTERS];
-    bool claimed[CLUSTERS]; /* a CLAIM is to be answered */
+    bool acquiring[CLUSTERS]; /* an ACQUIRE is to be answered */
     unsigned steps;
     uint64_t hash;
 };
@@ -217,9 +217,9 @@ static void check_action(struct state *state, const struct arbiter_action *actio
         state->save_cluster_id[(action->name.size - 1) % CLUSTERS] = action->cluster_id;
         state->save_generation[(action->name.size - 1) % CLUSTERS] = action->generation;
         return;
-    case ARBITER_ACT_CLAIM:
+    case ARBITER_ACT_ACQUIRE:
         assert(state->settings.shared);
-        state->claimed[(action->name.size - 1) % CLUSTERS] = true;
+        state->acquiring[(action->name.size - 1) % CLUSTERS] = true;
         return;
     case ARBITER_ACT_NOTE:
         assert(strlen(actions_text(&state->actions, action->data)) == action->data.size);
@@ -569,22 +569,22 @@ static void confirm_off(struct state *state, uint8_t kind)
 }
 
 /* Several arbiters: the store says whose the cluster is. */
-static void answer_claim(struct state *state, uint8_t kind, unsigned cluster)
+static void answer_acquire(struct state *state, uint8_t kind, unsigned cluster)
 {
-    struct arbiter_event event = {.type = ARBITER_EV_CLAIMED};
+    struct arbiter_event event = {.type = ARBITER_EV_ACQUIRE_DONE};
     const struct q_buf *bytes = &state->records[cluster];
     struct grant_record record;
 
-    if (!state->claimed[cluster]) {
+    if (!state->acquiring[cluster]) {
         return;
     }
-    state->claimed[cluster] = false;
+    state->acquiring[cluster] = false;
     grant_record_init(&record);
-    event.u.claimed.name = (struct wire_bytes){(const uint8_t *)cluster_names[cluster], cluster + 1};
-    event.u.claimed.ours = kind % 4 != 3;
+    event.u.acquire_done.name = (struct wire_bytes){(const uint8_t *)cluster_names[cluster], cluster + 1};
+    event.u.acquire_done.ours = kind % 4 != 3;
     if (kind % 4 < 2 && bytes->size > 0) {
         assert(grant_record_decode(&record, q_buf_bytes(bytes), bytes->size) == Q_OK);
-        event.u.claimed.record = &record;
+        event.u.acquire_done.record = &record;
     }
     step(state, &event);
     grant_record_fini(&record);
@@ -599,7 +599,7 @@ static void start(struct state *state, bool complete)
     state->arbiter = arbiter_new(&state->settings, state->now_ms);
     assert(state->arbiter != NULL);
     memset(state->devices, 0, sizeof(state->devices));
-    memset(state->claimed, 0, sizeof(state->claimed));
+    memset(state->acquiring, 0, sizeof(state->acquiring));
     for (unsigned i = 0; i < CLUSTERS && complete && !state->settings.shared; i++) {
         if (state->records[i].size == 0) {
             continue;
@@ -655,7 +655,7 @@ static void join(struct state *state, struct program *program, struct device *de
                                         .lease = {4000, 3000},
                                         .state = device_state(device, kind % 32)};
     send_message(state, &no_spoil, device);
-    answer_claim(state, kind, device->cluster);
+    answer_acquire(state, kind, device->cluster);
     begin_message(WIRE_NODE_LIST);
     message.present |= WIRE_HAS(WIRE_TLV_NODE_LIST_TYPE);
     for (uint32_t id = 1; id <= (device->cluster == 1 ? 2u : 2 + kind % 4u); id++) {
@@ -703,7 +703,7 @@ static void run_one(struct state *state, struct program *program)
         return;
     case 12:
     case 13:
-        answer_claim(state, op / 32, op / 32 % CLUSTERS);
+        answer_acquire(state, op / 32, op / 32 % CLUSTERS);
         answer_persist(state, program, op / 32 % CLUSTERS);
         return;
     case 14:
@@ -787,7 +787,7 @@ static void confirm_all(struct state *state)
 }
 
 /* A vote may still be outstanding only while a node that has left may hold one, for whatever time it
- * claimed. */
+ * acquired. */
 static bool waits_for_an_expiring_grant(const struct state *state, const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -806,7 +806,7 @@ static bool waits_for_an_expiring_grant(const struct state *state, const struct 
 static void check_liveness(struct state *state)
 {
     for (unsigned i = 0; i < CLUSTERS; i++) {
-        answer_claim(state, 0, i);
+        answer_acquire(state, 0, i);
     }
     for (unsigned i = 0; i < CONNS; i++) {
         state->devices[i].vote = WIRE_VOTE_UNDEFINED;

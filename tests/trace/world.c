@@ -385,7 +385,7 @@ static void carry_out(struct world *world, const struct arbiter_action *action)
     case ARBITER_ACT_SAVE:
         on_save(world, action);
         return;
-    case ARBITER_ACT_CLAIM: /* answered after the step */
+    case ARBITER_ACT_ACQUIRE: /* answered after the step */
         return;
     case ARBITER_ACT_NOTE:
         text_append(&world->log, "%s\n", actions_text(&world->actions, action->data));
@@ -409,15 +409,16 @@ static void confirm(struct world *world, struct world_conn *conn, uint32_t seq)
 static void step(struct world *world, struct arbiter_event *event);
 
 /* settings.shared: no other arbiter of the group is alive. */
-static void grant_claim(struct world *world, const struct world_cluster *cluster)
+static void grant_acquire(struct world *world, const struct world_cluster *cluster)
 {
     const struct wire_bytes name = {(const uint8_t *)cluster->name, strlen(cluster->name)};
-    struct arbiter_event event = {.type = ARBITER_EV_CLAIMED, .u.claimed = {.name = name, .ours = true}};
+    struct arbiter_event event = {.type = ARBITER_EV_ACQUIRE_DONE,
+                                  .u.acquire_done = {.name = name, .ours = true}};
     struct grant_record record = {0};
 
     if (cluster->record.size > 0 &&
         grant_record_decode(&record, q_buf_bytes(&cluster->record), cluster->record.size) == Q_OK)
-        event.u.claimed.record = &record;
+        event.u.acquire_done.record = &record;
     step(world, &event);
     grant_record_fini(&record);
 }
@@ -428,7 +429,7 @@ static void step(struct world *world, struct arbiter_event *event)
     uint64_t acked[WORLD_CONNS_MAX];
     uint32_t acked_seq[WORLD_CONNS_MAX];
     unsigned acked_count = 0;
-    bool persists = false, claims = false;
+    bool persists = false, acquires = false;
     enum q_err err;
 
     event->now_ms = world->now_ms;
@@ -456,7 +457,7 @@ static void step(struct world *world, struct arbiter_event *event)
 
         decoded.type = WIRE_PREINIT;
         carry_out(world, action);
-        claims = claims || action->type == ARBITER_ACT_CLAIM;
+        acquires = acquires || action->type == ARBITER_ACT_ACQUIRE;
         persists = persists || action->type == ARBITER_ACT_PERSIST;
         if (action->type == ARBITER_ACT_SEND && decoded.type == WIRE_VOTE_INFO &&
             decoded.u.vote.vote == WIRE_VOTE_ACK && acked_count < WORLD_CONNS_MAX) {
@@ -464,8 +465,8 @@ static void step(struct world *world, struct arbiter_event *event)
             acked_seq[acked_count++] = decoded.seq;
         }
     }
-    if (claims) {
-        grant_claim(world, &world->clusters[0]);
+    if (acquires) {
+        grant_acquire(world, &world->clusters[0]);
     }
     if (persists && !world->manual_record) {
         world_persisted(world, world->persist_result);

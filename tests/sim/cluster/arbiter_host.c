@@ -491,7 +491,7 @@ static void carry_out(struct arbiter_host *host, const struct arbiter_action *ac
         break;
     case ARBITER_ACT_PERSIST:
     case ARBITER_ACT_FORGET:
-    case ARBITER_ACT_CLAIM:
+    case ARBITER_ACT_ACQUIRE:
         if (host->owner != NULL) {
             owner_host_on_action(host, action);
         } else if (action->type == ARBITER_ACT_PERSIST) {

@@ -82,21 +82,23 @@ void owner_host_forget(struct conn *conn)
 
 /* ---- actions ------------------------------------------------------------------------------------------- */
 
-static void claimed(struct arbiter_host *host, const struct owner_action *action, const struct actions *list)
+static void acquire_done(struct arbiter_host *host, const struct owner_action *action,
+                         const struct actions *list)
 {
-    struct arbiter_event event = {.type = ARBITER_EV_CLAIMED};
+    struct arbiter_event event = {.type = ARBITER_EV_ACQUIRE_DONE};
     struct grant_record record;
     bool readable =
         action->record.size > 0 &&
         grant_record_decode(&record, actions_bytes(list, action->record), action->record.size) == Q_OK;
 
-    event.u.claimed.name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
-    event.u.claimed.ours = action->owner != 0;
-    event.u.claimed.group = host->group;
-    event.u.claimed.record = readable ? &record : NULL;
+    event.u.acquire_done.name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
+    event.u.acquire_done.ours = action->owner != 0;
+    event.u.acquire_done.group = host->group;
+    event.u.acquire_done.record = readable ? &record : NULL;
     NOTE(host->world, NULL, "%s %s %.*s, %s", host->name,
-         event.u.claimed.ours ? "takes" : "leaves another arbiter", (int)action->name.size,
-         (const char *)event.u.claimed.name.data, readable ? "on record" : "of which there is no record");
+         event.u.acquire_done.ours ? "takes" : "leaves another arbiter", (int)action->name.size,
+         (const char *)event.u.acquire_done.name.data,
+         readable ? "on record" : "of which there is no record");
     arbiter_host_step(host, &event, NULL);
     if (readable) {
         grant_record_fini(&record);
@@ -129,8 +131,8 @@ static void carry_out(struct arbiter_host *host, const struct owner_action *acti
             }
         }
         break;
-    case OWNER_ACT_CLAIMED:
-        claimed(host, action, list);
+    case OWNER_ACT_ACQUIRE_DONE:
+        acquire_done(host, action, list);
         break;
     case OWNER_ACT_PERSISTED:
         persisted(host, action);
@@ -218,7 +220,7 @@ void owner_host_on_action(struct arbiter_host *host, const struct arbiter_action
 {
     const struct actions *list = &host->actions;
     struct owner_event event = {
-        .type = action->type == ARBITER_ACT_CLAIM     ? OWNER_EV_CLAIM
+        .type = action->type == ARBITER_ACT_ACQUIRE   ? OWNER_EV_ACQUIRE
                 : action->type == ARBITER_ACT_PERSIST ? OWNER_EV_PERSIST
                                                       : OWNER_EV_FORGET,
         .name = {actions_bytes(list, action->name), action->name.size},

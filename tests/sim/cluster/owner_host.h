@@ -16,7 +16,7 @@ void owner_host_end(struct arbiter_host *host);
 /* In order: its connections are closed, and others need not wait for its silence. */
 void owner_host_leave(struct arbiter_host *host);
 
-/* CLAIM, PERSIST or FORGET of the arbiter. */
+/* ACQUIRE, PERSIST or FORGET of the arbiter. */
 void owner_host_on_action(struct arbiter_host *host, const struct arbiter_action *action);
 void owner_host_on_answer(struct store_request *request);
 

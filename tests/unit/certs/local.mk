@@ -7,7 +7,7 @@ certs_tests = \
 	tests/unit/certs/test_certs_logic \
 	tests/unit/certs/test_certs_roll \
 	tests/unit/certs/test_certs_store \
-	tests/unit/certs/test_claim \
+	tests/unit/certs/test_enrollee \
 	tests/unit/certs/test_enrol \
 	tests/unit/certs/test_revocations
 UNIT_TESTS += $(certs_tests)

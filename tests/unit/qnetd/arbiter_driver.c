@@ -183,8 +183,8 @@ static void carry_out(struct driver *driver, const struct actions *actions,
         snprintf(driver->record, sizeof(driver->record), "%.*s", (int)action->data.size,
                  (const char *)actions_bytes(actions, action->data));
         return;
-    case ARBITER_ACT_CLAIM:
-        print_output(driver, 0, "CLAIM");
+    case ARBITER_ACT_ACQUIRE:
+        print_output(driver, 0, "ACQUIRE");
         return;
     case ARBITER_ACT_NOTE:
         print_note(driver, slot, actions_text(actions, action->data));
@@ -509,18 +509,19 @@ void driver_restore(struct driver *driver, const char *nodes, uint32_t lease_ms)
     give_record(driver, &event, &record, nodes, lease_ms);
 }
 
-const char *driver_claimed(struct driver *driver, const char *nodes, uint32_t lease_ms)
+const char *driver_acquired(struct driver *driver, const char *nodes, uint32_t lease_ms)
 {
     struct grant_record record = {.name = {(const uint8_t *)"C", 1}};
-    struct arbiter_event event = {.type = ARBITER_EV_CLAIMED, .u.claimed = {record.name, true, &record, 0}};
+    struct arbiter_event event = {.type = ARBITER_EV_ACQUIRE_DONE,
+                                  .u.acquire_done = {record.name, true, &record, 0}};
 
     return give_record(driver, &event, &record, nodes, lease_ms);
 }
 
-const char *driver_claimed_without(struct driver *driver, bool ours)
+const char *driver_acquired_without(struct driver *driver, bool ours)
 {
-    struct arbiter_event event = {.type = ARBITER_EV_CLAIMED,
-                                  .u.claimed = {{(const uint8_t *)"C", 1}, ours, NULL, 0}};
+    struct arbiter_event event = {.type = ARBITER_EV_ACQUIRE_DONE,
+                                  .u.acquire_done = {{(const uint8_t *)"C", 1}, ours, NULL, 0}};
 
     return run(driver, &event, 0);
 }

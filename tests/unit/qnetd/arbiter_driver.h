@@ -61,10 +61,10 @@ int driver_tear_down(void **driver);
 /* A grant record found at the start: these nodes were active and may hold a vote for lease_ms more. */
 void driver_restore(struct driver *driver, const char *nodes, uint32_t lease_ms);
 
-/* With settings.shared: the store's answer to CLAIM ("0<CLAIM"). The cluster is ours, with this record; or
- * without one, or another arbiter's. */
-const char *driver_claimed(struct driver *driver, const char *nodes, uint32_t lease_ms);
-const char *driver_claimed_without(struct driver *driver, bool ours);
+/* With settings.shared: the store's answer to ACQUIRE ("0<ACQUIRE"). The cluster is ours, with this record;
+ * or without one, or another arbiter's. */
+const char *driver_acquired(struct driver *driver, const char *nodes, uint32_t lease_ms);
+const char *driver_acquired_without(struct driver *driver, bool ours);
 
 /* Each returns driver->output: everything the arbiter sent, in order. */
 const char *driver_connect(struct driver *driver, int slot);

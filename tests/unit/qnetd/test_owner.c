@@ -57,7 +57,7 @@ static void print_action(const struct owner_action *a, const struct actions *lis
     case OWNER_ACT_PROVEN:
         proven = a->keepalive;
         break;
-    case OWNER_ACT_CLAIMED:
+    case OWNER_ACT_ACQUIRE_DONE:
         print(a->owner == ME ? "ours [%.*s]" : "another's", size, record);
         break;
     case OWNER_ACT_PERSISTED:
@@ -142,7 +142,7 @@ static int finish(void **state)
 /* A new cluster, ours at revision 12. */
 static void own(void)
 {
-    assert_string_equal(step((struct owner_event){.type = OWNER_EV_CLAIM}), "write@0 owner 1 []");
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_ACQUIRE}), "write@0 owner 1 []");
     assert_string_equal(written(OWNER_DONE, 12, 0, ""), "ours []");
 }
 
@@ -183,7 +183,7 @@ static void test_cluster_cannot_fill_the_store(void **state)
 
     /* Its nodes leave and return: the debt stays. */
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET}), "");
-    assert_string_equal(step((struct owner_event){.type = OWNER_EV_CLAIM}), "");
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_ACQUIRE}), "");
     assert_non_null(strstr(next_keepalive(++revision, 0), "owner 1 []"));
     assert_string_equal(written(OWNER_DONE, ++revision, 0, ""), "ours []");
     assert_in_range(flood(&revision), 4, 5);
@@ -210,7 +210,7 @@ static void test_uncertain_record(void **state)
 static void test_living_owner(void **state)
 {
     (void)state;
-    step((struct owner_event){.type = OWNER_EV_CLAIM});
+    step((struct owner_event){.type = OWNER_EV_ACQUIRE});
     assert_string_equal(written(OWNER_REFUSED, 5, OTHER, "x"), "keep-alive@10");
     assert_string_equal(keepalive_done(12, 9), "keep-alive@10"); /* it was there, but is it still? */
     assert_string_equal(keepalive_done(13, 9), "keep-alive@10");
@@ -220,7 +220,7 @@ static void test_living_owner(void **state)
 static void test_dead_owner(void **state)
 {
     (void)state;
-    step((struct owner_event){.type = OWNER_EV_CLAIM});
+    step((struct owner_event){.type = OWNER_EV_ACQUIRE});
     written(OWNER_REFUSED, 5, OTHER, "x");
     /* Keep-alives follow each other as fast as they may, but only one in 100 ms counts. */
     for (uint64_t revision = 12; now_ms <= 1000 + 6 * OWNER_KEEPALIVE_MS; now_ms += OWNER_PACE_MS)
@@ -237,7 +237,7 @@ static void test_given_back(void **state)
     own();
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET, .record = bytes("-")}),
                         "write@12 owner 0 [-]");
-    assert_string_equal(step((struct owner_event){.type = OWNER_EV_CLAIM}), "");
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_ACQUIRE}), "");
     assert_string_equal(written(OWNER_UNANSWERED, 0, 0, ""), "write@12 owner 1 [-]");
     assert_string_equal(written(OWNER_REFUSED, 15, 0, "-"), "write@15 owner 1 [-]");
     assert_string_equal(written(OWNER_DONE, 17, 0, ""), "ours [-]");
@@ -310,7 +310,7 @@ static int begin_arbiter(void **state)
     driver_init_with(&d, &settings, false);
     driver_connect(&d, 1);
     driver_preinit(&d, 1, "C");
-    assert_string_equal(driver_init_message(&d, 1, 1, FF), "0<CLAIM");
+    assert_string_equal(driver_init_message(&d, 1, 1, FF), "0<ACQUIRE");
     return 0;
 }
 
@@ -330,7 +330,7 @@ static const char *report(int slot)
 static void test_anothers_cluster(void **state)
 {
     (void)state;
-    assert_string_equal(driver_claimed_without(&d, false), "1<CLOSE");
+    assert_string_equal(driver_acquired_without(&d, false), "1<CLOSE");
     assert_null(driver_cluster(&d));
 }
 
@@ -338,7 +338,7 @@ static void test_anothers_cluster(void **state)
 static void test_take_over(void **state)
 {
     (void)state;
-    assert_string_equal(driver_claimed(&d, "2", 5000), "1<INIT_REPLY 0");
+    assert_string_equal(driver_acquired(&d, "2", 5000), "1<INIT_REPLY 0");
     assert_null(strstr(report(1), "ACK 1.8"));
     assert_null(strstr(driver_pass(&d, 4999), "ACK 1.8"));
     assert_non_null(strstr(driver_pass(&d, 1), "ACK 1.8"));
@@ -349,7 +349,7 @@ static void test_take_over(void **state)
 static void test_new_cluster(void **state)
 {
     (void)state;
-    assert_string_equal(driver_claimed_without(&d, true), "1<INIT_REPLY 0");
+    assert_string_equal(driver_acquired_without(&d, true), "1<INIT_REPLY 0");
     assert_null(strstr(report(1), "ACK 1.8"));
     assert_null(strstr(driver_pass(&d, 7000), "ACK 1.8"));
     driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY);
@@ -361,7 +361,7 @@ static void test_new_cluster(void **state)
 static void test_record_is_completed(void **state)
 {
     (void)state;
-    driver_claimed_without(&d, true);
+    driver_acquired_without(&d, true);
     driver_join(&d, 2, 2, FF, "1,2");
     driver_config(&d, 1, "1,2");
     driver_membership(&d, 1, "1,2", 1, 8, U);
@@ -381,7 +381,7 @@ static void test_nobody_waits(void **state)
 {
     (void)state;
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
-    assert_string_equal(driver_claimed_without(&d, true), "");
+    assert_string_equal(driver_acquired_without(&d, true), "");
     assert_int_equal(d.forget_count, 1);
     assert_null(driver_cluster(&d));
 }

@@ -65,7 +65,8 @@ static void test_crowd_of_nodes(void **state)
     }
     arrived = blocks;
     for (unsigned i = 0; i < CROWD; i++)
-        crowd_step((struct arbiter_event){ARBITER_EV_CLAIMED, .u.claimed = {crowd_name(i), .ours = true}});
+        crowd_step(
+            (struct arbiter_event){ARBITER_EV_ACQUIRE_DONE, .u.acquire_done = {crowd_name(i), .ours = true}});
     assert_in_range(blocks - arrived, 1, 30 * (arrived - start));
     assert_int_equal(arbiter_cluster_count(d.arbiter), CROWD);
     driver_fini(&d);
@@ -85,7 +86,7 @@ static size_t step(struct owner *owner, struct owner_event event)
     return count;
 }
 
-static uint64_t for_all_claims(struct owner *owner, enum owner_event_type type)
+static uint64_t for_all_clusters(struct owner *owner, enum owner_event_type type)
 {
     uint64_t start = blocks;
 
@@ -101,14 +102,14 @@ static void test_crowd_of_claims(void **state)
 {
     struct owner *owner = owner_new(1, 1000);
     struct owner_peer self = {1, 10};
-    uint64_t claimed;
+    uint64_t acquired;
 
     (void)state;
     step(owner, (struct owner_event){.type = OWNER_EV_TIME});
     step(owner, (struct owner_event){
                     .type = OWNER_EV_KEEPALIVE_DONE, .revision = 10, .peers = &self, .peer_count = 1});
-    claimed = for_all_claims(owner, OWNER_EV_CLAIM);
-    assert_in_range(for_all_claims(owner, OWNER_EV_WRITTEN), 1, 20 * claimed);
+    acquired = for_all_clusters(owner, OWNER_EV_ACQUIRE);
+    assert_in_range(for_all_clusters(owner, OWNER_EV_WRITTEN), 1, 20 * acquired);
     owner_free(owner);
 }
 

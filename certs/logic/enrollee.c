@@ -5,7 +5,7 @@
  * a node needs evidence that it belongs to that cluster, and is refused in case of doubt. A wrong refusal
  * costs the administrator one more command, whereas a wrong admission costs a cluster its failover.
  */
-#include "certs/logic/claim.h"
+#include "certs/logic/enrollee.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,13 +15,13 @@
 /* ---- lists ---- */
 
 /* Copies the first item, and moves *list past it. False: there is none. */
-static bool next_item(const char **list, char item[CLAIM_LIST_SIZE])
+static bool next_item(const char **list, char item[ENROLLEE_LIST_SIZE])
 {
     const char *end = strchr(*list, '/');
 
     if (end == NULL)
         return false;
-    snprintf(item, CLAIM_LIST_SIZE, "%.*s", (int)(end - *list), *list);
+    snprintf(item, ENROLLEE_LIST_SIZE, "%.*s", (int)(end - *list), *list);
     *list = end + 1;
     return true;
 }
@@ -30,7 +30,7 @@ static enum certs_match best_match(const char *list, const char *name)
 {
     enum certs_match best = CERTS_MATCH_NONE;
 
-    for (char item[CLAIM_LIST_SIZE]; next_item(&list, item);)
+    for (char item[ENROLLEE_LIST_SIZE]; next_item(&list, item);)
         if (certs_node_match(item, name) > best)
             best = certs_node_match(item, name);
     return best;
@@ -41,55 +41,55 @@ static bool has_item(const char *list, const char *item)
     return best_match(list, item) == CERTS_MATCH_FULL;
 }
 
-bool claim_lists_overlap(const char *list, const char *other)
+bool enrollee_lists_overlap(const char *list, const char *other)
 {
-    for (char item[CLAIM_LIST_SIZE]; next_item(&list, item);)
+    for (char item[ENROLLEE_LIST_SIZE]; next_item(&list, item);)
         if (has_item(other, item))
             return true;
     return false;
 }
 
-void claim_list_add(char list[CLAIM_LIST_SIZE], const char *item)
+void enrollee_list_add(char list[ENROLLEE_LIST_SIZE], const char *item)
 {
     size_t used = strlen(list);
 
     if (certs_node_name_problem(item) == NULL && !has_item(list, item) &&
-        used + strlen(item) + 1 < CLAIM_LIST_SIZE)
-        snprintf(list + used, CLAIM_LIST_SIZE - used, "%s/", item);
+        used + strlen(item) + 1 < ENROLLEE_LIST_SIZE)
+        snprintf(list + used, ENROLLEE_LIST_SIZE - used, "%s/", item);
 }
 
 /* ---- which node ---- */
 
 /* The host name counts last, because it may be another node's name in corosync.conf. */
-bool claim_is_node(const struct claim *claim, const char *name)
+bool enrollee_is_node(const struct enrollee *enrollee, const char *name)
 {
-    enum certs_match own = best_match(claim->names, name), other = best_match(claim->other_names, name);
+    enum certs_match own = best_match(enrollee->names, name), other = best_match(enrollee->other_names, name);
 
     if (own == CERTS_MATCH_NONE && other == CERTS_MATCH_NONE)
-        return best_match(claim->host_name, name) != CERTS_MATCH_NONE;
+        return best_match(enrollee->host_name, name) != CERTS_MATCH_NONE;
     return own > other;
 }
 
 /* ---- which cluster ---- */
 
 struct inquiry {
-    const struct claim_record *wanted;
-    const struct claim_holders *holders;
+    const struct enrolment_record *wanted;
+    const struct name_users *holders;
     bool is_new_node;      /* no node of this name has enrolled */
     bool trusts_addresses; /* those that the arbiter sees */
 };
 
-static bool is_same_node(const struct claim_record *a, const struct claim_record *b)
+static bool is_same_node(const struct enrolment_record *a, const struct enrolment_record *b)
 {
     return certs_node_match(a->node, b->node) != CERTS_MATCH_NONE;
 }
 
-static bool can_compare(const struct claim_record *a, const struct claim_record *b)
+static bool can_compare(const struct enrolment_record *a, const struct enrolment_record *b)
 {
     return a->ring->addresses[0] != '\0' && b->ring->addresses[0] != '\0';
 }
 
-static bool is_same_host(const struct inquiry *q, const struct claim_record *record)
+static bool is_same_host(const struct inquiry *q, const struct enrolment_record *record)
 {
     return q->trusts_addresses && strcmp(record->from, q->wanted->from) == 0;
 }
@@ -99,11 +99,11 @@ static bool is_same_host(const struct inquiry *q, const struct claim_record *rec
  * addresses. It can be replaced, though, so a host that has enrolled before needs no matching key. Without
  * keys, such a twin shows only by repeating a node's name from another host.
  */
-static bool is_same_ring(const struct inquiry *q, const struct claim_record *record)
+static bool is_same_ring(const struct inquiry *q, const struct enrolment_record *record)
 {
-    const struct claim_ring *ring = q->wanted->ring;
+    const struct enrollee_ring *ring = q->wanted->ring;
 
-    if (!claim_lists_overlap(ring->addresses, record->ring->addresses))
+    if (!enrollee_lists_overlap(ring->addresses, record->ring->addresses))
         return false;
     if (is_same_host(q, record))
         return true;
@@ -112,7 +112,7 @@ static bool is_same_ring(const struct inquiry *q, const struct claim_record *rec
 }
 
 /* For a node that enrols before it has a corosync.conf, while its cluster is being set up. */
-static bool is_same_setup(const struct inquiry *q, const struct claim_record *record)
+static bool is_same_setup(const struct inquiry *q, const struct enrolment_record *record)
 {
     return record->invited_ms == q->wanted->invited_ms || is_same_host(q, record) ||
            (q->is_new_node && q->holders->seen_at[0] == '\0');
@@ -121,11 +121,11 @@ static bool is_same_setup(const struct inquiry *q, const struct claim_record *re
 /* Upstream's procedure leaves no records. Then only the addresses of the cluster's devices are known. */
 static bool fits_code(const struct inquiry *q)
 {
-    const struct claim_holders *holders = q->holders;
+    const struct name_users *holders = q->holders;
     bool has_compared = false;
 
     for (size_t i = 0; i < holders->record_count; i++) {
-        const struct claim_record *record = &holders->records[i];
+        const struct enrolment_record *record = &holders->records[i];
 
         if (!cluster_identity_equal(&record->identity, &q->wanted->identity))
             continue;
@@ -137,20 +137,20 @@ static bool fits_code(const struct inquiry *q)
     }
     return !has_compared && q->trusts_addresses &&
            (has_item(holders->seen_at, q->wanted->from) ||
-            claim_lists_overlap(holders->seen_at, q->wanted->ring->addresses));
+            enrollee_lists_overlap(holders->seen_at, q->wanted->ring->addresses));
 }
 
 /* A node of the same ring with another identity than the code; NULL: none. */
-static const struct claim_record *find_other_identity(const struct inquiry *q)
+static const struct enrolment_record *find_other_identity(const struct inquiry *q)
 {
-    const struct claim_record *peer = NULL;
+    const struct enrolment_record *peer = NULL;
     bool is_same = false;
 
     for (size_t i = 0; i < q->holders->record_count; i++) {
-        const struct claim_record *record = &q->holders->records[i];
+        const struct enrolment_record *record = &q->holders->records[i];
 
         if (cluster_identity_equal(&record->identity, &q->wanted->identity) ||
-            !claim_lists_overlap(record->ring->addresses, q->wanted->ring->addresses))
+            !enrollee_lists_overlap(record->ring->addresses, q->wanted->ring->addresses))
             continue;
         is_same |= is_same_ring(q, record);
         if (!is_same_node(record, q->wanted)) /* the node's own certificate is about to be replaced */
@@ -159,13 +159,14 @@ static const struct claim_record *find_other_identity(const struct inquiry *q)
     return is_same ? peer : NULL;
 }
 
-enum claim_verdict claim_check(const struct claim *claim, const struct claim_record *wanted, bool is_vouched,
-                               const struct claim_holders *holders, struct cluster_identity *identity)
+enum enrollee_verdict enrollee_check(const struct enrollee *enrollee, const struct enrolment_record *wanted,
+                                     bool is_vouched, const struct name_users *holders,
+                                     struct cluster_identity *identity)
 {
     /* If devices are connected, and this node's cluster has none, an equal address only shows NAT. */
     struct inquiry q = {wanted, holders, .is_new_node = true,
-                        .trusts_addresses = claim->has_device || !holders->is_connected};
-    const struct claim_record *peer;
+                        .trusts_addresses = enrollee->has_device || !holders->is_connected};
+    const struct enrolment_record *peer;
 
     for (size_t i = 0; i < holders->record_count; i++)
         q.is_new_node &= !is_same_node(&holders->records[i], wanted);
@@ -173,13 +174,13 @@ enum claim_verdict claim_check(const struct claim *claim, const struct claim_rec
     *identity = wanted->identity;
     if (holders->is_connected && cluster_identity_conflict(&holders->served, &wanted->identity)) {
         *identity = holders->served;
-        return peer != NULL ? CLAIM_OTHER_IDENTITY : CLAIM_NAME_TAKEN;
+        return peer != NULL ? ENROLLEE_OTHER_IDENTITY : ENROLLEE_NAME_TAKEN;
     }
     if (peer != NULL && !(is_vouched && fits_code(&q))) {
         *identity = peer->identity;
-        return CLAIM_OTHER_IDENTITY;
+        return ENROLLEE_OTHER_IDENTITY;
     }
     if (!holders->has_certificates && !holders->is_connected)
-        return CLAIM_FITS;
-    return is_vouched || claim->is_served || fits_code(&q) ? CLAIM_FITS : CLAIM_NAME_TAKEN;
+        return ENROLLEE_FITS;
+    return is_vouched || enrollee->is_served || fits_code(&q) ? ENROLLEE_FITS : ENROLLEE_NAME_TAKEN;
 }

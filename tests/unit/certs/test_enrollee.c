@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Whether a node that enrols is the one that was invited, and is in the cluster that has the name. */
+#include <string.h>
+
+#include "certs/logic/enrollee.h"
+#include "common/base/array.h"
+#include "tests/unit/support/unit.h"
+
+static void a_name_must_mean_this_node_and_no_other(void **state)
+{
+    static const struct {
+        const char *own, *others, *host, *invited;
+        bool fits;
+    } cases[] = {
+        {"n1/", "n2/", "n1/", "n2", false},
+        {"n1/", "n2/", "n1/", "n10", false},
+        {"n1/", "n2/", "", "N1.example.org", true},
+        {"n1.example.org/", "n2.example.org/", "", "n1", true},
+        {"db.east/", "db.west/", "db/", "db", false},
+        {"db.east/", "db.west/", "db/", "db.west", false},
+        {"db/", "db.west/", "db/", "db.west", false},
+        {"db/", "db.west/", "db/", "db", true},
+        {"n1/", "n2/", "n2/", "n2", false},
+        {"10.0.0.1/", "10.0.0.2/", "castor/", "castor", true},
+        {"10.0.0.1/", "10.0.0.2/", "castor/", "pollux", false},
+        {"10.0.0.1/", "", "", "10.0.0", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        struct enrollee enrollee = {0};
+
+        strcpy(enrollee.names, cases[i].own);
+        strcpy(enrollee.other_names, cases[i].others);
+        strcpy(enrollee.host_name, cases[i].host);
+        if (enrollee_is_node(&enrollee, cases[i].invited) != cases[i].fits)
+            fail_msg("%s, invited as %s", cases[i].own, cases[i].invited);
+    }
+}
+
+enum { CONNECTED = 1, SERVED = 2, VOUCHED = 4, ANOTHER = 8, UPSTREAM = 16, KEYLESS = 32, TOGETHER = 64 };
+
+/* The arbiter knows n1 at the address "one", whose ring has the addresses a and b, and the key k. */
+static enum enrollee_verdict judge(const char *node, const char *from, const char *addresses, const char *key,
+                                   int flags)
+{
+    struct enrollee_ring ring = {"a/b/", "k"};
+    const struct enrolment_record known = {"n1", "one", &ring, {{1}}, 1};
+    const struct name_users holders = {.records = &known,
+                                       .record_count = flags & UPSTREAM ? 0 : 1,
+                                       .has_certificates = flags & UPSTREAM || !(flags & ANOTHER),
+                                       .is_connected = flags & CONNECTED,
+                                       .served = {{flags & UPSTREAM ? 0 : 1}},
+                                       .seen_at = "one/"};
+    struct enrollee enrollee = {.has_device = flags & SERVED, .is_served = flags & SERVED};
+    struct enrolment_record wanted = {
+        node, "", &enrollee.ring, {{flags & ANOTHER ? 2 : 1}}, flags & TOGETHER ? 1 : 2};
+    struct cluster_identity identity;
+
+    strcpy(ring.key, flags & KEYLESS ? "" : "k");
+    strcpy(wanted.from, from);
+    strcpy(enrollee.ring.addresses, addresses);
+    strcpy(enrollee.ring.key, key);
+    return enrollee_check(&enrollee, &wanted, flags & VOUCHED, &holders, &identity);
+}
+
+static void the_same_cluster_is_recognised(void **state)
+{
+    (void)state;
+    assert_int_equal(judge("n3", "new", "a/b/c/", "k", 0), ENROLLEE_FITS);
+    assert_int_equal(judge("n3", "new", "a/b/c/", "", KEYLESS), ENROLLEE_FITS);
+    assert_int_equal(judge("n1", "new", "c/b/", "k", CONNECTED), ENROLLEE_FITS);
+    assert_int_equal(judge("n1", "one", "a/b/", "replaced", 0), ENROLLEE_FITS);
+    assert_int_equal(judge("n3", "new", "x/y/", "replaced", CONNECTED | SERVED), ENROLLEE_FITS);
+    assert_int_equal(judge("n1", "new", "x/y/", "k", VOUCHED), ENROLLEE_FITS);
+    assert_int_equal(judge("n2", "two", "", "", CONNECTED | TOGETHER), ENROLLEE_FITS);
+    assert_int_equal(judge("n1", "one", "a/b/", "k", UPSTREAM), ENROLLEE_FITS);
+    assert_int_equal(judge("n3", "new", "one/new/", "k", UPSTREAM), ENROLLEE_FITS);
+}
+
+static void a_second_cluster_is_refused(void **state)
+{
+    (void)state;
+    assert_int_equal(judge("n2", "new", "x/y/", "k", TOGETHER), ENROLLEE_NAME_TAKEN);
+    assert_int_equal(judge("n2", "new", "a/b/", "other", 0), ENROLLEE_NAME_TAKEN);
+    assert_int_equal(judge("n1", "new", "a/b/", "", KEYLESS), ENROLLEE_NAME_TAKEN);
+    assert_int_equal(judge("m1", "new", "", "", 0), ENROLLEE_NAME_TAKEN);
+    assert_int_equal(judge("n1", "new", "x/y/", "k", UPSTREAM | ANOTHER), ENROLLEE_NAME_TAKEN);
+    /* Both are behind one router. */
+    assert_int_equal(judge("n1", "one", "x/y/", "other", 0), ENROLLEE_NAME_TAKEN);
+    assert_int_equal(judge("n1", "one", "a/b/", "other", CONNECTED), ENROLLEE_NAME_TAKEN);
+    assert_int_equal(judge("n1", "one", "x/y/", "k", UPSTREAM | CONNECTED), ENROLLEE_NAME_TAKEN);
+}
+
+static void another_identity_is_only_for_a_successor(void **state)
+{
+    (void)state;
+    assert_int_equal(judge("n1", "new", "x/y/", "other", ANOTHER), ENROLLEE_FITS);
+    assert_int_equal(judge("n1", "new", "x/y/", "other", ANOTHER | CONNECTED), ENROLLEE_NAME_TAKEN);
+    assert_int_equal(judge("n2", "two", "a/b/", "k", ANOTHER), ENROLLEE_OTHER_IDENTITY);
+    assert_int_equal(judge("n2", "two", "a/b/", "k", ANOTHER | VOUCHED), ENROLLEE_OTHER_IDENTITY);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_name_must_mean_this_node_and_no_other),
+        cmocka_unit_test(the_same_cluster_is_recognised),
+        cmocka_unit_test(a_second_cluster_is_refused),
+        cmocka_unit_test(another_identity_is_only_for_a_successor),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
