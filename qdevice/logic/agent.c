@@ -483,5 +483,5 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     status->presence = a->link == AGENT_READY ? a->presence : "";
     status->presence_ms = a->presence_ms;
     cause_of_vote(a, status);
-    status->election_is_blocked = election_obstacle(a) != NULL && !a->elected;
+    status->election_is_blocked = election_blocker(a) != NULL && !a->elected;
 }

@@ -379,7 +379,7 @@ uint32_t election_promised_to(const struct agent *a);
 /* Returns whether a device that is stopping should stay, so that the other node can be elected. */
 bool election_is_handing_over(const struct agent *a);
 /* Returns why no node can be elected although the setting asks for it and the ring is whole, or NULL. */
-const char *election_obstacle(const struct agent *a);
+const char *election_blocker(const struct agent *a);
 void election_explain_promise(const struct agent *a, char *text, size_t size);
 
 /* ---- without_arbiter.c: the extended lease, and what it means to be elected or to have promised ---- */

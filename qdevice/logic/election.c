@@ -477,7 +477,7 @@ uint64_t election_deadline_ms(const struct agent *a)
 
 /* ---- status ---- */
 
-const char *election_obstacle(const struct agent *a)
+const char *election_blocker(const struct agent *a)
 {
     const struct election *e = &a->election;
 

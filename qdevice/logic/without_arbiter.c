@@ -224,11 +224,11 @@ static const char *why_no_extended_lease(const struct agent *a)
 void without_arbiter_explain(const struct agent *a, char *text, size_t size)
 {
     uint32_t own = a->config.node_id, peer = without_arbiter_peer(a);
-    const char *obstacle = election_obstacle(a);
+    const char *blocker = election_blocker(a);
     char length[WIRE_DURATION_TEXT_SIZE];
     uint32_t elected = a->elected ? own : peer, other = a->elected ? peer : own;
 
-    if (peer != 0 && (a->elected || (election_has_promised(a) && obstacle == NULL)))
+    if (peer != 0 && (a->elected || (election_has_promised(a) && blocker == NULL)))
         snprintf(
             text, size,
             "Node %u was elected. If node %u fails, node %u continues; if node %u fails, the cluster stops.",
@@ -243,6 +243,6 @@ void without_arbiter_explain(const struct agent *a, char *text, size_t size)
                  peer != 0 ? "A node" : "A half of the cluster", wire_duration_text(a->available_s, length));
     else
         snprintf(text, size, "No extended lease: %s.", why_no_extended_lease(a));
-    if (obstacle != NULL && !a->elected)
-        snprintf(text + strlen(text), size - strlen(text), " No pre-election: %s.", obstacle);
+    if (blocker != NULL && !a->elected)
+        snprintf(text + strlen(text), size - strlen(text), " No pre-election: %s.", blocker);
 }

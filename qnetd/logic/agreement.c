@@ -177,7 +177,7 @@ void agreement_review(struct arbiter *a, struct cluster *cluster)
 /* ---- making a new one ---- */
 
 /* What the connected nodes want, and what they have stored. */
-struct survey {
+struct summary {
     bool is_partial; /* some nodes are confirmed off */
     uint32_t wanted_s;
     uint32_t longest_stored_s;
@@ -199,47 +199,47 @@ static uint64_t with_node_list(uint64_t id, const struct node_set *nodes)
            (hash_bytes(HASH_START, nodes->ids, nodes->count * sizeof(*nodes->ids)) & 0xffff);
 }
 
-static void add_to_survey(const struct arbiter *a, const struct cluster *cluster, const struct member *member,
-                          struct survey *survey)
+static void add_to_summary(const struct arbiter *a, const struct cluster *cluster,
+                           const struct member *member, struct summary *summary)
 {
     const struct wire_agreement *stored = &member->state.stored;
 
-    survey->wanted_s = MIN(survey->wanted_s, setting_s(cluster, member));
+    summary->wanted_s = MIN(summary->wanted_s, setting_s(cluster, member));
     /* If the disk is lost again, a node that is off waits only for as long as it has stored. */
-    if (survey->is_partial)
-        survey->wanted_s =
-            MIN(survey->wanted_s,
+    if (summary->is_partial)
+        summary->wanted_s =
+            MIN(summary->wanted_s,
                 stored->id == with_node_list(stored->id, &cluster->config) ? stored->common_s : 0);
-    survey->longest_stored_s = MAX(survey->longest_stored_s, stored->seconds);
-    survey->shortest_stored_s = MIN(survey->shortest_stored_s, stored->seconds);
-    survey->longest_lease_ms = MAX(survey->longest_lease_ms, lease_bound_ms(member, &a->settings));
-    survey->longest_extended_s = MAX(survey->longest_extended_s, member->grant.extended_s);
-    survey->all_have_certificates &= member->tls_cert_verified;
-    survey->all_have_agreement &= member_has_agreement(cluster, member);
-    survey->all_have_proposal &= has_stored(member, cluster->proposal.terms.id);
-    survey->all_are_exact &=
+    summary->longest_stored_s = MAX(summary->longest_stored_s, stored->seconds);
+    summary->shortest_stored_s = MIN(summary->shortest_stored_s, stored->seconds);
+    summary->longest_lease_ms = MAX(summary->longest_lease_ms, lease_bound_ms(member, &a->settings));
+    summary->longest_extended_s = MAX(summary->longest_extended_s, member->grant.extended_s);
+    summary->all_have_certificates &= member->tls_cert_verified;
+    summary->all_have_agreement &= member_has_agreement(cluster, member);
+    summary->all_have_proposal &= has_stored(member, cluster->proposal.terms.id);
+    summary->all_are_exact &=
         stored->seconds == cluster->agreement.seconds && stored->common_s == stored->seconds;
-    survey->all_say_wait &= member->state.stale_waits;
+    summary->all_say_wait &= member->state.stale_waits;
     if (is_foreign(cluster, member))
-        survey->foreign_id = stored->id;
+        summary->foreign_id = stored->id;
 }
 
 /*
  * Sums up what the nodes want and have stored. Returns false unless the configured nodes, and no others,
  * report with our device or are confirmed off.
  */
-static bool take_survey(const struct arbiter *a, const struct cluster *cluster, struct survey *survey)
+static bool summarise_members(const struct arbiter *a, const struct cluster *cluster, struct summary *summary)
 {
     uint32_t off_count = cluster_count_off(cluster);
 
-    *survey = (struct survey){.is_partial = off_count > 0,
-                              .wanted_s = WIRE_FOREVER_S,
-                              .shortest_stored_s = WIRE_FOREVER_S,
-                              .all_have_certificates = true,
-                              .all_have_agreement = true,
-                              .all_have_proposal = true,
-                              .all_are_exact = true,
-                              .all_say_wait = true};
+    *summary = (struct summary){.is_partial = off_count > 0,
+                                .wanted_s = WIRE_FOREVER_S,
+                                .shortest_stored_s = WIRE_FOREVER_S,
+                                .all_have_certificates = true,
+                                .all_have_agreement = true,
+                                .all_have_proposal = true,
+                                .all_are_exact = true,
+                                .all_say_wait = true};
     if (cluster->connected_count == 0 || cluster->connected_count + off_count != cluster->config.count)
         return false;
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -247,28 +247,29 @@ static bool take_survey(const struct arbiter *a, const struct cluster *cluster, 
             !node_set_has(&cluster->config, m->node_id) ||
             !node_set_equal(&m->reported.config, &cluster->config))
             return false;
-        add_to_survey(a, cluster, m, survey);
+        add_to_summary(a, cluster, m, summary);
     }
-    return survey->longest_extended_s <= survey->wanted_s;
+    return summary->longest_extended_s <= summary->wanted_s;
 }
 
-static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster, const struct survey *survey)
+static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster,
+                         const struct summary *summary)
 {
     const struct agreement *agreement = &cluster->agreement;
 
     /* In these two cases a new ID only replaces one that would make the nodes wait after every restart. */
-    if (survey->is_partial)
-        return survey->foreign_id != 0;
-    if (!survey->all_have_certificates && survey->longest_stored_s == 0)
+    if (summary->is_partial)
+        return summary->foreign_id != 0;
+    if (!summary->all_have_certificates && summary->longest_stored_s == 0)
         return false;
-    if (!survey->all_have_agreement)
+    if (!summary->all_have_agreement)
         return true;
-    if (agreement->seconds != survey->wanted_s || !node_set_equal(&agreement->nodes, &cluster->config))
+    if (agreement->seconds != summary->wanted_s || !node_set_equal(&agreement->nodes, &cluster->config))
         return true;
     if (cluster->proposal.was_adopted)
         return false;
     /* The ID is from an earlier run. etcd is never restored from a copy, so there it may stay. */
-    return !survey->all_are_exact ||
+    return !summary->all_are_exact ||
            (!a->settings.shared && (agreement->seconds > 0 || agreement->stale_waits));
 }
 
@@ -276,32 +277,32 @@ static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster,
  * The ID that the nodes which are off will come back with. Usually it is the one that the others brought.
  * But if those were left out of the present agreement themselves, the two sides have changed places.
  */
-static uint64_t id_of_absent(const struct agreement *agreement, const struct survey *survey)
+static uint64_t id_of_absent(const struct agreement *agreement, const struct summary *summary)
 {
-    if (!survey->is_partial)
+    if (!summary->is_partial)
         return 0;
-    return survey->foreign_id == agreement->replaced_id ? agreement->id : survey->foreign_id;
+    return summary->foreign_id == agreement->replaced_id ? agreement->id : summary->foreign_id;
 }
 
 /*
  * The record has room for one next ID, which some nodes may have stored already. So an interrupted renewal is
  * completed first. That ID may be in an old copy of the disk, and is therefore renewed again at once.
  */
-static void prepare(struct arbiter *a, struct cluster *cluster, const struct survey *survey)
+static void prepare(struct arbiter *a, struct cluster *cluster, const struct summary *summary)
 {
-    bool is_resumed = cluster->agreement.next_id != 0 && survey->foreign_id == 0;
+    bool is_resumed = cluster->agreement.next_id != 0 && summary->foreign_id == 0;
     struct wire_agreement terms = {.id = cluster->agreement.next_id,
-                                   .seconds = MAX(survey->wanted_s, survey->longest_stored_s)};
+                                   .seconds = MAX(summary->wanted_s, summary->longest_stored_s)};
 
     if (!is_resumed)
         terms.id = with_node_list(cluster_new_number(a, cluster), &cluster->config);
     if (terms.id == with_node_list(terms.id, &cluster->config))
-        terms.common_s = MIN(survey->wanted_s, survey->shortest_stored_s);
-    if (survey->foreign_id == 0)
+        terms.common_s = MIN(summary->wanted_s, summary->shortest_stored_s);
+    if (summary->foreign_id == 0)
         cluster->agreement.next_id = terms.id;
     cluster->proposal = (struct cluster_proposal){.terms = terms,
                                                   .step = PROPOSAL_SAVING,
-                                                  .replaced_id = id_of_absent(&cluster->agreement, survey),
+                                                  .replaced_id = id_of_absent(&cluster->agreement, summary),
                                                   .is_resumed = is_resumed};
     cluster->durable.is_probing = true;
 }
@@ -313,7 +314,7 @@ static void tell_all(struct arbiter *a, struct cluster *cluster, struct wire_agr
         tell(a, m, terms);
 }
 
-static void adopt(struct arbiter *a, struct cluster *cluster, const struct survey *survey)
+static void adopt(struct arbiter *a, struct cluster *cluster, const struct summary *summary)
 {
     struct agreement *agreement = &cluster->agreement;
     char length[WIRE_DURATION_TEXT_SIZE];
@@ -322,12 +323,12 @@ static void adopt(struct arbiter *a, struct cluster *cluster, const struct surve
     agreement->id = cluster->proposal.terms.id;
     agreement->next_id = 0;
     agreement->replaced_id = cluster->proposal.replaced_id;
-    agreement->seconds = survey->wanted_s;
-    agreement->lease_ms = survey->longest_lease_ms;
+    agreement->seconds = summary->wanted_s;
+    agreement->lease_ms = summary->longest_lease_ms;
     cluster->proposal.step = PROPOSAL_NONE;
     cluster->proposal.was_adopted = true;
     if (cluster->proposal.is_resumed)
-        prepare(a, cluster, survey);
+        prepare(a, cluster, summary);
     else if (agreement->seconds > 0)
         emit_cluster_note(a, LOG_INFO, cluster, 0,
                           "the nodes agree that half of them may keep the vote %s without the arbiter",
@@ -338,11 +339,11 @@ static void adopt(struct arbiter *a, struct cluster *cluster, const struct surve
  * The nodes may lower the length on their disks only under an ID that never stood for a longer lease, since
  * an old copy of the record would still permit that one.
  */
-static void make_exact(struct arbiter *a, struct cluster *cluster, const struct survey *survey)
+static void make_exact(struct arbiter *a, struct cluster *cluster, const struct summary *summary)
 {
     const struct agreement *agreement = &cluster->agreement;
 
-    if (survey->all_are_exact || !cluster->proposal.was_adopted || cluster->proposal.step != PROPOSAL_NONE ||
+    if (summary->all_are_exact || !cluster->proposal.was_adopted || cluster->proposal.step != PROPOSAL_NONE ||
         !durable_is_current(cluster))
         return;
     cluster->proposal.step = PROPOSAL_DONE;
@@ -353,30 +354,31 @@ void agreement_negotiate(struct arbiter *a, struct cluster *cluster)
 {
     struct cluster_proposal *proposal = &cluster->proposal;
     bool is_under_way = proposal->step == PROPOSAL_SAVING || proposal->step == PROPOSAL_SENT;
-    struct survey survey;
+    struct summary summary;
     bool must_begin;
 
-    if (!a->settings.strict || !take_survey(a, cluster, &survey))
+    if (!a->settings.strict || !summarise_members(a, cluster, &summary))
         return;
     if (is_under_way)
-        must_begin = survey.wanted_s > proposal->terms.seconds || survey.wanted_s < proposal->terms.common_s;
+        must_begin =
+            summary.wanted_s > proposal->terms.seconds || summary.wanted_s < proposal->terms.common_s;
     else
-        must_begin = needs_new_id(a, cluster, &survey);
+        must_begin = needs_new_id(a, cluster, &summary);
     if (must_begin) {
-        prepare(a, cluster, &survey);
+        prepare(a, cluster, &summary);
     } else if (proposal->step == PROPOSAL_SAVING) {
         if (cluster->durable.is_probing || !durable_is_current(cluster))
             return;
         proposal->step = PROPOSAL_SENT;
         tell_all(a, cluster, proposal->terms);
     } else if (proposal->step == PROPOSAL_SENT) {
-        if (survey.all_have_proposal)
-            adopt(a, cluster, &survey);
-    } else if (survey.all_have_agreement) {
-        cluster->agreement.lease_ms = survey.longest_lease_ms;
-        make_exact(a, cluster, &survey);
+        if (summary.all_have_proposal)
+            adopt(a, cluster, &summary);
+    } else if (summary.all_have_agreement) {
+        cluster->agreement.lease_ms = summary.longest_lease_ms;
+        make_exact(a, cluster, &summary);
     }
-    if (survey.all_say_wait && cluster->agreement.seconds > 0) /* stale_review() ends this */
+    if (summary.all_say_wait && cluster->agreement.seconds > 0) /* stale_review() ends this */
         cluster->agreement.stale_waits = true;
 }
 

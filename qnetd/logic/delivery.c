@@ -309,7 +309,7 @@ void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t 
 
 /* ---- waiting for losers ---- */
 
-struct obstacles {
+struct blockers {
     uint64_t until_ms; /* when the last of them ends at the latest; ARBITER_NEVER if no deadline is known */
     enum cause_wait code; /* WAIT_NONE: there are none */
     uint32_t node_id;     /* one of those whose vote has to end; 0: none */
@@ -317,7 +317,7 @@ struct obstacles {
 };
 
 /* Until when an expiring grant keeps the vote from the winners. */
-static uint64_t obstacle_end_ms(const struct cluster *cluster, const struct member *member)
+static uint64_t blocker_end_ms(const struct cluster *cluster, const struct member *member)
 {
     if (extended_excludes(cluster, member, &cluster->winner, cluster->config.count))
         return grant_end_ms(&member->grant);
@@ -327,38 +327,38 @@ static uint64_t obstacle_end_ms(const struct cluster *cluster, const struct memb
     return member->grant.until_ms;
 }
 
-static void add_obstacle(const struct arbiter *a, const struct cluster *cluster, struct obstacles *obstacles,
-                         const struct member *member)
+static void add_blocker(const struct arbiter *a, const struct cluster *cluster, struct blockers *blockers,
+                        const struct member *member)
 {
-    size_t used = strlen(obstacles->text);
-    char *text = obstacles->text + used;
-    size_t room = sizeof(obstacles->text) - used;
+    size_t used = strlen(blockers->text);
+    char *text = blockers->text + used;
+    size_t room = sizeof(blockers->text) - used;
     const char *comma = used > 0 ? ", " : "";
-    uint64_t end_ms = obstacle_end_ms(cluster, member);
+    uint64_t end_ms = blocker_end_ms(cluster, member);
 
     if (member->grant.state == GRANT_EXPIRING && end_ms == ARBITER_NEVER) {
         snprintf(text, room, "%snode %u (disconnected, may hold an extended lease)", comma, member->node_id);
-        obstacles->until_ms = ARBITER_NEVER;
+        blockers->until_ms = ARBITER_NEVER;
     } else if (member->grant.state == GRANT_EXPIRING) {
         snprintf(text, room, "%snode %u (disconnected, may hold a vote for another %.1f s)", comma,
                  member->node_id, (double)(end_ms - MIN(a->now_ms, end_ms)) / 1000.0);
-        if (obstacles->code == WAIT_NONE || end_ms > obstacles->until_ms)
-            obstacles->until_ms = end_ms;
+        if (blockers->code == WAIT_NONE || end_ms > blockers->until_ms)
+            blockers->until_ms = end_ms;
     } else {
         snprintf(text, room,
                  member->vote.withdrawing ? "%snode %u (has confirmed its NACK, but is still quorate)"
                                           : "%snode %u (has not confirmed its NACK yet)",
                  comma, member->node_id);
-        obstacles->until_ms = ARBITER_NEVER;
+        blockers->until_ms = ARBITER_NEVER;
     }
-    obstacles->code = WAIT_OTHER_VOTE;
-    obstacles->node_id = member->node_id;
+    blockers->code = WAIT_OTHER_VOTE;
+    blockers->node_id = member->node_id;
 }
 
-static bool is_obstacle(const struct arbiter *a, const struct cluster *cluster, const struct member *member)
+static bool is_blocker(const struct arbiter *a, const struct cluster *cluster, const struct member *member)
 {
     if (!conflicts(cluster, member) ||
-        (member->grant.state == GRANT_EXPIRING && obstacle_end_ms(cluster, member) <= a->now_ms))
+        (member->grant.state == GRANT_EXPIRING && blocker_end_ms(cluster, member) <= a->now_ms))
         return false;
     if (MUTATION(losers_first) && member->grant.state != GRANT_EXPIRING)
         return false;
@@ -397,71 +397,70 @@ static bool is_beyond_doubt(const struct arbiter *a, const struct cluster *clust
     return node_set_equal(&cluster->granted.config, &cluster->config);
 }
 
-static void find_obstacles(const struct arbiter *a, const struct cluster *cluster,
-                           const struct view_storage *storage, struct obstacles *obstacles)
+static void find_blockers(const struct arbiter *a, const struct cluster *cluster,
+                          const struct view_storage *storage, struct blockers *blockers)
 {
     bool may_be_unknown = cluster->verdict.rank != VERDICT_MAJORITY || cluster->granted.config.count == 0;
 
-    memset(obstacles, 0, sizeof(*obstacles));
+    memset(blockers, 0, sizeof(*blockers));
     if (is_beyond_doubt(a, cluster))
         return;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (is_obstacle(a, cluster, m))
-            add_obstacle(a, cluster, obstacles, m);
-    if (obstacles->code != WAIT_NONE || !may_be_unknown || nobody_is_missing(cluster, storage) ||
+        if (is_blocker(a, cluster, m))
+            add_blocker(a, cluster, blockers, m);
+    if (blockers->code != WAIT_NONE || !may_be_unknown || nobody_is_missing(cluster, storage) ||
         !grace_applies(a, cluster))
         return;
-    obstacles->code = WAIT_GRACE_PERIOD;
-    obstacles->until_ms = grace_end_ms(a, cluster);
-    snprintf(obstacles->text, sizeof(obstacles->text),
+    blockers->code = WAIT_GRACE_PERIOD;
+    blockers->until_ms = grace_end_ms(a, cluster);
+    snprintf(blockers->text, sizeof(blockers->text),
              "votes granted before the arbiter started, of which it has no record, to expire in %.1f s",
-             (double)(obstacles->until_ms - a->now_ms) / 1000.0);
+             (double)(blockers->until_ms - a->now_ms) / 1000.0);
 }
 
 /* Reasons to wait that have nothing to do with other nodes' votes. */
 static void find_delays(const struct arbiter *a, const struct cluster *cluster,
-                        const struct view_storage *storage, struct obstacles *obstacles)
+                        const struct view_storage *storage, struct blockers *blockers)
 {
     const struct view_partition *winner = &storage->partitions[cluster->verdict.winner];
     uint64_t until_ms = arrival_wait_until_ms(cluster, winner, a->now_ms);
 
     if (until_ms != 0) {
-        obstacles->code = WAIT_ARRIVAL;
-        obstacles->until_ms = until_ms;
-        snprintf(obstacles->text, sizeof(obstacles->text), "the other nodes, which may be about to return");
+        blockers->code = WAIT_ARRIVAL;
+        blockers->until_ms = until_ms;
+        snprintf(blockers->text, sizeof(blockers->text), "the other nodes, which may be about to return");
     } else if (arrival_rival_due_ms(cluster, winner) > a->now_ms) {
-        obstacles->code = WAIT_HEURISTICS;
-        obstacles->until_ms = arrival_rival_due_ms(cluster, winner);
-        snprintf(obstacles->text, sizeof(obstacles->text), "the heuristics of another node");
+        blockers->code = WAIT_HEURISTICS;
+        blockers->until_ms = arrival_rival_due_ms(cluster, winner);
+        snprintf(blockers->text, sizeof(blockers->text), "the heuristics of another node");
     } else if (durable_is_awaited(cluster, a->now_ms)) {
-        obstacles->code = WAIT_DISK;
-        obstacles->until_ms = ARBITER_NEVER;
-        snprintf(obstacles->text, sizeof(obstacles->text), "the arbiter's disk");
+        blockers->code = WAIT_DISK;
+        blockers->until_ms = ARBITER_NEVER;
+        snprintf(blockers->text, sizeof(blockers->text), "the arbiter's disk");
     }
 }
 
-static void wait_for(struct arbiter *a, struct cluster *cluster, const struct obstacles *obstacles)
+static void wait_for(struct arbiter *a, struct cluster *cluster, const struct blockers *blockers)
 {
-    bool changed = cluster->phase != CLUSTER_WAITING || cluster->waiting_until_ms != obstacles->until_ms;
+    bool changed = cluster->phase != CLUSTER_WAITING || cluster->waiting_until_ms != blockers->until_ms;
 
     if (cluster->phase != CLUSTER_WAITING)
         cluster->warning[0] = '\0';
     set_phase(cluster, CLUSTER_WAITING);
-    cluster->waiting_until_ms = obstacles->until_ms;
-    cluster->waiting_code = obstacles->code;
-    memcpy(cluster->waiting_for, obstacles->text, sizeof(cluster->waiting_for));
-    if (changed && obstacles->until_ms != ARBITER_NEVER) {
+    cluster->waiting_until_ms = blockers->until_ms;
+    cluster->waiting_code = blockers->code;
+    memcpy(cluster->waiting_for, blockers->text, sizeof(cluster->waiting_for));
+    if (changed && blockers->until_ms != ARBITER_NEVER) {
         cluster->waited = true;
-        emit_decision(
-            a, cluster,
-            fields_of("wait=%s node=%u", cause_wait_names[obstacles->code], obstacles->node_id).line,
-            "waiting for %s", obstacles->text);
+        emit_decision(a, cluster,
+                      fields_of("wait=%s node=%u", cause_wait_names[blockers->code], blockers->node_id).line,
+                      "waiting for %s", blockers->text);
     }
 }
 
 static void deliver(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage)
 {
-    struct obstacles obstacles;
+    struct blockers blockers;
 
     send_nacks(a, cluster);
     if (cluster->verdict.winner == VERDICT_NOBODY) {
@@ -469,11 +468,11 @@ static void deliver(struct arbiter *a, struct cluster *cluster, const struct vie
         set_phase(cluster, CLUSTER_SETTLED);
         return;
     }
-    find_obstacles(a, cluster, storage, &obstacles);
-    if (obstacles.code == WAIT_NONE && a->settings.strict)
-        find_delays(a, cluster, storage, &obstacles);
-    if (obstacles.code != WAIT_NONE)
-        wait_for(a, cluster, &obstacles);
+    find_blockers(a, cluster, storage, &blockers);
+    if (blockers.code == WAIT_NONE && a->settings.strict)
+        find_delays(a, cluster, storage, &blockers);
+    if (blockers.code != WAIT_NONE)
+        wait_for(a, cluster, &blockers);
     else if (!a->settings.strict || MUTATION(persist_first) || record_is_in_place(a, cluster))
         release(a, cluster);
     else if (record_is_under_way(a, cluster))
@@ -504,7 +503,7 @@ static void refuse_rivals(struct cluster *cluster, const struct view *view, stru
 {
     const struct view_partition *winner = &view->partitions[verdict->winner];
     const struct member *holder =
-        extended_find_obstacle(cluster, cluster_find_member(cluster, winner->lowest_reporting));
+        extended_find_blocker(cluster, cluster_find_member(cluster, winner->lowest_reporting));
 
     cluster->waits_for_data = view_refuses(view, winner);
     if (holder == NULL && !cluster->waits_for_data)

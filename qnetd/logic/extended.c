@@ -303,7 +303,7 @@ bool extended_excludes(const struct cluster *cluster, const struct member *holde
     return !overlaps_every_half(partition->count, node_count);
 }
 
-const struct member *extended_find_obstacle(const struct cluster *cluster, const struct member *member)
+const struct member *extended_find_blocker(const struct cluster *cluster, const struct member *member)
 {
     const struct member *holder = NULL;
 

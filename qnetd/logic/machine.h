@@ -378,7 +378,7 @@ void extended_announce(struct arbiter *a, struct cluster *cluster);
 bool extended_excludes(const struct cluster *cluster, const struct member *holder,
                        const struct node_set *partition, uint32_t node_count);
 /* Returns the absent node whose lease keeps the vote from this member's partition longest, or NULL. */
-const struct member *extended_find_obstacle(const struct cluster *cluster, const struct member *member);
+const struct member *extended_find_blocker(const struct cluster *cluster, const struct member *member);
 /* Fills in the reason and the cause of a verdict for nobody, because of this holder's lease. */
 void extended_explain_refusal(const struct member *holder, struct verdict *verdict);
 uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms);

@@ -41,7 +41,7 @@ static enum q_err add_report(struct view_storage *storage, const struct cluster 
         partition->ring = member->reported.ring;
         partition->lowest_reporting = member->node_id;
         partition->incumbent = node_set_overlap(&partition->members, &cluster->granted.nodes);
-        partition->excluded = extended_find_obstacle(cluster, member) != NULL;
+        partition->excluded = extended_find_blocker(cluster, member) != NULL;
         partition->stale = true;
     }
     partition->stale = partition->stale && stale_applies_to(cluster, member);

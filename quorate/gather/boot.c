@@ -97,7 +97,7 @@ static int64_t in_ms(struct timespec time)
 }
 
 /* Of the files that match: when the latest was changed, or 0 if there is none, and a digest of all. */
-static int64_t survey(const char *pattern, uint64_t *digest)
+static int64_t scan_files(const char *pattern, uint64_t *digest)
 {
     glob_t found = {0};
     int64_t changed = 0;
@@ -128,7 +128,7 @@ static bool has_changed(const char *name, const char *pattern, int64_t loaded_ms
     struct note note = recall(name);
     uint64_t digest;
 
-    if (survey(pattern, &digest) > loaded_ms || note.loaded_ms == loaded_ms)
+    if (scan_files(pattern, &digest) > loaded_ms || note.loaded_ms == loaded_ms)
         return note.digest != digest;
     remember(name, (struct note){digest, loaded_ms});
     return false;
@@ -253,7 +253,8 @@ static void test_file(struct facts *facts)
     uint64_t digest;
     int status;
 
-    if (survey(files, &digest) < facts->corosync_started * 1000 || recall("corosync.tested").digest == digest)
+    if (scan_files(files, &digest) < facts->corosync_started * 1000 ||
+        recall("corosync.tested").digest == digest)
         return;
     status = programs_run((const char *[]){in_proc(CORE_PID_FILE, "exe"), "-t", NULL}, CAPTURE_SHOW_NOTHING);
     if (status > 0)

@@ -102,10 +102,10 @@ bool check_stale(const struct facts *facts, struct finding *f)
 
 bool check_stale_rule(const struct facts *facts, struct finding *f)
 {
-    if (stale_rule_obstacle(facts) == NULL)
+    if (stale_rule_blocker(facts) == NULL)
         return false;
     SAY(f->title, "stale_node: wait is not in force");
-    SAY(f->what, "stale_node: wait is not in force, because %s.", stale_rule_obstacle(facts));
+    SAY(f->what, "stale_node: wait is not in force, because %s.", stale_rule_blocker(facts));
     remedy_add(f, "All nodes need the setting, and must be connected to the arbiter together once. They also "
                   "need an extended lease: `corosync-qnetd-tool -l -v` on the arbiter says what that lacks.");
     return true;

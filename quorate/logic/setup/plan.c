@@ -379,7 +379,7 @@ static void add_stale_rule(const struct facts *after, enum conf_action action, c
     const char *setting = after->file.value[CONF_DEVICE_STALE_NODE];
     char rule[FACTS_WHY_SIZE] = "";
 
-    if (stale_rule_obstacle(after) != NULL) /* a warning follows */
+    if (stale_rule_blocker(after) != NULL) /* a warning follows */
         return;
     stale_add_rule(after, rule, sizeof(rule));
     if (strcmp(setting, "wait") == 0)

@@ -29,7 +29,7 @@ bool stale_rule_is_advisable(const struct facts *facts)
     return facts->services.has_promotable && has_halves(facts);
 }
 
-const char *stale_rule_obstacle(const struct facts *facts)
+const char *stale_rule_blocker(const struct facts *facts)
 {
     if (!says_wait(facts) || !facts->device.connected ||
         (stale_rule_is_in_force(facts) && !facts->device.is_planned))
@@ -54,7 +54,7 @@ void stale_add_rule(const struct facts *facts, char *text, size_t size)
     struct words current = words_field(&facts->core, facts->device.presence, "current");
     char rule[FACTS_WHY_SIZE] = "";
 
-    if (!facts->device.connected || stale_rule_obstacle(facts) != NULL)
+    if (!facts->device.connected || stale_rule_blocker(facts) != NULL)
         return;
     if (says_wait(facts) && current.count > 0)
         SAY(rule, "Other nodes get no vote until they have rejoined %s.", current.text);

@@ -16,9 +16,9 @@ bool stale_is_node(const struct facts *facts, uint32_t id);
 bool stale_rule_is_advisable(const struct facts *facts);
 
 /* Returns why "wait" is configured but not in force, as a clause; NULL: that is not so, or not known. */
-const char *stale_rule_obstacle(const struct facts *facts);
+const char *stale_rule_blocker(const struct facts *facts);
 
-/* Appends what happens to a stale node, unless that does not concern this cluster or there is an obstacle. */
+/* Appends what happens to a stale node, unless that does not concern this cluster or there is a blocker. */
 void stale_add_rule(const struct facts *facts, char *text, size_t size);
 
 /* Appends why the arbiter waits for the `current` nodes. They ran alone only if the fields say when. */
