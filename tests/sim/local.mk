@@ -80,7 +80,7 @@ tests_sim_shrinksim_SOURCES = \
 	tests/sim/shrink/shrinksim.c \
 	tests/unit/core/support/votequorum_cluster.c
 tests_sim_shrinksim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
-tests_sim_shrinksim_LDADD = libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+tests_sim_shrinksim_LDADD = libunit.a libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 # Whole cores on a network that fails while a ring forms.
 SIM_TESTS += tests/sim/pathsim

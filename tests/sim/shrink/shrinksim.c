@@ -150,16 +150,14 @@ static void shrink_in_every_way(void)
                     shrink(count, stay, (enum step)step, partition);
 }
 
-static void no_partition_causes_split_brain(void **state)
+TEST(no_partition_causes_split_brain)
 {
-    (void)state;
     shrink_in_every_way();
     assert_int_equal(split_brains, 0);
 }
 
-static void without_the_wait_two_rings_are_quorate(void **state)
+TEST(without_the_wait_two_rings_are_quorate)
 {
-    (void)state;
     mutation_active = MUTATION_shrink_wait;
     shrink_in_every_way();
     mutation_active = MUTATION_none;
@@ -167,9 +165,8 @@ static void without_the_wait_two_rings_are_quorate(void **state)
 }
 
 /* A removed node goes on running, or dies; the ring hears of the reload before they part, or after. */
-static void a_cluster_that_shrinks_by_half_stays_quorate(void **state)
+TEST(a_cluster_that_shrinks_by_half_stays_quorate)
 {
-    (void)state;
     for (uint32_t count = 2; count <= VQ_NODES_MAX; count++)
         for (uint32_t stay = 1; stay < (1u << count) - 1; stay++)
             for (int is_told = 0; is_told <= 1; is_told++) {
@@ -188,9 +185,8 @@ static void a_cluster_that_shrinks_by_half_stays_quorate(void **state)
             }
 }
 
-static void who_stopped_in_order_is_not_waited_for(void **state)
+TEST(who_stopped_in_order_is_not_waited_for)
 {
-    (void)state;
     start(5, 0x3);
     for (uint32_t id = 5; id > 2; id--) {
         vq_cluster_stop(&cluster, id);
@@ -205,11 +201,10 @@ static void who_stopped_in_order_is_not_waited_for(void **state)
 }
 
 /* Three of five have vanished: they may be alive. The log says what to do if they are not. */
-static void the_administrator_can_end_the_wait(void **state)
+TEST(the_administrator_can_end_the_wait)
 {
     const struct vq_request request = {.type = VOTEQUORUM_SET_EXPECTED, .votes = 2};
 
-    (void)state;
     start(5, 0x3);
     reload(false);
     form_rings();
@@ -307,25 +302,22 @@ static unsigned grow_in_every_way(int mutation)
     return split_brains;
 }
 
-static void no_new_node_causes_split_brain(void **state)
+TEST(no_new_node_causes_split_brain)
 {
-    (void)state;
     assert_int_equal(grow_in_every_way(MUTATION_none), 0);
 }
 
-static void without_either_rule_a_new_node_does(void **state)
+TEST(without_either_rule_a_new_node_does)
 {
-    (void)state;
     assert_int_not_equal(grow_in_every_way(MUTATION_new_nodes), 0);
     assert_int_not_equal(grow_in_every_way(MUTATION_odd_device), 0);
 }
 
 /* Node 1 is left of five, and the administrator says that one more node will do. */
-static void nodes_that_the_administrator_gave_up_are_not_expected_again(void **state)
+TEST(nodes_that_the_administrator_gave_up_are_not_expected_again)
 {
     const struct vq_request request = {.type = VOTEQUORUM_SET_EXPECTED, .votes = 2};
 
-    (void)state;
     start(5, 0x1f);
     for (uint32_t id = 2; id <= 5; id++)
         vq_cluster_kill(&cluster, id);
@@ -338,9 +330,8 @@ static void nodes_that_the_administrator_gave_up_are_not_expected_again(void **s
     vq_cluster_fini(&cluster);
 }
 
-static void a_new_node_without_votes_raises_nothing(void **state)
+TEST(a_new_node_without_votes_raises_nothing)
 {
-    (void)state;
     vq_cluster_init(&cluster, 4);
     cluster.list[3].votes = 0;
     vq_cluster_start_all(&cluster, 0xf);
@@ -349,22 +340,4 @@ static void a_new_node_without_votes_raises_nothing(void **state)
     vq_cluster_form(&cluster, 0xb);
     assert_int_equal(vq_cluster_quorate(&cluster), 0xb);
     vq_cluster_fini(&cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_partition_causes_split_brain),
-        cmocka_unit_test(without_the_wait_two_rings_are_quorate),
-        cmocka_unit_test(a_cluster_that_shrinks_by_half_stays_quorate),
-        cmocka_unit_test(who_stopped_in_order_is_not_waited_for),
-        cmocka_unit_test(the_administrator_can_end_the_wait),
-        cmocka_unit_test(no_new_node_causes_split_brain),
-        cmocka_unit_test(without_either_rule_a_new_node_does),
-        cmocka_unit_test(nodes_that_the_administrator_gave_up_are_not_expected_again),
-        cmocka_unit_test(a_new_node_without_votes_raises_nothing),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

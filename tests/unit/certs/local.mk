@@ -11,7 +11,7 @@ certs_tests = \
 	tests/unit/certs/test_enrol \
 	tests/unit/certs/test_revocations
 UNIT_TESTS += $(certs_tests)
-certs_test_libs = $(CERTS_LIBS)
+certs_test_libs = libunit.a $(CERTS_LIBS)
 $(certs_tests): LDADD = $(certs_test_libs) $(CMOCKA_LIBS)
 $(certs_tests): $(filter %.a,$(certs_test_libs))
 

@@ -25,6 +25,8 @@ static int free_certificates(void **state)
     return 0;
 }
 
+FIXTURE(NULL, free_certificates);
+
 /* Makes a certificate, which is self-signed if `issuer` is NULL. */
 static const struct test_cert *make(struct test_cert_params params, const struct test_cert *issuer)
 {
@@ -135,33 +137,30 @@ static bool can_be_imported(const struct test_cert *ca)
     return err == Q_OK;
 }
 
-static void an_installed_root_without_extensions_is_accepted(void **state)
+TEST(an_installed_root_without_extensions_is_accepted)
 {
     const struct test_cert *ca = bare("QNet CA", NULL);
 
-    (void)state;
     assert_true(works_as_ca(ca));
     assert_true(can_be_imported(ca));
     assert_true(accepts(bare(SERVER_NAME, ca), LIST(ca), LIST(bare("Other CA", NULL), ca)));
 }
 
-static void a_root_with_only_a_key_identifier_or_key_cert_sign_is_accepted(void **state)
+TEST(a_root_with_only_a_key_identifier_or_key_cert_sign_is_accepted)
 {
-    (void)state;
     assert_true(works_as_ca(root_with(NID_subject_key_identifier, "01:02")));
     assert_true(works_as_ca(root_with(NID_key_usage, "keyCertSign")));
 }
 
-static void an_intermediate_ca_below_a_bare_root_is_accepted(void **state)
+TEST(an_intermediate_ca_below_a_bare_root_is_accepted)
 {
     const struct test_cert *root = bare("Root", NULL);
     const struct test_cert *ca = make((struct test_cert_params){.common_name = "CA", .is_ca = true}, root);
 
-    (void)state;
     assert_true(accepts(bare(SERVER_NAME, ca), LIST(ca), LIST(root)));
 }
 
-static void a_root_whose_extensions_do_not_allow_signing_is_refused(void **state)
+TEST(a_root_whose_extensions_do_not_allow_signing_is_refused)
 {
     const struct test_cert *roots[] = {
         root_with(NID_basic_constraints, "CA:FALSE"),
@@ -171,26 +170,24 @@ static void a_root_whose_extensions_do_not_allow_signing_is_refused(void **state
         root_with(NID_netscape_cert_type, "client,server"),
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(roots); i++) {
         assert_false(works_as_ca(roots[i]));
         assert_false(can_be_imported(roots[i]));
     }
 }
 
-static void a_look_alike_root_from_the_peer_is_refused(void **state)
+TEST(a_look_alike_root_from_the_peer_is_refused)
 {
     const struct test_cert *ca = bare("QNet CA", NULL);
     const struct test_cert *look_alike = bare("QNet CA", NULL);
     const struct test_cert *unknown = bare("Other CA", NULL);
 
-    (void)state;
     assert_false(accepts(bare(SERVER_NAME, look_alike), LIST(look_alike), LIST(ca)));
     assert_false(accepts(bare(SERVER_NAME, look_alike), LIST(ca), LIST(ca)));
     assert_false(accepts(bare(SERVER_NAME, unknown), LIST(unknown), LIST(ca)));
 }
 
-static void a_node_is_refused_as_issuer_even_if_it_is_trusted(void **state)
+TEST(a_node_is_refused_as_issuer_even_if_it_is_trusted)
 {
     const struct test_cert *ca = bare("QNet CA", NULL);
     const struct test_cert *node = bare("alpha", ca);
@@ -198,7 +195,6 @@ static void a_node_is_refused_as_issuer_even_if_it_is_trusted(void **state)
         make((struct test_cert_params){.common_name = "alpha", .key = node->key}, NULL);
     const struct test_cert *forged = bare(SERVER_NAME, node);
 
-    (void)state;
     assert_false(accepts(forged, LIST(node), LIST(ca)));
     assert_false(accepts(forged, LIST(node, ca), LIST(ca, node)));
     assert_false(accepts(forged, LIST(as_root), LIST(ca, node)));
@@ -206,42 +202,22 @@ static void a_node_is_refused_as_issuer_even_if_it_is_trusted(void **state)
     assert_false(can_be_imported(node));
 }
 
-static void a_trusted_node_with_the_name_of_its_ca_is_refused_as_issuer(void **state)
+TEST(a_trusted_node_with_the_name_of_its_ca_is_refused_as_issuer)
 {
     const struct test_cert *node = bare("QNet CA", bare("QNet CA", NULL));
 
-    (void)state;
     assert_false(works_as_ca(node));
     assert_false(can_be_imported(node));
 }
 
-static void other_errors_in_a_chain_with_a_bare_root_are_refused(void **state)
+TEST(other_errors_in_a_chain_with_a_bare_root_are_refused)
 {
     const struct test_cert_params expired = {.common_name = "QNet CA", .not_after_offset_s = -60};
     const struct test_cert_params for_mail = {.common_name = SERVER_NAME,
                                               .extension = {NID_ext_key_usage, "emailProtection"}};
     const struct test_cert *ca = bare("QNet CA", NULL);
 
-    (void)state;
     assert_false(works_as_ca(make(expired, NULL)));
     assert_false(works_as_ca(root_with(NID_netscape_comment, "critical,unknown to the verifier")));
     assert_false(accepts(make(for_mail, ca), NOTHING, LIST(ca)));
-}
-
-#define TEST(name) cmocka_unit_test_teardown(name, free_certificates)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(an_installed_root_without_extensions_is_accepted),
-        TEST(a_root_with_only_a_key_identifier_or_key_cert_sign_is_accepted),
-        TEST(an_intermediate_ca_below_a_bare_root_is_accepted),
-        TEST(a_root_whose_extensions_do_not_allow_signing_is_refused),
-        TEST(a_look_alike_root_from_the_peer_is_refused),
-        TEST(a_node_is_refused_as_issuer_even_if_it_is_trusted),
-        TEST(a_trusted_node_with_the_name_of_its_ca_is_refused_as_issuer),
-        TEST(other_errors_in_a_chain_with_a_bare_root_are_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -64,6 +64,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+GROUP_FIXTURE(set_up, tear_down);
+
 static X509 *client(const struct world *w, const char *name)
 {
     return issue(
@@ -72,7 +74,7 @@ static X509 *client(const struct world *w, const char *name)
             .kind = CERTS_KIND_CLIENT, .common_name = name, .public_key = w->key, .serial = 103, .now = NOW});
 }
 
-static void clients_get_client_extensions_only(void **state)
+TEST(clients_get_client_extensions_only)
 {
     X509 *cert = client(*state, "alpha");
 
@@ -84,7 +86,7 @@ static void clients_get_client_extensions_only(void **state)
     X509_free(cert);
 }
 
-static void servers_keep_the_name_that_devices_look_for(void **state)
+TEST(servers_keep_the_name_that_devices_look_for)
 {
     const struct world *w = *state;
     const char *const names[] = {"DNS:arbiter.example.org", "IP:10.0.0.1", "IP:fd00::1", NULL};
@@ -108,7 +110,7 @@ static void servers_keep_the_name_that_devices_look_for(void **state)
     X509_free(cert);
 }
 
-static void a_server_name_that_is_none_is_refused(void **state)
+TEST(a_server_name_that_is_none_is_refused)
 {
     const struct world *w = *state;
     const struct certs_signer signer = {.cert = w->ca, .key = w->ca_key};
@@ -136,7 +138,7 @@ static X509_REQ *new_request(void)
 }
 
 /* certificates.md, pain point 1: a request for a CA with the arbiter's name gives neither. */
-static void of_a_request_only_the_key_is_taken(void **state)
+TEST(of_a_request_only_the_key_is_taken)
 {
     const struct world *w = *state;
     STACK_OF(X509_EXTENSION) *asked = sk_X509_EXTENSION_new_null();
@@ -168,7 +170,7 @@ static void of_a_request_only_the_key_is_taken(void **state)
     sk_X509_EXTENSION_pop_free(asked, X509_EXTENSION_free);
 }
 
-static void a_request_must_be_signed_with_its_own_key(void **state)
+TEST(a_request_must_be_signed_with_its_own_key)
 {
     const struct world *w = *state;
     X509_REQ *request = new_request();
@@ -181,12 +183,11 @@ static void a_request_must_be_signed_with_its_own_key(void **state)
     X509_REQ_free(request);
 }
 
-static void weak_and_odd_keys_are_refused(void **state)
+TEST(weak_and_odd_keys_are_refused)
 {
     EVP_PKEY *weak = EVP_RSA_gen(1024), *odd = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
     EVP_PKEY *curve = EVP_EC_gen("secp256k1"), *good = EVP_EC_gen("P-256");
 
-    (void)state;
     assert_int_equal(certs_key_check(weak, &why), Q_ERR_INVALID);
     assert_non_null(strstr(why.text, "1024"));
     assert_int_equal(certs_key_check(odd, &why), Q_ERR_INVALID);
@@ -198,7 +199,7 @@ static void weak_and_odd_keys_are_refused(void **state)
     EVP_PKEY_free(good);
 }
 
-static void names_of_any_allowed_length_and_letters_come_out_as_they_went_in(void **state)
+TEST(names_of_any_allowed_length_and_letters_come_out_as_they_went_in)
 {
     char name[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
     unsigned char *utf8 = NULL;
@@ -218,7 +219,7 @@ static void names_of_any_allowed_length_and_letters_come_out_as_they_went_in(voi
     X509_free(cert);
 }
 
-static void the_identity_of_a_cluster_is_no_name_of_it(void **state)
+TEST(the_identity_of_a_cluster_is_no_name_of_it)
 {
     const struct world *w = *state;
     struct certs_order order = {
@@ -239,7 +240,7 @@ static void the_identity_of_a_cluster_is_no_name_of_it(void **state)
     }
 }
 
-static void a_ca_that_has_ended_signs_nothing(void **state)
+TEST(a_ca_that_has_ended_signs_nothing)
 {
     const struct world *w = *state;
     const struct certs_signer signer = {.cert = w->ca, .key = w->ca_key};
@@ -256,7 +257,7 @@ static void a_ca_that_has_ended_signs_nothing(void **state)
 
 /* --- Checking --------------------------------------------------------------------------------------- */
 
-static void a_foreign_ca_is_named_as_the_field_at_fault(void **state)
+TEST(a_foreign_ca_is_named_as_the_field_at_fault)
 {
     const struct world *w = *state;
     struct certs_order order = {.kind = CERTS_KIND_CA, .common_name = "Other CA", .serial = 1, .now = NOW};
@@ -279,7 +280,7 @@ static void a_foreign_ca_is_named_as_the_field_at_fault(void **state)
     X509_free(other);
 }
 
-static void a_client_s_certificate_does_not_pass_for_the_arbiter_s(void **state)
+TEST(a_client_s_certificate_does_not_pass_for_the_arbiter_s)
 {
     const struct world *w = *state;
     struct certs_identity identity = {.cert = client(w, "alpha"), .ca_certs = sk_X509_new_null()};
@@ -306,7 +307,7 @@ static int count(const void *bytes, size_t size)
     return number;
 }
 
-static void certificates_are_read_in_every_form_that_is_about(void **state)
+TEST(certificates_are_read_in_every_form_that_is_about)
 {
     const struct world *w = *state;
     struct q_buf der, pem, exported;
@@ -332,7 +333,7 @@ static void certificates_are_read_in_every_form_that_is_about(void **state)
     q_buf_fini(&exported);
 }
 
-static void a_wrong_file_is_called_what_it_is(void **state)
+TEST(a_wrong_file_is_called_what_it_is)
 {
     const struct world *w = *state;
     X509_REQ *request = NULL, *again = NULL;
@@ -367,7 +368,7 @@ static void a_wrong_file_is_called_what_it_is(void **state)
     X509_REQ_free(request);
 }
 
-static void what_is_packed_can_be_unpacked(void **state)
+TEST(what_is_packed_can_be_unpacked)
 {
     const struct world *w = *state;
     struct certs_identity packed = {
@@ -391,7 +392,7 @@ static void what_is_packed_can_be_unpacked(void **state)
     X509_free(packed.cert);
 }
 
-static void a_clock_in_1970_issues_no_expired_certificate(void **state)
+TEST(a_clock_in_1970_issues_no_expired_certificate)
 {
     const struct world *w = *state;
     X509 *cert = issue(w, &(struct certs_order){.kind = CERTS_KIND_CLIENT,
@@ -403,27 +404,4 @@ static void a_clock_in_1970_issues_no_expired_certificate(void **state)
 
     assert_true(tls_time(X509_get0_notAfter(cert)) > NOW);
     X509_free(cert);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(clients_get_client_extensions_only),
-        cmocka_unit_test(servers_keep_the_name_that_devices_look_for),
-        cmocka_unit_test(a_server_name_that_is_none_is_refused),
-        cmocka_unit_test(of_a_request_only_the_key_is_taken),
-        cmocka_unit_test(a_request_must_be_signed_with_its_own_key),
-        cmocka_unit_test(weak_and_odd_keys_are_refused),
-        cmocka_unit_test(names_of_any_allowed_length_and_letters_come_out_as_they_went_in),
-        cmocka_unit_test(the_identity_of_a_cluster_is_no_name_of_it),
-        cmocka_unit_test(a_ca_that_has_ended_signs_nothing),
-        cmocka_unit_test(a_foreign_ca_is_named_as_the_field_at_fault),
-        cmocka_unit_test(a_client_s_certificate_does_not_pass_for_the_arbiter_s),
-        cmocka_unit_test(certificates_are_read_in_every_form_that_is_about),
-        cmocka_unit_test(a_wrong_file_is_called_what_it_is),
-        cmocka_unit_test(what_is_packed_can_be_unpacked),
-        cmocka_unit_test(a_clock_in_1970_issues_no_expired_certificate),
-    };
-
-    return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -9,13 +9,12 @@
 #include "common/base/array.h"
 #include "tests/unit/support/unit.h"
 
-static void names_that_clusters_have_are_accepted(void **state)
+TEST(names_that_clusters_have_are_accepted)
 {
     static const char *const good[] = {"alpha", "My Cluster", "a,b", "x=\"y\"+z", "Universit\xc3\xa4t",
                                        "..",    "a.b-c_d",    "1"};
     char longest[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(good); i++)
         assert_null(certs_name_problem(good[i]));
     memset(longest, 'x', sizeof(longest) - 1);
@@ -23,7 +22,7 @@ static void names_that_clusters_have_are_accepted(void **state)
     assert_null(certs_name_problem(longest));
 }
 
-static void names_that_could_be_taken_for_others_are_refused(void **state)
+TEST(names_that_could_be_taken_for_others_are_refused)
 {
     static const char *const bad[] = {
         "",      "a/b",           "../x", " a",           "a ",           "a\nb",
@@ -31,7 +30,6 @@ static void names_that_could_be_taken_for_others_are_refused(void **state)
         "*",     "*.example.org", "x*",   "\x1b[2J",      "\xc2\x85"};
     char too_long[CERTS_CLUSTER_NAME_LENGTH_MAX + 2];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(bad); i++) {
         if (certs_name_problem(bad[i]) == NULL)
             fail_msg("accepted: %s", bad[i]);
@@ -43,9 +41,8 @@ static void names_that_could_be_taken_for_others_are_refused(void **state)
     assert_null(certs_node_name_problem("node-1.example.org"));
 }
 
-static void the_case_of_letters_does_not_tell_names_apart(void **state)
+TEST(the_case_of_letters_does_not_tell_names_apart)
 {
-    (void)state;
     assert_true(certs_name_same("Alpha", "aLPHA"));
     assert_false(certs_name_same("alpha", "alpha "));
     assert_false(certs_name_same("\xc3\xa4", "\xc3\x84"));
@@ -53,12 +50,11 @@ static void the_case_of_letters_does_not_tell_names_apart(void **state)
 }
 
 /* So that everything made before a moment can be revoked together, whoever signed it. */
-static void a_renewal_keeps_the_time_of_its_predecessor(void **state)
+TEST(a_renewal_keeps_the_time_of_its_predecessor)
 {
     const int64_t now_ms = 1800000000000;
     const uint64_t of_upstream = certs_serial_renewed(101, now_ms, 0);
 
-    (void)state;
     assert_int_equal(certs_serial_renewed(certs_serial_new(now_ms - 9, 1), now_ms, 2),
                      certs_serial_new(now_ms - 9, 2));
     assert_int_equal(certs_serial_renewed(UINT64_MAX, now_ms, 2), certs_serial_new(now_ms, 2));
@@ -68,12 +64,11 @@ static void a_renewal_keeps_the_time_of_its_predecessor(void **state)
     assert_int_equal(certs_serial_renewed(of_upstream, now_ms, 1 << 20), of_upstream);
 }
 
-static void a_serial_number_tells_when_it_was_made(void **state)
+TEST(a_serial_number_tells_when_it_was_made)
 {
     static const int64_t times_ms[] = {1, 1800000000000, ((int64_t)1 << 43) - 1};
     static const uint64_t randoms[] = {0, 1, UINT64_MAX};
 
-    (void)state;
     for (size_t i = 0; i < 3; i++) {
         for (size_t k = 0; k < 3; k++) {
             uint64_t serial = certs_serial_new(times_ms[i], randoms[k]);
@@ -88,12 +83,11 @@ static void a_serial_number_tells_when_it_was_made(void **state)
     assert_in_range(certs_serial_made_ms(UINT32_MAX), 0, 5000);
 }
 
-static void validity_begins_early_and_ends_with_the_issuer(void **state)
+TEST(validity_begins_early_and_ends_with_the_issuer)
 {
     const int64_t now = 1800000000;
     struct certs_validity v;
 
-    (void)state;
     assert_true(certs_validity(now, 86400, INT64_MAX, &v));
     assert_int_equal(v.not_before, now - CERTS_CLOCK_TOLERANCE_S);
     assert_int_equal(v.not_after, now + 86400);
@@ -113,11 +107,10 @@ static const char conf[] =
     "   tls: on\n   host : arbiter.example\n  }\n }\n}\n"
     "device {\n net {\n  host: elsewhere\n }\n}\n";
 
-static void values_are_found_by_their_path(void **state)
+TEST(values_are_found_by_their_path)
 {
     char value[CONF_VALUE_SIZE] = "";
 
-    (void)state;
     assert_true(conf_value(conf, sizeof(conf) - 1, "totem.cluster_name", value));
     assert_string_equal(value, "My Cluster");
     assert_true(conf_value(conf, sizeof(conf) - 1, "quorum.device.net.host", value));
@@ -130,34 +123,17 @@ static void values_are_found_by_their_path(void **state)
     assert_false(conf_value("", 0, "a", value));
 }
 
-static void broken_configurations_do_no_harm(void **state)
+TEST(broken_configurations_do_no_harm)
 {
     static const char *const texts[] = {
         "}}}}\na: b", "a {\na {\na {\na {\na {\na {\na {\na {\na {\na {\nb: c", "{\n{\n", ":\n::\n", "a:",
         "{"};
     char value[CONF_VALUE_SIZE], line[CONF_VALUE_SIZE + 8];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++)
         (void)conf_value(texts[i], strlen(texts[i]), "a.a.a.a.a.a.a.a.a.a.b", value);
     memset(line, 'x', sizeof(line));
     memcpy(line, "a: ", 3);
     assert_false(conf_value(line, sizeof(line), "a", value));
     assert_true(conf_value(line, 500, "a", value));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names_that_clusters_have_are_accepted),
-        cmocka_unit_test(names_that_could_be_taken_for_others_are_refused),
-        cmocka_unit_test(the_case_of_letters_does_not_tell_names_apart),
-        cmocka_unit_test(a_renewal_keeps_the_time_of_its_predecessor),
-        cmocka_unit_test(a_serial_number_tells_when_it_was_made),
-        cmocka_unit_test(validity_begins_early_and_ends_with_the_issuer),
-        cmocka_unit_test(values_are_found_by_their_path),
-        cmocka_unit_test(broken_configurations_do_no_harm),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,6 +17,7 @@
 #include "certs/store/roll_over.h"
 #include "certs/x509/decode.h"
 #include "common/os/file.h"
+#include "tests/unit/certs/both_forms.h"
 #include "tests/unit/support/certs.h"
 #include "tests/unit/support/tls_pair.h"
 #include "tests/unit/support/unit.h"
@@ -198,7 +199,7 @@ static void trust_more(const struct world *w, int number)
     certs_ca_close(a);
 }
 
-static void nobody_who_goes_along_is_ever_refused(void **state)
+TEST_NSS_AND_PEM(nobody_who_goes_along_is_ever_refused)
 {
     enum { STAYS, RENEWS, TRUSTS };
     const struct world *w = *state;
@@ -254,7 +255,7 @@ static X509 *signing(const struct world *w)
     return cert;
 }
 
-static void steps_can_be_repeated(void **state)
+TEST_NSS_AND_PEM(steps_can_be_repeated)
 {
     const struct world *w = *state;
     X509 *old = signing(w), *new, *after;
@@ -284,7 +285,7 @@ static void steps_can_be_repeated(void **state)
 }
 
 /* The other form is at the same step. */
-static void a_change_under_way_survives_conversion(void **state)
+TEST_NSS_AND_PEM(a_change_under_way_survives_conversion)
 {
     const struct world *w = *state;
     char *other = test_path(w->dir, "qnetd/other"), *list = test_path(w->arbiter_dir, CERTS_REVOKED);
@@ -322,7 +323,7 @@ static void copy_file(const char *dir, const char *from, const char *to)
  * the former cert9.db: everything trusted before is still trusted, unless it is to go, and the step can be
  * repeated.
  */
-static void a_database_is_good_between_its_two_renames(void **state)
+TEST_WITH(a_database_is_good_between_its_two_renames, set_up_nss, tear_down)
 {
     const struct world *w = *state;
     struct certs_identity loaded;
@@ -357,7 +358,7 @@ static bool has_name(X509 *cert, const char *name)
     return X509_check_host(cert, name, 0, 0, NULL) == 1 || X509_check_ip_asc(cert, name, 0) == 1;
 }
 
-static void the_arbiter_s_own_is_renewed_with_its_names(void **state)
+TEST_WITH(the_arbiter_s_own_is_renewed_with_its_names, set_up_nss, tear_down)
 {
     static const char *const names[] = {"DNS:arbiter.example", "IP:10.0.0.1", NULL};
     const struct world *w = *state;
@@ -380,20 +381,4 @@ static void the_arbiter_s_own_is_renewed_with_its_names(void **state)
         assert_int_equal(meet(w, 0), ACCEPTED);
     }
     X509_free(before);
-}
-
-int main(void)
-{
-#define BOTH(test)                                                                                           \
-    cmocka_unit_test_setup_teardown(test, set_up_nss, tear_down),                                            \
-        cmocka_unit_test_setup_teardown(test, set_up_pem, tear_down)
-    const struct CMUnitTest tests[] = {
-        BOTH(nobody_who_goes_along_is_ever_refused),
-        BOTH(steps_can_be_repeated),
-        BOTH(a_change_under_way_survives_conversion),
-        cmocka_unit_test_setup_teardown(a_database_is_good_between_its_two_renames, set_up_nss, tear_down),
-        cmocka_unit_test_setup_teardown(the_arbiter_s_own_is_renewed_with_its_names, set_up_nss, tear_down),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,6 +16,7 @@
 #include "certs/store/node_store.h"
 #include "common/base/array.h"
 #include "common/os/clock.h"
+#include "tests/unit/certs/both_forms.h"
 #include "tests/unit/support/certs.h"
 #include "tests/unit/support/unit.h"
 
@@ -112,7 +113,7 @@ static unsigned mode_of(const char *dir, const char *name)
 
 /* --- The arbiter's ---------------------------------------------------------------------------------- */
 
-static void an_arbiter_s_store_is_made_once(void **state)
+TEST_NSS_AND_PEM(an_arbiter_s_store_is_made_once)
 {
     const struct world *w = *state;
     struct certs_ca *a;
@@ -131,7 +132,7 @@ static void an_arbiter_s_store_is_made_once(void **state)
     X509_free(root);
 }
 
-static void others_read_nothing_and_the_group_writes_nothing(void **state)
+TEST_NSS_AND_PEM(others_read_nothing_and_the_group_writes_nothing)
 {
     const struct world *w = *state;
     bool pem = w->arbiter.form == CERTS_PEM;
@@ -144,7 +145,7 @@ static void others_read_nothing_and_the_group_writes_nothing(void **state)
     assert_int_equal(mode_of(w->arbiter_dir, ".new"), 0);
 }
 
-static void what_is_made_is_newer_than_every_revocation(void **state)
+TEST_NSS_AND_PEM(what_is_made_is_newer_than_every_revocation)
 {
     const struct world *w = *state;
     char *revoked = test_path(w->arbiter_dir, CERTS_REVOKED);
@@ -170,7 +171,7 @@ static void what_is_made_is_newer_than_every_revocation(void **state)
     free(revoked);
 }
 
-static void a_daemon_signs_and_leaves_nothing(void **state)
+TEST_NSS_AND_PEM(a_daemon_signs_and_leaves_nothing)
 {
     const struct world *w = *state;
     EVP_PKEY *key = some_key();
@@ -186,7 +187,7 @@ static void a_daemon_signs_and_leaves_nothing(void **state)
     EVP_PKEY_free(key);
 }
 
-static void names_that_others_have_in_other_letters_are_refused(void **state)
+TEST_NSS_AND_PEM(names_that_others_have_in_other_letters_are_refused)
 {
     const struct world *w = *state;
     EVP_PKEY *key = some_key();
@@ -206,7 +207,7 @@ static void names_that_others_have_in_other_letters_are_refused(void **state)
 }
 
 /* Certificates issued by several processes at the same time are all recorded. */
-static void signers_take_turns(void **state)
+TEST_WITH(signers_take_turns, set_up_pem, tear_down)
 {
     enum { SIGNERS = 4, EACH = 3 };
     const struct world *w = *state;
@@ -246,7 +247,7 @@ static void signers_take_turns(void **state)
     EVP_PKEY_free(key);
 }
 
-static void a_tool_that_hangs_is_named(void **state)
+TEST_WITH(a_tool_that_hangs_is_named, set_up_pem, tear_down)
 {
     const struct world *w = *state;
     char *parent = test_path(w->dir, "qnetd");
@@ -269,7 +270,7 @@ static void a_tool_that_hangs_is_named(void **state)
 }
 
 /* The process would give up root if another user could change the database. */
-static void files_that_only_root_can_reach_are_opened_as_root(void **state)
+TEST_WITH(files_that_only_root_can_reach_are_opened_as_root, set_up_nss, tear_down)
 {
     const struct world *w = *state;
     char *certs;
@@ -311,7 +312,7 @@ static void create_node(const struct world *w)
     certs_ca_close(a);
 }
 
-static void a_node_takes_the_answer_to_its_request_and_replaces_the_former(void **state)
+TEST_NSS_AND_PEM(a_node_takes_the_answer_to_its_request_and_replaces_the_former)
 {
     const struct world *w = *state;
     EVP_PKEY *keys[2] = {some_key(), NULL};
@@ -339,7 +340,7 @@ static void a_node_takes_the_answer_to_its_request_and_replaces_the_former(void 
     EVP_PKEY_free(keys[1]);
 }
 
-static void a_node_refuses_what_its_arbiter_did_not_sign(void **state)
+TEST_NSS_AND_PEM(a_node_refuses_what_its_arbiter_did_not_sign)
 {
     const struct world *w = *state;
     struct test_cert foreign_ca = test_cert_ca("QNet CA");
@@ -364,7 +365,7 @@ static void a_node_refuses_what_its_arbiter_did_not_sign(void **state)
     test_cert_free(&foreign_ca);
 }
 
-static void a_whole_identity_makes_its_store(void **state)
+TEST_NSS_AND_PEM(a_whole_identity_makes_its_store)
 {
     const struct world *w = *state;
     struct test_cert root = test_cert_ca("Other CA");
@@ -392,7 +393,7 @@ static void a_whole_identity_makes_its_store(void **state)
 /* --- Repair -------------------------------------------------------------------------------------------- */
 
 /* certificates.md, pain point 3: what the upstream script leaves behind when it fails half way. */
-static void a_store_without_ca_is_completed(void **state)
+TEST_WITH(a_store_without_ca_is_completed, set_up_nss, tear_down)
 {
     const struct world *w = *state;
     struct certs_ca *a;
@@ -414,7 +415,7 @@ static void a_store_without_ca_is_completed(void **state)
     free(words);
 }
 
-static void a_lost_ca_that_has_signed_is_not_replaced(void **state)
+TEST_NSS_AND_PEM(a_lost_ca_that_has_signed_is_not_replaced)
 {
     const struct world *w = *state;
     const char *names[] = {"cert9.db", "key4.db", CERTS_PEM_CA};
@@ -440,29 +441,4 @@ static void a_lost_ca_that_has_signed_is_not_replaced(void **state)
         free(kept);
     }
     certs_ca_close(open_arbiter(w, CERTS_CHANGE));
-}
-
-int main(void)
-{
-#define BOTH(test)                                                                                           \
-    cmocka_unit_test_setup_teardown(test, set_up_nss, tear_down),                                            \
-        cmocka_unit_test_setup_teardown(test, set_up_pem, tear_down)
-    const struct CMUnitTest tests[] = {
-        BOTH(an_arbiter_s_store_is_made_once),
-        BOTH(others_read_nothing_and_the_group_writes_nothing),
-        BOTH(what_is_made_is_newer_than_every_revocation),
-        BOTH(a_daemon_signs_and_leaves_nothing),
-        BOTH(names_that_others_have_in_other_letters_are_refused),
-        cmocka_unit_test_setup_teardown(signers_take_turns, set_up_pem, tear_down),
-        cmocka_unit_test_setup_teardown(a_tool_that_hangs_is_named, set_up_pem, tear_down),
-        cmocka_unit_test_setup_teardown(files_that_only_root_can_reach_are_opened_as_root, set_up_nss,
-                                        tear_down),
-        BOTH(a_node_takes_the_answer_to_its_request_and_replaces_the_former),
-        BOTH(a_node_refuses_what_its_arbiter_did_not_sign),
-        BOTH(a_whole_identity_makes_its_store),
-        cmocka_unit_test_setup_teardown(a_store_without_ca_is_completed, set_up_nss, tear_down),
-        BOTH(a_lost_ca_that_has_signed_is_not_replaced),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

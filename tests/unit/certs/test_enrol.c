@@ -35,11 +35,10 @@ static struct q_failure why;
 
 /* ---- codes --------------------------------------------------------------------------------------------- */
 
-static void a_code_is_read_however_it_is_typed(void **state)
+TEST_WITH(a_code_is_read_however_it_is_typed, NULL, NULL)
 {
     char code[CODE_SIZE], again[CODE_SIZE], typed[2 * CODE_SIZE] = " ";
 
-    (void)state;
     for (unsigned round = 0; round < 100; round++) {
         size_t length = 1;
 
@@ -57,13 +56,12 @@ static void a_code_is_read_however_it_is_typed(void **state)
     }
 }
 
-static void a_slip_is_found_before_the_arbiter_hears_of_it(void **state)
+TEST_WITH(a_slip_is_found_before_the_arbiter_hears_of_it, NULL, NULL)
 {
     static const char digits[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
     unsigned unnoticed = 0;
     char code[CODE_SIZE], wrong[CODE_SIZE], out[CODE_SIZE];
 
-    (void)state;
     assert_true(code_new(code));
     for (unsigned i = 0; code[i] != '\0'; i++) {
         for (const char *digit = digits; code[i] != '-' && *digit != '\0'; digit++) {
@@ -125,6 +123,8 @@ static int tear_down(void **state)
     free(w);
     return 0;
 }
+
+FIXTURE(set_up, tear_down);
 
 /* One connection, served by a process as the arbiter starts it. */
 static enum q_err ask(const struct world *w, const struct exchange_side *side, EVP_PKEY *key,
@@ -197,7 +197,7 @@ static void assert_refused(enum q_err err, struct ask_answer *answer, const char
     ask_answer_fini(answer);
 }
 
-static void a_code_makes_one_certificate(void **state)
+TEST(a_code_makes_one_certificate)
 {
     const struct world *w = *state;
     struct ask_answer answer, again;
@@ -224,7 +224,7 @@ static void a_code_makes_one_certificate(void **state)
 }
 
 /* The arbiter's user writes these files, and root reads them on a terminal. */
-static void an_invitation_that_would_write_to_a_terminal_is_damaged(void **state)
+TEST(an_invitation_that_would_write_to_a_terminal_is_damaged)
 {
     const struct world *w = *state;
     struct invitation one = {.id = "0123456789abcdef", .cluster = "alpha", .used_from = "192.0.2.1:5"}, read;
@@ -239,7 +239,7 @@ static void an_invitation_that_would_write_to_a_terminal_is_damaged(void **state
     certs_directory_close(&directory);
 }
 
-static void an_expired_code_is_told_from_an_unknown_one(void **state)
+TEST(an_expired_code_is_told_from_an_unknown_one)
 {
     const struct world *w = *state;
     struct ask_answer answer;
@@ -253,7 +253,7 @@ static void an_expired_code_is_told_from_an_unknown_one(void **state)
     assert_int_equal(answer.before_ms, 0);
 }
 
-static void what_is_revoked_is_not_granted(void **state)
+TEST(what_is_revoked_is_not_granted)
 {
     const struct world *w = *state;
     char *revoked = test_path(w->store, CERTS_REVOKED), code[CODE_SIZE], older[CODE_SIZE];
@@ -278,7 +278,7 @@ static void what_is_revoked_is_not_granted(void **state)
 }
 
 /* quorate doctor continues if clocks differ, but not with an arbiter whose CA merely has the same name. */
-static void nobody_poses_as_an_arbiter_whose_ca_has_ended(void **state)
+TEST(nobody_poses_as_an_arbiter_whose_ca_has_ended)
 {
     const struct world *w = *state;
     const struct test_cert_params params = {
@@ -314,7 +314,7 @@ static struct certs_identity member(const struct world *w, int64_t lifetime_s)
 }
 
 /* Even if no node was ever invited: each test has its own arbiter. */
-static void a_renewed_certificate_lives_no_longer_than_the_one_before(void **state)
+TEST(a_renewed_certificate_lives_no_longer_than_the_one_before)
 {
     const struct world *w = *state;
     struct certs_identity own = member(w, DAY_S);
@@ -347,7 +347,7 @@ static int64_t made_ms_of(const X509 *cert)
 }
 
 /* The latest renewal replaces the one before, until root's next command adds it to the record. */
-static void a_member_cannot_fill_the_disk(void **state)
+TEST(a_member_cannot_fill_the_disk)
 {
     const struct world *w = *state;
     struct certs_identity own = member(w, DAY_S);
@@ -374,7 +374,7 @@ static void a_member_cannot_fill_the_disk(void **state)
  * A revoked node can still renew at an arbiter of the group that does not have the new list yet. Nor may a
  * clock that is ahead take a certificate out of a revocation's reach; the list stands in for such a clock.
  */
-static void a_renewal_is_no_younger_than_its_predecessor(void **state)
+TEST(a_renewal_is_no_younger_than_its_predecessor)
 {
     const struct world *w = *state;
     char *revoked = test_path(w->store, CERTS_REVOKED), text[128];
@@ -398,7 +398,7 @@ static void a_renewal_is_no_younger_than_its_predecessor(void **state)
 }
 
 /* Whatever numbers the CA has used before: NSS makes some of 32 bits. */
-static void a_renewed_certificate_can_be_revoked(void **state)
+TEST(a_renewed_certificate_can_be_revoked)
 {
     const struct world *w = *state;
     char *revoked = test_path(w->store, CERTS_REVOKED), text[128];
@@ -419,7 +419,7 @@ static void a_renewed_certificate_can_be_revoked(void **state)
     free(revoked);
 }
 
-static void foreign_certificates_renew_nothing(void **state)
+TEST(foreign_certificates_renew_nothing)
 {
     const struct world *w = *state;
     struct test_cert ca = test_cert_ca("QNet CA"), leaf = test_cert_leaf("gamma", &ca);
@@ -439,26 +439,4 @@ static void foreign_certificates_renew_nothing(void **state)
     sk_X509_free(trusting.ca_certs);
     test_cert_free(&leaf);
     test_cert_free(&ca);
-}
-
-#define WITH_ARBITER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_code_is_read_however_it_is_typed),
-        cmocka_unit_test(a_slip_is_found_before_the_arbiter_hears_of_it),
-        WITH_ARBITER(a_code_makes_one_certificate),
-        WITH_ARBITER(an_invitation_that_would_write_to_a_terminal_is_damaged),
-        WITH_ARBITER(an_expired_code_is_told_from_an_unknown_one),
-        WITH_ARBITER(what_is_revoked_is_not_granted),
-        WITH_ARBITER(nobody_poses_as_an_arbiter_whose_ca_has_ended),
-        WITH_ARBITER(a_renewed_certificate_lives_no_longer_than_the_one_before),
-        WITH_ARBITER(a_member_cannot_fill_the_disk),
-        WITH_ARBITER(a_renewal_is_no_younger_than_its_predecessor),
-        WITH_ARBITER(a_renewed_certificate_can_be_revoked),
-        WITH_ARBITER(foreign_certificates_renew_nothing),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,7 @@
 #include "common/base/array.h"
 #include "tests/unit/support/unit.h"
 
-static void a_name_must_mean_this_node_and_no_other(void **state)
+TEST(a_name_must_mean_this_node_and_no_other)
 {
     static const struct {
         const char *own, *others, *host, *invited;
@@ -26,7 +26,6 @@ static void a_name_must_mean_this_node_and_no_other(void **state)
         {"10.0.0.1/", "", "", "10.0.0", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct enrollee enrollee = {0};
 
@@ -64,9 +63,8 @@ static enum enrollee_verdict judge(const char *node, const char *from, const cha
     return enrollee_check(&enrollee, &wanted, flags & VOUCHED, &holders, &identity);
 }
 
-static void the_same_cluster_is_recognised(void **state)
+TEST(the_same_cluster_is_recognised)
 {
-    (void)state;
     assert_int_equal(judge("n3", "new", "a/b/c/", "k", 0), ENROLLEE_FITS);
     assert_int_equal(judge("n3", "new", "a/b/c/", "", KEYLESS), ENROLLEE_FITS);
     assert_int_equal(judge("n1", "new", "c/b/", "k", CONNECTED), ENROLLEE_FITS);
@@ -78,9 +76,8 @@ static void the_same_cluster_is_recognised(void **state)
     assert_int_equal(judge("n3", "new", "one/new/", "k", UPSTREAM), ENROLLEE_FITS);
 }
 
-static void a_second_cluster_is_refused(void **state)
+TEST(a_second_cluster_is_refused)
 {
-    (void)state;
     assert_int_equal(judge("n2", "new", "x/y/", "k", TOGETHER), ENROLLEE_NAME_TAKEN);
     assert_int_equal(judge("n2", "new", "a/b/", "other", 0), ENROLLEE_NAME_TAKEN);
     assert_int_equal(judge("n1", "new", "a/b/", "", KEYLESS), ENROLLEE_NAME_TAKEN);
@@ -92,23 +89,10 @@ static void a_second_cluster_is_refused(void **state)
     assert_int_equal(judge("n1", "one", "x/y/", "k", UPSTREAM | CONNECTED), ENROLLEE_NAME_TAKEN);
 }
 
-static void another_identity_is_only_for_a_successor(void **state)
+TEST(another_identity_is_only_for_a_successor)
 {
-    (void)state;
     assert_int_equal(judge("n1", "new", "x/y/", "other", ANOTHER), ENROLLEE_FITS);
     assert_int_equal(judge("n1", "new", "x/y/", "other", ANOTHER | CONNECTED), ENROLLEE_NAME_TAKEN);
     assert_int_equal(judge("n2", "two", "a/b/", "k", ANOTHER), ENROLLEE_OTHER_IDENTITY);
     assert_int_equal(judge("n2", "two", "a/b/", "k", ANOTHER | VOUCHED), ENROLLEE_OTHER_IDENTITY);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_name_must_mean_this_node_and_no_other),
-        cmocka_unit_test(the_same_cluster_is_recognised),
-        cmocka_unit_test(a_second_cluster_is_refused),
-        cmocka_unit_test(another_identity_is_only_for_a_successor),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

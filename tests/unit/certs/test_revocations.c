@@ -49,11 +49,10 @@ static void assert_there_and_back(const struct revocations *list)
     q_buf_fini(&twice);
 }
 
-static void all_that_a_cluster_had(void **state)
+TEST(all_that_a_cluster_had)
 {
     struct revocations list = {0};
 
-    (void)state;
     add_revocation(&list, 110, "alpha", "", 0);
     assert_true(is_revoked(&list, 1, "alpha", "n1", 0));
     assert_true(is_revoked(&list, 110, "ALPHA", "", 1));    /* the arbiter ignores case */
@@ -63,11 +62,10 @@ static void all_that_a_cluster_had(void **state)
     revocations_fini(&list);
 }
 
-static void all_that_a_node_or_one_of_two_clusters_had(void **state)
+TEST(all_that_a_node_or_one_of_two_clusters_had)
 {
     struct revocations list = {0};
 
-    (void)state;
     add_revocation(&list, 110, "alpha", "n 1", 0);
     add_revocation(&list, 120, "alpha", "", 1);
     assert_true(is_revoked(&list, 110, "alpha", "n 1", 2));
@@ -80,11 +78,10 @@ static void all_that_a_node_or_one_of_two_clusters_had(void **state)
     revocations_fini(&list);
 }
 
-static void the_list_does_not_grow_by_what_it_covers(void **state)
+TEST(the_list_does_not_grow_by_what_it_covers)
 {
     struct revocations list = {0};
 
-    (void)state;
     add_revocation(&list, 110, "alpha", "n1", 0);
     add_revocation(&list, 109, "alpha", "n1", 0);
     add_revocation(&list, 110, "alpha", "n1", 1);
@@ -104,11 +101,10 @@ static void the_list_does_not_grow_by_what_it_covers(void **state)
 }
 
 /* Also within the same second, and after a clock that was ahead has been corrected. */
-static void what_is_made_after_a_revocation_is_good(void **state)
+TEST(what_is_made_after_a_revocation_is_good)
 {
     struct revocations list = {0};
 
-    (void)state;
     assert_int_equal(revocations_next_ms(&list, 100), 100);
     add_revocation(&list, 110, "alpha", "", 0);
     add_revocation(&list, 105, "beta", "", 0);
@@ -120,12 +116,11 @@ static void what_is_made_after_a_revocation_is_good(void **state)
     revocations_fini(&list);
 }
 
-static void there_is_a_limit(void **state)
+TEST(there_is_a_limit)
 {
     struct revocation one = {.until_ms = 1, .cluster = "alpha"};
     struct revocations list = {0};
 
-    (void)state;
     for (unsigned i = 0; i <= REVOCATIONS_MAX; i++) {
         snprintf(one.node, sizeof(one.node), "n%u", i);
         assert_int_equal(revocations_add(&list, &one), i < REVOCATIONS_MAX ? Q_OK : Q_ERR_LIMIT);
@@ -134,7 +129,7 @@ static void there_is_a_limit(void **state)
     revocations_fini(&list);
 }
 
-static void what_is_not_a_list_is_refused(void **state)
+TEST(what_is_not_a_list_is_refused)
 {
     static const char *const lines[] = {
         "until 05 * /alpha\n",
@@ -157,7 +152,6 @@ static void what_is_not_a_list_is_refused(void **state)
     struct revocations list;
     char text[256];
 
-    (void)state;
     assert_int_equal(revocations_decode((const uint8_t *)"", 0, &list), Q_ERR_INVALID);
     for (size_t i = 0; i < ARRAY_COUNT(lines); i++) {
         snprintf(text, sizeof(text), "quorate-revocations 3\n%send\n", lines[i]);
@@ -165,19 +159,4 @@ static void what_is_not_a_list_is_refused(void **state)
             fail_msg("accepted: %s", lines[i]);
         assert_null(list.items);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_that_a_cluster_had),
-        cmocka_unit_test(all_that_a_node_or_one_of_two_clusters_had),
-        cmocka_unit_test(the_list_does_not_grow_by_what_it_covers),
-        cmocka_unit_test(what_is_made_after_a_revocation_is_good),
-        cmocka_unit_test(there_is_a_limit),
-        cmocka_unit_test(what_is_not_a_list_is_refused),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -33,7 +33,7 @@ common_tests = \
 	tests/unit/common/test_wire_required \
 	tests/unit/common/test_wire_rules
 UNIT_TESTS += $(common_tests)
-common_test_libs = $(SHELL_LIBS)
+common_test_libs = libunit.a $(SHELL_LIBS)
 $(common_tests): LDADD = $(common_test_libs) $(CMOCKA_LIBS)
 $(common_tests): $(filter %.a,$(common_test_libs))
 

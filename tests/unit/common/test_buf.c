@@ -5,11 +5,10 @@
 #include "common/base/buf.h"
 #include "tests/unit/support/unit.h"
 
-static void an_empty_buffer_owns_nothing(void **state)
+TEST(an_empty_buffer_owns_nothing)
 {
     struct q_buf buf;
 
-    (void)state;
     q_buf_init(&buf);
     assert_null(buf.data);
     assert_non_null(q_buf_bytes(&buf)); /* offsets may be added to it */
@@ -20,12 +19,11 @@ static void an_empty_buffer_owns_nothing(void **state)
     q_buf_fini(&buf);
 }
 
-static void numbers_are_big_endian(void **state)
+TEST(numbers_are_big_endian)
 {
     static const uint8_t expected[] = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15};
     struct q_buf buf;
 
-    (void)state;
     q_buf_init(&buf);
     q_buf_append_u8(&buf, 0x01);
     q_buf_append_u16(&buf, 0x0203);
@@ -36,12 +34,11 @@ static void numbers_are_big_endian(void **state)
     q_buf_fini(&buf);
 }
 
-static void numbers_are_overwritten_relative_to_the_first_byte_held(void **state)
+TEST(numbers_are_overwritten_relative_to_the_first_byte_held)
 {
     static const uint8_t expected[] = {0, 0xab, 0xcd, 0x11, 0x22, 0x33, 0x44};
     struct q_buf buf;
 
-    (void)state;
     q_buf_init(&buf);
     q_buf_append_u64(&buf, 0);
     q_buf_consume(&buf, 1);
@@ -53,14 +50,13 @@ static void numbers_are_overwritten_relative_to_the_first_byte_held(void **state
 
 /* A queue of counted bytes compared with a plain count: appending and consuming in any mixture keeps the
  * order. */
-static void bytes_come_out_in_the_order_they_went_in(void **state)
+TEST(bytes_come_out_in_the_order_they_went_in)
 {
     struct q_buf buf;
     uint8_t in = 0;
     uint8_t out = 0;
     uint32_t random = 1;
 
-    (void)state;
     q_buf_init(&buf);
     for (unsigned round = 0; round < 20000; round++) {
         size_t amount;
@@ -85,11 +81,10 @@ static void bytes_come_out_in_the_order_they_went_in(void **state)
     q_buf_fini(&buf);
 }
 
-static void a_queue_that_is_drained_does_not_grow(void **state)
+TEST(a_queue_that_is_drained_does_not_grow)
 {
     struct q_buf buf;
 
-    (void)state;
     q_buf_init(&buf);
     for (unsigned i = 0; i < 10000; i++) {
         q_buf_append(&buf, "0123456789", 10);
@@ -101,12 +96,11 @@ static void a_queue_that_is_drained_does_not_grow(void **state)
     q_buf_fini(&buf);
 }
 
-static void reserved_room_is_held_only_when_committed(void **state)
+TEST(reserved_room_is_held_only_when_committed)
 {
     struct q_buf buf;
     uint8_t *room;
 
-    (void)state;
     q_buf_init(&buf);
     room = q_buf_reserve(&buf, 1000);
     assert_non_null(room);
@@ -119,11 +113,10 @@ static void reserved_room_is_held_only_when_committed(void **state)
     q_buf_fini(&buf);
 }
 
-static void a_failure_sticks_and_spoils_nothing(void **state)
+TEST(a_failure_sticks_and_spoils_nothing)
 {
     struct q_buf buf;
 
-    (void)state;
     q_buf_init(&buf);
     q_buf_append(&buf, "kept", 4);
     assert_null(q_buf_reserve(&buf, SIZE_MAX));
@@ -142,11 +135,10 @@ static void a_failure_sticks_and_spoils_nothing(void **state)
     q_buf_fini(&buf);
 }
 
-static void absurd_sizes_fail(void **state)
+TEST(absurd_sizes_fail)
 {
     static const size_t sizes[] = {SIZE_MAX, SIZE_MAX - 1, SIZE_MAX - 63, SIZE_MAX / 2 + 2, SIZE_MAX / 2};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(sizes); i++) {
         struct q_buf buf;
 
@@ -158,11 +150,10 @@ static void absurd_sizes_fail(void **state)
     }
 }
 
-static void released_memory_is_gone(void **state)
+TEST(released_memory_is_gone)
 {
     struct q_buf buf;
 
-    (void)state;
     q_buf_init(&buf);
     q_buf_append(&buf, "bytes", 5);
     q_buf_fini(&buf);
@@ -172,21 +163,4 @@ static void released_memory_is_gone(void **state)
     q_buf_append(&buf, "again", 5);
     assert_memory_equal(q_buf_bytes(&buf), "again", 5);
     q_buf_fini(&buf);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_empty_buffer_owns_nothing),
-        cmocka_unit_test(numbers_are_big_endian),
-        cmocka_unit_test(numbers_are_overwritten_relative_to_the_first_byte_held),
-        cmocka_unit_test(bytes_come_out_in_the_order_they_went_in),
-        cmocka_unit_test(a_queue_that_is_drained_does_not_grow),
-        cmocka_unit_test(reserved_room_is_held_only_when_committed),
-        cmocka_unit_test(a_failure_sticks_and_spoils_nothing),
-        cmocka_unit_test(absurd_sizes_fail),
-        cmocka_unit_test(released_memory_is_gone),
-    };
-
-    return cmocka_run_group_tests_name("buf", tests, NULL, NULL);
 }

@@ -25,17 +25,15 @@ static int lines_for_sentences(int count)
     return lines;
 }
 
-static void only_begin_and_end_are_logged(void **state)
+TEST(only_begin_and_end_are_logged)
 {
-    (void)state;
     assert_int_equal(lines_for_sentences(1), 2);
     assert_int_equal(lines_for_sentences(2), 3);
     assert_in_range(lines_for_sentences(1000), 3, 20);
 }
 
-static void one_expires_unless_it_is_set_again(void **state)
+TEST(one_expires_unless_it_is_set_again)
 {
-    (void)state;
     condition_set("first", LOG_WARNING, "over");
     condition_set("second", LOG_WARNING, "old");
     condition_expire("first", 0);
@@ -45,15 +43,4 @@ static void one_expires_unless_it_is_set_again(void **state)
     assert_string_equal(condition_at(0)->text, "new");
     assert_string_equal(condition_at(0)->severity, "problem");
     assert_null(condition_at(1));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_begin_and_end_are_logged),
-        cmocka_unit_test(one_expires_unless_it_is_set_again),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,6 +44,8 @@ static int stop_listening(void **state)
     return rmdir(directory);
 }
 
+GROUP_FIXTURE(listen_at_path, stop_listening);
+
 /* Asks a daemon that reads the whole request, says this, and hangs up. */
 static void ask(const char *reply, struct control_answer *answer)
 {
@@ -65,7 +67,7 @@ static void ask(const char *reply, struct control_answer *answer)
     assert_int_equal(status, 0);
 }
 
-static void an_answer_is_told_from_a_refusal_and_from_nonsense(void **state)
+TEST(an_answer_is_told_from_a_refusal_and_from_nonsense)
 {
     static const struct {
         const char *reply;
@@ -78,7 +80,6 @@ static void an_answer_is_told_from_a_refusal_and_from_nonsense(void **state)
         {"Hello\n", CONTROL_UNKNOWN_REPLY, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct control_answer answer;
 
@@ -91,24 +92,22 @@ static void an_answer_is_told_from_a_refusal_and_from_nonsense(void **state)
     }
 }
 
-static void a_daemon_that_hangs_up_has_not_answered(void **state)
+TEST(a_daemon_that_hangs_up_has_not_answered)
 {
     struct control_answer answer;
 
-    (void)state;
     ask("", &answer);
     assert_int_equal(answer.outcome, CONTROL_NO_REPLY);
     assert_true(answer.error_text[0] != '\0');
     control_answer_fini(&answer);
 }
 
-static void a_daemon_that_hangs_is_given_up(void **state)
+TEST(a_daemon_that_hangs_is_given_up)
 {
     uint64_t start_ms = clock_monotonic_ms();
     struct control_answer answer;
     int abandoned;
 
-    (void)state;
     control_ask(path, "status\n", 7, SHORT_MS, &answer); /* nobody accepts */
     assert_int_equal(answer.outcome, CONTROL_TIMED_OUT);
     assert_true(clock_monotonic_ms() - start_ms >= SHORT_MS);
@@ -116,15 +115,4 @@ static void a_daemon_that_hangs_is_given_up(void **state)
     abandoned = accept(listener, NULL, NULL); /* out of the next one's way */
     assert_true(abandoned >= 0);
     close(abandoned);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_answer_is_told_from_a_refusal_and_from_nonsense),
-        cmocka_unit_test(a_daemon_that_hangs_up_has_not_answered),
-        cmocka_unit_test(a_daemon_that_hangs_is_given_up),
-    };
-
-    return cmocka_run_group_tests_name("control_client", tests, listen_at_path, stop_listening);
 }

@@ -23,9 +23,8 @@ static const char *words(const char *bytes, size_t size, bool quoting)
     return text;
 }
 
-static void blanks_separate_words(void **state)
+TEST(blanks_separate_words)
 {
-    (void)state;
     assert_string_equal(words("status \n", 8, true), "<status>");
     assert_string_equal(words(" \tlist\f\vverbose  \n", 18, true), "<list><verbose>");
     assert_string_equal(words("\n", 1, true), "");
@@ -34,9 +33,8 @@ static void blanks_separate_words(void **state)
     assert_string_equal(words("status\nlist\n", 12, true), "<status>");
 }
 
-static void quotes_group_at_the_arbiter(void **state)
+TEST(quotes_group_at_the_arbiter)
 {
-    (void)state;
     assert_string_equal(words("list cluster \"a b\" \n", 20, true), "<list><cluster><a b>");
     assert_string_equal(words("cluster \"a\\\"b\\\\c\\d\"\n", 20, true), "<cluster><a\"b\\c\\d>");
     assert_string_equal(words("a\\ b c\n", 7, true), "<a b><c>");
@@ -46,24 +44,21 @@ static void quotes_group_at_the_arbiter(void **state)
     assert_string_equal(words("a\\\n", 3, true), "<a\\>");
 }
 
-static void the_device_has_no_quotes(void **state)
+TEST(the_device_has_no_quotes)
 {
-    (void)state;
     assert_string_equal(words("list \"a b\" \\x\n", 14, false), "<list><\"a><b\"><\\x>");
 }
 
-static void a_nul_byte_ends_its_word(void **state)
+TEST(a_nul_byte_ends_its_word)
 {
-    (void)state;
     assert_string_equal(words("a\0b c\n", 6, true), "<a><c>");
 }
 
-static void surplus_words_are_ignored(void **state)
+TEST(surplus_words_are_ignored)
 {
     char line[256];
     struct control_request request;
 
-    (void)state;
     memset(line, ' ', sizeof(line));
     for (size_t i = 0; i < sizeof(line); i += 2)
         line[i] = 'w';
@@ -72,11 +67,10 @@ static void surplus_words_are_ignored(void **state)
     control_request_fini(&request);
 }
 
-static void quoting_a_name_reads_back(void **state)
+TEST(quoting_a_name_reads_back)
 {
     struct q_buf buf;
 
-    (void)state;
     q_buf_init(&buf);
     control_request_append_quoted(&buf, "a \"b\" \\c");
     text_append(&buf, "\n");
@@ -127,11 +121,10 @@ static const char *answer(const char *request, size_t limit, bool *stop)
     return text;
 }
 
-static void replies_are_worded_as_upstream(void **state)
+TEST(replies_are_worded_as_upstream)
 {
     bool stop;
 
-    (void)state;
     assert_string_equal(answer("say\n", 100, &stop), "OK\nhello\n");
     assert_false(stop);
     assert_string_equal(answer("SAY it\n", 100, &stop), "OK\nhello\n");
@@ -143,28 +136,11 @@ static void replies_are_worded_as_upstream(void **state)
     assert_true(stop);
 }
 
-static void a_text_that_does_not_fit_is_an_error(void **state)
+TEST(a_text_that_does_not_fit_is_an_error)
 {
     bool stop;
 
-    (void)state;
     assert_string_equal(answer("say\n", 9, &stop), "OK\nhello\n");
     assert_string_equal(answer("say\n", 8, &stop), "Error\nInternal IPC buffer too small\n");
     assert_string_equal(answer("say\n", 5, &stop), "Error\nCan't say\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(blanks_separate_words),
-        cmocka_unit_test(quotes_group_at_the_arbiter),
-        cmocka_unit_test(the_device_has_no_quotes),
-        cmocka_unit_test(a_nul_byte_ends_its_word),
-        cmocka_unit_test(surplus_words_are_ignored),
-        cmocka_unit_test(quoting_a_name_reads_back),
-        cmocka_unit_test(replies_are_worded_as_upstream),
-        cmocka_unit_test(a_text_that_does_not_fit_is_an_error),
-    };
-
-    return cmocka_run_group_tests_name("control_request", tests, NULL, NULL);
 }

@@ -44,7 +44,7 @@ static void connect_next(void *data)
     loop_timer_set_in_ms(&timer, ++connected < CLIENTS ? TIMEOUT_MS / 3 : 60000);
 }
 
-static void test_each_silent_client_gets_its_time(void **state)
+TEST(test_each_silent_client_gets_its_time)
 {
     struct daemon_options options = {.local_socket_file = address.sun_path,
                                      .local_socket_backlog = CLIENTS,
@@ -53,7 +53,6 @@ static void test_each_silent_client_gets_its_time(void **state)
                                      .ipc_timeout = TIMEOUT_MS};
     struct control_server *server;
 
-    (void)state;
     snprintf(address.sun_path, sizeof(address.sun_path), "test_control_server.%d", (int)getpid());
     loop = qb_loop_create();
     assert_int_equal(
@@ -65,11 +64,4 @@ static void test_each_silent_client_gets_its_time(void **state)
     loop_timer_close(&timer);
     control_server_free(server);
     qb_loop_destroy(loop);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_each_silent_client_gets_its_time)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,6 +27,8 @@ static int finish(void **state)
     return 0;
 }
 
+GROUP_FIXTURE(prepare, finish);
+
 /* The correct answer: the earliest, and of several the one that was set first. */
 static struct deadline *earliest(void)
 {
@@ -46,9 +48,8 @@ static void check_places(void)
     assert_ptr_equal(deadline_heap_first(&heap), earliest());
 }
 
-static void nothing_set_means_no_deadline(void **state)
+TEST(nothing_set_means_no_deadline)
 {
-    (void)state;
     assert_null(deadline_heap_first(&heap));
     deadline_set(&heap, &entries[0], DEADLINE_NEVER);
     assert_null(deadline_heap_first(&heap));
@@ -56,9 +57,8 @@ static void nothing_set_means_no_deadline(void **state)
     assert_null(deadline_heap_first(&heap));
 }
 
-static void never_takes_a_deadline_out(void **state)
+TEST(never_takes_a_deadline_out)
 {
-    (void)state;
     deadline_set(&heap, &entries[0], 5);
     deadline_set(&heap, &entries[1], 9);
     deadline_set(&heap, &entries[0], DEADLINE_NEVER);
@@ -67,9 +67,8 @@ static void never_takes_a_deadline_out(void **state)
     deadline_clear(&heap, &entries[1]);
 }
 
-static void equal_deadlines_come_in_the_order_they_were_set(void **state)
+TEST(equal_deadlines_come_in_the_order_they_were_set)
 {
-    (void)state;
     for (int i = ENTRIES; i-- > 0;)
         deadline_set(&heap, &entries[i], 1000);
     for (int i = ENTRIES; i-- > 0;) {
@@ -78,9 +77,8 @@ static void equal_deadlines_come_in_the_order_they_were_set(void **state)
     }
 }
 
-static void setting_the_same_deadline_again_changes_nothing(void **state)
+TEST(setting_the_same_deadline_again_changes_nothing)
 {
-    (void)state;
     deadline_set(&heap, &entries[0], 1000);
     deadline_set(&heap, &entries[1], 1000);
     deadline_set(&heap, &entries[0], 1000);
@@ -90,11 +88,10 @@ static void setting_the_same_deadline_again_changes_nothing(void **state)
 }
 
 /* Thousands of sets, moves and removals, few distinct times so that ties abound. */
-static void the_first_entry_is_always_the_earliest(void **state)
+TEST(the_first_entry_is_always_the_earliest)
 {
     uint32_t random = 12345;
 
-    (void)state;
     for (int round = 0; round < 20000; round++) {
         struct deadline *entry;
 
@@ -114,11 +111,10 @@ static void the_first_entry_is_always_the_earliest(void **state)
     }
 }
 
-static void room_grows_with_what_is_asked_for(void **state)
+TEST(room_grows_with_what_is_asked_for)
 {
     struct deadline_heap small;
 
-    (void)state;
     deadline_heap_init(&small);
     for (size_t n = 1; n <= ENTRIES; n++) {
         assert_int_equal(deadline_heap_reserve(&small, n), Q_OK);
@@ -129,18 +125,4 @@ static void room_grows_with_what_is_asked_for(void **state)
         deadline_clear(&small, &entries[n - 1]);
     }
     deadline_heap_fini(&small);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_set_means_no_deadline),
-        cmocka_unit_test(never_takes_a_deadline_out),
-        cmocka_unit_test(equal_deadlines_come_in_the_order_they_were_set),
-        cmocka_unit_test(setting_the_same_deadline_again_changes_nothing),
-        cmocka_unit_test(the_first_entry_is_always_the_earliest),
-        cmocka_unit_test(room_grows_with_what_is_asked_for),
-    };
-
-    return cmocka_run_group_tests_name("deadline heap", tests, prepare, finish);
 }

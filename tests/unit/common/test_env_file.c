@@ -3,7 +3,7 @@
 #include "common/base/env_file.h"
 #include "tests/unit/support/unit.h"
 
-static void values_are_read_as_by_systemd(void **state)
+TEST(values_are_read_as_by_systemd)
 {
     static const char *const rows[][2] = {
         {"", "unset"},          {"#A=1\nAB=2\nBA=3\nA", "unset"}, {"A=1\nA=\n", ""},
@@ -11,18 +11,10 @@ static void values_are_read_as_by_systemd(void **state)
         {"A=1 \\\n2\n", "1 2"}, {"A=1 # don't\nA=2\n", "2"},      {"A=\"123456789", "1234567"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         char value[8] = "unset";
 
         env_file_get(rows[i][0], "A", value, sizeof(value));
         assert_string_equal(value, rows[i][1]);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(values_are_read_as_by_systemd)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

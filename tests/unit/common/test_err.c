@@ -4,9 +4,8 @@
 #include "common/base/err.h"
 #include "tests/unit/support/unit.h"
 
-static void every_value_has_a_text_of_its_own(void **state)
+TEST(every_value_has_a_text_of_its_own)
 {
-    (void)state;
     for (int a = Q_OK; a >= Q_ERR_EXPIRED; a--) {
         assert_string_not_equal(q_err_text((enum q_err)a), "unknown error");
         for (int b = Q_OK; b > a; b--)
@@ -14,28 +13,15 @@ static void every_value_has_a_text_of_its_own(void **state)
     }
 }
 
-static void a_foreign_value_has_a_text_too(void **state)
+TEST(a_foreign_value_has_a_text_too)
 {
-    (void)state;
     assert_string_equal(q_err_text((enum q_err) - 1000), "unknown error");
 }
 
-static void a_failure_cannot_steer_a_terminal(void **state)
+TEST(a_failure_cannot_steer_a_terminal)
 {
     struct q_failure why;
 
-    (void)state;
     q_fail(&why, Q_ERR_IO, "Cannot remove %s.\n", "\033]0;\xc3\xa4\a\xc2\x9b");
     assert_string_equal(why.text, "Cannot remove ?]0;\xc3\xa4???.\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_value_has_a_text_of_its_own),
-        cmocka_unit_test(a_foreign_value_has_a_text_too),
-        cmocka_unit_test(a_failure_cannot_steer_a_terminal),
-    };
-
-    return cmocka_run_group_tests_name("err", tests, NULL, NULL);
 }

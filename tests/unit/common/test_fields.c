@@ -5,11 +5,10 @@
 #include "common/os/event_log.h"
 #include "tests/unit/support/unit.h"
 
-static void only_whole_keys_and_values_match(void **state)
+TEST(only_whole_keys_and_values_match)
 {
     const char *line = "revote=no vote=promised_earlier empty= 7 ids=12,3";
 
-    (void)state;
     assert_true(fields_is(line, "vote", "promised_earlier"));
     assert_false(fields_is(line, "vote", "promised") || fields_is(line, "vote", "no"));
     assert_null(fields_find(line, "id"));
@@ -17,12 +16,11 @@ static void only_whole_keys_and_values_match(void **state)
     assert_true(fields_has_id(line, "ids", 3) && !fields_has_id(line, "ids", 1));
 }
 
-static void a_full_line_cuts_no_number(void **state)
+TEST(a_full_line_cuts_no_number)
 {
     char line[FIELDS_SIZE] = "";
     const char *list;
 
-    (void)state;
     for (uint32_t id = 10000; id < 11000; id++)
         fields_add_id(line, "nodes", id);
     assert_in_range(strlen(line), FIELDS_SIZE - 6, FIELDS_SIZE - 1);
@@ -31,9 +29,8 @@ static void a_full_line_cuts_no_number(void **state)
         assert_int_equal(fields_next_id(&list), id);
 }
 
-static void every_code_of_a_cause_is_read_back(void **state)
+TEST(every_code_of_a_cause_is_read_back)
 {
-    (void)state;
     for (int code = 1; code < VOTE_OTHER; code++)
         assert_int_equal(cause_read(fields_of("vote=%s", cause_vote_names[code]).line).vote, code);
     for (int code = 1; code < WAIT_OTHER; code++)
@@ -47,24 +44,10 @@ static void every_code_of_a_cause_is_read_back(void **state)
     assert_int_equal(cause_read(EVENT_LOG_FORCED).vote, VOTE_FORCED);
 }
 
-static void a_new_code_differs_from_a_missing_one(void **state)
+TEST(a_new_code_differs_from_a_missing_one)
 {
     const struct cause cause = cause_read("vote=undecided wait=full_moon");
 
-    (void)state;
     assert_int_equal(cause.wait, WAIT_OTHER);
     assert_int_equal(cause.rule, RULE_NONE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_whole_keys_and_values_match),
-        cmocka_unit_test(a_full_line_cuts_no_number),
-        cmocka_unit_test(every_code_of_a_cause_is_read_back),
-        cmocka_unit_test(a_new_code_differs_from_a_missing_one),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,6 +24,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 /* Moves up to `size` bytes of the stream into the framer; returns how many. */
 static size_t feed(size_t size)
 {
@@ -108,18 +110,16 @@ static void check_vectors_in_chunks(size_t chunk)
     q_buf_fini(&expected);
 }
 
-static void any_chunking_gives_the_same_messages(void **state)
+TEST(any_chunking_gives_the_same_messages)
 {
-    (void)state;
     for (size_t chunk = 1; chunk < 200; chunk++) {
         check_vectors_in_chunks(chunk);
     }
     check_vectors_in_chunks(SIZE_MAX);
 }
 
-static void a_reader_that_takes_what_is_wanted_never_reads_beyond_a_message(void **state)
+TEST(a_reader_that_takes_what_is_wanted_never_reads_beyond_a_message)
 {
-    (void)state;
     append_all_vectors();
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         size_t size = strlen(wire_vectors[i].hex) / 2;
@@ -140,9 +140,8 @@ static void a_reader_that_takes_what_is_wanted_never_reads_beyond_a_message(void
     }
 }
 
-static void what_came_behind_a_message_is_told(void **state)
+TEST(what_came_behind_a_message_is_told)
 {
-    (void)state;
     append_message(WIRE_STARTTLS, 8);
     append_hex(&stream, "160301");
     feed(SIZE_MAX);
@@ -150,9 +149,8 @@ static void what_came_behind_a_message_is_told(void **state)
     assert_int_equal(wire_framer_buffered(&framer), 3);
 }
 
-static void the_largest_body_is_accepted_and_one_byte_more_skipped(void **state)
+TEST(the_largest_body_is_accepted_and_one_byte_more_skipped)
 {
-    (void)state;
     append_message(WIRE_ECHO_REQUEST, 32762);
     append_message(WIRE_ECHO_REQUEST, 32763);
     append_message(WIRE_PREINIT, 8);
@@ -163,9 +161,8 @@ static void the_largest_body_is_accepted_and_one_byte_more_skipped(void **state)
     expect_more();
 }
 
-static void a_smaller_limit_holds_from_the_next_message_on(void **state)
+TEST(a_smaller_limit_holds_from_the_next_message_on)
 {
-    (void)state;
     append_message(WIRE_ECHO_REQUEST, 100);
     append_message(WIRE_ECHO_REQUEST, 100);
     feed(106);
@@ -176,9 +173,8 @@ static void a_smaller_limit_holds_from_the_next_message_on(void **state)
     expect_more();
 }
 
-static void unknown_types_are_skipped_whatever_their_length(void **state)
+TEST(unknown_types_are_skipped_whatever_their_length)
 {
-    (void)state;
     append_message(18, 0);
     append_message(99, 3);
     append_message(UINT16_MAX, 40000); /* too long as well, but the type is looked at first */
@@ -193,9 +189,8 @@ static void unknown_types_are_skipped_whatever_their_length(void **state)
     expect_message(WIRE_PREINIT, 14);
 }
 
-static void an_empty_unknown_message_is_told_at_its_sixth_byte(void **state)
+TEST(an_empty_unknown_message_is_told_at_its_sixth_byte)
 {
-    (void)state;
     append_message(99, 0);
     feed(5);
     expect_more();
@@ -205,21 +200,19 @@ static void an_empty_unknown_message_is_told_at_its_sixth_byte(void **state)
     assert_int_equal(wire_framer_wanted(&framer), WIRE_HEADER_SIZE);
 }
 
-static void empty_messages_of_known_types_are_handed_out(void **state)
+TEST(empty_messages_of_known_types_are_handed_out)
 {
-    (void)state;
     append_message(WIRE_STARTTLS, 0);
     feed(SIZE_MAX);
     expect_message(WIRE_STARTTLS, 6); /* that the body must not be empty is the decoder's to say */
 }
 
 /* Discards 4 GiB, and finds the message after them. */
-static void four_gigabytes_pass_without_being_kept(void **state)
+TEST(four_gigabytes_pass_without_being_kept)
 {
     uint64_t left = UINT32_MAX;
     static const uint8_t header[] = {0, WIRE_PREINIT, 0xff, 0xff, 0xff, 0xff};
 
-    (void)state;
     q_buf_append(&stream, header, sizeof(header));
     feed(SIZE_MAX);
     expect_more();
@@ -245,11 +238,10 @@ static void four_gigabytes_pass_without_being_kept(void **state)
     expect_message(WIRE_PREINIT, 14);
 }
 
-static void an_announced_length_costs_no_memory(void **state)
+TEST(an_announced_length_costs_no_memory)
 {
     size_t room;
 
-    (void)state;
     append_message(WIRE_ECHO_REQUEST, 32762);
     feed(WIRE_HEADER_SIZE);
     expect_more();
@@ -261,11 +253,10 @@ static void an_announced_length_costs_no_memory(void **state)
     expect_message(WIRE_ECHO_REQUEST, 32768);
 }
 
-static void an_idle_framer_owns_no_memory(void **state)
+TEST(an_idle_framer_owns_no_memory)
 {
     size_t room;
 
-    (void)state;
     append_message(WIRE_ECHO_REQUEST, 8);
     feed(SIZE_MAX);
     expect_message(WIRE_ECHO_REQUEST, 14);
@@ -277,36 +268,12 @@ static void an_idle_framer_owns_no_memory(void **state)
     assert_int_equal(framer.buf.capacity, 0);
 }
 
-static void without_memory_it_says_so(void **state)
+TEST(without_memory_it_says_so)
 {
     struct wire_frame_message out;
     size_t room;
 
-    (void)state;
     framer.buf.failed = true;
     assert_null(wire_framer_room(&framer, 1, &room));
     assert_int_equal(wire_framer_next(&framer, &out), WIRE_FRAME_NO_MEMORY);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(any_chunking_gives_the_same_messages, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_reader_that_takes_what_is_wanted_never_reads_beyond_a_message,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_came_behind_a_message_is_told, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_largest_body_is_accepted_and_one_byte_more_skipped, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_smaller_limit_holds_from_the_next_message_on, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(unknown_types_are_skipped_whatever_their_length, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_empty_unknown_message_is_told_at_its_sixth_byte, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(empty_messages_of_known_types_are_handed_out, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(four_gigabytes_pass_without_being_kept, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_announced_length_costs_no_memory, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_idle_framer_owns_no_memory, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(without_memory_it_says_so, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("framer", tests, NULL, NULL);
 }

@@ -16,11 +16,10 @@ static unsigned take_many(struct log_budget *budget, unsigned tries, uint64_t no
     return taken;
 }
 
-static void a_burst_is_allowed_and_then_a_trickle(void **state)
+TEST(a_burst_is_allowed_and_then_a_trickle)
 {
     struct log_budget budget = {0};
 
-    (void)state;
     assert_int_equal(take_many(&budget, 100, 50000), BURST);
     assert_int_equal(take_many(&budget, 100, 50099), 0);
     assert_int_equal(take_many(&budget, 100, 50100), 1);
@@ -28,12 +27,11 @@ static void a_burst_is_allowed_and_then_a_trickle(void **state)
     assert_int_equal(take_many(&budget, 100, 90000), BURST);
 }
 
-static void what_was_left_out_is_told_with_the_next_line(void **state)
+TEST(what_was_left_out_is_told_with_the_next_line)
 {
     struct log_budget budget = {0};
     uint64_t left_out = 77;
 
-    (void)state;
     assert_true(log_budget_take(&budget, BURST, REFILL_MS, 1000, &left_out));
     assert_int_equal(left_out, 0);
     take_many(&budget, BURST - 1 + 9, 1000);
@@ -43,22 +41,10 @@ static void what_was_left_out_is_told_with_the_next_line(void **state)
     assert_int_equal(left_out, 0);
 }
 
-static void lines_at_the_allowed_rate_never_run_out(void **state)
+TEST(lines_at_the_allowed_rate_never_run_out)
 {
     struct log_budget budget = {0};
 
-    (void)state;
     for (uint64_t now_ms = 0; now_ms < 1000 * REFILL_MS; now_ms += REFILL_MS)
         assert_int_equal(take_many(&budget, 1, now_ms), 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_burst_is_allowed_and_then_a_trickle),
-        cmocka_unit_test(what_was_left_out_is_told_with_the_next_line),
-        cmocka_unit_test(lines_at_the_allowed_rate_never_run_out),
-    };
-
-    return cmocka_run_group_tests_name("log_budget", tests, NULL, NULL);
 }

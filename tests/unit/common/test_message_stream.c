@@ -15,13 +15,12 @@ static const struct message_stream_limits limits = {
 static const uint8_t message[6] = {0, 1, 0, 0, 0, 0};
 
 /* Closing a socket with unread bytes resets the connection, and the last bytes sent may never arrive. */
-static void a_clean_shutdown_over_unread_input_is_no_reset(void **state)
+TEST(a_clean_shutdown_over_unread_input_is_no_reset)
 {
     struct message_stream stream;
     uint8_t got[sizeof(message)];
     int own, peer;
 
-    (void)state;
     tls_pair_sockets(&own, &peer);
     message_stream_init(&stream, own, &limits);
     assert_int_equal(send(peer, "unread", 6, 0), 6);
@@ -38,13 +37,12 @@ static void a_clean_shutdown_over_unread_input_is_no_reset(void **state)
  * So that nobody mistakes a crash for a clean exit: without a clean shutdown nothing is read, and nothing
  * queued is sent.
  */
-static void an_end_without_clean_shutdown_sends_nothing_more(void **state)
+TEST(an_end_without_clean_shutdown_sends_nothing_more)
 {
     struct message_stream stream;
     uint8_t got[sizeof(message)];
     int own, peer;
 
-    (void)state;
     tls_pair_sockets(&own, &peer);
     message_stream_init(&stream, own, &limits);
     assert_int_equal(send(peer, "unread", 6, 0), 6);
@@ -57,7 +55,7 @@ static void an_end_without_clean_shutdown_sends_nothing_more(void **state)
 }
 
 /* It comes as fast as it is read: others still get their turn. */
-static void an_endless_message_does_not_prolong_a_turn(void **state)
+TEST(an_endless_message_does_not_prolong_a_turn)
 {
     static const uint8_t endless[4096] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
     struct message_stream_turn turn = {.steps_left = 3};
@@ -66,7 +64,6 @@ static void an_endless_message_does_not_prolong_a_turn(void **state)
     enum wire_frame frame;
     int own, peer;
 
-    (void)state;
     tls_pair_sockets(&own, &peer);
     message_stream_init(&stream, own, &limits);
     while (send(peer, endless, sizeof(endless), 0) > 0)
@@ -76,15 +73,4 @@ static void an_endless_message_does_not_prolong_a_turn(void **state)
     message_stream_close(&stream, false);
     message_stream_fini(&stream);
     close(peer);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_clean_shutdown_over_unread_input_is_no_reset),
-        cmocka_unit_test(an_end_without_clean_shutdown_sends_nothing_more),
-        cmocka_unit_test(an_endless_message_does_not_prolong_a_turn),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

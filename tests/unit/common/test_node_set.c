@@ -42,6 +42,8 @@ static int free_sets(void **state)
     return 0;
 }
 
+GROUP_FIXTURE(make_sets, free_sets);
+
 static uint32_t mask_of(const struct node_set *set)
 {
     uint32_t mask = 0;
@@ -58,9 +60,8 @@ static uint32_t mask_of(const struct node_set *set)
     return mask;
 }
 
-static void a_set_is_ascending_without_duplicates_however_it_was_given(void **state)
+TEST(a_set_is_ascending_without_duplicates_however_it_was_given)
 {
-    (void)state;
     for (uint32_t mask = 0; mask < MASKS; mask++) {
         assert_int_equal(mask_of(&sets[mask]), mask);
         for (uint32_t i = 0; i < IDS; i++)
@@ -70,9 +71,8 @@ static void a_set_is_ascending_without_duplicates_however_it_was_given(void **st
     }
 }
 
-static void relations_of_two_sets_are_those_of_their_masks(void **state)
+TEST(relations_of_two_sets_are_those_of_their_masks)
 {
-    (void)state;
     for (uint32_t a = 0; a < MASKS; a++)
         for (uint32_t b = 0; b < MASKS; b++) {
             assert_int_equal(node_set_equal(&sets[a], &sets[b]), a == b);
@@ -81,11 +81,10 @@ static void relations_of_two_sets_are_those_of_their_masks(void **state)
         }
 }
 
-static void union_intersection_and_copy_leave_the_other_set_alone(void **state)
+TEST(union_intersection_and_copy_leave_the_other_set_alone)
 {
     struct node_set set;
 
-    (void)state;
     node_set_init(&set);
     for (uint32_t a = 0; a < MASKS; a++)
         for (uint32_t b = 0; b < MASKS; b++) {
@@ -100,11 +99,10 @@ static void union_intersection_and_copy_leave_the_other_set_alone(void **state)
     node_set_fini(&set);
 }
 
-static void adding_an_element_twice_adds_it_once(void **state)
+TEST(adding_an_element_twice_adds_it_once)
 {
     struct node_set set;
 
-    (void)state;
     node_set_init(&set);
     for (int twice = 0; twice < 2; twice++)
         for (uint32_t i = 0; i < IDS; i++)
@@ -113,12 +111,11 @@ static void adding_an_element_twice_adds_it_once(void **state)
     node_set_fini(&set);
 }
 
-static void a_moved_set_has_one_owner(void **state)
+TEST(a_moved_set_has_one_owner)
 {
     struct node_set from;
     struct node_set to;
 
-    (void)state;
     node_set_init(&from);
     node_set_init(&to);
     assert_int_equal(node_set_copy(&from, &sets[5]), Q_OK);
@@ -131,9 +128,8 @@ static void a_moved_set_has_one_owner(void **state)
     node_set_fini(&from);
 }
 
-static void the_lowest_and_the_highest_are_compared_unsigned(void **state)
+TEST(the_lowest_and_the_highest_are_compared_unsigned)
 {
-    (void)state;
     assert_int_equal(node_set_lowest(&sets[0]), 0);
     assert_int_equal(node_set_highest(&sets[0]), 0);
     assert_int_equal(node_set_lowest(&sets[1u << 3 | 1u << 4]), 0x7fffffff);
@@ -141,11 +137,10 @@ static void the_lowest_and_the_highest_are_compared_unsigned(void **state)
     assert_true(node_set_highest(&sets[MASKS - 1]) == UINT32_MAX);
 }
 
-static void text_lists_the_ids_or_says_none(void **state)
+TEST(text_lists_the_ids_or_says_none)
 {
     char text[64];
 
-    (void)state;
     node_set_text(&sets[0], text, sizeof(text));
     assert_string_equal(text, "none");
     node_set_text(&sets[7], text, sizeof(text));
@@ -156,11 +151,10 @@ static void text_lists_the_ids_or_says_none(void **state)
 
 /* Whatever the size of the buffer: terminated, never past the end, only whole ids, dots if anything is
  * missing. */
-static void text_that_does_not_fit_ends_in_dots(void **state)
+TEST(text_that_does_not_fit_ends_in_dots)
 {
     const char *whole = "1,2,7,2147483647,2147483648,4294967295";
 
-    (void)state;
     for (size_t size = sizeof("none"); size <= strlen(whole) + 2; size++) {
         char *text = malloc(size); /* exact, so that the sanitizer sees a byte too many */
 
@@ -178,20 +172,4 @@ static void text_that_does_not_fit_ends_in_dots(void **state)
         }
         free(text);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_set_is_ascending_without_duplicates_however_it_was_given),
-        cmocka_unit_test(relations_of_two_sets_are_those_of_their_masks),
-        cmocka_unit_test(union_intersection_and_copy_leave_the_other_set_alone),
-        cmocka_unit_test(adding_an_element_twice_adds_it_once),
-        cmocka_unit_test(a_moved_set_has_one_owner),
-        cmocka_unit_test(the_lowest_and_the_highest_are_compared_unsigned),
-        cmocka_unit_test(text_lists_the_ids_or_says_none),
-        cmocka_unit_test(text_that_does_not_fit_ends_in_dots),
-    };
-
-    return cmocka_run_group_tests_name("node set", tests, make_sets, free_sets);
 }

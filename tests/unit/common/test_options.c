@@ -85,9 +85,8 @@ static int clear(void **state)
     return 0;
 }
 
-static void a_list_sets_several(void **state)
+TEST_WITH(a_list_sets_several, NULL, clear)
 {
-    (void)state;
     assert_int_equal(apply("flag=on,number=7,text=a b,choice=green"), Q_OK);
     assert_true(sample.flag);
     assert_int_equal(sample.number, 7);
@@ -96,32 +95,28 @@ static void a_list_sets_several(void **state)
     assert_string_equal(why.text, "");
 }
 
-static void a_text_may_have_limits(void **state)
+TEST_WITH(a_text_may_have_limits, NULL, clear)
 {
-    (void)state;
     assert_int_equal(apply("label=a"), Q_ERR_INVALID);
     assert_int_equal(apply("label=ab,label=abc"), Q_OK);
     assert_int_equal(apply("label=abcd"), Q_ERR_INVALID);
 }
 
-static void names_and_words_are_read_in_any_case(void **state)
+TEST_WITH(names_and_words_are_read_in_any_case, NULL, clear)
 {
-    (void)state;
     assert_int_equal(apply("FLAG=Yes,Choice=GREEN"), Q_OK);
     assert_true(sample.flag);
     assert_int_equal(sample.choice, 1);
 }
 
-static void the_last_of_a_name_wins_and_an_empty_item_ends_the_list(void **state)
+TEST_WITH(the_last_of_a_name_wins_and_an_empty_item_ends_the_list, NULL, clear)
 {
-    (void)state;
     assert_int_equal(apply("number=7,number=8,,nonsense"), Q_OK);
     assert_int_equal(sample.number, 8);
 }
 
-static void unknown_names_and_bad_values_are_told(void **state)
+TEST_WITH(unknown_names_and_bad_values_are_told, NULL, clear)
 {
-    (void)state;
     assert_int_equal(apply("nonsense=1"), Q_ERR_INVALID);
     assert_string_equal(why.text, "Option -S: there is no setting 'nonsense'; see the manual page");
     assert_int_equal(apply("number=1"), Q_ERR_INVALID);
@@ -134,18 +129,16 @@ static void unknown_names_and_bad_values_are_told(void **state)
     assert_int_equal(apply("choice=blue"), Q_ERR_INVALID);
 }
 
-static void an_obsolete_name_only_warns(void **state)
+TEST_WITH(an_obsolete_name_only_warns, NULL, clear)
 {
-    (void)state;
     assert_int_equal(apply("old=5"), Q_OK);
     assert_string_equal(why.text, "Option 'old' is obsolete and has no effect");
 }
 
-static void numbers_do_not_overflow(void **state)
+TEST(numbers_do_not_overflow)
 {
     uint64_t value = 0;
 
-    (void)state;
     assert_true(text_parse_number("18446744073709551615", 0, UINT64_MAX, &value));
     assert_true(value == UINT64_MAX);
     assert_int_equal(apply("small=4294967295"), Q_OK);
@@ -155,9 +148,8 @@ static void numbers_do_not_overflow(void **state)
     assert_false(text_parse_number("-1", 0, UINT64_MAX, &value));
 }
 
-static void fractions_have_three_digits(void **state)
+TEST(fractions_have_three_digits)
 {
-    (void)state;
     assert_int_equal(apply("fraction=1.5"), Q_OK);
     assert_int_equal(sample.fraction, 1500);
     assert_int_equal(apply("fraction=1.2599"), Q_OK);
@@ -173,9 +165,8 @@ static void fractions_have_three_digits(void **state)
     assert_int_equal(apply("any=99999999999999999999"), Q_ERR_INVALID);
 }
 
-static void masks_are_octal(void **state)
+TEST(masks_are_octal)
 {
-    (void)state;
     assert_int_equal(apply("mask="), Q_OK);
     assert_int_equal(sample.mask, -1);
     assert_int_equal(apply("mask=007"), Q_OK);
@@ -188,9 +179,8 @@ static void masks_are_octal(void **state)
     assert_int_equal(apply("mask=007x"), Q_ERR_INVALID);
 }
 
-static void groups_are_names_or_numbers(void **state)
+TEST(groups_are_names_or_numbers)
 {
-    (void)state;
     assert_int_equal(apply("group="), Q_OK);
     assert_int_equal(sample.group, -1);
     assert_int_equal(apply("group=-1"), Q_OK);
@@ -203,9 +193,8 @@ static void groups_are_names_or_numbers(void **state)
     assert_int_equal(apply("group=no such group"), Q_ERR_INVALID);
 }
 
-static void a_row_says_what_its_option_sets(void **state)
+TEST(a_row_says_what_its_option_sets)
 {
-    (void)state;
     assert_int_equal(parse("word -ddv --te=here --format JSON -e 60"), Q_OK);
     assert_int_equal(sample.debug_count, 2);
     assert_true(sample.flag && sample.json);
@@ -217,9 +206,8 @@ static void a_row_says_what_its_option_sets(void **state)
     assert_int_equal(sample.debug_count, 0);
 }
 
-static void an_error_names_its_option(void **state)
+TEST(an_error_names_its_option)
 {
-    (void)state;
     assert_int_equal(parse("-e 0"), Q_ERR_INVALID);
     assert_string_equal(why.text, "Option -e: '0' is not a time");
     assert_int_equal(parse("--format xml"), Q_ERR_INVALID);
@@ -229,32 +217,10 @@ static void an_error_names_its_option(void **state)
     assert_string_equal(why.text, ""); /* getopt has reported it */
 }
 
-static void help_comes_before_what_follows(void **state)
+TEST(help_comes_before_what_follows)
 {
-    (void)state;
     assert_int_equal(parse("-hd --nonsense"), Q_OK);
     assert_int_equal(sample.operation, 'h');
     assert_int_equal(parse("-d"), Q_OK); /* and nothing is left of it */
     assert_int_equal(sample.debug_count, 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(a_list_sets_several, clear),
-        cmocka_unit_test_teardown(a_text_may_have_limits, clear),
-        cmocka_unit_test_teardown(names_and_words_are_read_in_any_case, clear),
-        cmocka_unit_test_teardown(the_last_of_a_name_wins_and_an_empty_item_ends_the_list, clear),
-        cmocka_unit_test_teardown(unknown_names_and_bad_values_are_told, clear),
-        cmocka_unit_test_teardown(an_obsolete_name_only_warns, clear),
-        cmocka_unit_test(numbers_do_not_overflow),
-        cmocka_unit_test(fractions_have_three_digits),
-        cmocka_unit_test(masks_are_octal),
-        cmocka_unit_test(groups_are_names_or_numbers),
-        cmocka_unit_test(a_row_says_what_its_option_sets),
-        cmocka_unit_test(an_error_names_its_option),
-        cmocka_unit_test(help_comes_before_what_follows),
-    };
-
-    return cmocka_run_group_tests_name("options", tests, NULL, NULL);
 }

@@ -25,6 +25,8 @@ static int forget(void **state)
     return 0;
 }
 
+FIXTURE(NULL, forget);
+
 /* Takes an answer, with ' in place of ", at this second. Returns the first issue. */
 static const struct service *answer(uint64_t at_s, const char *members)
 {
@@ -41,9 +43,8 @@ static const struct service *answer(uint64_t at_s, const char *members)
     return &report.issues[0];
 }
 
-static void the_time_runs_until_the_service_works(void **state)
+TEST(the_time_runs_until_the_service_works)
 {
-    (void)state;
     assert_int_equal(answer(100, ISSUE("starting"))->pending_s, 0);
     assert_int_equal(answer(130, ISSUE("restarting"))->pending_s, 30);
     answer(140, "'problem': 'The probe has failed.'");
@@ -52,17 +53,15 @@ static void the_time_runs_until_the_service_works(void **state)
     assert_int_equal(answer(170, ISSUE("starting"))->pending_s, 0);
 }
 
-static void a_new_attempt_gets_its_full_time(void **state)
+TEST(a_new_attempt_gets_its_full_time)
 {
-    (void)state;
     answer(100, ISSUE("starting"));
     answer(110, ISSUE("unplaced"));
     assert_int_equal(answer(900, ISSUE("starting"))->pending_s, 0);
 }
 
-static void a_short_time_without_a_manager_counts(void **state)
+TEST(a_short_time_without_a_manager_counts)
 {
-    (void)state;
     answer(100, NO_MANAGER);
     assert_int_equal(answer(190, NO_MANAGER)->pending_s, 90);
     assert_int_equal(answer(200, ISSUE("starting"))->pending_s, 100);
@@ -70,24 +69,11 @@ static void a_short_time_without_a_manager_counts(void **state)
     assert_int_equal(answer(300 + SERVICES_PENDING_S, ISSUE("starting"))->pending_s, 0);
 }
 
-static void the_last_node_is_remembered(void **state)
+TEST(the_last_node_is_remembered)
 {
-    (void)state;
     assert_int_equal(answer(90, ISSUE("starting"))->node, 2);
     answer(100, RUNS);
     assert_int_equal(answer(110, ISSUE("starting"))->node, 1);
     assert_int_equal(answer(120, ISSUE("unplaced"))->node, 1);
     assert_int_equal(answer(130, ISSUE("unplaced"))->node, 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(the_time_runs_until_the_service_works, forget),
-        cmocka_unit_test_teardown(a_new_attempt_gets_its_full_time, forget),
-        cmocka_unit_test_teardown(a_short_time_without_a_manager_counts, forget),
-        cmocka_unit_test_teardown(the_last_node_is_remembered, forget),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

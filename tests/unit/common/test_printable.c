@@ -12,26 +12,23 @@ static const char *shown(const void *bytes, size_t size)
     return text;
 }
 
-static void ordinary_names_stay(void **state)
+TEST(ordinary_names_stay)
 {
-    (void)state;
     assert_string_equal(shown("my cluster_1", 12), "my cluster_1");
     assert_string_equal(shown("", 0), "");
     assert_string_equal(shown("K\303\266ln \342\202\254 \360\237\230\200", 14),
                         "K\303\266ln \342\202\254 \360\237\230\200");
 }
 
-static void controls_and_backslashes_are_escaped(void **state)
+TEST(controls_and_backslashes_are_escaped)
 {
-    (void)state;
     assert_string_equal(shown("a\nb\0c\x7f\x1b[2J", 10), "a\\x0ab\\x00c\\x7f\\x1b[2J");
     assert_string_equal(shown("a\\x", 3), "a\\\\x");
     assert_string_equal(shown("\302\205", 2), "\\xc2\\x85"); /* a C1 control */
 }
 
-static void what_is_not_utf8_is_escaped(void **state)
+TEST(what_is_not_utf8_is_escaped)
 {
-    (void)state;
     assert_string_equal(shown("\377\200", 2), "\\xff\\x80");
     assert_string_equal(shown("\303", 1), "\\xc3");
     assert_string_equal(shown("\300\257", 2), "\\xc0\\xaf");                   /* longer than needed */
@@ -41,11 +38,10 @@ static void what_is_not_utf8_is_escaped(void **state)
     assert_string_equal(shown("\360\217\277\277", 4), "\\xf0\\x8f\\xbf\\xbf");
 }
 
-static void what_does_not_fit_is_cut_off_visibly(void **state)
+TEST(what_does_not_fit_is_cut_off_visibly)
 {
     char text[8];
 
-    (void)state;
     assert_false(printable_text("abcdefgh", 8, text, sizeof(text)));
     assert_string_equal(text, "abcd...");
     assert_true(printable_text("abcdefg", 7, text, sizeof(text)));
@@ -58,37 +54,21 @@ static void what_does_not_fit_is_cut_off_visibly(void **state)
     assert_string_equal(text, "");
 }
 
-static void plainness(void **state)
+TEST(plainness)
 {
-    (void)state;
     assert_true(printable_is_plain("a\\b", 3));
     assert_true(printable_is_plain("", 0));
     assert_false(printable_is_plain("a\tb", 3));
     assert_false(printable_is_plain("a\200", 2));
 }
 
-static void nothing_that_steers_a_terminal_is_left(void **state)
+TEST(nothing_that_steers_a_terminal_is_left)
 {
     char text[] = "a\033]0;x\007\tb\302\233c\233d\303\274\\\n", line[sizeof(text)];
 
-    (void)state;
     memcpy(line, text, sizeof(text));
     printable_disarm(text, sizeof(text) - 1, true);
     assert_string_equal(text, "a?]0;x?\tb??c?d\303\274\\\n");
     printable_disarm(line, sizeof(line) - 1, false);
     assert_string_equal(line, "a?]0;x??b??c?d\303\274\\?");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ordinary_names_stay),
-        cmocka_unit_test(controls_and_backslashes_are_escaped),
-        cmocka_unit_test(what_is_not_utf8_is_escaped),
-        cmocka_unit_test(what_does_not_fit_is_cut_off_visibly),
-        cmocka_unit_test(plainness),
-        cmocka_unit_test(nothing_that_steers_a_terminal_is_left),
-    };
-
-    return cmocka_run_group_tests_name("printable", tests, NULL, NULL);
 }

@@ -83,37 +83,23 @@ static void check(uid_t uid, int namespaces, enum q_err wanted, const char *word
     assert_int_equal(qb_listener_check(service, &why), Q_ERR_CLOSED);
 }
 
-static void root_is_trusted(void **state)
+TEST(root_is_trusted)
 {
-    (void)state;
     if (getuid() != 0)
         skip();
     check(0, 0, Q_OK, "");
 }
 
-static void another_user_is_not(void **state)
+TEST(another_user_is_not)
 {
-    (void)state;
     check(getuid() == 0 ? NOBODY : getuid(), 0, Q_ERR_BUSY, "which is not root, has taken corosync's place");
 }
 
-static void root_of_a_container_is_trusted(void **state)
+TEST(root_of_a_container_is_trusted)
 {
-    (void)state;
     if (getenv("Q_EMULATOR") != NULL)
         skip(); /* qemu-user makes no namespaces */
     if (getuid() != 0)
         skip();
     check(0, CLONE_NEWPID, Q_OK, "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(root_is_trusted),
-        cmocka_unit_test(another_user_is_not),
-        cmocka_unit_test(root_of_a_container_is_trusted),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -61,11 +61,12 @@ static int tear_down(void **state)
     return rmdir(top);
 }
 
-static void lines_arrive(void **state)
+FIXTURE(set_up, tear_down);
+
+TEST(lines_arrive)
 {
     int fd = open_daemon();
 
-    (void)state;
     syslog_socket_write(&log_socket, LOG_ERR, "one");
     syslog_socket_write(&log_socket, LOG_ERR, "two");
     assert_string_equal(next_line(fd, LOG_ERR), "one");
@@ -73,13 +74,12 @@ static void lines_arrive(void **state)
     close(fd);
 }
 
-static void a_stuck_log_daemon_gets_them_later_in_order(void **state)
+TEST(a_stuck_log_daemon_gets_them_later_in_order)
 {
     enum { COUNT = 3000 }; /* more than any socket queues */
     int fd = open_daemon();
     char text[32];
 
-    (void)state;
     for (int i = 0; i < COUNT; i++) {
         snprintf(text, sizeof(text), "%d", i);
         syslog_socket_write(&log_socket, LOG_INFO, text);
@@ -100,14 +100,13 @@ static void a_stuck_log_daemon_gets_them_later_in_order(void **state)
     close(fd);
 }
 
-static void what_exceeds_the_queue_is_told(void **state)
+TEST(what_exceeds_the_queue_is_told)
 {
     static char text[1024];
     int fd = open_daemon();
     uint64_t lost_count;
     const char *line;
 
-    (void)state;
     memset(text, 'x', sizeof(text) - 1);
     while (log_socket.lost_count < 5)
         syslog_socket_write(&log_socket, LOG_WARNING, text);
@@ -127,37 +126,22 @@ static void what_exceeds_the_queue_is_told(void **state)
     close(fd);
 }
 
-static void without_a_log_daemon_nothing_piles_up(void **state)
+TEST(without_a_log_daemon_nothing_piles_up)
 {
-    (void)state;
     for (int i = 0; i < 100; i++)
         syslog_socket_write(&log_socket, LOG_INFO, "nobody hears");
     assert_int_equal(log_socket.queue.size, 0);
     assert_int_equal(log_socket.lost_count, 100);
 }
 
-static void a_restarted_log_daemon_is_found_again(void **state)
+TEST(a_restarted_log_daemon_is_found_again)
 {
     int fd = open_daemon();
 
-    (void)state;
     syslog_socket_write(&log_socket, LOG_INFO, "one");
     close(fd);
     fd = open_daemon();
     syslog_socket_write(&log_socket, LOG_INFO, "two");
     assert_string_equal(next_line(fd, LOG_INFO), "two");
     close(fd);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(lines_arrive, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_stuck_log_daemon_gets_them_later_in_order, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_exceeds_the_queue_is_told, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(without_a_log_daemon_nothing_piles_up, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_restarted_log_daemon_is_found_again, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("syslog_socket", tests, NULL, NULL);
 }

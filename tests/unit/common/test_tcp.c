@@ -29,7 +29,7 @@ static void check_prompt(int fd)
 }
 
 /* The device sets this while it connects, the arbiter only on the listening socket. */
-static void both_ends_of_a_connection_are_prompt(void **state)
+TEST(both_ends_of_a_connection_are_prompt)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t size = sizeof(address);
@@ -37,7 +37,6 @@ static void both_ends_of_a_connection_are_prompt(void **state)
     int device = socket(AF_INET, SOCK_STREAM, 0);
     int accepted;
 
-    (void)state;
     assert_true(listener >= 0 && device >= 0);
     tcp_be_prompt(listener);
     assert_int_equal(bind(listener, (struct sockaddr *)&address, size), 0);
@@ -54,22 +53,11 @@ static void both_ends_of_a_connection_are_prompt(void **state)
     close(listener);
 }
 
-static void what_is_no_tcp_socket_is_left_alone(void **state)
+TEST(what_is_no_tcp_socket_is_left_alone)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM, 0);
 
-    (void)state;
     assert_true(fd >= 0);
     tcp_be_prompt(fd);
     close(fd);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_ends_of_a_connection_are_prompt),
-        cmocka_unit_test(what_is_no_tcp_socket_is_left_alone),
-    };
-
-    return cmocka_run_group_tests_name("tcp", tests, NULL, NULL);
 }

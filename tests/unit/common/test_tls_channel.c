@@ -47,6 +47,8 @@ static int drop_credentials(void **state)
     return 0;
 }
 
+GROUP_FIXTURE(make_credentials, drop_credentials);
+
 static void connect_pair(struct tls_pair *pair)
 {
     tls_pair_init(pair, server_creds, client_creds);
@@ -96,12 +98,11 @@ static void expect_text(struct tls_channel *ch, const char *expected)
 
 /* --- Plain text ----------------------------------------------------------------------------------- */
 
-static void plain_text_passes(void **state)
+TEST(plain_text_passes)
 {
     struct tls_pair pair;
     size_t count;
 
-    (void)state;
     tls_pair_init(&pair, NULL, NULL);
     expect_text(&pair.server, "");
     assert_int_equal(tls_channel_write(&pair.client, "one two", 7, &count), Q_OK);
@@ -119,13 +120,12 @@ static void plain_text_passes(void **state)
     tls_pair_fini(&pair);
 }
 
-static void plain_text_resets_and_broken_pipes_are_ends(void **state)
+TEST(plain_text_resets_and_broken_pipes_are_ends)
 {
     struct tls_channel ch;
     int one, other;
     size_t count;
 
-    (void)state;
     tcp_sockets(&one, &other);
     tls_channel_init(&ch, one);
     close_with_reset(other);
@@ -147,14 +147,13 @@ static void plain_text_resets_and_broken_pipes_are_ends(void **state)
     close(one);
 }
 
-static void plain_text_back_pressure_is_told(void **state)
+TEST(plain_text_back_pressure_is_told)
 {
     static const char block[65536];
     struct tls_pair pair;
     size_t count, total = 0;
     enum q_err err;
 
-    (void)state;
     tls_pair_init(&pair, NULL, NULL);
     while ((err = tls_channel_write(&pair.client, block, sizeof(block), &count)) == Q_OK)
         total += count;
@@ -166,11 +165,10 @@ static void plain_text_back_pressure_is_told(void **state)
 
 /* --- Upgrade -------------------------------------------------------------------------------------- */
 
-static void tls_carries_data_both_ways(void **state)
+TEST(tls_carries_data_both_ways)
 {
     struct tls_pair pair;
 
-    (void)state;
     connect_pair(&pair);
     assert_int_equal(tls_channel_state(&pair.server), TLS_CHANNEL_SECURE);
     assert_string_equal(tls_channel_version(&pair.server), "TLSv1.3");
@@ -185,13 +183,12 @@ static void tls_carries_data_both_ways(void **state)
 }
 
 /* The ClientHello may be in the socket right after the STARTTLS message. */
-static void a_client_hello_in_the_starttls_segment_is_taken(void **state)
+TEST(a_client_hello_in_the_starttls_segment_is_taken)
 {
     char message[8];
     struct tls_pair pair;
     size_t count;
 
-    (void)state;
     tls_pair_init(&pair, NULL, NULL);
     tls_pair_write(&pair.client, "STARTTLS", 8);
     assert_int_equal(tls_channel_start(&pair.client, client_creds), Q_OK);
@@ -209,11 +206,10 @@ static void a_client_hello_in_the_starttls_segment_is_taken(void **state)
     tls_pair_fini(&pair);
 }
 
-static void data_in_the_flight_of_the_finished_message_is_read(void **state)
+TEST(data_in_the_flight_of_the_finished_message_is_read)
 {
     struct tls_pair pair;
 
-    (void)state;
     tls_pair_init(&pair, server_creds, client_creds);
     assert_int_equal(tls_channel_handshake(&pair.client), Q_ERR_AGAIN);
     assert_int_equal(tls_channel_handshake(&pair.server), Q_ERR_AGAIN);
@@ -236,14 +232,13 @@ static void pass_bytes(int from, int to, struct tls_channel *receiver, enum q_er
     }
 }
 
-static void bytes_may_come_one_by_one(void **state)
+TEST(bytes_may_come_one_by_one)
 {
     enum q_err server_err = Q_ERR_AGAIN;
     enum q_err client_err = Q_ERR_AGAIN;
     struct tls_channel server, client;
     int server_fd, near_server, client_fd, near_client;
 
-    (void)state;
     tls_pair_sockets(&server_fd, &near_server);
     tls_pair_sockets(&client_fd, &near_client);
     tls_channel_init(&server, server_fd);
@@ -276,13 +271,12 @@ static void bytes_may_come_one_by_one(void **state)
     close(near_client);
 }
 
-static void plain_text_instead_of_a_handshake_fails_at_the_first_byte(void **state)
+TEST(plain_text_instead_of_a_handshake_fails_at_the_first_byte)
 {
     static const char *const first[] = {"G", "\n", "\x17", "\x80", "\x14", "\x15"};
     struct tls_pair pair;
     size_t count;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(first); i++) {
         tls_pair_init(&pair, server_creds, NULL);
         assert_int_equal(tls_channel_handshake(&pair.server), Q_ERR_AGAIN);
@@ -298,12 +292,11 @@ static void plain_text_instead_of_a_handshake_fails_at_the_first_byte(void **sta
     }
 }
 
-static void garbage_that_begins_like_a_handshake_is_refused(void **state)
+TEST(garbage_that_begins_like_a_handshake_is_refused)
 {
     static const char garbage[] = "\x16\x03\x01\x00\x08garbage!";
     struct tls_pair pair;
 
-    (void)state;
     tls_pair_init(&pair, server_creds, NULL);
     tls_pair_write(&pair.client, garbage, sizeof(garbage) - 1);
     assert_int_equal(tls_channel_handshake(&pair.server), Q_ERR_INVALID);
@@ -314,7 +307,7 @@ static void garbage_that_begins_like_a_handshake_is_refused(void **state)
 
 /* --- Writing -------------------------------------------------------------------------------------- */
 
-static void more_than_a_record_arrives_whole(void **state)
+TEST(more_than_a_record_arrives_whole)
 {
     static char big[40000];
     static char got[50000];
@@ -322,7 +315,6 @@ static void more_than_a_record_arrives_whole(void **state)
     struct tls_pair pair;
     enum q_err end;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(big); i++)
         big[i] = (char)(i * 7);
     connect_pair(&pair);
@@ -337,7 +329,7 @@ static void more_than_a_record_arrives_whole(void **state)
 }
 
 /* The peer does not read: the writer is told, keeps its bytes, and nothing is lost or repeated later. */
-static void a_peer_that_never_reads_only_blocks_itself(void **state)
+TEST(a_peer_that_never_reads_only_blocks_itself)
 {
     static unsigned char sent[8 << 20], got[8 << 20];
     size_t total = 0, received = 0, count;
@@ -345,7 +337,6 @@ static void a_peer_that_never_reads_only_blocks_itself(void **state)
     enum q_err err, end;
     int small = 4096;
 
-    (void)state;
     for (size_t i = 0; i < sizeof(sent); i++)
         sent[i] = (unsigned char)(i ^ (i >> 8) ^ (i >> 16));
     connect_pair(&pair);
@@ -369,13 +360,12 @@ static void a_peer_that_never_reads_only_blocks_itself(void **state)
     tls_pair_fini(&pair);
 }
 
-static void reading_goes_on_while_writing_is_blocked(void **state)
+TEST(reading_goes_on_while_writing_is_blocked)
 {
     static const char block[4096];
     struct tls_pair pair;
     size_t count;
 
-    (void)state;
     connect_pair(&pair);
     while (tls_channel_write(&pair.server, block, sizeof(block), &count) == Q_OK)
         ;
@@ -386,13 +376,12 @@ static void reading_goes_on_while_writing_is_blocked(void **state)
 
 /* --- Reading -------------------------------------------------------------------------------------- */
 
-static void what_a_small_read_leaves_is_pending(void **state)
+TEST(what_a_small_read_leaves_is_pending)
 {
     char buf[4];
     struct tls_pair pair;
     size_t count;
 
-    (void)state;
     connect_pair(&pair);
     tls_pair_write(&pair.client, "abcdef", 6);
     assert_false(tls_channel_pending(&pair.server));
@@ -408,7 +397,7 @@ static void what_a_small_read_leaves_is_pending(void **state)
 
 /* --- Ends ----------------------------------------------------------------------------------------- */
 
-static void clean_shutdown_is_told_from_silence_and_reset(void **state)
+TEST(clean_shutdown_is_told_from_silence_and_reset)
 {
     struct tls_channel server, client;
     struct tls_pair pair;
@@ -416,7 +405,6 @@ static void clean_shutdown_is_told_from_silence_and_reset(void **state)
     size_t count;
     char buf[8];
 
-    (void)state;
     connect_pair(&pair);
     tls_pair_write(&pair.client, "last", 4);
     tls_channel_shutdown(&pair.client);
@@ -453,14 +441,13 @@ static void clean_shutdown_is_told_from_silence_and_reset(void **state)
 }
 
 /* A close_notify may be unread when writing fails: it must not be lost, because a vote depends on it. */
-static void what_a_peer_said_before_it_went_is_read_after_a_failed_write(void **state)
+TEST(what_a_peer_said_before_it_went_is_read_after_a_failed_write)
 {
     struct tls_pair pair;
     enum q_err end;
     size_t count;
     char buf[8];
 
-    (void)state;
     connect_pair(&pair);
     tls_pair_write(&pair.client, "last", 4);
     tls_channel_shutdown(&pair.client);
@@ -476,13 +463,12 @@ static void what_a_peer_said_before_it_went_is_read_after_a_failed_write(void **
     tls_pair_fini(&pair);
 }
 
-static void a_peer_that_goes_without_a_word_is_an_end_after_a_failed_write(void **state)
+TEST(a_peer_that_goes_without_a_word_is_an_end_after_a_failed_write)
 {
     struct tls_pair pair;
     size_t count;
     char buf[8];
 
-    (void)state;
     connect_pair(&pair);
     close(pair.client_fd);
     assert_int_equal(tls_channel_write(&pair.server, "x", 1, &count), Q_ERR_AGAIN);
@@ -492,11 +478,10 @@ static void a_peer_that_goes_without_a_word_is_an_end_after_a_failed_write(void 
     tls_pair_fini(&pair);
 }
 
-static void a_peer_that_goes_during_the_handshake_is_an_end(void **state)
+TEST(a_peer_that_goes_during_the_handshake_is_an_end)
 {
     struct tls_pair pair;
 
-    (void)state;
     tls_pair_init(&pair, server_creds, client_creds);
     assert_int_equal(tls_channel_handshake(&pair.client), Q_ERR_AGAIN);
     assert_int_equal(tls_channel_handshake(&pair.server), Q_ERR_AGAIN);
@@ -507,14 +492,13 @@ static void a_peer_that_goes_during_the_handshake_is_an_end(void **state)
     tls_pair_fini(&pair);
 }
 
-static void damaged_records_are_refused(void **state)
+TEST(damaged_records_are_refused)
 {
     struct tls_pair pair;
     char wire[256];
     ssize_t size;
     size_t count;
 
-    (void)state;
     connect_pair(&pair);
     tls_pair_write(&pair.client, "hello", 5);
     size = recv(pair.server_fd, wire, sizeof(wire), 0);
@@ -526,30 +510,4 @@ static void damaged_records_are_refused(void **state)
     assert_string_not_equal(tls_channel_error(&pair.server), "");
     assert_int_equal(ERR_peek_error(), 0);
     tls_pair_fini(&pair);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(plain_text_passes),
-        cmocka_unit_test(plain_text_resets_and_broken_pipes_are_ends),
-        cmocka_unit_test(plain_text_back_pressure_is_told),
-        cmocka_unit_test(tls_carries_data_both_ways),
-        cmocka_unit_test(a_client_hello_in_the_starttls_segment_is_taken),
-        cmocka_unit_test(data_in_the_flight_of_the_finished_message_is_read),
-        cmocka_unit_test(bytes_may_come_one_by_one),
-        cmocka_unit_test(plain_text_instead_of_a_handshake_fails_at_the_first_byte),
-        cmocka_unit_test(garbage_that_begins_like_a_handshake_is_refused),
-        cmocka_unit_test(more_than_a_record_arrives_whole),
-        cmocka_unit_test(a_peer_that_never_reads_only_blocks_itself),
-        cmocka_unit_test(reading_goes_on_while_writing_is_blocked),
-        cmocka_unit_test(what_a_small_read_leaves_is_pending),
-        cmocka_unit_test(clean_shutdown_is_told_from_silence_and_reset),
-        cmocka_unit_test(what_a_peer_said_before_it_went_is_read_after_a_failed_write),
-        cmocka_unit_test(a_peer_that_goes_without_a_word_is_an_end_after_a_failed_write),
-        cmocka_unit_test(a_peer_that_goes_during_the_handshake_is_an_end),
-        cmocka_unit_test(damaged_records_are_refused),
-    };
-
-    return cmocka_run_group_tests_name("tls_channel", tests, make_credentials, drop_credentials);
 }

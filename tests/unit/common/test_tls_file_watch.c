@@ -71,11 +71,10 @@ static void check_all(struct place *place)
     drop(place);
 }
 
-static void databases(void **state)
+TEST(databases)
 {
     struct place place;
 
-    (void)state;
     make(&place, "cert9.db", "key4.db");
     place.source = (struct tls_credentials_source){.kind = TLS_SOURCE_NSS, .nss = {.dir = place.dir}};
     check_all(&place);
@@ -84,25 +83,13 @@ static void databases(void **state)
     check_all(&place);
 }
 
-static void pem_files(void **state)
+TEST(pem_files)
 {
     struct place place;
 
-    (void)state;
     make(&place, "server.pem", "ca.pem");
     place.source = (struct tls_credentials_source){
         .kind = TLS_SOURCE_PEM,
         .pem = {.cert_file = place.one, .key_file = place.one, .ca_file = place.other}};
     check_all(&place);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(databases),
-        cmocka_unit_test(pem_files),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,6 +44,8 @@ static int drop_world(void **state)
     return 0;
 }
 
+GROUP_FIXTURE(make_world, drop_world);
+
 /* --- A client of plain OpenSSL, which may do what ours never would --------------------------------- */
 
 struct bare {
@@ -119,7 +121,7 @@ static int alert_seen(struct bare *b)
 
 /* --- The arbiter's side --------------------------------------------------------------------------- */
 
-static void tls_1_2_and_1_3_are_spoken(void **state)
+TEST(tls_1_2_and_1_3_are_spoken)
 {
     static const struct {
         int version;
@@ -129,7 +131,6 @@ static void tls_1_2_and_1_3_are_spoken(void **state)
     char buf[8];
     size_t count;
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         bare_init(&b, server_creds, &client_cert, cases[i].version);
         assert_int_equal(bare_handshake(&b), Q_OK);
@@ -147,7 +148,7 @@ static void tls_1_2_and_1_3_are_spoken(void **state)
 }
 
 /* Every one of our cipher suites still works after the handshake's state is freed, in both directions. */
-static void every_cipher_suite_carries_data(void **state)
+TEST(every_cipher_suite_carries_data)
 {
     static const char *const tls12[] = {"ECDHE-RSA-AES128-GCM-SHA256", "ECDHE-RSA-AES256-GCM-SHA384",
                                         "ECDHE-RSA-CHACHA20-POLY1305"};
@@ -158,7 +159,6 @@ static void every_cipher_suite_carries_data(void **state)
     struct bare b;
     size_t count;
 
-    (void)state;
     for (size_t i = 0; i < 6; i++) {
         bare_init(&b, server_creds, &client_cert, i < 3 ? TLS1_2_VERSION : TLS1_3_VERSION);
         if (i < 3)
@@ -183,22 +183,20 @@ static void every_cipher_suite_carries_data(void **state)
     }
 }
 
-static void tls_1_1_is_refused(void **state)
+TEST(tls_1_1_is_refused)
 {
     struct bare b;
 
-    (void)state;
     bare_init(&b, server_creds, &client_cert, TLS1_1_VERSION);
     expect_refusal(&b, "unsupported protocol");
     assert_int_equal(alert_seen(&b), SSL_AD_PROTOCOL_VERSION);
     bare_fini(&b);
 }
 
-static void a_client_without_certificate_is_refused(void **state)
+TEST(a_client_without_certificate_is_refused)
 {
     struct bare b;
 
-    (void)state;
     bare_init(&b, server_creds, NULL, TLS1_2_VERSION);
     expect_refusal(&b, "did not return a certificate");
     bare_fini(&b);
@@ -208,13 +206,12 @@ static void a_client_without_certificate_is_refused(void **state)
     bare_fini(&b);
 }
 
-static void without_the_requirement_no_certificate_is_asked_for(void **state)
+TEST(without_the_requirement_no_certificate_is_asked_for)
 {
     struct tls_credentials *creds =
         test_credentials(&(struct tls_credentials_source){0}, TLS_ROLE_SERVER, &server_cert, &ca);
     struct bare b;
 
-    (void)state;
     bare_init(&b, creds, &client_cert, TLS1_3_VERSION);
     assert_int_equal(bare_handshake(&b), Q_OK);
     assert_null(tls_channel_peer(&b.pair.server));
@@ -222,13 +219,12 @@ static void without_the_requirement_no_certificate_is_asked_for(void **state)
     tls_credentials_unref(creds);
 }
 
-static void a_foreign_certificate_is_refused(void **state)
+TEST(a_foreign_certificate_is_refused)
 {
     struct test_cert foreign = test_cert_leaf("alpha", &foreign_ca);
     struct test_cert self_signed = test_cert_leaf("alpha", NULL);
     struct bare b;
 
-    (void)state;
     bare_init(&b, server_creds, &foreign, TLS1_3_VERSION);
     expect_refusal(&b, "CN=alpha");
     assert_int_equal(alert_seen(&b), SSL_AD_DECRYPT_ERROR);
@@ -240,13 +236,12 @@ static void a_foreign_certificate_is_refused(void **state)
     test_cert_free(&self_signed);
 }
 
-static void an_unknown_issuer_is_named(void **state)
+TEST(an_unknown_issuer_is_named)
 {
     struct test_cert other_ca = test_cert_ca("Other CA");
     struct test_cert foreign = test_cert_leaf("alpha", &other_ca);
     struct bare b;
 
-    (void)state;
     bare_init(&b, server_creds, &foreign, TLS1_3_VERSION);
     expect_refusal(&b, "CN=alpha (issued by CN=Other CA): it was not issued by a trusted CA: unable to get "
                        "local issuer certificate");
@@ -256,14 +251,13 @@ static void an_unknown_issuer_is_named(void **state)
     test_cert_free(&foreign);
 }
 
-static void expired_certificates_are_refused(void **state)
+TEST(expired_certificates_are_refused)
 {
     struct test_cert_params past = {
         .common_name = "alpha", .not_before_offset_s = -9 * DAY_S, .not_after_offset_s = -DAY_S};
     struct test_cert expired = test_cert_make(&past, &ca);
     struct bare b;
 
-    (void)state;
     bare_init(&b, server_creds, &expired, TLS1_3_VERSION);
     expect_refusal(&b, "certificate has expired");
     assert_int_equal(alert_seen(&b), SSL_AD_CERTIFICATE_EXPIRED);
@@ -274,12 +268,11 @@ static void expired_certificates_are_refused(void **state)
     test_cert_free(&expired);
 }
 
-static void a_leaf_cannot_sign(void **state)
+TEST(a_leaf_cannot_sign)
 {
     struct test_cert sub = test_cert_leaf("victim", &client_cert);
     struct bare b;
 
-    (void)state;
     bare_init(&b, server_creds, &sub, TLS1_3_VERSION);
     assert_int_equal(SSL_add1_chain_cert(b.ssl, client_cert.cert), 1);
     expect_refusal(&b, "CN=");
@@ -287,13 +280,12 @@ static void a_leaf_cannot_sign(void **state)
     test_cert_free(&sub);
 }
 
-static void elliptic_curve_certificates_are_taken(void **state)
+TEST(elliptic_curve_certificates_are_taken)
 {
     struct test_cert_params params = {.common_name = "alpha", .key_kind = TEST_KEY_EC_P256};
     struct test_cert ec = test_cert_make(&params, &ca);
     struct bare b;
 
-    (void)state;
     bare_init(&b, server_creds, &ec, TLS1_2_VERSION);
     assert_int_equal(bare_handshake(&b), Q_OK);
     bare_fini(&b);
@@ -303,26 +295,24 @@ static void elliptic_curve_certificates_are_taken(void **state)
     test_cert_free(&ec);
 }
 
-static void a_certificate_with_an_impossible_name_is_refused(void **state)
+TEST(a_certificate_with_an_impossible_name_is_refused)
 {
     struct test_cert_params params = {.common_name = "alpha\0.evil", .common_name_length = 11};
     struct test_cert bad = test_cert_make(&params, &ca);
     struct bare b;
 
-    (void)state;
     bare_init(&b, server_creds, &bad, TLS1_3_VERSION);
     expect_refusal(&b, "NUL");
     bare_fini(&b);
     test_cert_free(&bad);
 }
 
-static void renegotiation_is_refused(void **state)
+TEST(renegotiation_is_refused)
 {
     struct bare b;
     char buf[8];
     size_t count;
 
-    (void)state;
     bare_init(&b, server_creds, &client_cert, TLS1_2_VERSION);
     assert_int_equal(bare_handshake(&b), Q_OK);
     (void)SSL_do_handshake(b.ssl);
@@ -335,11 +325,10 @@ static void renegotiation_is_refused(void **state)
     bare_fini(&b);
 }
 
-static void sessions_are_not_resumed(void **state)
+TEST(sessions_are_not_resumed)
 {
     struct bare b;
 
-    (void)state;
     for (int version = TLS1_2_VERSION; version <= TLS1_3_VERSION; version++) {
         SSL_SESSION *session;
 
@@ -359,7 +348,7 @@ static void sessions_are_not_resumed(void **state)
 }
 
 /* A few key updates are normal, but a stream of them would keep the daemon busy for nothing. */
-static void key_updates_without_data_are_limited(void **state)
+TEST(key_updates_without_data_are_limited)
 {
     enum q_err err = Q_ERR_AGAIN;
     int updates = 0;
@@ -367,7 +356,6 @@ static void key_updates_without_data_are_limited(void **state)
     char buf[8];
     size_t count;
 
-    (void)state;
     bare_init(&b, server_creds, &client_cert, TLS1_3_VERSION);
     assert_int_equal(bare_handshake(&b), Q_OK);
     (void)SSL_do_handshake(b.ssl);
@@ -392,7 +380,7 @@ static void key_updates_without_data_are_limited(void **state)
 }
 
 /* Each costs more than a message, and hundreds of them fit into what one read of the socket takes. */
-static void key_updates_that_come_at_once_are_limited(void **state)
+TEST(key_updates_that_come_at_once_are_limited)
 {
     const int updates_per_byte = 4;
     enum q_err err = Q_OK;
@@ -401,7 +389,6 @@ static void key_updates_that_come_at_once_are_limited(void **state)
     size_t count;
     int bytes = 0;
 
-    (void)state;
     bare_init(&b, server_creds, &client_cert, TLS1_3_VERSION);
     assert_int_equal(bare_handshake(&b), Q_OK);
     for (int i = 0; i < 200; i++) {
@@ -448,7 +435,7 @@ static enum q_err client_meets(const struct test_cert *own, bool accept_expired,
     return err;
 }
 
-static void the_device_checks_the_arbiters_name(void **state)
+TEST(the_device_checks_the_arbiters_name)
 {
     static const char *const good_alternatives[] = {"DNS:arbiter.example", "DNS:qnetd server", NULL};
     static const char *const bad_alternatives[] = {"DNS:arbiter.example", NULL};
@@ -470,7 +457,6 @@ static void the_device_checks_the_arbiters_name(void **state)
     const char *server_why;
     char why[256];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct test_cert_params params = cases[i].params;
         struct test_cert own;
@@ -487,7 +473,7 @@ static void the_device_checks_the_arbiters_name(void **state)
     }
 }
 
-static void a_clock_that_is_behind_excuses_only_the_date(void **state)
+TEST(a_clock_that_is_behind_excuses_only_the_date)
 {
     struct test_cert_params params = {
         .common_name = "Qnetd Server", .key = server_cert.key, .not_before_offset_s = 9 * DAY_S};
@@ -496,14 +482,13 @@ static void a_clock_that_is_behind_excuses_only_the_date(void **state)
     const char *server_why;
     char why[256];
 
-    (void)state;
     assert_int_equal(client_meets(&early, false, why, sizeof(why), &server_why), Q_OK);
     assert_int_equal(client_meets(&forged, false, why, sizeof(why), &server_why), Q_ERR_INVALID);
     test_cert_free(&early);
     test_cert_free(&forged);
 }
 
-static void the_device_refuses_expired_arbiters_unless_told(void **state)
+TEST(the_device_refuses_expired_arbiters_unless_told)
 {
     struct test_cert_params params = {.common_name = "Qnetd Server",
                                       .key = server_cert.key,
@@ -514,7 +499,6 @@ static void the_device_refuses_expired_arbiters_unless_told(void **state)
     struct test_cert other;
     char why[256];
 
-    (void)state;
     assert_int_equal(client_meets(&expired, false, why, sizeof(why), &server_why), Q_ERR_INVALID);
     assert_non_null(strstr(why, "certificate has expired"));
     assert_non_null(strstr(server_why, "alert \"certificate expired\""));
@@ -533,7 +517,7 @@ static void the_device_refuses_expired_arbiters_unless_told(void **state)
     test_cert_free(&other);
 }
 
-static void the_device_learns_that_the_arbiter_refused_it(void **state)
+TEST(the_device_learns_that_the_arbiter_refused_it)
 {
     struct test_cert other_ca = test_cert_ca("Other CA");
     struct test_cert foreign = test_cert_leaf("alpha", &other_ca);
@@ -542,7 +526,6 @@ static void the_device_learns_that_the_arbiter_refused_it(void **state)
     char dir_text[16];
     size_t count;
 
-    (void)state;
     /* Trusts the arbiter, but has a certificate from elsewhere. */
     client = test_credentials(&(struct tls_credentials_source){.peer_name = "Qnetd Server"}, TLS_ROLE_CLIENT,
                               &foreign, &ca);
@@ -561,7 +544,7 @@ static void the_device_learns_that_the_arbiter_refused_it(void **state)
 
 /* --- Both ----------------------------------------------------------------------------------------- */
 
-static void a_channel_outlives_the_reload_of_its_credentials(void **state)
+TEST(a_channel_outlives_the_reload_of_its_credentials)
 {
     struct tls_credentials *client = test_credentials(
         &(struct tls_credentials_source){.peer_name = "Qnetd Server"}, TLS_ROLE_CLIENT, &client_cert, &ca);
@@ -571,7 +554,6 @@ static void a_channel_outlives_the_reload_of_its_credentials(void **state)
     char buf[8];
     size_t count;
 
-    (void)state;
     tls_pair_init(&pair, server, client);
     tls_credentials_unref(server); /* in the middle of a handshake */
     tls_credentials_unref(client);
@@ -581,7 +563,7 @@ static void a_channel_outlives_the_reload_of_its_credentials(void **state)
     tls_pair_fini(&pair);
 }
 
-static void intermediate_cas_are_sent_and_followed(void **state)
+TEST(intermediate_cas_are_sent_and_followed)
 {
     struct test_cert_params root_params = {.common_name = "Root", .is_ca = true, .path_length = 1};
     struct test_cert_params middle_params = {.common_name = "Middle", .is_ca = true};
@@ -595,7 +577,6 @@ static void intermediate_cas_are_sent_and_followed(void **state)
     char *dir = test_dir_make();
     struct tls_pair pair;
 
-    (void)state;
     src.pem = test_pem_source(dir, "server", &server_leaf, &root);
     test_write_certs(src.pem.cert_file, (const struct test_cert *[]){&server_leaf, &middle, &root, NULL});
     assert_int_equal(tls_credentials_load(&src, TLS_ROLE_SERVER, &server, &why), Q_OK);
@@ -624,33 +605,4 @@ static void intermediate_cas_are_sent_and_followed(void **state)
     test_cert_free(&middle);
     test_cert_free(&server_leaf);
     test_cert_free(&client_leaf);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tls_1_2_and_1_3_are_spoken),
-        cmocka_unit_test(every_cipher_suite_carries_data),
-        cmocka_unit_test(tls_1_1_is_refused),
-        cmocka_unit_test(a_client_without_certificate_is_refused),
-        cmocka_unit_test(without_the_requirement_no_certificate_is_asked_for),
-        cmocka_unit_test(a_foreign_certificate_is_refused),
-        cmocka_unit_test(an_unknown_issuer_is_named),
-        cmocka_unit_test(expired_certificates_are_refused),
-        cmocka_unit_test(a_leaf_cannot_sign),
-        cmocka_unit_test(elliptic_curve_certificates_are_taken),
-        cmocka_unit_test(a_certificate_with_an_impossible_name_is_refused),
-        cmocka_unit_test(renegotiation_is_refused),
-        cmocka_unit_test(sessions_are_not_resumed),
-        cmocka_unit_test(key_updates_without_data_are_limited),
-        cmocka_unit_test(key_updates_that_come_at_once_are_limited),
-        cmocka_unit_test(the_device_checks_the_arbiters_name),
-        cmocka_unit_test(a_clock_that_is_behind_excuses_only_the_date),
-        cmocka_unit_test(the_device_refuses_expired_arbiters_unless_told),
-        cmocka_unit_test(the_device_learns_that_the_arbiter_refused_it),
-        cmocka_unit_test(a_channel_outlives_the_reload_of_its_credentials),
-        cmocka_unit_test(intermediate_cas_are_sent_and_followed),
-    };
-
-    return cmocka_run_group_tests_name("tls_handshake", tests, make_world, drop_world);
 }

@@ -186,11 +186,10 @@ static void check_handshake(const struct world *w, const char *password_file)
         "-k", "ec", "-q", "nistp256", NULL                                                                   \
     }
 
-static void databases_with_empty_password_work(void **state)
+TEST(databases_with_empty_password_work)
 {
     struct world w;
 
-    (void)state;
     if (!have_tools()) {
         print_message("certutil or pk12util is missing\n");
         skip();
@@ -202,14 +201,13 @@ static void databases_with_empty_password_work(void **state)
     remove_world(&w);
 }
 
-static void a_password_file_opens_the_database(void **state)
+TEST(a_password_file_opens_the_database)
 {
     struct tls_credentials_source src;
     struct tls_credentials *creds;
     char *wrong;
     struct world w;
 
-    (void)state;
     if (!have_tools())
         skip();
     w = make_world("correct horse\n");
@@ -238,11 +236,10 @@ static void a_password_file_opens_the_database(void **state)
     remove_world(&w);
 }
 
-static void an_elliptic_curve_key_works(void **state)
+TEST(an_elliptic_curve_key_works)
 {
     struct world w;
 
-    (void)state;
     if (!have_tools())
         skip();
     w = make_world("");
@@ -251,11 +248,10 @@ static void an_elliptic_curve_key_works(void **state)
     remove_world(&w);
 }
 
-static void several_certificates_of_one_nickname_work(void **state)
+TEST(several_certificates_of_one_nickname_work)
 {
     struct world w;
 
-    (void)state;
     if (!have_tools())
         skip();
     w = make_world("");
@@ -266,11 +262,10 @@ static void several_certificates_of_one_nickname_work(void **state)
 }
 
 /* The format before 2018, with cert8.db and key3.db. */
-static void databases_of_the_old_format_work(void **state)
+TEST(databases_of_the_old_format_work)
 {
     struct world w;
 
-    (void)state;
     if (!have_tools())
         skip();
     w = make_world_in("dbm:", "");
@@ -279,13 +274,12 @@ static void databases_of_the_old_format_work(void **state)
     remove_world(&w);
 }
 
-static void an_expired_certificate_needs_permission(void **state)
+TEST(an_expired_certificate_needs_permission)
 {
     struct tls_credentials_source src;
     struct tls_credentials *creds;
     struct world w;
 
-    (void)state;
     if (!have_tools())
         skip();
     w = make_world("");
@@ -310,7 +304,7 @@ static void an_expired_certificate_needs_permission(void **state)
     remove_world(&w);
 }
 
-static void intermediate_cas_are_sent_along(void **state)
+TEST(intermediate_cas_are_sent_along)
 {
     struct test_cert own = test_cert_leaf("alpha", NULL);
     struct tls_credentials *server, *client;
@@ -318,7 +312,6 @@ static void intermediate_cas_are_sent_along(void **state)
     struct tls_pair pair;
     struct world w;
 
-    (void)state;
     if (!have_tools()) {
         test_cert_free(&own);
         skip();
@@ -351,14 +344,13 @@ static void intermediate_cas_are_sent_along(void **state)
     remove_world(&w);
 }
 
-static void facts_describe_the_database(void **state)
+TEST(facts_describe_the_database)
 {
     struct tls_credentials_source src;
     const struct tls_facts *facts;
     struct tls_credentials *creds;
     struct world w;
 
-    (void)state;
     if (!have_tools())
         skip();
     w = make_world("");
@@ -378,13 +370,12 @@ static void facts_describe_the_database(void **state)
 }
 
 /* Each load reads the database as it is now, not as an earlier load saw it. */
-static void a_reload_sees_a_changed_database(void **state)
+TEST(a_reload_sees_a_changed_database)
 {
     struct tls_credentials_source src;
     struct tls_credentials *before, *after, *none;
     struct world w;
 
-    (void)state;
     if (!have_tools())
         skip();
     w = make_world("");
@@ -404,14 +395,13 @@ static void a_reload_sees_a_changed_database(void **state)
     remove_world(&w);
 }
 
-static void what_is_missing_is_named(void **state)
+TEST(what_is_missing_is_named)
 {
     struct tls_credentials_source src;
     struct tls_credentials *creds;
     struct world w;
     char *empty;
 
-    (void)state;
     if (!have_tools())
         skip();
     w = make_world("");
@@ -444,14 +434,13 @@ static void what_is_missing_is_named(void **state)
     remove_world(&w);
 }
 
-static void garbage_is_refused(void **state)
+TEST(garbage_is_refused)
 {
     struct tls_credentials_source src;
     struct tls_credentials *creds;
     struct world w;
     char *file;
 
-    (void)state;
     if (!have_tools())
         skip();
     w = make_world("");
@@ -468,23 +457,4 @@ static void garbage_is_refused(void **state)
     assert_non_null(strstr(why.text, "key4.db"));
     free(file);
     remove_world(&w);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(databases_with_empty_password_work),
-        cmocka_unit_test(a_password_file_opens_the_database),
-        cmocka_unit_test(an_elliptic_curve_key_works),
-        cmocka_unit_test(several_certificates_of_one_nickname_work),
-        cmocka_unit_test(databases_of_the_old_format_work),
-        cmocka_unit_test(an_expired_certificate_needs_permission),
-        cmocka_unit_test(intermediate_cas_are_sent_along),
-        cmocka_unit_test(facts_describe_the_database),
-        cmocka_unit_test(a_reload_sees_a_changed_database),
-        cmocka_unit_test(what_is_missing_is_named),
-        cmocka_unit_test(garbage_is_refused),
-    };
-
-    return cmocka_run_group_tests_name("tls_nss", tests, NULL, NULL);
 }

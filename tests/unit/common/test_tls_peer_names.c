@@ -26,6 +26,8 @@ static int drop_issuer(void **state)
     return 0;
 }
 
+GROUP_FIXTURE(make_issuer, drop_issuer);
+
 static struct test_cert make(const char *common_name, size_t length, const char *const *alternatives)
 {
     struct test_cert_params params = {.common_name = common_name,
@@ -65,7 +67,7 @@ static void expect_refusal(struct test_cert cert, const char *words)
 
 #define ALTERNATIVES(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-static void the_cluster_identity_is_found_and_is_no_name(void **state)
+TEST(the_cluster_identity_is_found_and_is_no_name)
 {
     static const char first[] = "3f2a9c04-5d1e-4b7a-9e02-8c6f1a2b3c4d";
     struct test_cert cert =
@@ -78,7 +80,6 @@ static void the_cluster_identity_is_found_and_is_no_name(void **state)
     char identity[CLUSTER_IDENTITY_TEXT_SIZE];
     struct tls_peer_names *names;
 
-    (void)state;
     assert_int_equal(tls_peer_names_new(cert.cert, &names, &why), Q_OK);
     cluster_identity_text(&names->cluster, identity);
     assert_string_equal(identity, first);
@@ -102,18 +103,16 @@ static void expect_number(const char *hex, uint64_t serial)
     test_cert_free(&cert);
 }
 
-static void a_serial_number_may_be_too_large_to_be_one_of_ours(void **state)
+TEST(a_serial_number_may_be_too_large_to_be_one_of_ours)
 {
-    (void)state;
     expect_number("69", 105);
     expect_number("FFFFFFFFFFFFFFFF", UINT64_MAX);
     expect_number("010000000000000000", 0);
     expect_number("-05", 0);
 }
 
-static void the_common_name_counts_without_alternatives(void **state)
+TEST(the_common_name_counts_without_alternatives)
 {
-    (void)state;
     expect_names(make("alpha", 0, NULL), 1, "alpha");
     expect_names(make("my_cluster 1", 0, NULL), 1, "my_cluster 1");
     expect_names(make("cl\xc3\xbcster", 0, NULL), 1, "cl\xc3\xbcster");
@@ -122,20 +121,18 @@ static void the_common_name_counts_without_alternatives(void **state)
     tls_peer_names_free(NULL);
 }
 
-static void alternatives_replace_the_common_name(void **state)
+TEST(alternatives_replace_the_common_name)
 {
-    (void)state;
     expect_names(make("zzz", 0, ALTERNATIVES("DNS:alpha")), 1, "alpha");
     expect_names(make("zzz", 0, ALTERNATIVES("IP:127.0.0.1", "DNS:alpha", "DNS:beta")), 2, "alpha");
     expect_names(make(NULL, 0, ALTERNATIVES("DNS:alpha")), 1, "alpha");
 }
 
-static void the_last_common_name_counts(void **state)
+TEST(the_last_common_name_counts)
 {
     struct test_cert cert = make("first", 0, NULL);
     X509_NAME *name = X509_NAME_dup(X509_get_subject_name(cert.cert));
 
-    (void)state;
     X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_UTF8, (const unsigned char *)"last", -1, -1, 0);
     X509_set_subject_name(cert.cert, name);
     X509_NAME_free(name);
@@ -143,12 +140,11 @@ static void the_last_common_name_counts(void **state)
 }
 
 /* 16-bit text of the old days is the same name. */
-static void other_encodings_are_read(void **state)
+TEST(other_encodings_are_read)
 {
     struct test_cert cert = make("x", 0, NULL);
     X509_NAME *name = X509_NAME_new();
 
-    (void)state;
     X509_NAME_add_entry_by_NID(name, NID_commonName, V_ASN1_BMPSTRING, (const unsigned char *)"\0a\0b", 4, -1,
                                0);
     X509_set_subject_name(cert.cert, name);
@@ -156,9 +152,8 @@ static void other_encodings_are_read(void **state)
     expect_names(cert, 1, "ab");
 }
 
-static void names_that_read_two_ways_are_refused(void **state)
+TEST(names_that_read_two_ways_are_refused)
 {
-    (void)state;
     expect_refusal(make("alpha\0evil", 10, NULL), "NUL");
     expect_refusal(make("alpha\nevil", 0, NULL), "control character");
     expect_refusal(make("alpha\xc2\x9b", 0, NULL), "control character");
@@ -167,12 +162,11 @@ static void names_that_read_two_ways_are_refused(void **state)
     expect_refusal(make("alpha", 0, ALTERNATIVES("DNS:beta", "DNS:")), "empty");
 }
 
-static void lengths_and_counts_are_limited(void **state)
+TEST(lengths_and_counts_are_limited)
 {
     const char *many[TLS_PEER_NAME_COUNT_MAX + 2];
     char longest[TLS_PEER_NAME_LENGTH_MAX + 2];
 
-    (void)state;
     memset(longest, 'a', sizeof(longest) - 1);
     longest[sizeof(longest) - 1] = '\0';
     expect_refusal(make(longest, 0, NULL), "too long");
@@ -187,13 +181,12 @@ static void lengths_and_counts_are_limited(void **state)
     expect_names(make("alpha", 0, many), TLS_PEER_NAME_COUNT_MAX, "a");
 }
 
-static void an_unreadable_extension_is_refused(void **state)
+TEST(an_unreadable_extension_is_refused)
 {
     struct test_cert cert = make("alpha", 0, NULL);
     ASN1_OCTET_STRING *rubbish = ASN1_OCTET_STRING_new();
     X509_EXTENSION *extension;
 
-    (void)state;
     ASN1_OCTET_STRING_set(rubbish, (const unsigned char *)"rubbish", 7);
     extension = X509_EXTENSION_create_by_NID(NULL, NID_subject_alt_name, 0, rubbish);
     X509_add_ext(cert.cert, extension, -1);
@@ -202,31 +195,12 @@ static void an_unreadable_extension_is_refused(void **state)
     expect_refusal(cert, "cannot be read");
 }
 
-static void a_second_extension_is_refused(void **state)
+TEST(a_second_extension_is_refused)
 {
     struct test_cert cert = make("alpha", 0, ALTERNATIVES("DNS:alpha"));
     X509_EXTENSION *extension = X509V3_EXT_conf_nid(NULL, NULL, NID_subject_alt_name, "DNS:beta");
 
-    (void)state;
     X509_add_ext(cert.cert, extension, -1);
     X509_EXTENSION_free(extension);
     expect_refusal(cert, "cannot be read");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_common_name_counts_without_alternatives),
-        cmocka_unit_test(a_serial_number_may_be_too_large_to_be_one_of_ours),
-        cmocka_unit_test(the_cluster_identity_is_found_and_is_no_name),
-        cmocka_unit_test(alternatives_replace_the_common_name),
-        cmocka_unit_test(the_last_common_name_counts),
-        cmocka_unit_test(other_encodings_are_read),
-        cmocka_unit_test(names_that_read_two_ways_are_refused),
-        cmocka_unit_test(lengths_and_counts_are_limited),
-        cmocka_unit_test(an_unreadable_extension_is_refused),
-        cmocka_unit_test(a_second_extension_is_refused),
-    };
-
-    return cmocka_run_group_tests_name("tls_peer_names", tests, make_issuer, drop_issuer);
 }

@@ -40,6 +40,8 @@ static int drop_certs(void **state)
     return 0;
 }
 
+GROUP_FIXTURE(make_certs, drop_certs);
+
 static struct files make_files(void)
 {
     struct files f = {.dir = test_dir_make(), .src = {.kind = TLS_SOURCE_PEM}};
@@ -66,13 +68,12 @@ static void expect(const struct files *f, enum q_err expected, const char *file,
     assert_int_equal(ERR_peek_error(), 0);
 }
 
-static void good_files_load(void **state)
+TEST(good_files_load)
 {
     struct files f = make_files();
     struct tls_credentials *creds;
     const struct tls_facts *facts;
 
-    (void)state;
     assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &creds, &why), Q_OK);
     facts = tls_credentials_facts(creds);
     assert_string_equal(facts->own.subject, "CN=Qnetd Server");
@@ -89,11 +90,10 @@ static void good_files_load(void **state)
     remove_files(&f);
 }
 
-static void missing_files_are_named(void **state)
+TEST(missing_files_are_named)
 {
     struct files f = make_files();
 
-    (void)state;
     unlink(f.src.pem.ca_file);
     expect(&f, Q_ERR_NOT_FOUND, f.src.pem.ca_file, "does not exist");
     unlink(f.src.pem.key_file);
@@ -105,12 +105,11 @@ static void missing_files_are_named(void **state)
     remove_files(&f);
 }
 
-static void files_without_permission_are_named(void **state)
+TEST(files_without_permission_are_named)
 {
     struct files f = make_files();
     uid_t user = geteuid();
 
-    (void)state;
     chmod(f.src.pem.key_file, 0);
     if (user == 0) { /* permissions mean nothing to root */
         assert_int_equal(chmod(f.dir, 0755), 0);
@@ -122,22 +121,20 @@ static void files_without_permission_are_named(void **state)
     remove_files(&f);
 }
 
-static void a_key_of_another_certificate_is_refused(void **state)
+TEST(a_key_of_another_certificate_is_refused)
 {
     struct files f = make_files();
 
-    (void)state;
     test_write_key(f.src.pem.key_file, ca.key);
     expect(&f, Q_ERR_INVALID, f.src.pem.key_file, "does not belong to");
     remove_files(&f);
 }
 
-static void an_encrypted_key_is_refused(void **state)
+TEST(an_encrypted_key_is_refused)
 {
     struct files f = make_files();
     FILE *file = fopen(f.src.pem.key_file, "we");
 
-    (void)state;
     assert_int_equal(PEM_write_PrivateKey(file, own.key, EVP_aes_128_cbc(), (const unsigned char *)"secret",
                                           6, NULL, NULL),
                      1);
@@ -146,12 +143,11 @@ static void an_encrypted_key_is_refused(void **state)
     remove_files(&f);
 }
 
-static void an_exposed_key_is_warned_about(void **state)
+TEST(an_exposed_key_is_warned_about)
 {
     struct files f = make_files();
     struct tls_credentials *creds;
 
-    (void)state;
     chmod(f.src.pem.key_file, 0644);
     assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &creds, &why), Q_OK);
     assert_non_null(strstr(tls_credentials_facts(creds)->warning, f.src.pem.key_file));
@@ -160,14 +156,13 @@ static void an_exposed_key_is_warned_about(void **state)
     remove_files(&f);
 }
 
-static void files_that_are_not_pem_are_refused(void **state)
+TEST(files_that_are_not_pem_are_refused)
 {
     struct files f = make_files();
     unsigned char *der = NULL;
     int size = i2d_X509(own.cert, &der);
     FILE *file;
 
-    (void)state;
     test_write_text(f.src.pem.key_file, "no key in here\n");
     expect(&f, Q_ERR_INVALID, f.src.pem.key_file, "no usable private key");
     test_write_text(f.src.pem.key_file, "");
@@ -185,7 +180,7 @@ static void files_that_are_not_pem_are_refused(void **state)
 }
 
 /* As corosync-qnetd-certutil exports its CA: text first, lines ending CR LF. */
-static void text_around_the_certificate_does_not_matter(void **state)
+TEST(text_around_the_certificate_does_not_matter)
 {
     struct files f = make_files();
     struct tls_credentials *creds;
@@ -194,7 +189,6 @@ static void text_around_the_certificate_does_not_matter(void **state)
     char *data;
     long size;
 
-    (void)state;
     assert_int_equal(PEM_write_bio_X509(bio, ca.cert), 1);
     size = BIO_get_mem_data(bio, &data);
     fputs("Certificate:\n    Data:\n        Version: 3 (0x2)\n\n", file);
@@ -210,7 +204,7 @@ static void text_around_the_certificate_does_not_matter(void **state)
     remove_files(&f);
 }
 
-static void an_expired_certificate_needs_permission(void **state)
+TEST(an_expired_certificate_needs_permission)
 {
     struct test_cert_params params = {.common_name = "Qnetd Server",
                                       .key = own.key,
@@ -220,7 +214,6 @@ static void an_expired_certificate_needs_permission(void **state)
     struct files f = make_files();
     struct tls_credentials *creds;
 
-    (void)state;
     test_write_certs(f.src.pem.cert_file, (const struct test_cert *[]){&expired, NULL});
     expect(&f, Q_ERR_EXPIRED, f.src.pem.cert_file, "(1 day ago)");
     f.src.allow_expired = true;
@@ -232,7 +225,7 @@ static void an_expired_certificate_needs_permission(void **state)
     remove_files(&f);
 }
 
-static void a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning(void **state)
+TEST(a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning)
 {
     struct test_cert_params params = {
         .common_name = "Qnetd Server", .key = own.key, .not_before_offset_s = 3 * DAY_S};
@@ -241,7 +234,6 @@ static void a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning(void **
     struct files f = make_files();
     struct tls_credentials *creds;
 
-    (void)state;
     test_write_certs(f.src.pem.cert_file, (const struct test_cert *[]){&early, NULL});
     assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &creds, &why), Q_OK);
     assert_false(tls_facts_clock_warning(tls_credentials_facts(creds), time(NULL) + 4 * DAY_S, warning));
@@ -252,7 +244,7 @@ static void a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning(void **
     remove_files(&f);
 }
 
-static void cas_that_have_all_expired_are_refused(void **state)
+TEST(cas_that_have_all_expired_are_refused)
 {
     struct test_cert_params params = {.common_name = "Old CA",
                                       .is_ca = true,
@@ -263,7 +255,6 @@ static void cas_that_have_all_expired_are_refused(void **state)
     struct files f = make_files();
     struct tls_credentials *creds;
 
-    (void)state;
     test_write_certs(f.src.pem.ca_file, (const struct test_cert *[]){&old, NULL});
     expect(&f, Q_ERR_EXPIRED, "CN=Old CA", "expired");
     /* One that is still valid is enough; the earliest end is in the past, and is reported. */
@@ -276,12 +267,11 @@ static void cas_that_have_all_expired_are_refused(void **state)
 }
 
 /* As in a reload: the caller overwrites its pointer only on success. */
-static void a_failed_reload_leaves_the_old_credentials_usable(void **state)
+TEST(a_failed_reload_leaves_the_old_credentials_usable)
 {
     struct files f = make_files();
     struct tls_credentials *current, *fresh;
 
-    (void)state;
     assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &current, &why), Q_OK);
     test_write_text(f.src.pem.cert_file, "oops");
     assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &fresh, &why), Q_ERR_INVALID);
@@ -291,34 +281,12 @@ static void a_failed_reload_leaves_the_old_credentials_usable(void **state)
     remove_files(&f);
 }
 
-static void the_reason_may_be_ignored(void **state)
+TEST(the_reason_may_be_ignored)
 {
     struct files f = make_files();
     struct tls_credentials *creds;
 
-    (void)state;
     unlink(f.src.pem.cert_file);
     assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &creds, NULL), Q_ERR_NOT_FOUND);
     remove_files(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(good_files_load),
-        cmocka_unit_test(missing_files_are_named),
-        cmocka_unit_test(files_without_permission_are_named),
-        cmocka_unit_test(a_key_of_another_certificate_is_refused),
-        cmocka_unit_test(an_encrypted_key_is_refused),
-        cmocka_unit_test(an_exposed_key_is_warned_about),
-        cmocka_unit_test(files_that_are_not_pem_are_refused),
-        cmocka_unit_test(text_around_the_certificate_does_not_matter),
-        cmocka_unit_test(an_expired_certificate_needs_permission),
-        cmocka_unit_test(a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning),
-        cmocka_unit_test(cas_that_have_all_expired_are_refused),
-        cmocka_unit_test(a_failed_reload_leaves_the_old_credentials_usable),
-        cmocka_unit_test(the_reason_may_be_ignored),
-    };
-
-    return cmocka_run_group_tests_name("tls_pem", tests, make_certs, drop_certs);
 }

@@ -23,17 +23,18 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static void load(const struct wire_vector *vector)
 {
     q_buf_reset(&bytes);
     append_hex(&bytes, vector->hex);
 }
 
-static void captured_messages_decode_to_what_they_say(void **state)
+TEST(captured_messages_decode_to_what_they_say)
 {
     char text[WIRE_TEXT_SIZE];
 
-    (void)state;
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         load(&wire_vectors[i]);
         assert_true(wire_decode(q_buf_bytes(&bytes), bytes.size, &decoded));
@@ -42,9 +43,8 @@ static void captured_messages_decode_to_what_they_say(void **state)
     }
 }
 
-static void captured_messages_encode_to_the_same_bytes(void **state)
+TEST(captured_messages_encode_to_the_same_bytes)
 {
-    (void)state;
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         if (wire_vectors[i].has_unknown_tlvs) {
             continue;
@@ -58,9 +58,8 @@ static void captured_messages_encode_to_the_same_bytes(void **state)
     }
 }
 
-static void captured_messages_have_what_is_required(void **state)
+TEST(captured_messages_have_what_is_required)
 {
-    (void)state;
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         load(&wire_vectors[i]);
         assert_true(wire_decode(q_buf_bytes(&bytes), bytes.size, &decoded));
@@ -71,9 +70,8 @@ static void captured_messages_have_what_is_required(void **state)
 }
 
 /* The bytes left of the body, as a message of their own: valid iff the cut is between two TLVs. */
-static void every_truncation_is_checked_by_the_tlv_boundaries(void **state)
+TEST(every_truncation_is_checked_by_the_tlv_boundaries)
 {
-    (void)state;
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         size_t boundary = WIRE_HEADER_SIZE;
 
@@ -97,9 +95,8 @@ static void every_truncation_is_checked_by_the_tlv_boundaries(void **state)
 
 /* Bytes cut off after an unchanged header: the framer never passes that on, but the decoder must not read
  * beyond them. */
-static void a_size_that_differs_from_the_header_is_a_fault(void **state)
+TEST(a_size_that_differs_from_the_header_is_a_fault)
 {
-    (void)state;
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         load(&wire_vectors[i]);
         for (size_t size = 0; size < bytes.size; size++) {
@@ -114,11 +111,10 @@ static void a_size_that_differs_from_the_header_is_a_fault(void **state)
     }
 }
 
-static void a_view_without_data_sends_all_we_know(void **state)
+TEST(a_view_without_data_sends_all_we_know)
 {
     static const struct wire_bytes all = {NULL, 1};
 
-    (void)state;
     load(&wire_vectors[4]);
     memset(&decoded, 0, sizeof(decoded));
     decoded.type = WIRE_INIT_REPLY;
@@ -136,9 +132,8 @@ static void a_view_without_data_sends_all_we_know(void **state)
     assert_memory_equal(q_buf_bytes(&encoded), q_buf_bytes(&bytes), bytes.size);
 }
 
-static void an_empty_array_stays_empty(void **state)
+TEST(an_empty_array_stays_empty)
 {
-    (void)state;
     decoded = (struct wire_message){.type = WIRE_INIT, .present = WIRE_HAS(WIRE_TLV_SUPPORTED_MESSAGES)};
     wire_encode(&encoded, &decoded);
     append_hex(&bytes, "00030000000400040000");
@@ -148,11 +143,10 @@ static void an_empty_array_stays_empty(void **state)
     assert_int_equal(decoded.u.init.supported_messages.size, 0);
 }
 
-static void encoding_appends_behind_what_is_there(void **state)
+TEST(encoding_appends_behind_what_is_there)
 {
     static const uint8_t expected[] = {0xee, 0, WIRE_STARTTLS, 0, 0, 0, 8, 0, 0, 0, 4, 0, 0, 0, 9};
 
-    (void)state;
     q_buf_append_u8(&encoded, 0xee);
     decoded =
         (struct wire_message){.type = WIRE_STARTTLS, .present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER), .seq = 9};
@@ -161,29 +155,11 @@ static void encoding_appends_behind_what_is_there(void **state)
     assert_memory_equal(q_buf_bytes(&encoded), expected, sizeof(expected));
 }
 
-static void without_memory_encoding_says_so(void **state)
+TEST(without_memory_encoding_says_so)
 {
-    (void)state;
     decoded = (struct wire_message){.type = WIRE_STARTTLS, .present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER)};
     encoded.failed = true;
     wire_encode(&encoded, &decoded);
     assert_true(encoded.failed);
     assert_int_equal(encoded.size, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(captured_messages_decode_to_what_they_say, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(captured_messages_encode_to_the_same_bytes, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(captured_messages_have_what_is_required, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(every_truncation_is_checked_by_the_tlv_boundaries, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_size_that_differs_from_the_header_is_a_fault, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_view_without_data_sends_all_we_know, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_empty_array_stays_empty, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(encoding_appends_behind_what_is_there, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(without_memory_encoding_says_so, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("wire_golden", tests, NULL, NULL);
 }

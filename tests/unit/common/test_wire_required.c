@@ -48,9 +48,8 @@ static void set_discriminator(struct wire_message *message, int value)
     }
 }
 
-static void what_is_required_suffices(void **state)
+TEST(what_is_required_suffices)
 {
-    (void)state;
     for (size_t i = 0; i < EXPECTED_COUNT; i++) {
         decoded = (struct wire_message){.type = expected[i].type};
         set_discriminator(&decoded, expected[i].discriminator);
@@ -61,9 +60,8 @@ static void what_is_required_suffices(void **state)
     }
 }
 
-static void each_tlv_is_missed_exactly_if_it_is_required(void **state)
+TEST(each_tlv_is_missed_exactly_if_it_is_required)
 {
-    (void)state;
     for (size_t i = 0; i < EXPECTED_COUNT; i++) {
         for (uint32_t slot = 0; slot < WIRE_SLOT_COUNT; slot++) {
             bool required = false;
@@ -79,22 +77,20 @@ static void each_tlv_is_missed_exactly_if_it_is_required(void **state)
     }
 }
 
-static void everything_required_is_among_what_the_type_carries(void **state)
+TEST(everything_required_is_among_what_the_type_carries)
 {
-    (void)state;
     for (size_t i = 0; i < wire_required_count; i++) {
         assert_int_equal(wire_required[i].mask & ~wire_type_mask(wire_required[i].type), 0);
     }
 }
 
-static void requests_and_replies_are_told_apart(void **state)
+TEST(requests_and_replies_are_told_apart)
 {
     static const bool server_only[WIRE_TYPE_COUNT] = {
         [1] = true,  [4] = true,  [5] = true,  [7] = true,  [9] = true,
         [11] = true, [13] = true, [14] = true, [17] = true,
     };
 
-    (void)state;
     for (unsigned type = 0; type < WIRE_TYPE_COUNT; type++) {
         assert_true(wire_type_is_known(type));
         assert_int_equal(wire_type_is_server_only((enum wire_type)type), server_only[type]);
@@ -104,9 +100,8 @@ static void requests_and_replies_are_told_apart(void **state)
     assert_false(wire_type_is_server_only((enum wire_type)WIRE_TYPE_COUNT));
 }
 
-static void every_value_has_a_name_and_others_are_unknown(void **state)
+TEST(every_value_has_a_name_and_others_are_unknown)
 {
-    (void)state;
     for (unsigned i = 0; i < WIRE_TYPE_COUNT; i++) {
         assert_string_not_equal(wire_type_name((enum wire_type)i), "unknown");
     }
@@ -128,13 +123,12 @@ static void every_value_has_a_name_and_others_are_unknown(void **state)
     assert_string_equal(wire_node_state_name((enum wire_node_state)4), "unknown");
 }
 
-static void rings_and_tie_breakers_compare_as_the_spec_says(void **state)
+TEST(rings_and_tie_breakers_compare_as_the_spec_says)
 {
     struct wire_ring_id ring = {1, UINT64_C(1) << 40};
     struct wire_tie_breaker lowest = {WIRE_TIE_BREAKER_LOWEST, 0};
     struct wire_tie_breaker node3 = {WIRE_TIE_BREAKER_NODE_ID, 3};
 
-    (void)state;
     assert_true(wire_ring_id_equal(ring, ring));
     assert_false(wire_ring_id_equal(ring, (struct wire_ring_id){2, ring.seq}));
     assert_false(wire_ring_id_equal(ring, (struct wire_ring_id){1, ring.seq + 1}));
@@ -146,13 +140,12 @@ static void rings_and_tie_breakers_compare_as_the_spec_says(void **state)
 
 /* ---- text ---------------------------------------------------------------------------------------- */
 
-static void text_is_escaped_and_cut(void **state)
+TEST(text_is_escaped_and_cut)
 {
     static const uint8_t name[] = {'a', '"', '\\', 0, 0xff, '\n', 'z'};
     static const char whole[] = "PREINIT cluster=\"a\\x22\\x5c\\x00\\xff\\x0az\"";
     char text[64];
 
-    (void)state;
     decoded = (struct wire_message){.type = WIRE_PREINIT, .present = WIRE_HAS(WIRE_TLV_CLUSTER_NAME)};
     decoded.u.preinit.cluster_name = (struct wire_bytes){name, sizeof(name)};
     for (size_t size = 1; size <= sizeof(text); size++) {
@@ -168,12 +161,11 @@ static void text_is_escaped_and_cut(void **state)
     }
 }
 
-static void text_knows_every_field(void **state)
+TEST(text_knows_every_field)
 {
     char text[WIRE_TEXT_SIZE];
     static const struct wire_bytes all = {NULL, 1};
 
-    (void)state;
     decoded = (struct wire_message){.type = WIRE_INIT, .present = UINT32_MAX, .seq = 3};
     decoded.u.init = (struct wire_init){
         .node_id = 7,
@@ -215,20 +207,4 @@ static void text_knows_every_field(void **state)
     decoded = (struct wire_message){.type = (enum wire_type)99};
     wire_text(text, sizeof(text), &decoded);
     assert_string_equal(text, "unknown");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_required_suffices),
-        cmocka_unit_test(each_tlv_is_missed_exactly_if_it_is_required),
-        cmocka_unit_test(everything_required_is_among_what_the_type_carries),
-        cmocka_unit_test(requests_and_replies_are_told_apart),
-        cmocka_unit_test(every_value_has_a_name_and_others_are_unknown),
-        cmocka_unit_test(rings_and_tie_breakers_compare_as_the_spec_says),
-        cmocka_unit_test(text_is_escaped_and_cut),
-        cmocka_unit_test(text_knows_every_field),
-    };
-
-    return cmocka_run_group_tests_name("wire_required", tests, NULL, NULL);
 }

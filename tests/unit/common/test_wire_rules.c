@@ -23,6 +23,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 /* The table of section 4, written again: what the rules should be. */
 static bool expected_length(uint32_t slot, size_t size)
 {
@@ -70,11 +72,10 @@ static void fill_value(uint8_t *value, size_t size)
     }
 }
 
-static void every_length_of_every_tlv_is_checked_in_every_message(void **state)
+TEST(every_length_of_every_tlv_is_checked_in_every_message)
 {
     uint8_t value[1100];
 
-    (void)state;
     for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
         for (uint32_t slot = 0; slot < WIRE_SLOT_COUNT; slot++) {
             for (size_t size = 0; size <= sizeof(value); size += size < 48 || size > 1015 ? 1 : 39) {
@@ -91,11 +92,10 @@ static void every_length_of_every_tlv_is_checked_in_every_message(void **state)
     }
 }
 
-static void a_cluster_name_may_fill_a_tlv(void **state)
+TEST(a_cluster_name_may_fill_a_tlv)
 {
     static const uint8_t name[UINT16_MAX];
 
-    (void)state;
     message_begin(&bytes, WIRE_PREINIT);
     append_tlv(&bytes, WIRE_TLV_CLUSTER_NAME, name, sizeof(name));
     message_end(&bytes);
@@ -104,7 +104,7 @@ static void a_cluster_name_may_fill_a_tlv(void **state)
     assert_memory_equal(decoded.u.preinit.cluster_name.data, name, sizeof(name));
 }
 
-static void every_first_byte_of_every_limited_value_is_checked_in_every_message(void **state)
+TEST(every_first_byte_of_every_limited_value_is_checked_in_every_message)
 {
     static const struct {
         uint32_t tlv;
@@ -125,7 +125,6 @@ static void every_first_byte_of_every_limited_value_is_checked_in_every_message(
         {WIRE_TLV_KEEP_ACTIVE_PARTITION, 0, 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(ranges); i++) {
         for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
             for (unsigned byte = 0; byte <= UINT8_MAX; byte++) {
@@ -140,9 +139,8 @@ static void every_first_byte_of_every_limited_value_is_checked_in_every_message(
     }
 }
 
-static void unknown_tlvs_are_ignored(void **state)
+TEST(unknown_tlvs_are_ignored)
 {
-    (void)state;
     for (unsigned tlv = WIRE_TLV_COUNT; tlv <= UINT16_MAX; tlv++) {
         if (wire_slot((uint16_t)tlv) != WIRE_SLOT_NONE) {
             continue;
@@ -157,9 +155,8 @@ static void unknown_tlvs_are_ignored(void **state)
     }
 }
 
-static void an_unknown_tlv_must_fit_too(void **state)
+TEST(an_unknown_tlv_must_fit_too)
 {
-    (void)state;
     for (uint16_t size = 1; size < 300; size++) {
         message_begin(&bytes, WIRE_ECHO_REQUEST);
         q_buf_append_u16(&bytes, 999);
@@ -172,9 +169,8 @@ static void an_unknown_tlv_must_fit_too(void **state)
     }
 }
 
-static void an_empty_body_is_a_fault(void **state)
+TEST(an_empty_body_is_a_fault)
 {
-    (void)state;
     for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
         message_begin(&bytes, type);
         assert_false(decode(&bytes));
@@ -183,9 +179,8 @@ static void an_empty_body_is_a_fault(void **state)
     }
 }
 
-static void stray_bytes_at_the_end_are_a_fault_with_a_number(void **state)
+TEST(stray_bytes_at_the_end_are_a_fault_with_a_number)
 {
-    (void)state;
     for (size_t stray = 1; stray < WIRE_TLV_HEADER_SIZE; stray++) {
         message_begin(&bytes, WIRE_ECHO_REQUEST);
         append_tlv_u32(&bytes, WIRE_TLV_MSG_SEQ_NUMBER, 77);
@@ -199,9 +194,8 @@ static void stray_bytes_at_the_end_are_a_fault_with_a_number(void **state)
     }
 }
 
-static void a_fault_keeps_the_number_only_if_that_came_first(void **state)
+TEST(a_fault_keeps_the_number_only_if_that_came_first)
 {
-    (void)state;
     for (uint32_t slot = 1; slot < WIRE_SLOT_COUNT; slot++) {
         static const uint8_t long_value[2001];
 
@@ -227,9 +221,8 @@ static void a_fault_keeps_the_number_only_if_that_came_first(void **state)
     }
 }
 
-static void the_last_of_a_repeated_tlv_wins(void **state)
+TEST(the_last_of_a_repeated_tlv_wins)
 {
-    (void)state;
     message_begin(&bytes, WIRE_VOTE_INFO);
     append_tlv_u32(&bytes, WIRE_TLV_MSG_SEQ_NUMBER, 1);
     append_tlv_u8(&bytes, WIRE_TLV_VOTE, WIRE_VOTE_ACK);
@@ -241,9 +234,8 @@ static void the_last_of_a_repeated_tlv_wins(void **state)
     assert_int_equal(decoded.u.vote.vote, WIRE_VOTE_NACK);
 }
 
-static void all_of_a_repeated_tlv_must_be_right(void **state)
+TEST(all_of_a_repeated_tlv_must_be_right)
 {
-    (void)state;
     message_begin(&bytes, WIRE_VOTE_INFO);
     append_tlv_u8(&bytes, WIRE_TLV_VOTE, 9);
     append_tlv_u8(&bytes, WIRE_TLV_VOTE, WIRE_VOTE_NACK);
@@ -251,9 +243,8 @@ static void all_of_a_repeated_tlv_must_be_right(void **state)
     assert_false(decode(&bytes));
 }
 
-static void a_tlv_of_another_type_leaves_no_trace(void **state)
+TEST(a_tlv_of_another_type_leaves_no_trace)
 {
-    (void)state;
     for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
         uint64_t mask = wire_type_mask((enum wire_type)type);
 
@@ -268,12 +259,11 @@ static void a_tlv_of_another_type_leaves_no_trace(void **state)
 }
 
 /* A message with only its first TLV: everything else reads as zero, whatever the struct held before. */
-static void absent_fields_are_zero(void **state)
+TEST(absent_fields_are_zero)
 {
     static struct wire_message zeros;
     char text[WIRE_TEXT_SIZE], expected[WIRE_TEXT_SIZE];
 
-    (void)state;
     for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
         message_begin(&bytes, type);
         append_tlv_u32(&bytes, 999, 0);
@@ -290,9 +280,8 @@ static void absent_fields_are_zero(void **state)
     }
 }
 
-static void tie_breaker_node_ids_count_only_in_node_id_mode(void **state)
+TEST(tie_breaker_node_ids_count_only_in_node_id_mode)
 {
-    (void)state;
     for (uint8_t mode = 1; mode <= 3; mode++) {
         uint8_t value[5] = {mode, 0, 0, 0, 9};
 
@@ -317,9 +306,8 @@ static bool decode_node_info_hex(const char *hex)
     return decode(&bytes);
 }
 
-static void node_infos_need_a_node_id(void **state)
+TEST(node_infos_need_a_node_id)
 {
-    (void)state;
     assert_false(decode_node_info_hex(""));
     assert_false(decode_node_info_hex("000900040000"
                                       "0000"));
@@ -332,9 +320,8 @@ static void node_infos_need_a_node_id(void **state)
     assert_int_equal(decoded.u.node_list.nodes[0].state, WIRE_NODE_STATE_NOT_SET);
 }
 
-static void node_infos_follow_the_rules_of_a_body(void **state)
+TEST(node_infos_follow_the_rules_of_a_body)
 {
-    (void)state;
     assert_true(decode_node_info_hex("03e8000212340009000400000001")); /* unknown TLV inside */
     assert_true(decode_node_info_hex("00090004000000010009000400000002"));
     assert_int_equal(decoded.u.node_list.nodes[0].node_id, 2); /* the last wins */
@@ -351,9 +338,8 @@ static void node_infos_follow_the_rules_of_a_body(void **state)
     assert_int_equal(decoded.u.node_list.nodes[0].state, WIRE_NODE_STATE_LEAVING);
 }
 
-static void a_node_info_overrunning_its_own_end_does_not_reach_the_next_tlv(void **state)
+TEST(a_node_info_overrunning_its_own_end_does_not_reach_the_next_tlv)
 {
-    (void)state;
     message_begin(&bytes, WIRE_NODE_LIST);
     append_hex(&bytes, "00110004"
                        "00090004"); /* the node id's value would lie outside */
@@ -363,20 +349,18 @@ static void a_node_info_overrunning_its_own_end_does_not_reach_the_next_tlv(void
     assert_false(decode(&bytes));
 }
 
-static void what_is_nested_stays_inside(void **state)
+TEST(what_is_nested_stays_inside)
 {
-    (void)state;
     assert_true(decode_node_info_hex("00090004000000010000000400000063"));
     assert_int_equal(decoded.present, WIRE_HAS(WIRE_TLV_NODE_INFO)); /* no sequence number, no node id */
     assert_int_equal(decoded.seq, 0);
 }
 
 /* Like the upstream arbiter: types that do not belong in a node info may contain anything that fits. */
-static void other_tlvs_in_a_node_info_are_not_looked_at(void **state)
+TEST(other_tlvs_in_a_node_info_are_not_looked_at)
 {
     char hex[64];
 
-    (void)state;
     for (uint32_t slot = 0; slot < WIRE_SLOT_COUNT; slot++) {
         bool known =
             slot == WIRE_TLV_NODE_ID || slot == WIRE_TLV_DATA_CENTER_ID || slot == WIRE_TLV_NODE_STATE;
@@ -394,11 +378,10 @@ static void other_tlvs_in_a_node_info_are_not_looked_at(void **state)
     assert_int_equal(decoded.u.node_list.nodes[0].node_id, 1);
 }
 
-static void a_bad_node_info_is_a_fault_in_every_message(void **state)
+TEST(a_bad_node_info_is_a_fault_in_every_message)
 {
     static const uint8_t no_node[] = {0, WIRE_TLV_NODE_STATE, 0, 1, 1};
 
-    (void)state;
     for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
         message_begin(&bytes, type);
         append_tlv(&bytes, WIRE_TLV_NODE_INFO, no_node, sizeof(no_node));
@@ -407,9 +390,8 @@ static void a_bad_node_info_is_a_fault_in_every_message(void **state)
     }
 }
 
-static void node_infos_accumulate_in_order_up_to_the_limit(void **state)
+TEST(node_infos_accumulate_in_order_up_to_the_limit)
 {
-    (void)state;
     for (uint32_t count = WIRE_NODES_MAX - 1; count <= WIRE_NODES_MAX + 1; count++) {
         message_begin(&bytes, WIRE_NODE_LIST);
         for (uint32_t i = 0; i < count; i++) {
@@ -432,12 +414,11 @@ static void node_infos_accumulate_in_order_up_to_the_limit(void **state)
 
 /* ---- our extensions ------------------------------------------------------------------------------ */
 
-static void a_lease_goes_both_ways(void **state)
+TEST(a_lease_goes_both_ways)
 {
     struct q_buf encoded;
     static struct wire_message message;
 
-    (void)state;
     q_buf_init(&encoded);
     message = (struct wire_message){.type = WIRE_INIT, .present = WIRE_HAS_LEASE};
     message.u.init.lease = (struct wire_lease){8000, 0xfedcba98};
@@ -452,12 +433,11 @@ static void a_lease_goes_both_ways(void **state)
     q_buf_fini(&encoded);
 }
 
-static void an_instance_goes_both_ways(void **state)
+TEST(an_instance_goes_both_ways)
 {
     struct q_buf encoded;
     static struct wire_message message;
 
-    (void)state;
     q_buf_init(&encoded);
     message = (struct wire_message){.type = WIRE_INIT, .present = WIRE_HAS_INSTANCE};
     message.u.init.instance = UINT64_C(0x0123456789abcdef);
@@ -471,11 +451,10 @@ static void an_instance_goes_both_ways(void **state)
     q_buf_fini(&encoded);
 }
 
-static void a_node_name_goes_both_ways(void **state)
+TEST(a_node_name_goes_both_ways)
 {
     static struct wire_message message = {.type = WIRE_INIT, .present = WIRE_HAS_NODE_NAME};
 
-    (void)state;
     message.u.init.node_name = (struct wire_bytes){(const uint8_t *)"n1", 2};
     wire_encode(&bytes, &message);
     assert_int_equal(bytes.size, 12);
@@ -506,11 +485,10 @@ static size_t reason_size_after(const char *text, size_t size)
     return result;
 }
 
-static void a_reason_is_cut_at_a_character(void **state)
+TEST(a_reason_is_cut_at_a_character)
 {
     char text[WIRE_REASON_SIZE_MAX + 8];
 
-    (void)state;
     memset(text, 'x', sizeof(text));
     assert_int_equal(reason_size_after(text, 12), 12);
     assert_int_equal(reason_size_after(text, WIRE_REASON_SIZE_MAX), WIRE_REASON_SIZE_MAX);
@@ -519,39 +497,4 @@ static void a_reason_is_cut_at_a_character(void **state)
     assert_int_equal(reason_size_after(text, sizeof(text)), WIRE_REASON_SIZE_MAX - 2);
     memset(text, 0x80, sizeof(text)); /* no character begins anywhere */
     assert_int_equal(reason_size_after(text, sizeof(text)), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(every_length_of_every_tlv_is_checked_in_every_message, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_cluster_name_may_fill_a_tlv, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(every_first_byte_of_every_limited_value_is_checked_in_every_message,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(unknown_tlvs_are_ignored, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_unknown_tlv_must_fit_too, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_empty_body_is_a_fault, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(stray_bytes_at_the_end_are_a_fault_with_a_number, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_fault_keeps_the_number_only_if_that_came_first, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_last_of_a_repeated_tlv_wins, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(all_of_a_repeated_tlv_must_be_right, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_tlv_of_another_type_leaves_no_trace, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(absent_fields_are_zero, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(tie_breaker_node_ids_count_only_in_node_id_mode, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(node_infos_need_a_node_id, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(node_infos_follow_the_rules_of_a_body, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_node_info_overrunning_its_own_end_does_not_reach_the_next_tlv,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_is_nested_stays_inside, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(other_tlvs_in_a_node_info_are_not_looked_at, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_bad_node_info_is_a_fault_in_every_message, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(node_infos_accumulate_in_order_up_to_the_limit, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_lease_goes_both_ways, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_instance_goes_both_ways, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_node_name_goes_both_ways, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_reason_is_cut_at_a_character, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("wire_rules", tests, NULL, NULL);
 }

@@ -38,7 +38,7 @@ core_tests = \
 	tests/unit/core/test_votequorum_rules \
 	tests/unit/core/test_votequorum_wire
 UNIT_TESTS += $(core_tests)
-core_test_libs = $(CORE_LIBS)
+core_test_libs = libunit.a $(CORE_LIBS)
 $(core_tests): LDADD = $(core_test_libs) $(CMOCKA_LIBS)
 $(core_tests): $(filter %.a,$(core_test_libs))
 

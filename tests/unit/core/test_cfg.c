@@ -98,6 +98,8 @@ static int teardown(void **state)
     return 0;
 }
 
+FIXTURE(setup, teardown);
+
 static void send_plain(uint64_t conn, int32_t id)
 {
     request_begin(&driver, id, 16);
@@ -142,20 +144,18 @@ static void deliver(uint32_t sender, const uint8_t *bytes, size_t size)
 
 /* ---- nodes and links ---- */
 
-static void this_node_is_told(void **state)
+TEST(this_node_is_told)
 {
-    (void)state;
     send_plain(A, LOCAL);
     assert_int_equal(ipc_get_u32(out_answer(&driver, A, 12, 32, CS_ERROR_OK), 24), ME);
     send_plain(A, RING_REENABLE);
     (void)out_answer(&driver, A, 1, 24, CS_ERROR_NOT_SUPPORTED);
 }
 
-static void links_are_told(void **state)
+TEST(links_are_told)
 {
     const uint8_t *bytes;
 
-    (void)state;
     send_plain(A, RING_STATUS);
     bytes = out_answer(&driver, A, 0, 10272, CS_ERROR_OK);
     assert_int_equal(ipc_get_u32(bytes, 24), 2);
@@ -169,9 +169,8 @@ static void links_are_told(void **state)
     assert_string_equal((const char *)out_answer(&driver, A, 0, 10272, CS_ERROR_OK) + 2080, "OK");
 }
 
-static void nothing_is_known_without_a_view(void **state)
+TEST(nothing_is_known_without_a_view)
 {
-    (void)state;
     cfg_set_view(cfg, NULL, NULL, NULL);
     send_plain(A, RING_STATUS);
     assert_int_equal(ipc_get_u32(out_answer(&driver, A, 0, 10272, CS_ERROR_OK), 24), 0);
@@ -179,13 +178,12 @@ static void nothing_is_known_without_a_view(void **state)
     (void)out_answer(&driver, A, 11, 32, CS_ERROR_NOT_EXIST);
 }
 
-static void addresses_are_told(void **state)
+TEST(addresses_are_told)
 {
     static const uint8_t two[] = {10, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
                                   0,  0, 0, 9, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0};
     const uint8_t *bytes;
 
-    (void)state;
     for (uint32_t id = 0; id <= 2; id += 2) { /* 0: this node */
         send_u32(A, NODE_ADDRESSES, id);
         bytes = out_answer(&driver, A, 11, 64, CS_ERROR_OK);
@@ -211,11 +209,10 @@ static void send_node_status(uint32_t node_id, uint32_t version)
     request_send(&driver, A);
 }
 
-static void a_node_is_told(void **state)
+TEST(a_node_is_told)
 {
     const uint8_t *bytes;
 
-    (void)state;
     link_nodes[0].onwire_min = 1;
     link_nodes[0].onwire_max = 3;
     link_nodes[0].onwire_version = 2;
@@ -240,9 +237,8 @@ static void a_node_is_told(void **state)
     assert_int_equal(ipc_get_u64(out_answer(&driver, A, 16, 32, CS_ERROR_NOT_SUPPORTED), 24), 0);
 }
 
-static void membership_is_all_that_is_known_without_knet(void **state)
+TEST(membership_is_all_that_is_known_without_knet)
 {
-    (void)state;
     config.transport = CORE_TRANSPORT_UDPU;
     send_node_status(1, 1);
     assert_memory_equal(out_answer(&driver, A, 16, 4200, CS_ERROR_OK) + 32,
@@ -264,11 +260,10 @@ static void send_kill(uint32_t node_id, const void *reason, uint16_t length)
     request_send(&driver, A);
 }
 
-static void a_member_is_killed(void **state)
+TEST(a_member_is_killed)
 {
     uint8_t bytes[288];
 
-    (void)state;
     send_kill(1, "because", 8);
     (void)out_answer(&driver, A, 8, 24, CS_ERROR_NOT_EXIST);
     assert_int_equal(driver.out.list.count, 1);
@@ -300,12 +295,11 @@ static void a_member_is_killed(void **state)
         strstr(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE)), "dlm_controld on node 1 asked"));
 }
 
-static void reasons_are_what_they_may_be(void **state)
+TEST(reasons_are_what_they_may_be)
 {
     static uint8_t reason[256];
     uint8_t bytes[288] = {0};
 
-    (void)state;
     assert_int_equal(cmap_store_set_text(&keys, "runtime.members.1.status", "joined", NULL), CS_ERROR_OK);
     memset(reason, 'r', sizeof(reason));
     send_kill(1, reason, 65535);
@@ -383,9 +377,8 @@ static void we_leave(void)
     assert_int_equal(out_count(&driver, OUTBOX_TASK), 0);
 }
 
-static void alone_nobody_is_asked(void **state)
+TEST(alone_nobody_is_asked)
 {
-    (void)state;
     track(A);
     send_u32(A, TRY_SHUTDOWN, 0);
     (void)out_answer(&driver, A, 9, 24, CS_ERROR_OK);
@@ -396,9 +389,8 @@ static void alone_nobody_is_asked(void **state)
     assert_int_equal(driver.out.list.count, 1);
 }
 
-static void at_once_nobody_is_asked(void **state)
+TEST(at_once_nobody_is_asked)
 {
-    (void)state;
     track(B);
     send_u32(A, TRY_SHUTDOWN, 2);
     (void)out_answer(&driver, A, 9, 24, CS_ERROR_OK);
@@ -406,17 +398,15 @@ static void at_once_nobody_is_asked(void **state)
     we_leave();
 }
 
-static void unknown_flags_are_invalid(void **state)
+TEST(unknown_flags_are_invalid)
 {
-    (void)state;
     send_u32(A, TRY_SHUTDOWN, 3);
     (void)out_answer(&driver, A, 9, 24, CS_ERROR_INVALID_PARAM);
     assert_int_equal(driver.out.list.count, 1);
 }
 
-static void all_agree(void **state)
+TEST(all_agree)
 {
-    (void)state;
     track(A);
     track(B);
     track(B);
@@ -440,9 +430,8 @@ static void all_agree(void **state)
     we_leave();
 }
 
-static void one_objects(void **state)
+TEST(one_objects)
 {
-    (void)state;
     track(B);
     track(C);
     send_u32(A, TRY_SHUTDOWN, 0);
@@ -459,9 +448,8 @@ static void one_objects(void **state)
     assert_int_equal(driver.out.list.count, 2);
 }
 
-static void objections_may_be_disregarded(void **state)
+TEST(objections_may_be_disregarded)
 {
-    (void)state;
     track(B);
     send_u32(A, TRY_SHUTDOWN, 1);
     asked(0, B, 1);
@@ -470,9 +458,8 @@ static void objections_may_be_disregarded(void **state)
     we_leave();
 }
 
-static void silence_objects(void **state)
+TEST(silence_objects)
 {
-    (void)state;
     assert_int_equal(cmap_store_set_number(&keys, "cfg.shutdown_timeout", CMAP_U32, 300, NULL), CS_ERROR_OK);
     track(B);
     track(C);
@@ -490,9 +477,8 @@ static void silence_objects(void **state)
     we_leave();
 }
 
-static void who_goes_agrees(void **state)
+TEST(who_goes_agrees)
 {
-    (void)state;
     track(B);
     track(C);
     send_u32(A, TRY_SHUTDOWN, 0);
@@ -506,9 +492,8 @@ static void who_goes_agrees(void **state)
     (void)out_answer(&driver, C, 3, 24, CS_ERROR_OK);
 }
 
-static void who_comes_is_asked_too(void **state)
+TEST(who_comes_is_asked_too)
 {
-    (void)state;
     track(B);
     send_u32(A, TRY_SHUTDOWN, 0);
     request_begin(&driver, TRACK_START, 24);
@@ -520,9 +505,8 @@ static void who_comes_is_asked_too(void **state)
     answered(0, A, 9, CS_ERROR_BUSY);
 }
 
-static void without_who_has_asked_it_is_off(void **state)
+TEST(without_who_has_asked_it_is_off)
 {
-    (void)state;
     track(B);
     send_u32(A, TRY_SHUTDOWN, 0);
     driver_gone(&driver, A);
@@ -532,9 +516,8 @@ static void without_who_has_asked_it_is_off(void **state)
     assert_int_equal(cfg_deadline_ms(cfg), SERVICE_NEVER);
 }
 
-static void a_signal_asks_nobody(void **state)
+TEST(a_signal_asks_nobody)
 {
-    (void)state;
     track(B);
     send_u32(A, TRY_SHUTDOWN, 0);
     cfg_shutdown(cfg, fresh());
@@ -544,9 +527,8 @@ static void a_signal_asks_nobody(void **state)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-static void haste_overtakes_a_vote(void **state)
+TEST(haste_overtakes_a_vote)
 {
-    (void)state;
     track(B);
     send_u32(A, TRY_SHUTDOWN, 0);
     send_u32(C, TRY_SHUTDOWN, 2);
@@ -556,9 +538,8 @@ static void haste_overtakes_a_vote(void **state)
 }
 
 /* The order to leave does not come back: there is no ring. */
-static void without_a_ring_leaving_times_out(void **state)
+TEST(without_a_ring_leaving_times_out)
 {
-    (void)state;
     cfg_shutdown(cfg, fresh());
     (void)message(2, 16);
     assert_int_equal(cfg_deadline_ms(cfg), 0); /* the time is not known yet */
@@ -574,11 +555,10 @@ static void without_a_ring_leaving_times_out(void **state)
 
 /* ---- reload ---- */
 
-static void reloads_are_answered_one_by_one(void **state)
+TEST(reloads_are_answered_one_by_one)
 {
     uint8_t first[32], second[32];
 
-    (void)state;
     send_plain(A, RELOAD);
     assert_int_equal(driver.out.list.count, 1);
     memcpy(first, message(3, 32), 32);
@@ -601,11 +581,10 @@ static void reloads_are_answered_one_by_one(void **state)
     (void)out_answer(&driver, B, 14, 24, CS_ERROR_OK);
 }
 
-static void nobody_waits_for_a_reload(void **state)
+TEST(nobody_waits_for_a_reload)
 {
     uint8_t bytes[32];
 
-    (void)state;
     send_plain(A, RELOAD);
     memcpy(bytes, message(3, 32), 32);
     driver_gone(&driver, A);
@@ -623,11 +602,10 @@ static void nobody_waits_for_a_reload(void **state)
 }
 
 /* An order without terminator, or one that we did not give, still counts. */
-static void any_order_to_reload_counts(void **state)
+TEST(any_order_to_reload_counts)
 {
     uint8_t bytes[32];
 
-    (void)state;
     send_plain(A, RELOAD);
     memcpy(bytes, message(3, 32), 32);
     for (size_t size = 0; size < 32; size++) {
@@ -643,9 +621,8 @@ static void any_order_to_reload_counts(void **state)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-static void logs_are_reopened(void **state)
+TEST(logs_are_reopened)
 {
-    (void)state;
     send_plain(A, REOPEN_LOGS);
     (void)out_answer(&driver, A, 15, 24, CS_ERROR_OK);
     (void)out_task(&driver, 0, OUTBOX_REOPEN_LOGS);
@@ -653,7 +630,7 @@ static void logs_are_reopened(void **state)
 
 /* ---- invalid requests and messages ---- */
 
-static void requests_cut_off_are_invalid(void **state)
+TEST(requests_cut_off_are_invalid)
 {
     static const struct {
         size_t whole;
@@ -661,7 +638,6 @@ static void requests_cut_off_are_invalid(void **state)
     } requests[] = {{16, 0},  {16, 1},  {282, 8}, {20, 9},  {20, 13}, {20, 11},
                     {16, 12}, {16, 14}, {16, 15}, {28, 16}, {17, 2},  {16, 3}};
 
-    (void)state;
     for (int32_t id = 0; id < 12; id++) {
         for (size_t size = 16; size < requests[id].whole; size++) {
             request_begin(&driver, id, size);
@@ -683,11 +659,10 @@ static void requests_cut_off_are_invalid(void **state)
     }
 }
 
-static void unknown_messages_do_nothing(void **state)
+TEST(unknown_messages_do_nothing)
 {
     uint8_t bytes[300] = {0};
 
-    (void)state;
     for (uint32_t function = 0; function < 8; function++) {
         ipc_put_u32(bytes, 0, 1 << 16 | function);
         ipc_put_u32(bytes, 16, 99);
@@ -698,40 +673,4 @@ static void unknown_messages_do_nothing(void **state)
         driver_step(&driver, (struct service_event){.type = type});
         assert_int_equal(driver.out.list.count, 0);
     }
-}
-
-int main(void)
-{
-#define TEST(function) cmocka_unit_test_setup_teardown(function, setup, teardown)
-    const struct CMUnitTest tests[] = {
-        TEST(this_node_is_told),
-        TEST(links_are_told),
-        TEST(membership_is_all_that_is_known_without_knet),
-        TEST(nothing_is_known_without_a_view),
-        TEST(addresses_are_told),
-        TEST(a_node_is_told),
-        TEST(a_member_is_killed),
-        TEST(reasons_are_what_they_may_be),
-        TEST(alone_nobody_is_asked),
-        TEST(at_once_nobody_is_asked),
-        TEST(unknown_flags_are_invalid),
-        TEST(all_agree),
-        TEST(one_objects),
-        TEST(objections_may_be_disregarded),
-        TEST(silence_objects),
-        TEST(who_goes_agrees),
-        TEST(who_comes_is_asked_too),
-        TEST(without_who_has_asked_it_is_off),
-        TEST(a_signal_asks_nobody),
-        TEST(haste_overtakes_a_vote),
-        TEST(without_a_ring_leaving_times_out),
-        TEST(reloads_are_answered_one_by_one),
-        TEST(nobody_waits_for_a_reload),
-        TEST(any_order_to_reload_counts),
-        TEST(logs_are_reopened),
-        TEST(requests_cut_off_are_invalid),
-        TEST(unknown_messages_do_nothing),
-    };
-
-    return cmocka_run_group_tests_name("cfg", tests, NULL, NULL);
 }

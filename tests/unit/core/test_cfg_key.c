@@ -43,6 +43,8 @@ static int teardown(void **state)
     return 0;
 }
 
+FIXTURE(setup, teardown);
+
 static struct outbox *fresh(void)
 {
     outbox_reset(&driver.out);
@@ -64,11 +66,10 @@ static void deliver(uint32_t sender, const uint8_t *bytes)
     driver_deliver(&driver, sender, TOTEM_ORDER_OURS, bytes, MESSAGE_SIZE);
 }
 
-static void a_new_key_has_two_phases(void **state)
+TEST(a_new_key_has_two_phases)
 {
     uint8_t first[MESSAGE_SIZE], second[MESSAGE_SIZE];
 
-    (void)state;
     cfg_crypto_changed(cfg, fresh());
     memcpy(first, announcement(), MESSAGE_SIZE);
     assert_int_equal(ipc_get_u32(first, 16), 1);
@@ -91,11 +92,10 @@ static void a_new_key_has_two_phases(void **state)
 }
 
 /* A node that uses a key which another member has not loaded is not heard there. */
-static void a_new_key_waits_for_all_members(void **state)
+TEST(a_new_key_waits_for_all_members)
 {
     uint8_t first[MESSAGE_SIZE];
 
-    (void)state;
     assert_int_equal(cmap_store_set_text(&keys, "runtime.members.1.status", "joined", NULL), CS_ERROR_OK);
     assert_int_equal(cmap_store_set_text(&keys, "runtime.members.2.status", "joined", NULL), CS_ERROR_OK);
     assert_int_equal(cmap_store_set_text(&keys, "runtime.members.3.status", "left", NULL), CS_ERROR_OK);
@@ -121,11 +121,10 @@ static void a_new_key_waits_for_all_members(void **state)
 }
 
 /* The reload may replace the key or take it back, so the node neither announces nor uses it meanwhile. */
-static void a_new_key_waits_for_a_reload(void **state)
+TEST(a_new_key_waits_for_a_reload)
 {
     uint8_t first[MESSAGE_SIZE], reload[MESSAGE_SIZE] = {0};
 
-    (void)state;
     service_header_put(reload, service_message_id(SERVICE_CFG, CFG_MESSAGE_RELOAD), MESSAGE_SIZE,
                        TOTEM_ORDER_OURS);
     assert_int_equal(cmap_store_set_text(&keys, "runtime.members.1.status", "joined", NULL), CS_ERROR_OK);
@@ -143,11 +142,10 @@ static void a_new_key_waits_for_a_reload(void **state)
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
 }
 
-static void a_key_that_was_taken_back_is_neither_announced_nor_used(void **state)
+TEST(a_key_that_was_taken_back_is_neither_announced_nor_used)
 {
     uint8_t first[MESSAGE_SIZE];
 
-    (void)state;
     cfg_crypto_changed(cfg, fresh());
     memcpy(first, announcement(), MESSAGE_SIZE);
     cfg_crypto_cancel(cfg);
@@ -156,11 +154,10 @@ static void a_key_that_was_taken_back_is_neither_announced_nor_used(void **state
     assert_int_equal(driver.out.list.count, 0);
 }
 
-static void a_key_that_was_replaced_is_not_used(void **state)
+TEST(a_key_that_was_replaced_is_not_used)
 {
     uint8_t first[MESSAGE_SIZE], second[MESSAGE_SIZE];
 
-    (void)state;
     cfg_crypto_changed(cfg, fresh());
     memcpy(first, announcement(), MESSAGE_SIZE);
     cfg_crypto_changed(cfg, fresh());
@@ -176,18 +173,4 @@ static void a_key_that_was_replaced_is_not_used(void **state)
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
     deliver(ME, second);
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_FORGET);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_new_key_has_two_phases, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_new_key_waits_for_all_members, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_new_key_waits_for_a_reload, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_key_that_was_taken_back_is_neither_announced_nor_used, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(a_key_that_was_replaced_is_not_used, setup, teardown),
-    };
-
-    return cmocka_run_group_tests_name("another key", tests, NULL, NULL);
 }

@@ -12,6 +12,8 @@
 #include "tests/unit/core/support/cmap_driver.h"
 #include "tests/unit/support/unit.h"
 
+FIXTURE(set_up_cmap, tear_down_cmap);
+
 static void event_is(size_t n, uint32_t event, const char *name)
 {
     const uint8_t *bytes = out_bytes(&driver, out_item(&driver, OUTBOX_EVENT, n));
@@ -55,13 +57,12 @@ static uint64_t number(const char *name, enum cmap_type type)
     return value;
 }
 
-static void members_come_and_go(void **state)
+TEST(members_come_and_go)
 {
     static struct core_node nodes[] = {{.id = 2, .addresses = {{.family = 4, .text = "10.0.0.2"}}},
                                        {.id = 1, .addresses = {{.family = 4, .text = "10.0.0.1"}}}};
     static const struct core_config config = {.nodes = nodes, .node_count = 2};
 
-    (void)state;
     send_track(A, "runtime.members.", CMAP_ON_ADD | CMAP_ON_MODIFY | CMAP_ON_PREFIX, 1);
     cmap_service_set_config(service, &config);
     ring((uint32_t[]){2}, 1, NULL, 0);
@@ -138,11 +139,10 @@ static void hear_version(uint32_t sender, uint64_t version)
     driver_deliver(&driver, sender, TOTEM_LITTLE_ENDIAN, bytes, sizeof(bytes));
 }
 
-static void the_version_is_announced(void **state)
+TEST(the_version_is_announced)
 {
     uint8_t expected[336];
 
-    (void)state;
     ring((uint32_t[]){2}, 1, NULL, 0);
     sync_step(SERVICE_EV_SYNC_PROCESS);
     version_message(expected, false, 0, TOTEM_ORDER_OURS);
@@ -162,12 +162,11 @@ static void the_version_is_announced(void **state)
     assert_memory_equal(sent_message(336), expected, 336);
 }
 
-static void a_change_of_the_version_is_announced(void **state)
+TEST(a_change_of_the_version_is_announced)
 {
     struct cmap_changes changes;
     uint64_t version = 8;
 
-    (void)state;
     cmap_changes_init(&changes);
     assert_int_equal(cmap_store_set_number(&keys, "totem.config_version", CMAP_U64, 3, &changes),
                      CS_ERROR_OK);
@@ -199,11 +198,10 @@ static void a_change_of_the_version_is_announced(void **state)
     cmap_changes_fini(&changes);
 }
 
-static void versions_of_others_are_kept(void **state)
+TEST(versions_of_others_are_kept)
 {
     uint8_t bytes[336];
 
-    (void)state;
     ring((uint32_t[]){1, 2, 3}, 3, NULL, 0);
     hear_version(1, 5);
     assert_int_equal(number("runtime.members.1.config_version", CMAP_U64), 5);
@@ -217,11 +215,10 @@ static void versions_of_others_are_kept(void **state)
     assert_null(cmap_store_next(&keys, "runtime.members.4", "", &(struct cmap_value){0}));
 }
 
-static void a_version_of_another_type_counts_as_none(void **state)
+TEST(a_version_of_another_type_counts_as_none)
 {
     uint8_t bytes[336];
 
-    (void)state;
     ring((uint32_t[]){1, 2}, 2, NULL, 0);
     hear_version(1, 5);
     version_message(bytes, true, 6, TOTEM_LITTLE_ENDIAN);
@@ -230,11 +227,10 @@ static void a_version_of_another_type_counts_as_none(void **state)
     assert_int_equal(number("runtime.members.1.config_version", CMAP_U64), 0);
 }
 
-static void messages_cut_off_change_nothing(void **state)
+TEST(messages_cut_off_change_nothing)
 {
     uint8_t bytes[336];
 
-    (void)state;
     ring((uint32_t[]){1, 2}, 2, NULL, 0);
     version_message(bytes, true, 6, TOTEM_LITTLE_ENDIAN);
     for (size_t size = 16; size < sizeof(bytes); size++)
@@ -249,12 +245,11 @@ static void messages_cut_off_change_nothing(void **state)
     }
 }
 
-static void the_version_is_found_among_others(void **state)
+TEST(the_version_is_found_among_others)
 {
     uint8_t bytes[48 + 288 + 288] = {0};
     uint64_t version = 0;
 
-    (void)state;
     bytes[24] = 2;
     bytes[48] = 3;
     memcpy(bytes + 56, "foo", 3);
@@ -272,9 +267,8 @@ static void the_version_is_found_among_others(void **state)
 }
 
 /* Two nodes, each alone before; the one with the older version leaves. */
-static void an_old_configuration_leaves(void **state)
+TEST(an_old_configuration_leaves)
 {
-    (void)state;
     set_version(3);
     ring((uint32_t[]){2}, 1, NULL, 0);
     hear_version(2, 3);
@@ -290,9 +284,8 @@ static void an_old_configuration_leaves(void **state)
     (void)out_task(&driver, 0, OUTBOX_LEAVE);
 }
 
-static void a_newer_configuration_stays(void **state)
+TEST(a_newer_configuration_stays)
 {
-    (void)state;
     set_version(5);
     ring((uint32_t[]){2}, 1, NULL, 0);
     ring((uint32_t[]){1, 2}, 2, (uint32_t[]){2}, 1);
@@ -306,31 +299,11 @@ static void a_newer_configuration_stays(void **state)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-static void without_a_version_nobody_leaves(void **state)
+TEST(without_a_version_nobody_leaves)
 {
-    (void)state;
     ring((uint32_t[]){2}, 1, NULL, 0);
     ring((uint32_t[]){1, 2}, 2, (uint32_t[]){2}, 1);
     hear_version(1, 4);
     sync_step(SERVICE_EV_SYNC_ACTIVATE);
     assert_int_equal(driver.out.list.count, 0);
-}
-
-int main(void)
-{
-#define TEST(function) cmocka_unit_test_setup_teardown(function, set_up_cmap, tear_down_cmap)
-    const struct CMUnitTest tests[] = {
-        TEST(members_come_and_go),
-        TEST(the_version_is_announced),
-        TEST(a_change_of_the_version_is_announced),
-        TEST(versions_of_others_are_kept),
-        TEST(a_version_of_another_type_counts_as_none),
-        TEST(messages_cut_off_change_nothing),
-        TEST(the_version_is_found_among_others),
-        TEST(an_old_configuration_leaves),
-        TEST(a_newer_configuration_stays),
-        TEST(without_a_version_nobody_leaves),
-    };
-
-    return cmocka_run_group_tests_name("cmap_members", tests, NULL, NULL);
 }

@@ -13,6 +13,8 @@
 #include "tests/unit/core/support/cmap_driver.h"
 #include "tests/unit/support/unit.h"
 
+FIXTURE(set_up_cmap, tear_down_cmap);
+
 /* ---- requests ---- */
 
 static void send_set(uint64_t conn, const char *name, uint8_t type, const void *bytes, size_t size)
@@ -118,11 +120,10 @@ static const uint8_t *event_is(size_t n, uint64_t conn, uint64_t cookie, uint32_
 
 /* ---- values ---- */
 
-static void a_value_is_set_read_and_deleted(void **state)
+TEST(a_value_is_set_read_and_deleted)
 {
     const uint8_t *bytes;
 
-    (void)state;
     set_text(A, "own.key", "abc");
     assert_string_equal(cmap_store_text(&keys, "own.key"), "abc");
     assert_string_equal(out_text(&driver, out_task(&driver, 0, OUTBOX_KEY_CHANGED)), "own.key");
@@ -151,21 +152,19 @@ static void a_value_is_set_read_and_deleted(void **state)
     assert_int_equal(driver.out.list.count, 1);
 }
 
-static void room_without_end_is_not_filled(void **state)
+TEST(room_without_end_is_not_filled)
 {
-    (void)state;
     set_text(A, "own.key", "abc");
     send_get(A, "own.key", UINT64_MAX);
     (void)out_answer(&driver, A, 2, 40 + 16385, CS_ERROR_OK);
 }
 
-static void what_must_not_be_set(void **state)
+TEST(what_must_not_be_set)
 {
     static uint8_t large[CMAP_VALUE_MAX + 1];
     char name[257];
     uint32_t number = 5;
 
-    (void)state;
     send_set(A, "totem.version", CMAP_U32, &number, sizeof(number));
     (void)out_answer(&driver, A, 0, 24, CS_ERROR_ACCESS);
     send_set(A, "nodelist.node.0.nodeid", CMAP_U32, &number, sizeof(number));
@@ -205,9 +204,8 @@ static void what_must_not_be_set(void **state)
     assert_non_null(name_tree_find(&keys.items, name));
 }
 
-static void a_terminator_in_a_name_is_refused(void **state)
+TEST(a_terminator_in_a_name_is_refused)
 {
-    (void)state;
     set_text(A, "abc", "1");
     request_begin(&driver, GET, 288);
     request_name(&driver, 16, "abc");
@@ -217,11 +215,10 @@ static void a_terminator_in_a_name_is_refused(void **state)
     is_zero(out_answer(&driver, A, 2, 40, CS_ERROR_INVALID_PARAM), 24, 40);
 }
 
-static void integers_are_counted_up_and_down(void **state)
+TEST(integers_are_counted_up_and_down)
 {
     uint8_t number = 255;
 
-    (void)state;
     send_set(A, "own.key", CMAP_U8, &number, 1);
     send_adjust(A, "own.key", 1);
     (void)out_answer(&driver, A, 3, 24, CS_ERROR_OK);
@@ -240,12 +237,11 @@ static void integers_are_counted_up_and_down(void **state)
 
 /* ---- walking ---- */
 
-static void keys_are_walked_in_order(void **state)
+TEST(keys_are_walked_in_order)
 {
     const uint8_t *bytes;
     uint64_t handle, other;
 
-    (void)state;
     set_text(A, "own.b", "1");
     set_text(A, "own.a", "22");
     set_text(A, "zzz", "");
@@ -281,11 +277,10 @@ static void keys_are_walked_in_order(void **state)
 
 /* ---- tracking ---- */
 
-static void changes_are_told_before_the_answer(void **state)
+TEST(changes_are_told_before_the_answer)
 {
     const uint8_t *bytes;
 
-    (void)state;
     (void)track(A, "own.", CMAP_ON_ADD | CMAP_ON_MODIFY | CMAP_ON_DELETE | CMAP_ON_PREFIX, 100);
     (void)track(B, "own.key", CMAP_ON_MODIFY, 200);
 
@@ -316,11 +311,10 @@ static void changes_are_told_before_the_answer(void **state)
     assert_int_equal(out_count(&driver, OUTBOX_EVENT), 1);
 }
 
-static void a_tracker_ends_with_its_cookie(void **state)
+TEST(a_tracker_ends_with_its_cookie)
 {
     uint64_t handle = track(A, "own.key", CMAP_ON_ADD, 77);
 
-    (void)state;
     send_handle(B, TRACK_END, handle);
     assert_int_equal(ipc_get_u64(out_answer(&driver, B, 8, 32, CS_ERROR_BAD_HANDLE), 24), 0);
     send_handle(A, TRACK_END, handle);
@@ -333,9 +327,8 @@ static void a_tracker_ends_with_its_cookie(void **state)
     is_zero(out_answer(&driver, A, 7, 32, CS_ERROR_INVALID_PARAM), 24, 32);
 }
 
-static void who_has_gone_is_told_nothing(void **state)
+TEST(who_has_gone_is_told_nothing)
 {
-    (void)state;
     (void)track(A, "", CMAP_ON_ADD | CMAP_ON_PREFIX, 1);
     (void)iterate(A, "");
     driver_gone(&driver, A);
@@ -347,11 +340,10 @@ static void who_has_gone_is_told_nothing(void **state)
 }
 
 /* Clients are told of the daemon's changes; the daemon is not. */
-static void changes_of_the_daemon_are_told(void **state)
+TEST(changes_of_the_daemon_are_told)
 {
     struct cmap_changes changes;
 
-    (void)state;
     cmap_changes_init(&changes);
     (void)track(A, "runtime.", CMAP_ON_ADD | CMAP_ON_PREFIX, 9);
     assert_int_equal(cmap_store_set_text(&keys, "runtime.config.x", "1", &changes), CS_ERROR_OK);
@@ -372,12 +364,11 @@ static void statistic(const char *name, uint64_t value)
                      CS_ERROR_OK);
 }
 
-static void statistics_are_a_map_of_their_own(void **state)
+TEST(statistics_are_a_map_of_their_own)
 {
     const uint8_t *bytes;
     uint64_t handle;
 
-    (void)state;
     assert_false(cmap_service_wants_statistics(service, A));
     assert_false(cmap_service_wants_statistics(service, 99));
     set_text(A, "own.key", "1");
@@ -406,7 +397,7 @@ static void statistics_are_a_map_of_their_own(void **state)
     set_map(A, 1, CS_ERROR_BUSY);
 }
 
-static void statistics_can_only_be_cleared(void **state)
+TEST(statistics_can_only_be_cleared)
 {
     static const struct {
         const char *name, *what;
@@ -423,7 +414,6 @@ static void statistics_can_only_be_cleared(void **state)
         {"foo.bar", NULL, CS_ERROR_ACCESS, CS_ERROR_ACCESS},
     };
 
-    (void)state;
     set_map(A, 1, CS_ERROR_OK);
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         send_set(A, cases[i].name, CMAP_U32, "abcd", 4);
@@ -442,11 +432,10 @@ static void statistics_can_only_be_cleared(void **state)
     assert_int_equal(keys.items.count, 0);
 }
 
-static void statistics_are_sampled_for_trackers(void **state)
+TEST(statistics_are_sampled_for_trackers)
 {
     uint64_t exact, prefix;
 
-    (void)state;
     statistic("stats.srp.a", 1);
     statistic("stats.srp.b", 1);
     set_map(A, 1, CS_ERROR_OK);
@@ -486,9 +475,8 @@ static void statistics_are_sampled_for_trackers(void **state)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-static void clients_of_statistics_are_seen_soon(void **state)
+TEST(clients_of_statistics_are_seen_soon)
 {
-    (void)state;
     cmap_service_hasten(service);
     assert_int_equal(cmap_service_deadline_ms(service), SERVICE_NEVER);
     set_map(A, 1, CS_ERROR_OK);
@@ -508,7 +496,7 @@ static void clients_of_statistics_are_seen_soon(void **state)
 
 /* ---- invalid requests ---- */
 
-static void requests_cut_off_are_invalid(void **state)
+TEST(requests_cut_off_are_invalid)
 {
     static const struct {
         size_t whole, answer;
@@ -516,7 +504,6 @@ static void requests_cut_off_are_invalid(void **state)
     } requests[] = {{296, 24, 0}, {280, 24, 1}, {288, 40, 2}, {284, 24, 3}, {280, 32, 4},
                     {24, 304, 5}, {24, 24, 6},  {296, 32, 7}, {24, 32, 8},  {20, 24, 10}};
 
-    (void)state;
     for (int32_t id = 0; id < 10; id++) {
         for (size_t size = 16; size < requests[id].whole; size++) {
             request_begin(&driver, id, size);
@@ -542,9 +529,8 @@ static void requests_cut_off_are_invalid(void **state)
     }
 }
 
-static void a_value_longer_than_its_request_is_invalid(void **state)
+TEST(a_value_longer_than_its_request_is_invalid)
 {
-    (void)state;
     for (uint64_t size = 11; size != 0; size *= 3) {
         request_begin(&driver, SET, 296 + 10);
         request_name(&driver, 16, "own.key");
@@ -558,38 +544,11 @@ static void a_value_longer_than_its_request_is_invalid(void **state)
     assert_int_equal(keys.items.count, 0);
 }
 
-static void handles_have_an_end(void **state)
+TEST(handles_have_an_end)
 {
-    (void)state;
     for (unsigned i = 0; i < CMAP_HANDLES_PER_CLIENT_MAX; i++)
         (void)iterate(A, "");
     send_track(A, "own.key", 1, 1);
     (void)out_answer(&driver, A, 7, 32, CS_ERROR_NO_RESOURCES);
     (void)iterate(B, "");
-}
-
-int main(void)
-{
-#define TEST(function) cmocka_unit_test_setup_teardown(function, set_up_cmap, tear_down_cmap)
-    const struct CMUnitTest tests[] = {
-        TEST(a_value_is_set_read_and_deleted),
-        TEST(room_without_end_is_not_filled),
-        TEST(what_must_not_be_set),
-        TEST(a_terminator_in_a_name_is_refused),
-        TEST(integers_are_counted_up_and_down),
-        TEST(keys_are_walked_in_order),
-        TEST(changes_are_told_before_the_answer),
-        TEST(a_tracker_ends_with_its_cookie),
-        TEST(who_has_gone_is_told_nothing),
-        TEST(changes_of_the_daemon_are_told),
-        TEST(statistics_are_a_map_of_their_own),
-        TEST(statistics_can_only_be_cleared),
-        TEST(statistics_are_sampled_for_trackers),
-        TEST(clients_of_statistics_are_seen_soon),
-        TEST(requests_cut_off_are_invalid),
-        TEST(a_value_longer_than_its_request_is_invalid),
-        TEST(handles_have_an_end),
-    };
-
-    return cmocka_run_group_tests_name("cmap_service", tests, NULL, NULL);
 }

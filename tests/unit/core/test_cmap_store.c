@@ -35,6 +35,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static enum cs_error set(const char *name, enum cmap_type type, const void *bytes, size_t size)
 {
     return cmap_client_set(&store, name, (struct cmap_value){type, size, bytes}, &changes);
@@ -57,12 +59,11 @@ static void expect(const char *name, enum cmap_type type, const void *bytes, siz
 
 /* ---- values ---- */
 
-static void test_every_type_with_every_size(void **state)
+TEST(test_every_type_with_every_size)
 {
     static const size_t expected[] = {0, 1, 1, 2, 2, 4, 4, 8, 8, 4, 8};
     static char bytes[CMAP_VALUE_MAX + 2];
 
-    (void)state;
     memset(bytes, 'x', sizeof(bytes));
     for (int type = -1; type <= 20; type++)
         for (size_t size = 0; size <= CMAP_VALUE_MAX + 1; size += size < 20 ? 1 : size < 16000 ? 1000 : 1) {
@@ -76,9 +77,8 @@ static void test_every_type_with_every_size(void **state)
         }
 }
 
-static void test_text(void **state)
+TEST(test_text)
 {
-    (void)state;
     assert_int_equal(set("key", CMAP_TEXT, NULL, 0), CS_ERROR_OK);
     expect("key", CMAP_TEXT, "", 1);
     assert_int_equal(set("key", CMAP_TEXT, "", 1), CS_ERROR_OK);
@@ -99,11 +99,10 @@ static void test_text(void **state)
     assert_null(cmap_store_text(&store, "bin"));
 }
 
-static void test_get_with_little_room(void **state)
+TEST(test_get_with_little_room)
 {
     struct cmap_value value;
 
-    (void)state;
     assert_int_equal(cmap_client_get(&store, "key", 0, &value), CS_ERROR_NOT_EXIST);
     for (int type = 1; type <= 12; type++) {
         size_t size = type < 11 ? cmap_type_size((enum cmap_type)type) : 5;
@@ -124,14 +123,13 @@ static uint64_t narrow(uint64_t number, size_t size)
     return size == 8 ? number : number & (((uint64_t)1 << (size * 8)) - 1);
 }
 
-static void test_adjust_of_every_type(void **state)
+TEST(test_adjust_of_every_type)
 {
     static const int32_t steps[] = {1, -1, 0, 2, INT32_MAX, INT32_MIN, 300, -70000};
     static const uint64_t starts[] = {0,     1,         127,        128,       255,       32767,
                                       65535, INT32_MAX, UINT32_MAX, INT64_MAX, UINT64_MAX};
     struct cmap_value value;
 
-    (void)state;
     assert_int_equal(cmap_client_adjust(&store, "key", 1, &changes), CS_ERROR_NOT_EXIST);
     for (int t = CMAP_I8; t <= CMAP_U64; t++)
         for (size_t s = 0; s < ARRAY_COUNT(starts); s++)
@@ -152,9 +150,8 @@ static void test_adjust_of_every_type(void **state)
     }
 }
 
-static void test_signs(void **state)
+TEST(test_signs)
 {
-    (void)state;
     for (int t = CMAP_I8; t <= CMAP_U64; t++) {
         struct cmap_value value = CMAP_INTEGER((enum cmap_type)t, UINT64_MAX);
         bool has_sign = t % 2 == 1 || t == CMAP_U64; /* 64 bits wide there is no room for another answer */
@@ -162,11 +159,10 @@ static void test_signs(void **state)
     }
 }
 
-static void test_numbers_of_another_type_are_absent(void **state)
+TEST(test_numbers_of_another_type_are_absent)
 {
     uint64_t number = 77;
 
-    (void)state;
     assert_int_equal(cmap_store_set_number(&store, "key", CMAP_U32, 5, NULL), CS_ERROR_OK);
     assert_false(cmap_store_number(&store, "key", CMAP_I32, &number));
     assert_false(cmap_store_number(&store, "no.key", CMAP_U32, &number));
@@ -176,11 +172,10 @@ static void test_numbers_of_another_type_are_absent(void **state)
     assert_null(cmap_store_text(&store, "key"));
 }
 
-static void test_every_type_becomes_every_other(void **state)
+TEST(test_every_type_becomes_every_other)
 {
     uint64_t handle;
 
-    (void)state;
     assert_int_equal(cmap_tracker_add(&store, &one, "key", CMAP_ON_MODIFY, 9, &handle), CS_ERROR_OK);
     for (int from = 1; from <= 12; from++)
         for (int to = 1; to <= 12; to++) {
@@ -205,11 +200,10 @@ static void test_every_type_becomes_every_other(void **state)
 
 /* ---- names ---- */
 
-static void test_names(void **state)
+TEST(test_names)
 {
     char name[300];
 
-    (void)state;
     memset(name, 'n', sizeof(name));
     for (size_t length = 0; length < 299; length++) {
         name[length] = '\0';
@@ -229,7 +223,7 @@ static void test_names(void **state)
     assert_int_equal(cmap_client_adjust(&store, "a b", 1, &changes), CS_ERROR_NOT_EXIST);
 }
 
-static void test_read_only(void **state)
+TEST(test_read_only)
 {
     static const char *const always[] = {"internal_configuration.service.0.name",
                                          "runtime.services.cfg.0.tx",
@@ -277,7 +271,6 @@ static void test_read_only(void **state)
                                         "quorum.device.votes",
                                         "totem.interface.0.ttl"};
 
-    (void)state;
     for (int votequorum = 0; votequorum < 2; votequorum++) {
         store.votequorum_runs = votequorum;
         for (size_t i = 0; i < ARRAY_COUNT(always); i++) {
@@ -308,11 +301,10 @@ static void expect_next(uint64_t handle, const char *name)
         assert_string_equal(next, name);
 }
 
-static void test_iteration_by_prefix_in_byte_order(void **state)
+TEST(test_iteration_by_prefix_in_byte_order)
 {
     uint64_t all, ord, ord_dot, none;
 
-    (void)state;
     set_text("ord.x", "");
     set_text("ord", "");
     set_text("order", "");
@@ -342,12 +334,11 @@ static void test_iteration_by_prefix_in_byte_order(void **state)
     expect_next(all, "ord.10");
 }
 
-static void test_iteration_while_keys_come_and_go(void **state)
+TEST(test_iteration_while_keys_come_and_go)
 {
     uint64_t handle;
     char name[16];
 
-    (void)state;
     for (int i = 0; i < 10; i++) {
         snprintf(name, sizeof(name), "key.%d", i);
         set_text(name, "");
@@ -367,13 +358,12 @@ static void test_iteration_while_keys_come_and_go(void **state)
     expect_next(handle, NULL);
 }
 
-static void test_handles_are_the_clients_own(void **state)
+TEST(test_handles_are_the_clients_own)
 {
     struct cmap_value value;
     const char *name;
     uint64_t iterator, tracker, cookie;
 
-    (void)state;
     assert_int_equal(cmap_iterator_add(&store, &one, "", &iterator), CS_ERROR_OK);
     assert_int_equal(cmap_tracker_add(&store, &one, "key", CMAP_ON_ADD, 7, &tracker), CS_ERROR_OK);
     assert_int_equal(cmap_iterator_next(&store, &other, iterator, &name, &value), CS_ERROR_BAD_HANDLE);
@@ -396,7 +386,7 @@ static void test_handles_are_the_clients_own(void **state)
 
 /* ---- tracking ---- */
 
-static void test_every_combination_of_bits(void **state)
+TEST(test_every_combination_of_bits)
 {
     static const char *const tracked[] = {"", "key", "key.a", "key.a.b", "key.b"};
     struct {
@@ -404,7 +394,6 @@ static void test_every_combination_of_bits(void **state)
         uint32_t bits;
     } trackers[5 * 16];
 
-    (void)state;
     for (uint32_t i = 0; i < 5 * 16; i++) {
         uint64_t handle;
         trackers[i].name = tracked[i / 16];
@@ -456,11 +445,10 @@ static void track(const char *name, uint32_t bits, uint64_t cookie)
     assert_int_equal(cmap_tracker_add(&store, &one, name, bits, cookie, &handle), CS_ERROR_OK);
 }
 
-static void test_order_of_notices(void **state)
+TEST(test_order_of_notices)
 {
     const uint32_t all = CMAP_ON_ADD | CMAP_ON_MODIFY | CMAP_ON_DELETE;
 
-    (void)state;
     track("", all | CMAP_ON_PREFIX, 5);
     track("key", all | CMAP_ON_PREFIX, 4);
     track("key.a", all | CMAP_ON_PREFIX, 2);
@@ -479,11 +467,10 @@ static void test_order_of_notices(void **state)
     assert_int_equal(changes.notices[6].change_index, 1);
 }
 
-static void test_what_is_no_change(void **state)
+TEST(test_what_is_no_change)
 {
     uint64_t handle, cookie;
 
-    (void)state;
     set_text("key", "x");
     assert_int_equal(changes.count, 0);
     track("key", CMAP_ON_MODIFY | CMAP_ON_DELETE, 1);
@@ -506,11 +493,10 @@ static void test_what_is_no_change(void **state)
 
 /* ---- limits ---- */
 
-static void test_limit_of_keys(void **state)
+TEST(test_limit_of_keys)
 {
     char name[32];
 
-    (void)state;
     for (int i = 0; i < CMAP_KEYS_MAX; i++) {
         snprintf(name, sizeof(name), "key.%d", i);
         assert_int_equal(set(name, CMAP_U8, "x", 1), CS_ERROR_OK);
@@ -521,13 +507,12 @@ static void test_limit_of_keys(void **state)
     assert_int_equal(set("one.more", CMAP_U8, "x", 1), CS_ERROR_OK);
 }
 
-static void test_limit_of_bytes(void **state)
+TEST(test_limit_of_bytes)
 {
     static char bytes[CMAP_VALUE_MAX];
     char name[32];
     int count = 0;
 
-    (void)state;
     for (;; count++) {
         enum cs_error error;
         snprintf(name, sizeof(name), "key.%d", count);
@@ -542,11 +527,10 @@ static void test_limit_of_bytes(void **state)
     assert_int_equal(set("key.x", CMAP_BINARY, bytes, sizeof(bytes) / 2), CS_ERROR_OK);
 }
 
-static void test_limit_of_handles(void **state)
+TEST(test_limit_of_handles)
 {
     uint64_t handle, cookie;
 
-    (void)state;
     for (int i = 0; i < CMAP_HANDLES_PER_CLIENT_MAX; i++)
         if (i % 2)
             assert_int_equal(cmap_iterator_add(&store, &one, "", &handle), CS_ERROR_OK);
@@ -557,32 +541,4 @@ static void test_limit_of_handles(void **state)
     assert_int_equal(cmap_iterator_add(&store, &other, "", &cookie), CS_ERROR_OK);
     assert_int_equal(cmap_iterator_remove(&store, &one, handle), CS_ERROR_OK);
     assert_int_equal(cmap_tracker_add(&store, &one, "", 15, 0, &cookie), CS_ERROR_OK);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(test_every_type_with_every_size),
-        TEST(test_text),
-        TEST(test_get_with_little_room),
-        TEST(test_adjust_of_every_type),
-        TEST(test_signs),
-        TEST(test_numbers_of_another_type_are_absent),
-        TEST(test_every_type_becomes_every_other),
-        TEST(test_names),
-        TEST(test_read_only),
-        TEST(test_iteration_by_prefix_in_byte_order),
-        TEST(test_iteration_while_keys_come_and_go),
-        TEST(test_handles_are_the_clients_own),
-        TEST(test_every_combination_of_bits),
-        TEST(test_order_of_notices),
-        TEST(test_what_is_no_change),
-        TEST(test_limit_of_keys),
-        TEST(test_limit_of_bytes),
-        TEST(test_limit_of_handles),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,6 +60,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static enum q_err reload(const char *text)
 {
     enum q_err err;
@@ -102,19 +104,17 @@ static uint64_t live_u32(const char *key)
     return number;
 }
 
-static void test_the_same_again_is_no_change(void **state)
+TEST(test_the_same_again_is_no_change)
 {
     uint64_t handle;
 
-    (void)state;
     assert_int_equal(cmap_tracker_add(&live, &client, "", 15, 0, &handle), CS_ERROR_OK);
     load_good(conf("", ONE, TWO, ""), 0);
     assert_int_equal(changes.count, 0);
 }
 
-static void test_timers(void **state)
+TEST(test_timers)
 {
-    (void)state;
     load_good(conf("token: 2000\njoin: 60\n", ONE, TWO, ""), 0);
     assert_int_equal(live_u32("totem.token"), 2000);
     assert_int_equal(live_u32("runtime.config.totem.consensus"), 2400);
@@ -123,13 +123,12 @@ static void test_timers(void **state)
     assert_int_equal(live_u32("totem.token"), 2000);
 }
 
-static void test_fixed_keys_keep_their_value(void **state)
+TEST(test_fixed_keys_keep_their_value)
 {
     static const char *const changed[] = {"transport: udpu\n", "ip_version: ipv4\n", "threads: 3\n",
                                           "netmtu: 1200\n",    "rrp_mode: x\n",      "version: 3\n",
                                           "cluster_name: x\n"};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(changed); i++) {
         load_good(conf(changed[i], ONE, TWO, ""), 1);
         assert_non_null(strstr(next.report.items[0].text, "keeps its previous value at a reload"));
@@ -144,7 +143,7 @@ static void test_fixed_keys_keep_their_value(void **state)
     assert_string_equal(live_text("quorum.provider"), "corosync_votequorum");
 }
 
-static void test_a_fixed_key_that_vanishes_stays(void **state)
+TEST(test_a_fixed_key_that_vanishes_stays)
 {
     tear_down(state);
     start(conf("transport: udpu\n", ONE, TWO, ""));
@@ -153,9 +152,8 @@ static void test_a_fixed_key_that_vanishes_stays(void **state)
     assert_string_equal(live_text("totem.transport"), "udpu");
 }
 
-static void test_nodes_come_and_go(void **state)
+TEST(test_nodes_come_and_go)
 {
-    (void)state;
     load_good(conf("", ONE, TWO "}\nnode {\nnodeid: 7\nname: n7\nring0_addr: n7\n", ""), 0);
     assert_int_equal(live_u32("runtime.config.totem.token"), 3650);
     load_good(conf("", ONE, "ring0_addr: 10.4.0.2\nnodeid: 4\n", ""), 0);
@@ -164,9 +162,8 @@ static void test_nodes_come_and_go(void **state)
     load_good(conf("", ONE, TWO "quorum_votes: 3\n", ""), 0);
 }
 
-static void test_what_is_refused(void **state)
+TEST(test_what_is_refused)
 {
-    (void)state;
     load_bad(conf("", ONE, "ring0_addr: 10.4.0.3\n", ""),
              "a reload cannot change nodelist.node.1.ring0_addr from 10.4.0.2 to 10.4.0.3");
     load_bad(conf("", "ring0_addr: 10.5.0.1\n", TWO, ""), "ring0_addr from 10.4.0.1 to 10.5.0.1");
@@ -184,9 +181,8 @@ static void test_what_is_refused(void **state)
 }
 
 /* What a start refuses. */
-static void test_contradictions_about_quorum_are_refused(void **state)
+TEST(test_contradictions_about_quorum_are_refused)
 {
-    (void)state;
     load_bad(conf("", ONE, TWO, "quorum {\ntwo_node: 1\ndevice {\nmodel: net\nvotes: 1\n}\n}\n"),
              "quorum.two_node is on, which conflicts");
     assert_non_null(strstr(conf_report_first_error(&next.report)->advice, "remove two_node"));
@@ -201,9 +197,8 @@ static void test_contradictions_about_quorum_are_refused(void **state)
              "quorum.auto_tie_breaker is on, which conflicts");
 }
 
-static void test_udp_groups(void **state)
+TEST(test_udp_groups)
 {
-    (void)state;
     tear_down(state);
     start(conf("transport: udp\n", ONE, TWO, ""));
     load_good(conf("transport: udp\n", ONE, TWO, ""), 0);
@@ -215,9 +210,8 @@ static void test_udp_groups(void **state)
              "cannot change totem.interface.0.mcastaddr");
 }
 
-static void test_links(void **state)
+TEST(test_links)
 {
-    (void)state;
     load_good(conf("interface {\nlinknumber: 1\nknet_ping_timeout: 99\n}\n", ONE "ring1_addr: 10.5.0.1\n",
                    TWO "ring1_addr: 10.5.0.2\n", ""),
               0);
@@ -231,11 +225,10 @@ static void test_links(void **state)
     assert_string_equal(live_text("totem.interface.1.bindnetaddr"), "");
 }
 
-static void test_what_waits_for_the_next_start(void **state)
+TEST(test_what_waits_for_the_next_start)
 {
     struct votequorum_config quorum;
 
-    (void)state;
     load_good(conf("link_mode: active\n", ONE, TWO,
                    "quorum {\nwait_for_all: 1\nlast_man_standing: 1\nlast_man_standing_window: "
                    "7\nauto_tie_breaker: 1\n"
@@ -248,9 +241,8 @@ static void test_what_waits_for_the_next_start(void **state)
     assert_int_equal(quorum.last_man_standing_window_ms, 10000);
 }
 
-static void test_crypto_logging_quorum(void **state)
+TEST(test_crypto_logging_quorum)
 {
-    (void)state;
     load_good(conf("crypto_hash: sha256\nkeyfile: /key128\n", ONE, TWO, ""), 0);
     load_bad(conf("crypto_hash: sha256\nkeyfile: /missing\n", ONE, TWO, ""), "No such file");
     load_good(conf("", ONE, TWO, "logging {\ndebug: on\n}\n"), 0);
@@ -259,11 +251,10 @@ static void test_crypto_logging_quorum(void **state)
     load_good(conf("", ONE, TWO, "quorum {\ndevice {\nmodel: net\nvotes: 1\n}\n}\n"), 0);
 }
 
-static void test_order_and_kind_of_changes(void **state)
+TEST(test_order_and_kind_of_changes)
 {
     uint64_t handle;
 
-    (void)state;
     assert_int_equal(cmap_store_set_text(&live, "totem.own", "set by a client", NULL), CS_ERROR_OK);
     assert_int_equal(cmap_store_set_text(&live, "own.key", "set by a client", NULL), CS_ERROR_OK);
     assert_int_equal(cmap_tracker_add(&live, &client, "", 15, 0, &handle), CS_ERROR_OK);
@@ -285,26 +276,4 @@ static void test_order_and_kind_of_changes(void **state)
     assert_int_equal(changes.items[2].event, CMAP_ON_DELETE);
     assert_int_equal(changes.items[3].event, CMAP_ON_MODIFY);
     assert_string_equal(live_text("own.key"), "set by a client");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(test_the_same_again_is_no_change),
-        TEST(test_timers),
-        TEST(test_fixed_keys_keep_their_value),
-        TEST(test_a_fixed_key_that_vanishes_stays),
-        TEST(test_nodes_come_and_go),
-        TEST(test_what_is_refused),
-        TEST(test_contradictions_about_quorum_are_refused),
-        TEST(test_udp_groups),
-        TEST(test_links),
-        TEST(test_what_waits_for_the_next_start),
-        TEST(test_crypto_logging_quorum),
-        TEST(test_order_and_kind_of_changes),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

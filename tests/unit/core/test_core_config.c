@@ -30,6 +30,8 @@ static int set_up(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static enum q_err load(const char *text)
 {
     config_host_loaded_fini(&loaded);
@@ -68,7 +70,7 @@ static void expect_number(const char *key, enum cmap_type type, uint64_t expecte
 
 /* ---- grammar ---- */
 
-static void test_sections_are_always_balanced(void **state)
+TEST(test_sections_are_always_balanced)
 {
     static const char *const texts[] = {"a {\n",
                                         "a {\nb {\nc: d",
@@ -82,7 +84,6 @@ static void test_sections_are_always_balanced(void **state)
                                         "a {\nb }\n",
                                         ""};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         struct conf_reader reader;
         enum conf_event event;
@@ -97,9 +98,8 @@ static void test_sections_are_always_balanced(void **state)
     }
 }
 
-static void test_every_error_is_told_with_its_line(void **state)
+TEST(test_every_error_is_told_with_its_line)
 {
-    (void)state;
     assert_int_equal(
         load("totem {\nversion: x\nfoo\ntoken: 12 ms\nip_version: 4\n}\nuidgid {\nuid: nobody\n}\n}\n"),
         Q_ERR_INVALID);
@@ -114,19 +114,17 @@ static void test_every_error_is_told_with_its_line(void **state)
     assert_int_equal(conf_report_exit_status(&loaded.report), 8);
 }
 
-static void test_a_key_without_its_colon_does_not_show_its_value(void **state)
+TEST(test_a_key_without_its_colon_does_not_show_its_value)
 {
-    (void)state;
     load_bad("totem {\nkey secret:rest\n}\n", "\"totem.key...\" cannot be the name of a key");
     load_bad("totem {\nkey=secret:rest\n}\n", "\"totem.key...\" cannot be the name of a key");
     assert_null(strstr(finding(0), "secret"));
 }
 
-static void test_too_many_findings_are_counted(void **state)
+TEST(test_too_many_findings_are_counted)
 {
     char text[4000] = "";
 
-    (void)state;
     for (int i = 0; i < 150; i++)
         strcat(text, "x\n");
     assert_int_equal(load(text), Q_ERR_INVALID);
@@ -135,11 +133,10 @@ static void test_too_many_findings_are_counted(void **state)
     assert_int_equal(loaded.report.left_out, 50);
 }
 
-static void test_a_section_may_not_hold_too_many_keys(void **state)
+TEST(test_a_section_may_not_hold_too_many_keys)
 {
     static char text[20000];
 
-    (void)state;
     strcpy(text, "logging {\nlogger_subsys {\nsubsys: CPG\n");
     for (int i = 0; i < 1025; i++)
         strcat(text, "debug: on\n");
@@ -149,18 +146,16 @@ static void test_a_section_may_not_hold_too_many_keys(void **state)
     assert_string_equal(cmap_store_text(&loaded.map.keys, "logging.logger_subsys.CFG.subsys"), "CFG");
 }
 
-static void test_what_is_inside_of_an_unusable_section_is_left_alone(void **state)
+TEST(test_what_is_inside_of_an_unusable_section_is_left_alone)
 {
-    (void)state;
     assert_int_equal(load("{\ntoken: x\na {\nb }\n}\nown {\nkey: 1\n}\n"), Q_ERR_INVALID);
     assert_int_equal(loaded.report.error_count, 2); /* the name, and "b }", which is taken for the end of a */
     assert_string_equal(cmap_store_text(&loaded.map.keys, "own.key"), "1");
     assert_null(cmap_store_text(&loaded.map.keys, "token"));
 }
 
-static void test_a_checked_value_names_its_place(void **state)
+TEST(test_a_checked_value_names_its_place)
 {
-    (void)state;
     load_bad("totem {\nversion: 2\ntoken: 5\n}\n" NODES,
              "/etc/conf:3: totem.token is only 5 ms; set it to 30 or more, or leave it out");
     load_good("totem {\nversion: 2\ncrypto_hash: sha256\nkeyfile: /key128\n}\n" NODES);
@@ -177,11 +172,10 @@ static void test_a_checked_value_names_its_place(void **state)
     assert_int_equal(loaded.report.error_count, 3);
 }
 
-static void test_where_keys_come_from(void **state)
+TEST(test_where_keys_come_from)
 {
     struct conf_place place;
 
-    (void)state;
     load_good("totem {\nversion: 2\ntoken: 1000\ntoken: 2000\ninterface {\nknet_pong_count: 3\n}\n}\n" NODES);
     place = conf_map_place(&loaded.map, "totem.token");
     assert_string_equal(place.file, "/etc/conf");
@@ -193,9 +187,8 @@ static void test_where_keys_come_from(void **state)
 
 /* ---- facts ---- */
 
-static void test_nothing_is_resolved_that_need_not_be(void **state)
+TEST(test_nothing_is_resolved_that_need_not_be)
 {
-    (void)state;
     load_good("totem {\nversion: 2\n}\n" NODES);
     assert_int_equal(loaded.rounds, 1);
     /* neither named n1 nor 10.4.0.1: by what its name resolves to, after the host's own addresses were asked
@@ -208,7 +201,7 @@ static void test_nothing_is_resolved_that_need_not_be(void **state)
     assert_int_equal(loaded.config.nodes[1].id, 0x0a040007);
 }
 
-static void test_which_node_is_this_one(void **state)
+TEST(test_which_node_is_this_one)
 {
     static const struct {
         const char *nodes;
@@ -221,7 +214,6 @@ static void test_which_node_is_this_one(void **state)
         {NODE_2 "node {\nring0_addr: fd04:0::1\nnodeid: 3\n}\n", 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         char text[1024];
         snprintf(text, sizeof(text), "totem {\nversion: 2\n%s}\nnodelist {\n%s}\n",
@@ -238,12 +230,11 @@ static void test_which_node_is_this_one(void **state)
 
 /* ---- values ---- */
 
-static void test_defaults(void **state)
+TEST(test_defaults)
 {
     const struct core_config *c = &loaded.config;
     const struct totem_settings *t = &loaded.config.totem;
 
-    (void)state;
     load_good("totem {\nversion: 2\n}\n" NODES);
     assert_int_equal(c->transport, CORE_TRANSPORT_KNET);
     assert_int_equal(c->ip_version, CORE_IPV6_4);
@@ -284,11 +275,10 @@ static void test_defaults(void **state)
     assert_string_equal(c->system.state_dir, "/var/lib/corosync");
 }
 
-static void test_token_grows_with_the_nodes(void **state)
+TEST(test_token_grows_with_the_nodes)
 {
     char text[4096] = "totem {\nversion: 2\n}\nnodelist {\n" NODE_1;
 
-    (void)state;
     for (unsigned nodes = 2; nodes < 12; nodes++) {
         char node[128], whole[4200];
         snprintf(node, sizeof(node), "node {\nring0_addr: 10.4.0.%u\nnodeid: %u\n}\n", nodes, nodes);
@@ -300,11 +290,10 @@ static void test_token_grows_with_the_nodes(void **state)
     }
 }
 
-static void test_subsystems_take_over_what_they_do_not_set(void **state)
+TEST(test_subsystems_take_over_what_they_do_not_set)
 {
     const struct core_logging *logging = &loaded.config.logging;
 
-    (void)state;
     load_good("totem {\nversion: 2\n}\nlogging {\nto_syslog: no\nsyslog_priority: error\ndebug: "
               "on\nlogger_subsys {\n"
               "subsys: CPG\ndebug: trace\nsyslog_facility: local7\n}\n}\n" NODES);
@@ -318,11 +307,10 @@ static void test_subsystems_take_over_what_they_do_not_set(void **state)
     assert_int_equal(logging->targets[0].syslog_facility, 3);
 }
 
-static void test_quorum(void **state)
+TEST(test_quorum)
 {
     struct votequorum_config quorum;
 
-    (void)state;
     load_good("totem {\nversion: 2\n}\nquorum {\ntwo_node: 1\nwait_for_all: 0\ndevice {\nmodel: net\nvotes: "
               "1\n}\n}\n" NODES);
     votequorum_config_read(&quorum, &loaded.map.keys);
@@ -333,16 +321,14 @@ static void test_quorum(void **state)
     assert_int_equal(quorum.device_sync_timeout_ms, 30000);
 }
 
-static void test_default_netmtu_of_knet(void **state)
+TEST(test_default_netmtu_of_knet)
 {
-    (void)state;
     load_good("totem {\nversion: 2\ncrypto_hash: sha256\nkeyfile: /key256\n}\n" NODES);
     assert_int_equal(loaded.config.totem.netmtu, 4096);
 }
 
-static void test_keys_that_are_derived(void **state)
+TEST(test_keys_that_are_derived)
 {
-    (void)state;
     load_good("totem {\nversion: 2\ntransport: udp\ncluster_name: sp4\n}\nnodelist {\nnode {\nring0_addr: "
               "10.4.0.2\n}\n"
               "node {\nring0_addr: 10.4.0.1\n}\n}\n");
@@ -356,11 +342,10 @@ static void test_keys_that_are_derived(void **state)
     expect_number("runtime.config.totem.token", CMAP_U32, 4300);
 }
 
-static void test_more_nodes_than_a_message_can_name(void **state)
+TEST(test_more_nodes_than_a_message_can_name)
 {
     static char text[40000];
 
-    (void)state;
     for (unsigned nodes = CORE_NODES_MAX; nodes <= CORE_NODES_MAX + 1; nodes++) {
         size_t length = (size_t)snprintf(text, sizeof(text), "totem {\nversion: 2\n}\nnodelist {\n" NODE_1);
         for (unsigned i = 2; i <= nodes; i++)
@@ -375,7 +360,7 @@ static void test_more_nodes_than_a_message_can_name(void **state)
 }
 
 /* What the upstream daemon published for these keys, set one after the other with corosync-cmapctl. */
-static void test_derived_timers(void **state)
+TEST(test_derived_timers)
 {
     static const struct {
         uint32_t token, retransmits, retransmit, expected_retransmit, expected_hold, expected_consensus;
@@ -398,7 +383,6 @@ static void test_derived_timers(void **state)
         {3000, 0, 99, 99, 69, 3600},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct totem_settings s = {0};
         struct cmap_store *keys = &loaded.map.keys;
@@ -414,7 +398,7 @@ static void test_derived_timers(void **state)
     }
 }
 
-static void test_values_below_their_minimum(void **state)
+TEST(test_values_below_their_minimum)
 {
     static const struct {
         const char *lines, *sentence;
@@ -431,7 +415,6 @@ static void test_values_below_their_minimum(void **state)
     };
     char text[512];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         snprintf(text, sizeof(text), "totem {\nversion: 2\n%s\n}\n" NODES, cases[i].lines);
         load_bad(text, cases[i].sentence);
@@ -441,13 +424,12 @@ static void test_values_below_their_minimum(void **state)
     assert_non_null(strstr(finding(0), "totem.netmtu cannot be 100; use 512 to 65536"));
 }
 
-static void test_keys_that_clients_change(void **state)
+TEST(test_keys_that_clients_change)
 {
     struct totem_settings settings;
     struct cmap_store *keys = &loaded.map.keys;
     struct conf_report *report = &loaded.report;
 
-    (void)state;
     load_good("totem {\nversion: 2\n}\n" NODES);
     settings = loaded.config.totem;
     cmap_store_set_number(keys, "totem.token", CMAP_U32, 2000, NULL);
@@ -466,11 +448,10 @@ static void test_keys_that_clients_change(void **state)
     assert_int_equal(settings.token_ms, 4300);
 }
 
-static void test_what_only_a_start_looks_at(void **state)
+TEST(test_what_only_a_start_looks_at)
 {
     int32_t number;
 
-    (void)state;
     load_good("totem {\nversion: 2\n}\nquorum {\nprovider: corosync_votequorum\ntwo_node: 1\ndevice "
               "{\nmodel: net\n}\n"
               "}\nsystem {\npriority: x\n}\n" NODES);
@@ -493,9 +474,8 @@ static void test_what_only_a_start_looks_at(void **state)
     assert_false(config_priority_number("max", &number));
 }
 
-static void test_names_without_answer_may_be_asked_for_again(void **state)
+TEST(test_names_without_answer_may_be_asked_for_again)
 {
-    (void)state;
     assert_int_equal(load("totem {\nversion: 2\n}\nnodelist {\nnode {\nring0_addr: n1\nnodeid: 1\n}\n"
                           "node {\nring0_addr: silent2\nnodeid: 2\n}\n}\n"),
                      Q_ERR_INVALID);
@@ -511,7 +491,7 @@ static void test_names_without_answer_may_be_asked_for_again(void **state)
     assert_int_equal(loaded.report.transient_count, 1);
 }
 
-static void test_dscp(void **state)
+TEST(test_dscp)
 {
     static const struct {
         const char *text;
@@ -519,7 +499,6 @@ static void test_dscp(void **state)
     } cases[] = {{"0", 0},     {"63", 63},   {"64", -1},   {"cs0", 0}, {"cs7", 56}, {"cs8", -1}, {"af11", 10},
                  {"af43", 38}, {"af44", -1}, {"af51", -1}, {"ef", 46}, {"EF", -1},  {"ef1", -1}, {"-1", -1}};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         char text[256];
 
@@ -532,9 +511,8 @@ static void test_dscp(void **state)
     }
 }
 
-static void test_loopback_beside_other_addresses(void **state)
+TEST(test_loopback_beside_other_addresses)
 {
-    (void)state;
     load_good("totem {\nversion: 2\n}\nnodelist {\nnode {\nname: n1\nring0_addr: 127.0.1.1\nnodeid: 1\n}\n"
               "node {\nname: n2\nring0_addr: n2\nnodeid: 2\n}\n}\n");
     assert_int_equal(loaded.report.count, 1);
@@ -545,38 +523,4 @@ static void test_loopback_beside_other_addresses(void **state)
     load_good("totem {\nversion: 2\n}\nnodelist {\nnode {\nname: n1\nring0_addr: 127.0.0.1\nnodeid: 1\n}\n"
               "node {\nname: n2\nring0_addr: 127.0.0.2\nnodeid: 2\n}\n}\n");
     assert_int_equal(loaded.report.count, 0);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(test_sections_are_always_balanced),
-        TEST(test_every_error_is_told_with_its_line),
-        TEST(test_a_key_without_its_colon_does_not_show_its_value),
-        TEST(test_too_many_findings_are_counted),
-        TEST(test_a_section_may_not_hold_too_many_keys),
-        TEST(test_what_is_inside_of_an_unusable_section_is_left_alone),
-        TEST(test_a_checked_value_names_its_place),
-        TEST(test_where_keys_come_from),
-        TEST(test_names_without_answer_may_be_asked_for_again),
-        TEST(test_dscp),
-        TEST(test_loopback_beside_other_addresses),
-        TEST(test_nothing_is_resolved_that_need_not_be),
-        TEST(test_which_node_is_this_one),
-        TEST(test_defaults),
-        TEST(test_token_grows_with_the_nodes),
-        TEST(test_subsystems_take_over_what_they_do_not_set),
-        TEST(test_quorum),
-        TEST(test_keys_that_are_derived),
-        TEST(test_default_netmtu_of_knet),
-        TEST(test_more_nodes_than_a_message_can_name),
-        TEST(test_derived_timers),
-        TEST(test_values_below_their_minimum),
-        TEST(test_keys_that_clients_change),
-        TEST(test_what_only_a_start_looks_at),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,9 +55,11 @@ static int remove_directory(void **state)
     return rmdir(directory);
 }
 
+FIXTURE(make_directory, remove_directory);
+
 /* ---- the writer ---- */
 
-static void a_pipe_that_nobody_reads_holds_nobody(void **state)
+TEST_WITH(a_pipe_that_nobody_reads_holds_nobody, NULL, NULL)
 {
     static const char line[] = "0123456789012345678901234567890123456789012345678901234567890123456789\n";
     const size_t count = 2 * LOG_WRITER_MAX / sizeof(line);
@@ -66,7 +68,6 @@ static void a_pipe_that_nobody_reads_holds_nobody(void **state)
     FILE *reader;
     int fds[2];
 
-    (void)state;
     assert_int_equal(pipe(fds), 0);
     log_writer_start();
     for (size_t i = 0; i < count; i++)
@@ -89,12 +90,11 @@ static void a_pipe_that_nobody_reads_holds_nobody(void **state)
     log_writer_stop();
 }
 
-static void all_is_written_before_the_end(void **state)
+TEST(all_is_written_before_the_end)
 {
     char path[128], line[32];
     int fd;
 
-    (void)state;
     path_of("a.log", path);
     fd = open(path, O_WRONLY | O_CREAT | O_APPEND, 0600);
     assert_true(fd >= 0);
@@ -136,11 +136,10 @@ static void open_log(void)
     assert_int_equal(logging_configure(&settings, &why), Q_OK);
 }
 
-static void lines_go_to_the_file_of_their_subsystem(void **state)
+TEST(lines_go_to_the_file_of_their_subsystem)
 {
     char expected[512], host[256];
 
-    (void)state;
     open_log();
     assert_true(log_enabled_for(LOGGING_TOTEM, LOG_INFO));
     assert_false(log_enabled_for(LOGGING_TOTEM, LOG_DEBUG));
@@ -158,11 +157,10 @@ static void lines_go_to_the_file_of_their_subsystem(void **state)
     assert_string_equal(text_of("b.log"), expected);
 }
 
-static void a_line_is_one_line_whatever_is_in_it(void **state)
+TEST(a_line_is_one_line_whatever_is_in_it)
 {
     const char *text;
 
-    (void)state;
     open_log();
     log_line_for(LOGGING_CFG, LOG_NOTICE, "%s", "killed\nNov 22 false line\x1b[31m");
     logging_close();
@@ -171,11 +169,10 @@ static void a_line_is_one_line_whatever_is_in_it(void **state)
     assert_ptr_equal(strchr(text, '\n'), text + strlen(text) - 1);
 }
 
-static void a_file_that_was_renamed_is_opened_again(void **state)
+TEST(a_file_that_was_renamed_is_opened_again)
 {
     char from[128], to[128];
 
-    (void)state;
     open_log();
     log_line_for(LOGGING_MAIN, LOG_NOTICE, "before");
     path_of("a.log", from);
@@ -189,37 +186,17 @@ static void a_file_that_was_renamed_is_opened_again(void **state)
     assert_non_null(strstr(text_of("a.log"), "after"));
 }
 
-static void a_file_that_cannot_be_leaves_all_as_it_was(void **state)
+TEST(a_file_that_cannot_be_leaves_all_as_it_was)
 {
     struct core_log_target target = {
         .to_logfile = true, .logfile = "/nowhere/x.log", .logfile_priority = LOG_INFO};
     struct core_logging settings = {.targets = &target, .target_count = 1};
     struct q_failure why;
 
-    (void)state;
     open_log();
     assert_int_equal(logging_configure(&settings, &why), Q_ERR_IO);
     assert_non_null(strstr(why.text, "/nowhere/x.log cannot be opened: No such file or directory"));
     log_line_for(LOGGING_MAIN, LOG_NOTICE, "goes on");
     logging_close();
     assert_non_null(strstr(text_of("a.log"), "goes on"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_pipe_that_nobody_reads_holds_nobody),
-        cmocka_unit_test_setup_teardown(all_is_written_before_the_end, make_directory, remove_directory),
-        cmocka_unit_test_setup_teardown(lines_go_to_the_file_of_their_subsystem, make_directory,
-                                        remove_directory),
-        cmocka_unit_test_setup_teardown(a_line_is_one_line_whatever_is_in_it, make_directory,
-                                        remove_directory),
-        cmocka_unit_test_setup_teardown(a_file_that_was_renamed_is_opened_again, make_directory,
-                                        remove_directory),
-        cmocka_unit_test_setup_teardown(a_file_that_cannot_be_leaves_all_as_it_was, make_directory,
-                                        remove_directory),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,9 +29,8 @@ static enum q_err parse(const char *line)
     return core_settings_parse(&settings, argc, argv);
 }
 
-static void defaults(void **state)
+TEST(defaults)
 {
-    (void)state;
     assert_int_equal(parse(""), Q_OK);
     assert_int_equal(settings.command, CORE_RUN);
     assert_false(settings.foreground);
@@ -39,9 +38,8 @@ static void defaults(void **state)
     assert_string_equal(settings.lock_file, Q_RUNDIR "/corosync.pid");
 }
 
-static void upstream_options_and_their_long_names(void **state)
+TEST(upstream_options_and_their_long_names)
 {
-    (void)state;
     assert_int_equal(parse("-f -c /a/b.conf -l /c/d.pid"), Q_OK);
     assert_true(settings.foreground);
     assert_string_equal(settings.config_file, "/a/b.conf");
@@ -61,27 +59,24 @@ static void upstream_options_and_their_long_names(void **state)
     assert_int_equal(settings.command, CORE_SHOW_HELP);
 }
 
-static void words_behind_options_are_ignored(void **state)
+TEST(words_behind_options_are_ignored)
 {
-    (void)state;
     assert_int_equal(parse("-t extra words"), Q_OK);
     assert_int_equal(settings.command, CORE_TEST);
 }
 
-static void what_the_upstream_daemon_refuses_is_refused(void **state)
+TEST(what_the_upstream_daemon_refuses_is_refused)
 {
     static const char *const lines[] = {"-p", "-r", "-P x", "-c", "--nothing"};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
         assert_int_equal(parse(lines[i]), Q_ERR_INVALID);
 }
 
-static void paths_become_absolute(void **state)
+TEST(paths_become_absolute)
 {
     char *directory = getcwd(NULL, 0), expected[4096];
 
-    (void)state;
     assert_non_null(directory);
     assert_int_equal(parse("-c some/file.conf -l file.pid"), Q_OK);
     snprintf(expected, sizeof(expected), "%s/some/file.conf", directory);
@@ -89,18 +84,4 @@ static void paths_become_absolute(void **state)
     snprintf(expected, sizeof(expected), "%s/file.pid", directory);
     assert_string_equal(settings.lock_file, expected);
     free(directory);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(defaults),
-        cmocka_unit_test(upstream_options_and_their_long_names),
-        cmocka_unit_test(words_behind_options_are_ignored),
-        cmocka_unit_test(what_the_upstream_daemon_refuses_is_refused),
-        cmocka_unit_test(paths_become_absolute),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,11 +19,10 @@ static struct cluster *two_nodes(void)
     return cluster;
 }
 
-static void joins_and_leaves_are_told_to_the_group_in_one_order(void **state)
+TEST(joins_and_leaves_are_told_to_the_group_in_one_order)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_connect(cluster, 1, 0, 10);
     cluster_connect(cluster, 2, 0, 20);
     cluster_connect(cluster, 2, 1, 21);
@@ -53,11 +52,10 @@ static void joins_and_leaves_are_told_to_the_group_in_one_order(void **state)
     cluster_free(cluster);
 }
 
-static void who_has_left_can_join_again(void **state)
+TEST(who_has_left_can_join_again)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_ask_leave(cluster, 1, 0);
     cluster_ask_join(cluster, 1, 0, "g", 0);
@@ -70,11 +68,10 @@ static void who_has_left_can_join_again(void **state)
     cluster_free(cluster);
 }
 
-static void requests_follow_the_state_of_the_connection(void **state)
+TEST(requests_follow_the_state_of_the_connection)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_connect(cluster, 1, 0, 10);
     cluster_ask_leave(cluster, 1, 0);
     cluster_fragment(cluster, 1, 0, 1, 1, "x");
@@ -101,11 +98,10 @@ static void requests_follow_the_state_of_the_connection(void **state)
     cluster_free(cluster);
 }
 
-static void a_process_is_in_a_group_once(void **state)
+TEST(a_process_is_in_a_group_once)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_connect(cluster, 1, 1, 10);
     cluster_ask_join(cluster, 1, 1, "g", 0);
@@ -132,12 +128,11 @@ static void a_process_is_in_a_group_once(void **state)
     cluster_free(cluster);
 }
 
-static void names_are_bytes(void **state)
+TEST(names_are_bytes)
 {
     struct cluster *cluster = two_nodes();
     uint8_t bytes[168] = {0};
 
-    (void)state;
     ipc_put_u32(bytes, 8, sizeof(bytes));
     ipc_put_u32(bytes, 16, 4); /* as Pacemaker does, with the terminator */
     memcpy(bytes + 24, "cib", 4);
@@ -161,11 +156,10 @@ static void names_are_bytes(void **state)
     cluster_free(cluster);
 }
 
-static void the_group_without_a_name_is_one_like_all_others(void **state)
+TEST(the_group_without_a_name_is_one_like_all_others)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "");
     cluster_join(cluster, 2, 0, 20, "");
     cluster_gone(cluster, 1, 0);
@@ -174,12 +168,11 @@ static void the_group_without_a_name_is_one_like_all_others(void **state)
     cluster_free(cluster);
 }
 
-static void messages_go_to_the_group_in_one_order(void **state)
+TEST(messages_go_to_the_group_in_one_order)
 {
     struct cluster *cluster = two_nodes();
     static const char said[] = "mcast 1:10 a\nmcast 2:20 x\nmcast 1:10 b\nmcast 2:20 \n";
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_join(cluster, 1, 1, 11, "g");
     cluster_join(cluster, 2, 0, 20, "g");
@@ -197,13 +190,12 @@ static void messages_go_to_the_group_in_one_order(void **state)
     cluster_free(cluster);
 }
 
-static void fragments_are_passed_on(void **state)
+TEST(fragments_are_passed_on)
 {
     struct cluster *cluster = two_nodes();
     static const char said[] =
         "piece 1:10 1 3/8 abc\npiece 1:10 2 3/8 def\nmcast 2:20 between\npiece 1:10 3 2/8 gh\n";
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_join(cluster, 2, 0, 20, "g");
     cluster_hush(cluster);
@@ -222,11 +214,10 @@ static void fragments_are_passed_on(void **state)
     cluster_free(cluster);
 }
 
-static void a_change_of_the_group_interrupts_fragments(void **state)
+TEST(a_change_of_the_group_interrupts_fragments)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_fragment(cluster, 1, 0, 1, 6, "ab");
     cluster_deliver(cluster);
@@ -254,11 +245,10 @@ static void a_change_of_the_group_interrupts_fragments(void **state)
     cluster_free(cluster);
 }
 
-static void who_joins_within_a_message_gets_none_of_it(void **state)
+TEST(who_joins_within_a_message_gets_none_of_it)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_fragment(cluster, 1, 0, 1, 4, "ab");
     cluster_deliver(cluster);
@@ -272,11 +262,10 @@ static void who_joins_within_a_message_gets_none_of_it(void **state)
     cluster_free(cluster);
 }
 
-static void fragments_must_fit(void **state)
+TEST(fragments_must_fit)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_fragment(cluster, 1, 0, 2, 4, "ab"); /* no first */
     cluster_fragment(cluster, 1, 0, 1, 1, "ab"); /* longer than the whole */
@@ -293,11 +282,10 @@ static void fragments_must_fit(void **state)
     cluster_free(cluster);
 }
 
-static void the_first_change_is_followed_by_the_ring_if_asked_for(void **state)
+TEST(the_first_change_is_followed_by_the_ring_if_asked_for)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_connect(cluster, 1, 1, 11);
     cluster_ask_join(cluster, 1, 1, "g", 1);
@@ -308,11 +296,10 @@ static void the_first_change_is_followed_by_the_ring_if_asked_for(void **state)
     cluster_free(cluster);
 }
 
-static void after_finalize_nothing_is_said(void **state)
+TEST(after_finalize_nothing_is_said)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_join(cluster, 2, 0, 20, "g");
     cluster_hush(cluster);
@@ -328,11 +315,10 @@ static void after_finalize_nothing_is_said(void **state)
     cluster_free(cluster);
 }
 
-static void iterations_are_snapshots(void **state)
+TEST(iterations_are_snapshots)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_join(cluster, 2, 0, 20, "b");
     cluster_join(cluster, 1, 0, 10, "b");
     cluster_join(cluster, 1, 1, 11, "a");
@@ -373,11 +359,10 @@ static void iterations_are_snapshots(void **state)
     cluster_free(cluster);
 }
 
-static void questions_are_answered(void **state)
+TEST(questions_are_answered)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     cluster_connect(cluster, 2, 0, 20);
     cluster_ask_header(cluster, 2, 0, 4);
     cluster_ask_members(cluster, 2, 0, "nobody");
@@ -385,7 +370,7 @@ static void questions_are_answered(void **state)
     cluster_free(cluster);
 }
 
-static void shared_buffers_are_refused_and_their_files_removed(void **state)
+TEST(shared_buffers_are_refused_and_their_files_removed)
 {
     struct cluster *cluster = two_nodes();
     static const char good[] = "/dev/shm/corosync_zerocopy-a1B2c3";
@@ -393,7 +378,6 @@ static void shared_buffers_are_refused_and_their_files_removed(void **state)
                                       "/etc/passwd", "/dev/shm/x"};
     uint8_t bytes[152] = {9};
 
-    (void)state;
     cluster_connect(cluster, 1, 0, 10);
     ipc_put_u32(bytes, 8, sizeof(bytes));
     memcpy(bytes + 24, good, sizeof(good));
@@ -416,7 +400,7 @@ static void shared_buffers_are_refused_and_their_files_removed(void **state)
     cluster_free(cluster);
 }
 
-static void requests_that_are_too_short_are_refused(void **state)
+TEST(requests_that_are_too_short_are_refused)
 {
     static const struct {
         uint32_t id, size, answer;
@@ -426,7 +410,6 @@ static void requests_that_are_too_short_are_refused(void **state)
     uint8_t bytes[256] = {0};
     char said[64];
 
-    (void)state;
     cluster_connect(cluster, 1, 0, 10);
     for (size_t i = 0; i < ARRAY_COUNT(short_ones); i++) {
         ipc_put_u32(bytes, 0, short_ones[i].id);
@@ -446,12 +429,11 @@ static void requests_that_are_too_short_are_refused(void **state)
     cluster_free(cluster);
 }
 
-static void messages_that_are_shorter_than_they_say_are_dropped(void **state)
+TEST(messages_that_are_shorter_than_they_say_are_dropped)
 {
     struct cluster *cluster = two_nodes();
     uint8_t bytes[64] = {2};
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     ipc_put_u32(bytes, 8, 44);
     ipc_put_u32(bytes, 32, 5);
@@ -471,13 +453,12 @@ static void messages_that_are_shorter_than_they_say_are_dropped(void **state)
     cluster_free(cluster);
 }
 
-static void the_largest_message_is_taken_and_a_larger_one_not(void **state)
+TEST(the_largest_message_is_taken_and_a_larger_one_not)
 {
     struct cluster *cluster = two_nodes();
     size_t size = 40 + CPG_PAYLOAD_MAX + 1;
     uint8_t *bytes = calloc(1, size);
 
-    (void)state;
     assert_non_null(bytes);
     cluster_join(cluster, 1, 0, 10, "g");
     bytes[0] = 2;
@@ -492,11 +473,10 @@ static void the_largest_message_is_taken_and_a_larger_one_not(void **state)
     cluster_free(cluster);
 }
 
-static void a_group_has_room_for_as_many_as_libraries_have(void **state)
+TEST(a_group_has_room_for_as_many_as_libraries_have)
 {
     struct cluster *cluster = two_nodes();
 
-    (void)state;
     for (uint32_t i = 0; i < 128; i++)
         cluster_join(cluster, 1, i, 100 + i, "g");
     cluster_connect(cluster, 2, 0, 20);
@@ -507,32 +487,4 @@ static void a_group_has_room_for_as_many_as_libraries_have(void **state)
     cluster_ask_join(cluster, 2, 0, "g", 0);
     SAID(cluster, 2, 0, "answer 0: 1\n");
     cluster_free(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(joins_and_leaves_are_told_to_the_group_in_one_order),
-        cmocka_unit_test(who_has_left_can_join_again),
-        cmocka_unit_test(requests_follow_the_state_of_the_connection),
-        cmocka_unit_test(a_process_is_in_a_group_once),
-        cmocka_unit_test(names_are_bytes),
-        cmocka_unit_test(the_group_without_a_name_is_one_like_all_others),
-        cmocka_unit_test(messages_go_to_the_group_in_one_order),
-        cmocka_unit_test(fragments_are_passed_on),
-        cmocka_unit_test(a_change_of_the_group_interrupts_fragments),
-        cmocka_unit_test(who_joins_within_a_message_gets_none_of_it),
-        cmocka_unit_test(fragments_must_fit),
-        cmocka_unit_test(the_first_change_is_followed_by_the_ring_if_asked_for),
-        cmocka_unit_test(after_finalize_nothing_is_said),
-        cmocka_unit_test(iterations_are_snapshots),
-        cmocka_unit_test(questions_are_answered),
-        cmocka_unit_test(shared_buffers_are_refused_and_their_files_removed),
-        cmocka_unit_test(requests_that_are_too_short_are_refused),
-        cmocka_unit_test(messages_that_are_shorter_than_they_say_are_dropped),
-        cmocka_unit_test(the_largest_message_is_taken_and_a_larger_one_not),
-        cmocka_unit_test(a_group_has_room_for_as_many_as_libraries_have),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -34,11 +34,10 @@ static struct cluster *three_together(void)
     return cluster;
 }
 
-static void nodes_that_meet_tell_one_another_their_members(void **state)
+TEST(nodes_that_meet_tell_one_another_their_members)
 {
     struct cluster *cluster = nodes_up(2);
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_join(cluster, 2, 0, 20, "g");
     cluster_join(cluster, 2, 1, 21, "g");
@@ -55,11 +54,10 @@ static void nodes_that_meet_tell_one_another_their_members(void **state)
     cluster_free(cluster);
 }
 
-static void lost_nodes_leave_all_at_once(void **state)
+TEST(lost_nodes_leave_all_at_once)
 {
     struct cluster *cluster = three_together();
 
-    (void)state;
     cluster_join(cluster, 3, 1, 31, "g");
     cluster_hush(cluster);
     cluster_stop(cluster, 2);
@@ -69,11 +67,10 @@ static void lost_nodes_leave_all_at_once(void **state)
     cluster_free(cluster);
 }
 
-static void both_partitions_lose_and_find_one_another(void **state)
+TEST(both_partitions_lose_and_find_one_another)
 {
     struct cluster *cluster = three_together();
 
-    (void)state;
     RING(cluster, 1, 2);
     RING(cluster, 3);
     SAID(cluster, 1, 0, "change: 1:10 2:20 left 3:30/3\nring 1: 1 2\n");
@@ -91,11 +88,10 @@ static void both_partitions_lose_and_find_one_another(void **state)
     cluster_free(cluster);
 }
 
-static void who_comes_and_who_goes_in_one_change(void **state)
+TEST(who_comes_and_who_goes_in_one_change)
 {
     struct cluster *cluster = nodes_up(4);
 
-    (void)state;
     RING(cluster, 1, 2);
     RING(cluster, 3, 4);
     for (uint32_t id = 1; id <= 4; id++)
@@ -107,11 +103,10 @@ static void who_comes_and_who_goes_in_one_change(void **state)
     cluster_free(cluster);
 }
 
-static void a_node_that_was_restarted_within_one_change_leaves_and_joins(void **state)
+TEST(a_node_that_was_restarted_within_one_change_leaves_and_joins)
 {
     struct cluster *cluster = three_together();
 
-    (void)state;
     cluster_stop(cluster, 2);
     cluster_start(cluster, 2);
     RING(cluster, 2);
@@ -126,11 +121,10 @@ static void a_node_that_was_restarted_within_one_change_leaves_and_joins(void **
     cluster_free(cluster);
 }
 
-static void a_change_that_comes_to_nothing_is_not_told(void **state)
+TEST(a_change_that_comes_to_nothing_is_not_told)
 {
     struct cluster *cluster = three_together();
 
-    (void)state;
     cluster_init_ring(cluster, MEMBERS(1, 2));
     cluster_process(cluster, MEMBERS(1, 2));
     cluster_abort(cluster, MEMBERS(1, 2));
@@ -147,11 +141,10 @@ static void a_change_that_comes_to_nothing_is_not_told(void **state)
     cluster_free(cluster);
 }
 
-static void a_node_restarted_in_a_ring_that_came_to_nothing_is_another(void **state)
+TEST(a_node_restarted_in_a_ring_that_came_to_nothing_is_another)
 {
     struct cluster *cluster = three_together();
 
-    (void)state;
     cluster_stop(cluster, 2);
     cluster_start(cluster, 2);
     cluster_init_ring(cluster, MEMBERS(1, 2, 3));
@@ -162,11 +155,10 @@ static void a_node_restarted_in_a_ring_that_came_to_nothing_is_another(void **st
     cluster_free(cluster);
 }
 
-static void a_new_change_needs_no_abort_of_the_last(void **state)
+TEST(a_new_change_needs_no_abort_of_the_last)
 {
     struct cluster *cluster = three_together();
 
-    (void)state;
     cluster_init_ring(cluster, MEMBERS(1, 2));
     cluster_process(cluster, MEMBERS(1, 2));
     RING(cluster, 1, 2);
@@ -174,11 +166,10 @@ static void a_new_change_needs_no_abort_of_the_last(void **state)
     cluster_free(cluster);
 }
 
-static void what_was_asked_before_a_change_comes_after_it(void **state)
+TEST(what_was_asked_before_a_change_comes_after_it)
 {
     struct cluster *cluster = nodes_up(2);
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_connect(cluster, 2, 0, 20);
     cluster_ask_join(cluster, 2, 0, "g", 0);
@@ -191,11 +182,10 @@ static void what_was_asked_before_a_change_comes_after_it(void **state)
     cluster_free(cluster);
 }
 
-static void a_client_that_ends_during_a_change_leaves_after_it(void **state)
+TEST(a_client_that_ends_during_a_change_leaves_after_it)
 {
     struct cluster *cluster = three_together();
 
-    (void)state;
     cluster_init_ring(cluster, MEMBERS(1, 2));
     cluster_gone(cluster, 2, 0);
     cluster_process(cluster, MEMBERS(1, 2));
@@ -204,11 +194,10 @@ static void a_client_that_ends_during_a_change_leaves_after_it(void **state)
     cluster_free(cluster);
 }
 
-static void a_change_of_nodes_interrupts_fragments(void **state)
+TEST(a_change_of_nodes_interrupts_fragments)
 {
     struct cluster *cluster = nodes_up(2);
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     cluster_join(cluster, 2, 0, 20, "g");
     cluster_fragment(cluster, 1, 0, 1, 6, "ab");
@@ -365,19 +354,17 @@ static void talk_in(enum totem_order order)
     cluster_free(cluster);
 }
 
-static void peers_of_either_byte_order_are_understood(void **state)
+TEST(peers_of_either_byte_order_are_understood)
 {
-    (void)state;
     talk_in(TOTEM_LITTLE_ENDIAN);
     talk_in(TOTEM_BIG_ENDIAN);
 }
 
-static void members_that_their_node_does_not_know_any_more_have_ended(void **state)
+TEST(members_that_their_node_does_not_know_any_more_have_ended)
 {
     struct peer_message message;
     struct cluster *cluster = with_peer(TOTEM_ORDER_OURS, &message);
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     make_list(&message, "g", 20, 3);
     meet(cluster, &message);
@@ -395,12 +382,11 @@ static void members_that_their_node_does_not_know_any_more_have_ended(void **sta
     cluster_free(cluster);
 }
 
-static void the_last_list_of_a_node_counts_and_only_in_its_time(void **state)
+TEST(the_last_list_of_a_node_counts_and_only_in_its_time)
 {
     struct peer_message message;
     struct cluster *cluster = with_peer(TOTEM_ORDER_OURS, &message);
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     make_list(&message, "g", 70, 1);
     hear(cluster, &message); /* of no ring */
@@ -425,13 +411,12 @@ static void the_last_list_of_a_node_counts_and_only_in_its_time(void **state)
     cluster_free(cluster);
 }
 
-static void our_lists_are_those_of_the_wire(void **state)
+TEST(our_lists_are_those_of_the_wire)
 {
     struct cluster *cluster = nodes_up(1);
     struct cluster_node *node = &cluster->nodes[1];
     const uint8_t *bytes;
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "grpA");
     cluster_join(cluster, 1, 1, 11, "b");
     cluster_init_ring(cluster, MEMBERS(1, 2));
@@ -471,7 +456,7 @@ static void our_lists_are_those_of_the_wire(void **state)
     cluster_free(cluster);
 }
 
-static void our_messages_are_those_of_the_wire(void **state)
+TEST(our_messages_are_those_of_the_wire)
 {
     /* As captured from an upstream node (docs/spec/totem-wire.md section 13 no. 11). */
     static const uint8_t captured[] = {3, 0, 2, 0, 0, 0, 0, 0, 0xcc, 0, 0,    0,    0,    0,
@@ -483,7 +468,6 @@ static void our_messages_are_those_of_the_wire(void **state)
     uint8_t bytes[CPG_MCAST_SIZE] = {0};
     struct cpg_message message;
 
-    (void)state;
     cpg_put_mcast(bytes, &source, 20);
     if (TOTEM_ORDER_OURS == TOTEM_LITTLE_ENDIAN) {
         assert_memory_equal(bytes, captured, sizeof(captured));
@@ -492,13 +476,12 @@ static void our_messages_are_those_of_the_wire(void **state)
     assert_int_equal(cpg_message_decode(bytes, sizeof(bytes), TOTEM_ORDER_OURS, &message), Q_ERR_INVALID);
 }
 
-static void damaged_messages_of_peers_change_nothing(void **state)
+TEST(damaged_messages_of_peers_change_nothing)
 {
     struct peer_message message;
     struct cluster *cluster = with_peer(TOTEM_ORDER_OURS, &message);
     struct peer_message kinds[8];
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     make_list(&message, "g", 20, 1);
     meet(cluster, &message);
@@ -559,12 +542,11 @@ static void damaged_messages_of_peers_change_nothing(void **state)
     cluster_free(cluster);
 }
 
-static void nobody_speaks_for_other_nodes(void **state)
+TEST(nobody_speaks_for_other_nodes)
 {
     struct peer_message message;
     struct cluster *cluster = with_peer(TOTEM_ORDER_OURS, &message);
 
-    (void)state;
     cluster_join(cluster, 1, 0, 10, "g");
     meet(cluster, NULL);
     cluster_hush(cluster);
@@ -577,12 +559,11 @@ static void nobody_speaks_for_other_nodes(void **state)
     cluster_free(cluster);
 }
 
-static void nodes_may_have_so_many_members_and_no_more(void **state)
+TEST(nodes_may_have_so_many_members_and_no_more)
 {
     struct peer_message message;
     struct cluster *cluster = with_peer(TOTEM_ORDER_OURS, &message);
 
-    (void)state;
     cluster_connect(cluster, 1, 0, 10);
     meet(cluster, NULL);
     cluster->unchecked = true; /* so many times it takes too long */
@@ -600,12 +581,11 @@ static void nodes_may_have_so_many_members_and_no_more(void **state)
     cluster_free(cluster);
 }
 
-static void more_members_than_libraries_have_room_for_come_in_portions(void **state)
+TEST(more_members_than_libraries_have_room_for_come_in_portions)
 {
     struct cluster *cluster = nodes_up(4);
     const char *said;
 
-    (void)state;
     for (uint32_t node = 2; node <= 3; node++)
         for (uint32_t i = 0; i < 100; i++)
             cluster_join(cluster, node, i, 1 + i, "g");
@@ -625,12 +605,11 @@ static void more_members_than_libraries_have_room_for_come_in_portions(void **st
 }
 
 /* Only a forged message can name so many. */
-static void a_ring_is_cut_to_the_length_that_libraries_have_room_for(void **state)
+TEST(a_ring_is_cut_to_the_length_that_libraries_have_room_for)
 {
     struct cluster *cluster = nodes_up(1);
     uint32_t members[130] = {0};
 
-    (void)state;
     for (uint32_t i = 0; i < 129; i++)
         members[i] = i + 1;
     cluster_join(cluster, 1, 0, 10, "g");
@@ -761,39 +740,8 @@ static void run_seed(uint32_t seed)
     cluster_free(cluster);
 }
 
-static void all_nodes_of_a_ring_agree_whatever_happens(void **state)
+TEST(all_nodes_of_a_ring_agree_whatever_happens)
 {
-    (void)state;
     for (uint32_t seed = 1; seed <= 50; seed++)
         run_seed(seed);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nodes_that_meet_tell_one_another_their_members),
-        cmocka_unit_test(lost_nodes_leave_all_at_once),
-        cmocka_unit_test(both_partitions_lose_and_find_one_another),
-        cmocka_unit_test(who_comes_and_who_goes_in_one_change),
-        cmocka_unit_test(a_node_that_was_restarted_within_one_change_leaves_and_joins),
-        cmocka_unit_test(a_change_that_comes_to_nothing_is_not_told),
-        cmocka_unit_test(a_node_restarted_in_a_ring_that_came_to_nothing_is_another),
-        cmocka_unit_test(a_new_change_needs_no_abort_of_the_last),
-        cmocka_unit_test(what_was_asked_before_a_change_comes_after_it),
-        cmocka_unit_test(a_client_that_ends_during_a_change_leaves_after_it),
-        cmocka_unit_test(a_change_of_nodes_interrupts_fragments),
-        cmocka_unit_test(peers_of_either_byte_order_are_understood),
-        cmocka_unit_test(members_that_their_node_does_not_know_any_more_have_ended),
-        cmocka_unit_test(the_last_list_of_a_node_counts_and_only_in_its_time),
-        cmocka_unit_test(our_lists_are_those_of_the_wire),
-        cmocka_unit_test(our_messages_are_those_of_the_wire),
-        cmocka_unit_test(damaged_messages_of_peers_change_nothing),
-        cmocka_unit_test(nobody_speaks_for_other_nodes),
-        cmocka_unit_test(nodes_may_have_so_many_members_and_no_more),
-        cmocka_unit_test(more_members_than_libraries_have_room_for_come_in_portions),
-        cmocka_unit_test(a_ring_is_cut_to_the_length_that_libraries_have_room_for),
-        cmocka_unit_test(all_nodes_of_a_ring_agree_whatever_happens),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,6 +43,8 @@ static int set_up(void **state)
     return 0;
 }
 
+FIXTURE(set_up, NULL);
+
 static int check_balance(const struct name_node *node)
 {
     int left, right;
@@ -81,11 +83,10 @@ static void check(void)
     assert_null(name_tree_find(&tree, "a."));
 }
 
-static void test_against_an_array(void **state)
+TEST(test_against_an_array)
 {
     uint32_t random = 1;
 
-    (void)state;
     check();
     for (int step = 0; step < 4000; step++) {
         struct thing *thing;
@@ -102,9 +103,8 @@ static void test_against_an_array(void **state)
     check();
 }
 
-static void test_in_order_and_back(void **state)
+TEST(test_in_order_and_back)
 {
-    (void)state;
     for (int i = 0; i < THINGS; i++) {
         name_tree_add(&tree, &things[i].node);
         things[i].in_tree = 1;
@@ -115,14 +115,4 @@ static void test_in_order_and_back(void **state)
         name_tree_remove(&tree, node);
     assert_int_equal(tree.count, 0);
     assert_null(tree.root);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(test_against_an_array, set_up),
-        cmocka_unit_test_setup(test_in_order_and_back, set_up),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -47,6 +47,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 __attribute__((format(printf, 1, 2))) static void tell(const char *format, ...)
 {
     size_t used = strlen(text);
@@ -159,9 +161,8 @@ static const char *report(bool quorate, uint64_t seq, const char *members)
     return told();
 }
 
-static void a_client_gets_the_events_of_its_model(void **state)
+TEST(a_client_gets_the_events_of_its_model)
 {
-    (void)state;
     init(5, "123", "");
     activate();
     report(true, 5, "123");
@@ -187,9 +188,8 @@ static void a_client_gets_the_events_of_its_model(void **state)
     assert_false(quorum_is_quorate(quorum));
 }
 
-static void tracking_is_started_once_and_stopped_as_often_as_one_likes(void **state)
+TEST(tracking_is_started_once_and_stopped_as_often_as_one_likes)
 {
-    (void)state;
     assert_string_equal(ask(OLD, QUORUM_TRACK_STOP, 0), "70: answer 1 value 0");
     assert_string_equal(ask(OLD, QUORUM_TRACK_START, 0), "70: answer 1 value 0");
     assert_string_equal(report(true, 5, "1"), "");
@@ -204,9 +204,8 @@ static void tracking_is_started_once_and_stopped_as_often_as_one_likes(void **st
     assert_string_equal(report(true, 5, "1"), "");
 }
 
-static void who_is_gone_is_told_nothing(void **state)
+TEST(who_is_gone_is_told_nothing)
 {
-    (void)state;
     ask(OLD, QUORUM_TRACK_START, QUORUM_TRACK_CHANGES);
     ask(NEW, QUORUM_TRACK_START, QUORUM_TRACK_CHANGES);
     driver_gone(&driver, OLD);
@@ -222,9 +221,8 @@ static void start_model_1(void)
     assert_string_equal(activate(), "71: nodelist ring 1.5 members 1,2,3 joined 1,2,3 left none");
 }
 
-static void a_quick_restart_is_joining_and_leaving(void **state)
+TEST(a_quick_restart_is_joining_and_leaving)
 {
-    (void)state;
     start_model_1();
     init(9, "123", "12");
     assert_string_equal(activate(), "71: nodelist ring 1.9 members 1,2,3 joined 3 left 3");
@@ -232,18 +230,16 @@ static void a_quick_restart_is_joining_and_leaving(void **state)
     assert_string_equal(activate(), "71: nodelist ring 1.13 members 1,2,3,4 joined 4 left none");
 }
 
-static void a_membership_that_was_given_up_is_not_told_but_not_forgotten(void **state)
+TEST(a_membership_that_was_given_up_is_not_told_but_not_forgotten)
 {
-    (void)state;
     start_model_1();
     init(9, "12", "12"); /* given up: 3 was lost, and has come back unseen */
     init(13, "123", "123");
     assert_string_equal(activate(), "71: nodelist ring 1.13 members 1,2,3 joined 3 left 3");
 }
 
-static void without_a_provider_the_node_is_quorate_and_has_no_view(void **state)
+TEST(without_a_provider_the_node_is_quorate_and_has_no_view)
 {
-    (void)state;
     (void)tear_down(state);
     start(false);
     assert_string_equal(ask(OLD, QUORUM_GET_TYPE, 0), "70: answer 1 value 0");
@@ -252,21 +248,4 @@ static void without_a_provider_the_node_is_quorate_and_has_no_view(void **state)
                         "70: quorum model 0 1 ring 0 view none; 70: answer 1 value 0");
     init(5, "12", "1");
     assert_string_equal(activate(), "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_client_gets_the_events_of_its_model, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(tracking_is_started_once_and_stopped_as_often_as_one_likes, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(who_is_gone_is_told_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_quick_restart_is_joining_and_leaving, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_membership_that_was_given_up_is_not_told_but_not_forgotten, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(without_a_provider_the_node_is_quorate_and_has_no_view, set_up,
-                                        tear_down),
-    };
-
-    return cmocka_run_group_tests_name("quorum", tests, NULL, NULL);
 }

@@ -61,6 +61,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 /* `whole`: what all that is needed takes. The size in the header is that of what arrives, or of what
  * should. */
 static void refuse_every_length_below(size_t whole)
@@ -78,13 +80,12 @@ static void refuse_every_length_below(size_t whole)
     request_send_part(&driver, CONN, whole);
 }
 
-static void requests_to_quorum_are_whole_or_refused(void **state)
+TEST(requests_to_quorum_are_whole_or_refused)
 {
     static const size_t sizes[] = {16, 20, 16, 16, 20};
     static const int32_t answer_ids[] = {0, 1, 2, 4, 5};
     static const size_t answer_sizes[] = {32, 24, 24, 32, 32};
 
-    (void)state;
     for (int32_t id = 0; id < 5; id++) {
         request_begin(&driver, id, 24);
         request_u32(&driver, 16, 0);
@@ -93,11 +94,10 @@ static void requests_to_quorum_are_whole_or_refused(void **state)
     }
 }
 
-static void requests_to_votequorum_are_whole_or_refused(void **state)
+TEST(requests_to_votequorum_are_whole_or_refused)
 {
     static const size_t sizes[] = {20, 20, 24, 28, 16, 271, 271, 526, 296, 276};
 
-    (void)state;
     driver.service = votequorum;
     driver.step = step_votequorum;
     for (uint32_t type = 0; type < 10; type++) {
@@ -119,9 +119,8 @@ static void requests_to_votequorum_are_whole_or_refused(void **state)
     }
 }
 
-static void names_must_end(void **state)
+TEST(names_must_end)
 {
-    (void)state;
     driver.service = votequorum;
     driver.step = step_votequorum;
     for (int32_t id = VOTEQUORUM_REGISTER; id <= VOTEQUORUM_MASTER_WINS; id++) {
@@ -133,15 +132,4 @@ static void names_must_end(void **state)
     request_bytes(&driver, 16, "old", 4);
     request_send(&driver, CONN);
     (void)out_answer(&driver, CONN, 0, 24, CS_ERROR_INVALID_PARAM);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(requests_to_quorum_are_whole_or_refused, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(requests_to_votequorum_are_whole_or_refused, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(names_must_end, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("quorum_ipc", tests, NULL, NULL);
 }

@@ -66,11 +66,10 @@ static void start_core_without_any_right(void)
     scheduling_apply(&settings);
 }
 
-static void the_log_does_not_claim_a_priority_that_was_refused(void **state)
+TEST(the_log_does_not_claim_a_priority_that_was_refused)
 {
     char text[2048];
 
-    (void)state;
     if (in_child(start_core_without_any_right, text, sizeof(text)) == IMPOSSIBLE)
         skip();
     assert_non_null(strstr(text, "priority 99 (SCHED_RR) was denied"));
@@ -107,12 +106,11 @@ static void ask_with_a_right_to_nice_values(void)
     check_child(is_ordinary);
 }
 
-static void the_highest_ordinary_priority_is_second_best(void **state)
+TEST(the_highest_ordinary_priority_is_second_best)
 {
     char text[2048];
     int status;
 
-    (void)state;
     status = in_child(ask_with_a_right_to_nice_values, text, sizeof(text));
     if (status == IMPOSSIBLE)
         skip();
@@ -130,12 +128,11 @@ static void ask_with_all_rights(void)
     check_child(is_ordinary);
 }
 
-static void children_do_not_run_in_real_time(void **state)
+TEST(children_do_not_run_in_real_time)
 {
     char text[2048];
     int status;
 
-    (void)state;
     status = in_child(ask_with_all_rights, text, sizeof(text));
     if (status == IMPOSSIBLE)
         skip();
@@ -157,28 +154,13 @@ static void exit_from_real_time(void)
     exit(0);
 }
 
-static void the_leak_check_does_not_run_in_real_time(void **state)
+TEST(the_leak_check_does_not_run_in_real_time)
 {
     char text[2048];
     int status = in_child(exit_from_real_time, text, sizeof(text));
 
-    (void)state;
     if (status == IMPOSSIBLE)
         skip();
     assert_int_equal(status, SCHED_OTHER);
 }
 #endif
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_log_does_not_claim_a_priority_that_was_refused),
-        cmocka_unit_test(the_highest_ordinary_priority_is_second_best),
-        cmocka_unit_test(children_do_not_run_in_real_time),
-#ifdef Q_SANITIZED
-        cmocka_unit_test(the_leak_check_does_not_run_in_real_time),
-#endif
-    };
-
-    return cmocka_run_group_tests_name("real time", tests, NULL, NULL);
-}

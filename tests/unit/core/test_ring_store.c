@@ -72,14 +72,15 @@ static int remove_directory(void **state)
     return rmdir(directory);
 }
 
-static void a_new_node_begins_with_0_and_has_a_file(void **state)
+FIXTURE(make_directory, remove_directory);
+
+TEST(a_new_node_begins_with_0_and_has_a_file)
 {
     struct ring_store store;
     uint64_t seq = 1, stored = 1;
     struct stat status;
     char path[128];
 
-    (void)state;
     open_store(&store);
     assert_int_equal(ring_store_load(&store, &seq, &why), Q_OK);
     assert_int_equal(seq, 0);
@@ -92,12 +93,11 @@ static void a_new_node_begins_with_0_and_has_a_file(void **state)
     ring_store_close(&store);
 }
 
-static void what_was_saved_is_found_again(void **state)
+TEST(what_was_saved_is_found_again)
 {
     struct ring_store store;
     uint64_t seq = 0, stored[2] = {0, 0};
 
-    (void)state;
     open_store(&store);
     assert_int_equal(ring_store_save(&store, 0x123456789abcull, &why), Q_OK);
     assert_int_equal(ring_store_load(&store, &seq, &why), Q_OK);
@@ -107,13 +107,12 @@ static void what_was_saved_is_found_again(void **state)
     ring_store_close(&store);
 }
 
-static void a_file_of_another_size_is_reported_and_replaced(void **state)
+TEST(a_file_of_another_size_is_reported_and_replaced)
 {
     struct ring_store store;
     const uint64_t long_file[2] = {5, 6};
     uint64_t seq;
 
-    (void)state;
     open_store(&store);
     for (size_t size = 0; size <= sizeof(long_file); size++) {
         write_file("ringid_7", long_file, size);
@@ -129,12 +128,11 @@ static void a_file_of_another_size_is_reported_and_replaced(void **state)
     ring_store_close(&store);
 }
 
-static void expected_votes_have_a_file_of_their_own(void **state)
+TEST(expected_votes_have_a_file_of_their_own)
 {
     struct ring_store store;
     uint32_t stored = 0;
 
-    (void)state;
     open_store(&store);
     assert_int_equal(ring_store_load_expected(&store, &why), 0);
     assert_int_equal(ring_store_save_expected(&store, 5, &why), Q_OK);
@@ -144,13 +142,12 @@ static void expected_votes_have_a_file_of_their_own(void **state)
     ring_store_close(&store);
 }
 
-static void what_cannot_be_is_said(void **state)
+TEST(what_cannot_be_is_said)
 {
     struct ring_store store;
     char path[128];
     uint64_t seq;
 
-    (void)state;
     assert_int_equal(ring_store_open(&store, "/nowhere/at/all", 7, &why), Q_ERR_IO);
     assert_non_null(strstr(why.text, "/nowhere/at/all"));
     open_store(&store);
@@ -164,13 +161,12 @@ static void what_cannot_be_is_said(void **state)
 }
 
 /* A node must be able to form a ring even if it has run out of descriptors. */
-static void saving_takes_no_descriptor(void **state)
+TEST(saving_takes_no_descriptor)
 {
     struct ring_store store;
     struct rlimit before, none;
     uint64_t seq;
 
-    (void)state;
     open_store(&store);
     assert_int_equal(ring_store_load(&store, &seq, &why), Q_OK);
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
@@ -183,13 +179,12 @@ static void saving_takes_no_descriptor(void **state)
     ring_store_close(&store);
 }
 
-static void a_deleted_file_comes_back(void **state)
+TEST(a_deleted_file_comes_back)
 {
     struct ring_store store;
     char path[128];
     uint64_t seq;
 
-    (void)state;
     open_store(&store);
     assert_int_equal(ring_store_save(&store, 4, &why), Q_OK);
     path_of("ringid_7", path);
@@ -198,23 +193,4 @@ static void a_deleted_file_comes_back(void **state)
     assert_int_equal(ring_store_load(&store, &seq, &why), Q_OK);
     assert_int_equal(seq, 8);
     ring_store_close(&store);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_new_node_begins_with_0_and_has_a_file, make_directory,
-                                        remove_directory),
-        cmocka_unit_test_setup_teardown(what_was_saved_is_found_again, make_directory, remove_directory),
-        cmocka_unit_test_setup_teardown(a_file_of_another_size_is_reported_and_replaced, make_directory,
-                                        remove_directory),
-        cmocka_unit_test_setup_teardown(expected_votes_have_a_file_of_their_own, make_directory,
-                                        remove_directory),
-        cmocka_unit_test_setup_teardown(what_cannot_be_is_said, make_directory, remove_directory),
-        cmocka_unit_test_setup_teardown(saving_takes_no_descriptor, make_directory, remove_directory),
-        cmocka_unit_test_setup_teardown(a_deleted_file_comes_back, make_directory, remove_directory),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

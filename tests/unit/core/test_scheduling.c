@@ -74,34 +74,22 @@ static enum outcome lock_with(unsigned capability)
     return (enum outcome)WEXITSTATUS(status);
 }
 
-static void the_right_to_lock_is_enough(void **state)
+TEST(the_right_to_lock_is_enough)
 {
     enum outcome outcome;
 
-    (void)state;
     outcome = lock_with(CAP_IPC_LOCK);
     if (outcome == IMPOSSIBLE || !CAN_LOCK)
         skip();
     assert_int_equal(outcome, LOCKED);
 }
 
-static void without_a_right_nothing_is_locked_below_a_limit(void **state)
+TEST(without_a_right_nothing_is_locked_below_a_limit)
 {
     enum outcome outcome;
 
-    (void)state;
     outcome = lock_with(CAP_KILL);
     if (outcome == IMPOSSIBLE)
         skip();
     assert_int_equal(outcome, UNLOCKED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_right_to_lock_is_enough),
-        cmocka_unit_test(without_a_right_nothing_is_locked_below_a_limit),
-    };
-
-    return cmocka_run_group_tests_name("scheduling", tests, NULL, NULL);
 }

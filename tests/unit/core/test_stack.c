@@ -33,6 +33,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static void start_all(uint32_t count, const char *quorum)
 {
     const char *config = stack_cluster_config(count, TOTEM, quorum);
@@ -69,20 +71,18 @@ static bool quorate(uint32_t id)
 
 /* ---- one node ------------------------------------------------------------------------------------------ */
 
-static void a_lone_node_is_ready_and_not_quorate(void **state)
+TEST(a_lone_node_is_ready_and_not_quorate)
 {
-    (void)state;
     stack_cluster_start(&cluster, 1, stack_cluster_config(2, TOTEM, ""));
     stack_cluster_run_until_ready(&cluster, 1);
     expect_members(1, 1);
     assert_false(quorate(1));
 }
 
-static void nobody_is_let_in_before_it_is_ready(void **state)
+TEST(nobody_is_let_in_before_it_is_ready)
 {
     const struct stack *stack;
 
-    (void)state;
     stack_cluster_start(&cluster, 1, stack_cluster_config(2, TOTEM, ""));
     stack = cluster.hosts[1].stack;
     if (!cluster.hosts[1].ready)
@@ -93,11 +93,10 @@ static void nobody_is_let_in_before_it_is_ready(void **state)
     assert_int_equal(stack_admits(stack, (enum service_id)4, 0, 0), STACK_NOT_LOADED);
 }
 
-static void requests_that_are_none_are_answered(void **state)
+TEST(requests_that_are_none_are_answered)
 {
     uint64_t conn;
 
-    (void)state;
     start_all(1, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_QUORUM);
     assert_int_equal(stack_cluster_ask(&cluster, 1, conn, 99, NULL, 0), CS_ERROR_INVALID_PARAM);
@@ -107,9 +106,8 @@ static void requests_that_are_none_are_answered(void **state)
 
 /* ---- memberships --------------------------------------------------------------------------------------- */
 
-static void nodes_form_one_quorate_ring(void **state)
+TEST(nodes_form_one_quorate_ring)
 {
-    (void)state;
     start_all(3, "");
     for (uint32_t id = 1; id <= 3; id++) {
         expect_members(id, 3);
@@ -117,14 +115,13 @@ static void nodes_form_one_quorate_ring(void **state)
     }
 }
 
-static void the_nodelist_comes_before_the_verdict(void **state)
+TEST(the_nodelist_comes_before_the_verdict)
 {
     uint8_t flags[8] = {QUORUM_TRACK_CHANGES};
     uint8_t model[8] = {1};
     size_t nodelist = 0, verdict = 0;
     uint64_t conn;
 
-    (void)state;
     start_all(3, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_QUORUM);
     assert_int_equal(stack_cluster_ask(&cluster, 1, conn, QUORUM_MODEL_GET_TYPE, model, sizeof(model)),
@@ -148,9 +145,8 @@ static void the_nodelist_comes_before_the_verdict(void **state)
     assert_true(quorate(1));
 }
 
-static void who_leaves_in_order_is_not_waited_for(void **state)
+TEST(who_leaves_in_order_is_not_waited_for)
 {
-    (void)state;
     start_all(3, "");
     stack_cluster_step(&cluster, 2, &(struct stack_event){.type = STACK_EV_SHUTDOWN});
     stack_cluster_run_ms(&cluster, 300);
@@ -160,9 +156,8 @@ static void who_leaves_in_order_is_not_waited_for(void **state)
     expect_members(3, 2);
 }
 
-static void a_node_that_hears_nobody_still_leaves(void **state)
+TEST(a_node_that_hears_nobody_still_leaves)
 {
-    (void)state;
     start_all(2, "");
     stack_cluster_partition(&cluster, 1);
     stack_cluster_run_ms(&cluster, 100);
@@ -171,9 +166,8 @@ static void a_node_that_hears_nobody_still_leaves(void **state)
     assert_true(cluster.hosts[1].left);
 }
 
-static void partitions_meet_again(void **state)
+TEST(partitions_meet_again)
 {
-    (void)state;
     start_all(4, "");
     stack_cluster_partition(&cluster, 3);
     stack_cluster_run_ms(&cluster, 5000);
@@ -213,12 +207,11 @@ static uint32_t poll_device(uint32_t id, uint64_t conn, bool casts)
 
 /* The requirement after a LAN partition: once the device has answered for the new ring, its vote counts at
  * once, not only after the token's hold time. */
-static void a_vote_settles_a_partition_at_once(void **state)
+TEST(a_vote_settles_a_partition_at_once)
 {
     uint64_t conn[3];
     uint64_t polled_us;
 
-    (void)state;
     start_all(2, DEVICE);
     for (uint32_t id = 1; id <= 2; id++) {
         conn[id] = stack_cluster_connect(&cluster, id, SERVICE_VOTEQUORUM);
@@ -260,11 +253,10 @@ static uint64_t live_on_vote(void)
     return conn;
 }
 
-static void a_vote_that_waited_beyond_its_timeout_does_not_count(void **state)
+TEST(a_vote_that_waited_beyond_its_timeout_does_not_count)
 {
     uint64_t conn = live_on_vote();
 
-    (void)state;
     cluster.now_us += 10000 * 1000;
     for (int i = 0; i < 160; i++) { /* two heartbeats, until the device notices that its arbiter is silent */
         assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK);
@@ -277,11 +269,10 @@ static void a_vote_that_waited_beyond_its_timeout_does_not_count(void **state)
     assert_true(quorate(1));
 }
 
-static void a_shorter_pause_does_not_cost_the_vote(void **state)
+TEST(a_shorter_pause_does_not_cost_the_vote)
 {
     uint64_t conn = live_on_vote();
 
-    (void)state;
     cluster.now_us += 9000 * 1000;
     assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK);
     for (int i = 0; i < 1000; i++) {
@@ -314,9 +305,8 @@ static void expect_key(uint32_t id, const char *name, enum cmap_type type, uint6
     assert_int_equal(number, expected);
 }
 
-static void members_have_addresses(void **state)
+TEST(members_have_addresses)
 {
-    (void)state;
     start_all(2, "");
     assert_string_equal(cmap_store_text(stack_keys(cluster.hosts[1].stack), "runtime.members.2.ip"),
                         "r(0) ip(10.4.0.2) ");
@@ -337,12 +327,11 @@ static uint64_t got(uint32_t id, uint64_t conn, const char *name)
     return ipc_get_u64(answer->bytes, 40);
 }
 
-static void the_ring_is_counted(void **state)
+TEST(the_ring_is_counted)
 {
     uint32_t map = 1;
     uint64_t conn;
 
-    (void)state;
     start_all(2, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CMAP);
     assert_int_equal(stack_cluster_ask(&cluster, 1, conn, 9, &map, sizeof(map)), CS_ERROR_OK);
@@ -392,14 +381,13 @@ static float sleep_shown(unsigned index)
     return delay_ms;
 }
 
-static void who_was_not_scheduled_for_long_says_so(void **state)
+TEST(who_was_not_scheduled_for_long_says_so)
 {
     static const char note[] =
         "Corosync main process was not scheduled (@1795385160987) for 900.0000 ms (threshold is 800.0000 ms)";
     uint32_t any = 1;
     uint64_t conn;
 
-    (void)state;
     start_all(1, "");
     stack_cluster_run_ms(&cluster, 5000);
     sleep_ms(0, 1);
@@ -428,12 +416,11 @@ static void who_was_not_scheduled_for_long_says_so(void **state)
 }
 
 /* An idle node wakes up no more often than its timeouts demand; shorter ones take effect at once. */
-static void a_shorter_token_makes_nobody_a_sleeper(void **state)
+TEST(a_shorter_token_makes_nobody_a_sleeper)
 {
     uint32_t token = 10000;
     uint64_t conn;
 
-    (void)state;
     start_all(1, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CMAP);
     set_key(1, conn, "totem.token", CMAP_U32, &token, sizeof(token));
@@ -449,11 +436,10 @@ static void a_shorter_token_makes_nobody_a_sleeper(void **state)
 }
 
 /* corosync-blackbox sets this key and then shows the resulting file. */
-static void who_wants_the_black_box_is_told_that_there_is_none(void **state)
+TEST(who_wants_the_black_box_is_told_that_there_is_none)
 {
     uint64_t conn;
 
-    (void)state;
     start_all(1, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CMAP);
     set_key(1, conn, "runtime.blackbox.dump_state", CMAP_TEXT, "1", 1);
@@ -462,13 +448,12 @@ static void who_wants_the_black_box_is_told_that_there_is_none(void **state)
     assert_non_null(strstr(cluster.hosts[1].notes, "There is no black box to write"));
 }
 
-static void timers_follow_keys(void **state)
+TEST(timers_follow_keys)
 {
     uint32_t token = 2000;
     struct totem_status status;
     uint64_t conn;
 
-    (void)state;
     start_all(2, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CMAP);
     set_key(1, conn, "totem.token", CMAP_U32, &token, sizeof(token));
@@ -482,12 +467,11 @@ static void timers_follow_keys(void **state)
     assert_non_null(strstr(cluster.hosts[1].notes, "the ring keeps its settings"));
 }
 
-static void votes_follow_keys(void **state)
+TEST(votes_follow_keys)
 {
     uint32_t expected = 5;
     uint64_t conn;
 
-    (void)state;
     start_all(2, "");
     assert_true(quorate(1));
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CMAP);
@@ -498,14 +482,13 @@ static void votes_follow_keys(void **state)
 }
 
 /* Clients that track the key are told of the 1 and then of the 0. */
-static void waiting_is_cancelled_under_a_tracker(void **state)
+TEST(waiting_is_cancelled_under_a_tracker)
 {
     const char *key = "quorum.cancel_wait_for_all";
     uint8_t track[296 - IPC_REQUEST_SIZE] = {0};
     uint8_t one = 1;
     uint64_t conn;
 
-    (void)state;
     stack_cluster_start(&cluster, 1, stack_cluster_config(1, TOTEM, "wait_for_all: 1\nexpected_votes: 1\n"));
     stack_cluster_run_until_ready(&cluster, 1);
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CMAP);
@@ -521,13 +504,12 @@ static void waiting_is_cancelled_under_a_tracker(void **state)
 }
 
 /* The key belongs to the configuration, which is reloaded first: values set by clients are forgotten. */
-static void expected_votes_set_at_run_time_end_when_waiting_is_cancelled(void **state)
+TEST(expected_votes_set_at_run_time_end_when_waiting_is_cancelled)
 {
     const char *config = stack_cluster_config(3, TOTEM, "wait_for_all: 1\n");
     uint8_t votes[4] = {0};
     uint8_t one = 1;
 
-    (void)state;
     for (uint32_t id = 1; id <= 2; id++)
         stack_cluster_start(&cluster, id, config);
     stack_cluster_run_until_ready(&cluster, 2);
@@ -546,12 +528,11 @@ static void expected_votes_set_at_run_time_end_when_waiting_is_cancelled(void **
     assert_true(quorate(2));
 }
 
-static void a_membership_can_be_forced(void **state)
+TEST(a_membership_can_be_forced)
 {
     struct totem_status before, after;
     uint64_t conn;
 
-    (void)state;
     start_all(2, "");
     conn = stack_cluster_connect(&cluster, 2, SERVICE_CMAP);
     stack_get_ring(cluster.hosts[2].stack, &before);
@@ -563,14 +544,13 @@ static void a_membership_can_be_forced(void **state)
     expect_members(2, 2);
 }
 
-static void counters_are_fresh(void **state)
+TEST(counters_are_fresh)
 {
     uint8_t get[288 - IPC_REQUEST_SIZE] = {0};
     const char *key = "runtime.services.votequorum.0.rx";
     const struct stack_message *answer;
     uint64_t conn;
 
-    (void)state;
     start_all(2, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CMAP);
     ipc_put_u16(get, 0, (uint16_t)strlen(key));
@@ -584,7 +564,7 @@ static void counters_are_fresh(void **state)
 
 /* ---- reload -------------------------------------------------------------------------------------------- */
 
-static void guests_change_nothing_that_programs_go_by(void **state)
+TEST(guests_change_nothing_that_programs_go_by)
 {
     static const struct {
         enum service_id service;
@@ -600,7 +580,6 @@ static void guests_change_nothing_that_programs_go_by(void **state)
     const uint8_t body[1024] = {0};
     struct cmap_value value;
 
-    (void)state;
     start_all(1, "");
     for (size_t i = 0; i < ARRAY_COUNT(requests); i++) {
         uint64_t conn = stack_cluster_connect_guest(&cluster, 1, requests[i].service);
@@ -616,14 +595,13 @@ static void guests_change_nothing_that_programs_go_by(void **state)
             fail_msg("guests may change %s", name);
 }
 
-static void guests_leave_room_for_keys_of_root(void **state)
+TEST(guests_leave_room_for_keys_of_root)
 {
     static uint8_t body[296 - IPC_REQUEST_SIZE + 16000];
     uint64_t conn;
     uint32_t error = CS_ERROR_OK;
     int count = 0;
 
-    (void)state;
     start_all(1, "");
     conn = stack_cluster_connect_guest(&cluster, 1, SERVICE_CMAP);
     ipc_put_u64(body, 280 - IPC_REQUEST_SIZE, 16000);
@@ -638,11 +616,10 @@ static void guests_leave_room_for_keys_of_root(void **state)
     set_key(1, stack_cluster_connect(&cluster, 1, SERVICE_CMAP), "uidgid.gid.5", CMAP_U8, "\1", 1);
 }
 
-static void a_reload_is_ordered_everywhere_and_takes_effect(void **state)
+TEST(a_reload_is_ordered_everywhere_and_takes_effect)
 {
     uint64_t conn;
 
-    (void)state;
     start_all(2, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CFG);
     assert_int_equal(stack_cluster_ask(&cluster, 1, conn, 7, NULL, 0), 0); /* answered when it is done */
@@ -659,13 +636,12 @@ static void a_reload_is_ordered_everywhere_and_takes_effect(void **state)
     assert_true(quorate(1));
 }
 
-static void a_reload_takes_back_what_clients_have_set(void **state)
+TEST(a_reload_takes_back_what_clients_have_set)
 {
     uint32_t expected = 5, token = 2000;
     struct totem_status status;
     uint64_t conn;
 
-    (void)state;
     start_all(2, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CMAP);
     set_key(1, conn, "quorum.expected_votes", CMAP_U32, &expected, sizeof(expected));
@@ -683,11 +659,10 @@ static void a_reload_takes_back_what_clients_have_set(void **state)
     assert_true(quorate(1));
 }
 
-static void a_reload_that_fails_says_so(void **state)
+TEST(a_reload_that_fails_says_so)
 {
     uint64_t conn;
 
-    (void)state;
     start_all(1, "");
     conn = stack_cluster_connect(&cluster, 1, SERVICE_CFG);
     assert_int_equal(stack_cluster_ask(&cluster, 1, conn, 7, NULL, 0), 0);
@@ -700,42 +675,4 @@ static void a_reload_that_fails_says_so(void **state)
     expect_key(1, "config.totemconfig_reload_in_progress", CMAP_U8, 0);
     assert_int_equal(stack_message_u32(&cluster.hosts[1].messages[cluster.hosts[1].message_count - 1], 16),
                      CS_ERROR_INVALID_PARAM);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_lone_node_is_ready_and_not_quorate, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(nobody_is_let_in_before_it_is_ready, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(requests_that_are_none_are_answered, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(nodes_form_one_quorate_ring, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_nodelist_comes_before_the_verdict, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_leaves_in_order_is_not_waited_for, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_node_that_hears_nobody_still_leaves, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(partitions_meet_again, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_vote_settles_a_partition_at_once, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_vote_that_waited_beyond_its_timeout_does_not_count, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_shorter_pause_does_not_cost_the_vote, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(members_have_addresses, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_ring_is_counted, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_was_not_scheduled_for_long_says_so, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_shorter_token_makes_nobody_a_sleeper, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_wants_the_black_box_is_told_that_there_is_none, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(timers_follow_keys, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(votes_follow_keys, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(waiting_is_cancelled_under_a_tracker, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(expected_votes_set_at_run_time_end_when_waiting_is_cancelled, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_membership_can_be_forced, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(counters_are_fresh, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(guests_change_nothing_that_programs_go_by, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(guests_leave_room_for_keys_of_root, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_reload_is_ordered_everywhere_and_takes_effect, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_reload_takes_back_what_clients_have_set, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_reload_that_fails_says_so, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

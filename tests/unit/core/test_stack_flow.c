@@ -18,6 +18,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(NULL, tear_down);
+
 static struct totem_status ring(void)
 {
     struct totem_status status;
@@ -67,11 +69,10 @@ static uint32_t fill_queue(uint32_t most)
 }
 
 /* cpg messages get no answer, so one that does not fit would be lost unnoticed. */
-static void a_client_that_may_send_has_room_for_the_largest_message(void **state)
+TEST(a_client_that_may_send_has_room_for_the_largest_message)
 {
     uint32_t count;
 
-    (void)state;
     start();
     count = fill_queue(UINT32_MAX);
     assert_true(count > 100);
@@ -82,9 +83,8 @@ static void a_client_that_may_send_has_room_for_the_largest_message(void **state
     assert_true(multicast(LARGEST));
 }
 
-static void a_full_queue_stops_only_cpg(void **state)
+TEST(a_full_queue_stops_only_cpg)
 {
-    (void)state;
     start();
     (void)fill_queue(UINT32_MAX);
     assert_false(is_served(SERVICE_CPG));
@@ -94,11 +94,10 @@ static void a_full_queue_stops_only_cpg(void **state)
     assert_true(is_served(SERVICE_CFG));
 }
 
-static void a_busy_application_does_not_delay_a_shutdown(void **state)
+TEST(a_busy_application_does_not_delay_a_shutdown)
 {
     uint64_t start_us;
 
-    (void)state;
     start();
     start_us = cluster.now_us;
     stack_cluster_step(&cluster, 1, &(struct stack_event){.type = STACK_EV_SHUTDOWN});
@@ -109,15 +108,4 @@ static void a_busy_application_does_not_delay_a_shutdown(void **state)
         stack_cluster_run_ms(&cluster, 0);
         assert_true(cluster.now_us < start_us + 50 * 1000);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(a_client_that_may_send_has_room_for_the_largest_message, tear_down),
-        cmocka_unit_test_teardown(a_full_queue_stops_only_cpg, tear_down),
-        cmocka_unit_test_teardown(a_busy_application_does_not_delay_a_shutdown, tear_down),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

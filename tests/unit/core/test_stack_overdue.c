@@ -24,6 +24,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(NULL, tear_down);
+
 static void ask(uint32_t id, uint64_t conn, uint32_t request, const void *body, size_t size)
 {
     assert_int_equal(stack_cluster_ask(&cluster, id, conn, request, body, size), CS_ERROR_OK);
@@ -98,9 +100,8 @@ static void expect_limit(uint64_t limit_ms)
     expect_quorate(false);
 }
 
-static void endless_gathering_suspends_the_quorum_until_the_next_ring(void **state)
+TEST(endless_gathering_suspends_the_quorum_until_the_next_ring)
 {
-    (void)state;
     start(2, "token: 1000\n", "");
     for (int round = 0; round < 2; round++) {
         const char *warning;
@@ -118,9 +119,8 @@ static void endless_gathering_suspends_the_quorum_until_the_next_ring(void **sta
     }
 }
 
-static void the_limit_grows_with_the_timeouts(void **state)
+TEST(the_limit_grows_with_the_timeouts)
 {
-    (void)state;
     start(2, "token: 10000\n", "");
     expect_limit(88000);
     stack_cluster_fini(&cluster);
@@ -128,9 +128,8 @@ static void the_limit_grows_with_the_timeouts(void **state)
     expect_limit(44000);
 }
 
-static void a_suspension_does_not_restart_wait_for_all(void **state)
+TEST(a_suspension_does_not_restart_wait_for_all)
 {
-    (void)state;
     start(2, "token: 1000\n", "two_node: 1\n");
     expect_limit(30000);
     stack_cluster_run_ms(&cluster, 5000);
@@ -179,9 +178,8 @@ static void keep_voting(uint32_t id, bool yes, uint32_t seconds)
     }
 }
 
-static void a_node_may_wait_for_its_own_device(void **state)
+TEST(a_node_may_wait_for_its_own_device)
 {
-    (void)state;
     split_evenly();
     stack_cluster_run_ms(&cluster, 55000);
     assert_true(ring_of(2).synchronising);
@@ -193,9 +191,8 @@ static void a_node_may_wait_for_its_own_device(void **state)
     assert_null(strstr(cluster.hosts[2].notes, WARNING));
 }
 
-static void only_a_node_with_the_vote_may_wait_for_another_device(void **state)
+TEST(only_a_node_with_the_vote_may_wait_for_another_device)
 {
-    (void)state;
     for (int yes = 0; yes < 2; yes++) {
         split_evenly();
         keep_voting(2, yes, 50);
@@ -232,11 +229,10 @@ static bool loses_tokens_too(uint32_t from, uint32_t to, const uint8_t *bytes, s
 }
 
 /* Someone on the path lets the token pass, but stops the synchronisation at each of its messages in turn. */
-static void lost_messages_keep_only_the_winner_quorate(void **state)
+TEST(lost_messages_keep_only_the_winner_quorate)
 {
     bool is_stuck = true;
 
-    (void)state;
     for (messages_to_pass = 0; is_stuck; messages_to_pass++) {
         for (int yes = 0; yes < 2; yes++) {
             split_evenly();
@@ -269,11 +265,10 @@ static bool was_ever_told_quorate(size_t first_message)
  * Node 2 lacks the end of a synchronisation of four nodes when they split. Much later, node 1 hands it those
  * messages as they form their own ring. Node 2 has lost its quorum by then, or was alone before.
  */
-static void a_ring_that_is_gone_makes_nobody_quorate(void **state)
+TEST(a_ring_that_is_gone_makes_nobody_quorate)
 {
     bool is_stuck = true;
 
-    (void)state;
     for (messages_to_pass = 0; is_stuck; messages_to_pass++) {
         for (int was_alone = 0; was_alone < 2; was_alone++) {
             size_t first_message;
@@ -328,11 +323,10 @@ static void interrupt_ring(uint32_t before, uint32_t after)
 }
 
 /* Only the other partition learns that the ring is a majority, which moves auto_tie_breaker's node. */
-static void an_interrupted_ring_does_not_let_both_partitions_win_the_tie(void **state)
+TEST(an_interrupted_ring_does_not_let_both_partitions_win_the_tie)
 {
     static const uint32_t sides[] = {3, 5, 6, 9, 10, 12};
 
-    (void)state;
     for (size_t side = 0; side < ARRAY_COUNT(sides); side++) {
         deaf_partition = sides[side];
         for (messages_to_pass = 0; messages_to_pass < 30; messages_to_pass++) {
@@ -344,9 +338,8 @@ static void an_interrupted_ring_does_not_let_both_partitions_win_the_tie(void **
 }
 
 /* Of three votes, one is not half: the other two are a majority as soon as they meet. */
-static void an_odd_cluster_has_no_ties(void **state)
+TEST(an_odd_cluster_has_no_ties)
 {
-    (void)state;
     start(3, "token: 1000\n", "auto_tie_breaker: 1\nwait_for_all: 1\n");
     stack_cluster_partition(&cluster, 3);
     stack_cluster_run_ms(&cluster, 10000);
@@ -360,9 +353,8 @@ static void an_odd_cluster_has_no_ties(void **state)
  * The arbiter waits 30 s for a loser, and does not know that a ring with enough votes has formed in between.
  * So that time counts once the ring is gone again.
  */
-static void a_stuck_synchronisation_does_not_prolong_a_losers_quorum(void **state)
+TEST(a_stuck_synchronisation_does_not_prolong_a_losers_quorum)
 {
-    (void)state;
     start(2, "token: 1000\n", DEVICE);
     add_device(2, false);
     keep_gathering(5000);
@@ -378,11 +370,10 @@ static void a_stuck_synchronisation_does_not_prolong_a_losers_quorum(void **stat
 }
 
 /* The device has not been told of the new ring, so its NO names another. The arbiter's wait begins. */
-static void a_no_for_the_former_ring_ends_the_wait(void **state)
+TEST(a_no_for_the_former_ring_ends_the_wait)
 {
     uint8_t body[296 - IPC_REQUEST_SIZE] = "Qdevice";
 
-    (void)state;
     messages_to_pass = 0;
     split_evenly();
     cluster.loses = loses_later_messages;
@@ -405,11 +396,10 @@ static bool loses_later_tokens(uint32_t from, uint32_t to, const uint8_t *bytes,
 }
 
 /* Each ring adds the first message of its synchronisation to the queue, which holds 64 frames here. */
-static void rings_that_send_nothing_may_fill_the_queue(void **state)
+TEST(rings_that_send_nothing_may_fill_the_queue)
 {
     struct totem_status status;
 
-    (void)state;
     start(3, "token: 1000\ntoken_coefficient: 0\nnetmtu: 65000\n", "");
     cluster.loses = loses_later_tokens;
     tokens_passed = 4;
@@ -424,9 +414,8 @@ static void rings_that_send_nothing_may_fill_the_queue(void **state)
 }
 
 /* With a window of 10 s, nodes 1 and 2 would lower the quorum for a ring of three that no longer exists. */
-static void a_ring_that_is_gone_does_not_lower_the_quorum(void **state)
+TEST(a_ring_that_is_gone_does_not_lower_the_quorum)
 {
-    (void)state;
     start(4, "token: 1000\ntoken_coefficient: 0\n", "last_man_standing: 1\n");
     stack_cluster_partition(&cluster, 8);
     stack_cluster_run_ms(&cluster, 5000);
@@ -440,9 +429,8 @@ static void a_ring_that_is_gone_does_not_lower_the_quorum(void **state)
 }
 
 /* Each new ring restarts votequorum's wait for the device, so its old vote would never end. */
-static void new_rings_do_not_prolong_the_wait_for_the_device(void **state)
+TEST(new_rings_do_not_prolong_the_wait_for_the_device)
 {
-    (void)state;
     split_evenly();
     for (uint32_t round = 0; round < 3; round++) {
         expect_quorate(true);
@@ -453,9 +441,8 @@ static void new_rings_do_not_prolong_the_wait_for_the_device(void **state)
     expect_quorate(false);
 }
 
-static void a_ring_that_does_not_synchronise_does_not_reset_the_clock(void **state)
+TEST(a_ring_that_does_not_synchronise_does_not_reset_the_clock)
 {
-    (void)state;
     start(2, "token: 1000\n", DEVICE);
     add_device(2, false);
     keep_gathering(5000);
@@ -482,9 +469,8 @@ static void stall_synchronisation(uint32_t count)
     }
 }
 
-static void a_slow_synchronisation_counts_only_without_a_majority(void **state)
+TEST(a_slow_synchronisation_counts_only_without_a_majority)
 {
-    (void)state;
     stall_synchronisation(3);
     expect_quorate(true);
     stack_cluster_fini(&cluster);
@@ -503,9 +489,8 @@ static void pause_ms(uint64_t ms)
     (void)stack_cluster_connect(&cluster, 2, SERVICE_QUORUM);
 }
 
-static void a_long_pause_ends_the_quorum_before_any_answer(void **state)
+TEST(a_long_pause_ends_the_quorum_before_any_answer)
 {
-    (void)state;
     start(3, PAUSE_TOTEM, "");
     pause_ms(2200);
     expect_quorate(false);
@@ -513,11 +498,10 @@ static void a_long_pause_ends_the_quorum_before_any_answer(void **state)
     expect_quorate(true);
 }
 
-static void a_shorter_pause_costs_nothing_if_the_others_answer(void **state)
+TEST(a_shorter_pause_costs_nothing_if_the_others_answer)
 {
     size_t told;
 
-    (void)state;
     start(3, PAUSE_TOTEM, "");
     told = stack_cluster_event_count(&cluster, 2, quorum_conn, EVENT_QUORUM);
     pause_ms(1500);
@@ -527,9 +511,8 @@ static void a_shorter_pause_costs_nothing_if_the_others_answer(void **state)
 }
 
 /* Their next ring forms only after the consensus timeout for node 3. */
-static void a_majority_that_was_paused_together_keeps_its_quorum(void **state)
+TEST(a_majority_that_was_paused_together_keeps_its_quorum)
 {
-    (void)state;
     start(3, PAUSE_TOTEM, "");
     stack_cluster_kill(&cluster, 3);
     pause_ms(1500);
@@ -540,9 +523,8 @@ static void a_majority_that_was_paused_together_keeps_its_quorum(void **state)
     assert_int_equal(ring_of(2).members->count, 2);
 }
 
-static void a_shorter_pause_does_not_delay_the_detection_of_a_partition(void **state)
+TEST(a_shorter_pause_does_not_delay_the_detection_of_a_partition)
 {
-    (void)state;
     start(3, PAUSE_TOTEM, "");
     stack_cluster_partition(&cluster, 2);
     pause_ms(1800);
@@ -552,12 +534,11 @@ static void a_shorter_pause_does_not_delay_the_detection_of_a_partition(void **s
     expect_quorate(false);
 }
 
-static void a_node_that_needs_no_other_keeps_its_quorum_after_a_pause(void **state)
+TEST(a_node_that_needs_no_other_keeps_its_quorum_after_a_pause)
 {
     static const char *const options[] = {"two_node: 1\n",
                                           "auto_tie_breaker: 1\nauto_tie_breaker_node: highest\n"};
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         start(2, PAUSE_TOTEM, options[i]);
         pause_ms(30000);
@@ -571,33 +552,4 @@ static void a_node_that_needs_no_other_keeps_its_quorum_after_a_pause(void **sta
     stack_cluster_run_ms(&cluster, 100);
     pause_ms(5000);
     expect_quorate(true);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(endless_gathering_suspends_the_quorum_until_the_next_ring, tear_down),
-        cmocka_unit_test_teardown(the_limit_grows_with_the_timeouts, tear_down),
-        cmocka_unit_test_teardown(a_suspension_does_not_restart_wait_for_all, tear_down),
-        cmocka_unit_test_teardown(a_node_may_wait_for_its_own_device, tear_down),
-        cmocka_unit_test_teardown(only_a_node_with_the_vote_may_wait_for_another_device, tear_down),
-        cmocka_unit_test_teardown(lost_messages_keep_only_the_winner_quorate, tear_down),
-        cmocka_unit_test_teardown(a_ring_that_is_gone_makes_nobody_quorate, tear_down),
-        cmocka_unit_test_teardown(an_odd_cluster_has_no_ties, tear_down),
-        cmocka_unit_test_teardown(a_no_for_the_former_ring_ends_the_wait, tear_down),
-        cmocka_unit_test_teardown(a_stuck_synchronisation_does_not_prolong_a_losers_quorum, tear_down),
-        cmocka_unit_test_teardown(rings_that_send_nothing_may_fill_the_queue, tear_down),
-        cmocka_unit_test_teardown(an_interrupted_ring_does_not_let_both_partitions_win_the_tie, tear_down),
-        cmocka_unit_test_teardown(a_ring_that_is_gone_does_not_lower_the_quorum, tear_down),
-        cmocka_unit_test_teardown(new_rings_do_not_prolong_the_wait_for_the_device, tear_down),
-        cmocka_unit_test_teardown(a_ring_that_does_not_synchronise_does_not_reset_the_clock, tear_down),
-        cmocka_unit_test_teardown(a_slow_synchronisation_counts_only_without_a_majority, tear_down),
-        cmocka_unit_test_teardown(a_long_pause_ends_the_quorum_before_any_answer, tear_down),
-        cmocka_unit_test_teardown(a_shorter_pause_costs_nothing_if_the_others_answer, tear_down),
-        cmocka_unit_test_teardown(a_majority_that_was_paused_together_keeps_its_quorum, tear_down),
-        cmocka_unit_test_teardown(a_shorter_pause_does_not_delay_the_detection_of_a_partition, tear_down),
-        cmocka_unit_test_teardown(a_node_that_needs_no_other_keeps_its_quorum_after_a_pause, tear_down),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,7 +23,7 @@ static void check_same(const struct sync_message *a, const struct sync_message *
     assert_true(a->services == b->services);
 }
 
-static void messages_are_as_upstream_nodes_send_them(void **state)
+TEST(messages_are_as_upstream_nodes_send_them)
 {
     /* docs/spec/totem-wire.md section 13, captures 8 and 9. */
     static const uint8_t start[] = {1, 0, 0, 0, 0, 0, 0, 0, 0x28, 2, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0,
@@ -35,7 +35,6 @@ static void messages_are_as_upstream_nodes_send_them(void **state)
     struct sync_message back;
     uint8_t bytes[SYNC_MESSAGE_SIZE_MAX];
 
-    (void)state;
     assert_int_equal(sync_message_encode(&message, TOTEM_LITTLE_ENDIAN, bytes), 552);
     assert_memory_equal(bytes, start, sizeof(start));
     assert_int_equal(sync_message_decode(bytes, 552, TOTEM_LITTLE_ENDIAN, &back), Q_OK);
@@ -45,7 +44,7 @@ static void messages_are_as_upstream_nodes_send_them(void **state)
     assert_memory_equal(bytes, barrier, sizeof(barrier));
 }
 
-static void both_orders_are_read_and_damage_is_refused(void **state)
+TEST(both_orders_are_read_and_damage_is_refused)
 {
     static const struct sync_message samples[] = {
         {SYNC_BARRIER, {0x01020304, 0x1122334455667788}, 0},
@@ -53,7 +52,6 @@ static void both_orders_are_read_and_damage_is_refused(void **state)
         {SYNC_SERVICES, {1, 9}, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < 3; i++)
         for (int big = 0; big < 2; big++) {
             enum totem_order order = big == 1 ? TOTEM_BIG_ENDIAN : TOTEM_LITTLE_ENDIAN;
@@ -282,16 +280,15 @@ static void run_seed(uint32_t seed)
         sync_fini(&nodes[id].sync);
 }
 
-static void any_nodes_in_any_order_walk_through_the_same_services(void **state)
+TEST(any_nodes_in_any_order_walk_through_the_same_services)
 {
-    (void)state;
     for (uint32_t seed = 0; seed < 5000; seed++)
         run_seed(seed);
 }
 
 /* ---- details ------------------------------------------------------------------------------------------- */
 
-static void what_is_not_of_this_ring_is_not_heard(void **state)
+TEST(what_is_not_of_this_ring_is_not_heard)
 {
     static const uint32_t members[] = {1, 2};
     static const uint32_t came_along[] = {1, 7};
@@ -301,7 +298,6 @@ static void what_is_not_of_this_ring_is_not_heard(void **state)
     struct sync_event event = {.type = SYNC_EV_DELIVERED, .u.delivered = {2, TOTEM_BIG_ENDIAN, bytes, 552}};
     struct sync sync;
 
-    (void)state;
     sync_init(&sync, TOTEM_LITTLE_ENDIAN, 1);
     assert_int_equal(sync_step(&sync, &begin, &actions), Q_OK);
     assert_int_equal(sync.transitional.count, 1);
@@ -329,7 +325,7 @@ static void what_is_not_of_this_ring_is_not_heard(void **state)
     sync_fini(&sync);
 }
 
-static void without_any_service_it_is_complete_when_all_have_said_so(void **state)
+TEST(without_any_service_it_is_complete_when_all_have_said_so)
 {
     static const uint32_t members[] = {1};
     struct sync_event event = {.type = SYNC_EV_BEGIN, .u.begin = {{1, 9}, members, 1, members, 1}};
@@ -337,7 +333,6 @@ static void without_any_service_it_is_complete_when_all_have_said_so(void **stat
     size_t size;
     struct sync sync;
 
-    (void)state;
     sync_init(&sync, TOTEM_LITTLE_ENDIAN, 0);
     assert_int_equal(sync_step(&sync, &event, &actions), Q_OK);
     assert_int_equal(actions.count, 1);
@@ -349,17 +344,4 @@ static void without_any_service_it_is_complete_when_all_have_said_so(void **stat
     assert_int_equal(action_at(0)->type, SYNC_ACT_COMPLETE);
     assert_int_equal(sync.state, SYNC_IDLE);
     sync_fini(&sync);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(messages_are_as_upstream_nodes_send_them),
-        cmocka_unit_test(both_orders_are_read_and_damage_is_refused),
-        cmocka_unit_test(any_nodes_in_any_order_walk_through_the_same_services),
-        cmocka_unit_test(what_is_not_of_this_ring_is_not_heard),
-        cmocka_unit_test(without_any_service_it_is_complete_when_all_have_said_so),
-    };
-
-    return cmocka_run_group_tests_name("sync", tests, NULL, NULL);
 }

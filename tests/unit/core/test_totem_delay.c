@@ -7,6 +7,8 @@
 #include "tests/unit/core/support/totem_driver.h"
 #include "tests/unit/support/unit.h"
 
+FIXTURE(set_up, tear_down);
+
 /* Synchronised with node 2; the token with number 9 has been here. */
 static void be_two(void)
 {
@@ -18,9 +20,8 @@ static void be_two(void)
 }
 
 /* A client that answers its own messages need not wait for the token while nobody else sends. */
-static void the_token_stays_for_an_answer(void **state)
+TEST(the_token_stays_for_an_answer)
 {
-    (void)state;
     be_two();
     send_text("one");
     receive_token(11, 0, 0, 0);
@@ -54,11 +55,10 @@ static void the_token_stays_for_an_answer(void **state)
 }
 
 /* The others get their turn, however fast the answers come. */
-static void the_token_does_not_stay_for_ever(void **state)
+TEST(the_token_does_not_stay_for_ever)
 {
     unsigned answers = 0;
 
-    (void)state;
     be_two();
     send_text("one");
     receive_token(11, 0, 0, 0);
@@ -72,11 +72,10 @@ static void the_token_does_not_stay_for_ever(void **state)
 }
 
 /* However many answers leave during one visit: nobody sends so much that a later start would be better. */
-static void who_answers_goes_on_being_answered(void **state)
+TEST(who_answers_goes_on_being_answered)
 {
     unsigned answers = 0;
 
-    (void)state;
     be_two();
     send_text("one");
     receive_token(11, 0, 0, 0);
@@ -94,7 +93,7 @@ static void who_answers_goes_on_being_answered(void **state)
 }
 
 /* Only a misbehaving node or an outsider sends such a token: it ends the stay of the one before. */
-static void a_newer_token_ends_the_stay(void **state)
+TEST(a_newer_token_ends_the_stay)
 {
     bool was_held = false;
 
@@ -125,9 +124,8 @@ static void a_newer_token_ends_the_stay(void **state)
     assert_true(was_held);
 }
 
-static void the_token_does_not_stay_where_others_speak(void **state)
+TEST(the_token_does_not_stay_where_others_speak)
 {
-    (void)state;
     be_two();
     send_text("one");
     receive_text(1, "so do I");
@@ -149,11 +147,10 @@ static void be_talkative(uint32_t token_seq)
 }
 
 /* Much was sent since its last visit, but not so much that the next one is full anyway. */
-static void the_token_waits_for_talkative_clients(void **state)
+TEST(the_token_waits_for_talkative_clients)
 {
     static char large[1400];
 
-    (void)state;
     be_two();
     be_talkative(13);
     for (int i = 0; i < 4; i++) {
@@ -173,12 +170,11 @@ static void the_token_waits_for_talkative_clients(void **state)
     decode_sent(sent_count - 1, TOTEM_TOKEN);
 }
 
-static void a_kept_token_waits_no_longer_than_there_is_room(void **state)
+TEST(a_kept_token_waits_no_longer_than_there_is_room)
 {
     static char large[1400];
     int count = 0;
 
-    (void)state;
     be_two();
     be_talkative(13);
     memset(large, 'x', sizeof(large) - 1);
@@ -192,9 +188,8 @@ static void a_kept_token_waits_no_longer_than_there_is_room(void **state)
 }
 
 /* Repeated because nobody has been heard for long. */
-static void a_kept_token_that_comes_again_is_taken_once(void **state)
+TEST(a_kept_token_that_comes_again_is_taken_once)
 {
-    (void)state;
     be_two();
     be_talkative(13);
     receive_token(13, 1, 1, 0);
@@ -205,11 +200,10 @@ static void a_kept_token_that_comes_again_is_taken_once(void **state)
     assert_int_equal(sent_count, 0);
 }
 
-static void a_kept_token_is_lost_with_its_time(void **state)
+TEST(a_kept_token_is_lost_with_its_time)
 {
     static char large[1400];
 
-    (void)state;
     be_two();
     be_talkative(13);
     now_ms += 2000;
@@ -221,9 +215,8 @@ static void a_kept_token_is_lost_with_its_time(void **state)
 }
 
 /* The process slept while it had the token: the others may have formed their own ring. */
-static void a_token_that_stayed_too_long_takes_nothing_along(void **state)
+TEST(a_token_that_stayed_too_long_takes_nothing_along)
 {
-    (void)state;
     be_two();
     send_text("one");
     receive_token(11, 0, 0, 0);
@@ -239,9 +232,8 @@ static void a_token_that_stayed_too_long_takes_nothing_along(void **state)
 }
 
 /* A kept token that is passed on for another reason has left: nothing may be sent with it any more. */
-static void a_kept_token_that_is_asked_for_is_gone(void **state)
+TEST(a_kept_token_that_is_asked_for_is_gone)
 {
-    (void)state;
     be_two();
     send_text("one");
     receive_token(11, 0, 0, 0);
@@ -251,23 +243,4 @@ static void a_kept_token_that_is_asked_for_is_gone(void **state)
     } while (sent_count == 0 || sent[0].bytes[3] != TOTEM_TOKEN);
     send_text("two");
     assert_int_equal(sent_count, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_token_stays_for_an_answer, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_token_does_not_stay_for_ever, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_answers_goes_on_being_answered, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_newer_token_ends_the_stay, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_token_does_not_stay_where_others_speak, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_token_waits_for_talkative_clients, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_kept_token_waits_no_longer_than_there_is_room, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_kept_token_that_comes_again_is_taken_once, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_kept_token_is_lost_with_its_time, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_token_that_stayed_too_long_takes_nothing_along, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_kept_token_that_is_asked_for_is_gone, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("totem_delay", tests, NULL, NULL);
 }

@@ -34,6 +34,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 /* Every byte encodes the message's size and its position. */
 static uint8_t byte_at(size_t size, size_t i)
 {
@@ -87,9 +89,8 @@ static void pass_frame(uint8_t fragmented, uint8_t continuation, uint16_t items,
     datagram_unref(datagram);
 }
 
-static void small_messages_share_a_frame(void **state)
+TEST(small_messages_share_a_frame)
 {
-    (void)state;
     add(341);
     add(40);
     assert_int_equal(queue.count, 0);
@@ -103,11 +104,10 @@ static void small_messages_share_a_frame(void **state)
 }
 
 /* docs/spec/totem-wire.md section 13, example 10: a downlist of 1573 bytes goes in frames of 1400 and 173. */
-static void a_downlist_is_cut_as_the_upstream_daemon_cuts_it(void **state)
+TEST(a_downlist_is_cut_as_the_upstream_daemon_cuts_it)
 {
     struct totem_frame frame;
 
-    (void)state;
     add(1573);
     assert_int_equal(queue.count, 1);
     assert_int_equal(queue.items[queue.first]->size, 1455);
@@ -122,9 +122,8 @@ static void a_downlist_is_cut_as_the_upstream_daemon_cuts_it(void **state)
     assert_true(delivered_right);
 }
 
-static void a_frame_ends_one_message_and_begins_the_next(void **state)
+TEST(a_frame_ends_one_message_and_begins_the_next)
 {
-    (void)state;
     add(3000);
     add(2000);
     assert_true(packing_flush(&packing, &queue));
@@ -136,9 +135,8 @@ static void a_frame_ends_one_message_and_begins_the_next(void **state)
     assert_true(delivered_right);
 }
 
-static void exactly_full_frames_leave_at_once(void **state)
+TEST(exactly_full_frames_leave_at_once)
 {
-    (void)state;
     add(1400);
     assert_int_equal(queue.count, 1);
     pass_frame(0, 0, 1, false);
@@ -150,12 +148,11 @@ static void exactly_full_frames_leave_at_once(void **state)
     assert_true(delivered_right);
 }
 
-static void the_largest_message_passes_with_its_numbers_wrapping(void **state)
+TEST(the_largest_message_passes_with_its_numbers_wrapping)
 {
     struct datagram *datagram;
     uint8_t last = 0;
 
-    (void)state;
     assert_true(packing_has_room(&packing, &queue, TOTEM_MESSAGE_MAX));
     add(TOTEM_MESSAGE_MAX);
     assert_true(packing_flush(&packing, &queue));
@@ -174,12 +171,11 @@ static void the_largest_message_passes_with_its_numbers_wrapping(void **state)
     assert_true(delivered_right);
 }
 
-static void all_sizes_around_the_frame_pass_in_all_company(void **state)
+TEST(all_sizes_around_the_frame_pass_in_all_company)
 {
     struct datagram *datagram;
     size_t count = 0;
 
-    (void)state;
     for (size_t size = 1; size<3000; size += size> 1380 && size < 1420 ? 1 : 17) {
         add(size);
         count++;
@@ -198,9 +194,8 @@ static void all_sizes_around_the_frame_pass_in_all_company(void **state)
     assert_true(delivered_right);
 }
 
-static void only_what_lost_its_beginning_is_dropped(void **state)
+TEST(only_what_lost_its_beginning_is_dropped)
 {
-    (void)state;
     add(3000);
     add(100);
     add(2000);
@@ -220,12 +215,11 @@ static void only_what_lost_its_beginning_is_dropped(void **state)
 
 /* Sent while the services synchronised, between the pieces of a message that the ring's change has cut in
  * two. */
-static void whole_messages_between_the_pieces_of_another_do_no_harm(void **state)
+TEST(whole_messages_between_the_pieces_of_another_do_no_harm)
 {
     struct totem_frame frame;
     struct datagram *between = datagram_new(64);
 
-    (void)state;
     assert_non_null(between);
     add(2000);
     assert_true(packing_flush(&packing, &queue));
@@ -244,11 +238,10 @@ static void whole_messages_between_the_pieces_of_another_do_no_harm(void **state
     datagram_unref(between);
 }
 
-static void a_sender_that_begins_anew_is_understood(void **state)
+TEST(a_sender_that_begins_anew_is_understood)
 {
     struct totem_nodes left;
 
-    (void)state;
     add(3000);
     assert_true(packing_flush(&packing, &queue));
     pass_frame(1, 0, 1, false);
@@ -269,11 +262,10 @@ static void a_sender_that_begins_anew_is_understood(void **state)
     assert_int_equal(delivered_count, 1);
 }
 
-static void a_full_queue_says_so_before(void **state)
+TEST(a_full_queue_says_so_before)
 {
     size_t taken = 0;
 
-    (void)state;
     while (packing_has_room(&packing, &queue, 1400)) {
         add(1400);
         taken++;
@@ -361,12 +353,11 @@ static void pass_a_new_member(size_t first_size, const size_t *sizes, size_t cou
     }
 }
 
-static void a_message_under_way_reaches_new_members_too(void **state)
+TEST(a_message_under_way_reaches_new_members_too)
 {
     static const size_t followers[] = {100, 2000, 1500, 1400, 50, 3000, 20};
     const size_t count = ARRAY_COUNT(followers);
 
-    (void)state;
     for (size_t frames = 1; frames <= 3; frames++)
         for (size_t size = 1400 * frames + 1; size < 1400 * 5; size += 331)
             for (size_t n = 0; n <= count; n++)
@@ -374,21 +365,19 @@ static void a_message_under_way_reaches_new_members_too(void **state)
 }
 
 /* The numbers of a message's frames restart with 1 after 255. */
-static void numbers_that_wrap_confuse_nobody(void **state)
+TEST(numbers_that_wrap_confuse_nobody)
 {
     static const size_t followers[] = {1000, 2000, 1500};
 
-    (void)state;
     for (size_t frames = 254; frames < 260; frames++)
         for (size_t sent = frames - 4; sent < frames; sent++)
             pass_a_new_member(1400 * frames - 100, followers, 3, sent);
 }
 
-static void what_begins_with_a_message_is_left_as_it_is(void **state)
+TEST(what_begins_with_a_message_is_left_as_it_is)
 {
     struct datagram_queue sent = {0};
 
-    (void)state;
     assert_true(packing_begin_again(&packing, &queue, &sent));
     add(3000);
     add(100);
@@ -398,27 +387,4 @@ static void what_begins_with_a_message_is_left_as_it_is(void **state)
     pass_frame(2, 1, 1, false);
     pass_frame(0, 2, 2, false);
     assert_int_equal(delivered_count, 2);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_message_under_way_reaches_new_members_too, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(numbers_that_wrap_confuse_nobody, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_begins_with_a_message_is_left_as_it_is, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(small_messages_share_a_frame, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_downlist_is_cut_as_the_upstream_daemon_cuts_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_frame_ends_one_message_and_begins_the_next, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(exactly_full_frames_leave_at_once, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_largest_message_passes_with_its_numbers_wrapping, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(all_sizes_around_the_frame_pass_in_all_company, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(only_what_lost_its_beginning_is_dropped, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(whole_messages_between_the_pieces_of_another_do_no_harm, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_sender_that_begins_anew_is_understood, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_full_queue_says_so_before, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("totem_packing", tests, NULL, NULL);
 }

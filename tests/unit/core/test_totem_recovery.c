@@ -5,6 +5,8 @@
 #include "tests/unit/core/support/totem_driver.h"
 #include "tests/unit/support/unit.h"
 
+FIXTURE(set_up, tear_down);
+
 #define OLD_COUNT 12000 /* two copies of each are more than a store holds */
 
 static uint32_t resent_by_2; /* the last old message that node 2 has resent */
@@ -71,12 +73,11 @@ static uint32_t visit_node_2(void)
     return token.seq;
 }
 
-static void a_recovery_can_resend_more_than_the_store_holds(void **state)
+TEST(a_recovery_can_resend_more_than_the_store_holds)
 {
     struct totem_status status;
     uint32_t seq = 0;
 
-    (void)state;
     begin_recovery();
     for (int i = 0; i < 2000 && state_of_ring() == TOTEM_RECOVERY; i++)
         seq = visit_node_2();
@@ -87,11 +88,10 @@ static void a_recovery_can_resend_more_than_the_store_holds(void **state)
     assert_int_equal(status.high_delivered, seq);
 }
 
-static void a_recovery_that_is_abandoned_keeps_what_it_has_released(void **state)
+TEST(a_recovery_that_is_abandoned_keeps_what_it_has_released)
 {
     struct totem_status status;
 
-    (void)state;
     begin_recovery();
     for (int i = 0; i < 10; i++)
         visit_node_2();
@@ -105,11 +105,10 @@ static void a_recovery_that_is_abandoned_keeps_what_it_has_released(void **state
 }
 
 /* Both members would resend all of them in a recovery, and an upstream one must store every copy. */
-static void messages_behind_a_gap_fill_only_a_share_of_the_store(void **state)
+TEST(messages_behind_a_gap_fill_only_a_share_of_the_store)
 {
     struct totem_status status = {0};
 
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -122,9 +121,8 @@ static void messages_behind_a_gap_fill_only_a_share_of_the_store(void **state)
 }
 
 /* An upstream member fills the whole store. */
-static void a_node_that_is_left_alone_with_a_full_store_forms_a_ring(void **state)
+TEST(a_node_that_is_left_alone_with_a_full_store_forms_a_ring)
 {
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -133,18 +131,4 @@ static void a_node_that_is_left_alone_with_a_full_store_forms_a_ring(void **stat
     for (int i = 0; i < 100 && strstr(happened, "regular") == NULL; i++)
         wait_for_deadline();
     assert_non_null(strstr(happened, "regular 1.13 [1]"));
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_recovery_can_resend_more_than_the_store_holds),
-        TEST(a_recovery_that_is_abandoned_keeps_what_it_has_released),
-        TEST(messages_behind_a_gap_fill_only_a_share_of_the_store),
-        TEST(a_node_that_is_left_alone_with_a_full_store_forms_a_ring),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,9 +12,10 @@
 #include "tests/unit/core/support/totem_driver.h"
 #include "tests/unit/support/unit.h"
 
-static void a_lone_node_is_a_ring_at_once(void **state)
+FIXTURE(set_up, tear_down);
+
+TEST(a_lone_node_is_a_ring_at_once)
 {
-    (void)state;
     start();
     assert_string_equal(happened, "persist 5; transitional 1.5 [] -[] +[]; regular 1.5 [1] -[] +[1]; ");
     assert_sent(0, 0, "70c00303000100000000000000010000000100000000000000010000000000000001000000");
@@ -26,9 +27,8 @@ static void a_lone_node_is_a_ring_at_once(void **state)
     assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
 }
 
-static void an_upstream_node_gets_what_an_upstream_node_would_send(void **state)
+TEST(an_upstream_node_gets_what_an_upstream_node_would_send)
 {
-    (void)state;
     be_the_captured_node();
     receive("70c00303000200000000000000020000000100000000000000010000000000000002000000");
     assert_sent(0, 0, "70c0030300010000000000000001000000020000000000000005000000000000000100000002000000");
@@ -75,9 +75,8 @@ static void an_upstream_node_gets_what_an_upstream_node_would_send(void **state)
     assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
 }
 
-static void messages_are_delivered_in_order_and_missing_ones_asked_for(void **state)
+TEST(messages_are_delivered_in_order_and_missing_ones_asked_for)
 {
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -103,9 +102,8 @@ static void messages_are_delivered_in_order_and_missing_ones_asked_for(void **st
     assert_int_equal(sent_count, 0);
 }
 
-static void own_messages_go_with_the_token_and_come_back_in_order(void **state)
+TEST(own_messages_go_with_the_token_and_come_back_in_order)
 {
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -157,9 +155,8 @@ static bool heeds_report(uint64_t ring_seq)
     return sent_count > 0;
 }
 
-static void late_reports_are_ignored(void **state)
+TEST(late_reports_are_ignored)
 {
-    (void)state;
     be_the_captured_node();
     join_node_2();
     assert_false(heeds_report(0));
@@ -182,11 +179,10 @@ static void give_up_2_and_3(void)
     synced();
 }
 
-static void a_node_that_was_left_out_synchronises_before_it_answers(void **state)
+TEST(a_node_that_was_left_out_synchronises_before_it_answers)
 {
     uint8_t bytes[512];
 
-    (void)state;
     be_the_captured_node();
     receive_join(2, 40, false);
     message.u.join.failed[message.u.join.failed_count++] = 1;
@@ -202,9 +198,8 @@ static void a_node_that_was_left_out_synchronises_before_it_answers(void **state
 }
 
 /* The commit token shows that all candidates who are not given up agree. */
-static void who_was_given_up_already_is_not_waited_for_again(void **state)
+TEST(who_was_given_up_already_is_not_waited_for_again)
 {
-    (void)state;
     be_the_captured_node();
     give_up_2_and_3();
     receive_join(2, 60, true);
@@ -213,9 +208,8 @@ static void who_was_given_up_already_is_not_waited_for_again(void **state)
     assert_int_equal(message.u.commit.member_count, 2);
 }
 
-static void who_was_heard_since_is_waited_for(void **state)
+TEST(who_was_heard_since_is_waited_for)
 {
-    (void)state;
     be_the_captured_node();
     give_up_2_and_3();
     receive_join(3, 60, false);
@@ -277,11 +271,10 @@ static uint32_t known_up_to(void)
 }
 
 /* A ring that never forms because its messages do not arrive here: the previous ring is not forgotten. */
-static void failure_to_receive_ends_a_recovery(void **state)
+TEST_WITH(failure_to_receive_ends_a_recovery, set_up_as_2, tear_down)
 {
     uint32_t aru;
 
-    (void)state;
     start();
     synced();
     send_text("said before");
@@ -298,9 +291,8 @@ static void failure_to_receive_ends_a_recovery(void **state)
 }
 
 /* A stale message from a member of my ring: it dates from when I had given it up, too. */
-static void who_is_in_the_ring_is_not_given_up_again(void **state)
+TEST_WITH(who_is_in_the_ring_is_not_given_up_again, set_up_as_2, tear_down)
 {
-    (void)state;
     start();
     synced();
     receive_join(1, 40, false);
@@ -335,15 +327,13 @@ static uint64_t alone_after_ms(uint64_t ring_seq_of_2)
     return now_ms - began_ms;
 }
 
-static void an_attempt_without_one_who_is_back_ends_soon(void **state)
+TEST(an_attempt_without_one_who_is_back_ends_soon)
 {
-    (void)state;
     assert_in_range(alone_after_ms(60), 0, 200);
 }
 
-static void an_attempt_without_one_who_is_late_is_waited_for(void **state)
+TEST(an_attempt_without_one_who_is_late_is_waited_for)
 {
-    (void)state;
     assert_in_range(alone_after_ms(40), 1000, 1300);
 }
 
@@ -391,7 +381,7 @@ static void start_again(uint64_t stored)
     assert_int_equal(step((struct totem_event){.type = TOTEM_EV_START, .u.ring_seq = stored}), Q_OK);
 }
 
-static void a_huge_ring_number_leaves_room_for_the_next_ring(void **state)
+TEST(a_huge_ring_number_leaves_room_for_the_next_ring)
 {
     static const uint64_t stray[] = {(UINT64_C(1) << 62) - 1, (UINT64_C(1) << 62) + 1,
                                      (UINT64_C(1) << 63) - 5, (UINT64_C(1) << 63) - 2,
@@ -400,7 +390,6 @@ static void a_huge_ring_number_leaves_room_for_the_next_ring(void **state)
     const struct totem_nodes nodes = {2, {1, 2}};
     const struct totem_nodes none = {0};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(stray); i++) {
         uint64_t stored;
 
@@ -418,11 +407,10 @@ static void a_huge_ring_number_leaves_room_for_the_next_ring(void **state)
 
 /* Any eight bytes: the resulting number must neither keep the node from starting nor keep it out of a
  * ring. */
-static void a_damaged_ring_number_is_reported_and_replaced(void **state)
+TEST(a_damaged_ring_number_is_reported_and_replaced)
 {
     static const uint64_t damaged[] = {UINT64_MAX, UINT64_MAX - 1, UINT64_MAX - 4};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(damaged); i++) {
         start_again(damaged[i]);
         assert_non_null(strstr(warnings, "ringid_1"));
@@ -434,13 +422,12 @@ static void a_damaged_ring_number_is_reported_and_replaced(void **state)
 }
 
 /* Foreign traffic in the name of a node, every 0.9 s, is no reason to ignore that node. */
-static void a_stray_merge_keeps_nobody_out(void **state)
+TEST(a_stray_merge_keeps_nobody_out)
 {
     uint8_t bytes[TOTEM_MERGE_SIZE];
     const struct totem_nodes nodes = {2, {1, 2}};
     const struct totem_nodes none = {0};
 
-    (void)state;
     be_the_captured_node();
     memset(&message, 0, sizeof(message));
     message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_MERGE, TOTEM_NOT_MCAST, 2, 0};
@@ -453,13 +440,12 @@ static void a_stray_merge_keeps_nobody_out(void **state)
     assert_int_equal(message.u.commit.member_count, 2);
 }
 
-static void a_stray_join_keeps_nobody_out(void **state)
+TEST(a_stray_join_keeps_nobody_out)
 {
     const struct totem_nodes stray = {3, {1, 2, 9}};
     const struct totem_nodes nodes = {3, {1, 2, 3}};
     const struct totem_nodes none = {0};
 
-    (void)state;
     be_the_captured_node();
     receive_lists(2, 1000, &stray, &none);
     now_ms += 10;
@@ -469,13 +455,12 @@ static void a_stray_join_keeps_nobody_out(void **state)
 }
 
 /* A late duplicate of a member's old JOIN, however long the ring has lasted, does not separate the others. */
-static void an_old_join_sent_again_gives_nobody_up(void **state)
+TEST(an_old_join_sent_again_gives_nobody_up)
 {
     const struct totem_nodes nodes = {3, {1, 2, 3}};
     const struct totem_nodes third = {1, {3}};
     const struct totem_nodes none = {0};
 
-    (void)state;
     be_the_captured_node();
     join_node_2();
     for (uint32_t token_seq = 9; token_seq < 69; token_seq += 2) {
@@ -511,11 +496,10 @@ static void an_old_join_sent_again_gives_nobody_up(void **state)
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
-static void an_idle_ring_is_held_and_woken(void **state)
+TEST(an_idle_ring_is_held_and_woken)
 {
     uint32_t token_seq = 9;
 
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -537,11 +521,10 @@ static void an_idle_ring_is_held_and_woken(void **state)
     assert_int_equal(sent[1].target, 2);
 }
 
-static void a_lost_token_costs_token_and_consensus_timeout(void **state)
+TEST(a_lost_token_costs_token_and_consensus_timeout)
 {
     uint64_t began_ms;
 
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -555,9 +538,8 @@ static void a_lost_token_costs_token_and_consensus_timeout(void **state)
     assert_string_equal(happened, "persist 13; transitional 1.13 [1] -[2] +[]; regular 1.13 [1] -[] +[]; ");
 }
 
-static void a_leave_costs_nothing(void **state)
+TEST(a_leave_costs_nothing)
 {
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -565,9 +547,8 @@ static void a_leave_costs_nothing(void **state)
     assert_string_equal(happened, "persist 13; transitional 1.13 [1] -[2] +[]; regular 1.13 [1] -[] +[]; ");
 }
 
-static void leaving_names_oneself_last_and_ends_everything(void **state)
+TEST(leaving_names_oneself_last_and_ends_everything)
 {
-    (void)state;
     be_the_captured_node();
     join_node_2();
     assert_int_equal(step((struct totem_event){.type = TOTEM_EV_LEAVE}), Q_OK);
@@ -578,7 +559,7 @@ static void leaving_names_oneself_last_and_ends_everything(void **state)
     assert_int_equal(sent_count, 0);
 }
 
-static void late_and_random_datagrams_do_not_disturb_a_ring(void **state)
+TEST(late_and_random_datagrams_do_not_disturb_a_ring)
 {
     static const char *const late[] = {
         "70c00303000200000000000000020000000100000000000000010000000000000002000000",
@@ -595,7 +576,6 @@ static void late_and_random_datagrams_do_not_disturb_a_ring(void **state)
     };
     uint32_t random = 1;
 
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -622,14 +602,13 @@ static void late_and_random_datagrams_do_not_disturb_a_ring(void **state)
     }
 }
 
-static void a_full_queue_and_impossible_messages_are_refused(void **state)
+TEST(a_full_queue_and_impossible_messages_are_refused)
 {
     static uint8_t large[TOTEM_MESSAGE_MAX + 1];
     struct totem_part part = {large, TOTEM_MESSAGE_MAX};
     struct totem_event event = {.type = TOTEM_EV_MESSAGE, .u.message = {&part, 1}};
     enum q_err result;
 
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -645,9 +624,8 @@ static void a_full_queue_and_impossible_messages_are_refused(void **state)
     assert_int_equal(step(event), Q_ERR_INVALID);
 }
 
-static void a_join_after_a_pause_drains_what_arrived(void **state)
+TEST(a_join_after_a_pause_drains_what_arrived)
 {
-    (void)state;
     be_the_captured_node();
     now_ms += 600;
     receive("70c00303000200000000000000020000000100000000000000010000000000000002000000");
@@ -658,9 +636,8 @@ static void a_join_after_a_pause_drains_what_arrived(void **state)
 }
 
 /* By the time it is read the others have missed it too, and may have a ring without us. */
-static void a_token_that_lay_in_the_socket_for_too_long_is_none(void **state)
+TEST(a_token_that_lay_in_the_socket_for_too_long_is_none)
 {
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -672,11 +649,10 @@ static void a_token_that_lay_in_the_socket_for_too_long_is_none(void **state)
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
-static void the_token_number_wraps_around(void **state)
+TEST(the_token_number_wraps_around)
 {
     static const uint32_t numbers[] = {0x40000000, 0xc0000000, UINT32_MAX, 1, 0x20000};
 
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -689,9 +665,8 @@ static void the_token_number_wraps_around(void **state)
     assert_int_equal(sent_count, 0);
 }
 
-static void frames_of_non_members_are_not_assembled(void **state)
+TEST(frames_of_non_members_are_not_assembled)
 {
-    (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
@@ -699,41 +674,4 @@ static void frames_of_non_members_are_not_assembled(void **state)
     assert_string_equal(happened, "");
     receive_text(2, "two");
     assert_string_equal(happened, "2 says two; ");
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_lone_node_is_a_ring_at_once),
-        TEST(late_reports_are_ignored),
-        TEST(an_upstream_node_gets_what_an_upstream_node_would_send),
-        TEST(messages_are_delivered_in_order_and_missing_ones_asked_for),
-        TEST(own_messages_go_with_the_token_and_come_back_in_order),
-        TEST(an_idle_ring_is_held_and_woken),
-        TEST(a_huge_ring_number_leaves_room_for_the_next_ring),
-        TEST(a_damaged_ring_number_is_reported_and_replaced),
-        TEST(a_stray_merge_keeps_nobody_out),
-        TEST(a_stray_join_keeps_nobody_out),
-        TEST(an_old_join_sent_again_gives_nobody_up),
-        TEST(who_was_given_up_already_is_not_waited_for_again),
-        TEST(a_node_that_was_left_out_synchronises_before_it_answers),
-        TEST(who_was_heard_since_is_waited_for),
-        TEST(an_attempt_without_one_who_is_back_ends_soon),
-        TEST(an_attempt_without_one_who_is_late_is_waited_for),
-        cmocka_unit_test_setup_teardown(who_is_in_the_ring_is_not_given_up_again, set_up_as_2, tear_down),
-        cmocka_unit_test_setup_teardown(failure_to_receive_ends_a_recovery, set_up_as_2, tear_down),
-        TEST(a_lost_token_costs_token_and_consensus_timeout),
-        TEST(a_leave_costs_nothing),
-        TEST(leaving_names_oneself_last_and_ends_everything),
-        TEST(late_and_random_datagrams_do_not_disturb_a_ring),
-        TEST(a_full_queue_and_impossible_messages_are_refused),
-        TEST(a_join_after_a_pause_drains_what_arrived),
-        TEST(a_token_that_lay_in_the_socket_for_too_long_is_none),
-        TEST(the_token_number_wraps_around),
-        TEST(frames_of_non_members_are_not_assembled),
-    };
-
-    return cmocka_run_group_tests_name("totem_ring", tests, NULL, NULL);
 }

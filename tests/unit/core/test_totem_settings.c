@@ -3,11 +3,10 @@
 #include "tests/unit/core/support/ring_settings.h"
 #include "tests/unit/support/unit.h"
 
-static void the_heartbeat_is_off_unless_it_is_faster_than_the_token(void **state)
+TEST(the_heartbeat_is_off_unless_it_is_faster_than_the_token)
 {
     struct totem_settings s = ring_settings(3000);
 
-    (void)state;
     assert_int_equal(totem_settings_heartbeat_ms(&s), 0);
     s.heartbeat_failures_allowed = 2;
     assert_int_equal(totem_settings_heartbeat_ms(&s), 2 * 714 + 50);
@@ -15,11 +14,10 @@ static void the_heartbeat_is_off_unless_it_is_faster_than_the_token(void **state
     assert_int_equal(totem_settings_heartbeat_ms(&s), 0);
 }
 
-static void flow_is_limited_per_visit_and_per_rotation(void **state)
+TEST(flow_is_limited_per_visit_and_per_rotation)
 {
     struct totem_settings s = ring_settings(3000);
 
-    (void)state;
     assert_int_equal(flow_allowance(&s, 0, 0, 0, 0), 17);
     assert_int_equal(flow_allowance(&s, 40, 0, 100, 0), 10);
     assert_int_equal(flow_allowance(&s, 50, 0, 100, 0), 0);
@@ -31,14 +29,4 @@ static void flow_is_limited_per_visit_and_per_rotation(void **state)
     assert_int_equal(flow_window_guard(&s, 1, 0, 16384 - 17 - 50, 17), 17);
     assert_int_equal(flow_window_guard(&s, 1, 0, 16384 - 17 - 49, 17), 0);
     assert_int_equal(flow_window_guard(&s, 384, 0, 150, 17), 17);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_heartbeat_is_off_unless_it_is_faster_than_the_token),
-        cmocka_unit_test(flow_is_limited_per_visit_and_per_rotation),
-    };
-
-    return cmocka_run_group_tests_name("totem_settings", tests, NULL, NULL);
 }

@@ -50,9 +50,8 @@ static enum totem_wire_error decode_exactly(const uint8_t *from, size_t size, st
     return error;
 }
 
-static void every_vector_decodes_and_encodes_to_the_same_bytes(void **state)
+TEST(every_vector_decodes_and_encodes_to_the_same_bytes)
 {
-    (void)state;
     for (size_t i = 0; i < TOTEM_VECTOR_COUNT; i++) {
         size_t size = load(totem_vectors[i].hex);
 
@@ -65,9 +64,8 @@ static void every_vector_decodes_and_encodes_to_the_same_bytes(void **state)
     }
 }
 
-static void every_vector_survives_the_other_byte_order(void **state)
+TEST(every_vector_survives_the_other_byte_order)
 {
-    (void)state;
     for (size_t i = 0; i < TOTEM_VECTOR_COUNT; i++) {
         size_t size = load(totem_vectors[i].hex);
         static uint8_t swapped[BYTES_MAX];
@@ -86,9 +84,8 @@ static void every_vector_survives_the_other_byte_order(void **state)
 }
 
 /* A shorter MCAST is still an MCAST, as long as its header is complete. */
-static void every_truncation_is_refused(void **state)
+TEST(every_truncation_is_refused)
 {
-    (void)state;
     for (size_t i = 0; i < TOTEM_VECTOR_COUNT; i++) {
         size_t size = load(totem_vectors[i].hex);
         size_t whole = totem_vectors[i].type == TOTEM_MCAST ? TOTEM_MCAST_SIZE : size;
@@ -99,9 +96,8 @@ static void every_truncation_is_refused(void **state)
     }
 }
 
-static void bytes_behind_a_message_are_ignored(void **state)
+TEST(bytes_behind_a_message_are_ignored)
 {
-    (void)state;
     for (size_t i = 0; i < TOTEM_VECTOR_COUNT; i++) {
         size_t size = load(totem_vectors[i].hex);
 
@@ -112,11 +108,10 @@ static void bytes_behind_a_message_are_ignored(void **state)
     }
 }
 
-static void fields_are_where_the_upstream_daemon_puts_them(void **state)
+TEST(fields_are_where_the_upstream_daemon_puts_them)
 {
     size_t size = load_named("udpu: commit token");
 
-    (void)state;
     assert_int_equal(totem_decode(bytes, size, &message), TOTEM_WIRE_OK);
     assert_int_equal(message.header.node_id, 1);
     assert_int_equal(message.u.commit.token_seq, 1);
@@ -182,9 +177,8 @@ static enum totem_wire_error decode_changed(const char *name, size_t offset, siz
     return totem_decode(bytes, size, &message);
 }
 
-static void impossible_fields_are_refused(void **state)
+TEST(impossible_fields_are_refused)
 {
-    (void)state;
     assert_int_equal(decode_changed("udpu: merge", 0, 2, 0xC071), TOTEM_WIRE_MAGIC);
     assert_int_equal(decode_changed("udpu: merge", 2, 1, 2), TOTEM_WIRE_VERSION);
     assert_int_equal(decode_changed("udpu: merge", 3, 1, 6), TOTEM_WIRE_TYPE);
@@ -212,12 +206,11 @@ static void impossible_fields_are_refused(void **state)
         assert_true(strlen(totem_wire_error_text((enum totem_wire_error)error)) > 0);
 }
 
-static void limits_are_the_upstream_ones(void **state)
+TEST(limits_are_the_upstream_ones)
 {
     static uint8_t large[TOTEM_DATAGRAM_MAX + 1];
     size_t size = load_named("udpu: first token");
 
-    (void)state;
     memcpy(large, bytes, size);
     assert_int_equal(totem_decode(large, TOTEM_TOKEN_SIZE_MAX, &message), TOTEM_WIRE_OK);
     assert_int_equal(totem_decode(large, TOTEM_TOKEN_SIZE_MAX + 1, &message), TOTEM_WIRE_LONG);
@@ -228,9 +221,8 @@ static void limits_are_the_upstream_ones(void **state)
     assert_int_equal(totem_decode(large, TOTEM_DATAGRAM_MAX + 1, &message), TOTEM_WIRE_LONG);
 }
 
-static void the_largest_lists_fit(void **state)
+TEST(the_largest_lists_fit)
 {
-    (void)state;
     memset(&message, 0, sizeof(message));
     message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_COMMIT, TOTEM_NOT_MCAST, 1, 2};
     message.u.commit.member_count = TOTEM_NODES_MAX;
@@ -256,9 +248,8 @@ static void the_largest_lists_fit(void **state)
     assert_int_equal(again.u.join.failed[TOTEM_NODES_MAX - 1], TOTEM_NODES_MAX);
 }
 
-static void sequence_numbers_wrap_around(void **state)
+TEST(sequence_numbers_wrap_around)
 {
-    (void)state;
     assert_true(totem_seq_before(1, 2));
     assert_false(totem_seq_before(2, 1));
     assert_false(totem_seq_before(2, 2));
@@ -280,13 +271,12 @@ static size_t make_frame(const uint16_t *sizes, uint16_t count, size_t size)
     return TOTEM_FRAME_SIZE + 2 * (size_t)count + size;
 }
 
-static void frames_must_add_up(void **state)
+TEST(frames_must_add_up)
 {
     static const uint16_t sizes[] = {5, 0, 300};
     struct totem_frame frame;
     size_t size = make_frame(sizes, 3, 305);
 
-    (void)state;
     assert_true(totem_frame_decode(bytes, size, TOTEM_ORDER_OURS, &frame));
     assert_int_equal(frame.fragmented, 3);
     assert_int_equal(frame.continuation, 2);
@@ -302,13 +292,12 @@ static void frames_must_add_up(void **state)
     assert_int_equal(frame.items_size, 0);
 }
 
-static void the_captured_frame_names_its_group(void **state)
+TEST(the_captured_frame_names_its_group)
 {
     struct totem_frame frame;
     struct totem_groups groups;
     size_t size = load_named("udpu: votequorum");
 
-    (void)state;
     assert_int_equal(totem_decode(bytes, size, &message), TOTEM_WIRE_OK);
     assert_true(totem_frame_decode(message.u.mcast.payload, message.u.mcast.payload_size,
                                    message.header.order, &frame));
@@ -322,11 +311,10 @@ static void the_captured_frame_names_its_group(void **state)
         assert_false(totem_groups_decode(frame.items, cut, frame.order, &groups));
 }
 
-static void a_group_prefix_is_read_back(void **state)
+TEST(a_group_prefix_is_read_back)
 {
     struct totem_groups groups;
 
-    (void)state;
     assert_int_equal(totem_group_prefix_size("sync"), 8);
     totem_group_prefix_encode(bytes, "sync");
     assert_true(totem_groups_decode(bytes, 10, TOTEM_ORDER_OURS, &groups));
@@ -335,12 +323,11 @@ static void a_group_prefix_is_read_back(void **state)
     assert_int_equal(groups.body_size, 2);
 }
 
-static void a_report_is_read_back_and_checked(void **state)
+TEST(a_report_is_read_back_and_checked)
 {
     const size_t rows_end = TOTEM_REPORT_SIZE + 2 * TOTEM_REPORT_ROW_SIZE;
     const struct totem_report *report = &message.u.hold_cancel.report;
 
-    (void)state;
     message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_HOLD_CANCEL, TOTEM_NOT_MCAST, 7, 0};
     message.u.hold_cancel =
         (struct totem_hold_cancel){.report = {2, 100, {{7, 3, 1, 0, 255}, {9, 2, 3, 5, 80}}}};
@@ -358,25 +345,4 @@ static void a_report_is_read_back_and_checked(void **state)
     assert_int_equal(totem_decode(bytes, rows_end, &message), TOTEM_WIRE_VALUE);
     totem_put_u32(bytes + TOTEM_HOLD_CANCEL_SIZE, TOTEM_REPORT_ROWS_MAX + 1, TOTEM_ORDER_OURS);
     assert_int_equal(totem_decode(bytes, 1000, &message), TOTEM_WIRE_COUNT);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_vector_decodes_and_encodes_to_the_same_bytes),
-        cmocka_unit_test(every_vector_survives_the_other_byte_order),
-        cmocka_unit_test(every_truncation_is_refused),
-        cmocka_unit_test(bytes_behind_a_message_are_ignored),
-        cmocka_unit_test(fields_are_where_the_upstream_daemon_puts_them),
-        cmocka_unit_test(impossible_fields_are_refused),
-        cmocka_unit_test(limits_are_the_upstream_ones),
-        cmocka_unit_test(the_largest_lists_fit),
-        cmocka_unit_test(sequence_numbers_wrap_around),
-        cmocka_unit_test(a_report_is_read_back_and_checked),
-        cmocka_unit_test(frames_must_add_up),
-        cmocka_unit_test(the_captured_frame_names_its_group),
-        cmocka_unit_test(a_group_prefix_is_read_back),
-    };
-
-    return cmocka_run_group_tests_name("totem_wire", tests, NULL, NULL);
 }

@@ -39,6 +39,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static void encrypt(uint32_t id, const char *model, const char *cipher, const char *hash)
 {
     lab_nodes[id].config.crypto_model = model;
@@ -110,9 +112,8 @@ static void drain_while_hearing(void)
 }
 
 /* One start for all of them, because libknet takes its time. */
-static void test_datagrams(void **state)
+TEST(test_datagrams)
 {
-    (void)state;
     lab_start_all(3);
     to_all_and_to_one();
     sizes();
@@ -144,12 +145,11 @@ static bool has_lost_node(void *context)
     return !is_linked(1, 2, 0) && !is_linked(1, 2, 1);
 }
 
-static void test_links(void **state)
+TEST(test_links)
 {
     const struct link_status_table *table;
     struct conf_address address;
 
-    (void)state;
     lab_start_all(2);
     assert_true(lab_wait(has_both_links, NULL));
     table = transport_links(lab_nodes[1].transport);
@@ -180,9 +180,8 @@ static void test_links(void **state)
     assert_true(lab_wait(has_both_links, NULL));
 }
 
-static void test_nodes_come_and_go(void **state)
+TEST(test_nodes_come_and_go)
 {
-    (void)state;
     lab_set_list(&lab_nodes[1], (const uint32_t[]){1, 2}, 2);
     lab_start_all(3);
     assert_true(lab_wait_connected(1, 2));
@@ -210,11 +209,10 @@ static bool has_third_link(void *context)
     return is_linked(1, 2, 2) && is_linked(2, 1, 2);
 }
 
-static void test_links_come_and_go(void **state)
+TEST(test_links_come_and_go)
 {
     const uint32_t ids[] = {1, 2, 3};
 
-    (void)state;
     lab_start_all(2);
     assert_true(lab_wait(has_both_links, NULL));
     /* Link 2 at the addresses of link 0, at another port; link 0 goes. */
@@ -244,9 +242,8 @@ static void test_links_come_and_go(void **state)
 
 /* ---- keys ---- */
 
-static void test_keys(void **state)
+TEST(test_keys)
 {
-    (void)state;
     encrypt(1, "nss", "aes256", "sha256");
     encrypt(2, "openssl", "aes256", "sha256");
     lab_start_all(2);
@@ -304,9 +301,8 @@ static void change(uint32_t number)
     }
 }
 
-static void test_key_change(void **state)
+TEST(test_key_change)
 {
-    (void)state;
     encrypt(1, "nss", "aes256", "sha256");
     encrypt(2, "nss", "aes256", "sha256");
     lab_start_all(2);
@@ -336,24 +332,22 @@ static void test_key_change(void **state)
 }
 
 /* See knet/quirks.c. */
-static void test_hash_without_cipher(void **state)
+TEST(test_hash_without_cipher)
 {
     const struct transport_handlers handlers = {0};
     struct transport *transport = NULL;
     struct q_failure why;
 
-    (void)state;
     encrypt(1, "nss", "none", "sha256");
     assert_int_equal(transport_new(&transport, lab_loop, &lab_nodes[1].config, 1, &handlers, &why),
                      Q_ERR_INVALID);
     assert_non_null(strstr(why.text, "Set crypto_cipher"));
 }
 
-static void test_key_text(void **state)
+TEST(test_key_text)
 {
     static char text[200];
 
-    (void)state;
     memset(text, 'k', sizeof(text) - 1);
     for (uint32_t id = 1; id <= 2; id++) {
         encrypt(id, "nss", "aes192", "sha256");
@@ -376,11 +370,10 @@ static void expect_failure(uint32_t id, enum q_err err, const char *words)
     assert_null(transport);
 }
 
-static void test_what_cannot_be(void **state)
+TEST(test_what_cannot_be)
 {
     struct q_failure why;
 
-    (void)state;
     encrypt(1, "nss", "aes256", "sha256");
     write_key(127, 'a');
     expect_failure(1, Q_ERR_INVALID, key_path);
@@ -426,12 +419,11 @@ static bool has_counted_100(void *context)
     return statistic(statistics, "stats.knet.node2.link0.tx_data_packets", CMAP_U64) >= 100;
 }
 
-static void test_statistics(void **state)
+TEST(test_statistics)
 {
     struct cmap_store statistics;
     uint64_t number;
 
-    (void)state;
     encrypt(1, "nss", "aes256", "sha256");
     encrypt(2, "nss", "aes256", "sha256");
     lab_start_all(2);
@@ -467,31 +459,10 @@ static bool has(const char *const *names, const char *name)
     return false;
 }
 
-static void test_plugins(void **state)
+TEST_WITH(test_plugins, NULL, NULL)
 {
-    (void)state;
     assert_true(has(transport_crypto_models(), "nss"));
     assert_true(has(transport_crypto_models(), "openssl"));
     assert_true(has(transport_compression_models(), "zlib"));
     assert_false(has(transport_compression_models(), "none"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_datagrams, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_links, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_nodes_come_and_go, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_links_come_and_go, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_keys, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_key_change, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_hash_without_cipher, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_key_text, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_what_cannot_be, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_statistics, set_up, tear_down),
-        cmocka_unit_test(test_plugins),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,9 +24,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void test_to_all_and_to_one(void **state)
+FIXTURE(set_up, tear_down);
+
+TEST(test_to_all_and_to_one)
 {
-    (void)state;
     lab_start_all(3);
     lab_send(1, 0, 1, 100);
     lab_send(1, 3, 2, 100);
@@ -43,9 +44,8 @@ static void test_to_all_and_to_one(void **state)
     assert_int_equal(lab_nodes[1].heard_count, 1);
 }
 
-static void test_node_that_is_not_listed_is_no_target(void **state)
+TEST(test_node_that_is_not_listed_is_no_target)
 {
-    (void)state;
     lab_start_all(3);
     lab_send(1, 4, 1, 100);
     lab_send(1, 77, 2, 100);
@@ -54,9 +54,8 @@ static void test_node_that_is_not_listed_is_no_target(void **state)
     assert_int_equal(lab_nodes[2].heard_count, 1);
 }
 
-static void test_large_datagrams(void **state)
+TEST(test_large_datagrams)
 {
-    (void)state;
     lab_start_all(2);
     lab_send(1, 0, 1, 65507);
     lab_send(1, 0, 2, 1500);
@@ -69,11 +68,10 @@ static void test_large_datagrams(void **state)
     assert_int_equal(lab_heard(2, 1, 3), 0);
 }
 
-static void test_many_in_one_batch(void **state)
+TEST(test_many_in_one_batch)
 {
     static uint8_t bytes[500][200];
 
-    (void)state;
     lab_start_all(3);
     for (uint32_t i = 0; i < 500; i++) {
         lab_fill(bytes[i], sizeof(bytes[i]), 1, 0, i);
@@ -116,9 +114,8 @@ static uint8_t unknown_host(void)
     return (uint8_t)(own.bytes[3] ^ 0x80);
 }
 
-static void test_unlisted_source(void **state)
+TEST(test_unlisted_source)
 {
-    (void)state;
     lab_start_all(2);
     unknown_host_sends(unknown_host(), 1);
     lab_send(2, 1, 2, 100);
@@ -138,11 +135,10 @@ static void test_unlisted_source(void **state)
     assert_int_equal(lab_heard(1, 2, 4), 0);
 }
 
-static void test_own_address_is_nobody_else(void **state)
+TEST(test_own_address_is_nobody_else)
 {
     struct conf_address own;
 
-    (void)state;
     lab_nodes[1].config.totem.block_unlisted_ips = false;
     lab_start_all(2);
     lab_address(1, 0, &own);
@@ -152,9 +148,8 @@ static void test_own_address_is_nobody_else(void **state)
     assert_int_equal(lab_nodes[1].heard_count, 1);
 }
 
-static void test_drain(void **state)
+TEST(test_drain)
 {
-    (void)state;
     lab_start_all(3);
     for (uint32_t i = 0; i < 100; i++)
         lab_send(1, 0, i, 200);
@@ -166,9 +161,8 @@ static void test_drain(void **state)
     assert_int_equal(lab_nodes[3].heard_count, 101);
 }
 
-static void test_drain_while_hearing(void **state)
+TEST(test_drain_while_hearing)
 {
-    (void)state;
     lab_start_all(2);
     lab_nodes[2].drains = true;
     for (uint32_t i = 0; i < 100; i++)
@@ -179,9 +173,8 @@ static void test_drain_while_hearing(void **state)
     assert_int_equal(lab_nodes[2].heard_count, 2);
 }
 
-static void test_nodes_come_and_go(void **state)
+TEST(test_nodes_come_and_go)
 {
-    (void)state;
     lab_set_list(&lab_nodes[1], (const uint32_t[]){1, 2}, 2);
     lab_start_all(3);
     lab_send(3, 0, 1, 100);
@@ -211,12 +204,11 @@ static void test_nodes_come_and_go(void **state)
     assert_int_equal(lab_heard(2, 1, 7), 0);
 }
 
-static void test_links(void **state)
+TEST(test_links)
 {
     const struct link_status_table *table;
     struct conf_address address;
 
-    (void)state;
     lab_set_list(&lab_nodes[1], (const uint32_t[]){3, 1, 2}, 3);
     lab_start(1);
     table = transport_links(lab_nodes[1].transport);
@@ -233,25 +225,23 @@ static void test_links(void **state)
     }
 }
 
-static void test_address_in_use(void **state)
+TEST(test_address_in_use)
 {
     const struct transport_handlers none = {0};
     struct transport *transport;
     struct q_failure why;
 
-    (void)state;
     lab_start(1);
     assert_int_equal(transport_new(&transport, lab_loop, &lab_nodes[1].config, 1, &none, &why), Q_ERR_IO);
     assert_non_null(strstr(why.text, lab_nodes[1].config.links[0].local.text));
     assert_non_null(strstr(why.text, "Address already in use"));
 }
 
-static void test_interface_is_down(void **state)
+TEST(test_interface_is_down)
 {
     struct conf_address elsewhere = {.family = 4, .bytes = {203, 0, 113, 1}, .text = "203.0.113.1"};
     const struct link_status_table *table;
 
-    (void)state;
     lab_nodes[1].config.links[0].local = elsewhere;
     lab_start_all(2);
     lab_send(1, 2, 1, 100);
@@ -261,11 +251,10 @@ static void test_interface_is_down(void **state)
     assert_false(table->nodes[1].links[0].connected);
 }
 
-static void test_ipv6(void **state)
+TEST(test_ipv6)
 {
     struct conf_address here = {.family = 6, .bytes = {[15] = 1}, .text = "::1"};
 
-    (void)state;
     for (size_t i = 0; i < 3; i++)
         lab_nodes[1].list[i].addresses[0] = here;
     lab_nodes[1].config.links[0].local = here;
@@ -274,26 +263,4 @@ static void test_ipv6(void **state)
     /* Nodes 2 and 3 have the same address: the node hears itself under their names. */
     lab_send(1, 2, 1, 60000);
     assert_true(lab_wait_heard(1, 1, 1));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_to_all_and_to_one, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_node_that_is_not_listed_is_no_target, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_large_datagrams, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_many_in_one_batch, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_unlisted_source, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_own_address_is_nobody_else, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_drain, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_drain_while_hearing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_nodes_come_and_go, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_links, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_address_in_use, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_interface_is_down, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_ipv6, set_up, tear_down),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,6 +20,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(NULL, tear_down);
+
 #define ALL(count) ((1u << (count)) - 1)
 
 static void for_all(void (*change)(struct votequorum_config *config))
@@ -75,9 +77,8 @@ static enum cs_error track(uint32_t id, uint32_t flags)
 
 /* ---- membership ---------------------------------------------------------------------------------------- */
 
-static void a_majority_is_quorate_and_the_rest_is_not(void **state)
+TEST(a_majority_is_quorate_and_the_rest_is_not)
 {
-    (void)state;
     bring_up(3, NULL);
     assert_int_equal(vq_cluster_quorate(&cluster), 7);
     assert_string_equal(shown(1), "3 3 3 2 0x2");
@@ -92,9 +93,8 @@ static void a_majority_is_quorate_and_the_rest_is_not(void **state)
 }
 
 /* Spec 6.3: the trace of a tracker on node 1 of three, node 3 cut off and back. */
-static void clients_are_told_of_every_change_in_the_order_of_the_upstream_daemon(void **state)
+TEST(clients_are_told_of_every_change_in_the_order_of_the_upstream_daemon)
 {
-    (void)state;
     bring_up(3, NULL);
     vq_cluster_told(&cluster, 1);
     assert_int_equal(track(1, VOTEQUORUM_TRACK_CHANGES), CS_ERROR_OK);
@@ -109,11 +109,10 @@ static void clients_are_told_of_every_change_in_the_order_of_the_upstream_daemon
     assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.highest_node_id"), 3);
 }
 
-static void tracking_twice_is_refused_after_the_present_state_was_told(void **state)
+TEST(tracking_twice_is_refused_after_the_present_state_was_told)
 {
     struct vq_request stop = {.type = VOTEQUORUM_TRACK_STOP};
 
-    (void)state;
     bring_up(2, NULL);
     vq_cluster_told(&cluster, 1);
     assert_int_equal(vq_cluster_ask(&cluster, 1, &stop), CS_ERROR_NOT_EXIST);
@@ -136,12 +135,11 @@ static void tracking_twice_is_refused_after_the_present_state_was_told(void **st
     assert_string_equal(vq_cluster_told(&cluster, 1), "PASS; REPORT 1 1.9 [1 2]; ");
 }
 
-static void a_node_that_is_not_known_is_told_so_with_an_empty_answer(void **state)
+TEST(a_node_that_is_not_known_is_told_so_with_an_empty_answer)
 {
     static const struct vq_info nothing;
     size_t without_padding = offsetof(struct vq_info, device_name) + sizeof(nothing.device_name);
 
-    (void)state;
     bring_up(2, NULL);
     assert_memory_equal(vq_cluster_info(&cluster, 1, 9), &nothing, without_padding);
     assert_int_equal(cluster.nodes[1].answer, CS_ERROR_NOT_EXIST);
@@ -150,9 +148,8 @@ static void a_node_that_is_not_known_is_told_so_with_an_empty_answer(void **stat
 }
 
 /* An aborted synchronisation decides nothing, and leaves the earlier state unchanged. */
-static void a_synchronisation_that_is_given_up_is_not_seen(void **state)
+TEST(a_synchronisation_that_is_given_up_is_not_seen)
 {
-    (void)state;
     bring_up(3, NULL);
     vq_cluster_device(&cluster, 1, VOTEQUORUM_REGISTER, 0);
     vq_cluster_poll(&cluster, 1, true);
@@ -186,9 +183,8 @@ static void wait_for_all(struct votequorum_config *config)
 }
 
 /* The rows of docs/spec/votequorum.md section 9.1 about two_node. */
-static void two_nodes_wait_for_one_another_once_and_survive_alone(void **state)
+TEST(two_nodes_wait_for_one_another_once_and_survive_alone)
 {
-    (void)state;
     vq_cluster_init(&cluster, 2);
     for_all(two_node);
     vq_cluster_start(&cluster, 1);
@@ -208,9 +204,8 @@ static void two_nodes_wait_for_one_another_once_and_survive_alone(void **state)
     assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.wait_for_all_status"), 1);
 }
 
-static void two_node_without_wait_for_all_is_quorate_from_its_start(void **state)
+TEST(two_node_without_wait_for_all_is_quorate_from_its_start)
 {
-    (void)state;
     vq_cluster_init(&cluster, 2);
     for_all(two_node_without_wait);
     vq_cluster_start(&cluster, 1);
@@ -220,9 +215,8 @@ static void two_node_without_wait_for_all_is_quorate_from_its_start(void **state
 }
 
 /* Spec 4.2 and 9.1. */
-static void who_has_lost_quorum_waits_for_all_again(void **state)
+TEST(who_has_lost_quorum_waits_for_all_again)
 {
-    (void)state;
     vq_cluster_init(&cluster, 3);
     for_all(wait_for_all);
     vq_cluster_start_all(&cluster, 7);
@@ -242,9 +236,8 @@ static void who_has_lost_quorum_waits_for_all_again(void **state)
     assert_int_equal(vq_cluster_quorate(&cluster), 7);
 }
 
-static void who_joins_a_quorate_partition_does_not_wait(void **state)
+TEST(who_joins_a_quorate_partition_does_not_wait)
 {
-    (void)state;
     vq_cluster_init(&cluster, 5);
     for_all(wait_for_all);
     vq_cluster_start_all(&cluster, 31);
@@ -256,9 +249,8 @@ static void who_joins_a_quorate_partition_does_not_wait(void **state)
     assert_int_equal(vq_cluster_quorate(&cluster), 15);
 }
 
-static void waiting_can_be_cancelled_everywhere_by_one(void **state)
+TEST(waiting_can_be_cancelled_everywhere_by_one)
 {
-    (void)state;
     vq_cluster_init(&cluster, 3);
     for_all(wait_for_all);
     vq_cluster_start_all(&cluster, 3);
@@ -296,9 +288,8 @@ static void tie_breaker_list(struct votequorum_config *config)
     config->auto_tie_breaker_node = "2 1";
 }
 
-static void after_the_window_expected_votes_follow_the_survivors(void **state)
+TEST(after_the_window_expected_votes_follow_the_survivors)
 {
-    (void)state;
     bring_up(3, last_man);
     track(1, VOTEQUORUM_TRACK_CHANGES);
     split(3, 4);
@@ -318,9 +309,8 @@ static void after_the_window_expected_votes_follow_the_survivors(void **state)
     assert_string_equal(shown(1), "3 3 3 2 0xe");
 }
 
-static void with_a_tie_breaker_the_last_man_stands(void **state)
+TEST(with_a_tie_breaker_the_last_man_stands)
 {
-    (void)state;
     bring_up(4, last_man_and_tie_breaker);
     for (uint32_t left = 3; left > 0; left--) {
         vq_cluster_kill(&cluster, left + 1);
@@ -333,9 +323,8 @@ static void with_a_tie_breaker_the_last_man_stands(void **state)
 
 /* If a window ended while a new membership is being found, it would count the votes of half a
  * synchronisation. */
-static void the_window_does_not_end_in_a_synchronisation(void **state)
+TEST(the_window_does_not_end_in_a_synchronisation)
 {
-    (void)state;
     bring_up(3, last_man);
     split(3, 4);
     vq_cluster_lose_token(&cluster, 3);
@@ -347,14 +336,13 @@ static void the_window_does_not_end_in_a_synchronisation(void **state)
 }
 
 /* Nor is a timer asked for before it is over. */
-static void in_a_synchronisation_the_window_is_no_deadline(void **state)
+TEST(in_a_synchronisation_the_window_is_no_deadline)
 {
     uint32_t ids[] = {1};
     struct node_set members = {ids, 1};
     struct service_event event = {.type = SERVICE_EV_SYNC_INIT, .u.init = {{1, 99}, &members, &members}};
     struct votequorum *machine;
 
-    (void)state;
     bring_up(3, last_man);
     split(3, 4);
     machine = cluster.nodes[1].machine;
@@ -376,9 +364,8 @@ static void all_wait(struct votequorum_config *config)
 }
 
 /* Node 3 has too few votes until node 1 has reported its own. */
-static void a_node_that_changes_sides_does_not_wait_in_a_quorate_ring(void **state)
+TEST(a_node_that_changes_sides_does_not_wait_in_a_quorate_ring)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         vq_cluster_fini(&cluster);
         bring_up(3, i == 0 ? all_wait : last_man);
@@ -388,14 +375,13 @@ static void a_node_that_changes_sides_does_not_wait_in_a_quorate_ring(void **sta
     }
 }
 
-static void nodes_that_were_given_up_do_not_outvote_the_last_ones(void **state)
+TEST(nodes_that_were_given_up_do_not_outvote_the_last_ones)
 {
     static const struct {
         uint32_t count, rest, last;
         void (*change)(struct votequorum_config *config);
     } cases[] = {{5, 0x7, 0x3, last_man}, {3, 0x3, 0x1, last_man_and_tie_breaker}};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         uint32_t all = ALL(cases[i].count);
 
@@ -410,9 +396,8 @@ static void nodes_that_were_given_up_do_not_outvote_the_last_ones(void **state)
     }
 }
 
-static void last_man_standing_needs_equal_nodes(void **state)
+TEST(last_man_standing_needs_equal_nodes)
 {
-    (void)state;
     vq_cluster_init(&cluster, 3);
     for_all(last_man);
     cluster.list[1].votes = 2;
@@ -426,9 +411,8 @@ static void last_man_standing_needs_equal_nodes(void **state)
     assert_int_equal(vq_cluster_info(&cluster, 1, 0)->expected_votes, 4);
 }
 
-static void of_two_equal_partitions_the_tie_breakers_is_quorate(void **state)
+TEST(of_two_equal_partitions_the_tie_breakers_is_quorate)
 {
-    (void)state;
     bring_up(2, tie_breaker);
     split(1, 2);
     assert_string_equal(shown(1), "2 2 1 2 0x12");
@@ -443,9 +427,8 @@ static void of_two_equal_partitions_the_tie_breakers_is_quorate(void **state)
 
 /* The upstream daemon's node 1 becomes quorate here, beside node 2 (auto_tie_breaker_node "2 1",
  * runtime.force_gather). */
-static void a_partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again(void **state)
+TEST(a_partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again)
 {
-    (void)state;
     bring_up(2, tie_breaker_list);
     split(1, 2);
     assert_int_equal(vq_cluster_quorate(&cluster), 2);
@@ -460,11 +443,10 @@ static void a_partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_ag
 /* ---- expected votes and votes at run time -------------------------------------------------------------- */
 
 /* With the upstream daemon's answers. */
-static void expected_votes_are_set_for_everybody_if_they_keep_quorum(void **state)
+TEST(expected_votes_are_set_for_everybody_if_they_keep_quorum)
 {
     static const enum cs_error wanted[] = {7, 7, 7, 1, 1, 1, 7};
 
-    (void)state;
     bring_up(3, NULL);
     track(2, VOTEQUORUM_TRACK_CHANGES);
     vq_cluster_told(&cluster, 2);
@@ -485,9 +467,8 @@ static void tracked(struct votequorum_config *config)
 }
 
 /* With the numbers of the upstream daemon, which also reports what was asked for. */
-static void tracked_expected_votes_rise_only(void **state)
+TEST(tracked_expected_votes_rise_only)
 {
-    (void)state;
     bring_up(3, tracked);
     track(2, VOTEQUORUM_TRACK_CHANGES);
     vq_cluster_told(&cluster, 2);
@@ -504,9 +485,8 @@ static void tracked_expected_votes_rise_only(void **state)
     assert_string_equal(shown(2), "5 5 2 3 0");
 }
 
-static void who_is_not_quorate_anyway_may_expect_more(void **state)
+TEST(who_is_not_quorate_anyway_may_expect_more)
 {
-    (void)state;
     bring_up(3, NULL);
     split(3, 4);
     assert_int_equal(ask_votes(3, VOTEQUORUM_SET_EXPECTED, 0, 0), CS_ERROR_INVALID_PARAM);
@@ -515,9 +495,8 @@ static void who_is_not_quorate_anyway_may_expect_more(void **state)
 }
 
 /* Node 4 starts with its configured values. */
-static void who_joins_a_quorate_partition_expects_what_it_expects(void **state)
+TEST(who_joins_a_quorate_partition_expects_what_it_expects)
 {
-    (void)state;
     bring_up(4, NULL);
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_EXPECTED, 0, 5), CS_ERROR_OK);
     vq_cluster_kill(&cluster, 4);
@@ -530,9 +509,8 @@ static void who_joins_a_quorate_partition_expects_what_it_expects(void **state)
     assert_int_equal(vq_cluster_info(&cluster, 1, 4)->expected_votes, 5); /* what 4 said, nobody believes */
 }
 
-static void votes_are_set_for_one_node_if_the_cluster_still_makes_sense(void **state)
+TEST(votes_are_set_for_one_node_if_the_cluster_still_makes_sense)
 {
-    (void)state;
     bring_up(3, NULL);
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_VOTES, 9, 1), CS_ERROR_NAME_NOT_FOUND);
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_VOTES, 2, 5), CS_ERROR_OK);
@@ -545,13 +523,12 @@ static void votes_are_set_for_one_node_if_the_cluster_still_makes_sense(void **s
     assert_int_equal(vq_cluster_info(&cluster, 3, 0)->device_votes, 3);
 }
 
-static void what_cannot_be_sent_is_refused(void **state)
+TEST(what_cannot_be_sent_is_refused)
 {
     struct vq_request request = {.votes = 3, .node_id = 1, .name = "D"};
     uint8_t bytes[VQ_REQUEST_SIZE_MAX];
     struct service_event event = {.type = SERVICE_EV_REQUEST, .u.client = {.conn = VQ_CONN, .bytes = bytes}};
 
-    (void)state;
     bring_up(3, NULL);
     event.now_ms = cluster.now_ms;
     for (int i = 0; i < 3; i++) {
@@ -587,9 +564,8 @@ static void leave(uint32_t id, uint32_t rest)
 }
 
 /* With the numbers of the upstream daemon, allow_downscale and wait_for_all. */
-static void who_leaves_in_order_is_not_expected_any_more(void **state)
+TEST(who_leaves_in_order_is_not_expected_any_more)
 {
-    (void)state;
     bring_up(3, downscale);
     track(1, VOTEQUORUM_TRACK_CHANGES);
     vq_cluster_told(&cluster, 1);
@@ -612,9 +588,8 @@ static void who_leaves_in_order_is_not_expected_any_more(void **state)
 }
 
 /* Three are in everybody's list, two more only in their own. */
-static void who_came_on_top_of_the_list_may_leave_again(void **state)
+TEST(who_came_on_top_of_the_list_may_leave_again)
 {
-    (void)state;
     vq_cluster_init(&cluster, 5);
     for_all(downscale);
     for (uint32_t id = 1; id <= 3; id++)
@@ -628,9 +603,8 @@ static void who_came_on_top_of_the_list_may_leave_again(void **state)
     assert_string_equal(shown(1), "3 3 3 2 0x26");
 }
 
-static void expected_votes_that_were_set_are_the_barrier_for_leaving(void **state)
+TEST(expected_votes_that_were_set_are_the_barrier_for_leaving)
 {
-    (void)state;
     bring_up(4, downscale);
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_EXPECTED, 0, 6), CS_ERROR_OK);
     assert_string_equal(shown(1), "6 6 4 4 0x26");
@@ -653,9 +627,8 @@ static void expect_four(struct votequorum_config *config)
 }
 
 /* Spec 4.7: n events for n nodes; only nodes for which something changes announce it. */
-static void a_reload_announces_what_it_changes(void **state)
+TEST(a_reload_announces_what_it_changes)
 {
-    (void)state;
     bring_up(3, NULL);
     track(1, VOTEQUORUM_TRACK_CHANGES);
     vq_cluster_told(&cluster, 1);
@@ -679,9 +652,8 @@ static void expect_five(struct votequorum_config *config)
 /* Node 1 reads a lower number before the others do. What they send about themselves, a moment later, counts
  * for them and for it: no node lowers its quorum for good, and none keeps the old one when all have read the
  * new number. */
-static void a_reload_that_some_read_late_lowers_expected_votes_in_the_end(void **state)
+TEST(a_reload_that_some_read_late_lowers_expected_votes_in_the_end)
 {
-    (void)state;
     bring_up(3, expect_five);
     assert_string_equal(shown(1), "5 5 3 3 0x2");
     cluster.nodes[1].config.expected_votes = 3;
@@ -706,9 +678,8 @@ static void not_two_node(struct votequorum_config *config)
     config->two_node = false;
 }
 
-static void when_two_node_goes_so_does_the_waiting_it_implied(void **state)
+TEST(when_two_node_goes_so_does_the_waiting_it_implied)
 {
-    (void)state;
     vq_cluster_init(&cluster, 2);
     for_all(two_node);
     vq_cluster_start(&cluster, 1);
@@ -722,9 +693,8 @@ static void when_two_node_goes_so_does_the_waiting_it_implied(void **state)
     assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.two_node"), 0);
 }
 
-static void a_reload_without_this_node_changes_nothing(void **state)
+TEST(a_reload_without_this_node_changes_nothing)
 {
-    (void)state;
     bring_up(3, NULL);
     cluster.nodes[3].config.node_count = 2;
     vq_cluster_reload(&cluster, 3);
@@ -735,54 +705,10 @@ static void a_reload_without_this_node_changes_nothing(void **state)
 }
 
 /* One node that is a majority is quorate before it has a ring, and does not invent one. */
-static void a_ring_that_is_not_there_yet_is_not_named(void **state)
+TEST(a_ring_that_is_not_there_yet_is_not_named)
 {
-    (void)state;
     bring_up(1, NULL);
     assert_non_null(strstr(cluster.nodes[1].notes,
                            "before the first ring: quorate (votes 1, quorum 1, expected 1): by votes\n"));
     assert_null(strstr(cluster.nodes[1].notes, "ring 0"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(a_majority_is_quorate_and_the_rest_is_not, tear_down),
-        cmocka_unit_test_teardown(clients_are_told_of_every_change_in_the_order_of_the_upstream_daemon,
-                                  tear_down),
-        cmocka_unit_test_teardown(tracking_twice_is_refused_after_the_present_state_was_told, tear_down),
-        cmocka_unit_test_teardown(a_node_that_is_not_known_is_told_so_with_an_empty_answer, tear_down),
-        cmocka_unit_test_teardown(a_synchronisation_that_is_given_up_is_not_seen, tear_down),
-        cmocka_unit_test_teardown(two_nodes_wait_for_one_another_once_and_survive_alone, tear_down),
-        cmocka_unit_test_teardown(two_node_without_wait_for_all_is_quorate_from_its_start, tear_down),
-        cmocka_unit_test_teardown(who_has_lost_quorum_waits_for_all_again, tear_down),
-        cmocka_unit_test_teardown(who_joins_a_quorate_partition_does_not_wait, tear_down),
-        cmocka_unit_test_teardown(waiting_can_be_cancelled_everywhere_by_one, tear_down),
-        cmocka_unit_test_teardown(after_the_window_expected_votes_follow_the_survivors, tear_down),
-        cmocka_unit_test_teardown(with_a_tie_breaker_the_last_man_stands, tear_down),
-        cmocka_unit_test_teardown(the_window_does_not_end_in_a_synchronisation, tear_down),
-        cmocka_unit_test_teardown(in_a_synchronisation_the_window_is_no_deadline, tear_down),
-        cmocka_unit_test_teardown(a_node_that_changes_sides_does_not_wait_in_a_quorate_ring, tear_down),
-        cmocka_unit_test_teardown(nodes_that_were_given_up_do_not_outvote_the_last_ones, tear_down),
-        cmocka_unit_test_teardown(last_man_standing_needs_equal_nodes, tear_down),
-        cmocka_unit_test_teardown(of_two_equal_partitions_the_tie_breakers_is_quorate, tear_down),
-        cmocka_unit_test_teardown(a_partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again,
-                                  tear_down),
-        cmocka_unit_test_teardown(expected_votes_are_set_for_everybody_if_they_keep_quorum, tear_down),
-        cmocka_unit_test_teardown(tracked_expected_votes_rise_only, tear_down),
-        cmocka_unit_test_teardown(who_is_not_quorate_anyway_may_expect_more, tear_down),
-        cmocka_unit_test_teardown(who_joins_a_quorate_partition_expects_what_it_expects, tear_down),
-        cmocka_unit_test_teardown(votes_are_set_for_one_node_if_the_cluster_still_makes_sense, tear_down),
-        cmocka_unit_test_teardown(what_cannot_be_sent_is_refused, tear_down),
-        cmocka_unit_test_teardown(who_leaves_in_order_is_not_expected_any_more, tear_down),
-        cmocka_unit_test_teardown(who_came_on_top_of_the_list_may_leave_again, tear_down),
-        cmocka_unit_test_teardown(expected_votes_that_were_set_are_the_barrier_for_leaving, tear_down),
-        cmocka_unit_test_teardown(a_reload_announces_what_it_changes, tear_down),
-        cmocka_unit_test_teardown(a_reload_that_some_read_late_lowers_expected_votes_in_the_end, tear_down),
-        cmocka_unit_test_teardown(when_two_node_goes_so_does_the_waiting_it_implied, tear_down),
-        cmocka_unit_test_teardown(a_reload_without_this_node_changes_nothing, tear_down),
-        cmocka_unit_test_teardown(a_ring_that_is_not_there_yet_is_not_named, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("votequorum", tests, NULL, NULL);
 }

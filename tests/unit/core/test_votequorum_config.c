@@ -34,6 +34,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static enum q_err start(void)
 {
     votequorum_settings_fini(&settings);
@@ -67,9 +69,8 @@ static void with_device(bool has_votes, uint32_t votes)
 
 /* ---- votes --------------------------------------------------------------------------------------------- */
 
-static void expected_votes_are_the_sum_unless_they_are_set(void **state)
+TEST(expected_votes_are_the_sum_unless_they_are_set)
 {
-    (void)state;
     nodes[1].votes = 3;
     check_started();
     assert_int_equal(settings.own_votes, 1);
@@ -79,9 +80,8 @@ static void expected_votes_are_the_sum_unless_they_are_set(void **state)
     assert_int_equal(settings.own_expected_votes, 9);
 }
 
-static void without_a_node_list_votes_and_expected_votes_are_said(void **state)
+TEST(without_a_node_list_votes_and_expected_votes_are_said)
 {
-    (void)state;
     config.node_count = 0;
     check_refused("this node is missing from the nodelist, and quorum.expected_votes is not set");
     config.expected_votes = 5;
@@ -91,16 +91,14 @@ static void without_a_node_list_votes_and_expected_votes_are_said(void **state)
     assert_int_equal(settings.own_expected_votes, 5);
 }
 
-static void a_node_that_is_not_in_the_list_needs_expected_votes(void **state)
+TEST(a_node_that_is_not_in_the_list_needs_expected_votes)
 {
-    (void)state;
     config.node_id = 3;
     check_refused("this node is missing from the nodelist, and quorum.expected_votes is not set");
 }
 
-static void a_device_counts_its_votes_itself_unless_they_are_set(void **state)
+TEST(a_device_counts_its_votes_itself_unless_they_are_set)
 {
-    (void)state;
     config.node_count = 3;
     with_device(false, 0);
     check_started();
@@ -118,9 +116,8 @@ static void a_device_counts_its_votes_itself_unless_they_are_set(void **state)
     assert_int_equal(settings.device_votes, 0);
 }
 
-static void tracked_expected_votes_do_not_fall_at_a_start(void **state)
+TEST(tracked_expected_votes_do_not_fall_at_a_start)
 {
-    (void)state;
     config.expected_votes_tracking = true;
     config.stored_expected_votes = 5;
     check_started();
@@ -138,9 +135,8 @@ static void tracked_expected_votes_do_not_fall_at_a_start(void **state)
 }
 
 /* Four damaged bytes would leave the node without quorum for good. */
-static void damaged_tracked_votes_are_reported_and_replaced(void **state)
+TEST(damaged_tracked_votes_are_reported_and_replaced)
 {
-    (void)state;
     config.expected_votes_tracking = true;
     config.stored_expected_votes = 2000;
     check_started();
@@ -152,9 +148,8 @@ static void damaged_tracked_votes_are_reported_and_replaced(void **state)
     assert_non_null(strstr(complaints.texts[0], "ev_tracking"));
 }
 
-static void wait_for_all_follows_two_node_unless_it_is_set(void **state)
+TEST(wait_for_all_follows_two_node_unless_it_is_set)
 {
-    (void)state;
     config.two_node = true;
     check_started();
     assert_true(settings.options.wait_for_all);
@@ -172,9 +167,8 @@ static void wait_for_all_follows_two_node_unless_it_is_set(void **state)
 #define CONFLICTS " is on, which conflicts with quorum.device"
 
 /* All at once, then one less each time: which is reported first. */
-static void contradictions_with_a_device_are_refused_in_order(void **state)
+TEST(contradictions_with_a_device_are_refused_in_order)
 {
-    (void)state;
     with_device(false, 0);
     config.two_node = true;
     config.last_man_standing = true;
@@ -197,12 +191,11 @@ static void contradictions_with_a_device_are_refused_in_order(void **state)
     check_started();
 }
 
-static void expected_votes_leave_two_to_the_nodes(void **state)
+TEST(expected_votes_leave_two_to_the_nodes)
 {
     static const char text[] =
         "quorum.expected_votes minus quorum.device.votes leaves the nodes fewer than 2 votes";
 
-    (void)state;
     with_device(true, 2);
     config.expected_votes = 3;
     check_refused(text);
@@ -219,9 +212,8 @@ static void expected_votes_leave_two_to_the_nodes(void **state)
     check_started();
 }
 
-static void a_tie_breaker_in_an_odd_cluster_waits_for_all_or_is_off(void **state)
+TEST(a_tie_breaker_in_an_odd_cluster_waits_for_all_or_is_off)
 {
-    (void)state;
     config.auto_tie_breaker = true;
     nodes[0].votes = 2;
     assert_int_equal(start(), Q_OK);
@@ -239,9 +231,8 @@ static void a_tie_breaker_in_an_odd_cluster_waits_for_all_or_is_off(void **state
     assert_non_null(strstr(complaints.texts[0], "auto_tie_breaker has no effect"));
 }
 
-static void a_tie_breaker_switches_two_node_off(void **state)
+TEST(a_tie_breaker_switches_two_node_off)
 {
-    (void)state;
     config.auto_tie_breaker = true;
     config.two_node = true;
     assert_int_equal(start(), Q_OK);
@@ -266,11 +257,10 @@ static void check_list(const char *text, size_t count, const uint32_t *ids, bool
         assert_memory_equal(settings.options.tie_breaker_nodes, ids, count * sizeof(*ids));
 }
 
-static void tie_breaker_nodes_are_read_as_far_as_they_are_numbers(void **state)
+TEST(tie_breaker_nodes_are_read_as_far_as_they_are_numbers)
 {
     static const uint32_t ids[] = {2, 7, UINT32_MAX};
 
-    (void)state;
     check_list("2 7 4294967295", 3, ids, false);
     check_list("  2\t7 ", 2, ids, false);
     check_list("2", 1, ids, false);
@@ -293,9 +283,8 @@ static void tie_breaker_nodes_are_read_as_far_as_they_are_numbers(void **state)
 
 /* ---- read again ---------------------------------------------------------------------------------------- */
 
-static void what_is_read_at_start_stays(void **state)
+TEST(what_is_read_at_start_stays)
 {
-    (void)state;
     check_started();
     config.has_wait_for_all = true;
     config.wait_for_all = true;
@@ -310,9 +299,8 @@ static void what_is_read_at_start_stays(void **state)
     assert_int_equal(settings.options.tie_breaker, VOTEQUORUM_TIE_BREAKER_NONE);
 }
 
-static void two_node_and_the_waiting_it_implies_come_and_go(void **state)
+TEST(two_node_and_the_waiting_it_implies_come_and_go)
 {
-    (void)state;
     check_started();
     config.two_node = true;
     assert_int_equal(update(), Q_OK);
@@ -323,9 +311,8 @@ static void two_node_and_the_waiting_it_implies_come_and_go(void **state)
 }
 
 /* With two_node and without the device, a partition would cause split brain. */
-static void later_two_node_gives_way_to_a_device(void **state)
+TEST(later_two_node_gives_way_to_a_device)
 {
-    (void)state;
     config.two_node = true;
     check_started();
     with_device(true, 1);
@@ -335,9 +322,8 @@ static void later_two_node_gives_way_to_a_device(void **state)
     assert_true(settings.device_can_operate);
 }
 
-static void later_a_device_without_votes_gives_way_to_expected_votes(void **state)
+TEST(later_a_device_without_votes_gives_way_to_expected_votes)
 {
-    (void)state;
     check_started();
     with_device(false, 0);
     config.expected_votes = 3;
@@ -353,9 +339,8 @@ static void later_a_device_without_votes_gives_way_to_expected_votes(void **stat
     assert_true(settings.device_can_operate);
 }
 
-static void later_a_device_gives_way_to_what_was_started_with(void **state)
+TEST(later_a_device_gives_way_to_what_was_started_with)
 {
-    (void)state;
     config.last_man_standing = true;
     check_started();
     with_device(true, 1);
@@ -364,11 +349,10 @@ static void later_a_device_gives_way_to_what_was_started_with(void **state)
     assert_false(settings.device_can_operate);
 }
 
-static void a_reading_without_this_node_leaves_everything_as_it_is(void **state)
+TEST(a_reading_without_this_node_leaves_everything_as_it_is)
 {
     struct votequorum_settings before;
 
-    (void)state;
     check_started();
     memcpy(&before, &settings, sizeof(before)); /* with its padding */
     config.node_count = 0;
@@ -376,37 +360,4 @@ static void a_reading_without_this_node_leaves_everything_as_it_is(void **state)
     assert_int_equal(update(), Q_ERR_INVALID);
     assert_non_null(complaints.texts[0]);
     assert_memory_equal(&before, &settings, sizeof(before));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(expected_votes_are_the_sum_unless_they_are_set, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(without_a_node_list_votes_and_expected_votes_are_said, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_node_that_is_not_in_the_list_needs_expected_votes, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_device_counts_its_votes_itself_unless_they_are_set, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(tracked_expected_votes_do_not_fall_at_a_start, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(damaged_tracked_votes_are_reported_and_replaced, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(wait_for_all_follows_two_node_unless_it_is_set, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(contradictions_with_a_device_are_refused_in_order, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(expected_votes_leave_two_to_the_nodes, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_tie_breaker_in_an_odd_cluster_waits_for_all_or_is_off, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_tie_breaker_switches_two_node_off, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(tie_breaker_nodes_are_read_as_far_as_they_are_numbers, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(what_is_read_at_start_stays, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(two_node_and_the_waiting_it_implies_come_and_go, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(later_two_node_gives_way_to_a_device, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(later_a_device_without_votes_gives_way_to_expected_votes, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(later_a_device_gives_way_to_what_was_started_with, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_reading_without_this_node_leaves_everything_as_it_is, set_up,
-                                        tear_down),
-    };
-
-    return cmocka_run_group_tests_name("votequorum_config", tests, NULL, NULL);
 }

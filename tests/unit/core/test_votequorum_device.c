@@ -19,6 +19,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(NULL, tear_down);
+
 #define ALL(count) ((1u << (count)) - 1)
 
 /* One vote of the device, timeout 4 s, 6 s in a synchronisation. */
@@ -84,9 +86,8 @@ static const char *shown(uint32_t id)
 
 /* ---- registration -------------------------------------------------------------------------------------- */
 
-static void without_registration_a_device_may_do_nothing(void **state)
+TEST(without_registration_a_device_may_do_nothing)
 {
-    (void)state;
     bring_up(2, with_device);
     assert_string_equal(shown(1), "3 3 2 2 0x2");
     assert_int_equal(ask_name(1, VOTEQUORUM_UNREGISTER, "D"), CS_ERROR_NOT_EXIST);
@@ -95,9 +96,8 @@ static void without_registration_a_device_may_do_nothing(void **state)
     assert_int_equal(ask_name(1, VOTEQUORUM_MASTER_WINS, "D"), CS_ERROR_NOT_EXIST);
 }
 
-static void one_name_is_known_in_the_whole_cluster(void **state)
+TEST(one_name_is_known_in_the_whole_cluster)
 {
-    (void)state;
     bring_up(2, with_device);
     assert_int_equal(ask_name(1, VOTEQUORUM_REGISTER, "D"), CS_ERROR_OK);
     assert_string_equal(shown(1), "3 3 2 2 0x42");
@@ -115,9 +115,8 @@ static void one_name_is_known_in_the_whole_cluster(void **state)
     assert_int_equal(vq_cluster_info(&cluster, 1, 2)->flags, 0x42);
 }
 
-static void the_name_is_forgotten_with_the_last_registration(void **state)
+TEST(the_name_is_forgotten_with_the_last_registration)
 {
-    (void)state;
     bring_up(2, with_device);
     register_all();
     assert_int_equal(ask_name(1, VOTEQUORUM_UNREGISTER, "E"), CS_ERROR_INVALID_PARAM);
@@ -128,11 +127,10 @@ static void the_name_is_forgotten_with_the_last_registration(void **state)
     assert_int_equal(ask_name(1, VOTEQUORUM_REGISTER, "E"), CS_ERROR_OK);
 }
 
-static void a_device_is_renamed_for_everybody(void **state)
+TEST(a_device_is_renamed_for_everybody)
 {
     struct vq_request request = {.type = VOTEQUORUM_RENAME, .name = "D", .new_name = ""};
 
-    (void)state;
     bring_up(2, with_device);
     register_all();
     assert_int_equal(vq_cluster_ask(&cluster, 1, &request), CS_ERROR_INVALID_PARAM);
@@ -143,11 +141,10 @@ static void a_device_is_renamed_for_everybody(void **state)
     assert_int_equal(ask_name(2, VOTEQUORUM_POLL, "D"), CS_ERROR_INVALID_PARAM);
 }
 
-static void names_have_their_limits(void **state)
+TEST(names_have_their_limits)
 {
     char name[300];
 
-    (void)state;
     bring_up(2, with_device);
     memset(name, 'x', sizeof(name));
     name[255] = '\0';
@@ -159,9 +156,8 @@ static void names_have_their_limits(void **state)
 }
 
 /* The answer comes when the registration has been delivered; meanwhile nobody else registers here. */
-static void a_registration_is_answered_when_it_comes_back(void **state)
+TEST(a_registration_is_answered_when_it_comes_back)
 {
-    (void)state;
     bring_up(2, with_device);
     vq_cluster_lose_token(&cluster, 3);
     assert_int_equal(ask_name(1, VOTEQUORUM_REGISTER, "D"), 0);
@@ -181,11 +177,10 @@ static void a_registration_is_answered_when_it_comes_back(void **state)
 
 /* ---- polls --------------------------------------------------------------------------------------------- */
 
-static void a_poll_makes_the_device_alive_and_casts_its_vote(void **state)
+TEST(a_poll_makes_the_device_alive_and_casts_its_vote)
 {
     struct vq_request old = {.type = VOTEQUORUM_POLL, .name = "X", .ring_id = {1, 1}};
 
-    (void)state;
     bring_up(2, with_device);
     ask_name(1, VOTEQUORUM_REGISTER, "D");
     assert_int_equal(vq_cluster_ask(&cluster, 1, &old),
@@ -206,11 +201,10 @@ static void a_poll_makes_the_device_alive_and_casts_its_vote(void **state)
     assert_string_equal(shown(1), "3 3 2 2 0x242"); /* contact lost: registered, and master wins as before */
 }
 
-static void the_device_is_in_quorum_events_of_the_node_where_it_is_registered(void **state)
+TEST(the_device_is_in_quorum_events_of_the_node_where_it_is_registered)
 {
     struct vq_request track = {.type = VOTEQUORUM_TRACK_START, .flags = VOTEQUORUM_TRACK_CURRENT};
 
-    (void)state;
     bring_up(2, with_device);
     ask_name(1, VOTEQUORUM_REGISTER, "D");
     vq_cluster_told(&cluster, 1);
@@ -221,9 +215,8 @@ static void the_device_is_in_quorum_events_of_the_node_where_it_is_registered(vo
     assert_non_null(strstr(vq_cluster_told(&cluster, 2), "QUORUM 1 [1/1 2/1]; "));
 }
 
-static void the_vote_counts_on_the_node_whose_device_casts_it(void **state)
+TEST(the_vote_counts_on_the_node_whose_device_casts_it)
 {
-    (void)state;
     bring_up(2, with_device);
     register_all();
     poll_all(false);
@@ -236,9 +229,8 @@ static void the_vote_counts_on_the_node_whose_device_casts_it(void **state)
 }
 
 /* Spec 9.1: three nodes, V 2, the vote on node 1 only, and master wins. */
-static void where_master_wins_one_vote_is_enough_for_the_partition(void **state)
+TEST(where_master_wins_one_vote_is_enough_for_the_partition)
 {
-    (void)state;
     bring_up(3, with_strong_device);
     assert_string_equal(shown(1), "5 5 3 3 0x2");
     register_all();
@@ -258,9 +250,8 @@ static void where_master_wins_one_vote_is_enough_for_the_partition(void **state)
     assert_int_equal(vq_cluster_quorate(&cluster), 0);
 }
 
-static void when_master_wins_is_withdrawn_the_own_vote_must_do(void **state)
+TEST(when_master_wins_is_withdrawn_the_own_vote_must_do)
 {
-    (void)state;
     bring_up(3, with_strong_device);
     register_all();
     for (uint32_t id = 1; id <= 3; id++)
@@ -277,9 +268,8 @@ static void when_master_wins_is_withdrawn_the_own_vote_must_do(void **state)
 
 /* ---- the synchronisation ------------------------------------------------------------------------------- */
 
-static void a_synchronisation_waits_for_a_device_that_is_alive(void **state)
+TEST(a_synchronisation_waits_for_a_device_that_is_alive)
 {
-    (void)state;
     bring_up(2, with_device);
     register_all();
     poll_all(false);
@@ -296,9 +286,8 @@ static void a_synchronisation_waits_for_a_device_that_is_alive(void **state)
     assert_string_equal(vq_cluster_told(&cluster, 2), "PASS; ANSWER 1; REPORT 0 2.13 [2]; ");
 }
 
-static void a_silent_device_is_waited_for_until_the_timeout_of_synchronisations(void **state)
+TEST(a_silent_device_is_waited_for_until_the_timeout_of_synchronisations)
 {
-    (void)state;
     bring_up(2, with_device);
     register_all();
     poll_all(true);
@@ -312,9 +301,8 @@ static void a_silent_device_is_waited_for_until_the_timeout_of_synchronisations(
     assert_string_equal(shown(2), "3 3 1 2 0x40");
 }
 
-static void who_has_no_device_alive_is_not_waited_for(void **state)
+TEST(who_has_no_device_alive_is_not_waited_for)
 {
-    (void)state;
     bring_up(2, with_device);
     ask_name(1, VOTEQUORUM_REGISTER, "D");
     vq_cluster_told(&cluster, 1);
@@ -322,9 +310,8 @@ static void who_has_no_device_alive_is_not_waited_for(void **state)
     assert_string_equal(vq_cluster_told(&cluster, 1), "PASS; REPORT 0 1.9 [1]; ");
 }
 
-static void everybody_waits_for_the_slowest_device(void **state)
+TEST(everybody_waits_for_the_slowest_device)
 {
-    (void)state;
     bring_up(3, with_device);
     register_all();
     poll_all(true);
@@ -337,9 +324,8 @@ static void everybody_waits_for_the_slowest_device(void **state)
     assert_string_equal(vq_cluster_told(&cluster, 1), "REPORT 1 1.9 [1 2]; ");
 }
 
-static void a_device_that_unregisters_is_not_waited_for_any_more(void **state)
+TEST(a_device_that_unregisters_is_not_waited_for_any_more)
 {
-    (void)state;
     bring_up(2, with_device);
     register_all();
     poll_all(true);
@@ -349,11 +335,10 @@ static void a_device_that_unregisters_is_not_waited_for_any_more(void **state)
     assert_string_equal(vq_cluster_told(&cluster, 1), "PASS; ANSWER 1; REPORT 0 1.9 [1]; ");
 }
 
-static void a_vote_for_the_ring_before_is_none(void **state)
+TEST(a_vote_for_the_ring_before_is_none)
 {
     struct vq_request request = {.type = VOTEQUORUM_POLL, .name = "D", .value = true};
 
-    (void)state;
     bring_up(2, with_device);
     register_all();
     poll_all(false);
@@ -388,18 +373,16 @@ static void check_no_relapse(bool keeps_stale)
     assert_string_equal(shown(2), "3 3 1 2 0xc0");
 }
 
-static void a_withdrawn_vote_is_not_turned_on_by_an_old_broadcast(void **state)
+TEST(a_withdrawn_vote_is_not_turned_on_by_an_old_broadcast)
 {
-    (void)state;
     check_no_relapse(false);
     vq_cluster_fini(&cluster);
     check_no_relapse(true);
 }
 
 /* Peers believe an old broadcast until they get a new one. */
-static void peers_do_not_keep_an_old_vote_either(void **state)
+TEST(peers_do_not_keep_an_old_vote_either)
 {
-    (void)state;
     bring_up(3, with_device);
     cluster.keeps_stale = true;
     register_all();
@@ -414,9 +397,8 @@ static void peers_do_not_keep_an_old_vote_either(void **state)
 }
 
 /* docs/spec/observed.md, "a confirmed NACK is not a withdrawn vote": here it is, without a token. */
-static void a_withdrawn_vote_is_gone_although_the_ring_delivers_nothing(void **state)
+TEST(a_withdrawn_vote_is_gone_although_the_ring_delivers_nothing)
 {
-    (void)state;
     bring_up(4, with_device);
     register_all();
     poll_all(true);
@@ -431,9 +413,8 @@ static void a_withdrawn_vote_is_gone_although_the_ring_delivers_nothing(void **s
     assert_string_equal(vq_cluster_told(&cluster, 1), "REPORT 0 1.9 [1 2]; ANSWER 1; ");
 }
 
-static void a_vote_that_is_given_counts_when_the_ring_has_heard_of_it(void **state)
+TEST(a_vote_that_is_given_counts_when_the_ring_has_heard_of_it)
 {
-    (void)state;
     bring_up(2, with_device);
     register_all();
     poll_all(false);
@@ -448,9 +429,8 @@ static void a_vote_that_is_given_counts_when_the_ring_has_heard_of_it(void **sta
     assert_string_equal(vq_cluster_told(&cluster, 1), "REPORT 1 1.9 [1]; ");
 }
 
-static void a_device_that_dies_takes_its_vote_along_without_a_token(void **state)
+TEST(a_device_that_dies_takes_its_vote_along_without_a_token)
 {
-    (void)state;
     bring_up(2, with_device);
     register_all();
     poll_all(true);
@@ -472,9 +452,8 @@ static void reload_all(void)
 }
 
 /* A client has set the key. If the device gave way, a partition would cause split brain. */
-static void two_node_gives_way_to_a_device_registered_or_not(void **state)
+TEST(two_node_gives_way_to_a_device_registered_or_not)
 {
-    (void)state;
     bring_up(3, with_device);
     ask_name(1, VOTEQUORUM_REGISTER, "D");
     for (uint32_t id = 1; id <= 3; id++)
@@ -488,9 +467,8 @@ static void two_node_gives_way_to_a_device_registered_or_not(void **state)
 }
 
 /* With the upstream daemon's answers. */
-static void a_device_that_contradicts_expected_votes_is_disabled(void **state)
+TEST(a_device_that_contradicts_expected_votes_is_disabled)
 {
-    (void)state;
     bring_up(3, with_device);
     cluster.nodes[2].config.expected_votes = 4;
     cluster.nodes[2].config.has_device_votes = false;
@@ -502,9 +480,8 @@ static void a_device_that_contradicts_expected_votes_is_disabled(void **state)
     assert_int_equal(ask_name(2, VOTEQUORUM_MASTER_WINS, "D"), CS_ERROR_ACCESS);
 }
 
-static void a_device_can_be_added_and_removed(void **state)
+TEST(a_device_can_be_added_and_removed)
 {
-    (void)state;
     vq_cluster_init(&cluster, 3);
     vq_cluster_start_all(&cluster, 7);
     vq_cluster_form(&cluster, 7);
@@ -540,9 +517,8 @@ static void lower_votes_behind_old_messages(uint32_t senders, uint32_t votes)
     }
 }
 
-static void an_old_message_does_not_undo_a_reload(void **state)
+TEST_WITH(an_old_message_does_not_undo_a_reload, NULL, NULL)
 {
-    (void)state;
     for (uint32_t senders = 0; senders <= ALL(3); senders++) {
         for (uint32_t votes = 0; votes <= 1; votes++) {
             lower_votes_behind_old_messages(senders, votes);
@@ -551,9 +527,8 @@ static void an_old_message_does_not_undo_a_reload(void **state)
     }
 }
 
-static void the_highest_device_votes_win_if_configurations_differ(void **state)
+TEST_WITH(the_highest_device_votes_win_if_configurations_differ, NULL, NULL)
 {
-    (void)state;
     for (uint32_t edited = 1; edited < ALL(3); edited++) {
         bring_up(3, with_strong_device);
         for (uint32_t id = 1; id <= 3; id++)
@@ -574,9 +549,8 @@ static void all_wait_with_device(struct votequorum_config *config)
 }
 
 /* The wait for the device keeps the synchronisation open. */
-static void a_quorum_lost_in_an_aborted_synchronisation_starts_the_wait_for_all(void **state)
+TEST(a_quorum_lost_in_an_aborted_synchronisation_starts_the_wait_for_all)
 {
-    (void)state;
     bring_up(4, all_wait_with_device);
     register_all();
     poll_all(true);
@@ -584,43 +558,4 @@ static void a_quorum_lost_in_an_aborted_synchronisation_starts_the_wait_for_all(
     vq_cluster_form(&cluster, 0x1);
     vq_cluster_abort(&cluster, 0x1);
     assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.wait_for_all_status"), 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(a_quorum_lost_in_an_aborted_synchronisation_starts_the_wait_for_all,
-                                  tear_down),
-        cmocka_unit_test_teardown(without_registration_a_device_may_do_nothing, tear_down),
-        cmocka_unit_test_teardown(one_name_is_known_in_the_whole_cluster, tear_down),
-        cmocka_unit_test_teardown(the_name_is_forgotten_with_the_last_registration, tear_down),
-        cmocka_unit_test_teardown(a_device_is_renamed_for_everybody, tear_down),
-        cmocka_unit_test_teardown(names_have_their_limits, tear_down),
-        cmocka_unit_test_teardown(a_registration_is_answered_when_it_comes_back, tear_down),
-        cmocka_unit_test_teardown(a_poll_makes_the_device_alive_and_casts_its_vote, tear_down),
-        cmocka_unit_test_teardown(the_device_is_in_quorum_events_of_the_node_where_it_is_registered,
-                                  tear_down),
-        cmocka_unit_test_teardown(the_vote_counts_on_the_node_whose_device_casts_it, tear_down),
-        cmocka_unit_test_teardown(where_master_wins_one_vote_is_enough_for_the_partition, tear_down),
-        cmocka_unit_test_teardown(when_master_wins_is_withdrawn_the_own_vote_must_do, tear_down),
-        cmocka_unit_test_teardown(a_synchronisation_waits_for_a_device_that_is_alive, tear_down),
-        cmocka_unit_test_teardown(a_silent_device_is_waited_for_until_the_timeout_of_synchronisations,
-                                  tear_down),
-        cmocka_unit_test_teardown(who_has_no_device_alive_is_not_waited_for, tear_down),
-        cmocka_unit_test_teardown(everybody_waits_for_the_slowest_device, tear_down),
-        cmocka_unit_test_teardown(a_device_that_unregisters_is_not_waited_for_any_more, tear_down),
-        cmocka_unit_test_teardown(a_vote_for_the_ring_before_is_none, tear_down),
-        cmocka_unit_test_teardown(a_withdrawn_vote_is_not_turned_on_by_an_old_broadcast, tear_down),
-        cmocka_unit_test_teardown(peers_do_not_keep_an_old_vote_either, tear_down),
-        cmocka_unit_test_teardown(a_withdrawn_vote_is_gone_although_the_ring_delivers_nothing, tear_down),
-        cmocka_unit_test_teardown(a_vote_that_is_given_counts_when_the_ring_has_heard_of_it, tear_down),
-        cmocka_unit_test_teardown(a_device_that_dies_takes_its_vote_along_without_a_token, tear_down),
-        cmocka_unit_test_teardown(two_node_gives_way_to_a_device_registered_or_not, tear_down),
-        cmocka_unit_test_teardown(a_device_that_contradicts_expected_votes_is_disabled, tear_down),
-        cmocka_unit_test_teardown(a_device_can_be_added_and_removed, tear_down),
-        cmocka_unit_test(an_old_message_does_not_undo_a_reload),
-        cmocka_unit_test(the_highest_device_votes_win_if_configurations_differ),
-    };
-
-    return cmocka_run_group_tests_name("votequorum_device", tests, NULL, NULL);
 }

@@ -247,12 +247,11 @@ static bool is_valid(const struct combination *c)
     return c->tie_breaker == NULL || c->n % 2 == 0 || c->wait_for_all;
 }
 
-static void every_partition_of_every_cluster_ends_as_the_rules_say(void **state)
+TEST(every_partition_of_every_cluster_ends_as_the_rules_say)
 {
     static const char *const tie_breakers[] = {NULL, "lowest", "highest", LIST};
     unsigned combinations = 0;
 
-    (void)state;
     for (uint32_t n = 2; n <= VQ_NODES_MAX; n++)
         for (uint32_t bits = 0; bits < 16; bits++)
             for (size_t t = 0; t < 4; t++) {
@@ -283,14 +282,13 @@ static void divide(const struct combination *c, uint32_t choice, uint32_t varian
 }
 
 /* Three divisions in a row, each in every way; before the last one a node may be restarted. */
-static void no_series_of_partitions_lets_both_sides_win_the_tie(void **state)
+TEST(no_series_of_partitions_lets_both_sides_win_the_tie)
 {
     static const char *const tie_breakers[] = {"lowest", "highest", LIST, "3"};
     static const uint8_t divisions[] = {0x00, 0x40, 0x10, 0x04, 0x54, 0x50, 0x44, 0x14,
                                         0x90, 0x84, 0x24, 0x94, 0x64, 0xa4, 0xe4};
     const uint32_t count = sizeof(divisions);
 
-    (void)state;
     for (size_t t = 0; t < 4; t++)
         for (uint32_t variant = 0; variant < count * count * count * 5; variant++) {
             struct combination c = {.n = 4, .tie_breaker = tie_breakers[t]};
@@ -310,11 +308,10 @@ static void no_series_of_partitions_lets_both_sides_win_the_tie(void **state)
 }
 
 /* The other site is down, and the second node of this one is restarted. */
-static void a_partition_whose_rival_cannot_win_gets_the_tie_back(void **state)
+TEST(a_partition_whose_rival_cannot_win_gets_the_tie_back)
 {
     const struct combination c = {.n = 4, .tie_breaker = "lowest"};
 
-    (void)state;
     bring_up_and_partition(&c, 3);
     vq_cluster_kill(&cluster, 2);
     vq_cluster_form(&cluster, 1);
@@ -403,9 +400,8 @@ static void check_votes(const struct device_case *c, uint32_t part, uint32_t cas
     vq_cluster_fini(&cluster);
 }
 
-static void every_vote_of_a_device_counts_as_the_rules_say(void **state)
+TEST(every_vote_of_a_device_counts_as_the_rules_say)
 {
-    (void)state;
     for (uint32_t n = 2; n <= 4; n++)
         for (uint32_t bits = 0; bits < 8; bits++) {
             struct device_case c = {n, (bits & 1) != 0 ? n - 1 : 1, (bits & 2) != 0, (bits & 4) != 0};
@@ -415,16 +411,4 @@ static void every_vote_of_a_device_counts_as_the_rules_say(void **state)
                     if ((casting & part) == casting)
                         check_votes(&c, part, casting);
         }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_partition_of_every_cluster_ends_as_the_rules_say),
-        cmocka_unit_test(no_series_of_partitions_lets_both_sides_win_the_tie),
-        cmocka_unit_test(a_partition_whose_rival_cannot_win_gets_the_tie_back),
-        cmocka_unit_test(every_vote_of_a_device_counts_as_the_rules_say),
-    };
-
-    return cmocka_run_group_tests_name("votequorum_matrix", tests, NULL, NULL);
 }

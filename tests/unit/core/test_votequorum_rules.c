@@ -59,6 +59,8 @@ static int free_sets(void **state)
     return 0;
 }
 
+GROUP_FIXTURE(make_sets, free_sets);
+
 /* ---- a case, and the expected result ------------------------------------------------------------------- */
 
 struct rule_case {
@@ -409,17 +411,15 @@ static void for_each_partition(void (*check_one)(struct rule_case *c))
                 }
 }
 
-static void every_partition_without_a_device_follows_the_rules(void **state)
+TEST(every_partition_without_a_device_follows_the_rules)
 {
-    (void)state;
     case_count = 0;
     for_each_partition(check_options_without_device);
     print_message("# %lu cases\n", case_count);
 }
 
-static void every_partition_with_a_device_follows_the_rules(void **state)
+TEST(every_partition_with_a_device_follows_the_rules)
 {
-    (void)state;
     case_count = 0;
     for_each_partition(check_devices);
     print_message("# %lu cases\n", case_count);
@@ -470,9 +470,8 @@ static void check_partition(struct rule_case *c)
     }
 }
 
-static void of_two_sides_of_a_whole_cluster_at_most_one_is_quorate(void **state)
+TEST(of_two_sides_of_a_whole_cluster_at_most_one_is_quorate)
 {
-    (void)state;
     for_each_partition(check_partition);
 }
 
@@ -506,15 +505,14 @@ static void check_window(struct rule_case *c)
             }
 }
 
-static void the_window_starts_after_a_loss_that_is_survived(void **state)
+TEST(the_window_starts_after_a_loss_that_is_survived)
 {
-    (void)state;
     for_each_partition(check_window);
 }
 
 /* ---- large numbers ------------------------------------------------------------------------------------- */
 
-static void votes_do_not_wrap(void **state)
+TEST(votes_do_not_wrap)
 {
     struct votequorum_options options = {.two_node = false};
     struct votequorum_voter voters[2] = {{1, UINT32_MAX, 2, 0}, {2, UINT32_MAX, UINT32_MAX, 0}};
@@ -527,7 +525,6 @@ static void votes_do_not_wrap(void **state)
                                    .quorate_with = &sets[0]};
     struct votequorum_verdict verdict = votequorum_decide(&view, (struct votequorum_question){false, false});
 
-    (void)state;
     assert_int_equal(verdict.own_expected, UINT32_MAX);
     assert_int_equal(verdict.total_votes, UINT32_MAX);
     assert_int_equal(verdict.reason, VOTEQUORUM_BY_VOTES);
@@ -538,17 +535,4 @@ static void votes_do_not_wrap(void **state)
     verdict = votequorum_decide(&view, (struct votequorum_question){false, false});
     assert_int_equal(verdict.quorum, 501);
     assert_int_equal(votequorum_quorum_if(&view, UINT32_MAX), 0x80000000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_partition_without_a_device_follows_the_rules),
-        cmocka_unit_test(every_partition_with_a_device_follows_the_rules),
-        cmocka_unit_test(of_two_sides_of_a_whole_cluster_at_most_one_is_quorate),
-        cmocka_unit_test(the_window_starts_after_a_loss_that_is_survived),
-        cmocka_unit_test(votes_do_not_wrap),
-    };
-
-    return cmocka_run_group_tests_name("votequorum_rules", tests, make_sets, free_sets);
 }

@@ -82,11 +82,10 @@ static void check_encoded(const char *hex, const struct votequorum_message *mess
     assert_memory_equal(got, wanted, size);
 }
 
-static void node_infos_are_read_and_written_as_upstream_nodes_send_them(void **state)
+TEST(node_infos_are_read_and_written_as_upstream_nodes_send_them)
 {
     struct votequorum_message message = decode(node_info);
 
-    (void)state;
     assert_int_equal(message.type, VOTEQUORUM_NODE_INFO);
     assert_int_equal(message.u.node_info.node_id, 3);
     assert_int_equal(message.u.node_info.votes, 1);
@@ -98,11 +97,10 @@ static void node_infos_are_read_and_written_as_upstream_nodes_send_them(void **s
     check_encoded(device_info, &message, 32);
 }
 
-static void announcements_are_read_and_written_as_upstream_nodes_send_them(void **state)
+TEST(announcements_are_read_and_written_as_upstream_nodes_send_them)
 {
     struct votequorum_message message = decode(expected_4);
 
-    (void)state;
     assert_int_equal(message.type, VOTEQUORUM_ANNOUNCEMENT);
     assert_int_equal(message.u.announcement.what, VOTEQUORUM_ANNOUNCE_EXPECTED);
     assert_int_equal(message.u.announcement.node_id, 1);
@@ -118,12 +116,11 @@ static void announcements_are_read_and_written_as_upstream_nodes_send_them(void 
     check_encoded(cancel_wait, &message, 25);
 }
 
-static void registrations_and_renames_are_read_and_written_as_upstream_nodes_send_them(void **state)
+TEST(registrations_and_renames_are_read_and_written_as_upstream_nodes_send_them)
 {
     struct votequorum_message message = decode(registers);
     uint8_t bytes[BYTES_MAX];
 
-    (void)state;
     assert_int_equal(message.type, VOTEQUORUM_DEVICE_REGISTRATION);
     assert_true(message.u.registration.registers);
     assert_string_equal(message.u.registration.name, "Qdevice");
@@ -158,9 +155,8 @@ static const struct votequorum_message samples[] = {
 
 static const enum totem_order orders[] = {TOTEM_LITTLE_ENDIAN, TOTEM_BIG_ENDIAN};
 
-static void what_is_written_in_either_order_is_read_back_in_that_order(void **state)
+TEST(what_is_written_in_either_order_is_read_back_in_that_order)
 {
-    (void)state;
     for (size_t i = 0; i < SAMPLE_COUNT; i++)
         for (size_t order = 0; order < 2; order++) {
             uint8_t bytes[VOTEQUORUM_MESSAGE_SIZE_MAX];
@@ -175,13 +171,12 @@ static void what_is_written_in_either_order_is_read_back_in_that_order(void **st
         }
 }
 
-static void big_endian_bytes_are_where_they_belong(void **state)
+TEST(big_endian_bytes_are_where_they_belong)
 {
     static const uint8_t wanted[32] = {0, 5, 0, 0, 0,  0,  0,  0,  0,  0,  0,  32, 0,  0,  0,  0,
                                        1, 2, 3, 4, 17, 18, 19, 20, 33, 34, 35, 36, 49, 50, 51, 52};
     uint8_t bytes[VOTEQUORUM_MESSAGE_SIZE_MAX];
 
-    (void)state;
     assert_int_equal(votequorum_message_encode(&samples[0], TOTEM_BIG_ENDIAN, bytes), sizeof(wanted));
     assert_memory_equal(bytes, wanted, sizeof(wanted));
 }
@@ -200,9 +195,8 @@ static enum q_err decode_cut(const uint8_t *bytes, size_t size)
     return err;
 }
 
-static void a_message_that_is_cut_off_anywhere_is_refused(void **state)
+TEST(a_message_that_is_cut_off_anywhere_is_refused)
 {
-    (void)state;
     for (size_t i = 0; i < SAMPLE_COUNT; i++) {
         uint8_t bytes[VOTEQUORUM_MESSAGE_SIZE_MAX];
         size_t size = votequorum_message_encode(&samples[i], TOTEM_LITTLE_ENDIAN, bytes);
@@ -222,13 +216,12 @@ static void a_message_that_is_cut_off_anywhere_is_refused(void **state)
     }
 }
 
-static void what_newer_releases_append_is_ignored(void **state)
+TEST(what_newer_releases_append_is_ignored)
 {
     uint8_t bytes[VOTEQUORUM_MESSAGE_SIZE_MAX + 8] = {0};
     struct votequorum_message message;
     size_t size = votequorum_message_encode(&samples[0], TOTEM_LITTLE_ENDIAN, bytes);
 
-    (void)state;
     memset(bytes + size, 0xff, 8);
     totem_put_u32(bytes + 8, (uint32_t)size + 8, TOTEM_LITTLE_ENDIAN);
     assert_int_equal(votequorum_message_decode(bytes, size + 8, TOTEM_LITTLE_ENDIAN, &message), Q_OK);
@@ -247,9 +240,8 @@ static void check_refused(size_t sample, size_t offset, uint32_t value, size_t w
     assert_int_equal(decode_cut(bytes, size), wanted);
 }
 
-static void fields_out_of_range_are_refused(void **state)
+TEST(fields_out_of_range_are_refused)
 {
-    (void)state;
     for (uint32_t function = 4; function < 0x10000; function += 37)
         check_refused(0, 0, 5u << 16 | function, 4, Q_ERR_NOT_FOUND);
     check_refused(0, 0, 6u << 16, 4, Q_ERR_NOT_FOUND);
@@ -265,14 +257,13 @@ static void fields_out_of_range_are_refused(void **state)
     check_refused(7, 271, 0, 1, Q_ERR_INVALID);
 }
 
-static void names_fill_their_field_but_for_the_terminator(void **state)
+TEST(names_fill_their_field_but_for_the_terminator)
 {
     struct votequorum_message message = {.type = VOTEQUORUM_DEVICE_RENAME};
     struct votequorum_message back;
     uint8_t bytes[VOTEQUORUM_MESSAGE_SIZE_MAX];
     size_t size;
 
-    (void)state;
     memset(message.u.rename.old_name, 'o', VOTEQUORUM_NAME_SIZE - 1);
     memset(message.u.rename.new_name, 'n', VOTEQUORUM_NAME_SIZE - 1);
     size = votequorum_message_encode(&message, TOTEM_LITTLE_ENDIAN, bytes);
@@ -283,21 +274,4 @@ static void names_fill_their_field_but_for_the_terminator(void **state)
     bytes[16 + VOTEQUORUM_NAME_SIZE - 1] = 0;
     bytes[271 + VOTEQUORUM_NAME_SIZE - 1] = 'n';
     assert_int_equal(decode_cut(bytes, size), Q_ERR_INVALID);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(node_infos_are_read_and_written_as_upstream_nodes_send_them),
-        cmocka_unit_test(announcements_are_read_and_written_as_upstream_nodes_send_them),
-        cmocka_unit_test(registrations_and_renames_are_read_and_written_as_upstream_nodes_send_them),
-        cmocka_unit_test(what_is_written_in_either_order_is_read_back_in_that_order),
-        cmocka_unit_test(big_endian_bytes_are_where_they_belong),
-        cmocka_unit_test(a_message_that_is_cut_off_anywhere_is_refused),
-        cmocka_unit_test(what_newer_releases_append_is_ignored),
-        cmocka_unit_test(fields_out_of_range_are_refused),
-        cmocka_unit_test(names_fill_their_field_but_for_the_terminator),
-    };
-
-    return cmocka_run_group_tests_name("votequorum_wire", tests, NULL, NULL);
 }

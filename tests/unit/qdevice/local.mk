@@ -21,7 +21,7 @@ qdevice_tests = \
 	tests/unit/qdevice/test_voter_watch \
 	tests/unit/qdevice/test_voting
 UNIT_TESTS += $(qdevice_tests)
-qdevice_test_libs = libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(COROSYNC_LIBS)
+qdevice_test_libs = libunit.a libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(COROSYNC_LIBS)
 $(qdevice_tests): LDADD = $(qdevice_test_libs) $(CMOCKA_LIBS)
 $(qdevice_tests): $(filter %.a,$(qdevice_test_libs))
 

@@ -42,6 +42,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 /* The arbiter says nothing more. */
 static void expect_yes_for(uint64_t ms)
 {
@@ -57,41 +59,36 @@ static void expect_yes_for(uint64_t ms)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-static void it_runs_from_the_newest_answered_request(void **state)
+TEST(it_runs_from_the_newest_answered_request)
 {
-    (void)state;
     agent_driver_pass_answered(&d, 400000);
     expect_yes_for(300000);
 }
 
-static void answers_in_a_new_session_do_not_renew_it(void **state)
+TEST(answers_in_a_new_session_do_not_renew_it)
 {
     uint64_t end_ms = d.now_ms + 300000;
 
-    (void)state;
     agent_driver_reconnect(&d);
     agent_driver_pass_answered(&d, 100000);
     expect_yes_for(end_ms - d.now_ms);
 }
 
-static void it_is_never_longer_than_the_setting(void **state)
+TEST(it_is_never_longer_than_the_setting)
 {
-    (void)state;
     offer(WIRE_FOREVER_S, 12);
     expect_yes_for(300000);
 }
 
-static void a_lower_setting_shortens_it(void **state)
+TEST(a_lower_setting_shortens_it)
 {
-    (void)state;
     d.config.without_arbiter_s = 20;
     agent_driver_config(&d);
     expect_yes_for(20000);
 }
 
-static void an_ordinary_ack_ends_it_before_it_is_confirmed(void **state)
+TEST(an_ordinary_ack_ends_it_before_it_is_confirmed)
 {
-    (void)state;
     d.hold_casts = true;
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_ACK, 12),
                         "YES until +2500; STORE 0/0 promise 0; SEND SET_OPTION");
@@ -101,9 +98,8 @@ static void an_ordinary_ack_ends_it_before_it_is_confirmed(void **state)
 }
 
 /* The arbiter takes the confirmation for the end of the lease, whichever ring it meant. */
-static void a_vote_for_an_earlier_ring_ends_it_too(void **state)
+TEST(a_vote_for_an_earlier_ring_ends_it_too)
 {
-    (void)state;
     agent_driver_nodelist(&d, "1", 16);
     assert_non_null(strstr(agent_driver_vote(&d, WIRE_VOTE_ACK, 12), "VOTE_INFO_REPLY"));
     assert_int_equal(d.cast, AGENT_CAST_NO);
@@ -111,17 +107,15 @@ static void a_vote_for_an_earlier_ring_ends_it_too(void **state)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-static void a_nack_ends_it(void **state)
+TEST(a_nack_ends_it)
 {
-    (void)state;
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 12),
                         "NO; SEND VOTE_INFO_REPLY; STORE 0/0 promise 0; SEND SET_OPTION");
     assert_int_equal(agent_driver_status(&d).extended_until_ms, 0);
 }
 
-static void only_another_node_list_ends_it(void **state)
+TEST(only_another_node_list_ends_it)
 {
-    (void)state;
     agent_driver_pass(&d, 10000);
     d.config.has_config_version = true;
     agent_driver_config(&d);
@@ -131,35 +125,31 @@ static void only_another_node_list_ends_it(void **state)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-static void an_upstream_arbiter_ends_it(void **state)
+TEST(an_upstream_arbiter_ends_it)
 {
-    (void)state;
     d.ours = false;
     agent_driver_reconnect(&d);
     agent_driver_pass_answered(&d, 2500);
     assert_int_not_equal(d.cast, AGENT_CAST_YES);
 }
 
-static void it_ends_with_the_core(void **state)
+TEST(it_ends_with_the_core)
 {
-    (void)state;
     agent_driver_core_ended(&d);
     agent_driver_nodelist(&d, "1", 16);
     assert_int_not_equal(d.cast, AGENT_CAST_YES);
 }
 
-static void a_short_pause_costs_nothing_and_a_long_one_a_single_no(void **state)
+TEST(a_short_pause_costs_nothing_and_a_long_one_a_single_no)
 {
-    (void)state;
     d.now_ms += 8000;
     assert_null(strstr(agent_driver_event(&d, AGENT_EV_TIME), "NO"));
     d.now_ms += 60000;
     assert_non_null(strstr(agent_driver_event(&d, AGENT_EV_TIME), "NO; YES until"));
 }
 
-static void a_core_that_hung_for_long_hears_a_single_no(void **state)
+TEST(a_core_that_hung_for_long_hears_a_single_no)
 {
-    (void)state;
     agent_driver_pass_answered(&d, 10000);
     agent_driver_core_hung(&d, true);
     agent_driver_pass(&d, 3000);
@@ -173,9 +163,8 @@ static void a_core_that_hung_for_long_hears_a_single_no(void **state)
     assert_int_equal(d.cast, AGENT_CAST_YES);
 }
 
-static void an_agreement_is_reported_when_it_is_on_the_disk(void **state)
+TEST(an_agreement_is_reported_when_it_is_on_the_disk)
 {
-    (void)state;
     assert_string_equal(propose(0xa), "STORE a/300 promise 0");
     assert_string_equal(propose(0xb), "");
     assert_string_equal(agent_driver_stored(&d, false), "");
@@ -183,9 +172,8 @@ static void an_agreement_is_reported_when_it_is_on_the_disk(void **state)
     assert_non_null(strstr(agent_driver_stored(&d, true), "SEND SET_OPTION"));
 }
 
-static void it_lasts_only_while_the_node_stays_alone(void **state)
+TEST(it_lasts_only_while_the_node_stays_alone)
 {
-    (void)state;
     agent_driver_pass(&d, 10000);
     assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "YES until"));
     assert_null(strstr(agent_driver_nodelist(&d, "1,2", 20), "YES"));
@@ -193,18 +181,16 @@ static void it_lasts_only_while_the_node_stays_alone(void **state)
     assert_null(strstr(agent_driver_nodelist(&d, "1", 24), "YES"));
 }
 
-static void one_that_has_ended_is_not_accepted_again(void **state)
+TEST(one_that_has_ended_is_not_accepted_again)
 {
-    (void)state;
     agent_driver_nodelist(&d, "1,2", 16);
     agent_driver_nodelist(&d, "1", 20);
     offer(300, 20);
     expect_yes_for(2500);
 }
 
-static void in_a_larger_half_any_new_ring_ends_it(void **state)
+TEST(in_a_larger_half_any_new_ring_ends_it)
 {
-    (void)state;
     agent_driver_list_nodes(&d, 4);
     agent_driver_nodelist(&d, "1,2", 16);
     number++;
@@ -216,9 +202,8 @@ static void in_a_larger_half_any_new_ring_ends_it(void **state)
 }
 
 /* The voter's own limit, for the case that the agent is blocked when the ring changes. */
-static void a_larger_half_holds_up_a_new_ring_only_during_the_ordinary_lease(void **state)
+TEST(a_larger_half_holds_up_a_new_ring_only_during_the_ordinary_lease)
 {
-    (void)state;
     assert_int_equal(d.next_ring_until_ms, 0); /* a lone node keeps its lease in a new ring */
     agent_driver_list_nodes(&d, 4);
     agent_driver_nodelist(&d, "1,2", 16);
@@ -229,11 +214,10 @@ static void a_larger_half_holds_up_a_new_ring_only_during_the_ordinary_lease(voi
     assert_in_range(d.next_ring_until_ms, 1, d.now_ms);
 }
 
-static void only_an_exact_half_accepts_it(void **state)
+TEST(only_an_exact_half_accepts_it)
 {
     static const char *const rings[] = {"1", "1,2", "1,2,3", "1,2,3,4"};
 
-    (void)state;
     agent_driver_list_nodes(&d, 4);
     for (uint64_t count = 1; count <= 4; count++) {
         agent_driver_nodelist(&d, rings[count - 1], 12 + count);
@@ -244,26 +228,23 @@ static void only_an_exact_half_accepts_it(void **state)
     }
 }
 
-static void only_an_ack_that_names_this_node_is_an_offer(void **state)
+TEST(only_an_ack_that_names_this_node_is_an_offer)
 {
-    (void)state;
     agent_driver_vote_extended(&d, WIRE_VOTE_NACK, 12, (struct wire_extended){1, 300, 8});
     assert_int_equal(d.cast, AGENT_CAST_NO);
     agent_driver_vote_extended(&d, WIRE_VOTE_ACK, 12, (struct wire_extended){2, 300, 9});
     expect_yes_for(2500);
 }
 
-static void a_longer_ordinary_lease_counts_only_for_its_own_ring(void **state)
+TEST(a_longer_ordinary_lease_counts_only_for_its_own_ring)
 {
-    (void)state;
     offer(1, 12);
     assert_int_equal(d.until_ms, d.now_ms + 2500);
     assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "YES until +1000"));
 }
 
-static void a_core_that_hung_during_one_lease_does_not_interrupt_the_next(void **state)
+TEST(a_core_that_hung_during_one_lease_does_not_interrupt_the_next)
 {
-    (void)state;
     agent_driver_core_hung(&d, true);
     agent_driver_pass(&d, 300000);
     agent_driver_core_hung(&d, false);
@@ -275,7 +256,7 @@ static void a_core_that_hung_during_one_lease_does_not_interrupt_the_next(void *
 }
 
 /* The process group is how they tell each other that a lease has ended. */
-static void four_nodes_join_the_group_once_they_have_an_agreement(void **state)
+TEST(four_nodes_join_the_group_once_they_have_an_agreement)
 {
     tear_down(state);
     agent_driver_init(&d, true);
@@ -299,9 +280,8 @@ static void force(void)
     assert_int_equal(d.cast, AGENT_CAST_YES);
 }
 
-static void a_forced_vote_ends_when_the_members_change(void **state)
+TEST(a_forced_vote_ends_when_the_members_change)
 {
-    (void)state;
     force();
     assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "YES until"));
     agent_driver_nodelist(&d, "1,2", 20);
@@ -309,50 +289,11 @@ static void a_forced_vote_ends_when_the_members_change(void **state)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-static void a_forced_vote_ends_with_the_first_verdict(void **state)
+TEST(a_forced_vote_ends_with_the_first_verdict)
 {
-    (void)state;
     force();
     agent_driver_reconnect(&d);
     assert_int_equal(d.cast, AGENT_CAST_YES);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 12);
     assert_int_equal(d.cast, AGENT_CAST_NO);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(it_runs_from_the_newest_answered_request, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(answers_in_a_new_session_do_not_renew_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(it_is_never_longer_than_the_setting, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_lower_setting_shortens_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_ordinary_ack_ends_it_before_it_is_confirmed, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_vote_for_an_earlier_ring_ends_it_too, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_nack_ends_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(only_another_node_list_ends_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_upstream_arbiter_ends_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(it_ends_with_the_core, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_short_pause_costs_nothing_and_a_long_one_a_single_no, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_core_that_hung_for_long_hears_a_single_no, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_agreement_is_reported_when_it_is_on_the_disk, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(it_lasts_only_while_the_node_stays_alone, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(one_that_has_ended_is_not_accepted_again, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(in_a_larger_half_any_new_ring_ends_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_forced_vote_ends_when_the_members_change, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_forced_vote_ends_with_the_first_verdict, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_larger_half_holds_up_a_new_ring_only_during_the_ordinary_lease,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(only_an_exact_half_accepts_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(only_an_ack_that_names_this_node_is_an_offer, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_longer_ordinary_lease_counts_only_for_its_own_ring, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_core_that_hung_during_one_lease_does_not_interrupt_the_next, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(four_nodes_join_the_group_once_they_have_an_agreement, set_up,
-                                        tear_down),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,9 +13,8 @@
 static struct agent_driver d; /* large */
 
 /* docs/design/safety.md, several hosts: it casts NO, then introduces itself. */
-static void the_voter_hears_of_another_arbiter_first(void **state)
+TEST(the_voter_hears_of_another_arbiter_first)
 {
-    (void)state;
     agent_driver_init(&d, true);
     d.config.hosts[1] = "b";
     d.config.host_count = 2;
@@ -42,12 +41,11 @@ static void the_voter_hears_of_another_arbiter_first(void **state)
 
 /* The arbiter's reasons go into the log and to the terminal: no control characters, no half characters, no
  * overflow. */
-static void an_arbiters_words_are_shown_printable(void **state)
+TEST(an_arbiters_words_are_shown_printable)
 {
     static uint8_t words[WIRE_REASON_SIZE_MAX] = "a\n\x1b[2J\xff";
     struct agent_status status;
 
-    (void)state;
     for (size_t i = 7; i + 1 < sizeof(words); i += 2)
         memcpy(words + i, "\xc3\xa4", 2);
     agent_driver_ready(&d, true);
@@ -67,11 +65,10 @@ static void an_arbiters_words_are_shown_printable(void **state)
 
 /* Without a ring the device does not reconnect; the next arbiter to be tried must be one that is still
  * configured. */
-static void a_host_that_is_gone_is_not_referred_to(void **state)
+TEST(a_host_that_is_gone_is_not_referred_to)
 {
     struct agent_status status;
 
-    (void)state;
     agent_driver_init(&d, true);
     d.config.hosts[1] = "b";
     d.config.host_count = 2;
@@ -86,25 +83,12 @@ static void a_host_that_is_gone_is_not_referred_to(void **state)
     agent_driver_fini(&d);
 }
 
-static void an_answer_to_an_echo_that_was_never_sent_means_nothing(void **state)
+TEST(an_answer_to_an_echo_that_was_never_sent_means_nothing)
 {
-    (void)state;
     agent_driver_ready(&d, true);
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
     agent_driver_pass(&d, 1000);
     assert_string_equal(agent_driver_echo_reply(&d, d.echo_seq + 1), "");
     assert_string_equal(agent_driver_echo_reply(&d, d.echo_seq), "YES still until +2500");
     agent_driver_fini(&d);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_voter_hears_of_another_arbiter_first),
-        cmocka_unit_test(an_arbiters_words_are_shown_printable),
-        cmocka_unit_test(a_host_that_is_gone_is_not_referred_to),
-        cmocka_unit_test(an_answer_to_an_echo_that_was_never_sent_means_nothing),
-    };
-
-    return cmocka_run_group_tests_name("agent, hostile", tests, NULL, NULL);
 }

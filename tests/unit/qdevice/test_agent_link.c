@@ -11,11 +11,10 @@
 
 static struct agent_driver d; /* large */
 
-static void pauses_grow_and_differ(void **state)
+TEST(pauses_grow_and_differ)
 {
     uint64_t last = 0;
 
-    (void)state;
     agent_driver_init(&d, OURS);
     agent_driver_config(&d);
     agent_driver_nodelist(&d, "1,2", 8);
@@ -36,9 +35,8 @@ static void pauses_grow_and_differ(void **state)
 }
 
 /* An arbiter that vanished is found again within a second of its return. */
-static void silence_is_pause_enough(void **state)
+TEST(silence_is_pause_enough)
 {
-    (void)state;
     agent_driver_ready(&d, OURS); /* it has been reached before: 600 ms are enough to tell */
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     agent_driver_pass(&d, 101);
@@ -50,9 +48,8 @@ static void silence_is_pause_enough(void **state)
 }
 
 /* After a power cut all arbiters are silent for minutes, and the first one may never return. */
-static void a_silent_address_never_uses_up_the_time_of_the_next(void **state)
+TEST(a_silent_address_never_uses_up_the_time_of_the_next)
 {
-    (void)state;
     agent_driver_init(&d, OURS);
     agent_driver_config(&d);
     agent_driver_nodelist(&d, "1,2", 8);
@@ -67,9 +64,8 @@ static void a_silent_address_never_uses_up_the_time_of_the_next(void **state)
     agent_driver_fini(&d);
 }
 
-static void what_ends_a_session_is_always_warned_of(void **state)
+TEST(what_ends_a_session_is_always_warned_of)
 {
-    (void)state;
     agent_driver_ready(&d, OURS);
     for (uint32_t i = 1; i <= 3; i++) {
         agent_driver_pass_answered(&d, 2000);
@@ -104,9 +100,8 @@ static void granted_at(bool ours, uint32_t address_count)
     agent_driver_pass_answered(&d, 1000);
 }
 
-static void half_of_the_lease_is_for_the_next_address(void **state)
+TEST(half_of_the_lease_is_for_the_next_address)
 {
-    (void)state;
     granted_at(OURS, 3);
     for (uint32_t next = 1; next <= 4; next++) {
         char expected[32];
@@ -124,9 +119,8 @@ static void half_of_the_lease_is_for_the_next_address(void **state)
     agent_driver_fini(&d);
 }
 
-static void without_another_address_the_whole_lease_is_waited_for(void **state)
+TEST(without_another_address_the_whole_lease_is_waited_for)
 {
-    (void)state;
     granted_at(OURS, 1);
     assert_null(strstr(agent_driver_pass(&d, 2499), "CLOSE"));
     agent_driver_fini(&d);
@@ -149,9 +143,8 @@ static void decided_by_group(uint64_t group, const char *members, enum wire_vote
     agent_driver_pass_answered(&d, 1000);
 }
 
-static void the_vote_goes_along_to_another_host_of_the_group(void **state)
+TEST(the_vote_goes_along_to_another_host_of_the_group)
 {
-    (void)state;
     decided_by_group(7, "1", WIRE_VOTE_ACK);
     assert_null(strstr(agent_driver_pass(&d, 1249), "CLOSE"));
     assert_string_equal(agent_driver_pass(&d, 1), "CLOSE; RESOLVE b");
@@ -182,9 +175,8 @@ static bool next_attempt_reports(void)
     return strstr(agent_driver_init_reply(&d, WIRE_ERROR_NONE), "NODE_LIST") != NULL;
 }
 
-static void an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdrawn(void **state)
+TEST(an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdrawn)
 {
-    (void)state;
     for (uint64_t other = 0; other <= 1; other++) {
         decided_by_group(7, "1", WIRE_VOTE_ACK);
         d.group = other;
@@ -198,9 +190,8 @@ static void an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdr
     }
 }
 
-static void a_claim_that_is_no_longer_true_is_not_followed_by_a_report(void **state)
+TEST(a_claim_that_is_no_longer_true_is_not_followed_by_a_report)
 {
-    (void)state;
     decided_by_group(7, "1", WIRE_VOTE_ACK);
     next_attempt();
     agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
@@ -211,7 +202,7 @@ static void a_claim_that_is_no_longer_true_is_not_followed_by_a_report(void **st
     agent_driver_fini(&d);
 }
 
-static void only_a_node_that_does_not_depend_on_the_vote_can_wait(void **state)
+TEST(only_a_node_that_does_not_depend_on_the_vote_can_wait)
 {
     static const struct {
         uint64_t group;
@@ -224,7 +215,6 @@ static void only_a_node_that_does_not_depend_on_the_vote_can_wait(void **state)
         {0, "1,2", WIRE_VOTE_ACK, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         decided_by_group(cases[i].group, cases[i].members, cases[i].verdict);
         agent_driver_event(&d, AGENT_EV_DISCONNECTED);
@@ -234,9 +224,8 @@ static void only_a_node_that_does_not_depend_on_the_vote_can_wait(void **state)
     }
 }
 
-static void slow_heuristics_do_not_cost_the_vote_at_a_reconnect(void **state)
+TEST(slow_heuristics_do_not_cost_the_vote_at_a_reconnect)
 {
-    (void)state;
     granted_at(OURS, 1);
     d.config.heuristics_active = true;
     agent_driver_config(&d);
@@ -249,9 +238,8 @@ static void slow_heuristics_do_not_cost_the_vote_at_a_reconnect(void **state)
     agent_driver_fini(&d);
 }
 
-static void a_device_that_was_kept_from_running_reads_its_answers_first(void **state)
+TEST(a_device_that_was_kept_from_running_reads_its_answers_first)
 {
-    (void)state;
     granted_at(OURS, 2);
     d.now_ms += 1400;
     assert_string_equal(agent_driver_event(&d, AGENT_EV_TIME), "SEND ECHO_REQUEST");
@@ -262,9 +250,8 @@ static void a_device_that_was_kept_from_running_reads_its_answers_first(void **s
 }
 
 /* Something else may listen there, or drop all but the first packets. */
-static void an_address_that_connects_and_fails_is_followed_by_the_next(void **state)
+TEST(an_address_that_connects_and_fails_is_followed_by_the_next)
 {
-    (void)state;
     agent_driver_init(&d, OURS);
     agent_driver_config(&d);
     agent_driver_nodelist(&d, "1,2", 8);
@@ -278,9 +265,8 @@ static void an_address_that_connects_and_fails_is_followed_by_the_next(void **st
     agent_driver_fini(&d);
 }
 
-static void incompatible_tls_is_refused_and_retried(void **state)
+TEST(incompatible_tls_is_refused_and_retried)
 {
-    (void)state;
     agent_driver_init(&d, OURS);
     d.config.tls = AGENT_TLS_REQUIRED;
     agent_driver_config(&d);
@@ -294,11 +280,10 @@ static void incompatible_tls_is_refused_and_retried(void **state)
 
 /* An impostor between node and arbiter could say that there is no TLS, and grant each side of a split cluster
  * the vote. */
-static void a_node_with_a_certificate_takes_no_plain_text(void **state)
+TEST(a_node_with_a_certificate_takes_no_plain_text)
 {
     static const enum agent_tls settings[] = {AGENT_TLS_OFF, AGENT_TLS_ON, AGENT_TLS_REQUIRED};
 
-    (void)state;
     for (size_t i = 0; i < 6; i++) {
         bool has_certificate = i >= 3;
         enum agent_tls tls = settings[i % 3];
@@ -317,9 +302,8 @@ static void a_node_with_a_certificate_takes_no_plain_text(void **state)
     }
 }
 
-static void a_lookup_that_never_ends_is_given_up(void **state)
+TEST(a_lookup_that_never_ends_is_given_up)
 {
-    (void)state;
     agent_driver_init(&d, OURS);
     d.config.hosts[1] = "b";
     d.config.host_count = 2;
@@ -340,9 +324,8 @@ static const char *why(void)
 }
 
 /* The arbiter is still where it was: a name service that fails at the wrong moment does not cost the vote. */
-static void what_a_name_was_resolved_to_last_is_good_enough(void **state)
+TEST(what_a_name_was_resolved_to_last_is_good_enough)
 {
-    (void)state;
     for (int silent = 0; silent < 2; silent++) {
         granted_at(OURS, 1);
         agent_driver_pass_answered(&d, 600);
@@ -379,9 +362,8 @@ static void what_a_name_was_resolved_to_last_is_good_enough(void **state)
 
 /* If a certificate is refused, the arbiter says nothing: the device names the cause, so that nobody looks for
  * a broken cable. */
-static void an_arbiter_that_refuses_the_node_is_not_called_unreachable(void **state)
+TEST(an_arbiter_that_refuses_the_node_is_not_called_unreachable)
 {
-    (void)state;
     agent_driver_init(&d, OURS);
     agent_driver_config(&d);
     agent_driver_nodelist(&d, "1,2", 8);
@@ -419,12 +401,11 @@ static uint64_t lookup_is_waited_for_ms(void)
 }
 
 /* With no vote to lose, every other attempt waits for the name service: it may have a new address. */
-static void a_slow_name_service_is_heard_out_when_there_is_no_hurry(void **state)
+TEST(a_slow_name_service_is_heard_out_when_there_is_no_hurry)
 {
     uint64_t first_ms;
     uint64_t second_ms;
 
-    (void)state;
     granted_at(OURS, 1);
     agent_driver_pass_answered(&d, 600);
     for (int i = 0; i < 2; i++)
@@ -440,9 +421,8 @@ static void a_slow_name_service_is_heard_out_when_there_is_no_hurry(void **state
 }
 
 /* The port is part of an address. */
-static void other_hosts_have_no_address_yet(void **state)
+TEST(other_hosts_have_no_address_yet)
 {
-    (void)state;
     granted_at(OURS, 1);
     d.config.port++;
     assert_non_null(strstr(agent_driver_config(&d), "RESOLVE a"));
@@ -451,7 +431,7 @@ static void other_hosts_have_no_address_yet(void **state)
 }
 
 /* An arbiter without records serves a sole holder at once, so a false claim could cause split brain. */
-static void only_a_half_that_casts_the_vote_claims_to_be_the_sole_holder(void **state)
+TEST(only_a_half_that_casts_the_vote_claims_to_be_the_sole_holder)
 {
     static const struct {
         uint32_t node_count;
@@ -471,7 +451,6 @@ static void only_a_half_that_casts_the_vote_claims_to_be_the_sole_holder(void **
         {4, "1,2", WIRE_VOTE_ACK, true, 3000, WIRE_CLAIM_NONE},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         granted_at(OURS, 1);
         agent_driver_list_nodes(&d, cases[i].node_count);
@@ -487,9 +466,8 @@ static void only_a_half_that_casts_the_vote_claims_to_be_the_sole_holder(void **
 }
 
 /* Neither leaves a lease that slow heuristics could outlast. */
-static void heuristics_run_first_for_another_arbiter_and_after_corosync_restarts(void **state)
+TEST(heuristics_run_first_for_another_arbiter_and_after_corosync_restarts)
 {
-    (void)state;
     granted_at(OURS, 1);
     d.config.heuristics_active = true;
     d.config.port = 5999;
@@ -508,9 +486,8 @@ static void heuristics_run_first_for_another_arbiter_and_after_corosync_restarts
     agent_driver_fini(&d);
 }
 
-static void a_node_without_the_vote_has_time_for_a_slow_name_service(void **state)
+TEST(a_node_without_the_vote_has_time_for_a_slow_name_service)
 {
-    (void)state;
     granted_at(OURS, 1);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
     agent_driver_pass_answered(&d, 600);
@@ -519,9 +496,8 @@ static void a_node_without_the_vote_has_time_for_a_slow_name_service(void **stat
     agent_driver_fini(&d);
 }
 
-static void the_host_is_described_again_after_corosync_restarts(void **state)
+TEST(the_host_is_described_again_after_corosync_restarts)
 {
-    (void)state;
     agent_driver_ready(&d, OURS);
     agent_describe_host(d.agent, true, false, 3);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_TIME), "SEND SET_OPTION");
@@ -532,36 +508,4 @@ static void the_host_is_described_again_after_corosync_restarts(void **state)
         d.output, "SEND ECHO_REQUEST; SEND SET_OPTION; SEND NODE_LIST 0; SEND NODE_LIST 2; SEND SET_OPTION");
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 12), "NO; SEND VOTE_INFO_REPLY");
     agent_driver_fini(&d);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pauses_grow_and_differ),
-        cmocka_unit_test(silence_is_pause_enough),
-        cmocka_unit_test(a_silent_address_never_uses_up_the_time_of_the_next),
-        cmocka_unit_test(what_ends_a_session_is_always_warned_of),
-        cmocka_unit_test(half_of_the_lease_is_for_the_next_address),
-        cmocka_unit_test(without_another_address_the_whole_lease_is_waited_for),
-        cmocka_unit_test(the_vote_goes_along_to_another_host_of_the_group),
-        cmocka_unit_test(an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdrawn),
-        cmocka_unit_test(a_claim_that_is_no_longer_true_is_not_followed_by_a_report),
-        cmocka_unit_test(only_a_node_that_does_not_depend_on_the_vote_can_wait),
-        cmocka_unit_test(slow_heuristics_do_not_cost_the_vote_at_a_reconnect),
-        cmocka_unit_test(a_device_that_was_kept_from_running_reads_its_answers_first),
-        cmocka_unit_test(an_address_that_connects_and_fails_is_followed_by_the_next),
-        cmocka_unit_test(a_node_with_a_certificate_takes_no_plain_text),
-        cmocka_unit_test(incompatible_tls_is_refused_and_retried),
-        cmocka_unit_test(a_lookup_that_never_ends_is_given_up),
-        cmocka_unit_test(what_a_name_was_resolved_to_last_is_good_enough),
-        cmocka_unit_test(an_arbiter_that_refuses_the_node_is_not_called_unreachable),
-        cmocka_unit_test(a_slow_name_service_is_heard_out_when_there_is_no_hurry),
-        cmocka_unit_test(other_hosts_have_no_address_yet),
-        cmocka_unit_test(only_a_half_that_casts_the_vote_claims_to_be_the_sole_holder),
-        cmocka_unit_test(heuristics_run_first_for_another_arbiter_and_after_corosync_restarts),
-        cmocka_unit_test(a_node_without_the_vote_has_time_for_a_slow_name_service),
-        cmocka_unit_test(the_host_is_described_again_after_corosync_restarts),
-    };
-
-    return cmocka_run_group_tests_name("agent link", tests, NULL, NULL);
 }

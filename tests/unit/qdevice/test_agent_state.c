@@ -29,6 +29,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 /* The next connection carries the end of the lease and no report, and is the last one. */
 static void expect_report_of_end(void)
 {
@@ -43,18 +45,16 @@ static void expect_report_of_end(void)
     assert_string_equal(agent_driver_pass(&d, 60000), "");
 }
 
-static void corosync_exits_slowly(void **state)
+TEST(corosync_exits_slowly)
 {
-    (void)state;
     agent_driver_event(&d, AGENT_EV_CORE_LOST);
     assert_true(wire_numbers_have(&d.ended, LEASE_NUMBER));
     agent_driver_core_hung(&d, true); /* the voter is stuck in its last call */
     expect_report_of_end();
 }
 
-static void corosync_hangs_and_is_killed(void **state)
+TEST(corosync_hangs_and_is_killed)
 {
-    (void)state;
     agent_driver_core_hung(&d, true);
     agent_driver_pass(&d, 30000);
     assert_int_equal(d.ended.count, 0);
@@ -62,18 +62,16 @@ static void corosync_hangs_and_is_killed(void **state)
     expect_report_of_end();
 }
 
-static void corosync_exits_while_the_arbiter_is_away(void **state)
+TEST(corosync_exits_while_the_arbiter_is_away)
 {
-    (void)state;
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     agent_driver_core_ended(&d);
     agent_driver_pass(&d, 20000);
     expect_report_of_end();
 }
 
-static void corosync_exits_slowly_while_the_device_stops(void **state)
+TEST(corosync_exits_slowly_while_the_device_stops)
 {
-    (void)state;
     d.hold_casts = true;
     agent_driver_event(&d, AGENT_EV_SHUTDOWN);
     assert_null(strstr(agent_driver_event(&d, AGENT_EV_CORE_LOST), "RESOLVE"));
@@ -81,9 +79,8 @@ static void corosync_exits_slowly_while_the_device_stops(void **state)
     assert_true(wire_numbers_have(&d.ended, LEASE_NUMBER));
 }
 
-static void corosync_is_back_before_the_arbiter_has_answered(void **state)
+TEST(corosync_is_back_before_the_arbiter_has_answered)
 {
-    (void)state;
     agent_driver_event(&d, AGENT_EV_CORE_LOST);
     agent_driver_reconnect(&d);
     assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "CLOSE; RESOLVE"));
@@ -92,24 +89,21 @@ static void corosync_is_back_before_the_arbiter_has_answered(void **state)
     assert_int_equal(d.cast, AGENT_CAST_YES);
 }
 
-static void a_clean_shutdown_needs_no_further_connection(void **state)
+TEST(a_clean_shutdown_needs_no_further_connection)
 {
-    (void)state;
     assert_null(strstr(agent_driver_core_ended(&d), "RESOLVE"));
     assert_string_equal(agent_driver_pass(&d, 60000), "");
 }
 
-static void a_new_token_timeout_is_told_at_once(void **state)
+TEST(a_new_token_timeout_is_told_at_once)
 {
-    (void)state;
     d.config.timing.ring_change_ms = 22000;
     agent_driver_config(&d);
     assert_int_equal(d.state.ring_change_ms, 22000);
 }
 
-static void heuristics_are_announced_only_while_they_hold_up_a_report(void **state)
+TEST(heuristics_are_announced_only_while_they_hold_up_a_report)
 {
-    (void)state;
     d.config.heuristics_active = true;
     d.config.heuristics_ms = 16000;
     agent_driver_config(&d);
@@ -124,30 +118,10 @@ static void heuristics_are_announced_only_while_they_hold_up_a_report(void **sta
     assert_int_equal(d.state.heuristics_ms, 0);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-static void a_reload_tells_stale_node(void **state)
+TEST(a_reload_tells_stale_node)
 {
-    (void)state;
     assert_false(d.state.stale_waits);
     d.config.stale_waits = true;
     agent_driver_config(&d);
     assert_true(d.state.stale_waits);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(corosync_exits_slowly),
-        TEST(corosync_hangs_and_is_killed),
-        TEST(a_reload_tells_stale_node),
-        TEST(corosync_exits_while_the_arbiter_is_away),
-        TEST(corosync_exits_slowly_while_the_device_stops),
-        TEST(corosync_is_back_before_the_arbiter_has_answered),
-        TEST(a_clean_shutdown_needs_no_further_connection),
-        TEST(a_new_token_timeout_is_told_at_once),
-        TEST(heuristics_are_announced_only_while_they_hold_up_a_report),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

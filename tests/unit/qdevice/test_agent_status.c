@@ -5,7 +5,6 @@
 #include "tests/unit/qdevice/agent_driver.h"
 #include "tests/unit/support/unit.h"
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 #define assert_why(text) assert_string_equal(agent_driver_status(&d).why, text)
 #define assert_outlook(text) assert_string_equal(agent_driver_status(&d).without_arbiter, text)
 
@@ -29,6 +28,8 @@ static int set_up(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static void decide(enum wire_vote vote, uint64_t ring_seq, const char *reason)
 {
     d.message.type = WIRE_VOTE_INFO;
@@ -44,9 +45,8 @@ static void offer(uint32_t seconds)
     agent_driver_vote_extended(&d, WIRE_VOTE_ACK, 12, (struct wire_extended){1, seconds, 7});
 }
 
-static void a_verdict_is_logged_once_and_shown_only_for_its_ring(void **state)
+TEST(a_verdict_is_logged_once_and_shown_only_for_its_ring)
 {
-    (void)state;
     decide(WIRE_VOTE_ACK, 12, "alone");
     for (unsigned repeats = 0; repeats <= 1; repeats++) {
         decide(WIRE_VOTE_NACK, 12, "tie-breaker");
@@ -57,9 +57,8 @@ static void a_verdict_is_logged_once_and_shown_only_for_its_ring(void **state)
     assert_why("No: the arbiter has not decided yet (no reason given)");
 }
 
-static void the_wait_for_the_lease_of_another_node_is_counted_down(void **state)
+TEST(the_wait_for_the_lease_of_another_node_is_counted_down)
 {
-    (void)state;
     decide(WIRE_VOTE_NACK, 12, "n2 may be running");
     agent_driver_vote_extended(&d, WIRE_VOTE_NACK, 12, (struct wire_extended){2, 30, 7});
     agent_driver_pass_answered(&d, 10000);
@@ -70,9 +69,8 @@ static void the_wait_for_the_lease_of_another_node_is_counted_down(void **state)
     assert_why("No: n2 may be running");
 }
 
-static void an_extended_lease_is_counted_down_only_while_it_is_not_renewed(void **state)
+TEST(an_extended_lease_is_counted_down_only_while_it_is_not_renewed)
 {
-    (void)state;
     offer(100);
     assert_int_equal(agent_driver_logged(&d, "keeps the vote for 100 seconds"), 1);
     agent_driver_pass(&d, 1500);
@@ -88,9 +86,8 @@ static void an_extended_lease_is_counted_down_only_while_it_is_not_renewed(void 
     assert_outlook("This node keeps the vote indefinitely without the arbiter.");
 }
 
-static void the_status_says_whether_there_would_be_an_extended_lease(void **state)
+TEST(the_status_says_whether_there_would_be_an_extended_lease)
 {
-    (void)state;
     assert_non_null(strstr(agent_driver_status(&d).without_arbiter, "the nodes have not agreed"));
     d.message.type = WIRE_SET_OPTION_REPLY;
     d.message.present = WIRE_HAS_EXTENDED;
@@ -104,16 +101,4 @@ static void the_status_says_whether_there_would_be_an_extended_lease(void **stat
     d.config.without_arbiter_s = 0;
     agent_driver_config(&d);
     assert_outlook("No extended lease: quorum.device.net.without_arbiter is 0.");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_verdict_is_logged_once_and_shown_only_for_its_ring),
-        TEST(the_wait_for_the_lease_of_another_node_is_counted_down),
-        TEST(an_extended_lease_is_counted_down_only_while_it_is_not_renewed),
-        TEST(the_status_says_whether_there_would_be_an_extended_lease),
-    };
-
-    return cmocka_run_group_tests_name("agent status", tests, NULL, NULL);
 }

@@ -20,9 +20,8 @@ static void granted(bool ours)
     assert_int_equal(d.cast, AGENT_CAST_YES);
 }
 
-static void the_introduction_follows_the_protocol(void **state)
+TEST(the_introduction_follows_the_protocol)
 {
-    (void)state;
     agent_driver_init(&d, OURS);
     assert_string_equal(agent_driver_config(&d), "");
     assert_string_equal(agent_driver_nodelist(&d, "1,2", 8), "RESOLVE a; NOTHING");
@@ -36,17 +35,15 @@ static void the_introduction_follows_the_protocol(void **state)
     agent_driver_fini(&d);
 }
 
-static void a_grant_is_cast_until_the_lease_of_the_introduction(void **state)
+TEST(a_grant_is_cast_until_the_lease_of_the_introduction)
 {
-    (void)state;
     agent_driver_ready(&d, OURS);
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_ACK, 8), "YES until +2500; SEND VOTE_INFO_REPLY");
     agent_driver_fini(&d);
 }
 
-static void answered_echoes_move_the_lease_on(void **state)
+TEST(answered_echoes_move_the_lease_on)
 {
-    (void)state;
     granted(OURS);
     agent_driver_pass_answered(&d, 60000);
     assert_int_equal(d.cast, AGENT_CAST_YES);
@@ -55,18 +52,16 @@ static void answered_echoes_move_the_lease_on(void **state)
 }
 
 /* The lease counts from when the echo was sent, not from when its answer came. */
-static void a_late_answer_brings_little(void **state)
+TEST(a_late_answer_brings_little)
 {
-    (void)state;
     granted(OURS);
     agent_driver_pass(&d, 2400);
     assert_string_equal(agent_driver_echo_reply(&d, 2), "YES still until +600");
     agent_driver_fini(&d);
 }
 
-static void without_answers_the_vote_ends_with_the_lease(void **state)
+TEST(without_answers_the_vote_ends_with_the_lease)
 {
-    (void)state;
     granted(OURS);
     agent_driver_pass(&d, 2499);
     assert_int_equal(d.cast, AGENT_CAST_YES);
@@ -76,9 +71,8 @@ static void without_answers_the_vote_ends_with_the_lease(void **state)
     agent_driver_fini(&d);
 }
 
-static void a_nack_is_confirmed_only_when_it_was_cast(void **state)
+TEST(a_nack_is_confirmed_only_when_it_was_cast)
 {
-    (void)state;
     granted(OURS);
     d.hold_casts = true;
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 8), "NO");
@@ -87,18 +81,16 @@ static void a_nack_is_confirmed_only_when_it_was_cast(void **state)
 }
 
 /* docs/spec/observed.md: votequorum may have turned the vote on again. */
-static void a_repeated_nack_is_cast_again(void **state)
+TEST(a_repeated_nack_is_cast_again)
 {
-    (void)state;
     granted(OURS);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 8), "NO; SEND VOTE_INFO_REPLY");
     agent_driver_fini(&d);
 }
 
-static void a_vote_for_a_former_ring_changes_nothing_and_is_confirmed(void **state)
+TEST(a_vote_for_a_former_ring_changes_nothing_and_is_confirmed)
 {
-    (void)state;
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
     assert_int_equal(d.cast, AGENT_CAST_NOTHING);
@@ -108,9 +100,8 @@ static void a_vote_for_a_former_ring_changes_nothing_and_is_confirmed(void **sta
 
 /* Meanwhile votequorum shows the former ring's answer: the voter of a stopped agent must end "nothing",
  * too. */
-static void nothing_is_cast_no_longer_than_the_lease_of_the_former_verdict(void **state)
+TEST(nothing_is_cast_no_longer_than_the_lease_of_the_former_verdict)
 {
-    (void)state;
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
     assert_int_equal(d.cast, AGENT_CAST_NOTHING);
@@ -124,9 +115,8 @@ static void nothing_is_cast_no_longer_than_the_lease_of_the_former_verdict(void 
     agent_driver_fini(&d);
 }
 
-static void nothing_is_cast_no_longer_than_the_verdict_timeout(void **state)
+TEST(nothing_is_cast_no_longer_than_the_verdict_timeout)
 {
-    (void)state;
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
     agent_driver_pass_answered(&d, 26000);
@@ -137,9 +127,8 @@ static void nothing_is_cast_no_longer_than_the_verdict_timeout(void **state)
 
 /* The arbiter takes a confirmation for the end of the vote, whichever ring it knows from the list: heuristics
  * may be slow. */
-static void a_nack_for_a_former_ring_ends_the_wait_for_the_present_one(void **state)
+TEST(a_nack_for_a_former_ring_ends_the_wait_for_the_present_one)
 {
-    (void)state;
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 8), "NO; SEND VOTE_INFO_REPLY");
@@ -148,11 +137,10 @@ static void a_nack_for_a_former_ring_ends_the_wait_for_the_present_one(void **st
 }
 
 /* Votequorum no longer accepted it for the former ring. */
-static void a_nack_that_a_new_ring_overtakes_is_cast_there_and_then_confirmed(void **state)
+TEST(a_nack_that_a_new_ring_overtakes_is_cast_there_and_then_confirmed)
 {
     uint64_t former;
 
-    (void)state;
     granted(OURS);
     d.hold_casts = true;
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 8), "NO");
@@ -169,9 +157,8 @@ static void a_nack_that_a_new_ring_overtakes_is_cast_there_and_then_confirmed(vo
 
 /* The synchronisation that NO should have ended waited for another member, and shows the answer from
  * before. */
-static void a_no_that_has_not_shown_yet_is_cast_for_the_next_ring_too(void **state)
+TEST(a_no_that_has_not_shown_yet_is_cast_for_the_next_ring_too)
 {
-    (void)state;
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 12);
@@ -181,9 +168,8 @@ static void a_no_that_has_not_shown_yet_is_cast_for_the_next_ring_too(void **sta
     agent_driver_fini(&d);
 }
 
-static void an_ack_that_a_new_ring_overtakes_is_forgotten(void **state)
+TEST(an_ack_that_a_new_ring_overtakes_is_forgotten)
 {
-    (void)state;
     granted(OURS);
     d.hold_casts = true;
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_ACK, 8), "YES until +2500");
@@ -193,11 +179,10 @@ static void an_ack_that_a_new_ring_overtakes_is_forgotten(void **state)
 }
 
 /* The arbiter is about to decide again; echoes do not renew an old answer. */
-static void an_arbiter_that_asks_to_wait_does_not_prolong_what_it_granted(void **state)
+TEST(an_arbiter_that_asks_to_wait_does_not_prolong_what_it_granted)
 {
     enum wire_vote asks[] = {WIRE_VOTE_ASK_LATER, WIRE_VOTE_WAIT_FOR_REPLY};
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         granted(OURS);
         agent_driver_pass_answered(&d, 10000);
@@ -216,9 +201,8 @@ static void an_arbiter_that_asks_to_wait_does_not_prolong_what_it_granted(void *
     }
 }
 
-static void an_arbiter_that_changes_nothing_prolongs_as_before(void **state)
+TEST(an_arbiter_that_changes_nothing_prolongs_as_before)
 {
-    (void)state;
     granted(OURS);
     agent_driver_vote(&d, WIRE_VOTE_NO_CHANGE, 8);
     agent_driver_pass_answered(&d, 10000);
@@ -227,9 +211,8 @@ static void an_arbiter_that_changes_nothing_prolongs_as_before(void **state)
 }
 
 /* quorum.device.timeout: 10 s by default, now 2.5 s; H is the same. */
-static void another_pace_is_taken_up_at_once(void **state)
+TEST(another_pace_is_taken_up_at_once)
 {
-    (void)state;
     granted(OURS);
     assert_string_equal(agent_driver_config(&d), "");
     d.config.timing.device_timeout_ms = 2500;
@@ -237,9 +220,8 @@ static void another_pace_is_taken_up_at_once(void **state)
     agent_driver_fini(&d);
 }
 
-static void a_new_ring_waits_for_its_verdict(void **state)
+TEST(a_new_ring_waits_for_its_verdict)
 {
-    (void)state;
     granted(OURS);
     assert_string_equal(agent_driver_nodelist(&d, "1", 12), "SEND NODE_LIST 2; NOTHING");
     agent_driver_pass_answered(&d, 10000);
@@ -248,9 +230,8 @@ static void a_new_ring_waits_for_its_verdict(void **state)
     agent_driver_fini(&d);
 }
 
-static void the_wait_for_an_arbiter_that_does_not_decide_is_bounded(void **state)
+TEST(the_wait_for_an_arbiter_that_does_not_decide_is_bounded)
 {
-    (void)state;
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
     agent_driver_pass_answered(&d, 26999);
@@ -262,9 +243,8 @@ static void the_wait_for_an_arbiter_that_does_not_decide_is_bounded(void **state
 
 /* The voter may report its own NO before the timer fires: the arbiter must still be told of the end, because
  * it does not repeat a grant. */
-static void silence_that_shows_at_another_event_ends_the_session(void **state)
+TEST(silence_that_shows_at_another_event_ends_the_session)
 {
-    (void)state;
     granted(OURS);
     d.now_ms += 2600;
     assert_non_null(strstr(agent_driver_cast_done(&d), "CLOSE"));
@@ -272,9 +252,8 @@ static void silence_that_shows_at_another_event_ends_the_session(void **state)
     agent_driver_fini(&d);
 }
 
-static void a_silent_arbiter_ends_the_wait_with_the_lease(void **state)
+TEST(a_silent_arbiter_ends_the_wait_with_the_lease)
 {
-    (void)state;
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
     agent_driver_pass(&d, 2500);
@@ -282,9 +261,8 @@ static void a_silent_arbiter_ends_the_wait_with_the_lease(void **state)
     agent_driver_fini(&d);
 }
 
-static void a_lost_connection_to_our_arbiter_is_ridden_through(void **state)
+TEST(a_lost_connection_to_our_arbiter_is_ridden_through)
 {
-    (void)state;
     granted(OURS);
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     assert_int_equal(d.cast, AGENT_CAST_YES);
@@ -295,9 +273,8 @@ static void a_lost_connection_to_our_arbiter_is_ridden_through(void **state)
     agent_driver_fini(&d);
 }
 
-static void a_lost_connection_to_an_upstream_arbiter_costs_the_vote_at_once(void **state)
+TEST(a_lost_connection_to_an_upstream_arbiter_costs_the_vote_at_once)
 {
-    (void)state;
     granted(UPSTREAM);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "NO");
     assert_int_equal(agent_driver_logged(&d, "lease has expired"), 0);
@@ -315,9 +292,8 @@ static void reconnect(void)
 }
 
 /* The arbiter may have counted down the old lease: only a verdict of the new session starts a new one. */
-static void a_new_session_does_not_prolong_an_old_grant(void **state)
+TEST(a_new_session_does_not_prolong_an_old_grant)
 {
-    (void)state;
     granted(OURS);
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     uint64_t until = d.until_ms;
@@ -336,9 +312,8 @@ static void a_new_session_does_not_prolong_an_old_grant(void **state)
 
 /* A shorter timeout: by the new session's lease, the arbiter may give the vote away before the old lease
  * ends. */
-static void the_lease_of_a_new_session_bounds_an_old_grant(void **state)
+TEST(the_lease_of_a_new_session_bounds_an_old_grant)
 {
-    (void)state;
     for (int again = 0; again < 2; again++) {
         granted(OURS);
         d.config.timing.heartbeat_ms = 1000;
@@ -363,9 +338,8 @@ static void the_lease_of_a_new_session_bounds_an_old_grant(void **state)
     }
 }
 
-static void a_new_ring_while_riding_is_answered_by_the_end_of_the_lease(void **state)
+TEST(a_new_ring_while_riding_is_answered_by_the_end_of_the_lease)
 {
-    (void)state;
     granted(OURS);
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     agent_driver_pass(&d, 1000);
@@ -378,9 +352,8 @@ static void a_new_ring_while_riding_is_answered_by_the_end_of_the_lease(void **s
 
 /* The lease ends with the very message that brings a verdict: its session is over, and the next one starts
  * new numbers. */
-static void nothing_of_an_ended_session_is_confirmed_in_the_next(void **state)
+TEST(nothing_of_an_ended_session_is_confirmed_in_the_next)
 {
-    (void)state;
     granted(OURS);
     d.hold_casts = true;
     d.now_ms += 2600;
@@ -390,9 +363,8 @@ static void nothing_of_an_ended_session_is_confirmed_in_the_next(void **state)
     agent_driver_fini(&d);
 }
 
-static void another_arbiter_is_only_met_without_the_vote_of_the_first(void **state)
+TEST(another_arbiter_is_only_met_without_the_vote_of_the_first)
 {
-    (void)state;
     agent_driver_init(&d, OURS);
     d.config.hosts[1] = "b";
     d.config.host_count = 2;
@@ -431,9 +403,8 @@ static void another_arbiter_is_only_met_without_the_vote_of_the_first(void **sta
 }
 
 /* Its lease ended, so a rival may have the vote by now. */
-static void a_quorate_node_without_the_vote_does_not_hold_up_a_new_ring(void **state)
+TEST(a_quorate_node_without_the_vote_does_not_hold_up_a_new_ring)
 {
-    (void)state;
     agent_driver_ready(&d, OURS);
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
     agent_driver_pass(&d, 2700);
@@ -446,9 +417,8 @@ static void a_quorate_node_without_the_vote_does_not_hold_up_a_new_ring(void **s
 }
 
 /* It waits for its first verdict, which someone withholds. The arbiter knows of no vote to wait for. */
-static void a_quorate_node_without_a_verdict_does_not_hold_up_a_new_ring(void **state)
+TEST(a_quorate_node_without_a_verdict_does_not_hold_up_a_new_ring)
 {
-    (void)state;
     agent_driver_ready(&d, OURS);
     agent_driver_quorum(&d, true);
     assert_string_equal(agent_driver_nodelist(&d, "1", 12), "SEND NODE_LIST 2; NO");
@@ -456,9 +426,8 @@ static void a_quorate_node_without_a_verdict_does_not_hold_up_a_new_ring(void **
 }
 
 /* The majority gets its vote at once, whether or not this node's report arrives. */
-static void a_minority_does_not_wait_for_the_verdict_of_ffsplit(void **state)
+TEST(a_minority_does_not_wait_for_the_verdict_of_ffsplit)
 {
-    (void)state;
     for (uint32_t count = 2; count <= 4; count++) {
         agent_driver_ready(&d, OURS);
         agent_driver_list_nodes(&d, count);
@@ -470,9 +439,8 @@ static void a_minority_does_not_wait_for_the_verdict_of_ffsplit(void **state)
     }
 }
 
-static void heuristics_come_before_the_list(void **state)
+TEST(heuristics_come_before_the_list)
 {
-    (void)state;
     agent_driver_init(&d, OURS);
     d.config.heuristics_active = true;
     agent_driver_config(&d);
@@ -490,11 +458,10 @@ static void heuristics_come_before_the_list(void **state)
     agent_driver_fini(&d);
 }
 
-static void sessions_that_end_at_once_are_failures(void **state)
+TEST(sessions_that_end_at_once_are_failures)
 {
     uint64_t first_ms = 0, last_ms = 0;
 
-    (void)state;
     agent_driver_init(&d, OURS);
     d.random = 0;
     agent_driver_config(&d);
@@ -518,9 +485,8 @@ static void sessions_that_end_at_once_are_failures(void **state)
     agent_driver_fini(&d);
 }
 
-static void another_port_is_another_arbiter(void **state)
+TEST(another_port_is_another_arbiter)
 {
-    (void)state;
     granted(OURS);
     d.config.port = 5999;
     assert_non_null(strstr(agent_driver_config(&d), "CLOSE; RESOLVE a"));
@@ -532,9 +498,8 @@ static void another_port_is_another_arbiter(void **state)
     agent_driver_fini(&d);
 }
 
-static void results_of_heuristics_end_with_them_whatever_else_has_changed(void **state)
+TEST(results_of_heuristics_end_with_them_whatever_else_has_changed)
 {
-    (void)state;
     agent_driver_init(&d, OURS);
     d.config.heuristics_active = true;
     agent_driver_config(&d);
@@ -553,9 +518,8 @@ static void results_of_heuristics_end_with_them_whatever_else_has_changed(void *
     agent_driver_fini(&d);
 }
 
-static void the_end_withdraws_the_vote_before_the_clean_shutdown(void **state)
+TEST(the_end_withdraws_the_vote_before_the_clean_shutdown)
 {
-    (void)state;
     granted(OURS);
     d.hold_casts = true;
     assert_string_equal(agent_driver_event(&d, AGENT_EV_SHUTDOWN), "NO");
@@ -564,9 +528,8 @@ static void the_end_withdraws_the_vote_before_the_clean_shutdown(void **state)
     agent_driver_fini(&d);
 }
 
-static void the_end_does_not_wait_for_a_dead_voter_for_ever(void **state)
+TEST(the_end_does_not_wait_for_a_dead_voter_for_ever)
 {
-    (void)state;
     granted(OURS);
     d.hold_casts = true;
     agent_driver_event(&d, AGENT_EV_SHUTDOWN);
@@ -574,11 +537,10 @@ static void the_end_does_not_wait_for_a_dead_voter_for_ever(void **state)
     agent_driver_fini(&d);
 }
 
-static void the_end_waits_for_the_ring_that_overtakes_it(void **state)
+TEST(the_end_waits_for_the_ring_that_overtakes_it)
 {
     uint64_t former;
 
-    (void)state;
     granted(OURS);
     d.hold_casts = true;
     assert_string_equal(agent_driver_event(&d, AGENT_EV_SHUTDOWN), "NO");
@@ -591,9 +553,8 @@ static void the_end_waits_for_the_ring_that_overtakes_it(void **state)
     agent_driver_fini(&d);
 }
 
-static void the_end_does_not_wait_for_a_core_that_has_gone(void **state)
+TEST(the_end_does_not_wait_for_a_core_that_has_gone)
 {
-    (void)state;
     granted(OURS);
     d.hold_casts = true;
     agent_driver_event(&d, AGENT_EV_SHUTDOWN);
@@ -601,9 +562,8 @@ static void the_end_does_not_wait_for_a_core_that_has_gone(void **state)
     agent_driver_fini(&d);
 }
 
-static void the_core_takes_the_vote_with_it(void **state)
+TEST(the_core_takes_the_vote_with_it)
 {
-    (void)state;
     granted(OURS);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_CORE_LOST), "CLOSE; NOTHING");
     assert_string_equal(agent_driver_pass(&d, 60000), "");
@@ -614,9 +574,8 @@ static void the_core_takes_the_vote_with_it(void **state)
 
 /* When a core's process has ended, its vote and its clients' answers have ended, too: nobody need wait for
  * either. */
-static void a_core_that_has_ended_is_a_clean_shutdown(void **state)
+TEST(a_core_that_has_ended_is_a_clean_shutdown)
 {
-    (void)state;
     granted(OURS);
     agent_driver_quorum(&d, false);
     assert_string_equal(agent_driver_core_ended(&d), "CLEAN_SHUTDOWN; NOTHING");
@@ -630,11 +589,10 @@ static void a_core_that_has_ended_is_a_clean_shutdown(void **state)
 
 /* Nobody can withdraw its vote, so there is no clean shutdown; and while it hangs, nobody is told its old
  * membership. */
-static void a_core_that_hangs_is_no_business_of_the_arbiter(void **state)
+TEST(a_core_that_hangs_is_no_business_of_the_arbiter)
 {
     struct agent_status status;
 
-    (void)state;
     granted(OURS);
     d.hold_casts = true;
     assert_string_equal(agent_driver_core_hung(&d, true), "CLOSE");
@@ -647,9 +605,8 @@ static void a_core_that_hangs_is_no_business_of_the_arbiter(void **state)
 }
 
 /* The core was only slow: the vote has not been lost meanwhile. */
-static void a_core_that_answers_again_within_the_lease_keeps_the_vote(void **state)
+TEST(a_core_that_answers_again_within_the_lease_keeps_the_vote)
 {
-    (void)state;
     granted(OURS);
     agent_driver_core_hung(&d, true);
     agent_driver_pass(&d, 2000);
@@ -658,9 +615,8 @@ static void a_core_that_answers_again_within_the_lease_keeps_the_vote(void **sta
     agent_driver_fini(&d);
 }
 
-static void yes_is_repeated_when_votequorum_is_not_quorate(void **state)
+TEST(yes_is_repeated_when_votequorum_is_not_quorate)
 {
-    (void)state;
     agent_driver_ready(&d, OURS);
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
     assert_null(strstr(agent_driver_quorum(&d, true), "YES"));
@@ -669,9 +625,8 @@ static void yes_is_repeated_when_votequorum_is_not_quorate(void **state)
 }
 
 /* Votequorum may have turned the vote on again since the NACK (docs/spec/observed.md). */
-static void a_clean_shutdown_repeats_an_earlier_no(void **state)
+TEST(a_clean_shutdown_repeats_an_earlier_no)
 {
-    (void)state;
     granted(OURS);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_SHUTDOWN), "NO; CLEAN_SHUTDOWN; STOP");
@@ -679,9 +634,8 @@ static void a_clean_shutdown_repeats_an_earlier_no(void **state)
 }
 
 /* The arbiter would take the confirmation for the end of a vote that is still cast. */
-static void a_nack_that_an_ack_overtakes_is_not_confirmed(void **state)
+TEST(a_nack_that_an_ack_overtakes_is_not_confirmed)
 {
-    (void)state;
     granted(OURS);
     d.hold_casts = true;
     agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
@@ -692,67 +646,11 @@ static void a_nack_that_an_ack_overtakes_is_not_confirmed(void **state)
     agent_driver_fini(&d);
 }
 
-static void an_arbiter_that_decides_again_in_time_leaves_no_gap(void **state)
+TEST(an_arbiter_that_decides_again_in_time_leaves_no_gap)
 {
-    (void)state;
     granted(OURS);
     agent_driver_vote(&d, WIRE_VOTE_ASK_LATER, 8);
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
     assert_null(strstr(agent_driver_pass_answered(&d, 10000), "NO"));
     agent_driver_fini(&d);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_introduction_follows_the_protocol),
-        cmocka_unit_test(a_grant_is_cast_until_the_lease_of_the_introduction),
-        cmocka_unit_test(answered_echoes_move_the_lease_on),
-        cmocka_unit_test(a_late_answer_brings_little),
-        cmocka_unit_test(without_answers_the_vote_ends_with_the_lease),
-        cmocka_unit_test(a_nack_is_confirmed_only_when_it_was_cast),
-        cmocka_unit_test(a_repeated_nack_is_cast_again),
-        cmocka_unit_test(a_vote_for_a_former_ring_changes_nothing_and_is_confirmed),
-        cmocka_unit_test(nothing_is_cast_no_longer_than_the_lease_of_the_former_verdict),
-        cmocka_unit_test(nothing_is_cast_no_longer_than_the_verdict_timeout),
-        cmocka_unit_test(a_nack_for_a_former_ring_ends_the_wait_for_the_present_one),
-        cmocka_unit_test(a_nack_that_a_new_ring_overtakes_is_cast_there_and_then_confirmed),
-        cmocka_unit_test(a_no_that_has_not_shown_yet_is_cast_for_the_next_ring_too),
-        cmocka_unit_test(an_ack_that_a_new_ring_overtakes_is_forgotten),
-        cmocka_unit_test(an_arbiter_that_asks_to_wait_does_not_prolong_what_it_granted),
-        cmocka_unit_test(an_arbiter_that_changes_nothing_prolongs_as_before),
-        cmocka_unit_test(another_pace_is_taken_up_at_once),
-        cmocka_unit_test(a_new_ring_waits_for_its_verdict),
-        cmocka_unit_test(the_wait_for_an_arbiter_that_does_not_decide_is_bounded),
-        cmocka_unit_test(silence_that_shows_at_another_event_ends_the_session),
-        cmocka_unit_test(a_silent_arbiter_ends_the_wait_with_the_lease),
-        cmocka_unit_test(a_lost_connection_to_our_arbiter_is_ridden_through),
-        cmocka_unit_test(a_lost_connection_to_an_upstream_arbiter_costs_the_vote_at_once),
-        cmocka_unit_test(a_new_session_does_not_prolong_an_old_grant),
-        cmocka_unit_test(the_lease_of_a_new_session_bounds_an_old_grant),
-        cmocka_unit_test(a_new_ring_while_riding_is_answered_by_the_end_of_the_lease),
-        cmocka_unit_test(nothing_of_an_ended_session_is_confirmed_in_the_next),
-        cmocka_unit_test(another_arbiter_is_only_met_without_the_vote_of_the_first),
-        cmocka_unit_test(a_quorate_node_without_the_vote_does_not_hold_up_a_new_ring),
-        cmocka_unit_test(a_quorate_node_without_a_verdict_does_not_hold_up_a_new_ring),
-        cmocka_unit_test(a_minority_does_not_wait_for_the_verdict_of_ffsplit),
-        cmocka_unit_test(heuristics_come_before_the_list),
-        cmocka_unit_test(sessions_that_end_at_once_are_failures),
-        cmocka_unit_test(another_port_is_another_arbiter),
-        cmocka_unit_test(results_of_heuristics_end_with_them_whatever_else_has_changed),
-        cmocka_unit_test(the_end_withdraws_the_vote_before_the_clean_shutdown),
-        cmocka_unit_test(the_end_does_not_wait_for_a_dead_voter_for_ever),
-        cmocka_unit_test(the_end_waits_for_the_ring_that_overtakes_it),
-        cmocka_unit_test(the_end_does_not_wait_for_a_core_that_has_gone),
-        cmocka_unit_test(the_core_takes_the_vote_with_it),
-        cmocka_unit_test(a_core_that_has_ended_is_a_clean_shutdown),
-        cmocka_unit_test(a_core_that_hangs_is_no_business_of_the_arbiter),
-        cmocka_unit_test(a_core_that_answers_again_within_the_lease_keeps_the_vote),
-        cmocka_unit_test(yes_is_repeated_when_votequorum_is_not_quorate),
-        cmocka_unit_test(a_clean_shutdown_repeats_an_earlier_no),
-        cmocka_unit_test(a_nack_that_an_ack_overtakes_is_not_confirmed),
-        cmocka_unit_test(an_arbiter_that_decides_again_in_time_leaves_no_gap),
-    };
-
-    return cmocka_run_group_tests_name("agent vote", tests, NULL, NULL);
 }

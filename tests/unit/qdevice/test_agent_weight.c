@@ -35,7 +35,7 @@ static int reported(void)
     return d.list_weight.is_known ? (int)d.list_weight.value : UNKNOWN;
 }
 
-static void a_ring_has_the_newest_weight_unless_the_probe_has_just_failed(void **state)
+TEST(a_ring_has_the_newest_weight_unless_the_probe_has_just_failed)
 {
     static const struct {
         int first, second, age_ms, wanted;
@@ -44,7 +44,6 @@ static void a_ring_has_the_newest_weight_unless_the_probe_has_just_failed(void *
         {UNKNOWN, 0, 0, 0}, {UNKNOWN, UNKNOWN, 0, UNKNOWN},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         begin(true);
         measure(cases[i].first);
@@ -57,9 +56,8 @@ static void a_ring_has_the_newest_weight_unless_the_probe_has_just_failed(void *
     }
 }
 
-static void rings_in_a_row_share_one_weight(void **state)
+TEST(rings_in_a_row_share_one_weight)
 {
-    (void)state;
     begin(true);
     measure(5);
     agent_driver_pass_answered(&d, RING_CHANGE_MS);
@@ -74,9 +72,8 @@ static void rings_in_a_row_share_one_weight(void **state)
     agent_driver_fini(&d);
 }
 
-static void only_the_first_measurement_changes_the_report_of_a_ring(void **state)
+TEST(only_the_first_measurement_changes_the_report_of_a_ring)
 {
-    (void)state;
     begin(true);
     agent_driver_nodelist(&d, "1", 12);
     assert_int_equal(reported(), UNKNOWN);
@@ -87,9 +84,8 @@ static void only_the_first_measurement_changes_the_report_of_a_ring(void **state
     agent_driver_fini(&d);
 }
 
-static void a_probe_that_keeps_failing_gives_no_weight(void **state)
+TEST(a_probe_that_keeps_failing_gives_no_weight)
 {
-    (void)state;
     begin(true);
     measure(5);
     measure(UNKNOWN);
@@ -100,9 +96,8 @@ static void a_probe_that_keeps_failing_gives_no_weight(void **state)
     agent_driver_fini(&d);
 }
 
-static void a_node_is_promoted_until_the_probe_says_otherwise(void **state)
+TEST(a_node_is_promoted_until_the_probe_says_otherwise)
 {
-    (void)state;
     begin(true);
     assert_string_equal(measure(5), "SEND SET_OPTION");
     assert_false(d.state.promoted);
@@ -115,27 +110,11 @@ static void a_node_is_promoted_until_the_probe_says_otherwise(void **state)
     agent_driver_fini(&d);
 }
 
-static void an_upstream_arbiter_is_told_nothing(void **state)
+TEST(an_upstream_arbiter_is_told_nothing)
 {
-    (void)state;
     begin(false);
     assert_string_equal(measure(5), "");
     agent_driver_nodelist(&d, "1", 12);
     assert_int_equal(reported(), UNKNOWN);
     agent_driver_fini(&d);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_ring_has_the_newest_weight_unless_the_probe_has_just_failed),
-        cmocka_unit_test(rings_in_a_row_share_one_weight),
-        cmocka_unit_test(only_the_first_measurement_changes_the_report_of_a_ring),
-        cmocka_unit_test(a_probe_that_keeps_failing_gives_no_weight),
-        cmocka_unit_test(a_node_is_promoted_until_the_probe_says_otherwise),
-        cmocka_unit_test(an_upstream_arbiter_is_told_nothing),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

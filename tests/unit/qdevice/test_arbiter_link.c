@@ -43,6 +43,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static void connect_to_listener(void)
 {
     struct sockaddr_in *address = (struct sockaddr_in *)&arbiter_link.addresses.addresses[0];
@@ -62,14 +64,13 @@ static void connect_to_listener(void)
 
 /* An arbiter that says PREINIT_REPLY and resets the connection: STARTTLS cannot be sent, and START_TLS
  * follows it. */
-static void a_connection_that_failed_in_the_same_step_starts_no_tls(void **state)
+TEST(a_connection_that_failed_in_the_same_step_starts_no_tls)
 {
     static const uint8_t starttls[] = {0, 2, 0, 0, 0, 8, 0, 0, 0, 4, 0, 0, 0, 1};
     const struct linger at_once = {.l_onoff = 1};
     struct q_failure why;
     int reset;
 
-    (void)state;
     connect_to_listener();
     reset = accept(listener, NULL, NULL);
     assert_int_equal(setsockopt(reset, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once)), 0);
@@ -83,12 +84,11 @@ static void a_connection_that_failed_in_the_same_step_starts_no_tls(void **state
 }
 
 /* A lookup process would have to wait for its turn on a busy machine. */
-static void an_address_is_not_looked_up(void **state)
+TEST(an_address_is_not_looked_up)
 {
     static const char *const addresses[] = {"192.0.2.1", "2001:db8::1"};
     struct q_failure why;
 
-    (void)state;
     for (unsigned i = 0; i < 2; i++) {
         assert_int_equal(arbiter_link_resolve(&arbiter_link, 1, addresses[i], 5403, 0, &why), Q_OK);
         assert_int_equal(arbiter_link.resolver.pid, 0);
@@ -100,11 +100,10 @@ static void an_address_is_not_looked_up(void **state)
     }
 }
 
-static void an_answer_that_is_no_longer_wanted_does_not_come(void **state)
+TEST(an_answer_that_is_no_longer_wanted_does_not_come)
 {
     struct q_failure why;
 
-    (void)state;
     assert_int_equal(arbiter_link_resolve(&arbiter_link, 1, "192.0.2.1", 5403, 0, &why), Q_OK);
     arbiter_link_close(&arbiter_link, false);
     assert_int_equal(arbiter_link_resolve(&arbiter_link, 2, "192.0.2.2", 5403, 0, &why), Q_OK);
@@ -112,16 +111,4 @@ static void an_answer_that_is_no_longer_wanted_does_not_come(void **state)
     assert_int_equal(resolved, 1);
     assert_int_equal(((struct sockaddr_in *)&arbiter_link.addresses.addresses[0])->sin_addr.s_addr,
                      inet_addr("192.0.2.2"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_connection_that_failed_in_the_same_step_starts_no_tls, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(an_address_is_not_looked_up, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_answer_that_is_no_longer_wanted_does_not_come, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("arbiter link", tests, NULL, NULL);
 }

@@ -32,16 +32,14 @@ static const char *parsed(const char *text)
     return result;
 }
 
-static void blanks_separate_and_a_newline_ends(void **state)
+TEST(blanks_separate_and_a_newline_ends)
 {
-    (void)state;
     assert_string_equal(parsed("  /bin/ping\t-c 1  10.0.0.1 "), "[/bin/ping][-c][1][10.0.0.1]");
     assert_string_equal(parsed("/bin/true\n/bin/false"), "[/bin/true]");
 }
 
-static void quotes_group(void **state)
+TEST(quotes_group)
 {
-    (void)state;
     assert_string_equal(parsed("sh -c \"a b\" 'c d'"), "[sh][-c][a b][c d]");
     assert_string_equal(parsed("x\"y z\"'1 2'w"), "[xy z1 2w]");
     assert_string_equal(parsed("a \"\\\"\\\\\\n\""), "[a][\"\\\\n]");
@@ -50,37 +48,33 @@ static void quotes_group(void **state)
 }
 
 /* The upstream device loses it and everything after it. */
-static void an_empty_argument_is_an_argument(void **state)
+TEST(an_empty_argument_is_an_argument)
 {
-    (void)state;
     assert_string_equal(parsed("a \"\" '' b"), "[a][][][b]");
 }
 
-static void nothing_is_expanded(void **state)
+TEST(nothing_is_expanded)
 {
-    (void)state;
     assert_string_equal(parsed("a $HOME * `b` $(c) ; d | e > f"),
                         "[a][$HOME][*][`b`][$(c)][;][d][|][e][>][f]");
 }
 
-static void what_is_left_open_is_refused(void **state)
+TEST(what_is_left_open_is_refused)
 {
     static const char *const malformed[] = {"",    "  \t ", "\n/bin/true", "a \"b",     "a 'b",
                                             "a\\", "\"\"",  "'' a",        "a \"b\n\"", "a \\\nb"};
     char refused[32];
 
-    (void)state;
     snprintf(refused, sizeof(refused), "error %d", (int)Q_ERR_INVALID);
     for (size_t i = 0; i < ARRAY_COUNT(malformed); i++)
         assert_string_equal(parsed(malformed[i]), refused);
 }
 
-static void too_many_arguments_are_refused(void **state)
+TEST(too_many_arguments_are_refused)
 {
     char text[2 * (COMMAND_LINE_ARGUMENTS_MAX + 1) + 1];
     struct command_line line;
 
-    (void)state;
     for (int i = 0; i <= COMMAND_LINE_ARGUMENTS_MAX; i++)
         memcpy(text + 2 * i, "a ", 3);
     assert_int_equal(command_line_parse(&line, text), Q_ERR_LIMIT);
@@ -91,12 +85,11 @@ static void too_many_arguments_are_refused(void **state)
 }
 
 /* Every text of up to six of these characters: no access outside its memory (the sanitizers check). */
-static void every_short_text_is_taken_or_refused(void **state)
+TEST(every_short_text_is_taken_or_refused)
 {
     static const char letters[] = "a \"'\\\n";
     char text[7];
 
-    (void)state;
     for (int number = 0; number < 6 * 6 * 6 * 6 * 6 * 6; number++) {
         struct command_line line;
         int rest = number;
@@ -107,19 +100,4 @@ static void every_short_text_is_taken_or_refused(void **state)
         if (command_line_parse(&line, text) == Q_OK)
             command_line_fini(&line);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(blanks_separate_and_a_newline_ends),
-        cmocka_unit_test(quotes_group),
-        cmocka_unit_test(an_empty_argument_is_an_argument),
-        cmocka_unit_test(nothing_is_expanded),
-        cmocka_unit_test(what_is_left_open_is_refused),
-        cmocka_unit_test(too_many_arguments_are_refused),
-        cmocka_unit_test(every_short_text_is_taken_or_refused),
-    };
-
-    return cmocka_run_group_tests_name("command line", tests, NULL, NULL);
 }

@@ -5,7 +5,6 @@
 #include "tests/unit/qdevice/agent_driver.h"
 #include "tests/unit/support/unit.h"
 
-#define TEST(name) cmocka_unit_test_teardown(name, tear_down)
 #define NODE(id) ((struct wire_numbers){1, {id}})
 #define NODES(one, other) ((struct wire_numbers){2, {one, other}})
 #define NO_NODES ((struct wire_numbers){0})
@@ -18,6 +17,8 @@ static int tear_down(void **state)
     agent_driver_fini(&d);
     return 0;
 }
+
+FIXTURE(NULL, tear_down);
 
 /* In ring 8, without the arbiter. `promised_to` is 0 if there is no promise on the disk. */
 static void start(uint32_t node_count, const char *members, uint32_t promised_to)
@@ -86,9 +87,8 @@ static void expect(enum agent_off_outcome outcome, enum agent_cast cast)
 
 /* ---- with the arbiter ---- */
 
-static void a_promise_stands_while_the_arbiter_knows_that_the_node_is_running(void **state)
+TEST(a_promise_stands_while_the_arbiter_knows_that_the_node_is_running)
 {
-    (void)state;
     start_with_promise();
     assert_string_equal(confirm(NODE(2)), "");
     assert_true(wire_numbers_equal(&d.off, &NODE(2)));
@@ -102,11 +102,10 @@ static void a_promise_stands_while_the_arbiter_knows_that_the_node_is_running(vo
     expect(AGENT_OFF_DONE, AGENT_CAST_YES);
 }
 
-static void only_the_answer_to_the_newest_request_counts(void **state)
+TEST(only_the_answer_to_the_newest_request_counts)
 {
     uint32_t earlier;
 
-    (void)state;
     start_with_promise();
     confirm(NODE(2));
     earlier = d.off_seq;
@@ -116,18 +115,16 @@ static void only_the_answer_to_the_newest_request_counts(void **state)
     expect(AGENT_OFF_PENDING, AGENT_CAST_NO);
 }
 
-static void an_arbiter_that_does_not_know_the_request_confirms_nothing(void **state)
+TEST(an_arbiter_that_does_not_know_the_request_confirms_nothing)
 {
-    (void)state;
     start_with_promise();
     confirm(NODE(2));
     reply(WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER), d.off_seq, NO_NODES);
     expect(AGENT_OFF_UNANSWERED, AGENT_CAST_NO);
 }
 
-static void a_request_ends_with_its_connection(void **state)
+TEST(a_request_ends_with_its_connection)
 {
-    (void)state;
     start_with_promise();
     confirm(NODE(2));
     d.off = NO_NODES;
@@ -136,9 +133,8 @@ static void a_request_ends_with_its_connection(void **state)
     expect(AGENT_OFF_UNANSWERED, AGENT_CAST_NO);
 }
 
-static void an_answer_is_void_if_the_node_has_been_back_meanwhile(void **state)
+TEST(an_answer_is_void_if_the_node_has_been_back_meanwhile)
 {
-    (void)state;
     start_with_promise();
     confirm(NODE(2));
     agent_driver_nodelist(&d, "1,2", 12);
@@ -149,9 +145,8 @@ static void an_answer_is_void_if_the_node_has_been_back_meanwhile(void **state)
 }
 
 /* Node 5 was elected, and has since been removed from the node list. */
-static void naming_other_nodes_does_not_end_a_promise(void **state)
+TEST(naming_other_nodes_does_not_end_a_promise)
 {
-    (void)state;
     start(4, "1,2", 5);
     assert_non_null(strstr(force(NODES(3, 4)), "not among those named"));
     agent_driver_reconnect(&d);
@@ -164,9 +159,8 @@ static void naming_other_nodes_does_not_end_a_promise(void **state)
     expect(AGENT_OFF_DONE, AGENT_CAST_YES);
 }
 
-static void an_unlisted_node_is_accepted_only_if_the_arbiter_waits_for_it(void **state)
+TEST(an_unlisted_node_is_accepted_only_if_the_arbiter_waits_for_it)
 {
-    (void)state;
     start(4, "1,2", 0);
     agent_driver_reconnect(&d);
     assert_non_null(strstr(confirm(NODES(3, 5)), "no such node"));
@@ -183,9 +177,8 @@ static void an_unlisted_node_is_accepted_only_if_the_arbiter_waits_for_it(void *
     assert_string_equal(confirm(NODES(5, 6)), "");
 }
 
-static void a_confirmation_does_not_overrule_an_upstream_arbiter(void **state)
+TEST(a_confirmation_does_not_overrule_an_upstream_arbiter)
 {
-    (void)state;
     start(2, "1", 0);
     d.ours = false;
     agent_driver_reconnect(&d);
@@ -196,9 +189,8 @@ static void a_confirmation_does_not_overrule_an_upstream_arbiter(void **state)
 
 /* ---- by force ---- */
 
-static void nothing_is_forced_while_corosync_hangs_or_is_gone(void **state)
+TEST(nothing_is_forced_while_corosync_hangs_or_is_gone)
 {
-    (void)state;
     start(2, "1", 0);
     agent_driver_core_hung(&d, true);
     assert_non_null(strstr(force(NODE(2)), "Corosync does not answer"));
@@ -208,9 +200,8 @@ static void nothing_is_forced_while_corosync_hangs_or_is_gone(void **state)
     assert_false(agent_is_forced(d.agent));
 }
 
-static void force_needs_exactly_the_missing_nodes(void **state)
+TEST(force_needs_exactly_the_missing_nodes)
 {
-    (void)state;
     start(4, "1,2", 0);
     assert_non_null(strstr(force(NODE(3)), "all missing nodes"));
     assert_non_null(strstr(force(NODES(3, 2)), "member of the ring"));
@@ -222,9 +213,8 @@ static void force_needs_exactly_the_missing_nodes(void **state)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-static void every_new_session_names_the_nodes_until_there_is_a_verdict(void **state)
+TEST(every_new_session_names_the_nodes_until_there_is_a_verdict)
 {
-    (void)state;
     start(4, "1,2", 0);
     force(NODES(3, 4));
     for (int session = 0; session < 2; session++) {
@@ -238,9 +228,8 @@ static void every_new_session_names_the_nodes_until_there_is_a_verdict(void **st
     assert_int_equal(d.off.count, 0);
 }
 
-static void a_forced_vote_outlasts_the_lease_without_another_warning(void **state)
+TEST(a_forced_vote_outlasts_the_lease_without_another_warning)
 {
-    (void)state;
     start_with_promise();
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     force(NODE(2));
@@ -249,34 +238,12 @@ static void a_forced_vote_outlasts_the_lease_without_another_warning(void **stat
     assert_int_equal(agent_driver_logged(&d, "lease ends"), 0);
 }
 
-static void a_forced_node_says_so_until_its_verdict(void **state)
+TEST(a_forced_node_says_so_until_its_verdict)
 {
-    (void)state;
     start(2, "1", 0);
     assert_string_equal(force(NODE(2)), "");
     agent_driver_reconnect(&d);
     assert_true(d.state.forced);
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
     assert_false(d.state.forced);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_promise_stands_while_the_arbiter_knows_that_the_node_is_running),
-        TEST(only_the_answer_to_the_newest_request_counts),
-        TEST(an_arbiter_that_does_not_know_the_request_confirms_nothing),
-        TEST(a_request_ends_with_its_connection),
-        TEST(an_answer_is_void_if_the_node_has_been_back_meanwhile),
-        TEST(naming_other_nodes_does_not_end_a_promise),
-        TEST(a_forced_node_says_so_until_its_verdict),
-        TEST(an_unlisted_node_is_accepted_only_if_the_arbiter_waits_for_it),
-        TEST(a_confirmation_does_not_overrule_an_upstream_arbiter),
-        TEST(nothing_is_forced_while_corosync_hangs_or_is_gone),
-        TEST(force_needs_exactly_the_missing_nodes),
-        TEST(every_new_session_names_the_nodes_until_there_is_a_verdict),
-        TEST(a_forced_vote_outlasts_the_lease_without_another_warning),
-    };
-
-    return cmocka_run_group_tests_name("confirm off", tests, NULL, NULL);
 }

@@ -53,6 +53,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static void accept(void)
 {
     enum q_err err = device_config_parse(&keys, &limits, &config, &why);
@@ -75,9 +77,8 @@ static void remove_key(const char *name)
             keys.items[i].name[0] = '!';
 }
 
-static void the_least_that_is_needed_gives_the_defaults(void **state)
+TEST(the_least_that_is_needed_gives_the_defaults)
 {
-    (void)state;
     accept();
     assert_string_equal(config.agent.cluster_name, "C");
     assert_int_equal(config.agent.node_id, 2);
@@ -100,12 +101,11 @@ static void the_least_that_is_needed_gives_the_defaults(void **state)
     device_config_fini(&config);
 }
 
-static void what_is_needed_is_missed_by_name(void **state)
+TEST(what_is_needed_is_missed_by_name)
 {
     static const char *const needed[] = {"totem.cluster_name", NET "host", "quorum.device.votes",
                                          "runtime.votequorum.this_node_id"};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(needed); i++) {
         remove_key(needed[i]);
         refuse(needed[i]);
@@ -116,9 +116,8 @@ static void what_is_needed_is_missed_by_name(void **state)
 
 /* Also reported when the section is removed under a running device: this is not a wrong value that must be
  * corrected. */
-static void no_device_at_all_is_said_plainly(void **state)
+TEST(no_device_at_all_is_said_plainly)
 {
-    (void)state;
     remove_key("quorum.device.model");
     refuse(
         "the running corosync has no quorum.device section. If corosync.conf has one, run corosync-cfgtool "
@@ -132,7 +131,7 @@ struct value {
 };
 
 /* The daemon must come up with every good value and refuse every bad one, whatever else is configured. */
-static void every_text_key_has_its_values(void **state)
+TEST(every_text_key_has_its_values)
 {
     static const struct value values[] = {
         {NET "port", {"1", "5403", "65535"}, {"0", "65536", "-1", "", "x", "5403 ", "0x10"}},
@@ -151,7 +150,6 @@ static void every_text_key_has_its_values(void **state)
         {HEURISTICS "interval", {"1000", "3600000"}, {"999", "3600001", "x"}},
     };
 
-    (void)state;
     for (size_t v = 0; v < ARRAY_COUNT(values); v++) {
         for (int i = 0; i < 6 && values[v].good[i] != NULL; i++) {
             remove_key(NET "host");
@@ -173,9 +171,8 @@ static void every_text_key_has_its_values(void **state)
     }
 }
 
-static void a_key_of_another_type_counts_as_absent(void **state)
+TEST(a_key_of_another_type_counts_as_absent)
 {
-    (void)state;
     number(NET "port", KEY_U16, 77);
     number(NET "algorithm", KEY_U8, 3);
     accept();
@@ -184,9 +181,8 @@ static void a_key_of_another_type_counts_as_absent(void **state)
     device_config_fini(&config);
 }
 
-static void several_hosts_keep_their_order(void **state)
+TEST(several_hosts_keep_their_order)
 {
-    (void)state;
     remove_key(NET "host");
     text(NET "host", "a, 10.0.0.9 ,c");
     accept();
@@ -196,15 +192,14 @@ static void several_hosts_keep_their_order(void **state)
     device_config_fini(&config);
 }
 
-static void more_hosts_than_fit_are_refused(void **state)
+TEST(more_hosts_than_fit_are_refused)
 {
-    (void)state;
     remove_key(NET "host");
     text(NET "host", "1,2,3,4,5,6,7,8,9");
     refuse(NET "host");
 }
 
-static void the_lease_follows_the_token(void **state)
+TEST(the_lease_follows_the_token)
 {
     static const struct {
         uint32_t token, consensus, timeout, sync_timeout; /* 0: not set */
@@ -225,7 +220,6 @@ static void the_lease_follows_the_token(void **state)
     const char *const names[] = {"runtime.config.totem.token", "runtime.config.totem.consensus",
                                  "quorum.device.timeout", "quorum.device.sync_timeout"};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         const uint32_t values[] = {cases[i].token, cases[i].consensus, cases[i].timeout,
                                    cases[i].sync_timeout};
@@ -247,7 +241,7 @@ static void the_lease_follows_the_token(void **state)
     }
 }
 
-static void without_arbiter_takes_seconds_or_always(void **state)
+TEST(without_arbiter_takes_seconds_or_always)
 {
     static const struct {
         const char *text;
@@ -255,7 +249,6 @@ static void without_arbiter_takes_seconds_or_always(void **state)
     } good[] = {{"0", 0}, {"20", 20}, {"86400", 86400}, {"always", WIRE_FOREVER_S}};
     static const char *const bad[] = {"", "-1", "86401", "4294967295", "5m", "on", "forever"};
 
-    (void)state;
     accept();
     assert_int_equal(config.agent.without_arbiter_s, 300);
     device_config_fini(&config);
@@ -280,9 +273,8 @@ static void expect_hint(bool wanted)
     device_config_fini(&config);
 }
 
-static void those_who_outlived_the_arbiter_are_pointed_to_always(void **state)
+TEST(those_who_outlived_the_arbiter_are_pointed_to_always)
 {
-    (void)state;
     text(NET "algorithm", "lms");
     expect_hint(false);
     number("quorum.wait_for_all", KEY_U8, 1);
@@ -295,18 +287,16 @@ static void those_who_outlived_the_arbiter_are_pointed_to_always(void **state)
     expect_hint(false);
 }
 
-static void lms_needs_no_device_votes(void **state)
+TEST(lms_needs_no_device_votes)
 {
-    (void)state;
     remove_key("quorum.device.votes");
     text(NET "algorithm", "lms");
     accept();
     device_config_fini(&config);
 }
 
-static void ffsplit_needs_one_vote_on_every_node(void **state)
+TEST(ffsplit_needs_one_vote_on_every_node)
 {
-    (void)state;
     number("nodelist.node.0.quorum_votes", KEY_U32, 1);
     accept();
     device_config_fini(&config);
@@ -321,9 +311,8 @@ static void ffsplit_needs_one_vote_on_every_node(void **state)
     device_config_fini(&config);
 }
 
-static void lms_with_no_device_votes_is_warned_about(void **state)
+TEST(lms_with_no_device_votes_is_warned_about)
 {
-    (void)state;
     remove_key("quorum.device.votes");
     number("quorum.device.votes", KEY_U32, 0);
     text(NET "algorithm", "lms");
@@ -332,9 +321,8 @@ static void lms_with_no_device_votes_is_warned_about(void **state)
     device_config_fini(&config);
 }
 
-static void nodes_are_taken_once_in_their_order(void **state)
+TEST(nodes_are_taken_once_in_their_order)
 {
-    (void)state;
     text("nodelist.node.2.name", "again");
     number("nodelist.node.2.nodeid", KEY_U32, 1);
     text("nodelist.node.10.ring0_addr", "10.0.0.7");
@@ -346,9 +334,8 @@ static void nodes_are_taken_once_in_their_order(void **state)
     device_config_fini(&config);
 }
 
-static void the_high_bit_of_a_derived_id_can_be_cleared(void **state)
+TEST(the_high_bit_of_a_derived_id_can_be_cleared)
 {
-    (void)state;
     text("nodelist.node.2.ring0_addr", "192.0.2.1");
     text("totem.clear_node_high_bit", "yes");
     accept();
@@ -356,24 +343,21 @@ static void the_high_bit_of_a_derived_id_can_be_cleared(void **state)
     device_config_fini(&config);
 }
 
-static void a_node_without_an_id_is_refused_by_position(void **state)
+TEST(a_node_without_an_id_is_refused_by_position)
 {
-    (void)state;
     text("nodelist.node.7.ring0_addr", "node7.example");
     refuse("nodelist.node.7");
 }
 
-static void without_nodes_there_is_no_device(void **state)
+TEST(without_nodes_there_is_no_device)
 {
-    (void)state;
     remove_key("nodelist.node.0.ring0_addr");
     remove_key("nodelist.node.1.ring0_addr");
     refuse("nodelist");
 }
 
-static void heuristics_need_a_mode_and_a_command(void **state)
+TEST(heuristics_need_a_mode_and_a_command)
 {
-    (void)state;
     text(HEURISTICS "mode", "sync");
     accept();
     assert_false(config.agent.heuristics_active);
@@ -387,11 +371,10 @@ static void heuristics_need_a_mode_and_a_command(void **state)
     device_config_fini(&config);
 }
 
-static void commands_that_cannot_be_run_are_refused(void **state)
+TEST(commands_that_cannot_be_run_are_refused)
 {
     static const char *const bad[] = {"'/bin/false", "/bin/echo \"a", "/bin/true \\", "   "};
 
-    (void)state;
     text(HEURISTICS "mode", "on");
     text(HEURISTICS "exec_good", "/bin/true 'a\nb'"); /* a newline is a blank */
     accept();
@@ -403,9 +386,8 @@ static void commands_that_cannot_be_run_are_refused(void **state)
     }
 }
 
-static void odd_commands_are_ignored_and_named(void **state)
+TEST(odd_commands_are_ignored_and_named)
 {
-    (void)state;
     text(HEURISTICS "exec_a.b", "/bin/true");
     accept();
     assert_int_equal(config.heuristics.exec_count, 0);
@@ -413,9 +395,8 @@ static void odd_commands_are_ignored_and_named(void **state)
     device_config_fini(&config);
 }
 
-static void too_many_commands_are_refused(void **state)
+TEST(too_many_commands_are_refused)
 {
-    (void)state;
     for (int i = 0; i < 33; i++) {
         char name[64];
 
@@ -425,9 +406,8 @@ static void too_many_commands_are_refused(void **state)
     refuse("exec_NAME");
 }
 
-static void debug_follows_the_subsystem_before_the_rest(void **state)
+TEST(debug_follows_the_subsystem_before_the_rest)
 {
-    (void)state;
     text("logging.debug", "on");
     accept();
     assert_int_equal(config.debug, DEVICE_DEBUG_ON);
@@ -439,9 +419,8 @@ static void debug_follows_the_subsystem_before_the_rest(void **state)
 }
 
 /* The log takes lines as they are. */
-static void values_are_shown_printable(void **state)
+TEST(values_are_shown_printable)
 {
-    (void)state;
     text("logging.debug", "\x1b[31m\n");
     accept();
     assert_non_null(strstr(config.warning, "\"\\x1b[31m\\x0a\""));
@@ -450,11 +429,10 @@ static void values_are_shown_printable(void **state)
     refuse(NET "tls is \"o\\x07n\\xff\"");
 }
 
-static void a_host_is_a_name(void **state)
+TEST(a_host_is_a_name)
 {
     char longer[300];
 
-    (void)state;
     memset(longer, 'a', sizeof(longer) - 1);
     longer[sizeof(longer) - 1] = '\0';
     remove_key(NET "host");
@@ -466,29 +444,26 @@ static void a_host_is_a_name(void **state)
 }
 
 /* No arbiter would accept a message with this value. */
-static void a_cluster_name_fits_into_a_message(void **state)
+TEST(a_cluster_name_fits_into_a_message)
 {
     static char longer[60000];
 
-    (void)state;
     memset(longer, 'a', sizeof(longer) - 1);
     remove_key("totem.cluster_name");
     text("totem.cluster_name", longer);
     refuse("totem.cluster_name");
 }
 
-static void a_node_has_an_id(void **state)
+TEST(a_node_has_an_id)
 {
-    (void)state;
     remove_key("runtime.votequorum.this_node_id");
     number("runtime.votequorum.this_node_id", KEY_U32, 0);
     refuse("runtime.votequorum.this_node_id");
 }
 
 /* Nothing may be due again at the moment it is done. */
-static void no_timeout_is_so_short_that_the_device_spins(void **state)
+TEST(no_timeout_is_so_short_that_the_device_spins)
 {
-    (void)state;
     limits.heartbeat_ms_min = 1;
     number("quorum.device.timeout", KEY_U32, 0);
     number("quorum.device.sync_timeout", KEY_U32, 0);
@@ -500,9 +475,8 @@ static void no_timeout_is_so_short_that_the_device_spins(void **state)
     device_config_fini(&config);
 }
 
-static void the_arbiter_waits_for_heuristics_but_less_than_sync_timeout(void **state)
+TEST(the_arbiter_waits_for_heuristics_but_less_than_sync_timeout)
 {
-    (void)state;
     text("quorum.device.heuristics.mode", "sync");
     text("quorum.device.heuristics.exec_ping", "/bin/true");
     accept();
@@ -511,11 +485,8 @@ static void the_arbiter_waits_for_heuristics_but_less_than_sync_timeout(void **s
     device_config_fini(&config);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-static void stale_node_takes_wait_or_vote(void **state)
+TEST(stale_node_takes_wait_or_vote)
 {
-    (void)state;
     accept();
     assert_false(config.agent.stale_waits);
     device_config_fini(&config);
@@ -528,41 +499,4 @@ static void stale_node_takes_wait_or_vote(void **state)
     }
     text(NET "stale_node", "yes");
     refuse("wait or vote");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(the_least_that_is_needed_gives_the_defaults),
-        TEST(what_is_needed_is_missed_by_name),
-        TEST(no_device_at_all_is_said_plainly),
-        TEST(every_text_key_has_its_values),
-        TEST(a_key_of_another_type_counts_as_absent),
-        TEST(several_hosts_keep_their_order),
-        TEST(more_hosts_than_fit_are_refused),
-        TEST(the_lease_follows_the_token),
-        TEST(without_arbiter_takes_seconds_or_always),
-        TEST(stale_node_takes_wait_or_vote),
-        TEST(those_who_outlived_the_arbiter_are_pointed_to_always),
-        TEST(lms_needs_no_device_votes),
-        TEST(ffsplit_needs_one_vote_on_every_node),
-        TEST(lms_with_no_device_votes_is_warned_about),
-        TEST(nodes_are_taken_once_in_their_order),
-        TEST(the_high_bit_of_a_derived_id_can_be_cleared),
-        TEST(a_node_without_an_id_is_refused_by_position),
-        TEST(without_nodes_there_is_no_device),
-        TEST(heuristics_need_a_mode_and_a_command),
-        TEST(commands_that_cannot_be_run_are_refused),
-        TEST(odd_commands_are_ignored_and_named),
-        TEST(too_many_commands_are_refused),
-        TEST(debug_follows_the_subsystem_before_the_rest),
-        TEST(values_are_shown_printable),
-        TEST(a_host_is_a_name),
-        TEST(a_cluster_name_fits_into_a_message),
-        TEST(a_node_has_an_id),
-        TEST(no_timeout_is_so_short_that_the_device_spins),
-        TEST(the_arbiter_waits_for_heuristics_but_less_than_sync_timeout),
-    };
-
-    return cmocka_run_group_tests_name("device configuration", tests, NULL, NULL);
 }

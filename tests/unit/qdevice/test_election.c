@@ -6,11 +6,12 @@
 #include "tests/unit/qdevice/agent_pair.h"
 #include "tests/unit/support/unit.h"
 
+FIXTURE(set_up, tear_down);
+
 /* ---- the election ---- */
 
-static void it_starts_after_the_delay_and_survives_the_other_node(void **state)
+TEST(it_starts_after_the_delay_and_survives_the_other_node)
 {
-    (void)state;
     pass(DELAY_MS - 1);
     settle();
     assert_no_election();
@@ -28,9 +29,8 @@ static void it_starts_after_the_delay_and_survives_the_other_node(void **state)
     assert_non_null(strstr(status(2).why, "quorate confirm-off 1"));
 }
 
-static void the_elected_node_gives_the_other_time_to_notice_a_partition(void **state)
+TEST(the_elected_node_gives_the_other_time_to_notice_a_partition)
 {
-    (void)state;
     d[1].config.timing.skew_ms = 15000; /* longer than quorum.device.timeout */
     agent_driver_config(&d[1]);
     wait_for_election();
@@ -52,9 +52,8 @@ static void the_elected_node_gives_the_other_time_to_notice_a_partition(void **s
     assert_elected(1);
 }
 
-static void it_does_not_start_while_one_node_has_the_arbiter(void **state)
+TEST(it_does_not_start_while_one_node_has_the_arbiter)
 {
-    (void)state;
     reach_arbiter(2);
     pass(10 * DELAY_MS);
     settle();
@@ -67,7 +66,7 @@ static void it_does_not_start_while_one_node_has_the_arbiter(void **state)
     assert_elected(1);
 }
 
-static void the_tie_breaker_chooses(void **state)
+TEST(the_tie_breaker_chooses)
 {
     static const struct {
         struct wire_tie_breaker of[3];
@@ -91,9 +90,8 @@ static void the_tie_breaker_chooses(void **state)
     }
 }
 
-static void it_moves_only_to_a_node_whose_heuristics_alone_pass(void **state)
+TEST(it_moves_only_to_a_node_whose_heuristics_alone_pass)
 {
-    (void)state;
     set_heuristics(1, WIRE_HEURISTICS_FAIL);
     set_heuristics(2, WIRE_HEURISTICS_PASS);
     wait_for_election();
@@ -106,9 +104,8 @@ static void it_moves_only_to_a_node_whose_heuristics_alone_pass(void **state)
     assert_elected(1);
 }
 
-static void two_proposals_at_once_end_with_one_elected_node(void **state)
+TEST(two_proposals_at_once_end_with_one_elected_node)
 {
-    (void)state;
     for (uint32_t id = 1; id <= 2; id++)
         set_heuristics(id, WIRE_HEURISTICS_FAIL);
     settle();
@@ -120,9 +117,8 @@ static void two_proposals_at_once_end_with_one_elected_node(void **state)
     assert_elected(2);
 }
 
-static void it_ends_when_the_other_node_has_the_arbiter(void **state)
+TEST(it_ends_when_the_other_node_has_the_arbiter)
 {
-    (void)state;
     wait_for_election();
     reach_arbiter(1);
     settle();
@@ -135,9 +131,8 @@ static void it_ends_when_the_other_node_has_the_arbiter(void **state)
         assert_int_equal(d[id].cast, AGENT_CAST_YES);
 }
 
-static void the_arbiter_releases_nobody_in_a_partition(void **state)
+TEST(the_arbiter_releases_nobody_in_a_partition)
 {
-    (void)state;
     wait_for_election();
     set_ring(false);
     for (uint32_t id = 1; id <= 2; id++)
@@ -146,9 +141,8 @@ static void the_arbiter_releases_nobody_in_a_partition(void **state)
     assert_elected(1);
 }
 
-static void the_holder_of_a_lease_is_elected_as_soon_as_the_other_node_returns(void **state)
+TEST(the_holder_of_a_lease_is_elected_as_soon_as_the_other_node_returns)
 {
-    (void)state;
     set_ring(false);
     reach_arbiter(2);
     agent_driver_vote_extended(&d[2], WIRE_VOTE_ACK, ring_seq, (struct wire_extended){2, WIRE_FOREVER_S, 7});
@@ -164,9 +158,8 @@ static void the_holder_of_a_lease_is_elected_as_soon_as_the_other_node_returns(v
     assert_elected(1);
 }
 
-static void a_former_holder_that_the_arbiter_has_served_again_waits_for_the_delay(void **state)
+TEST(a_former_holder_that_the_arbiter_has_served_again_waits_for_the_delay)
 {
-    (void)state;
     set_ring(false);
     reach_arbiter(2);
     agent_driver_vote_extended(&d[2], WIRE_VOTE_ACK, ring_seq, (struct wire_extended){2, WIRE_FOREVER_S, 7});
@@ -177,9 +170,8 @@ static void a_former_holder_that_the_arbiter_has_served_again_waits_for_the_dela
     assert_no_election();
 }
 
-static void a_promise_is_not_sent_before_the_voter_knows_it(void **state)
+TEST(a_promise_is_not_sent_before_the_voter_knows_it)
 {
-    (void)state;
     agent_driver_resolved(&d[2], 0);
     pass(DELAY_MS);
     assert_int_equal(d[2].cast, AGENT_CAST_NO);
@@ -192,9 +184,8 @@ static void a_promise_is_not_sent_before_the_voter_knows_it(void **state)
     assert_elected(1);
 }
 
-static void it_ends_with_the_core(void **state)
+TEST(it_ends_with_the_core)
 {
-    (void)state;
     wait_for_election();
     agent_driver_core_ended(&d[1]);
     assert_false(is_elected(1));
@@ -203,9 +194,8 @@ static void it_ends_with_the_core(void **state)
 
 /* ---- stopping ---- */
 
-static void an_elected_node_hands_over_before_it_stops(void **state)
+TEST(an_elected_node_hands_over_before_it_stops)
 {
-    (void)state;
     wait_for_election();
     d[1].hold_casts = true;
     agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
@@ -220,16 +210,15 @@ static void an_elected_node_hands_over_before_it_stops(void **state)
     assert_elected(2);
 }
 
-static void a_node_hands_over_even_before_the_delay(void **state)
+TEST(a_node_hands_over_even_before_the_delay)
 {
-    (void)state;
     agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
     settle();
     assert_true(d[1].stopped);
     assert_elected(2);
 }
 
-static void nobody_waits_if_there_is_nothing_to_hand_over(void **state)
+TEST(nobody_waits_if_there_is_nothing_to_hand_over)
 {
     wait_for_election();
     agent_driver_event(&d[2], AGENT_EV_SHUTDOWN);
@@ -255,9 +244,8 @@ static void nobody_waits_if_there_is_nothing_to_hand_over(void **state)
     assert_true(d[1].stopped && d[2].stopped);
 }
 
-static void the_hand_over_is_bounded(void **state)
+TEST(the_hand_over_is_bounded)
 {
-    (void)state;
     wait_for_election();
     agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
     pass(3999);
@@ -266,9 +254,8 @@ static void the_hand_over_is_bounded(void **state)
     assert_true(d[1].stopped);
 }
 
-static void the_only_node_that_has_the_arbiter_hands_over(void **state)
+TEST(the_only_node_that_has_the_arbiter_hands_over)
 {
-    (void)state;
     reach_arbiter(1);
     settle();
     agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
@@ -276,9 +263,8 @@ static void the_only_node_that_has_the_arbiter_hands_over(void **state)
     assert_elected(2);
 }
 
-static void a_node_whose_core_hangs_does_not_wait_to_hand_over(void **state)
+TEST(a_node_whose_core_hangs_does_not_wait_to_hand_over)
 {
-    (void)state;
     wait_for_election();
     d[1].hold_casts = true;
     agent_driver_core_hung(&d[1], true);
@@ -289,18 +275,16 @@ static void a_node_whose_core_hangs_does_not_wait_to_hand_over(void **state)
 
 /* ---- settings ---- */
 
-static void another_setting_means_no_election(void **state)
+TEST(another_setting_means_no_election)
 {
-    (void)state;
     start(2, 300, false);
     wait_for_election();
     assert_no_election();
     assert_non_null(strstr(status(1).without_arbiter, "No pre-election: the other node has a different"));
 }
 
-static void a_node_that_restarts_with_another_setting_releases_the_promise(void **state)
+TEST(a_node_that_restarts_with_another_setting_releases_the_promise)
 {
-    (void)state;
     wait_for_election();
     assert_elected(1);
     start(1, 0, false);
@@ -308,7 +292,7 @@ static void a_node_that_restarts_with_another_setting_releases_the_promise(void 
     assert_no_election();
 }
 
-static void a_reload_on_either_node_ends_it(void **state)
+TEST(a_reload_on_either_node_ends_it)
 {
     for (uint32_t id = 1; id <= 2; id++) {
         set_up(state);
@@ -327,9 +311,8 @@ static void a_reload_on_either_node_ends_it(void **state)
     }
 }
 
-static void a_reload_in_a_partition_does_not_end_the_promise(void **state)
+TEST(a_reload_in_a_partition_does_not_end_the_promise)
 {
-    (void)state;
     wait_for_election();
     set_ring(false);
     d[2].config.without_arbiter_s = 0;
@@ -344,9 +327,8 @@ static void a_reload_in_a_partition_does_not_end_the_promise(void **state)
 }
 
 /* While it waited for the verdict, votequorum would go on counting the YES. */
-static void a_node_that_is_no_longer_elected_casts_no_until_its_ring_has_a_verdict(void **state)
+TEST(a_node_that_is_no_longer_elected_casts_no_until_its_ring_has_a_verdict)
 {
-    (void)state;
     wait_for_election();
     reach_arbiter(1);
     set_ring(false);
@@ -356,9 +338,8 @@ static void a_node_that_is_no_longer_elected_casts_no_until_its_ring_has_a_verdi
     assert_int_equal(d[1].cast, AGENT_CAST_NO);
 }
 
-static void a_node_whose_list_is_corrected_asks_for_the_state_of_the_other(void **state)
+TEST(a_node_whose_list_is_corrected_asks_for_the_state_of_the_other)
 {
-    (void)state;
     d[2].nodes[0].node_id = 3;
     agent_driver_config(&d[2]);
     settle();
@@ -369,9 +350,8 @@ static void a_node_whose_list_is_corrected_asks_for_the_state_of_the_other(void 
     assert_false(status(2).election_is_blocked);
 }
 
-static void it_ends_if_the_other_node_votes_without_taking_part(void **state)
+TEST(it_ends_if_the_other_node_votes_without_taking_part)
 {
-    (void)state;
     wait_for_election();
     assert_int_equal(agent_watched_node(d[1].agent), 0);
     set_ring(false);
@@ -389,9 +369,8 @@ static void it_ends_if_the_other_node_votes_without_taking_part(void **state)
 
 /* ---- the disk ---- */
 
-static void a_promise_that_cannot_be_written_elects_nobody(void **state)
+TEST(a_promise_that_cannot_be_written_elects_nobody)
 {
-    (void)state;
     disk_fails[2] = true;
     wait_for_election();
     assert_false(is_elected(1));
@@ -408,9 +387,8 @@ static void a_promise_that_cannot_be_written_elects_nobody(void **state)
     assert_elected(1);
 }
 
-static void a_slow_disk_is_not_reported_as_failing(void **state)
+TEST(a_slow_disk_is_not_reported_as_failing)
 {
-    (void)state;
     pass(DELAY_MS);
     while (advance(1))
         assert_false(status(2).election_is_blocked);
@@ -418,9 +396,8 @@ static void a_slow_disk_is_not_reported_as_failing(void **state)
     assert_int_equal(agent_driver_logged(&d[2], "cannot be written"), 0);
 }
 
-static void a_damaged_file_counts_as_a_promise_until_it_is_released(void **state)
+TEST(a_damaged_file_counts_as_a_promise_until_it_is_released)
 {
-    (void)state;
     set_ring(false);
     start(2, WIRE_FOREVER_S, true);
     reach_arbiter(2);
@@ -430,9 +407,8 @@ static void a_damaged_file_counts_as_a_promise_until_it_is_released(void **state
     assert_no_election();
 }
 
-static void a_damaged_file_is_not_released_by_an_elected_node(void **state)
+TEST(a_damaged_file_is_not_released_by_an_elected_node)
 {
-    (void)state;
     wait_for_election();
     start(2, WIRE_FOREVER_S, true);
     assert_true(deliver_from(2));
@@ -446,9 +422,8 @@ static void a_damaged_file_is_not_released_by_an_elected_node(void **state)
 
 /* ---- the override ---- */
 
-static void the_override_ends_the_promise_and_elects_nobody(void **state)
+TEST(the_override_ends_the_promise_and_elects_nobody)
 {
-    (void)state;
     wait_for_election();
     assert_non_null(strstr(confirm_off(2, 1), "member of the ring"));
     assert_true(status(2).promised);
@@ -467,9 +442,8 @@ static void the_override_ends_the_promise_and_elects_nobody(void **state)
 }
 
 /* The disk still has the same promise, but the write that erases it is under way. */
-static void a_promise_that_was_ended_by_mistake_counts_only_when_it_is_written_again(void **state)
+TEST(a_promise_that_was_ended_by_mistake_counts_only_when_it_is_written_again)
 {
-    (void)state;
     pass(DELAY_MS);
     while (disk[2].promise == 0)
         assert_true(advance(1));
@@ -487,12 +461,11 @@ static void a_promise_that_was_ended_by_mistake_counts_only_when_it_is_written_a
 
 /* ---- messages ---- */
 
-static void bad_messages_are_ignored_and_logged_once(void **state)
+TEST(bad_messages_are_ignored_and_logged_once)
 {
     uint8_t proposal[43] = {2, 0x03, 0, 0, 0, 2, 0, 0, 0, 1, 0x80, 0, 0, 0, 0, 0, 0, 7};
     uint32_t warnings = d[2].warning_count;
 
-    (void)state;
     for (size_t size = 0; size <= sizeof(proposal); size++)
         if (size != 42)
             receive(2, proposal, size);
@@ -512,7 +485,7 @@ static void bad_messages_are_ignored_and_logged_once(void **state)
 }
 
 /* Every message of an election and its hand-over comes again, at each step of the next election. */
-static void old_messages_neither_elect_nor_release(void **state)
+TEST(old_messages_neither_elect_nor_release)
 {
     struct agent_driver_multicast old[64];
     uint32_t senders[64];
@@ -583,11 +556,10 @@ static bool run_case(unsigned first_at, unsigned first, unsigned second_at, unsi
     return was_busy;
 }
 
-static void any_two_accidents_at_any_steps_are_safe_and_end_with_an_election(void **state)
+TEST(any_two_accidents_at_any_steps_are_safe_and_end_with_an_election)
 {
     unsigned length = 0;
 
-    (void)state;
     pass(DELAY_MS);
     while (advance(1))
         length++;
@@ -598,11 +570,8 @@ static void any_two_accidents_at_any_steps_are_safe_and_end_with_an_election(voi
                     continue;
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-static void a_promise_to_a_replaced_node_ends_when_all_listed_nodes_are_in_the_ring(void **state)
+TEST(a_promise_to_a_replaced_node_ends_when_all_listed_nodes_are_in_the_ring)
 {
-    (void)state;
     wait_for_election();
     set_ring(false);
     d[2].nodes[0].node_id = 3;
@@ -613,57 +582,10 @@ static void a_promise_to_a_replaced_node_ends_when_all_listed_nodes_are_in_the_r
     assert_false(status(2).promised);
 }
 
-static void the_end_of_a_lease_is_passed_on_after_a_restart(void **state)
+TEST(the_end_of_a_lease_is_passed_on_after_a_restart)
 {
-    (void)state;
     disk[2].lease_number = 7;
     restart(2);
     settle();
     assert_true(wire_numbers_have(&disk[1].ended, 7));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(it_starts_after_the_delay_and_survives_the_other_node),
-        TEST(the_elected_node_gives_the_other_time_to_notice_a_partition),
-        TEST(it_does_not_start_while_one_node_has_the_arbiter),
-        TEST(the_tie_breaker_chooses),
-        TEST(it_moves_only_to_a_node_whose_heuristics_alone_pass),
-        TEST(two_proposals_at_once_end_with_one_elected_node),
-        TEST(it_ends_when_the_other_node_has_the_arbiter),
-        TEST(the_arbiter_releases_nobody_in_a_partition),
-        TEST(the_holder_of_a_lease_is_elected_as_soon_as_the_other_node_returns),
-        TEST(a_promise_is_not_sent_before_the_voter_knows_it),
-        TEST(it_ends_with_the_core),
-        TEST(an_elected_node_hands_over_before_it_stops),
-        TEST(a_node_hands_over_even_before_the_delay),
-        TEST(nobody_waits_if_there_is_nothing_to_hand_over),
-        TEST(the_hand_over_is_bounded),
-        TEST(another_setting_means_no_election),
-        TEST(a_node_that_restarts_with_another_setting_releases_the_promise),
-        TEST(a_reload_on_either_node_ends_it),
-        TEST(a_reload_in_a_partition_does_not_end_the_promise),
-        TEST(it_ends_if_the_other_node_votes_without_taking_part),
-        TEST(a_promise_that_cannot_be_written_elects_nobody),
-        TEST(a_damaged_file_counts_as_a_promise_until_it_is_released),
-        TEST(a_damaged_file_is_not_released_by_an_elected_node),
-        TEST(the_override_ends_the_promise_and_elects_nobody),
-        TEST(bad_messages_are_ignored_and_logged_once),
-        TEST(old_messages_neither_elect_nor_release),
-        TEST(any_two_accidents_at_any_steps_are_safe_and_end_with_an_election),
-        cmocka_unit_test_setup_teardown(
-            a_promise_to_a_replaced_node_ends_when_all_listed_nodes_are_in_the_ring, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_end_of_a_lease_is_passed_on_after_a_restart, set_up, tear_down),
-        TEST(a_former_holder_that_the_arbiter_has_served_again_waits_for_the_delay),
-        TEST(the_only_node_that_has_the_arbiter_hands_over),
-        TEST(a_node_whose_core_hangs_does_not_wait_to_hand_over),
-        TEST(a_node_that_is_no_longer_elected_casts_no_until_its_ring_has_a_verdict),
-        TEST(a_node_whose_list_is_corrected_asks_for_the_state_of_the_other),
-        TEST(a_slow_disk_is_not_reported_as_failing),
-        TEST(a_promise_that_was_ended_by_mistake_counts_only_when_it_is_written_again),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -73,6 +73,8 @@ static int teardown(void **state)
     return 0;
 }
 
+FIXTURE(setup, teardown);
+
 static void on_tick(void *data)
 {
     struct fixture *f = data;
@@ -135,7 +137,7 @@ static enum wire_heuristics run(struct fixture *f, uint32_t timeout_ms)
 #define LONG_COMMAND_SIZE 4000
 
 /* More than the worker's socket takes at once. */
-static void many_long_commands(void **state)
+TEST(many_long_commands)
 {
     static struct heuristics_exec execs[MANY_COMMANDS];
     static char names[MANY_COMMANDS][8];
@@ -203,6 +205,15 @@ static int each_process(int (*visit)(pid_t pid, pid_t parent, const char *name, 
 
 static char mark[32];
 
+static int choose_mark(void **state)
+{
+    (void)state;
+    snprintf(mark, sizeof(mark), MARK "%d", (int)getpid());
+    return 0;
+}
+
+GROUP_FIXTURE(choose_mark, NULL);
+
 static int is_marked(pid_t pid, pid_t parent, const char *name, const char *arguments)
 {
     (void)pid;
@@ -254,7 +265,7 @@ static void marked_command(struct fixture *f, const char *format)
 
 /* ---- tests ---- */
 
-static void all_pass(void **state)
+TEST(all_pass)
 {
     struct fixture *f = *state;
 
@@ -265,7 +276,7 @@ static void all_pass(void **state)
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
 }
 
-static void one_fails(void **state)
+TEST(one_fails)
 {
     struct fixture *f = *state;
 
@@ -277,7 +288,7 @@ static void one_fails(void **state)
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
-static void cannot_be_executed(void **state)
+TEST(cannot_be_executed)
 {
     struct fixture *f = *state;
 
@@ -286,7 +297,7 @@ static void cannot_be_executed(void **state)
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_FAIL);
 }
 
-static void killed_by_signal(void **state)
+TEST(killed_by_signal)
 {
     struct fixture *f = *state;
 
@@ -295,7 +306,7 @@ static void killed_by_signal(void **state)
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_FAIL);
 }
 
-static void times_out(void **state)
+TEST(times_out)
 {
     struct fixture *f = *state;
     uint64_t start_ms = clock_monotonic_ms();
@@ -307,7 +318,7 @@ static void times_out(void **state)
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
-static void ignores_sigterm(void **state)
+TEST(ignores_sigterm)
 {
     struct fixture *f = *state;
 
@@ -317,7 +328,7 @@ static void ignores_sigterm(void **state)
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
-static void grandchildren_are_killed(void **state)
+TEST(grandchildren_are_killed)
 {
     struct fixture *f = *state;
 
@@ -327,7 +338,7 @@ static void grandchildren_are_killed(void **state)
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
-static void grandchildren_of_other_sessions_are_killed(void **state)
+TEST(grandchildren_of_other_sessions_are_killed)
 {
     struct fixture *f = *state;
 
@@ -339,7 +350,7 @@ static void grandchildren_of_other_sessions_are_killed(void **state)
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
-static void endless_output_is_no_excuse(void **state)
+TEST(endless_output_is_no_excuse)
 {
     struct fixture *f = *state;
 
@@ -350,7 +361,7 @@ static void endless_output_is_no_excuse(void **state)
 }
 
 /* Until the log is opened, warnings go to stderr. */
-static void last_words_are_logged(void **state)
+TEST(last_words_are_logged)
 {
     struct fixture *f = *state;
     char text[4096];
@@ -374,7 +385,7 @@ static void last_words_are_logged(void **state)
     assert_non_null(strstr(text, "exec_a exited with status 3: the disk is gone"));
 }
 
-static void newer_run_voids_the_former(void **state)
+TEST(newer_run_voids_the_former)
 {
     struct fixture *f = *state;
 
@@ -389,7 +400,7 @@ static void newer_run_voids_the_former(void **state)
     assert_int_equal(f->results, 1);
 }
 
-static void turning_off_during_a_run_leaves_no_condition(void **state)
+TEST(turning_off_during_a_run_leaves_no_condition)
 {
     struct fixture *f = *state;
 
@@ -403,7 +414,7 @@ static void turning_off_during_a_run_leaves_no_condition(void **state)
     assert_null(condition_at(0));
 }
 
-static void regular_runs_come_by_themselves(void **state)
+TEST(regular_runs_come_by_themselves)
 {
     struct fixture *f = *state;
 
@@ -417,7 +428,7 @@ static void regular_runs_come_by_themselves(void **state)
     assert_int_equal(f->result, WIRE_HEURISTICS_PASS);
 }
 
-static void killed_worker_is_replaced(void **state)
+TEST(killed_worker_is_replaced)
 {
     struct fixture *f = *state;
     int former;
@@ -441,7 +452,7 @@ static void killed_worker_is_replaced(void **state)
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
 }
 
-static void stopped_worker_is_replaced(void **state)
+TEST(stopped_worker_is_replaced)
 {
     struct fixture *f = *state;
     int former;
@@ -456,7 +467,7 @@ static void stopped_worker_is_replaced(void **state)
     assert_int_not_equal(worker(f), former);
 }
 
-static void nothing_is_inherited(void **state)
+TEST(nothing_is_inherited)
 {
     struct fixture *f = *state;
 
@@ -466,7 +477,7 @@ static void nothing_is_inherited(void **state)
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
 }
 
-static void all_end_with_the_daemon(void **state)
+TEST(all_end_with_the_daemon)
 {
     struct fixture *f = *state;
 
@@ -477,31 +488,4 @@ static void all_end_with_the_daemon(void **state)
     heuristics_free(f->heuristics);
     f->heuristics = NULL;
     assert_true(wait_for(f, none_left, DEADLINE_MS));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(many_long_commands, setup, teardown),
-        cmocka_unit_test_setup_teardown(all_pass, setup, teardown),
-        cmocka_unit_test_setup_teardown(one_fails, setup, teardown),
-        cmocka_unit_test_setup_teardown(cannot_be_executed, setup, teardown),
-        cmocka_unit_test_setup_teardown(killed_by_signal, setup, teardown),
-        cmocka_unit_test_setup_teardown(times_out, setup, teardown),
-        cmocka_unit_test_setup_teardown(ignores_sigterm, setup, teardown),
-        cmocka_unit_test_setup_teardown(grandchildren_are_killed, setup, teardown),
-        cmocka_unit_test_setup_teardown(grandchildren_of_other_sessions_are_killed, setup, teardown),
-        cmocka_unit_test_setup_teardown(endless_output_is_no_excuse, setup, teardown),
-        cmocka_unit_test_setup_teardown(last_words_are_logged, setup, teardown),
-        cmocka_unit_test_setup_teardown(newer_run_voids_the_former, setup, teardown),
-        cmocka_unit_test_setup_teardown(turning_off_during_a_run_leaves_no_condition, setup, teardown),
-        cmocka_unit_test_setup_teardown(regular_runs_come_by_themselves, setup, teardown),
-        cmocka_unit_test_setup_teardown(killed_worker_is_replaced, setup, teardown),
-        cmocka_unit_test_setup_teardown(stopped_worker_is_replaced, setup, teardown),
-        cmocka_unit_test_setup_teardown(nothing_is_inherited, setup, teardown),
-        cmocka_unit_test_setup_teardown(all_end_with_the_daemon, setup, teardown),
-    };
-
-    snprintf(mark, sizeof(mark), MARK "%d", (int)getpid());
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -52,6 +52,8 @@ static int tear_down(void **state)
     return rmdir(parent);
 }
 
+FIXTURE(set_up, tear_down);
+
 static void expect_example(void)
 {
     struct agent_event event;
@@ -65,11 +67,10 @@ static void expect_example(void)
     assert_true(wire_numbers_equal(&event.u.restored.stored.ended, &example.ended));
 }
 
-static void a_missing_file_is_empty_and_a_written_one_is_read_back(void **state)
+TEST(a_missing_file_is_empty_and_a_written_one_is_read_back)
 {
     struct agent_event event;
 
-    (void)state;
     state_file_read(&file, &event);
     assert_false(event.u.restored.damaged);
     assert_int_equal(event.u.restored.stored.agreement.id, 0);
@@ -77,13 +78,12 @@ static void a_missing_file_is_empty_and_a_written_one_is_read_back(void **state)
     expect_example();
 }
 
-static void every_truncation_and_changed_byte_is_noticed(void **state)
+TEST(every_truncation_and_changed_byte_is_noticed)
 {
     struct agent_event event;
     struct stat status;
     int fd;
 
-    (void)state;
     assert_true(store());
     fd = open(path, O_RDWR | O_CLOEXEC);
     assert_int_equal(fstat(fd, &status), 0);
@@ -105,34 +105,18 @@ static void every_truncation_and_changed_byte_is_noticed(void **state)
     close(fd);
 }
 
-static void a_failed_write_is_reported_and_the_next_may_work(void **state)
+TEST(a_failed_write_is_reported_and_the_next_may_work)
 {
-    (void)state;
     close(open(directory, O_CREAT | O_WRONLY | O_CLOEXEC, 0600)); /* a file is in the way */
     assert_false(store());
     unlink(directory);
     assert_true(store());
 }
 
-static void closing_waits_for_queued_writes(void **state)
+TEST(closing_waits_for_queued_writes)
 {
-    (void)state;
     assert_true(state_file_write(&file, &(struct agent_stored){0}));
     assert_true(state_file_write(&file, &example));
     state_file_close(&file);
     expect_example();
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_missing_file_is_empty_and_a_written_one_is_read_back, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(every_truncation_and_changed_byte_is_noticed, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_failed_write_is_reported_and_the_next_may_work, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(closing_waits_for_queued_writes, set_up, tear_down),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -79,12 +79,11 @@ static struct world casting_yes(void)
     return w;
 }
 
-static void a_silent_voter_is_replaced(void **state)
+TEST(a_silent_voter_is_replaced)
 {
     struct world w = casting_yes();
     uint64_t asked_ms;
 
-    (void)state;
     assert_true(pass_time(&w).send);
     assert_false(w.sent.poll);
     asked_ms = w.now_ms;
@@ -95,11 +94,10 @@ static void a_silent_voter_is_replaced(void **state)
     assert_true(w.sent.poll && w.sent.cast == AGENT_CAST_NO);
 }
 
-static void a_stall_is_waited_out_unless_a_no_is_due(void **state)
+TEST(a_stall_is_waited_out_unless_a_no_is_due)
 {
     struct world w = casting_yes();
 
-    (void)state;
     assert_true(pass_time(&w).send);
     w.now_ms += 1400;
     assert_false(happen(&w, SUPERVISOR_EV_TIME).start_successor);
@@ -112,31 +110,28 @@ static void a_stall_is_waited_out_unless_a_no_is_due(void **state)
     assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + 1500);
 }
 
-static void a_no_is_due_until_votequorum_has_accepted_it(void **state)
+TEST(a_no_is_due_until_votequorum_has_accepted_it)
 {
     struct world w = casting_yes();
 
-    (void)state;
     tell(&w, AGENT_CAST_NO);
     answer(&w, false);
     assert_true(pass_time(&w).send);
     assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + TIMING_HOLD_MS / 2);
 }
 
-static void a_slow_voter_stays(void **state)
+TEST(a_slow_voter_stays)
 {
     struct world w = casting_yes();
 
-    (void)state;
     tell(&w, AGENT_CAST_NO);
     pass_time(&w);
     assert_true(answer(&w, true).end_successor);
     assert_false(pass_time(&w).start_successor);
 }
 
-static void the_core_hangs_if_no_successor_connects(void **state)
+TEST(the_core_hangs_if_no_successor_connects)
 {
-    (void)state;
     for (enum agent_cast cast = AGENT_CAST_NOTHING; cast <= AGENT_CAST_YES; cast++) {
         struct world w = casting_yes();
         uint64_t told_ms = w.now_ms;
@@ -151,12 +146,11 @@ static void the_core_hangs_if_no_successor_connects(void **state)
     }
 }
 
-static void the_core_hangs_while_it_refuses_the_voter(void **state)
+TEST(the_core_hangs_while_it_refuses_the_voter)
 {
     struct world w = casting_yes();
     uint64_t since_ms = w.now_ms;
 
-    (void)state;
     while (!answer(&w, false).shut_out)
         pass_time(&w);
     assert_true(w.hung);
@@ -167,13 +161,12 @@ static void the_core_hangs_while_it_refuses_the_voter(void **state)
     assert_int_equal(supervisor_deadline_ms(&w.supervisor), VOTING_NEVER);
 }
 
-static void a_refused_device_is_registered_again_once_a_second(void **state)
+TEST(a_refused_device_is_registered_again_once_a_second)
 {
     struct world w = casting_yes();
     struct voting_report report = {.number = w.sent.number, .attached = true, .refused = true};
     struct supervisor_event refused = {.type = SUPERVISOR_EV_REPORT, .report = &report};
 
-    (void)state;
     assert_true(step(&w, refused).register_again);
     w.now_ms += 999;
     assert_false(step(&w, refused).register_again);
@@ -207,26 +200,9 @@ static void explore(const struct world *before, unsigned depth)
     }
 }
 
-static void in_any_order_the_voter_has_the_newest_command_and_is_watched(void **state)
+TEST(in_any_order_the_voter_has_the_newest_command_and_is_watched)
 {
     struct world w = casting_yes();
 
-    (void)state;
     explore(&w, 7);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_silent_voter_is_replaced),
-        cmocka_unit_test(a_stall_is_waited_out_unless_a_no_is_due),
-        cmocka_unit_test(a_no_is_due_until_votequorum_has_accepted_it),
-        cmocka_unit_test(a_slow_voter_stays),
-        cmocka_unit_test(the_core_hangs_if_no_successor_connects),
-        cmocka_unit_test(the_core_hangs_while_it_refuses_the_voter),
-        cmocka_unit_test(a_refused_device_is_registered_again_once_a_second),
-        cmocka_unit_test(in_any_order_the_voter_has_the_newest_command_and_is_watched),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,6 +36,8 @@ static int teardown(void **state)
     return 0;
 }
 
+FIXTURE(setup, teardown);
+
 static void wait_readable(void)
 {
     struct pollfd readable = {.fd = voter.fd, .events = POLLIN};
@@ -68,11 +70,10 @@ static void tell(struct voting_command what)
     assert_int_equal(voter_tell(&voter, &what), Q_OK);
 }
 
-static void nothing_is_confirmed_without_a_poll(void **state)
+TEST(nothing_is_confirmed_without_a_poll)
 {
     struct voting_report report;
 
-    (void)state;
     tell(command(1, AGENT_CAST_NOTHING));
     report = hear();
     assert_int_equal(report.number, 1);
@@ -82,11 +83,10 @@ static void nothing_is_confirmed_without_a_poll(void **state)
 }
 
 /* It is alive, but nothing is carried out. */
-static void a_poll_that_cannot_be_made_is_reported(void **state)
+TEST(a_poll_that_cannot_be_made_is_reported)
 {
     struct voting_report report;
 
-    (void)state;
     tell(command(5, AGENT_CAST_YES));
     report = hear();
     assert_int_equal(report.number, 5);
@@ -96,13 +96,12 @@ static void a_poll_that_cannot_be_made_is_reported(void **state)
     assert_int_not_equal(report.result, 1); /* CS_OK */
 }
 
-static void yes_becomes_no_when_its_time_has_passed(void **state)
+TEST(yes_becomes_no_when_its_time_has_passed)
 {
     struct voting_command yes = command(1, AGENT_CAST_YES);
     uint64_t start_ms = clock_monotonic_ms();
     struct voting_report report;
 
-    (void)state;
     yes.until_ms = start_ms + 300;
     tell(yes);
     assert_int_equal(hear().cast, AGENT_CAST_YES);
@@ -112,23 +111,21 @@ static void yes_becomes_no_when_its_time_has_passed(void **state)
     assert_true(clock_monotonic_ms() >= start_ms + 300);
 }
 
-static void yes_that_comes_too_late_is_no(void **state)
+TEST(yes_that_comes_too_late_is_no)
 {
     struct voting_command yes = command(1, AGENT_CAST_YES);
 
-    (void)state;
     yes.until_ms = clock_monotonic_ms() - 1;
     tell(yes);
     assert_int_equal(hear().cast, AGENT_CAST_NO);
 }
 
-static void more_time_moves_the_end_without_a_poll(void **state)
+TEST(more_time_moves_the_end_without_a_poll)
 {
     struct voting_command yes = command(1, AGENT_CAST_YES);
     uint64_t polled_ms;
     struct voting_report report;
 
-    (void)state;
     yes.until_ms = clock_monotonic_ms() + 300;
     tell(yes);
     polled_ms = hear().polled_wall_ms;
@@ -144,11 +141,10 @@ static void more_time_moves_the_end_without_a_poll(void **state)
     assert_true(clock_monotonic_ms() >= yes.until_ms);
 }
 
-static void time_that_comes_late_is_used_at_once(void **state)
+TEST(time_that_comes_late_is_used_at_once)
 {
     struct voting_command yes = command(1, AGENT_CAST_YES);
 
-    (void)state;
     yes.until_ms = clock_monotonic_ms() + 1000;
     tell(yes);
     assert_int_equal(hear().cast, AGENT_CAST_YES);
@@ -159,22 +155,20 @@ static void time_that_comes_late_is_used_at_once(void **state)
     assert_int_equal(hear().cast, AGENT_CAST_YES);
 }
 
-static void votes_are_repeated(void **state)
+TEST(votes_are_repeated)
 {
     struct voting_command no = command(1, AGENT_CAST_NO);
 
-    (void)state;
     no.poll_ms = 50;
     tell(no);
     for (int i = 0; i < 4; i++)
         assert_int_equal(hear().cast, AGENT_CAST_NO);
 }
 
-static void the_newest_of_several_counts(void **state)
+TEST(the_newest_of_several_counts)
 {
     struct voting_report report = {0};
 
-    (void)state;
     for (uint64_t i = 1; i <= 20; i++)
         tell(command(i, i % 2 == 1 ? AGENT_CAST_YES : AGENT_CAST_NO));
     while (report.number < 20)
@@ -182,17 +176,15 @@ static void the_newest_of_several_counts(void **state)
     assert_int_equal(report.cast, AGENT_CAST_NO);
 }
 
-static void it_ends_when_told(void **state)
+TEST(it_ends_when_told)
 {
-    (void)state;
     tell((struct voting_command){.end = true});
     assert_int_equal(waitpid(voter.pid, NULL, 0), voter.pid);
     assert_int_equal(voter_tell(&voter, &(struct voting_command){.sequence = 1}), Q_ERR_CLOSED);
 }
 
-static void it_ends_with_its_agent(void **state)
+TEST(it_ends_with_its_agent)
 {
-    (void)state;
     tell(command(1, AGENT_CAST_YES));
     hear();
     close(voter.fd);
@@ -202,20 +194,18 @@ static void it_ends_with_its_agent(void **state)
     assert_int_equal(voter_start(&voter, "Test", "/nonexistent/lock"), Q_OK);
 }
 
-static void its_death_is_noticed(void **state)
+TEST(its_death_is_noticed)
 {
     struct voting_report report;
 
-    (void)state;
     kill(voter.pid, SIGKILL);
     wait_readable();
     assert_int_equal(voter_hear(&voter, &report), Q_ERR_CLOSED);
     assert_int_equal(voter_tell(&voter, &(struct voting_command){.sequence = 1}), Q_ERR_CLOSED);
 }
 
-static void signals_for_the_daemon_do_not_end_it(void **state)
+TEST(signals_for_the_daemon_do_not_end_it)
 {
-    (void)state;
     tell(command(1, AGENT_CAST_NO));
     hear(); /* it has set itself up */
     kill(voter.pid, SIGTERM);
@@ -240,13 +230,15 @@ static bool disable_close_range(void)
            prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
 }
 
-/* A voter that kept the daemon's descriptors would keep its connections open after the daemon's death. */
-static void it_keeps_no_descriptor_without_close_range(void **state)
+/*
+ * A voter that kept the daemon's descriptors would keep its connections open after the daemon's death.
+ * This case must stay the last one, because its seccomp filter cannot be removed.
+ */
+TEST_WITH(it_keeps_no_descriptor_without_close_range, NULL, teardown)
 {
     struct pollfd other_end = {.events = POLLIN};
     int ends[2], high;
 
-    (void)state;
     if (!disable_close_range())
         skip();
     assert_int_equal(pipe(ends), 0);
@@ -257,25 +249,4 @@ static void it_keeps_no_descriptor_without_close_range(void **state)
     other_end.fd = ends[0];
     assert_int_equal(poll(&other_end, 1, DEADLINE_MS), 1);
     close(ends[0]);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(nothing_is_confirmed_without_a_poll, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_poll_that_cannot_be_made_is_reported, setup, teardown),
-        cmocka_unit_test_setup_teardown(yes_becomes_no_when_its_time_has_passed, setup, teardown),
-        cmocka_unit_test_setup_teardown(yes_that_comes_too_late_is_no, setup, teardown),
-        cmocka_unit_test_setup_teardown(more_time_moves_the_end_without_a_poll, setup, teardown),
-        cmocka_unit_test_setup_teardown(time_that_comes_late_is_used_at_once, setup, teardown),
-        cmocka_unit_test_setup_teardown(votes_are_repeated, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_newest_of_several_counts, setup, teardown),
-        cmocka_unit_test_setup_teardown(it_ends_when_told, setup, teardown),
-        cmocka_unit_test_setup_teardown(it_ends_with_its_agent, setup, teardown),
-        cmocka_unit_test_setup_teardown(its_death_is_noticed, setup, teardown),
-        cmocka_unit_test_setup_teardown(signals_for_the_daemon_do_not_end_it, setup, teardown),
-        cmocka_unit_test_teardown(it_keeps_no_descriptor_without_close_range, teardown), /* last */
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -125,17 +125,17 @@ static int teardown(void **state)
     return 0;
 }
 
-static void what_is_carried_out_is_told(void **state)
+FIXTURE(setup, teardown);
+
+TEST(what_is_carried_out_is_told)
 {
-    (void)state;
     tell(3, AGENT_CAST_NOTHING);
     run_until(has_answered);
     assert_int_equal(carried_out, 3);
 }
 
-static void what_votequorum_has_not_taken_is_not_told(void **state)
+TEST(what_votequorum_has_not_taken_is_not_told)
 {
-    (void)state;
     tell(3, AGENT_CAST_NO);
     run_until(has_answered);
     assert_int_equal(watch.supervisor.report.cast, AGENT_CAST_NO);
@@ -143,9 +143,8 @@ static void what_votequorum_has_not_taken_is_not_told(void **state)
     assert_int_equal(carried_out, 0);
 }
 
-static void a_voter_that_dies_is_replaced(void **state)
+TEST(a_voter_that_dies_is_replaced)
 {
-    (void)state;
     tell(3, AGENT_CAST_YES);
     run_until(has_answered);
     former = watch.voter.pid;
@@ -155,7 +154,7 @@ static void a_voter_that_dies_is_replaced(void **state)
     assert_true(has_ended(former));
 }
 
-static void a_stopped_voter_does_not_outlive_the_end(void **state)
+TEST(a_stopped_voter_does_not_outlive_the_end)
 {
     pid_t pid = watch.voter.pid;
 
@@ -193,9 +192,8 @@ static bool is_not_hung(void)
     return !core_hung;
 }
 
-static void a_core_that_keeps_every_voter_waiting_hangs(void **state)
+TEST_WITH(a_core_that_keeps_every_voter_waiting_hangs, setup_beside_hung_core, teardown)
 {
-    (void)state;
     if (hung_core < 0)
         skip(); /* needs root */
     tell(3, AGENT_CAST_NO);
@@ -213,9 +211,8 @@ static bool orphan_has_ended(void)
 }
 
 /* The core hangs, then the agent and the core are killed. A successor that survived would keep casting NO. */
-static void an_orphaned_successor_ends(void **state)
+TEST_WITH(an_orphaned_successor_ends, setup_beside_hung_core, teardown)
 {
-    (void)state;
     if (hung_core < 0)
         skip(); /* needs root */
     tell(3, AGENT_CAST_NO);
@@ -231,27 +228,10 @@ static void an_orphaned_successor_ends(void **state)
     run_until(orphan_has_ended);
 }
 
-static void a_core_that_refuses_the_voter_counts_as_hung(void **state)
+TEST(a_core_that_refuses_the_voter_counts_as_hung)
 {
-    (void)state;
     tell(3, AGENT_CAST_YES);
     run_until(is_hung);
     tell(4, AGENT_CAST_NOTHING);
     run_until(is_not_hung);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(what_is_carried_out_is_told, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_votequorum_has_not_taken_is_not_told, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_voter_that_dies_is_replaced, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_stopped_voter_does_not_outlive_the_end, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_core_that_refuses_the_voter_counts_as_hung, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_orphaned_successor_ends, setup_beside_hung_core, teardown),
-        cmocka_unit_test_setup_teardown(a_core_that_keeps_every_voter_waiting_hangs, setup_beside_hung_core,
-                                        teardown),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,6 +24,8 @@ static int setup(void **state)
     return 0;
 }
 
+FIXTURE(setup, NULL);
+
 /* What is polled now, at most once: "YES 8", "NO 12", "". */
 static const char *polls(enum voting_result result)
 {
@@ -69,9 +71,8 @@ static bool carried_out(void)
     return voting.done == sequence;
 }
 
-static void what_is_told_is_polled_and_repeated(void **state)
+TEST(what_is_told_is_polled_and_repeated)
 {
-    (void)state;
     assert_string_equal(tell(AGENT_CAST_NO, 8, true, VOTING_ACCEPTED), "NO 8");
     assert_true(carried_out());
     voting.command.until_ms = VOTING_NEVER;
@@ -79,18 +80,16 @@ static void what_is_told_is_polled_and_repeated(void **state)
     assert_string_equal(wait_ms(POLL_MS, VOTING_ACCEPTED), "NO 8");
 }
 
-static void yes_ends_with_its_time(void **state)
+TEST(yes_ends_with_its_time)
 {
-    (void)state;
     assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED), "YES 8");
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 8");
     assert_string_equal(tell(AGENT_CAST_YES, 8, false, VOTING_ACCEPTED), "YES 8");
 }
 
 /* The agent was stopped before the LAN was partitioned. */
-static void yes_for_a_ring_that_has_passed_ends_as_no_for_the_newest(void **state)
+TEST(yes_for_a_ring_that_has_passed_ends_as_no_for_the_newest)
 {
-    (void)state;
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(ring(12, VOTING_ACCEPTED), "");
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 12");
@@ -99,18 +98,16 @@ static void yes_for_a_ring_that_has_passed_ends_as_no_for_the_newest(void **stat
 }
 
 /* The ring forms after the lease has ended. */
-static void the_newest_ring_may_come_after_the_end(void **state)
+TEST(the_newest_ring_may_come_after_the_end)
 {
-    (void)state;
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 8");
     assert_string_equal(ring(12, VOTING_ACCEPTED), "NO 12");
 }
 
 /* The agent was stopped while it waited for a verdict. */
-static void nothing_ends_as_no(void **state)
+TEST(nothing_ends_as_no)
 {
-    (void)state;
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     ring(12, VOTING_ACCEPTED);
     assert_string_equal(tell(AGENT_CAST_NOTHING, 12, true, VOTING_ACCEPTED), "");
@@ -118,17 +115,15 @@ static void nothing_ends_as_no(void **state)
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 12");
 }
 
-static void no_leaves_a_new_ring_time_too(void **state)
+TEST(no_leaves_a_new_ring_time_too)
 {
-    (void)state;
     tell(AGENT_CAST_NO, 8, true, VOTING_ACCEPTED);
     assert_string_equal(ring(12, VOTING_ACCEPTED), "");
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 12");
 }
 
-static void an_agent_that_has_gone_leaves_no_time(void **state)
+TEST(an_agent_that_has_gone_leaves_no_time)
 {
-    (void)state;
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     ring(12, VOTING_ACCEPTED);
     voting_on_agent_gone(&voting);
@@ -141,16 +136,14 @@ static void an_agent_that_has_gone_leaves_no_time(void **state)
     assert_string_equal(wait_ms(20, VOTING_ACCEPTED), "NO 16");
 }
 
-static void a_voter_that_was_never_told_has_nothing_to_say(void **state)
+TEST(a_voter_that_was_never_told_has_nothing_to_say)
 {
-    (void)state;
     voting_on_agent_gone(&voting);
     assert_string_equal(ring(12, VOTING_ACCEPTED), "");
 }
 
-static void what_must_be_tried_again_is_not_carried_out(void **state)
+TEST(what_must_be_tried_again_is_not_carried_out)
 {
-    (void)state;
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(tell(AGENT_CAST_NO, 8, true, VOTING_TRY_AGAIN), "NO 8");
     assert_false(carried_out());
@@ -163,9 +156,8 @@ static void what_must_be_tried_again_is_not_carried_out(void **state)
 }
 
 /* The ring has changed: votequorum uses the old vote until it has one for the new ring. */
-static void a_vote_for_a_former_ring_is_not_carried_out(void **state)
+TEST(a_vote_for_a_former_ring_is_not_carried_out)
 {
-    (void)state;
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(tell(AGENT_CAST_NO, 8, true, VOTING_FORMER_RING), "NO 8");
     assert_false(carried_out());
@@ -174,7 +166,7 @@ static void a_vote_for_a_former_ring_is_not_carried_out(void **state)
     assert_true(carried_out());
 }
 
-static void a_new_pace_counts_from_now(void **state)
+TEST(a_new_pace_counts_from_now)
 {
     struct voting_command command = {.sequence = 1,
                                      .cast = AGENT_CAST_YES,
@@ -183,7 +175,6 @@ static void a_new_pace_counts_from_now(void **state)
                                      .until_ms = VOTING_NEVER,
                                      .poll_ms = POLL_MS};
 
-    (void)state;
     voting_on_command(&voting, &command, now_ms);
     polls(VOTING_ACCEPTED);
     command.poll = false;
@@ -195,9 +186,8 @@ static void a_new_pace_counts_from_now(void **state)
 }
 
 /* It cast NO unasked before the agent was heard again: the device must stay alive for votequorum. */
-static void nothing_after_no_goes_on_with_no(void **state)
+TEST(nothing_after_no_goes_on_with_no)
 {
-    (void)state;
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     now_ms += LEASE_MS;
     assert_string_equal(ring(12, VOTING_ACCEPTED), "NO 12");
@@ -206,9 +196,8 @@ static void nothing_after_no_goes_on_with_no(void **state)
     assert_string_equal(wait_ms(POLL_MS, VOTING_ACCEPTED), "NO 12");
 }
 
-static void a_refused_vote_is_repeated_until_the_device_is_registered(void **state)
+TEST(a_refused_vote_is_repeated_until_the_device_is_registered)
 {
-    (void)state;
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_REFUSED), "YES 8");
     assert_false(carried_out());
@@ -217,9 +206,8 @@ static void a_refused_vote_is_repeated_until_the_device_is_registered(void **sta
     assert_true(carried_out() && !voting.refused);
 }
 
-static void an_orphan_without_a_registration_has_nothing_to_withdraw(void **state)
+TEST(an_orphan_without_a_registration_has_nothing_to_withdraw)
 {
-    (void)state;
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     voting_on_agent_gone(&voting);
     assert_string_equal(polls(VOTING_REFUSED), "NO 8");
@@ -237,9 +225,8 @@ static bool wakes_ring(enum voting_result result)
     return poll.wakes_ring;
 }
 
-static void the_first_accepted_no_wakes_each_ring(void **state)
+TEST(the_first_accepted_no_wakes_each_ring)
 {
-    (void)state;
     assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED), "YES 8");
     assert_false(wakes_ring(VOTING_ACCEPTED)); /* the lease ends, and a changed vote is broadcast anyway */
     voting_on_ring(&voting, (struct wire_ring_id){1, 12});
@@ -248,9 +235,8 @@ static void the_first_accepted_no_wakes_each_ring(void **state)
     assert_false(wakes_ring(VOTING_ACCEPTED));
 }
 
-static void a_command_can_end_early_with_its_ring(void **state)
+TEST(a_command_can_end_early_with_its_ring)
 {
-    (void)state;
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     voting.command.next_ring_until_ms = now_ms;
     voting_on_ring(&voting, (struct wire_ring_id){1, 8});
@@ -259,35 +245,9 @@ static void a_command_can_end_early_with_its_ring(void **state)
     assert_string_equal(polls(VOTING_ACCEPTED), "NO 12");
 }
 
-static void only_the_voters_own_no_is_retried_early(void **state)
+TEST(only_the_voters_own_no_is_retried_early)
 {
-    (void)state;
     assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_FORMER_RING), "YES 8");
     assert_string_equal(wait_ms(LEASE_MS, VOTING_FAILED), "NO 8");
     assert_string_equal(wait_ms(200, VOTING_ACCEPTED), "NO 8");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_command_can_end_early_with_its_ring, setup),
-        cmocka_unit_test_setup(what_is_told_is_polled_and_repeated, setup),
-        cmocka_unit_test_setup(yes_ends_with_its_time, setup),
-        cmocka_unit_test_setup(yes_for_a_ring_that_has_passed_ends_as_no_for_the_newest, setup),
-        cmocka_unit_test_setup(the_newest_ring_may_come_after_the_end, setup),
-        cmocka_unit_test_setup(nothing_ends_as_no, setup),
-        cmocka_unit_test_setup(no_leaves_a_new_ring_time_too, setup),
-        cmocka_unit_test_setup(an_agent_that_has_gone_leaves_no_time, setup),
-        cmocka_unit_test_setup(a_voter_that_was_never_told_has_nothing_to_say, setup),
-        cmocka_unit_test_setup(what_must_be_tried_again_is_not_carried_out, setup),
-        cmocka_unit_test_setup(a_vote_for_a_former_ring_is_not_carried_out, setup),
-        cmocka_unit_test_setup(a_new_pace_counts_from_now, setup),
-        cmocka_unit_test_setup(nothing_after_no_goes_on_with_no, setup),
-        cmocka_unit_test_setup(a_refused_vote_is_repeated_until_the_device_is_registered, setup),
-        cmocka_unit_test_setup(an_orphan_without_a_registration_has_nothing_to_withdraw, setup),
-        cmocka_unit_test_setup(the_first_accepted_no_wakes_each_ring, setup),
-        cmocka_unit_test_setup(only_the_voters_own_no_is_retried_early, setup),
-    };
-
-    return cmocka_run_group_tests_name("voting", tests, NULL, NULL);
 }

@@ -43,18 +43,6 @@ void driver_fini(struct driver *driver)
     driver->arbiter = NULL;
 }
 
-int driver_set_up(void **driver)
-{
-    driver_init(*driver);
-    return 0;
-}
-
-int driver_tear_down(void **driver)
-{
-    driver_fini(*driver);
-    return 0;
-}
-
 /* ---- output ---- */
 
 static void print_output(struct driver *driver, int slot, const char *what)

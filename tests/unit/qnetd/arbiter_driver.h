@@ -53,10 +53,21 @@ void driver_init(struct driver *driver);
 void driver_init_with(struct driver *driver, const struct arbiter_settings *settings, bool complete);
 void driver_fini(struct driver *driver);
 
-/* Lists a test that starts after driver_init() of the file's driver `d`, and is followed by driver_fini(). */
-#define DRIVER_TEST(test) cmocka_unit_test_prestate_setup_teardown(test, driver_set_up, driver_tear_down, &d)
-int driver_set_up(void **driver);
-int driver_tear_down(void **driver);
+/* Defines a FIXTURE() that calls driver_init() before each case, and driver_fini() after it. */
+#define DRIVER_FIXTURE(driver)                                                                               \
+    static int driver_set_up(void **state)                                                                   \
+    {                                                                                                        \
+        (void)state;                                                                                         \
+        driver_init(&(driver));                                                                              \
+        return 0;                                                                                            \
+    }                                                                                                        \
+    static int driver_tear_down(void **state)                                                                \
+    {                                                                                                        \
+        (void)state;                                                                                         \
+        driver_fini(&(driver));                                                                              \
+        return 0;                                                                                            \
+    }                                                                                                        \
+    FIXTURE(driver_set_up, driver_tear_down)
 
 /* A grant record found at the start: these nodes were active and may hold a vote for lease_ms more. */
 void driver_restore(struct driver *driver, const char *nodes, uint32_t lease_ms);

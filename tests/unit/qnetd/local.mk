@@ -28,7 +28,7 @@ qnetd_tests = \
 	tests/unit/qnetd/test_status_text \
 	tests/unit/qnetd/test_work
 UNIT_TESTS += $(qnetd_tests)
-qnetd_test_libs = libqnetd.a libqnetd_logic.a $(CERTS_LIBS)
+qnetd_test_libs = libunit.a libqnetd.a libqnetd_logic.a $(CERTS_LIBS)
 $(qnetd_tests): LDADD = $(qnetd_test_libs) $(CMOCKA_LIBS)
 $(qnetd_tests): $(filter %.a,$(qnetd_test_libs))
 
@@ -49,9 +49,9 @@ tests_unit_qnetd_test_roster_SOURCES = tests/unit/qnetd/test_roster.c $(ARBITER_
 tests_unit_qnetd_test_session_SOURCES = tests/unit/qnetd/test_session.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_status_text_SOURCES = tests/unit/qnetd/test_status_text.c $(ARBITER_DRIVER)
 
-check_LIBRARIES = libcounted.a
+check_LIBRARIES += libcounted.a
 libcounted_a_SOURCES = $(libqnetd_logic_a_SOURCES) common/base/deadline_heap.c common/base/node_set.c
 libcounted_a_CFLAGS = $(AM_CFLAGS) -fsanitize-coverage=trace-pc
 qnetd/logic/libcounted_a-%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
 tests_unit_qnetd_test_work_SOURCES = tests/unit/qnetd/test_work.c $(ARBITER_DRIVER)
-tests_unit_qnetd_test_work_LDADD = libcounted.a $(PURE_LIBS) $(CMOCKA_LIBS)
+tests_unit_qnetd_test_work_LDADD = libunit.a libcounted.a $(PURE_LIBS) $(CMOCKA_LIBS)

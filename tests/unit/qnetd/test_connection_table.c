@@ -26,11 +26,10 @@ static void drop(uint64_t id)
     assert_null(connection_table_get(&table, id));
 }
 
-static void an_id_finds_its_connection_only(void **state)
+TEST(an_id_finds_its_connection_only)
 {
     uint64_t first = add(), again;
 
-    (void)state;
     assert_null(connection_table_get(&table, 0));
     assert_null(connection_table_get(&table, UINT64_MAX));
     drop(first);
@@ -40,12 +39,11 @@ static void an_id_finds_its_connection_only(void **state)
     drop(again);
 }
 
-static void it_grows_and_keeps_slots_small(void **state)
+TEST(it_grows_and_keeps_slots_small)
 {
     enum { COUNT = 500 };
     uint64_t ids[COUNT];
 
-    (void)state;
     table.serial = UINT32_MAX - 5;
     for (size_t i = 0; i < COUNT; i++) {
         ids[i] = add();
@@ -70,12 +68,4 @@ static int tear_down(void **state)
     return 0;
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_id_finds_its_connection_only),
-        cmocka_unit_test(it_grows_and_keeps_slots_small),
-    };
-
-    return cmocka_run_group_tests_name("connection_table", tests, set_up, tear_down);
-}
+GROUP_FIXTURE(set_up, tear_down);

@@ -19,6 +19,8 @@
 
 static struct driver d;
 
+DRIVER_FIXTURE(d);
+
 /* Time passes while these slots send echoes; all that was sent. */
 static const char *pass_alive(uint64_t ms, const char *slots)
 {
@@ -69,9 +71,8 @@ static void split_evenly(enum wire_algorithm algorithm, enum wire_heuristics heu
 /* ---- safety ---- */
 
 /* Upstream's: ACK to node 2 after 1.5 H, while node 1 keeps its own until 2 H. */
-static void u01_the_other_partition_waits_until_the_silent_holder_has_given_up(void **state)
+TEST(u01_the_other_partition_waits_until_the_silent_holder_has_given_up)
 {
-    (void)state;
     whole_cluster(FF, 2, U);
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
     assert_string_equal(pass_alive(12000, "2"), "1<CLOSE");
@@ -81,9 +82,8 @@ static void u01_the_other_partition_waits_until_the_silent_holder_has_given_up(v
 
 /* S26: the link of one of the holders dies; the upstream arbiter ACKs the other partition while node 2 holds
  * its ACK. */
-static void u07_lms_grants_exclude_one_another_when_a_holder_leaves(void **state)
+TEST(u07_lms_grants_exclude_one_another_when_a_holder_leaves)
 {
-    (void)state;
     split_evenly(LMS, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO NACK 1.12");
     assert_int_equal(driver_grant(&d, 3), GRANT_NONE);
@@ -93,9 +93,8 @@ static void u07_lms_grants_exclude_one_another_when_a_holder_leaves(void **state
 }
 
 /* S27: heuristics fail at the holder; upstream's ACKs the other side while it still casts. */
-static void u07_lms_grants_exclude_one_another_when_heuristics_change(void **state)
+TEST(u07_lms_grants_exclude_one_another_when_heuristics_change)
 {
-    (void)state;
     whole_cluster(LMS, 2, U);
     driver_membership(&d, 1, "1", 1, 12, U);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -108,9 +107,8 @@ static void u07_lms_grants_exclude_one_another_when_heuristics_change(void **sta
 }
 
 /* S33: node 2, compared with what node 1 had reported before, gets an ACK, then node 1 gets one too. */
-static void u08_2nodelms_decides_once_for_both(void **state)
+TEST(u08_2nodelms_decides_once_for_both)
 {
-    (void)state;
     whole_cluster(TWO, 2, U);
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, PASS), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
     assert_string_equal(driver_membership(&d, 1, "1", 1, 12, PASS),
@@ -118,9 +116,8 @@ static void u08_2nodelms_decides_once_for_both(void **state)
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
-static void u21_a_killed_device_is_waited_for(void **state)
+TEST(u21_a_killed_device_is_waited_for)
 {
-    (void)state;
     whole_cluster(FF, 2, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(pass_alive(7000, "12"), "");
@@ -131,9 +128,8 @@ static void u21_a_killed_device_is_waited_for(void **state)
 /* ---- which clients count ---- */
 
 /* S17 on the whole machine: the partner's candidate sees the new value at once. */
-static void u02_heuristics_count_for_all_from_the_moment_they_are_reported(void **state)
+TEST(u02_heuristics_count_for_all_from_the_moment_they_are_reported)
 {
-    (void)state;
     split_evenly(FF, PASS);
     assert_string_equal(
         driver_heuristics(&d, 1, FAIL),
@@ -143,9 +139,8 @@ static void u02_heuristics_count_for_all_from_the_moment_they_are_reported(void 
 }
 
 /* S7b. */
-static void u03_who_leaves_does_not_count_any_more(void **state)
+TEST(u03_who_leaves_does_not_count_any_more)
 {
-    (void)state;
     split_evenly(FF, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO NACK 1.12");
     assert_string_equal(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12");
@@ -153,11 +148,10 @@ static void u03_who_leaves_does_not_count_any_more(void **state)
 
 /* S16: node 2 withholds its confirmation of a NACK when it is about to win; nobody may lose an ACK because of
  * that. */
-static void u04_a_late_confirmation_swallows_no_ack(void **state)
+TEST(u04_a_late_confirmation_swallows_no_ack)
 {
     uint32_t late;
 
-    (void)state;
     whole_cluster(FF, 2, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -169,9 +163,8 @@ static void u04_a_late_confirmation_swallows_no_ack(void **state)
 }
 
 /* S24: with the sender's old data a healthy rejoin gets NACK, then ACK. */
-static void u11_a_healthy_rejoin_is_never_told_nack(void **state)
+TEST(u11_a_healthy_rejoin_is_never_told_nack)
 {
-    (void)state;
     whole_cluster(LMS, 3, U);
     driver_membership(&d, 1, "1", 1, 12, U);
     driver_membership(&d, 2, "2,3", 2, 12, U);
@@ -184,11 +177,10 @@ static void u11_a_healthy_rejoin_is_never_told_nack(void **state)
 }
 
 /* S26 step 1, S31: the winners leave, and the losers are told without asking. */
-static void u12_losers_are_told_when_the_winner_has_left(void **state)
+TEST(u12_losers_are_told_when_the_winner_has_left)
 {
     static const enum wire_algorithm algorithms[] = {LMS, TWO};
 
-    (void)state;
     for (int i = 0; i < 2; i++) {
         driver_init(&d);
         d.instance = 77; /* ours: a clean shutdown ends the vote under either */
@@ -231,7 +223,7 @@ static void check_any_order(enum wire_algorithm algorithm, bool keep_active, con
     }
 }
 
-static void u07_u11_the_order_of_arrival_does_not_matter(void **state)
+TEST(u07_u11_the_order_of_arrival_does_not_matter)
 {
     static const char *const splits[][4] = {{"1,2", "1,2", "3,4", "3,4"},
                                             {"1", "2,3,4", "2,3,4", "2,3,4"},
@@ -242,7 +234,6 @@ static void u07_u11_the_order_of_arrival_does_not_matter(void **state)
                                             {"1,3", "2", "1,3", "4"},
                                             {"1,2,3", "1,2,3", "1,2,3", "4"}};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(splits); i++) {
         check_any_order(FF, false, splits[i]);
         check_any_order(FF, true, splits[i]);
@@ -252,9 +243,8 @@ static void u07_u11_the_order_of_arrival_does_not_matter(void **state)
 
 /* ---- half-initialised clients: U13, P1, P8, P11 ---- */
 
-static void u13_p08_a_client_that_reports_nothing_holds_nobody_up(void **state)
+TEST(u13_p08_a_client_that_reports_nothing_holds_nobody_up)
 {
-    (void)state;
     driver_connect(&d, 3);
     driver_preinit(&d, 3, "C");
     driver_init_message(&d, 3, 3, FF);
@@ -265,11 +255,10 @@ static void u13_p08_a_client_that_reports_nothing_holds_nobody_up(void **state)
     assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 8, U), "2<VOTE_INFO ACK 1.8"));
 }
 
-static void p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_leave(void **state)
+TEST(p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_leave)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_TEST, FF, TWO, LMS};
 
-    (void)state;
     for (int i = 0; i < 4; i++)
         for (int said = 0; said < 3; said++)
             for (int leaver = 0; leaver < 3; leaver++) {
@@ -297,11 +286,10 @@ static void p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_
 /* ---- lists ---- */
 
 /* [1,1,1] of four is one node, and [1,7,8] is one configured node. */
-static void u14_only_configured_nodes_count_and_each_of_them_once(void **state)
+TEST(u14_only_configured_nodes_count_and_each_of_them_once)
 {
     static const char *const lists[] = {"1,1,1", "1,7,8", "1,7,7,8,1"};
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         driver_init(&d);
         driver_join(&d, 1, 1, FF, "1,2,3,4");
@@ -315,9 +303,8 @@ static void u14_only_configured_nodes_count_and_each_of_them_once(void **state)
     }
 }
 
-static void u14_a_configuration_with_duplicates_is_no_larger(void **state)
+TEST(u14_a_configuration_with_duplicates_is_no_larger)
 {
-    (void)state;
     driver_join(&d, 1, 1, FF, "1,2,2,2,2,1");
     driver_join(&d, 2, 2, FF, "1,2");
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -328,9 +315,8 @@ static void u14_a_configuration_with_duplicates_is_no_larger(void **state)
 
 /* Node 1 keeps reporting that all are together; the rest is two of three. Decided after 2 H, and delivered at
  * once. */
-static void u15_disagreement_is_decided_after_two_heartbeats_and_stays_decided(void **state)
+TEST(u15_disagreement_is_decided_after_two_heartbeats_and_stays_decided)
 {
-    (void)state;
     whole_cluster(LMS, 3, U);
     driver_membership(&d, 2, "2,3", 2, 12, U);
     driver_membership(&d, 3, "2,3", 2, 12, U);
@@ -340,9 +326,8 @@ static void u15_disagreement_is_decided_after_two_heartbeats_and_stays_decided(v
 }
 
 /* Messages other than a new list do not restart the wait, however often they come. */
-static void u15_talk_does_not_prolong_the_wait(void **state)
+TEST(u15_talk_does_not_prolong_the_wait)
 {
-    (void)state;
     whole_cluster(LMS, 3, U);
     driver_membership(&d, 2, "2,3", 2, 12, U);
     driver_membership(&d, 3, "2,3", 2, 12, U);
@@ -358,9 +343,8 @@ static void u15_talk_does_not_prolong_the_wait(void **state)
     assert_string_equal(driver_heuristics(&d, 2, PASS), "2<HEURISTICS_CHANGE_REPLY NO_CHANGE 2.12");
 }
 
-static void u15_a_new_membership_gets_a_new_wait(void **state)
+TEST(u15_a_new_membership_gets_a_new_wait)
 {
-    (void)state;
     whole_cluster(FF, 4, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_non_null(strstr(pass_alive(16000, "1234"), "2<VOTE_INFO NACK 2.12"));
@@ -372,9 +356,8 @@ static void u15_a_new_membership_gets_a_new_wait(void **state)
 }
 
 /* S10: the holders of the vote keep it while the configuration is changing. */
-static void u16_a_configuration_change_stops_nobody(void **state)
+TEST(u16_a_configuration_change_stops_nobody)
 {
-    (void)state;
     whole_cluster(FF, 2, U);
     assert_string_equal(driver_list(&d, 1, WIRE_LIST_CHANGED_CONFIG, "1,2,3,4"),
                         "1<NODE_LIST_REPLY NO_CHANGE 1.8");
@@ -388,9 +371,8 @@ static void u16_a_configuration_change_stops_nobody(void **state)
 /* ---- keep active partition ---- */
 
 /* Chosen is not granted: a side that had to wait and then lost was never active. */
-static void u17_active_is_who_was_given_the_vote(void **state)
+TEST(u17_active_is_who_was_given_the_vote)
 {
-    (void)state;
     whole_cluster(FF, 2, U);
     for (int node = 1; node <= 2; node++)
         driver_keep_active(&d, node, true);
@@ -404,9 +386,8 @@ static void u17_active_is_who_was_given_the_vote(void **state)
 }
 
 /* It is remembered while there is no winner. */
-static void u17_active_is_remembered_when_nobody_wins(void **state)
+TEST(u17_active_is_remembered_when_nobody_wins)
 {
-    (void)state;
     split_evenly(FF, U);
     for (int node = 1; node <= 4; node++)
         driver_keep_active(&d, node, true);
@@ -424,9 +405,8 @@ static void u17_active_is_remembered_when_nobody_wins(void **state)
 
 /* ---- warnings: U20, U23 ---- */
 
-static void u20_an_odd_cluster_under_ffsplit_is_warned_about_once(void **state)
+TEST(u20_an_odd_cluster_under_ffsplit_is_warned_about_once)
 {
-    (void)state;
     driver_join(&d, 1, 1, FF, "1,2,3");
     driver_membership(&d, 1, "1,2,3", 1, 8, U);
     assert_non_null(strstr(d.notes, "ffsplit with an odd number of nodes"));
@@ -435,9 +415,8 @@ static void u20_an_odd_cluster_under_ffsplit_is_warned_about_once(void **state)
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
 }
 
-static void u23_a_tie_breaker_that_is_no_node_is_warned_about(void **state)
+TEST(u23_a_tie_breaker_that_is_no_node_is_warned_about)
 {
-    (void)state;
     d.tie_breaker = (struct wire_tie_breaker){WIRE_TIE_BREAKER_NODE_ID, 9};
     driver_join(&d, 1, 1, FF, "1,2");
     driver_membership(&d, 1, "1,2", 1, 8, U);
@@ -446,9 +425,8 @@ static void u23_a_tie_breaker_that_is_no_node_is_warned_about(void **state)
 
 /* ---- sending: U19, P5 ---- */
 
-static void u19_p05_a_failed_send_costs_whom_it_was_for(void **state)
+TEST(u19_p05_a_failed_send_costs_whom_it_was_for)
 {
-    (void)state;
     whole_cluster(FF, 2, U);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U); /* NACK to node 2, whose queue is full */
@@ -458,11 +436,10 @@ static void u19_p05_a_failed_send_costs_whom_it_was_for(void **state)
     assert_int_equal(d.closed, 0);
 }
 
-static void p05_a_message_too_large_for_its_receiver_ends_that_one_alone(void **state)
+TEST(p05_a_message_too_large_for_its_receiver_ends_that_one_alone)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     settings.maximum_reply_size = 64;
@@ -473,37 +450,4 @@ static void p05_a_message_too_large_for_its_receiver_ends_that_one_alone(void **
     assert_string_equal(driver_init_message(&d, 1, 1, FF), "1<CLOSE"); /* INIT_REPLY with all arrays */
     assert_null(driver_cluster(&d));
     assert_string_equal(driver_preinit(&d, 2, "C"), "2<PREINIT_REPLY");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        DRIVER_TEST(u01_the_other_partition_waits_until_the_silent_holder_has_given_up),
-        DRIVER_TEST(u02_heuristics_count_for_all_from_the_moment_they_are_reported),
-        DRIVER_TEST(u03_who_leaves_does_not_count_any_more),
-        DRIVER_TEST(u04_a_late_confirmation_swallows_no_ack),
-        DRIVER_TEST(u07_lms_grants_exclude_one_another_when_a_holder_leaves),
-        DRIVER_TEST(u07_lms_grants_exclude_one_another_when_heuristics_change),
-        DRIVER_TEST(u08_2nodelms_decides_once_for_both),
-        DRIVER_TEST(u07_u11_the_order_of_arrival_does_not_matter),
-        DRIVER_TEST(u11_a_healthy_rejoin_is_never_told_nack),
-        DRIVER_TEST(u12_losers_are_told_when_the_winner_has_left),
-        DRIVER_TEST(u13_p08_a_client_that_reports_nothing_holds_nobody_up),
-        DRIVER_TEST(u14_only_configured_nodes_count_and_each_of_them_once),
-        DRIVER_TEST(u14_a_configuration_with_duplicates_is_no_larger),
-        DRIVER_TEST(u15_disagreement_is_decided_after_two_heartbeats_and_stays_decided),
-        DRIVER_TEST(u15_talk_does_not_prolong_the_wait),
-        DRIVER_TEST(u15_a_new_membership_gets_a_new_wait),
-        DRIVER_TEST(u16_a_configuration_change_stops_nobody),
-        DRIVER_TEST(u17_active_is_who_was_given_the_vote),
-        DRIVER_TEST(u17_active_is_remembered_when_nobody_wins),
-        DRIVER_TEST(u19_p05_a_failed_send_costs_whom_it_was_for),
-        DRIVER_TEST(u20_an_odd_cluster_under_ffsplit_is_warned_about_once),
-        DRIVER_TEST(u21_a_killed_device_is_waited_for),
-        DRIVER_TEST(u23_a_tie_breaker_that_is_no_node_is_warned_about),
-        DRIVER_TEST(p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_leave),
-        DRIVER_TEST(p05_a_message_too_large_for_its_receiver_ends_that_one_alone),
-    };
-
-    return cmocka_run_group_tests_name("defects", tests, NULL, NULL);
 }

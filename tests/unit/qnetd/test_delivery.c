@@ -12,6 +12,8 @@
 
 static struct driver d; /* large */
 
+DRIVER_FIXTURE(d);
+
 /* Nodes 1 and 2 under `algorithm`, joined, both holding ACK for ring 1.8. Slot = node id. */
 static void two_nodes(enum wire_algorithm algorithm)
 {
@@ -25,18 +27,16 @@ static void two_nodes(enum wire_algorithm algorithm)
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
 }
 
-static void a_client_that_has_not_reported_holds_nobody_up(void **state)
+TEST(a_client_that_has_not_reported_holds_nobody_up)
 {
-    (void)state;
     driver_join(&d, 1, 1, FF, "1,2");
     driver_join(&d, 2, 2, FF, "1,2");
     assert_string_equal(driver_membership(&d, 1, "1,2", 1, 8, U),
                         "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8; 1<VOTE_INFO ACK 1.8");
 }
 
-static void loser_confirms_before_winner_is_told(void **state)
+TEST(loser_confirms_before_winner_is_told)
 {
-    (void)state;
     two_nodes(FF);
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
     assert_string_equal(driver_membership(&d, 1, "1", 1, 12, U),
@@ -46,9 +46,8 @@ static void loser_confirms_before_winner_is_told(void **state)
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
 }
 
-static void a_wrong_confirmation_releases_nobody(void **state)
+TEST(a_wrong_confirmation_releases_nobody)
 {
-    (void)state;
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -60,9 +59,8 @@ static void a_wrong_confirmation_releases_nobody(void **state)
 }
 
 /* The client confirms and ignores a vote for a ring it has left: such a confirmation proves nothing. */
-static void a_confirmation_for_a_former_ring_releases_nobody(void **state)
+TEST(a_confirmation_for_a_former_ring_releases_nobody)
 {
-    (void)state;
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -75,9 +73,8 @@ static void a_confirmation_for_a_former_ring_releases_nobody(void **state)
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
-static void a_killed_holder_is_waited_for_as_long_as_it_can_vote(void **state)
+TEST(a_killed_holder_is_waited_for_as_long_as_it_can_vote)
 {
-    (void)state;
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
@@ -89,9 +86,8 @@ static void a_killed_holder_is_waited_for_as_long_as_it_can_vote(void **state)
 }
 
 /* Its votequorum does not wait for the device as long as the arbiter does for the dead node's vote. */
-static void a_winner_that_loses_its_quorum_in_the_wait_is_told_of(void **state)
+TEST(a_winner_that_loses_its_quorum_in_the_wait_is_told_of)
 {
-    (void)state;
     two_nodes(FF);
     driver_quorum(&d, 2, "1,2", true);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -109,9 +105,8 @@ static void a_winner_that_loses_its_quorum_in_the_wait_is_told_of(void **state)
     assert_non_null(strstr(driver_cluster(&d)->warning, "node 2")); /* for whoever looks later */
 }
 
-static void a_loser_and_a_node_that_starts_are_no_reason_to_warn(void **state)
+TEST(a_loser_and_a_node_that_starts_are_no_reason_to_warn)
 {
-    (void)state;
     two_nodes(FF);
     driver_quorum(&d, 1, "1,2", true);
     driver_quorum(&d, 2, "1,2", true);
@@ -127,36 +122,32 @@ static void a_loser_and_a_node_that_starts_are_no_reason_to_warn(void **state)
     assert_string_equal(driver_cluster(&d)->warning, "");
 }
 
-static void a_clean_shutdown_over_tls_ends_the_grant_at_once_under_ffsplit(void **state)
+TEST(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_ffsplit)
 {
-    (void)state;
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO ACK 2.12");
 }
 
-static void a_clean_shutdown_over_tls_ends_the_grant_at_once_under_lms(void **state)
+TEST(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_lms)
 {
-    (void)state;
     two_nodes(WIRE_ALGORITHM_LMS);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO ACK 2.12");
 }
 
-static void a_clean_shutdown_proves_nothing_under_2nodelms(void **state)
+TEST(a_clean_shutdown_proves_nothing_under_2nodelms)
 {
-    (void)state;
     two_nodes(WIRE_ALGORITHM_2NODELMS);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "");
     assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
 }
 
-static void upstream_timing_waits_for_no_expiring_grant(void **state)
+TEST(upstream_timing_waits_for_no_expiring_grant)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     settings.strict = false;
@@ -166,9 +157,8 @@ static void upstream_timing_waits_for_no_expiring_grant(void **state)
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_EOF), "2<VOTE_INFO ACK 2.12");
 }
 
-static void a_silent_holder_is_dropped_and_waited_for(void **state)
+TEST(a_silent_holder_is_dropped_and_waited_for)
 {
-    (void)state;
     two_nodes(FF);
     driver_pass(&d, 4000);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -178,9 +168,8 @@ static void a_silent_holder_is_dropped_and_waited_for(void **state)
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-static void a_loser_that_never_confirms_is_given_up(void **state)
+TEST(a_loser_that_never_confirms_is_given_up)
 {
-    (void)state;
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -195,9 +184,8 @@ static void a_loser_that_never_confirms_is_given_up(void **state)
     assert_non_null(strstr(driver_pass(&d, 9000), "1<VOTE_INFO ACK 1.12"));
 }
 
-static void a_majority_does_not_wait(void **state)
+TEST(a_majority_does_not_wait)
 {
-    (void)state;
     for (int node = 1; node <= 4; node++)
         driver_join(&d, node, (uint32_t)node, FF, "1,2,3,4");
     for (int node = 1; node <= 4; node++)
@@ -213,9 +201,8 @@ static void a_majority_does_not_wait(void **state)
  * Node 1 got the vote as half of two nodes; on the other side a third node was added. Two of three are a
  * majority, but node 1 goes by the old number: alone with its vote it is quorate.
  */
-static void a_majority_of_a_changed_configuration_waits(void **state)
+TEST(a_majority_of_a_changed_configuration_waits)
 {
-    (void)state;
     for (int gone = 0; gone < 2; gone++) {
         driver_init(&d);
         two_nodes(FF);
@@ -246,9 +233,8 @@ static void a_majority_of_a_changed_configuration_waits(void **state)
     }
 }
 
-static void a_returning_holder_is_served_and_its_rival_waits(void **state)
+TEST(a_returning_holder_is_served_and_its_rival_waits)
 {
-    (void)state;
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -260,18 +246,16 @@ static void a_returning_holder_is_served_and_its_rival_waits(void **state)
     assert_non_null(strstr(driver_membership(&d, 1, "1", 1, 12, U), "1<VOTE_INFO ACK 1.12"));
 }
 
-static void no_ack_before_the_grant_is_recorded(void **state)
+TEST(no_ack_before_the_grant_is_recorded)
 {
-    (void)state;
     d.hold_persist = true;
     driver_join(&d, 1, 1, FF, "1,2");
     assert_string_equal(driver_membership(&d, 1, "1,2", 1, 8, U), "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8");
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "1<VOTE_INFO ACK 1.8");
 }
 
-static void no_ack_while_the_record_cannot_be_written(void **state)
+TEST(no_ack_while_the_record_cannot_be_written)
 {
-    (void)state;
     d.persist_result = ARBITER_PERSIST_FAILED;
     driver_join(&d, 1, 1, FF, "1,2");
     assert_string_equal(driver_membership(&d, 1, "1,2", 1, 8, U), "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8");
@@ -280,9 +264,8 @@ static void no_ack_while_the_record_cannot_be_written(void **state)
     assert_string_equal(driver_pass(&d, 1000), "1<VOTE_INFO ACK 1.8");
 }
 
-static void an_outdated_answer_to_a_record_releases_nobody(void **state)
+TEST(an_outdated_answer_to_a_record_releases_nobody)
 {
-    (void)state;
     d.hold_persist = true;
     driver_join(&d, 1, 1, FF, "1,2");
     driver_membership(&d, 1, "1,2", 1, 8, U);
@@ -297,7 +280,7 @@ static void an_outdated_answer_to_a_record_releases_nobody(void **state)
 }
 
 /* Start with a record naming node 1 as the only holder; node 2 returns first. */
-static void the_old_holder_is_served_first_after_a_restart(void **state)
+TEST(the_old_holder_is_served_first_after_a_restart)
 {
     struct arbiter_settings settings;
     struct grant_holder holder = {1, 19000};
@@ -306,7 +289,6 @@ static void the_old_holder_is_served_first_after_a_restart(void **state)
         .name = {(const uint8_t *)"C", 1}, .active = {&one, 1}, .holders = &holder, .holder_count = 1};
     struct arbiter_event event = {.type = ARBITER_EV_RESTORE, .u.record = &record};
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     driver_init_with(&d, &settings, true);
@@ -321,11 +303,10 @@ static void the_old_holder_is_served_first_after_a_restart(void **state)
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
-static void without_records_half_a_cluster_waits_after_the_start(void **state)
+TEST(without_records_half_a_cluster_waits_after_the_start)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     driver_init_with(&d, &settings, false);
@@ -337,11 +318,10 @@ static void without_records_half_a_cluster_waits_after_the_start(void **state)
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-static void without_records_a_whole_cluster_does_not_wait(void **state)
+TEST(without_records_a_whole_cluster_does_not_wait)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     driver_init_with(&d, &settings, false);
@@ -349,9 +329,8 @@ static void without_records_a_whole_cluster_does_not_wait(void **state)
     assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 12, U), "2<VOTE_INFO ACK 1.12"));
 }
 
-static void contradicting_reports_are_waited_out_within_a_bound(void **state)
+TEST(contradicting_reports_are_waited_out_within_a_bound)
 {
-    (void)state;
     two_nodes(FF);
     /* Node 1 insists on a membership that node 2 has left, and both stay connected. */
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
@@ -364,9 +343,8 @@ static void contradicting_reports_are_waited_out_within_a_bound(void **state)
     assert_string_equal(driver_pass(&d, 1000), "1<VOTE_INFO NACK 1.8");
 }
 
-static void a_configuration_under_way_costs_nobody_the_vote(void **state)
+TEST(a_configuration_under_way_costs_nobody_the_vote)
 {
-    (void)state;
     two_nodes(FF);
     assert_string_equal(driver_config(&d, 1, "1,2,3,4"), "1<NODE_LIST_REPLY NO_CHANGE 1.8");
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
@@ -375,9 +353,8 @@ static void a_configuration_under_way_costs_nobody_the_vote(void **state)
 }
 
 /* docs/spec/observed.md: votequorum brings a withdrawn vote back. */
-static void a_loser_that_says_it_is_quorate_is_told_again(void **state)
+TEST(a_loser_that_says_it_is_quorate_is_told_again)
 {
-    (void)state;
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -389,9 +366,8 @@ static void a_loser_that_says_it_is_quorate_is_told_again(void **state)
 }
 
 /* docs/spec/observed.md: without a token votequorum cannot withdraw what the device has withdrawn. */
-static void a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not(void **state)
+TEST(a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not)
 {
-    (void)state;
     two_nodes(FF);
     driver_quorum(&d, 1, "1,2", true);
     driver_quorum(&d, 2, "1,2", true);
@@ -403,9 +379,8 @@ static void a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not(void *
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
 }
 
-static void a_loser_that_says_nothing_is_not_waited_for_longer_than_a_ring_can_take(void **state)
+TEST(a_loser_that_says_nothing_is_not_waited_for_longer_than_a_ring_can_take)
 {
-    (void)state;
     two_nodes(FF);
     driver_quorum(&d, 2, "1,2", true);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -419,9 +394,8 @@ static void a_loser_that_says_nothing_is_not_waited_for_longer_than_a_ring_can_t
     assert_string_equal(driver_pass(&d, 1000), "1<VOTE_INFO ACK 1.12");
 }
 
-static void a_device_of_ours_takes_its_own_place(void **state)
+TEST(a_device_of_ours_takes_its_own_place)
 {
-    (void)state;
     d.instance = 77;
     two_nodes(FF);
     driver_connect(&d, 3);
@@ -437,9 +411,8 @@ static void a_device_of_ours_takes_its_own_place(void **state)
     assert_string_equal(driver_init_message(&d, 4, 1, FF), "4<INIT_REPLY 17");
 }
 
-static void a_device_of_ours_is_waited_for_no_longer_than_it_says(void **state)
+TEST(a_device_of_ours_is_waited_for_no_longer_than_it_says)
 {
-    (void)state;
     d.instance = 77;
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -448,51 +421,12 @@ static void a_device_of_ours_is_waited_for_no_longer_than_it_says(void **state)
     assert_non_null(strstr(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12"));
 }
 
-static void a_cluster_is_forgotten_with_its_last_vote(void **state)
+TEST(a_cluster_is_forgotten_with_its_last_vote)
 {
-    (void)state;
     two_nodes(FF);
     driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY);
     driver_disconnect(&d, 2, ARBITER_GONE_EOF);
     assert_non_null(driver_cluster(&d));
     driver_pass(&d, 19000);
     assert_null(driver_cluster(&d));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        DRIVER_TEST(a_client_that_has_not_reported_holds_nobody_up),
-        DRIVER_TEST(loser_confirms_before_winner_is_told),
-        DRIVER_TEST(a_wrong_confirmation_releases_nobody),
-        DRIVER_TEST(a_confirmation_for_a_former_ring_releases_nobody),
-        DRIVER_TEST(a_killed_holder_is_waited_for_as_long_as_it_can_vote),
-        DRIVER_TEST(a_winner_that_loses_its_quorum_in_the_wait_is_told_of),
-        DRIVER_TEST(a_loser_and_a_node_that_starts_are_no_reason_to_warn),
-        DRIVER_TEST(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_ffsplit),
-        DRIVER_TEST(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_lms),
-        DRIVER_TEST(a_clean_shutdown_proves_nothing_under_2nodelms),
-        DRIVER_TEST(upstream_timing_waits_for_no_expiring_grant),
-        DRIVER_TEST(a_silent_holder_is_dropped_and_waited_for),
-        DRIVER_TEST(a_loser_that_never_confirms_is_given_up),
-        DRIVER_TEST(a_majority_does_not_wait),
-        DRIVER_TEST(a_majority_of_a_changed_configuration_waits),
-        DRIVER_TEST(a_returning_holder_is_served_and_its_rival_waits),
-        DRIVER_TEST(no_ack_before_the_grant_is_recorded),
-        DRIVER_TEST(no_ack_while_the_record_cannot_be_written),
-        DRIVER_TEST(an_outdated_answer_to_a_record_releases_nobody),
-        DRIVER_TEST(the_old_holder_is_served_first_after_a_restart),
-        DRIVER_TEST(without_records_half_a_cluster_waits_after_the_start),
-        DRIVER_TEST(without_records_a_whole_cluster_does_not_wait),
-        DRIVER_TEST(contradicting_reports_are_waited_out_within_a_bound),
-        DRIVER_TEST(a_configuration_under_way_costs_nobody_the_vote),
-        DRIVER_TEST(a_loser_that_says_it_is_quorate_is_told_again),
-        DRIVER_TEST(a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not),
-        DRIVER_TEST(a_loser_that_says_nothing_is_not_waited_for_longer_than_a_ring_can_take),
-        DRIVER_TEST(a_device_of_ours_takes_its_own_place),
-        DRIVER_TEST(a_device_of_ours_is_waited_for_no_longer_than_it_says),
-        DRIVER_TEST(a_cluster_is_forgotten_with_its_last_vote),
-    };
-
-    return cmocka_run_group_tests_name("delivery", tests, NULL, NULL);
 }

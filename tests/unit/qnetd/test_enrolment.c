@@ -39,16 +39,17 @@ static int tear_down(void **state)
     return rmdir(dir);
 }
 
+GROUP_FIXTURE(set_up, tear_down);
+
 static enum q_err pass_on(void)
 {
     return enrolment_pass_on(&enrolment, STDIN_FILENO, "a peer", 1);
 }
 
-static void one_program_takes_all_until_it_is_told_to_end(void **state)
+TEST(one_program_takes_all_until_it_is_told_to_end)
 {
     int channel;
 
-    (void)state;
     enrolment_init(&enrolment, &settings);
     assert_int_equal(pass_on(), Q_OK);
     channel = enrolment.channel;
@@ -63,12 +64,11 @@ static void one_program_takes_all_until_it_is_told_to_end(void **state)
     enrolment_end(&enrolment);
 }
 
-static void one_that_dies_is_not_started_at_once(void **state)
+TEST(one_that_dies_is_not_started_at_once)
 {
     static char dying[] = "/bin/false";
     enum q_err err;
 
-    (void)state;
     settings.enrol_program = dying;
     enrolment_init(&enrolment, &settings);
     do {
@@ -82,11 +82,10 @@ static void one_that_dies_is_not_started_at_once(void **state)
     enrolment_end(&enrolment);
 }
 
-static void one_that_is_not_there_is_said_once(void **state)
+TEST(one_that_is_not_there_is_said_once)
 {
     static char missing[] = "/nowhere/program";
 
-    (void)state;
     if (getenv("Q_EMULATOR") != NULL)
         skip(); /* qemu-user does not tell that a program cannot be started */
     settings.enrol_program = missing;
@@ -94,15 +93,4 @@ static void one_that_is_not_there_is_said_once(void **state)
     assert_int_equal(pass_on(), Q_ERR_IO);
     assert_string_equal(condition_at(0)->code, "enrolment");
     enrolment_end(&enrolment);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_program_takes_all_until_it_is_told_to_end),
-        cmocka_unit_test(one_that_dies_is_not_started_at_once),
-        cmocka_unit_test(one_that_is_not_there_is_said_once),
-    };
-
-    return cmocka_run_group_tests(tests, set_up, tear_down);
 }

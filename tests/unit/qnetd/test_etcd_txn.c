@@ -43,12 +43,11 @@ static void assert_conditions(json_t *txn, const char *text)
     json_decref(txn);
 }
 
-static void test_conditions(void **state)
+TEST(test_conditions)
 {
     struct owner_action write = {.made = 3, .revision = 5, .owner = 1, .absent = 2};
     struct actions list;
 
-    (void)state;
     actions_init(&list, sizeof(write));
     write.name = actions_put(&list, "C", 1);
     assert_conditions(etcd_txn_write("p", 1, &write, &list),
@@ -62,7 +61,7 @@ static void test_conditions(void **state)
     actions_fini(&list);
 }
 
-static void test_answers_to_writes(void **state)
+TEST(test_answers_to_writes)
 {
     static const struct {
         const char *text;
@@ -81,7 +80,6 @@ static void test_answers_to_writes(void **state)
     };
     struct q_buf value = {0};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         json_t *answer = json(cases[i].text);
         struct owner_event event = etcd_txn_written(answer, 0, &value);
@@ -105,22 +103,10 @@ static void assert_group(const char *txn, uint64_t wanted)
     json_decref(answer);
 }
 
-static void test_group(void **state)
+TEST(test_group)
 {
-    (void)state;
     assert_group("{'succeeded':true}", 5);
     assert_group("{'responses':[{'response_range':{'kvs':[{'value':<00000000000000ff>}]}}]}", 255);
     assert_group("{'responses':[{'response_range':{'kvs':[{'value':<ff>}]}}]}", 0);
     assert_group("{}", 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_conditions),
-        cmocka_unit_test(test_answers_to_writes),
-        cmocka_unit_test(test_group),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

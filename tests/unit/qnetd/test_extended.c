@@ -2,8 +2,6 @@
 /*
  * The arbiter's side of keeping quorum while it is away: the agreement, the extended lease, and who comes
  * first after an outage. Two nodes with our device: H = 2 s, an ordinary lease of 2,777 ms with margins.
- *
- * Long because all cases share one model of the nodes and their disks.
  */
 #include <stdio.h>
 #include <string.h>
@@ -188,6 +186,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static void together(void)
 {
     join(1, "1,2");
@@ -222,11 +222,10 @@ static void expect_refusal(int node, uint32_t because_of)
 
 /* ---- the agreement ---- */
 
-static void the_smaller_setting_is_agreed_and_written_once(void **state)
+TEST(the_smaller_setting_is_agreed_and_written_once)
 {
     uint32_t saves;
 
-    (void)state;
     nodes[2].state.setting_s = 40;
     together();
     assert_int_equal(nodes[1].state.stored.seconds, 40);
@@ -243,18 +242,16 @@ static void the_smaller_setting_is_agreed_and_written_once(void **state)
     assert_int_equal(leave_2_alone(), 40);
 }
 
-static void an_upstream_device_agrees_to_nothing(void **state)
+TEST(an_upstream_device_agrees_to_nothing)
 {
-    (void)state;
     nodes[1].is_upstream = true;
     together();
     assert_int_equal(nodes[2].state.stored.id, 0);
     assert_int_equal(leave_2_alone(), 0);
 }
 
-static void a_change_to_the_upstream_device_ends_the_agreement(void **state)
+TEST(a_change_to_the_upstream_device_ends_the_agreement)
 {
-    (void)state;
     together();
     leave(1, ARBITER_GONE_CLOSE_NOTIFY);
     nodes[1].is_upstream = true;
@@ -267,17 +264,15 @@ static void a_change_to_the_upstream_device_ends_the_agreement(void **state)
     assert_int_equal(leave_2_alone(), 0);
 }
 
-static void nodes_without_certificates_agree_to_nothing(void **state)
+TEST(nodes_without_certificates_agree_to_nothing)
 {
-    (void)state;
     nodes[1].has_no_certificate = true;
     together();
     assert_int_equal(leave_2_alone(), 0);
 }
 
-static void nothing_is_proposed_while_the_disk_fails(void **state)
+TEST(nothing_is_proposed_while_the_disk_fails)
 {
-    (void)state;
     disk_state = DISK_FAILS;
     together();
     pass(30000);
@@ -287,20 +282,18 @@ static void nothing_is_proposed_while_the_disk_fails(void **state)
     assert_int_equal(leave_2_alone(), 300);
 }
 
-static void one_node_alone_makes_no_agreement(void **state)
+TEST(one_node_alone_makes_no_agreement)
 {
-    (void)state;
     nodes[1].cannot_store = true;
     together();
     assert_int_not_equal(nodes[2].state.stored.id, 0);
     assert_int_equal(leave_2_alone(), 0);
 }
 
-static void a_node_stores_a_shorter_length_only_when_the_old_id_is_dead(void **state)
+TEST(a_node_stores_a_shorter_length_only_when_the_old_id_is_dead)
 {
     uint64_t old_id;
 
-    (void)state;
     together();
     old_id = nodes[1].state.stored.id;
     nodes[2].cannot_store = true;
@@ -316,9 +309,8 @@ static void a_node_stores_a_shorter_length_only_when_the_old_id_is_dead(void **s
     assert_int_equal(nodes[2].state.stored.seconds, 20);
 }
 
-static void a_new_node_list_ends_the_agreement_and_the_lease(void **state)
+TEST(a_new_node_list_ends_the_agreement_and_the_lease)
 {
-    (void)state;
     together();
     assert_int_equal(leave_2_alone(), 300);
     driver_config(&d, 2, "2,3");
@@ -332,9 +324,8 @@ static void a_new_node_list_ends_the_agreement_and_the_lease(void **state)
 
 /* ---- the extended lease ---- */
 
-static void it_begins_ten_seconds_after_a_crash_and_at_once_after_a_shutdown(void **state)
+TEST(it_begins_ten_seconds_after_a_crash_and_at_once_after_a_shutdown)
 {
-    (void)state;
     together();
     leave(1, ARBITER_GONE_EOF);
     report(2, "2");
@@ -352,9 +343,8 @@ static void it_begins_ten_seconds_after_a_crash_and_at_once_after_a_shutdown(voi
     assert_int_equal(d.extended[2].seconds, 300);
 }
 
-static void it_is_on_the_disk_before_it_is_offered(void **state)
+TEST(it_is_on_the_disk_before_it_is_offered)
 {
-    (void)state;
     together();
     disk_state = DISK_HANGS;
     assert_int_equal(leave_2_alone(), 0);
@@ -367,9 +357,8 @@ static void it_is_on_the_disk_before_it_is_offered(void **state)
     assert_non_null(strstr(disk, "extended 2 300 "));
 }
 
-static void nobody_waits_for_a_lease_that_was_never_offered(void **state)
+TEST(nobody_waits_for_a_lease_that_was_never_offered)
 {
-    (void)state;
     together();
     disk_state = DISK_FAILS;
     leave_2_alone();
@@ -379,9 +368,8 @@ static void nobody_waits_for_a_lease_that_was_never_offered(void **state)
     assert_int_equal(d.vote[1], ACK);
 }
 
-static void the_rival_is_refused_until_it_has_run_out(void **state)
+TEST(the_rival_is_refused_until_it_has_run_out)
 {
-    (void)state;
     together();
     leave_2_alone();
     driver_echo(&d, 2);
@@ -392,9 +380,8 @@ static void the_rival_is_refused_until_it_has_run_out(void **state)
     expect_vote_after(1, EXTENDED_MS);
 }
 
-static void a_clean_shutdown_ends_it(void **state)
+TEST(a_clean_shutdown_ends_it)
 {
-    (void)state;
     together();
     leave_2_alone();
     leave(2, ARBITER_GONE_CLOSE_NOTIFY);
@@ -404,11 +391,10 @@ static void a_clean_shutdown_ends_it(void **state)
     expect_vote_after(1, NEW_MS);
 }
 
-static void it_is_counted_until_the_newest_request_is_confirmed(void **state)
+TEST(it_is_counted_until_the_newest_request_is_confirmed)
 {
     uint32_t offer_seq;
 
-    (void)state;
     together();
     leave_2_alone();
     offer_seq = d.vote_seq[2];
@@ -424,9 +410,8 @@ static void it_is_counted_until_the_newest_request_is_confirmed(void **state)
 
 /* ---- after a reboot ---- */
 
-static void the_record_names_the_holder(void **state)
+TEST(the_record_names_the_holder)
 {
-    (void)state;
     together();
     leave_2_alone();
     boot(disk);
@@ -435,11 +420,10 @@ static void the_record_names_the_holder(void **state)
     expect_vote_after(1, EXTENDED_MS);
 }
 
-static void a_lost_or_old_record_makes_the_rival_wait_once(void **state)
+TEST(a_lost_or_old_record_makes_the_rival_wait_once)
 {
     char old[sizeof(disk)];
 
-    (void)state;
     together();
     memcpy(old, disk, sizeof(old));
     boot("");
@@ -458,9 +442,8 @@ static void a_lost_or_old_record_makes_the_rival_wait_once(void **state)
     }
 }
 
-static void a_running_arbiter_is_suspicious_again_of_a_newer_agreement(void **state)
+TEST(a_running_arbiter_is_suspicious_again_of_a_newer_agreement)
 {
-    (void)state;
     together();
     leave(1, ARBITER_GONE_CLOSE_NOTIFY);
     leave(2, ARBITER_GONE_CLOSE_NOTIFY);
@@ -469,9 +452,8 @@ static void a_running_arbiter_is_suspicious_again_of_a_newer_agreement(void **st
     expect_refusal(1, 2);
 }
 
-static void the_rival_is_told_when_its_wait_gets_longer(void **state)
+TEST(the_rival_is_told_when_its_wait_gets_longer)
 {
-    (void)state;
     together();
     boot("");
     join(1, "1");
@@ -481,16 +463,14 @@ static void the_rival_is_told_when_its_wait_gets_longer(void **state)
     assert_int_equal(d.extended[1].seconds, WIRE_FOREVER_S);
 }
 
-static void a_node_that_never_agreed_waits_for_ordinary_leases_only(void **state)
+TEST(a_node_that_never_agreed_waits_for_ordinary_leases_only)
 {
-    (void)state;
     join(1, "1");
     expect_vote_after(1, 19000);
 }
 
-static void the_holder_is_served_at_once_with_or_without_the_record(void **state)
+TEST(the_holder_is_served_at_once_with_or_without_the_record)
 {
-    (void)state;
     together();
     leave_2_alone();
     nodes[2].state.extended_s = 300;
@@ -509,9 +489,8 @@ static void the_holder_is_served_at_once_with_or_without_the_record(void **state
 }
 
 /* With several arbiters, that INIT may be older than the other node's lease. */
-static void a_claim_ends_a_recorded_lease_only_with_a_report(void **state)
+TEST(a_claim_ends_a_recorded_lease_only_with_a_report)
 {
-    (void)state;
     together();
     leave_2_alone();
     boot(disk);
@@ -528,18 +507,16 @@ static void a_claim_ends_a_recorded_lease_only_with_a_report(void **state)
     assert_int_equal(d.vote[1], ACK);
 }
 
-static void a_cold_start_waits_only_for_leases_that_can_exist(void **state)
+TEST(a_cold_start_waits_only_for_leases_that_can_exist)
 {
-    (void)state;
     together();
     boot(disk);
     join(2, "2");
     expect_vote_after(2, ORDINARY_MS);
 }
 
-static void an_unknown_holder_may_be_an_upstream_device_with_a_long_timeout(void **state)
+TEST(an_unknown_holder_may_be_an_upstream_device_with_a_long_timeout)
 {
-    (void)state;
     nodes[1].state.device_timeout_ms = 30000;
     join(1, "1");
     expect_vote_after(1, 24000 * 9 / 4 + 1000);
@@ -547,12 +524,11 @@ static void an_unknown_holder_may_be_an_upstream_device_with_a_long_timeout(void
 
 /* ---- the override, and promises ---- */
 
-static void an_administrator_can_end_the_grant_of_a_node_that_is_off(void **state)
+TEST(an_administrator_can_end_the_grant_of_a_node_that_is_off)
 {
     const struct wire_bytes name = {(const uint8_t *)"C", 1};
     struct arbiter_event event = {.type = ARBITER_EV_NODE_OFF, .u.node_off = {name, 2}};
 
-    (void)state;
     nodes[1].state.setting_s = nodes[2].state.setting_s = WIRE_FOREVER_S;
     together();
     assert_int_equal(leave_2_alone(), WIRE_FOREVER_S);
@@ -571,9 +547,8 @@ static void an_administrator_can_end_the_grant_of_a_node_that_is_off(void **stat
     assert_null(strstr(disk, "extended 2"));
 }
 
-static void a_node_that_has_promised_is_never_chosen(void **state)
+TEST(a_node_that_has_promised_is_never_chosen)
 {
-    (void)state;
     nodes[1].state.promised = true;
     together();
     report(1, "1");
@@ -586,9 +561,8 @@ static void a_node_that_has_promised_is_never_chosen(void **state)
 
 /* ---- who comes first ---- */
 
-static void the_last_holder_gets_time_to_return(void **state)
+TEST(the_last_holder_gets_time_to_return)
 {
-    (void)state;
     boot("");
     nodes[1].has_no_certificate = nodes[2].has_no_certificate = true; /* so that the cluster is forgotten */
     together();
@@ -604,9 +578,8 @@ static void the_last_holder_gets_time_to_return(void **state)
     assert_int_equal(d.vote[1], NACK);
 }
 
-static void the_vote_is_not_sent_to_a_loser_that_is_silent_too(void **state)
+TEST(the_vote_is_not_sent_to_a_loser_that_is_silent_too)
 {
-    (void)state;
     together();
     report(2, "2");
     report(1, "1");
@@ -622,9 +595,8 @@ static void the_vote_is_not_sent_to_a_loser_that_is_silent_too(void **state)
     expect_vote_after(2, NEW_MS); /* the line is back, but node 1 is not */
 }
 
-static void single_nodes_wait_for_the_ring_to_merge(void **state)
+TEST(single_nodes_wait_for_the_ring_to_merge)
 {
-    (void)state;
     together();
     leave(1, ARBITER_GONE_EOF);
     leave(2, ARBITER_GONE_EOF);
@@ -635,9 +607,8 @@ static void single_nodes_wait_for_the_ring_to_merge(void **state)
 }
 
 /* An upstream device sleeps for up to 4.5 s before it reconnects. That must not decide the vote. */
-static void upstream_devices_that_reconnect_in_any_order_tie(void **state)
+TEST(upstream_devices_that_reconnect_in_any_order_tie)
 {
-    (void)state;
     boot("");
     nodes[1].is_upstream = nodes[2].is_upstream = true;
     join(2, "2");
@@ -660,11 +631,10 @@ static void send_number(int node, uint64_t field, uint64_t value)
     settle();
 }
 
-static void a_lease_ends_by_its_number_and_not_by_a_ring_report(void **state)
+TEST(a_lease_ends_by_its_number_and_not_by_a_ring_report)
 {
     uint64_t number;
 
-    (void)state;
     together();
     leave_2_alone();
     number = d.extended[2].number;
@@ -678,9 +648,8 @@ static void a_lease_ends_by_its_number_and_not_by_a_ring_report(void **state)
     assert_int_equal(d.vote[1], ACK);
 }
 
-static void an_interrupted_renewal_permits_no_lease_and_causes_no_wait(void **state)
+TEST(an_interrupted_renewal_permits_no_lease_and_causes_no_wait)
 {
-    (void)state;
     together();
     nodes[1].cannot_store = true;
     for (int run = 0; run < 3; run++) {
@@ -693,9 +662,8 @@ static void an_interrupted_renewal_permits_no_lease_and_causes_no_wait(void **st
     }
 }
 
-static void an_arbiter_that_checks_no_certificates_waits_too_until_all_have_come(void **state)
+TEST(an_arbiter_that_checks_no_certificates_waits_too_until_all_have_come)
 {
-    (void)state;
     together();
     nodes[1].has_no_certificate = nodes[2].has_no_certificate = true;
     boot("");
@@ -706,9 +674,8 @@ static void an_arbiter_that_checks_no_certificates_waits_too_until_all_have_come
 }
 
 /* That node would not wait if the arbiter lost its disk again. */
-static void there_is_no_lease_if_the_node_that_is_off_has_never_agreed(void **state)
+TEST(there_is_no_lease_if_the_node_that_is_off_has_never_agreed)
 {
-    (void)state;
     nodes[2].cannot_store = true;
     together();
     boot("");
@@ -736,9 +703,8 @@ static void lose_second_site(void)
     pass(10000);
 }
 
-static void each_lease_of_a_half_ends_separately(void **state)
+TEST(each_lease_of_a_half_ends_separately)
 {
-    (void)state;
     lose_second_site();
     join(1, "1,2");
     pass(NEW_MS);
@@ -748,9 +714,8 @@ static void each_lease_of_a_half_ends_separately(void **state)
     assert_int_equal(d.vote[1], ACK);
 }
 
-static void a_half_that_has_to_wait_does_not_take_the_vote_from_its_rival(void **state)
+TEST(a_half_that_has_to_wait_does_not_take_the_vote_from_its_rival)
 {
-    (void)state;
     lose_second_site();
     join(1, "1,2");
     join(2, "1,2");
@@ -759,9 +724,8 @@ static void a_half_that_has_to_wait_does_not_take_the_vote_from_its_rival(void *
     assert_int_equal(d.vote[3], ACK);
 }
 
-static void a_confirmation_does_not_cover_a_later_stay_with_a_spare_host(void **state)
+TEST(a_confirmation_does_not_cover_a_later_stay_with_a_spare_host)
 {
-    (void)state;
     together();
     leave_2_alone();
     send_number(2, WIRE_HAS_OFF, 1);
@@ -771,9 +735,8 @@ static void a_confirmation_does_not_cover_a_later_stay_with_a_spare_host(void **
     expect_refusal(2, 1);
 }
 
-static void a_holder_that_reconnects_without_reporting_prolongs_nothing(void **state)
+TEST(a_holder_that_reconnects_without_reporting_prolongs_nothing)
 {
-    (void)state;
     together();
     leave(1, ARBITER_GONE_EOF);
     d.vote[2] = NO_VOTE;
@@ -782,67 +745,4 @@ static void a_holder_that_reconnects_without_reporting_prolongs_nothing(void **s
     introduce(1);
     leave(1, ARBITER_GONE_EOF);
     expect_vote_after(2, ORDINARY_MS - 2000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_smaller_setting_is_agreed_and_written_once, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_upstream_device_agrees_to_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_change_to_the_upstream_device_ends_the_agreement, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(nodes_without_certificates_agree_to_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(nothing_is_proposed_while_the_disk_fails, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(one_node_alone_makes_no_agreement, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_node_stores_a_shorter_length_only_when_the_old_id_is_dead, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_new_node_list_ends_the_agreement_and_the_lease, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(it_begins_ten_seconds_after_a_crash_and_at_once_after_a_shutdown,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(it_is_on_the_disk_before_it_is_offered, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(nobody_waits_for_a_lease_that_was_never_offered, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_rival_is_refused_until_it_has_run_out, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_clean_shutdown_ends_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(it_is_counted_until_the_newest_request_is_confirmed, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(the_record_names_the_holder, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_lost_or_old_record_makes_the_rival_wait_once, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_running_arbiter_is_suspicious_again_of_a_newer_agreement, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(the_rival_is_told_when_its_wait_gets_longer, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_node_that_never_agreed_waits_for_ordinary_leases_only, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(the_holder_is_served_at_once_with_or_without_the_record, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_claim_ends_a_recorded_lease_only_with_a_report, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_cold_start_waits_only_for_leases_that_can_exist, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_unknown_holder_may_be_an_upstream_device_with_a_long_timeout,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_administrator_can_end_the_grant_of_a_node_that_is_off, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_node_that_has_promised_is_never_chosen, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_last_holder_gets_time_to_return, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_vote_is_not_sent_to_a_loser_that_is_silent_too, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(single_nodes_wait_for_the_ring_to_merge, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(upstream_devices_that_reconnect_in_any_order_tie, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_lease_ends_by_its_number_and_not_by_a_ring_report, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(an_interrupted_renewal_permits_no_lease_and_causes_no_wait, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(an_arbiter_that_checks_no_certificates_waits_too_until_all_have_come,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(there_is_no_lease_if_the_node_that_is_off_has_never_agreed, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(each_lease_of_a_half_ends_separately, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_half_that_has_to_wait_does_not_take_the_vote_from_its_rival, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_confirmation_does_not_cover_a_later_stay_with_a_spare_host, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_holder_that_reconnects_without_reporting_prolongs_nothing, set_up,
-                                        tear_down),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -127,11 +127,10 @@ static void check_heuristics(struct split *split)
     split_each_heuristics(split, check_histories);
 }
 
-static void every_split_is_decided_by_the_rules(void **state)
+TEST(every_split_is_decided_by_the_rules)
 {
     struct split split;
 
-    (void)state;
     for (uint32_t nodes = 1; nodes <= 4; nodes++) {
         split_init(&split, FF, nodes);
         split_each(&split, check_heuristics);
@@ -142,11 +141,10 @@ static void every_split_is_decided_by_the_rules(void **state)
     }
 }
 
-static void every_split_after_a_restart_is_decided_by_the_rules(void **state)
+TEST(every_split_after_a_restart_is_decided_by_the_rules)
 {
     struct split split;
 
-    (void)state;
     for (uint32_t nodes = 1; nodes <= 4; nodes++) {
         split_init(&split, FF, nodes);
         split.recovering = true;
@@ -155,11 +153,10 @@ static void every_split_after_a_restart_is_decided_by_the_rules(void **state)
 }
 
 /* Defect U15: if nodes cannot agree, there is a decision anyway, but only where it is beyond doubt. */
-static void u15_without_agreement_only_a_strict_majority_wins(void **state)
+TEST(u15_without_agreement_only_a_strict_majority_wins)
 {
     struct split split;
 
-    (void)state;
     for (uint32_t nodes = 1; nodes <= SPLIT_NODES_MAX; nodes++) {
         split_init(&split, FF, nodes);
         split.disputed = true;
@@ -204,11 +201,10 @@ static void check_mirror_of_heuristics(struct split *split)
     split_each_heuristics(split, check_mirror);
 }
 
-static void the_numbering_of_nodes_matters_to_the_tie_breaker_only(void **state)
+TEST(the_numbering_of_nodes_matters_to_the_tie_breaker_only)
 {
     struct split split;
 
-    (void)state;
     for (uint32_t nodes = 2; nodes <= SPLIT_NODES_MAX; nodes += 2) {
         split_init(&split, FF, nodes);
         split_each(&split, nodes <= 4 ? check_mirror_of_heuristics : check_mirror);
@@ -216,11 +212,10 @@ static void the_numbering_of_nodes_matters_to_the_tie_breaker_only(void **state)
 }
 
 /* Defect U9 (lms), and ids near the ends of the range. */
-static void large_node_ids_are_compared_unsigned(void **state)
+TEST(large_node_ids_are_compared_unsigned)
 {
     struct split split;
 
-    (void)state;
     split_parse(&split, FF, "UU|UU");
     for (uint32_t i = 0; i < 4; i++)
         split.ids[i] = 0x7ffffffe + i;
@@ -254,7 +249,7 @@ static void check_lines(const struct line *lines, size_t count)
     }
 }
 
-static void table_7_1_by_sizes(void **state)
+TEST(table_7_1_by_sizes)
 {
     static const struct line lines[] = {
         {"UUU|U", WIRE_TIE_BREAKER_HIGHEST, 0, false, 7}, /* more than half, whatever speaks for the rest */
@@ -274,11 +269,10 @@ static void table_7_1_by_sizes(void **state)
         {"D|D|U", WIRE_TIE_BREAKER_LOWEST, 0, false, 0},
     };
 
-    (void)state;
     check_lines(lines, ARRAY_COUNT(lines));
 }
 
-static void table_7_2_exact_halves(void **state)
+TEST(table_7_2_exact_halves)
 {
     static const struct line lines[] = {
         {"UP|UU", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3}, /* score */
@@ -297,13 +291,12 @@ static void table_7_2_exact_halves(void **state)
         {"DU|UD", WIRE_TIE_BREAKER_NODE_ID, 99, false, 3},
     };
 
-    (void)state;
     check_lines(lines, ARRAY_COUNT(lines));
 }
 
 /* "UU=2, UD=1, PP=4, PU=3, PF=2, FF=0, PD=2, FD=0, FU=1. So PF ties with UU, PD loses to UU by active
  * count." */
-static void table_7_2_scores(void **state)
+TEST(table_7_2_scores)
 {
     static const struct {
         const char *half;
@@ -313,7 +306,6 @@ static void table_7_2_scores(void **state)
                   {"FF", 0, 2}, {"PD", 2, 1}, {"FD", 0, 1}, {"FU", 1, 2}};
     const size_t count = ARRAY_COUNT(halves);
 
-    (void)state;
     for (size_t a = 0; a < count; a++)
         for (size_t b = 0; b < count; b++) {
             struct split split;
@@ -334,19 +326,18 @@ static void table_7_2_scores(void **state)
 
 /* U2, S17: a partition's score counts everybody's newest heuristics. U3, S7b: clients that have left do not
  * count. */
-static void u02_u03_scores_count_who_is_there_as_it_is_now(void **state)
+TEST(u02_u03_scores_count_who_is_there_as_it_is_now)
 {
     static const struct line lines[] = {
         {"*FP|PP", WIRE_TIE_BREAKER_LOWEST, 0, false, 12},
         {"*DU|UU", WIRE_TIE_BREAKER_LOWEST, 0, false, 12},
     };
 
-    (void)state;
     check_lines(lines, ARRAY_COUNT(lines));
 }
 
 /* U6: "{1,2,3} (only 1 connected) vs {3,4} (only 4 connected), highest -> n4 wins". */
-static void u06_a_majority_beats_a_half_whoever_is_looked_at_first(void **state)
+TEST(u06_a_majority_beats_a_half_whoever_is_looked_at_first)
 {
     uint32_t left[] = {1, 2, 3};
     uint32_t right[] = {3, 4};
@@ -369,7 +360,6 @@ static void u06_a_majority_beats_a_half_whoever_is_looked_at_first(void **state)
                         .partitions = partitions,
                         .partition_count = 2};
 
-    (void)state;
     for (int order = 0; order < 2; order++) {
         struct view_partition first = partitions[0];
 
@@ -382,7 +372,7 @@ static void u06_a_majority_beats_a_half_whoever_is_looked_at_first(void **state)
 }
 
 /* U18: the partition that held the vote is kept, whichever of its nodes is looked at. */
-static void u18_one_former_holder_among_them_is_enough_to_be_kept(void **state)
+TEST(u18_one_former_holder_among_them_is_enough_to_be_kept)
 {
     static const struct line lines[] = {
         {"UU|*UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 12}, {"UU|U*U", WIRE_TIE_BREAKER_LOWEST, 0, true, 12},
@@ -390,12 +380,11 @@ static void u18_one_former_holder_among_them_is_enough_to_be_kept(void **state)
         {"UU|U*D", WIRE_TIE_BREAKER_HIGHEST, 0, true, 3}, {"UD|U*D", WIRE_TIE_BREAKER_LOWEST, 0, true, 12},
     };
 
-    (void)state;
     check_lines(lines, ARRAY_COUNT(lines));
 }
 
 /* U20: an odd cluster still gets its votes. */
-static void u20_a_bare_majority_of_an_odd_cluster_gets_the_vote(void **state)
+TEST(u20_a_bare_majority_of_an_odd_cluster_gets_the_vote)
 {
     static const struct line lines[] = {
         {"UU|U", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3},
@@ -404,13 +393,12 @@ static void u20_a_bare_majority_of_an_odd_cluster_gets_the_vote(void **state)
         {"U|UU|UU", WIRE_TIE_BREAKER_LOWEST, 0, false, 0},
     };
 
-    (void)state;
     check_lines(lines, ARRAY_COUNT(lines));
 }
 
 /* ---- messages ---- */
 
-static void the_reason_says_who_and_why(void **state)
+TEST(the_reason_says_who_and_why)
 {
     static const struct {
         const char *split;
@@ -433,7 +421,6 @@ static void the_reason_says_who_and_why(void **state)
          "nodes 1,2 | 3,4 do not get the vote"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct split split;
 
@@ -445,7 +432,7 @@ static void the_reason_says_who_and_why(void **state)
 }
 
 /* Node lists of any length are truncated, never written past the end. */
-static void a_reason_never_outgrows_its_place(void **state)
+TEST(a_reason_never_outgrows_its_place)
 {
     static uint32_t ids[4][500];
     static uint32_t all[2000];
@@ -457,7 +444,6 @@ static void a_reason_never_outgrows_its_place(void **state)
                         .partitions = partitions,
                         .partition_count = 4};
 
-    (void)state;
     for (uint32_t i = 0; i < 2000; i++)
         all[i] = ids[i / 500][i % 500] = UINT32_MAX - 2000 + i;
     for (uint32_t i = 0; i < 4; i++)
@@ -468,26 +454,4 @@ static void a_reason_never_outgrows_its_place(void **state)
     algorithm_table[view.algorithm].decide(&view, &verdict);
     assert_true(strlen(verdict.reason) < sizeof(verdict.reason));
     assert_non_null(strstr(verdict.reason, "..."));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_split_is_decided_by_the_rules),
-        cmocka_unit_test(every_split_after_a_restart_is_decided_by_the_rules),
-        cmocka_unit_test(u15_without_agreement_only_a_strict_majority_wins),
-        cmocka_unit_test(the_numbering_of_nodes_matters_to_the_tie_breaker_only),
-        cmocka_unit_test(large_node_ids_are_compared_unsigned),
-        cmocka_unit_test(table_7_1_by_sizes),
-        cmocka_unit_test(table_7_2_exact_halves),
-        cmocka_unit_test(table_7_2_scores),
-        cmocka_unit_test(u02_u03_scores_count_who_is_there_as_it_is_now),
-        cmocka_unit_test(u06_a_majority_beats_a_half_whoever_is_looked_at_first),
-        cmocka_unit_test(u18_one_former_holder_among_them_is_enough_to_be_kept),
-        cmocka_unit_test(u20_a_bare_majority_of_an_odd_cluster_gets_the_vote),
-        cmocka_unit_test(the_reason_says_who_and_why),
-        cmocka_unit_test(a_reason_never_outgrows_its_place),
-    };
-
-    return cmocka_run_group_tests_name("ffsplit", tests, NULL, NULL);
 }

@@ -68,12 +68,11 @@ static void check_round_trip(const struct grant_record *record)
     q_buf_fini(&buf);
 }
 
-static void what_was_written_is_read_back(void **state)
+TEST(what_was_written_is_read_back)
 {
     struct grant_record record = sample();
     uint8_t every_byte[256];
 
-    (void)state;
     check_round_trip(&record);
     memset(record.identity.bytes, 0xa5, sizeof(record.identity.bytes));
     check_round_trip(&record);
@@ -89,14 +88,13 @@ static void what_was_written_is_read_back(void **state)
     check_round_trip(&record);
 }
 
-static void the_largest_record_the_arbiter_can_write_can_be_read(void **state)
+TEST(the_largest_record_the_arbiter_can_write_can_be_read)
 {
     static uint8_t name[32767];
     struct grant_record record = {.name = {name, sizeof(name)}};
     uint32_t *ids = malloc(GRANT_RECORD_HOLDERS_MAX * sizeof(*ids));
     struct grant_holder *holders = malloc(GRANT_RECORD_HOLDERS_MAX * sizeof(*holders));
 
-    (void)state;
     assert_non_null(ids);
     assert_non_null(holders);
     for (uint32_t i = 0; i < GRANT_RECORD_HOLDERS_MAX; i++) {
@@ -112,7 +110,7 @@ static void the_largest_record_the_arbiter_can_write_can_be_read(void **state)
     free(holders);
 }
 
-static void the_format_is_the_documented_one(void **state)
+TEST(the_format_is_the_documented_one)
 {
     uint32_t ids[] = {1, 2, 3};
     struct grant_holder holders[] = {{1, 19000}};
@@ -125,7 +123,6 @@ static void the_format_is_the_documented_one(void **state)
         "quorate-grants 1\ncluster 6c6162\nactive 1,2\nconfig 1,2,3\nholder 1 19000\nend ";
     struct q_buf buf;
 
-    (void)state;
     q_buf_init(&buf);
     grant_record_encode(&buf, &record);
     assert_int_equal(buf.size, strlen(body) + strlen("12345678\n"));
@@ -133,13 +130,12 @@ static void the_format_is_the_documented_one(void **state)
     q_buf_fini(&buf);
 }
 
-static void no_truncation_is_believed(void **state)
+TEST(no_truncation_is_believed)
 {
     struct grant_record record = sample();
     struct grant_record back;
     struct q_buf buf;
 
-    (void)state;
     q_buf_init(&buf);
     grant_record_encode(&buf, &record);
     for (size_t size = 0; size < buf.size; size++)
@@ -147,14 +143,13 @@ static void no_truncation_is_believed(void **state)
     q_buf_fini(&buf);
 }
 
-static void no_single_wrong_byte_is_believed(void **state)
+TEST(no_single_wrong_byte_is_believed)
 {
     struct grant_record record = sample();
     struct grant_record back;
     struct q_buf buf;
     uint8_t *bytes;
 
-    (void)state;
     q_buf_init(&buf);
     grant_record_encode(&buf, &record);
     bytes = malloc(buf.size);
@@ -174,14 +169,13 @@ static void no_single_wrong_byte_is_believed(void **state)
     q_buf_fini(&buf);
 }
 
-static void a_missing_or_added_byte_is_not_believed(void **state)
+TEST(a_missing_or_added_byte_is_not_believed)
 {
     struct grant_record record = sample();
     struct grant_record back;
     struct q_buf buf;
     uint8_t *bytes;
 
-    (void)state;
     q_buf_init(&buf);
     grant_record_encode(&buf, &record);
     bytes = malloc(buf.size + 1);
@@ -222,7 +216,7 @@ static enum q_err decode_closed(struct grant_record *record, const char *body)
 }
 
 /* The checksums are correct here, but the contents are not allowed. */
-static void a_rightly_closed_record_must_still_make_sense(void **state)
+TEST(a_rightly_closed_record_must_still_make_sense)
 {
     static const char *const bodies[] = {
         "quorate-grants 2\ncluster 6c\nactive -\n", /* another version */
@@ -249,7 +243,6 @@ static void a_rightly_closed_record_must_still_make_sense(void **state)
         "",
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(bodies); i++) {
         struct grant_record record;
 
@@ -257,24 +250,22 @@ static void a_rightly_closed_record_must_still_make_sense(void **state)
     }
 }
 
-static void too_long_a_record_is_refused_unread(void **state)
+TEST(too_long_a_record_is_refused_unread)
 {
     struct grant_record record;
     uint8_t *bytes = calloc(1, GRANT_RECORD_SIZE_MAX + 1);
 
-    (void)state;
     assert_non_null(bytes);
     assert_int_equal(grant_record_decode(&record, bytes, GRANT_RECORD_SIZE_MAX + 1), Q_ERR_INVALID);
     free(bytes);
 }
 
-static void more_holders_than_there_may_be_are_refused(void **state)
+TEST(more_holders_than_there_may_be_are_refused)
 {
     static char body[GRANT_RECORD_HOLDERS_MAX * 20];
     struct grant_record record;
     size_t used = (size_t)snprintf(body, sizeof(body), "quorate-grants 1\ncluster 6c\nactive -\nconfig -\n");
 
-    (void)state;
     for (uint32_t i = 1; i <= GRANT_RECORD_HOLDERS_MAX + 1; i++)
         used += (size_t)snprintf(body + used, sizeof(body) - used, "holder %u 1\n", i);
     assert_int_equal(decode_closed(&record, body), Q_ERR_INVALID);
@@ -282,14 +273,13 @@ static void more_holders_than_there_may_be_are_refused(void **state)
 
 /* For example, clients with disjoint lists can produce a configuration of any size: it must not affect other
  * clusters. */
-static void what_does_not_fit_is_written_as_not_known(void **state)
+TEST(what_does_not_fit_is_written_as_not_known)
 {
     static uint32_t ids[GRANT_RECORD_HOLDERS_MAX + 1];
     struct grant_record record = sample();
     struct grant_record back;
     struct q_buf buf;
 
-    (void)state;
     for (uint32_t i = 0; i <= GRANT_RECORD_HOLDERS_MAX; i++)
         ids[i] = i + 1;
     record.config = (struct node_set){ids, GRANT_RECORD_HOLDERS_MAX + 1};
@@ -320,14 +310,13 @@ static int compare_names(const void *a, const void *b)
 }
 
 /* Every name of one or two bytes, so that an escape cannot be mistaken for a name that looks the same. */
-static void short_names_have_file_names_of_their_own(void **state)
+TEST(short_names_have_file_names_of_their_own)
 {
     const size_t count = 256 + 256 * 256;
     char(*names)[GRANT_RECORD_FILE_NAME_SIZE] = calloc(count, GRANT_RECORD_FILE_NAME_SIZE);
     uint8_t bytes[2];
     size_t used = 0;
 
-    (void)state;
     assert_non_null(names);
     for (int a = 0; a < 256; a++) {
         bytes[0] = (uint8_t)a;
@@ -346,11 +335,10 @@ static void short_names_have_file_names_of_their_own(void **state)
     free(names);
 }
 
-static void a_name_reads_as_it_is_where_it_can(void **state)
+TEST(a_name_reads_as_it_is_where_it_can)
 {
     char name[GRANT_RECORD_FILE_NAME_SIZE];
 
-    (void)state;
     grant_record_file_name(bytes_of("Lab-1"), name);
     assert_string_equal(name, "Lab-1.grants");
     grant_record_file_name(bytes_of("../a b"), name);
@@ -359,13 +347,12 @@ static void a_name_reads_as_it_is_where_it_can(void **state)
 
 /* Around the length from which a hash is used, and far beyond: names that differ only at the end stay
  * distinct. */
-static void long_names_are_told_apart_by_a_hash(void **state)
+TEST(long_names_are_told_apart_by_a_hash)
 {
     static uint8_t bytes[4096];
     char one[GRANT_RECORD_FILE_NAME_SIZE];
     char other[GRANT_RECORD_FILE_NAME_SIZE];
 
-    (void)state;
     for (int kind = 0; kind < 2; kind++) {
         memset(bytes, kind == 0 ? 'x' : ' ', sizeof(bytes));
         for (size_t size = 1; size < sizeof(bytes); size += size < 200 ? 1 : 97) {
@@ -382,16 +369,15 @@ static void long_names_are_told_apart_by_a_hash(void **state)
 }
 
 /* Not a hidden file, and not another name's: otherwise an underscore is always followed by two digits. */
-static void the_empty_name_has_a_file_name_too(void **state)
+TEST(the_empty_name_has_a_file_name_too)
 {
     char name[GRANT_RECORD_FILE_NAME_SIZE];
 
-    (void)state;
     grant_record_file_name((struct wire_bytes){NULL, 0}, name);
     assert_string_equal(name, "_.grants");
 }
 
-static void the_agreement_and_extended_leases_are_read_back(void **state)
+TEST(the_agreement_and_extended_leases_are_read_back)
 {
     uint32_t nodes[] = {1, 2};
     struct extended_holder extended[] = {{1, 300, 7, {nodes, 2}, 10460},
@@ -414,7 +400,6 @@ static void the_agreement_and_extended_leases_are_read_back(void **state)
     struct q_buf first = {0}, second = {0};
     struct grant_record read;
 
-    (void)state;
     grant_record_encode(&first, &written);
     assert_non_null(memmem(q_buf_bytes(&first), first.size, lines, strlen(lines)));
     for (size_t size = 0; size < first.size; size++)
@@ -426,27 +411,4 @@ static void the_agreement_and_extended_leases_are_read_back(void **state)
     grant_record_fini(&read);
     q_buf_fini(&first);
     q_buf_fini(&second);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_was_written_is_read_back),
-        cmocka_unit_test(the_largest_record_the_arbiter_can_write_can_be_read),
-        cmocka_unit_test(the_format_is_the_documented_one),
-        cmocka_unit_test(the_agreement_and_extended_leases_are_read_back),
-        cmocka_unit_test(no_truncation_is_believed),
-        cmocka_unit_test(no_single_wrong_byte_is_believed),
-        cmocka_unit_test(a_missing_or_added_byte_is_not_believed),
-        cmocka_unit_test(a_rightly_closed_record_must_still_make_sense),
-        cmocka_unit_test(too_long_a_record_is_refused_unread),
-        cmocka_unit_test(more_holders_than_there_may_be_are_refused),
-        cmocka_unit_test(what_does_not_fit_is_written_as_not_known),
-        cmocka_unit_test(short_names_have_file_names_of_their_own),
-        cmocka_unit_test(a_name_reads_as_it_is_where_it_can),
-        cmocka_unit_test(long_names_are_told_apart_by_a_hash),
-        cmocka_unit_test(the_empty_name_has_a_file_name_too),
-    };
-
-    return cmocka_run_group_tests_name("grant record", tests, NULL, NULL);
 }

@@ -40,6 +40,8 @@ static int finish(void **state)
     return 0;
 }
 
+GROUP_FIXTURE(prepare, finish);
+
 static void start(void)
 {
     struct arbiter_settings settings;
@@ -84,7 +86,7 @@ static bool joins(int slot, uint32_t node_id, unsigned identity)
 
 static const char sample[] = "3f2a9c04-5d1e-4b7a-9e02-8c6f1a2b3c4d";
 
-static void text_is_read_back_and_nothing_else_is_one(void **state)
+TEST(text_is_read_back_and_nothing_else_is_one)
 {
     static const char *const wrong[] = {"",
                                         "3f2a9c04",
@@ -98,7 +100,6 @@ static void text_is_read_back_and_nothing_else_is_one(void **state)
     struct cluster_identity identity, other = {{1}};
     char text[CLUSTER_IDENTITY_TEXT_SIZE], uri[CLUSTER_IDENTITY_URI_SIZE];
 
-    (void)state;
     assert_true(cluster_identity_parse(sample, strlen(sample), &identity));
     cluster_identity_text(&identity, text);
     assert_string_equal(text, sample);
@@ -119,9 +120,8 @@ static void text_is_read_back_and_nothing_else_is_one(void **state)
 
 /* ---- who is served ------------------------------------------------------------------------------------- */
 
-static void of_two_clusters_of_one_name_the_first_is_served(void **state)
+TEST(of_two_clusters_of_one_name_the_first_is_served)
 {
-    (void)state;
     start();
     assert_true(joins(1, 1, A));
     assert_string_equal(join_as(2, 2, B, true), "2<" TAKEN_OURS);
@@ -138,9 +138,8 @@ static void of_two_clusters_of_one_name_the_first_is_served(void **state)
     driver_fini(&d);
 }
 
-static void an_unauthenticated_client_does_not_replace_a_connection(void **state)
+TEST(an_unauthenticated_client_does_not_replace_a_connection)
 {
-    (void)state;
     start();
     assert_non_null(strstr(join_as(1, 1, A, true), "INIT_REPLY 0"));
     assert_string_equal(join_as(2, 1, B, true), "2<" TAKEN_OURS); /* with the same instance and node */
@@ -148,9 +147,8 @@ static void an_unauthenticated_client_does_not_replace_a_connection(void **state
     driver_fini(&d);
 }
 
-static void a_certificate_without_identity_takes_part_in_either(void **state)
+TEST(a_certificate_without_identity_takes_part_in_either)
 {
-    (void)state;
     start();
     assert_true(joins(1, 1, NONE));
     assert_true(joins(2, 2, NONE));
@@ -163,9 +161,8 @@ static void a_certificate_without_identity_takes_part_in_either(void **state)
     driver_fini(&d);
 }
 
-static void the_name_is_free_when_nobody_is_left(void **state)
+TEST(the_name_is_free_when_nobody_is_left)
 {
-    (void)state;
     start();
     assert_true(joins(1, 1, A));
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
@@ -175,9 +172,8 @@ static void the_name_is_free_when_nobody_is_left(void **state)
     driver_fini(&d);
 }
 
-static void a_vote_left_behind_keeps_the_name(void **state)
+TEST(a_vote_left_behind_keeps_the_name)
 {
-    (void)state;
     start();
     assert_true(joins(1, 1, A));
     driver_config(&d, 1, "1,2");
@@ -192,9 +188,8 @@ static void a_vote_left_behind_keeps_the_name(void **state)
     driver_fini(&d);
 }
 
-static void a_name_bound_late_is_put_on_record(void **state)
+TEST(a_name_bound_late_is_put_on_record)
 {
-    (void)state;
     start();
     assert_true(joins(1, 1, NONE));
     driver_config(&d, 1, "1,2");
@@ -208,14 +203,13 @@ static void a_name_bound_late_is_put_on_record(void **state)
     driver_fini(&d);
 }
 
-static void a_restart_does_not_give_the_name_away(void **state)
+TEST(a_restart_does_not_give_the_name_away)
 {
     struct node_set active = {0};
     struct grant_holder holder = {1, 19000};
     struct grant_record record = {.name = {(const uint8_t *)"C", 1}, .holders = &holder, .holder_count = 1};
     struct arbiter_event event = {.type = ARBITER_EV_RESTORE, .u.record = &record};
 
-    (void)state;
     start();
     memset(record.identity.bytes, 0x11, sizeof(record.identity.bytes));
     assert_int_equal(node_set_add(&active, 1), Q_OK);
@@ -266,11 +260,10 @@ static void toggle(bool present[NODES], unsigned *bound, int node)
     arbiter_check(d.arbiter);
 }
 
-static void in_no_order_are_two_clusters_served_at_once(void **state)
+TEST(in_no_order_are_two_clusters_served_at_once)
 {
     int orders = 1;
 
-    (void)state;
     for (int i = 0; i < STEPS; i++)
         orders *= NODES;
     for (int order = 0; order < orders; order++) {
@@ -282,21 +275,4 @@ static void in_no_order_are_two_clusters_served_at_once(void **state)
             toggle(present, &bound, left % NODES);
         driver_fini(&d);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(text_is_read_back_and_nothing_else_is_one),
-        cmocka_unit_test(of_two_clusters_of_one_name_the_first_is_served),
-        cmocka_unit_test(an_unauthenticated_client_does_not_replace_a_connection),
-        cmocka_unit_test(a_certificate_without_identity_takes_part_in_either),
-        cmocka_unit_test(the_name_is_free_when_nobody_is_left),
-        cmocka_unit_test(a_vote_left_behind_keeps_the_name),
-        cmocka_unit_test(a_name_bound_late_is_put_on_record),
-        cmocka_unit_test(a_restart_does_not_give_the_name_away),
-        cmocka_unit_test(in_no_order_are_two_clusters_served_at_once),
-    };
-
-    return cmocka_run_group_tests_name("identity", tests, prepare, finish);
 }

@@ -22,6 +22,8 @@
 static struct driver d;
 static struct wire_message *m; /* an INIT to be changed and sent */
 
+DRIVER_FIXTURE(d);
+
 static void reset_message(void)
 {
     memset(m, 0, sizeof(*m));
@@ -50,6 +52,8 @@ static int finish(void **state)
     free(m);
     return 0;
 }
+
+GROUP_FIXTURE(prepare, finish);
 
 /* Sends the message on a new connection, with or without PREINIT; returns the code in INIT_REPLY. */
 static int init_code(int slot, bool preinit)
@@ -90,13 +94,12 @@ static int expected_code(bool preinit)
     return code;
 }
 
-static void every_combination_of_errors_gets_the_upstream_code(void **state)
+TEST(every_combination_of_errors_gets_the_upstream_code)
 {
     static const uint32_t heartbeats[] = {0, 999, 1000, 120000, 120001, UINT32_MAX};
     static const uint32_t algorithms[] = {0, 1, 2, 3, 4, 65535};
     uint32_t missing;
 
-    (void)state;
     for (int preinit = 0; preinit < 2; preinit++)
         for (int bits = 0; bits < 32; bits++)
             for (int h = 0; h < 6; h++)
@@ -118,9 +121,8 @@ static void every_combination_of_errors_gets_the_upstream_code(void **state)
 }
 
 /* An upstream client exits without them, even if the answer is no (protocol section 11). */
-static void the_reply_carries_what_was_asked_for_whatever_the_code(void **state)
+TEST(the_reply_carries_what_was_asked_for_whatever_the_code)
 {
-    (void)state;
     for (int good = 0; good < 2; good++)
         for (int arrays = 0; arrays < 4; arrays++) {
             reset_message();
@@ -139,11 +141,10 @@ static void the_reply_carries_what_was_asked_for_whatever_the_code(void **state)
         }
 }
 
-static void node_id_zero_is_accepted_and_does_no_harm(void **state)
+TEST(node_id_zero_is_accepted_and_does_no_harm)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_TEST, FF, WIRE_ALGORITHM_2NODELMS, LMS};
 
-    (void)state;
     for (int i = 0; i < 4; i++) {
         reset_message();
         m->u.init.node_id = 0;
@@ -160,14 +161,13 @@ static void node_id_zero_is_accepted_and_does_no_harm(void **state)
 
 /* ---- agreeing with the cluster ---- */
 
-static void tie_breaker_then_algorithm_then_node_id_must_fit(void **state)
+TEST(tie_breaker_then_algorithm_then_node_id_must_fit)
 {
     static const struct wire_tie_breaker theirs[] = {
         {WIRE_TIE_BREAKER_LOWEST, 0}, {WIRE_TIE_BREAKER_HIGHEST, 0}, {WIRE_TIE_BREAKER_NODE_ID, 2}};
     static const struct wire_tie_breaker others[] = {
         {WIRE_TIE_BREAKER_HIGHEST, 0}, {WIRE_TIE_BREAKER_NODE_ID, 2}, {WIRE_TIE_BREAKER_NODE_ID, 3}};
 
-    (void)state;
     for (int kind = 0; kind < 3; kind++)
         for (int bits = 0; bits < 8; bits++) {
             int expected = (bits & 1) != 0 ? 15 : (bits & 2) != 0 ? 16 : (bits & 4) != 0 ? 17 : 0;
@@ -187,9 +187,8 @@ static void tie_breaker_then_algorithm_then_node_id_must_fit(void **state)
         }
 }
 
-static void the_existing_connection_of_a_node_wins_until_it_is_gone(void **state)
+TEST(the_existing_connection_of_a_node_wins_until_it_is_gone)
 {
-    (void)state;
     reset_message();
     assert_int_equal(init_code(1, true), 0);
     assert_int_equal(init_code(2, true), 17);
@@ -200,14 +199,13 @@ static void the_existing_connection_of_a_node_wins_until_it_is_gone(void **state
 }
 
 /* ISOL: names are bytes; case, length and NULs make them different. */
-static void clusters_of_different_names_do_not_meet(void **state)
+TEST(clusters_of_different_names_do_not_meet)
 {
     static const struct wire_bytes names[] = {{(const uint8_t *)"C", 1},   {(const uint8_t *)"c", 1},
                                               {(const uint8_t *)"C\0", 2}, {(const uint8_t *)"\0C", 2},
                                               {(const uint8_t *)"", 0},    {(const uint8_t *)"CC", 2}};
     struct wire_message *preinit = calloc(1, sizeof(*preinit));
 
-    (void)state;
     assert_non_null(preinit);
     driver_init(&d);
     reset_message();
@@ -230,9 +228,8 @@ static void clusters_of_different_names_do_not_meet(void **state)
 
 /* ---- coming and going ---- */
 
-static void a_cluster_is_forgotten_when_the_last_leaves(void **state)
+TEST(a_cluster_is_forgotten_when_the_last_leaves)
 {
-    (void)state;
     reset_message();
     assert_int_equal(init_code(1, true), 0);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
@@ -244,9 +241,8 @@ static void a_cluster_is_forgotten_when_the_last_leaves(void **state)
 }
 
 /* Only expiring grants are left: the next client defines the cluster, and waits for them. */
-static void expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for(void **state)
+TEST(expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for)
 {
-    (void)state;
     driver_join(&d, 1, 1, FF, "1,2");
     driver_membership(&d, 1, "1", 1, 8, U);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
@@ -255,11 +251,10 @@ static void expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for(void
     assert_string_equal(driver_membership(&d, 2, "2", 2, 8, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.8");
 }
 
-static void the_default_of_keep_active_partition_is_a_setting(void **state)
+TEST(the_default_of_keep_active_partition_is_a_setting)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     for (int on = 0; on < 2; on++) {
         arbiter_settings_default(&settings);
         assert_false(settings.keep_active_partition);
@@ -274,11 +269,10 @@ static void the_default_of_keep_active_partition_is_a_setting(void **state)
 
 /* ---- limits ---- */
 
-static void p10_a_cluster_has_a_largest_size(void **state)
+TEST(p10_a_cluster_has_a_largest_size)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     settings.nodes_per_cluster_max = 3;
@@ -300,12 +294,11 @@ static void p10_a_cluster_has_a_largest_size(void **state)
 }
 
 /* One member after the other gets the vote and vanishes: its expiring grants must not pile up. */
-static void p10_expiring_grants_count_as_nodes(void **state)
+TEST(p10_expiring_grants_count_as_nodes)
 {
     struct arbiter_settings settings;
     uint32_t members = 0;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     settings.nodes_per_cluster_max = 5;
@@ -328,7 +321,7 @@ static void p10_expiring_grants_count_as_nodes(void **state)
 
 /* ---- our extension ---- */
 
-static void the_bounds_a_device_states_come_back_as_they_are_honoured(void **state)
+TEST(the_bounds_a_device_states_come_back_as_they_are_honoured)
 {
     static const struct {
         struct wire_lease stated;
@@ -338,7 +331,6 @@ static void the_bounds_a_device_states_come_back_as_they_are_honoured(void **sta
                  {{UINT32_MAX, 1000}, {269000, 1000}},
                  {{1000, UINT32_MAX}, {0, 270000}}};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         driver_init(&d);
         reset_message();
@@ -352,9 +344,8 @@ static void the_bounds_a_device_states_come_back_as_they_are_honoured(void **sta
 }
 
 /* 49 days stated, minutes waited. */
-static void no_device_can_make_its_cluster_wait_for_weeks(void **state)
+TEST(no_device_can_make_its_cluster_wait_for_weeks)
 {
-    (void)state;
     reset_message();
     m->present |= WIRE_HAS_LEASE;
     m->u.init.lease = (struct wire_lease){UINT32_MAX, UINT32_MAX};
@@ -366,25 +357,4 @@ static void no_device_can_make_its_cluster_wait_for_weeks(void **state)
     assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
     driver_pass(&d, 1);
     assert_null(driver_cluster(&d));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        DRIVER_TEST(every_combination_of_errors_gets_the_upstream_code),
-        DRIVER_TEST(the_reply_carries_what_was_asked_for_whatever_the_code),
-        DRIVER_TEST(node_id_zero_is_accepted_and_does_no_harm),
-        DRIVER_TEST(tie_breaker_then_algorithm_then_node_id_must_fit),
-        DRIVER_TEST(the_existing_connection_of_a_node_wins_until_it_is_gone),
-        DRIVER_TEST(clusters_of_different_names_do_not_meet),
-        DRIVER_TEST(a_cluster_is_forgotten_when_the_last_leaves),
-        DRIVER_TEST(expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for),
-        DRIVER_TEST(the_default_of_keep_active_partition_is_a_setting),
-        DRIVER_TEST(p10_a_cluster_has_a_largest_size),
-        DRIVER_TEST(p10_expiring_grants_count_as_nodes),
-        DRIVER_TEST(the_bounds_a_device_states_come_back_as_they_are_honoured),
-        DRIVER_TEST(no_device_can_make_its_cluster_wait_for_weeks),
-    };
-
-    return cmocka_run_group_tests_name("init", tests, prepare, finish);
 }

@@ -21,6 +21,8 @@ static int prepare(void **state)
     return 0;
 }
 
+GROUP_FIXTURE(prepare, NULL);
+
 static struct member upstream(uint32_t heartbeat_ms, uint64_t heard_ms)
 {
     return (struct member){
@@ -41,11 +43,10 @@ static uint64_t ends(const struct member *member, enum arbiter_disconnect how)
     return lease_expiry_ms(member, &settings, WIRE_ALGORITHM_FFSPLIT, how, NOW);
 }
 
-static void an_upstream_device_can_vote_for_two_and_a_quarter_heartbeats(void **state)
+TEST(an_upstream_device_can_vote_for_two_and_a_quarter_heartbeats)
 {
     struct member m;
 
-    (void)state;
     m = upstream(1000, NOW);
     assert_int_equal(lease_bound_ms(&m, &settings), 3250);
     m = upstream(8000, NOW);
@@ -55,20 +56,18 @@ static void an_upstream_device_can_vote_for_two_and_a_quarter_heartbeats(void **
 }
 
 /* SET_OPTION can shorten H; that does not shorten a vote given under the longer one. */
-static void the_longest_heartbeat_of_the_connection_counts(void **state)
+TEST(the_longest_heartbeat_of_the_connection_counts)
 {
     struct member m = upstream(1000, NOW);
 
-    (void)state;
     m.heartbeat_ms_longest = 8000;
     assert_int_equal(lease_bound_ms(&m, &settings), 19000);
 }
 
-static void a_device_of_ours_is_taken_at_its_word_and_a_little_more(void **state)
+TEST(a_device_of_ours_is_taken_at_its_word_and_a_little_more)
 {
     struct member m = ours(4000, 1000, NOW);
 
-    (void)state;
     assert_int_equal(lease_bound_ms(&m, &settings), 5100);
     m = ours(0, 0, NOW);
     assert_int_equal(lease_bound_ms(&m, &settings), 50);
@@ -79,9 +78,8 @@ static void a_device_of_ours_is_taken_at_its_word_and_a_little_more(void **state
  * cannot have received earlier. U21: if the device is killed, its vote stays 1.25 H after its last poll.
  * Whatever the arbiter saw, and when: it waits longer than either.
  */
-static void u01_u21_the_wait_is_longer_than_any_vote_can_last(void **state)
+TEST(u01_u21_the_wait_is_longer_than_any_vote_can_last)
 {
-    (void)state;
     for (size_t i = 0; i < HEARTBEATS; i++) {
         uint64_t h = heartbeats[i];
 
@@ -95,11 +93,10 @@ static void u01_u21_the_wait_is_longer_than_any_vote_can_last(void **state)
     }
 }
 
-static void the_wait_is_not_longer_than_that_and_the_margin(void **state)
+TEST(the_wait_is_not_longer_than_that_and_the_margin)
 {
     struct member m;
 
-    (void)state;
     m = upstream(8000, NOW);
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 19000);
     assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 19000);
@@ -113,11 +110,10 @@ static void the_wait_is_not_longer_than_that_and_the_margin(void **state)
     assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 4100);
 }
 
-static void a_clean_shutdown_is_believed_where_the_vote_is_gone_before_it(void **state)
+TEST(a_clean_shutdown_is_believed_where_the_vote_is_gone_before_it)
 {
     struct member m = upstream(8000, NOW);
 
-    (void)state;
     assert_int_equal(ends(&m, ARBITER_GONE_CLOSE_NOTIFY), 0);
     assert_int_equal(lease_expiry_ms(&m, &settings, WIRE_ALGORITHM_LMS, ARBITER_GONE_CLOSE_NOTIFY, NOW), 0);
     /* The upstream 2nodelms device keeps its vote when it leaves. */
@@ -129,11 +125,10 @@ static void a_clean_shutdown_is_believed_where_the_vote_is_gone_before_it(void *
 }
 
 /* quorum.device.timeout unset: 8 s in an upstream device, 2 s in ours. Set: the same in both. */
-static void an_unknown_holder_may_be_upstream_and_have_its_default_heartbeat(void **state)
+TEST(an_unknown_holder_may_be_upstream_and_have_its_default_heartbeat)
 {
     struct member m = ours(2500, 200, NOW);
 
-    (void)state;
     m.heartbeat_ms = m.heartbeat_ms_longest = 2000;
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), 19000);
     m.heartbeat_ms_longest = 12000;
@@ -144,11 +139,10 @@ static void an_unknown_holder_may_be_upstream_and_have_its_default_heartbeat(voi
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), 3250);
 }
 
-static void upstream_timing_waits_for_nothing(void **state)
+TEST(upstream_timing_waits_for_nothing)
 {
     struct member m = upstream(8000, NOW);
 
-    (void)state;
     settings.strict = false;
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), 0);
     assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), 0);
@@ -156,22 +150,20 @@ static void upstream_timing_waits_for_nothing(void **state)
 }
 
 /* Settings allow intervals of up to 2^32 - 1 ms: the sum saturates instead of wrapping around. */
-static void bounds_saturate(void **state)
+TEST(bounds_saturate)
 {
     struct member m = upstream(UINT32_MAX, NOW);
 
-    (void)state;
     assert_true(lease_bound_ms(&m, &settings) == UINT32_MAX);
     m = ours(UINT32_MAX, UINT32_MAX, NOW);
     assert_true(lease_bound_ms(&m, &settings) == UINT32_MAX);
     assert_true(ends(&m, ARBITER_GONE_EOF) == NOW + UINT32_MAX);
 }
 
-static void sane_bounds_are_honoured_as_they_are(void **state)
+TEST(sane_bounds_are_honoured_as_they_are)
 {
     struct wire_lease lease = lease_honoured((struct wire_lease){4000, 1000}, &settings);
 
-    (void)state;
     assert_int_equal(lease.lease_ms, 4000);
     assert_int_equal(lease.hold_ms, 1000);
     lease = lease_honoured((struct wire_lease){200000, 70000}, &settings); /* 2.25 x 120 s exactly */
@@ -180,13 +172,12 @@ static void sane_bounds_are_honoured_as_they_are(void **state)
 }
 
 /* With a lease of 49 days, one member could keep its cluster waiting for that long after its end. */
-static void a_hostile_lease_is_cut_to_what_settings_allow(void **state)
+TEST(a_hostile_lease_is_cut_to_what_settings_allow)
 {
     static const uint32_t values[] = {0,      1,          70000,          269999,    270000,
                                       270001, 0x7fffffff, UINT32_MAX - 1, UINT32_MAX};
     const size_t count = ARRAY_COUNT(values);
 
-    (void)state;
     for (size_t i = 0; i < count; i++)
         for (size_t j = 0; j < count; j++) {
             struct wire_lease stated = {values[i], values[j]};
@@ -197,23 +188,4 @@ static void a_hostile_lease_is_cut_to_what_settings_allow(void **state)
             /* A vote that the device cannot withdraw in time is not cast at all. */
             assert_true(lease.hold_ms == stated.hold_ms || lease.lease_ms == 0);
         }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_upstream_device_can_vote_for_two_and_a_quarter_heartbeats),
-        cmocka_unit_test(the_longest_heartbeat_of_the_connection_counts),
-        cmocka_unit_test(a_device_of_ours_is_taken_at_its_word_and_a_little_more),
-        cmocka_unit_test(u01_u21_the_wait_is_longer_than_any_vote_can_last),
-        cmocka_unit_test(the_wait_is_not_longer_than_that_and_the_margin),
-        cmocka_unit_test(a_clean_shutdown_is_believed_where_the_vote_is_gone_before_it),
-        cmocka_unit_test(an_unknown_holder_may_be_upstream_and_have_its_default_heartbeat),
-        cmocka_unit_test(upstream_timing_waits_for_nothing),
-        cmocka_unit_test(bounds_saturate),
-        cmocka_unit_test(sane_bounds_are_honoured_as_they_are),
-        cmocka_unit_test(a_hostile_lease_is_cut_to_what_settings_allow),
-    };
-
-    return cmocka_run_group_tests_name("lease", tests, prepare, NULL);
 }

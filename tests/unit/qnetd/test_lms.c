@@ -136,11 +136,10 @@ static void check_heuristics(struct split *split)
     split_each_heuristics(split, check_histories);
 }
 
-static void every_split_is_decided_by_the_rules(void **state)
+TEST(every_split_is_decided_by_the_rules)
 {
     struct split split;
 
-    (void)state;
     for (uint32_t nodes = 1; nodes <= 4; nodes++) {
         split_init(&split, LMS, nodes);
         split_each(&split, check_heuristics);
@@ -151,11 +150,10 @@ static void every_split_is_decided_by_the_rules(void **state)
     }
 }
 
-static void two_nodes_are_decided_by_the_same_rules(void **state)
+TEST(two_nodes_are_decided_by_the_same_rules)
 {
     struct split split;
 
-    (void)state;
     split_init(&split, TWO, 2);
     split_each(&split, check_heuristics);
     split_init(&split, TWO, 2);
@@ -163,11 +161,10 @@ static void two_nodes_are_decided_by_the_same_rules(void **state)
     split_each(&split, check_heuristics);
 }
 
-static void every_split_after_a_restart_is_decided_by_the_rules(void **state)
+TEST(every_split_after_a_restart_is_decided_by_the_rules)
 {
     struct split split;
 
-    (void)state;
     for (uint32_t nodes = 1; nodes <= 4; nodes++) {
         split_init(&split, LMS, nodes);
         split.recovering = true;
@@ -175,11 +172,10 @@ static void every_split_after_a_restart_is_decided_by_the_rules(void **state)
     }
 }
 
-static void u15_without_agreement_only_a_strict_majority_wins(void **state)
+TEST(u15_without_agreement_only_a_strict_majority_wins)
 {
     struct split split;
 
-    (void)state;
     for (uint32_t nodes = 1; nodes <= SPLIT_NODES_MAX; nodes++) {
         split_init(&split, LMS, nodes);
         split.disputed = true;
@@ -210,7 +206,7 @@ static void check_lines(enum wire_algorithm algorithm, const struct line *lines,
     }
 }
 
-static void table_7_3_groups_with_known_rings(void **state)
+TEST(table_7_3_groups_with_known_rings)
 {
     static const struct line lines[] = {
         {"U", WIRE_TIE_BREAKER_LOWEST, 0, 1}, /* one group: ACK everyone */
@@ -223,17 +219,15 @@ static void table_7_3_groups_with_known_rings(void **state)
         {"UU|UU", WIRE_TIE_BREAKER_HIGHEST, 0, 12},
     };
 
-    (void)state;
     check_lines(LMS, lines, ARRAY_COUNT(lines));
 }
 
 /* All nine pairs of heuristics with all tie-breakers: pass before undefined before fail, else the
  * tie-breaker. */
-static void table_7_4_two_nodes(void **state)
+TEST(table_7_4_two_nodes)
 {
     static const char order[] = "FUP";
 
-    (void)state;
     for (int a = 0; a < 3; a++)
         for (int b = 0; b < 3; b++) {
             char text[] = {order[a], '|', order[b], '\0'};
@@ -250,7 +244,7 @@ static void table_7_4_two_nodes(void **state)
 }
 
 /* The upstream arbiter then sends both NACK (U23): nobody is served, and there is no message. */
-static void u23_a_tie_breaker_that_is_no_node_falls_to_the_lowest_id(void **state)
+TEST(u23_a_tie_breaker_that_is_no_node_falls_to_the_lowest_id)
 {
     static const struct line lines[] = {
         {"U|U", WIRE_TIE_BREAKER_NODE_ID, 9, 1},
@@ -258,14 +252,13 @@ static void u23_a_tie_breaker_that_is_no_node_falls_to_the_lowest_id(void **stat
         {"U|P", WIRE_TIE_BREAKER_NODE_ID, 9, 2},
     };
 
-    (void)state;
     check_lines(TWO, lines, ARRAY_COUNT(lines));
     check_lines(LMS, lines, ARRAY_COUNT(lines));
 }
 
 /* ---- defects of the upstream arbiter ---- */
 
-static void u09_the_whole_partition_of_the_tie_break_node_wins(void **state)
+TEST(u09_the_whole_partition_of_the_tie_break_node_wins)
 {
     static const struct line lines[] = {
         {"UU|UU", WIRE_TIE_BREAKER_NODE_ID, 3, 12},
@@ -274,7 +267,6 @@ static void u09_the_whole_partition_of_the_tie_break_node_wins(void **state)
     };
     struct split split;
 
-    (void)state;
     check_lines(LMS, lines, ARRAY_COUNT(lines));
     split_parse(&split, LMS, "U|U");
     split.ids[0] = 0x80000000u;
@@ -284,7 +276,7 @@ static void u09_the_whole_partition_of_the_tie_break_node_wins(void **state)
     assert_int_equal(split_decide(&split, &verdict), 2);
 }
 
-static void u10_only_the_groups_that_are_tied_are_compared_further(void **state)
+TEST(u10_only_the_groups_that_are_tied_are_compared_further)
 {
     static const struct line lines[] = {
         {"P|P|FFF", WIRE_TIE_BREAKER_LOWEST, 0, 1}, /* scores 2,2,0: size of the third does not matter */
@@ -295,12 +287,11 @@ static void u10_only_the_groups_that_are_tied_are_compared_further(void **state)
         {"U|UU|UU", WIRE_TIE_BREAKER_NODE_ID, 5, 24},
     };
 
-    (void)state;
     check_lines(LMS, lines, ARRAY_COUNT(lines));
 }
 
 /* U14 without agreement: three unknown nodes do not make one node of four a majority. */
-static void u14_only_configured_nodes_make_a_majority(void **state)
+TEST(u14_only_configured_nodes_make_a_majority)
 {
     uint32_t padded[] = {1, 7, 8, 9};
     uint32_t real[] = {2, 3, 4, 7};
@@ -323,14 +314,13 @@ static void u14_only_configured_nodes_make_a_majority(void **state)
                         .partitions = partitions,
                         .partition_count = 2};
 
-    (void)state;
     algorithm_table[view.algorithm].decide(&view, &verdict);
     assert_int_equal(verdict.winner, 1);
 }
 
 /* ---- messages ---- */
 
-static void the_reason_says_who_and_why(void **state)
+TEST(the_reason_says_who_and_why)
 {
     static const struct {
         enum wire_algorithm algorithm;
@@ -351,7 +341,6 @@ static void the_reason_says_who_and_why(void **state)
         {TWO, "UU", false, "2nodelms: one partition: nodes 1,2 get the vote"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct split split;
 
@@ -361,23 +350,4 @@ static void the_reason_says_who_and_why(void **state)
         split_decide(&split, &verdict);
         assert_string_equal(verdict.reason, cases[i].reason);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_split_is_decided_by_the_rules),
-        cmocka_unit_test(two_nodes_are_decided_by_the_same_rules),
-        cmocka_unit_test(every_split_after_a_restart_is_decided_by_the_rules),
-        cmocka_unit_test(u15_without_agreement_only_a_strict_majority_wins),
-        cmocka_unit_test(table_7_3_groups_with_known_rings),
-        cmocka_unit_test(table_7_4_two_nodes),
-        cmocka_unit_test(u23_a_tie_breaker_that_is_no_node_falls_to_the_lowest_id),
-        cmocka_unit_test(u09_the_whole_partition_of_the_tie_break_node_wins),
-        cmocka_unit_test(u10_only_the_groups_that_are_tied_are_compared_further),
-        cmocka_unit_test(u14_only_configured_nodes_make_a_majority),
-        cmocka_unit_test(the_reason_says_who_and_why),
-    };
-
-    return cmocka_run_group_tests_name("lms", tests, NULL, NULL);
 }

@@ -139,6 +139,8 @@ static int finish(void **state)
     return 0;
 }
 
+FIXTURE(begin, finish);
+
 /* A new cluster, ours at revision 12. */
 static void own(void)
 {
@@ -146,9 +148,8 @@ static void own(void)
     assert_string_equal(written(OWNER_DONE, 12, 0, ""), "ours []");
 }
 
-static void test_record(void **state)
+TEST(test_record)
 {
-    (void)state;
     own();
     assert_string_equal(persist("a", 1), "write@12 owner 1 [a]");
     assert_string_equal(persist("b", 2), ""); /* one at a time */
@@ -168,12 +169,11 @@ static unsigned flood(uint64_t *revision)
     return count;
 }
 
-static void test_cluster_cannot_fill_the_store(void **state)
+TEST(test_cluster_cannot_fill_the_store)
 {
     uint64_t revision = 12;
     uint64_t forgotten_ms;
 
-    (void)state;
     own();
     assert_int_equal(flood(&revision), 500);
     assert_string_equal(persist("newest", 1000), "");
@@ -196,9 +196,8 @@ static void test_cluster_cannot_fill_the_store(void **state)
 }
 
 /* What was not answered, or refused, says nothing about what is in force. */
-static void test_uncertain_record(void **state)
+TEST(test_uncertain_record)
 {
-    (void)state;
     own();
     persist("a", 1);
     assert_string_equal(written(OWNER_UNANSWERED, 0, 0, ""), "write@12 owner 1 [a]");
@@ -207,9 +206,8 @@ static void test_uncertain_record(void **state)
     assert_string_equal(written(OWNER_DONE, 14, 0, ""), "persisted 1");
 }
 
-static void test_living_owner(void **state)
+TEST(test_living_owner)
 {
-    (void)state;
     step((struct owner_event){.type = OWNER_EV_ACQUIRE});
     assert_string_equal(written(OWNER_REFUSED, 5, OTHER, "x"), "keep-alive@10");
     assert_string_equal(keepalive_done(12, 9), "keep-alive@10"); /* it was there, but is it still? */
@@ -217,9 +215,8 @@ static void test_living_owner(void **state)
     assert_string_equal(keepalive_done(15, 14), "another's");
 }
 
-static void test_dead_owner(void **state)
+TEST(test_dead_owner)
 {
-    (void)state;
     step((struct owner_event){.type = OWNER_EV_ACQUIRE});
     written(OWNER_REFUSED, 5, OTHER, "x");
     /* Keep-alives follow each other as fast as they may, but only one in 100 ms counts. */
@@ -231,9 +228,8 @@ static void test_dead_owner(void **state)
 }
 
 /* The former record may still be on its way when the next node comes. */
-static void test_given_back(void **state)
+TEST(test_given_back)
 {
-    (void)state;
     own();
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET, .record = bytes("-")}),
                         "write@12 owner 0 [-]");
@@ -244,12 +240,11 @@ static void test_given_back(void **state)
 }
 
 /* A keep-alive proves what was said before it left. */
-static void test_proof(void **state)
+TEST(test_proof)
 {
     uint64_t first = owner_next_keepalive(owner);
     uint64_t second;
 
-    (void)state;
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_URGENT}), "keep-alive@10");
     second = owner_next_keepalive(owner);
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_URGENT}), ""); /* one at a time */
@@ -259,9 +254,8 @@ static void test_proof(void **state)
     assert_true(proven >= second);
 }
 
-static void test_eviction(void **state)
+TEST(test_eviction)
 {
-    (void)state;
     now_ms += OWNER_KEEPALIVE_MS;
     step((struct owner_event){.type = OWNER_EV_TIME});
     assert_string_equal(
@@ -273,23 +267,20 @@ static void test_eviction(void **state)
 }
 
 /* A copy of the store from yesterday. */
-static void test_old_store(void **state)
+TEST(test_old_store)
 {
-    (void)state;
     assert_string_equal(next_keepalive(9, 0), "end");
 }
 
-static void test_taken_away(void **state)
+TEST(test_taken_away)
 {
-    (void)state;
     own();
     persist("a", 1);
     assert_string_equal(written(OWNER_REFUSED, 20, OTHER, "x"), "end");
 }
 
-static void test_evicted_writer(void **state)
+TEST(test_evicted_writer)
 {
-    (void)state;
     own();
     persist("a", 1);
     assert_string_equal(written(OWNER_REFUSED, 12, ME, ""), "end");
@@ -327,17 +318,15 @@ static const char *report(int slot)
     return driver_membership(&d, slot, slot == 1 ? "1" : "2", (uint32_t)slot, 8, U);
 }
 
-static void test_anothers_cluster(void **state)
+TEST_WITH(test_anothers_cluster, begin_arbiter, finish_arbiter)
 {
-    (void)state;
     assert_string_equal(driver_acquired_without(&d, false), "1<CLOSE");
     assert_null(driver_cluster(&d));
 }
 
 /* Node 2 holds a vote on record: node 1 gets it when that has passed, and not before. */
-static void test_take_over(void **state)
+TEST_WITH(test_take_over, begin_arbiter, finish_arbiter)
 {
-    (void)state;
     assert_string_equal(driver_acquired(&d, "2", 5000), "1<INIT_REPLY 0");
     assert_null(strstr(report(1), "ACK 1.8"));
     assert_null(strstr(driver_pass(&d, 4999), "ACK 1.8"));
@@ -346,9 +335,8 @@ static void test_take_over(void **state)
 }
 
 /* Without a record there may be any number of votes; the next arbiter has to know that, too. */
-static void test_new_cluster(void **state)
+TEST_WITH(test_new_cluster, begin_arbiter, finish_arbiter)
 {
-    (void)state;
     assert_string_equal(driver_acquired_without(&d, true), "1<INIT_REPLY 0");
     assert_null(strstr(report(1), "ACK 1.8"));
     assert_null(strstr(driver_pass(&d, 7000), "ACK 1.8"));
@@ -358,9 +346,8 @@ static void test_new_cluster(void **state)
 }
 
 /* Both nodes report, so both get the vote at once; the record is completed when the time has passed. */
-static void test_record_is_completed(void **state)
+TEST_WITH(test_record_is_completed, begin_arbiter, finish_arbiter)
 {
-    (void)state;
     driver_acquired_without(&d, true);
     driver_join(&d, 2, 2, FF, "1,2");
     driver_config(&d, 1, "1,2");
@@ -377,9 +364,8 @@ static void test_record_is_completed(void **state)
 }
 
 /* The node disconnected while the store was asked. */
-static void test_nobody_waits(void **state)
+TEST_WITH(test_nobody_waits, begin_arbiter, finish_arbiter)
 {
-    (void)state;
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
     assert_string_equal(driver_acquired_without(&d, true), "");
     assert_int_equal(d.forget_count, 1);
@@ -387,39 +373,13 @@ static void test_nobody_waits(void **state)
 }
 
 /* Each keep-alive is a write, and any member can ask for one. */
-static void test_urgent_keepalives_are_limited(void **state)
+TEST(test_urgent_keepalives_are_limited)
 {
     unsigned count = 0;
 
-    (void)state;
     for (int i = 0; i < 10000; i++, now_ms++)
         if (strstr(step((struct owner_event){.type = OWNER_EV_URGENT}), "keep-alive") != NULL)
             keepalive_done(11 + count++, 0);
     assert_in_range(count, 400, 420);
     assert_true(owner_deadline_ms(owner) <= now_ms + 2 * OWNER_PACE_MS);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_record, begin, finish),
-        cmocka_unit_test_setup_teardown(test_uncertain_record, begin, finish),
-        cmocka_unit_test_setup_teardown(test_living_owner, begin, finish),
-        cmocka_unit_test_setup_teardown(test_dead_owner, begin, finish),
-        cmocka_unit_test_setup_teardown(test_given_back, begin, finish),
-        cmocka_unit_test_setup_teardown(test_proof, begin, finish),
-        cmocka_unit_test_setup_teardown(test_eviction, begin, finish),
-        cmocka_unit_test_setup_teardown(test_old_store, begin, finish),
-        cmocka_unit_test_setup_teardown(test_taken_away, begin, finish),
-        cmocka_unit_test_setup_teardown(test_cluster_cannot_fill_the_store, begin, finish),
-        cmocka_unit_test_setup_teardown(test_evicted_writer, begin, finish),
-        cmocka_unit_test_setup_teardown(test_anothers_cluster, begin_arbiter, finish_arbiter),
-        cmocka_unit_test_setup_teardown(test_take_over, begin_arbiter, finish_arbiter),
-        cmocka_unit_test_setup_teardown(test_new_cluster, begin_arbiter, finish_arbiter),
-        cmocka_unit_test_setup_teardown(test_record_is_completed, begin_arbiter, finish_arbiter),
-        cmocka_unit_test_setup_teardown(test_nobody_waits, begin_arbiter, finish_arbiter),
-        cmocka_unit_test_setup_teardown(test_urgent_keepalives_are_limited, begin, finish),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

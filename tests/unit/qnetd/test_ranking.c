@@ -37,7 +37,7 @@ static struct ranking_result best_of(const char *text, enum wire_tie_breaker_mod
     return ranking_best(&view.view, anybody);
 }
 
-static void each_criterion_decides_where_all_before_it_are_equal(void **state)
+TEST(each_criterion_decides_where_all_before_it_are_equal)
 {
     static const struct {
         const char *split;
@@ -61,7 +61,6 @@ static void each_criterion_decides_where_all_before_it_are_equal(void **state)
          RANKING_NO_RIVAL}, /* a silent partition is not a rival */
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct ranking_result result = best_of(cases[i].split, cases[i].mode, cases[i].node, cases[i].keep);
 
@@ -71,12 +70,11 @@ static void each_criterion_decides_where_all_before_it_are_equal(void **state)
 }
 
 /* The old holder goes first, even against a better score, until all holders are back. */
-static void after_a_restart_the_old_holder_goes_before_everything(void **state)
+TEST(after_a_restart_the_old_holder_goes_before_everything)
 {
     struct split split;
     struct split_view view;
 
-    (void)state;
     split_parse(&split, WIRE_ALGORITHM_FFSPLIT, "PP|*FD");
     split.recovering = true;
     split_to_view(&split, &view);
@@ -86,12 +84,11 @@ static void after_a_restart_the_old_holder_goes_before_everything(void **state)
     assert_int_equal(ranking_best(&view.view, anybody).winner, 0);
 }
 
-static void nobody_wins_if_nobody_may(void **state)
+TEST(nobody_wins_if_nobody_may)
 {
     struct split split;
     struct split_view view;
 
-    (void)state;
     split_parse(&split, WIRE_ALGORITHM_FFSPLIT, "U|U|U");
     split_to_view(&split, &view);
     assert_int_equal(ranking_best(&view.view, nobody).winner, VERDICT_NOBODY);
@@ -142,12 +139,11 @@ static void check_heuristics(struct split *split)
 }
 
 /* Defects U6, U18: the upstream arbiter's answer depends on which client it examines first. */
-static void the_winner_does_not_depend_on_the_order_of_looking(void **state)
+TEST(the_winner_does_not_depend_on_the_order_of_looking)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_FFSPLIT, WIRE_ALGORITHM_LMS};
     struct split split;
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         for (uint32_t nodes = 1; nodes <= 4; nodes++) {
             split_init(&split, algorithms[i], nodes);
@@ -160,7 +156,7 @@ static void the_winner_does_not_depend_on_the_order_of_looking(void **state)
     }
 }
 
-static void the_text_says_what_decided(void **state)
+TEST(the_text_says_what_decided)
 {
     static const struct {
         const char *split;
@@ -186,7 +182,6 @@ static void the_text_says_what_decided(void **state)
         {"UU|DD", WIRE_ALGORITHM_FFSPLIT, WIRE_TIE_BREAKER_LOWEST, 0, false, "no rival reports"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct split split;
         struct split_view view;
@@ -201,17 +196,4 @@ static void the_text_says_what_decided(void **state)
         ranking_text(&view.view, &result, text, sizeof(text));
         assert_string_equal(text, cases[i].text);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_criterion_decides_where_all_before_it_are_equal),
-        cmocka_unit_test(after_a_restart_the_old_holder_goes_before_everything),
-        cmocka_unit_test(nobody_wins_if_nobody_may),
-        cmocka_unit_test(the_winner_does_not_depend_on_the_order_of_looking),
-        cmocka_unit_test(the_text_says_what_decided),
-    };
-
-    return cmocka_run_group_tests_name("ranking", tests, NULL, NULL);
 }

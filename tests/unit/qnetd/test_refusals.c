@@ -21,9 +21,8 @@ static void assert_state(uint64_t now_ms, unsigned expected, const char *host)
         assert_string_equal(newest->host, host);
 }
 
-static void an_address_counts_once_whatever_its_port(void **state)
+TEST(an_address_counts_once_whatever_its_port)
 {
-    (void)state;
     memset(&refusals, 0, sizeof(refusals));
     assert_state(0, 0, NULL);
     refusals_add(&refusals, "10.0.0.1:4000", "unknown CA", 1000);
@@ -34,9 +33,8 @@ static void an_address_counts_once_whatever_its_port(void **state)
     assert_state(4000, 3, "[fe80::1]");
 }
 
-static void it_ends_when_the_client_is_let_in_or_stays_away(void **state)
+TEST(it_ends_when_the_client_is_let_in_or_stays_away)
 {
-    (void)state;
     memset(&refusals, 0, sizeof(refusals));
     refusals_add(&refusals, "10.0.0.1:4000", "unknown CA", 1000);
     refusals_add(&refusals, "10.0.0.10:4000", "unknown CA", 1000);
@@ -46,11 +44,10 @@ static void it_ends_when_the_client_is_let_in_or_stays_away(void **state)
     assert_state(1000 + REFUSALS_KEPT_MS, 0, NULL);
 }
 
-static void the_oldest_makes_room(void **state)
+TEST(the_oldest_makes_room)
 {
     char peer[32];
 
-    (void)state;
     memset(&refusals, 0, sizeof(refusals));
     for (unsigned i = 0; i <= REFUSALS_MAX; i++) {
         snprintf(peer, sizeof(peer), "10.0.0.%u:1", i);
@@ -59,15 +56,4 @@ static void the_oldest_makes_room(void **state)
     assert_state(2000, REFUSALS_MAX, "10.0.0.16");
     refusals_forget(&refusals, "10.0.0.0:1");
     assert_state(2000, REFUSALS_MAX, "10.0.0.16");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_address_counts_once_whatever_its_port),
-        cmocka_unit_test(it_ends_when_the_client_is_let_in_or_stays_away),
-        cmocka_unit_test(the_oldest_makes_room),
-    };
-
-    return cmocka_run_group_tests_name("refusals", tests, NULL, NULL);
 }

@@ -12,7 +12,6 @@
 #include "tests/unit/qnetd/arbiter_driver.h"
 #include "tests/unit/support/unit.h"
 
-#define TEST WIRE_ALGORITHM_TEST
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define TWO WIRE_ALGORITHM_2NODELMS
 #define LMS WIRE_ALGORITHM_LMS
@@ -21,6 +20,8 @@
 #define FAIL WIRE_HEURISTICS_FAIL
 
 static struct driver d;
+
+DRIVER_FIXTURE(d);
 
 /* A client that has said INIT (ring 1.1 for node 1) and nothing since. */
 static void ready(int slot, enum wire_algorithm algorithm)
@@ -60,7 +61,7 @@ static void check_votes(int slot, const struct votes *votes, const char *nodes, 
         assert_string_equal(driver_membership(&d, slot, nodes, (uint32_t)slot, 1, PASS), votes->membership);
 }
 
-static void votes_before_anything_was_reported(void **state)
+TEST(votes_before_anything_was_reported)
 {
     static const struct votes test = {"NO_CHANGE", NULL, "NO_CHANGE", "NO_CHANGE", "ACK"};
     static const struct votes ff = {"ASK_LATER", NULL, "NO_CHANGE", "ASK_LATER", NULL};
@@ -68,8 +69,7 @@ static void votes_before_anything_was_reported(void **state)
     static const struct votes lms = {"NO_CHANGE", NULL, "ASK_LATER", "NO_CHANGE", "ASK_LATER"};
     static const struct votes *const all[] = {&test, &ff, &two, &lms};
 
-    (void)state;
-    for (int algorithm = TEST; algorithm <= LMS; algorithm++) {
+    for (int algorithm = WIRE_ALGORITHM_TEST; algorithm <= LMS; algorithm++) {
         driver_init(&d);
         ready(1, (enum wire_algorithm)algorithm);
         check_votes(1, all[algorithm], "1,2", "1.1"); /* the ring of INIT */
@@ -77,7 +77,7 @@ static void votes_before_anything_was_reported(void **state)
 }
 
 /* The first report is answered "wait" because the grant must be recorded first; the ACK follows at once. */
-static void the_first_membership_of_a_lone_client(void **state)
+TEST(the_first_membership_of_a_lone_client)
 {
     static const char *const expected[] = {
         "1<NODE_LIST_REPLY ACK 1.8",
@@ -86,8 +86,7 @@ static void the_first_membership_of_a_lone_client(void **state)
         "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8; 1<VOTE_INFO ACK 1.8",
     };
 
-    (void)state;
-    for (int algorithm = TEST; algorithm <= LMS; algorithm++) {
+    for (int algorithm = WIRE_ALGORITHM_TEST; algorithm <= LMS; algorithm++) {
         driver_init(&d);
         ready(1, (enum wire_algorithm)algorithm);
         driver_config(&d, 1, "1,2");
@@ -95,7 +94,7 @@ static void the_first_membership_of_a_lone_client(void **state)
     }
 }
 
-static void votes_of_a_winner(void **state)
+TEST(votes_of_a_winner)
 {
     static const struct votes test = {"NO_CHANGE", "1<NODE_LIST_REPLY ACK 1.1", "NO_CHANGE", "NO_CHANGE",
                                       "ACK"};
@@ -107,8 +106,7 @@ static void votes_of_a_winner(void **state)
                                      "NO_CHANGE", "ACK"};
     static const struct votes *const all[] = {&test, &ff, &two, &lms};
 
-    (void)state;
-    for (int algorithm = TEST; algorithm <= LMS; algorithm++) {
+    for (int algorithm = WIRE_ALGORITHM_TEST; algorithm <= LMS; algorithm++) {
         driver_init(&d);
         ready(1, (enum wire_algorithm)algorithm);
         driver_config(&d, 1, "1,2");
@@ -117,7 +115,7 @@ static void votes_of_a_winner(void **state)
     }
 }
 
-static void votes_of_a_loser(void **state)
+TEST(votes_of_a_loser)
 {
     static const struct votes ff = {"NO_CHANGE", "2<VOTE_INFO NACK 2.1; 2<NODE_LIST_REPLY NO_CHANGE 2.1",
                                     "NO_CHANGE", "NO_CHANGE", NULL};
@@ -127,7 +125,6 @@ static void votes_of_a_loser(void **state)
                                      "NO_CHANGE", "NACK"};
     static const struct votes *const all[] = {&ff, &two, &lms};
 
-    (void)state;
     for (int algorithm = FF; algorithm <= LMS; algorithm++) {
         driver_init(&d);
         for (int node = 1; node <= 2; node++) {
@@ -142,12 +139,11 @@ static void votes_of_a_loser(void **state)
 }
 
 /* Undecided: the client is told to wait, but a reply does not withdraw a vote already in force. */
-static void votes_while_the_reports_contradict(void **state)
+TEST(votes_while_the_reports_contradict)
 {
     static const char *const asked[] = {NULL, "2<SERVER_ERROR 14", "2<ASK_FOR_VOTE_REPLY ASK_LATER 2.12",
                                         "2<ASK_FOR_VOTE_REPLY WAIT_FOR_REPLY 2.12"};
 
-    (void)state;
     for (int algorithm = FF; algorithm <= LMS; algorithm++) {
         driver_init(&d);
         for (int node = 1; node <= 2; node++) {
@@ -164,20 +160,18 @@ static void votes_while_the_reports_contradict(void **state)
     }
 }
 
-static void ffsplit_waits_for_both_lists_in_either_order(void **state)
+TEST(ffsplit_waits_for_both_lists_in_either_order)
 {
-    (void)state;
     ready(1, FF);
     assert_string_equal(driver_membership(&d, 1, "1,2", 1, 8, U), "1<NODE_LIST_REPLY ASK_LATER 1.8");
     assert_string_equal(driver_config(&d, 1, "1,2"),
                         "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8; 1<VOTE_INFO ACK 1.8");
 }
 
-static void lms_needs_no_configuration(void **state)
+TEST(lms_needs_no_configuration)
 {
     static const char *const configs[] = {NULL, "", "2,3", "1,1"};
 
-    (void)state;
     for (int i = 0; i < 4; i++) {
         driver_init(&d);
         ready(1, LMS);
@@ -188,11 +182,10 @@ static void lms_needs_no_configuration(void **state)
 }
 
 /* S34: no safety at all, and nothing is remembered, recorded or waited for. */
-static void algorithm_test_votes_for_everybody(void **state)
+TEST(algorithm_test_votes_for_everybody)
 {
-    (void)state;
     for (int node = 1; node <= 2; node++) {
-        ready(node, TEST);
+        ready(node, WIRE_ALGORITHM_TEST);
         assert_string_equal(driver_membership(&d, node, node == 1 ? "1" : "2", 1, 8, U),
                             node == 1 ? "1<NODE_LIST_REPLY ACK 1.8" : "2<NODE_LIST_REPLY ACK 1.8");
         assert_int_equal(driver_grant(&d, (uint32_t)node), GRANT_NONE);
@@ -205,11 +198,10 @@ static void algorithm_test_votes_for_everybody(void **state)
 
 /* ---- what is refused ---- */
 
-static void ffsplit_refuses_lists_without_the_node_itself(void **state)
+TEST(ffsplit_refuses_lists_without_the_node_itself)
 {
     static const char *const lists[] = {"", "2", "2,3,2"};
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         driver_init(&d);
         ready(1, FF);
@@ -230,14 +222,13 @@ static void ffsplit_refuses_lists_without_the_node_itself(void **state)
     }
 }
 
-static void two_node_lms_refuses_other_numbers_of_nodes(void **state)
+TEST(two_node_lms_refuses_other_numbers_of_nodes)
 {
     static const struct {
         const char *config;
         bool accepted;
     } cases[] = {{"", false}, {"1", false}, {"1,2", true}, {"1,2,3", false}, {"2,3", true}, {"1,1", false}};
 
-    (void)state;
     for (int i = 0; i < 6; i++) {
         driver_init(&d);
         ready(1, TWO);
@@ -246,9 +237,8 @@ static void two_node_lms_refuses_other_numbers_of_nodes(void **state)
     }
 }
 
-static void u14_the_node_itself_is_always_a_member_under_lms(void **state)
+TEST(u14_the_node_itself_is_always_a_member_under_lms)
 {
-    (void)state;
     ready(1, LMS);
     driver_config(&d, 1, "1,2");
     driver_membership(&d, 1, "", 1, 8, U);
@@ -258,15 +248,14 @@ static void u14_the_node_itself_is_always_a_member_under_lms(void **state)
     assert_int_equal(driver_cluster(&d)->members->reported.membership.count, 2);
 }
 
-static void lists_longer_than_a_cluster_may_be_are_refused(void **state)
+TEST(lists_longer_than_a_cluster_may_be_are_refused)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     settings.nodes_per_cluster_max = 3;
-    for (int algorithm = TEST; algorithm <= LMS; algorithm++) {
+    for (int algorithm = WIRE_ALGORITHM_TEST; algorithm <= LMS; algorithm++) {
         driver_init_with(&d, &settings, true);
         ready(1, (enum wire_algorithm)algorithm);
         assert_string_equal(driver_config(&d, 1, "1,2,3,4"),
@@ -276,7 +265,7 @@ static void lists_longer_than_a_cluster_may_be_are_refused(void **state)
 }
 
 /* Required TLVs left out one by one (spec section 3). */
-static void messages_without_what_they_need_are_refused(void **state)
+TEST(messages_without_what_they_need_are_refused)
 {
     static const struct {
         enum wire_type type;
@@ -294,7 +283,6 @@ static void messages_without_what_they_need_are_refused(void **state)
     };
     struct wire_message *m = calloc(1, sizeof(*m));
 
-    (void)state;
     assert_non_null(m);
     driver_init(&d);
     ready(1, FF);
@@ -316,12 +304,11 @@ static void messages_without_what_they_need_are_refused(void **state)
 
 /* ---- options ---- */
 
-static void set_option_out_of_range_applies_nothing(void **state)
+TEST(set_option_out_of_range_applies_nothing)
 {
     static const uint32_t bad[] = {0, 999, 120001, UINT32_MAX};
     struct wire_message *m = calloc(1, sizeof(*m));
 
-    (void)state;
     assert_non_null(m);
     driver_init(&d);
     ready(1, FF);
@@ -344,9 +331,8 @@ static void set_option_out_of_range_applies_nothing(void **state)
  * A reply with HEARTBEAT_INTERVAL makes an upstream client restart its echoes: only the client that asked
  * gets it.
  */
-static void set_option_reply_has_the_options_of_the_request_only(void **state)
+TEST(set_option_reply_has_the_options_of_the_request_only)
 {
-    (void)state;
     ready(1, FF);
     driver_keep_active(&d, 1, true);
     assert_true(wire_has(&d.message, WIRE_TLV_KEEP_ACTIVE_PARTITION) &&
@@ -357,9 +343,8 @@ static void set_option_reply_has_the_options_of_the_request_only(void **state)
     assert_int_equal(d.message.u.set_option.heartbeat_ms, 5000);
 }
 
-static void keep_active_partition_alone_decides_nothing_anew(void **state)
+TEST(keep_active_partition_alone_decides_nothing_anew)
 {
-    (void)state;
     for (int node = 1; node <= 2; node++) {
         driver_join(&d, node, (uint32_t)node, FF, "1,2");
         driver_membership(&d, node, node == 1 ? "1" : "2", (uint32_t)node, 8, U);
@@ -371,9 +356,8 @@ static void keep_active_partition_alone_decides_nothing_anew(void **state)
 }
 
 /* One client without it disables it for the cluster; a client that does not report has no say (U3). */
-static void one_reporting_client_can_switch_keep_active_partition_off(void **state)
+TEST(one_reporting_client_can_switch_keep_active_partition_off)
 {
-    (void)state;
     for (int with = 0; with < 2; with++) {
         driver_init(&d);
         for (int node = 3; node <= 4; node++) { /* S12: {3,4} first */
@@ -399,9 +383,8 @@ static void one_reporting_client_can_switch_keep_active_partition_off(void **sta
 /* ---- heuristics ---- */
 
 /* The latest of either kind counts; a membership list without the TLV means "undefined" again. */
-static void a_membership_without_heuristics_resets_them(void **state)
+TEST(a_membership_without_heuristics_resets_them)
 {
-    (void)state;
     for (int node = 1; node <= 2; node++) {
         driver_join(&d, node, (uint32_t)node, FF, "1,2");
         driver_pass(&d, 4000); /* until it is no longer new */
@@ -420,9 +403,8 @@ static void a_membership_without_heuristics_resets_them(void **state)
 /* ---- no unnecessary messages ---- */
 
 /* An unchanged decision is not sent again, unless a client has reported again. */
-static void nobody_is_told_twice(void **state)
+TEST(nobody_is_told_twice)
 {
-    (void)state;
     for (int algorithm = FF; algorithm <= LMS; algorithm++) {
         driver_init(&d);
         for (int node = 1; node <= 2; node++)
@@ -440,9 +422,8 @@ static void nobody_is_told_twice(void **state)
 }
 
 /* RING: a vote only ever names the ring that its client reported last. */
-static void a_vote_names_the_ring_its_receiver_is_in(void **state)
+TEST(a_vote_names_the_ring_its_receiver_is_in)
 {
-    (void)state;
     for (int node = 1; node <= 3; node++)
         driver_join(&d, node, (uint32_t)node, FF, "1,2,3,4");
     for (int node = 1; node <= 3; node++)
@@ -456,9 +437,8 @@ static void a_vote_names_the_ring_its_receiver_is_in(void **state)
 
 /* ---- our extension ---- */
 
-static void only_our_devices_are_told_the_reason(void **state)
+TEST(only_our_devices_are_told_the_reason)
 {
-    (void)state;
     driver_join(&d, 1, 1, FF, "1,2");
     d.instance = 77;
     driver_join(&d, 2, 2, FF, "1,2");
@@ -471,33 +451,4 @@ static void only_our_devices_are_told_the_reason(void **state)
         "2<VOTE_INFO NACK 2.8 (ffsplit: 1 against 1, tie-breaker lowest=1: node 1 gets the vote, node 2 "
         "does not); 1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.12");
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        DRIVER_TEST(votes_before_anything_was_reported),
-        DRIVER_TEST(the_first_membership_of_a_lone_client),
-        DRIVER_TEST(votes_of_a_winner),
-        DRIVER_TEST(votes_of_a_loser),
-        DRIVER_TEST(votes_while_the_reports_contradict),
-        DRIVER_TEST(ffsplit_waits_for_both_lists_in_either_order),
-        DRIVER_TEST(lms_needs_no_configuration),
-        DRIVER_TEST(algorithm_test_votes_for_everybody),
-        DRIVER_TEST(ffsplit_refuses_lists_without_the_node_itself),
-        DRIVER_TEST(two_node_lms_refuses_other_numbers_of_nodes),
-        DRIVER_TEST(u14_the_node_itself_is_always_a_member_under_lms),
-        DRIVER_TEST(lists_longer_than_a_cluster_may_be_are_refused),
-        DRIVER_TEST(messages_without_what_they_need_are_refused),
-        DRIVER_TEST(set_option_out_of_range_applies_nothing),
-        DRIVER_TEST(set_option_reply_has_the_options_of_the_request_only),
-        DRIVER_TEST(keep_active_partition_alone_decides_nothing_anew),
-        DRIVER_TEST(one_reporting_client_can_switch_keep_active_partition_off),
-        DRIVER_TEST(a_membership_without_heuristics_resets_them),
-        DRIVER_TEST(nobody_is_told_twice),
-        DRIVER_TEST(a_vote_names_the_ring_its_receiver_is_in),
-        DRIVER_TEST(only_our_devices_are_told_the_reason),
-    };
-
-    return cmocka_run_group_tests_name("report", tests, NULL, NULL);
 }

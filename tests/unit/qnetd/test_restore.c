@@ -14,6 +14,8 @@
 
 static struct driver d;
 
+DRIVER_FIXTURE(d);
+
 static void start(bool complete)
 {
     struct arbiter_settings settings;
@@ -43,9 +45,8 @@ static const char *pass_alive(uint64_t ms, const char *slots)
 /* ---- with records ---- */
 
 /* S8: the first partition to return must not get what the other may still hold. */
-static void u05_u22_a_restart_does_not_flip_the_active_side(void **state)
+TEST(u05_u22_a_restart_does_not_flip_the_active_side)
 {
-    (void)state;
     start(true);
     driver_restore(&d, "1,2", 19000);
     for (int node = 3; node <= 4; node++) {
@@ -64,9 +65,8 @@ static void u05_u22_a_restart_does_not_flip_the_active_side(void **state)
     assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 12, U), "2<VOTE_INFO ACK 1.12"));
 }
 
-static void the_old_holders_win_even_against_the_tie_breaker_until_all_are_back(void **state)
+TEST(the_old_holders_win_even_against_the_tie_breaker_until_all_are_back)
 {
-    (void)state;
     start(true);
     driver_restore(&d, "3,4", 19000);
     for (int node = 1; node <= 2; node++) {
@@ -81,9 +81,8 @@ static void the_old_holders_win_even_against_the_tie_breaker_until_all_are_back(
     assert_true(d.closed == 0);
 }
 
-static void a_rival_waits_for_exactly_what_the_record_says(void **state)
+TEST(a_rival_waits_for_exactly_what_the_record_says)
 {
-    (void)state;
     start(true);
     driver_restore(&d, "1", 19000);
     driver_join(&d, 2, 2, FF, "1,2");
@@ -93,9 +92,8 @@ static void a_rival_waits_for_exactly_what_the_record_says(void **state)
 }
 
 /* What the record does not name was not granted: other clusters, other nodes. */
-static void records_delay_nobody_else(void **state)
+TEST(records_delay_nobody_else)
 {
-    (void)state;
     start(true);
     driver_restore(&d, "1,2", 19000);
     driver_connect(&d, 5);
@@ -105,9 +103,8 @@ static void records_delay_nobody_else(void **state)
     assert_non_null(strstr(driver_membership(&d, 5, "1", 1, 8, U), "5<VOTE_INFO ACK 1.8"));
 }
 
-static void a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended(void **state)
+TEST(a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended)
 {
-    (void)state;
     start(true);
     driver_restore(&d, "1,2", 19000);
     assert_non_null(driver_cluster(&d));
@@ -119,18 +116,16 @@ static void a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended(vo
     assert_true(arbiter_deadline_ms(d.arbiter) == ARBITER_NEVER);
 }
 
-static void a_record_without_holders_leaves_nothing_behind(void **state)
+TEST(a_record_without_holders_leaves_nothing_behind)
 {
-    (void)state;
     start(true);
     driver_restore(&d, "", 0);
     assert_null(driver_cluster(&d));
     assert_true(arbiter_deadline_ms(d.arbiter) == ARBITER_NEVER);
 }
 
-static void a_record_read_twice_counts_once(void **state)
+TEST(a_record_read_twice_counts_once)
 {
-    (void)state;
     start(true);
     driver_restore(&d, "1,2", 1000);
     driver_restore(&d, "1,2", 19000);
@@ -141,9 +136,8 @@ static void a_record_read_twice_counts_once(void **state)
 }
 
 /* The former algorithm is not on record: expiring grants count under the cluster's present one. */
-static void a_cluster_may_come_back_with_another_algorithm(void **state)
+TEST(a_cluster_may_come_back_with_another_algorithm)
 {
-    (void)state;
     start(true);
     driver_restore(&d, "1", 19000);
     driver_join(&d, 2, 2, LMS, "1,2");
@@ -152,9 +146,8 @@ static void a_cluster_may_come_back_with_another_algorithm(void **state)
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-static void keep_active_partition_survives_a_restart(void **state)
+TEST(keep_active_partition_survives_a_restart)
 {
-    (void)state;
     start(true);
     driver_restore(&d, "2", 5000);
     for (int node = 2; node >= 1; node--) {
@@ -169,11 +162,10 @@ static void keep_active_partition_survives_a_restart(void **state)
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
 }
 
-static void with_upstream_timing_records_are_not_asked(void **state)
+TEST(with_upstream_timing_records_are_not_asked)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     settings.strict = false;
@@ -186,7 +178,7 @@ static void with_upstream_timing_records_are_not_asked(void **state)
 
 /* The holder from before the restart may still have a configuration of two nodes, and then be quorate with
  * its vote. */
-static void a_majority_of_a_changed_configuration_waits_after_a_restart_too(void **state)
+TEST(a_majority_of_a_changed_configuration_waits_after_a_restart_too)
 {
     uint32_t two[] = {1, 2};
     struct grant_holder holder = {1, 19000};
@@ -197,7 +189,6 @@ static void a_majority_of_a_changed_configuration_waits_after_a_restart_too(void
                                   .holder_count = 1};
     struct arbiter_event event = {.type = ARBITER_EV_RESTORE, .u.record = &record};
 
-    (void)state;
     start(true);
     event.now_ms = d.now_ms;
     assert_int_equal(arbiter_step(d.arbiter, &event, &d.actions), Q_OK);
@@ -215,9 +206,8 @@ static void a_majority_of_a_changed_configuration_waits_after_a_restart_too(void
 
 /* ---- what is kept on record ---- */
 
-static void the_record_names_winner_and_holders_before_an_ack_leaves(void **state)
+TEST(the_record_names_winner_and_holders_before_an_ack_leaves)
 {
-    (void)state;
     start(true);
     d.hold_persist = true;
     driver_join(&d, 1, 1, FF, "1,2");
@@ -230,9 +220,8 @@ static void the_record_names_winner_and_holders_before_an_ack_leaves(void **stat
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "2<VOTE_INFO ACK 1.8");
 }
 
-static void an_expiring_grant_stays_on_record(void **state)
+TEST(an_expiring_grant_stays_on_record)
 {
-    (void)state;
     start(true);
     for (int node = 1; node <= 4; node++)
         driver_join(&d, node, (uint32_t)node, FF, "1,2,3,4");
@@ -245,9 +234,8 @@ static void an_expiring_grant_stays_on_record(void **state)
 }
 
 /* Messages that arrive while the disk is busy must not make the arbiter write, and so wait, for ever. */
-static void a_record_on_its_way_is_not_written_again_for_the_same(void **state)
+TEST(a_record_on_its_way_is_not_written_again_for_the_same)
 {
-    (void)state;
     start(true);
     d.hold_persist = true;
     driver_join(&d, 1, 1, FF, "1,2");
@@ -259,9 +247,8 @@ static void a_record_on_its_way_is_not_written_again_for_the_same(void **state)
 }
 
 /* The answer comes while the decision is waiting for something else: it is remembered. */
-static void a_record_that_is_written_meanwhile_is_used(void **state)
+TEST(a_record_that_is_written_meanwhile_is_used)
 {
-    (void)state;
     start(true);
     d.hold_persist = true;
     driver_join(&d, 1, 1, FF, "1,2");
@@ -275,9 +262,8 @@ static void a_record_that_is_written_meanwhile_is_used(void **state)
 }
 
 /* Its vote lasts longer now than the record says. */
-static void a_longer_heartbeat_is_put_on_record(void **state)
+TEST(a_longer_heartbeat_is_put_on_record)
 {
-    (void)state;
     start(true);
     driver_join(&d, 1, 1, FF, "1,2");
     driver_membership(&d, 1, "1,2", 1, 8, U);
@@ -290,9 +276,8 @@ static void a_longer_heartbeat_is_put_on_record(void **state)
 }
 
 /* Whether or not the disk has answered: no record may stay behind for a cluster that is gone. */
-static void a_cluster_that_is_gone_is_gone_from_the_disk(void **state)
+TEST(a_cluster_that_is_gone_is_gone_from_the_disk)
 {
-    (void)state;
     for (int answered = 0; answered < 2; answered++) {
         start(true);
         d.hold_persist = answered == 0;
@@ -307,9 +292,8 @@ static void a_cluster_that_is_gone_is_gone_from_the_disk(void **state)
 
 /* ---- without records ---- */
 
-static void without_records_the_first_partition_to_come_waits(void **state)
+TEST(without_records_the_first_partition_to_come_waits)
 {
-    (void)state;
     start(false);
     for (int node = 3; node <= 4; node++) {
         driver_join(&d, node, (uint32_t)node, FF, "1,2,3,4");
@@ -320,9 +304,8 @@ static void without_records_the_first_partition_to_come_waits(void **state)
 }
 
 /* All are connected, so all can be asked to withdraw what they may hold: no need to wait. */
-static void without_records_everybody_reporting_ends_the_grace_period(void **state)
+TEST(without_records_everybody_reporting_ends_the_grace_period)
 {
-    (void)state;
     start(false);
     driver_join(&d, 2, 2, FF, "1,2");
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -332,18 +315,16 @@ static void without_records_everybody_reporting_ends_the_grace_period(void **sta
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
-static void without_records_a_majority_does_not_wait(void **state)
+TEST(without_records_a_majority_does_not_wait)
 {
-    (void)state;
     start(false);
     driver_join(&d, 2, 2, FF, "1,2,3,4");
     assert_non_null(strstr(driver_membership(&d, 2, "1,2,3", 2, 12, U), "2<VOTE_INFO ACK 2.12"));
 }
 
 /* Quorate only with the vote, and the other holder may have another configuration. */
-static void without_records_a_bare_majority_of_an_odd_number_waits(void **state)
+TEST(without_records_a_bare_majority_of_an_odd_number_waits)
 {
-    (void)state;
     start(false);
     driver_join(&d, 2, 2, FF, "1,2,3");
     driver_membership(&d, 2, "1,2", 2, 12, U);
@@ -355,9 +336,8 @@ static void without_records_a_bare_majority_of_an_odd_number_waits(void **state)
  * Our device with a short lease connected first; the one that may still vote can be an upstream one. Where no
  * timeout is set, our device has H = 2 s, and an unknown upstream one 8 s.
  */
-static void without_records_the_unknown_holder_is_taken_for_an_upstream_device(void **state)
+TEST(without_records_the_unknown_holder_is_taken_for_an_upstream_device)
 {
-    (void)state;
     start(false);
     d.instance = 77;
     d.heartbeat_ms = 2000;
@@ -368,11 +348,10 @@ static void without_records_the_unknown_holder_is_taken_for_an_upstream_device(v
 }
 
 /* A client with a long heartbeat makes its own cluster wait, and proves nothing about others. */
-static void without_records_each_cluster_has_its_own_grace_period(void **state)
+TEST(without_records_each_cluster_has_its_own_grace_period)
 {
     uint64_t start_ms;
 
-    (void)state;
     start(false);
     start_ms = d.now_ms;
     driver_join(&d, 2, 2, FF, "1,2");
@@ -388,9 +367,8 @@ static void without_records_each_cluster_has_its_own_grace_period(void **state)
     assert_int_equal(arbiter_quarantine_end_ms(d.arbiter), 0);
 }
 
-static void without_records_lms_waits_with_anything_less_than_the_whole_cluster(void **state)
+TEST(without_records_lms_waits_with_anything_less_than_the_whole_cluster)
 {
-    (void)state;
     start(false);
     driver_join(&d, 2, 2, LMS, "1,2,3");
     driver_membership(&d, 2, "2,3", 2, 12, U);
@@ -399,20 +377,18 @@ static void without_records_lms_waits_with_anything_less_than_the_whole_cluster(
 }
 
 /* No node can be outside it, so none can hold a vote against it. */
-static void without_records_the_whole_cluster_does_not_wait_under_lms_either(void **state)
+TEST(without_records_the_whole_cluster_does_not_wait_under_lms_either)
 {
-    (void)state;
     start(false);
     driver_join(&d, 2, 2, LMS, "1,2,3");
     assert_non_null(strstr(driver_membership(&d, 2, "1,2,3", 2, 12, U), "2<VOTE_INFO ACK 2.12"));
 }
 
 /* Lms accepts a node list of any kind, or none: then it is never certain that all nodes are connected. */
-static void without_records_a_cluster_of_unknown_size_waits(void **state)
+TEST(without_records_a_cluster_of_unknown_size_waits)
 {
     static const char *const configs[] = {"", "1"}; /* empty; without the node itself */
 
-    (void)state;
     for (int i = 0; i < 3; i++) {
         start(false);
         driver_connect(&d, 2);
@@ -440,11 +416,10 @@ static void start_without_records_and_have_all_report(enum wire_algorithm algori
 }
 
 /* From then on every vote is known: nodes that vanish are waited for as at any other time. */
-static void without_records_who_has_reported_is_known(void **state)
+TEST(without_records_who_has_reported_is_known)
 {
     static const enum wire_algorithm algorithms[] = {FF, LMS};
 
-    (void)state;
     for (int i = 0; i < 2; i++) {
         start_without_records_and_have_all_report(algorithms[i]);
         assert_int_equal(arbiter_grace_period_end_ms(d.arbiter, driver_cluster(&d)), 0);
@@ -458,9 +433,8 @@ static void without_records_who_has_reported_is_known(void **state)
     }
 }
 
-static void without_records_one_report_does_not_speak_for_all(void **state)
+TEST(without_records_one_report_does_not_speak_for_all)
 {
-    (void)state;
     start(false);
     driver_join(&d, 2, 2, FF, "1,2");
     driver_membership(&d, 2, "1,2", 1, 8, U);
@@ -472,11 +446,10 @@ static void without_records_one_report_does_not_speak_for_all(void **state)
 
 /* A node that was not configured when all reported: nothing is known about it, nor about other changes made
  * with it. */
-static void without_records_a_node_configured_later_brings_the_grace_period_back(void **state)
+TEST(without_records_a_node_configured_later_brings_the_grace_period_back)
 {
     uint64_t start_ms;
 
-    (void)state;
     start_without_records_and_have_all_report(LMS);
     start_ms = d.now_ms;
     for (int node = 1; node <= 2; node++)
@@ -488,9 +461,8 @@ static void without_records_a_node_configured_later_brings_the_grace_period_back
     assert_non_null(strstr(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12"));
 }
 
-static void without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_again(void **state)
+TEST(without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_again)
 {
-    (void)state;
     start_without_records_and_have_all_report(LMS);
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -503,42 +475,4 @@ static void without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_
     driver_join(&d, 3, 3, LMS, "1,2,3");
     driver_membership(&d, 3, "3", 3, 12, U);
     assert_int_equal(driver_grant(&d, 3), GRANT_HELD);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        DRIVER_TEST(u05_u22_a_restart_does_not_flip_the_active_side),
-        DRIVER_TEST(the_old_holders_win_even_against_the_tie_breaker_until_all_are_back),
-        DRIVER_TEST(a_rival_waits_for_exactly_what_the_record_says),
-        DRIVER_TEST(records_delay_nobody_else),
-        DRIVER_TEST(a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended),
-        DRIVER_TEST(a_record_without_holders_leaves_nothing_behind),
-        DRIVER_TEST(a_record_read_twice_counts_once),
-        DRIVER_TEST(a_cluster_may_come_back_with_another_algorithm),
-        DRIVER_TEST(keep_active_partition_survives_a_restart),
-        DRIVER_TEST(with_upstream_timing_records_are_not_asked),
-        DRIVER_TEST(a_majority_of_a_changed_configuration_waits_after_a_restart_too),
-        DRIVER_TEST(the_record_names_winner_and_holders_before_an_ack_leaves),
-        DRIVER_TEST(an_expiring_grant_stays_on_record),
-        DRIVER_TEST(a_record_on_its_way_is_not_written_again_for_the_same),
-        DRIVER_TEST(a_record_that_is_written_meanwhile_is_used),
-        DRIVER_TEST(a_longer_heartbeat_is_put_on_record),
-        DRIVER_TEST(a_cluster_that_is_gone_is_gone_from_the_disk),
-        DRIVER_TEST(without_records_the_first_partition_to_come_waits),
-        DRIVER_TEST(without_records_everybody_reporting_ends_the_grace_period),
-        DRIVER_TEST(without_records_a_majority_does_not_wait),
-        DRIVER_TEST(without_records_a_bare_majority_of_an_odd_number_waits),
-        DRIVER_TEST(without_records_the_unknown_holder_is_taken_for_an_upstream_device),
-        DRIVER_TEST(without_records_each_cluster_has_its_own_grace_period),
-        DRIVER_TEST(without_records_lms_waits_with_anything_less_than_the_whole_cluster),
-        DRIVER_TEST(without_records_the_whole_cluster_does_not_wait_under_lms_either),
-        DRIVER_TEST(without_records_a_cluster_of_unknown_size_waits),
-        DRIVER_TEST(without_records_who_has_reported_is_known),
-        DRIVER_TEST(without_records_one_report_does_not_speak_for_all),
-        DRIVER_TEST(without_records_a_node_configured_later_brings_the_grace_period_back),
-        DRIVER_TEST(without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_again),
-    };
-
-    return cmocka_run_group_tests_name("restore", tests, NULL, NULL);
 }

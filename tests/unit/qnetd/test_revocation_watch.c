@@ -48,6 +48,8 @@ static int tear_down(void **state)
     return rmdir(dir);
 }
 
+GROUP_FIXTURE(set_up, tear_down);
+
 static void put(const char *text)
 {
     FILE *file = fopen(list_file, "w");
@@ -78,18 +80,16 @@ static void assert_reason(const char *words)
         assert_non_null(reason != NULL ? strstr(reason, words) : NULL);
 }
 
-static void no_file_revokes_nobody(void **state)
+TEST(no_file_revokes_nobody)
 {
-    (void)state;
     unlink(list_file);
     revocation_open(&watch, loop, &settings, on_change, NULL);
     assert_reason(NULL);
     revocation_close(&watch);
 }
 
-static void a_damaged_list_leaves_the_former_one_in_force(void **state)
+TEST(a_damaged_list_leaves_the_former_one_in_force)
 {
-    (void)state;
     put(GOOD);
     revocation_open(&watch, loop, &settings, on_change, NULL);
     assert_reason("has been revoked");
@@ -108,9 +108,8 @@ static void a_damaged_list_leaves_the_former_one_in_force(void **state)
     revocation_close(&watch);
 }
 
-static void at_the_start_a_damaged_list_lets_nobody_in_until_it_is_fixed(void **state)
+TEST(at_the_start_a_damaged_list_lets_nobody_in_until_it_is_fixed)
 {
-    (void)state;
     put(DAMAGED);
     revocation_open(&watch, loop, &settings, on_change, NULL);
     assert_reason("cannot be read");
@@ -135,11 +134,10 @@ static void on_awaited_change(void *data)
 }
 
 /* As the log tells the administrator to do it, with nothing but rm or cp. */
-static void what_is_done_about_a_damaged_list_is_seen_at_once(void **state)
+TEST(what_is_done_about_a_damaged_list_is_seen_at_once)
 {
     qb_loop_timer_handle timer;
 
-    (void)state;
     put(DAMAGED);
     revocation_open(&watch, loop, &settings, on_awaited_change, NULL);
     assert_reason("cannot be read");
@@ -157,16 +155,4 @@ static void what_is_done_about_a_damaged_list_is_seen_at_once(void **state)
         assert_reason(round == 0 ? NULL : "has been revoked");
     }
     revocation_close(&watch);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_file_revokes_nobody),
-        cmocka_unit_test(a_damaged_list_leaves_the_former_one_in_force),
-        cmocka_unit_test(at_the_start_a_damaged_list_lets_nobody_in_until_it_is_fixed),
-        cmocka_unit_test(what_is_done_about_a_damaged_list_is_seen_at_once),
-    };
-
-    return cmocka_run_group_tests_name("revocation_watch", tests, set_up, tear_down);
 }

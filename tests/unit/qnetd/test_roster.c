@@ -86,6 +86,8 @@ static int tear_down(void **state)
     return nftw(path, remove_one, 4, FTW_DEPTH);
 }
 
+FIXTURE(set_up, tear_down);
+
 /* The node's INIT and node list, which the logic has seen before. */
 static struct roster_node *arrive(const char *cluster, uint32_t id, bool is_verified)
 {
@@ -110,11 +112,10 @@ static struct roster_cluster *cluster_c(void)
     return roster_find(&roster, bytes_of("C"));
 }
 
-static void a_vanished_cluster_outlives_a_restart_until_it_is_forgotten(void **state)
+TEST(a_vanished_cluster_outlives_a_restart_until_it_is_forgotten)
 {
     const struct roster_node *last;
 
-    (void)state;
     driver_join(&driver, 1, 1, WIRE_ALGORITHM_FFSPLIT, "1,2");
     leave(arrive("C", 1, true), 1000);
     restart();
@@ -131,9 +132,8 @@ static void a_vanished_cluster_outlives_a_restart_until_it_is_forgotten(void **s
     assert_null(cluster_c());
 }
 
-static void a_restart_to_which_all_nodes_return_writes_nothing(void **state)
+TEST(a_restart_to_which_all_nodes_return_writes_nothing)
 {
-    (void)state;
     driver_join(&driver, 1, 1, WIRE_ALGORITHM_FFSPLIT, "1,2");
     driver_join(&driver, 2, 2, WIRE_ALGORITHM_FFSPLIT, "1,2");
     for (int round = 0; round < 2; round++) {
@@ -145,11 +145,10 @@ static void a_restart_to_which_all_nodes_return_writes_nothing(void **state)
     }
 }
 
-static void flapping_nodes_cause_few_writes_and_no_false_time(void **state)
+TEST(flapping_nodes_cause_few_writes_and_no_false_time)
 {
     struct roster_node *nodes[2];
 
-    (void)state;
     for (uint32_t i = 0; i < 2; i++) {
         driver_join(&driver, (int)i + 1, i + 1, WIRE_ALGORITHM_FFSPLIT, "1,2");
         nodes[i] = arrive("C", i + 1, true);
@@ -164,9 +163,8 @@ static void flapping_nodes_cause_few_writes_and_no_false_time(void **state)
     assert_true(cluster_c()->nodes->is_before_restart && cluster_c()->nodes->next->is_before_restart);
 }
 
-static void a_removed_node_is_dropped_when_it_leaves(void **state)
+TEST(a_removed_node_is_dropped_when_it_leaves)
 {
-    (void)state;
     driver_join(&driver, 1, 1, WIRE_ALGORITHM_FFSPLIT, "1,2");
     driver_join(&driver, 3, 3, WIRE_ALGORITHM_FFSPLIT, "1,2,3");
     arrive("C", 1, true);
@@ -174,17 +172,15 @@ static void a_removed_node_is_dropped_when_it_leaves(void **state)
     assert_null(cluster_c()->nodes->next->next);
 }
 
-static void a_client_without_a_node_list_leaves_no_trace(void **state)
+TEST(a_client_without_a_node_list_leaves_no_trace)
 {
-    (void)state;
     leave(arrive("C", 1, true), 1000);
     assert_null(cluster_c());
     assert_int_equal(writes, 0);
 }
 
-static void only_so_many_clusters_without_a_certificate_are_remembered(void **state)
+TEST(only_so_many_clusters_without_a_certificate_are_remembered)
 {
-    (void)state;
     for (int i = 0; i < ROSTER_UNVERIFIED_MAX; i++) {
         char name[16];
 
@@ -197,21 +193,4 @@ static void only_so_many_clusters_without_a_certificate_are_remembered(void **st
     assert_int_equal(writes, 0);
     leave(arrive("C", 1, true), 1000);
     assert_non_null(cluster_c());
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_vanished_cluster_outlives_a_restart_until_it_is_forgotten, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_restart_to_which_all_nodes_return_writes_nothing, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(flapping_nodes_cause_few_writes_and_no_false_time, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_removed_node_is_dropped_when_it_leaves, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_client_without_a_node_list_leaves_no_trace, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(only_so_many_clusters_without_a_certificate_are_remembered, set_up,
-                                        tear_down),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

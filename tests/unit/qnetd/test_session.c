@@ -16,6 +16,8 @@
 
 static struct driver d;
 
+DRIVER_FIXTURE(d);
+
 static void start(enum wire_tls_supported tls, bool cert_required)
 {
     struct arbiter_settings settings;
@@ -180,9 +182,8 @@ static void check_types(enum position position, enum wire_tls_supported tls)
     }
 }
 
-static void every_message_in_every_state_is_answered_by_the_table(void **state)
+TEST(every_message_in_every_state_is_answered_by_the_table)
 {
-    (void)state;
     for_each_position(check_types);
 }
 
@@ -203,9 +204,8 @@ static void check_undecodable(enum position position, enum wire_tls_supported tl
 }
 
 /* ... before state and TLS are looked at, and it costs nobody the connection. */
-static void what_cannot_be_decoded_is_answered_alike_in_every_state(void **state)
+TEST(what_cannot_be_decoded_is_answered_alike_in_every_state)
 {
-    (void)state;
     for_each_position(check_undecodable);
 }
 
@@ -216,15 +216,13 @@ static void check_skipped(enum position position, enum wire_tls_supported tls)
         assert_string_equal(driver_skipped(&d, 1, WIRE_ERROR_MESSAGE_TOO_LONG), "1<CLOSE");
 }
 
-static void nothing_in_plain_text_is_taken_behind_starttls(void **state)
+TEST(nothing_in_plain_text_is_taken_behind_starttls)
 {
-    (void)state;
     for_each_position(check_skipped);
 }
 
-static void preinit_reply_states_the_policy(void **state)
+TEST(preinit_reply_states_the_policy)
 {
-    (void)state;
     for (int tls = WIRE_TLS_UNSUPPORTED; tls <= WIRE_TLS_REQUIRED; tls++)
         for (int cert_required = 0; cert_required < 2; cert_required++) {
             start((enum wire_tls_supported)tls, cert_required != 0);
@@ -237,11 +235,10 @@ static void preinit_reply_states_the_policy(void **state)
         }
 }
 
-static void a_preinit_without_name_may_be_corrected(void **state)
+TEST(a_preinit_without_name_may_be_corrected)
 {
     struct wire_message *m = calloc(1, sizeof(*m));
 
-    (void)state;
     assert_non_null(m);
     m->type = WIRE_PREINIT;
     m->present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER);
@@ -264,12 +261,11 @@ static const struct member *only_member(void)
     return cluster->members;
 }
 
-static void p02_a_second_init_changes_nothing(void **state)
+TEST(p02_a_second_init_changes_nothing)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_TEST, FF, WIRE_ALGORITHM_2NODELMS,
                                                      WIRE_ALGORITHM_LMS};
 
-    (void)state;
     for (int first = 0; first < 4; first++)
         for (int second = 0; second < 4; second++) {
             driver_init(&d);
@@ -290,9 +286,8 @@ static void p02_a_second_init_changes_nothing(void **state)
         }
 }
 
-static void p02_a_refused_init_leaves_no_trace(void **state)
+TEST(p02_a_refused_init_leaves_no_trace)
 {
-    (void)state;
     driver_connect(&d, 1);
     driver_preinit(&d, 1, "C");
     d.heartbeat_ms = 999;
@@ -305,9 +300,8 @@ static void p02_a_refused_init_leaves_no_trace(void **state)
 }
 
 /* A certificate for cluster C must not become one for cluster D by sending PREINIT again. */
-static void p03_p09_a_second_preinit_changes_nothing(void **state)
+TEST(p03_p09_a_second_preinit_changes_nothing)
 {
-    (void)state;
     for (int when = 0; when < 3; when++) { /* before the handshake, after it, after INIT */
         start(WIRE_TLS_REQUIRED, true);
         driver_connect(&d, 1);
@@ -327,9 +321,8 @@ static void p03_p09_a_second_preinit_changes_nothing(void **state)
     }
 }
 
-static void p03_a_second_starttls_changes_nothing(void **state)
+TEST(p03_a_second_starttls_changes_nothing)
 {
-    (void)state;
     start(WIRE_TLS_REQUIRED, true);
     assert_true(go_to(READY_SECURED, WIRE_TLS_REQUIRED));
     assert_string_equal(send_type(WIRE_STARTTLS), "1<SERVER_ERROR 8");
@@ -349,7 +342,7 @@ static const char *present(const char *cluster, const char *const *names, size_t
     return driver_tls_names(&d, 1, names, count);
 }
 
-static void p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not(void **state)
+TEST(p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not)
 {
     static const struct {
         const char *cluster;
@@ -374,7 +367,6 @@ static void p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not(vo
         {"", {NULL}, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         size_t count = 0;
 
@@ -394,9 +386,8 @@ static void p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not(vo
 /*
  * Otherwise it could report as node 1 and shut down cleanly, and node 2 would get the vote that node 1 holds.
  */
-static void a_certificate_must_spell_the_name_exactly(void **state)
+TEST(a_certificate_must_spell_the_name_exactly)
 {
-    (void)state;
     start(WIRE_TLS_REQUIRED, true);
     driver_restore(&d, "1", 19000);
     assert_string_equal(present("C", (const char *const[]){"c"}, 1), "1<CLOSE");
@@ -405,11 +396,10 @@ static void a_certificate_must_spell_the_name_exactly(void **state)
 }
 
 /* A cluster's name may contain any byte; a C string that ends early must not be mistaken for it. */
-static void a_name_with_a_nul_is_not_what_comes_before_it(void **state)
+TEST(a_name_with_a_nul_is_not_what_comes_before_it)
 {
     struct wire_message *m = calloc(1, sizeof(*m));
 
-    (void)state;
     assert_non_null(m);
     m->type = WIRE_PREINIT;
     m->present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_CLUSTER_NAME);
@@ -422,9 +412,8 @@ static void a_name_with_a_nul_is_not_what_comes_before_it(void **state)
     free(m);
 }
 
-static void without_the_policy_no_certificate_is_needed(void **state)
+TEST(without_the_policy_no_certificate_is_needed)
 {
-    (void)state;
     for (int with = 0; with < 2; with++) {
         start(WIRE_TLS_REQUIRED, false);
         assert_string_equal(present("C", (const char *const[]){"another"}, (size_t)with), "");
@@ -434,11 +423,10 @@ static void without_the_policy_no_certificate_is_needed(void **state)
 }
 
 /* P4: "on" accepts plain text without any check, which is the upstream default. Ours is to require TLS. */
-static void p04_tls_is_required_unless_somebody_says_otherwise(void **state)
+TEST(p04_tls_is_required_unless_somebody_says_otherwise)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     assert_int_equal(settings.tls, WIRE_TLS_REQUIRED);
     assert_true(settings.client_cert_required);
@@ -455,9 +443,8 @@ static void p04_tls_is_required_unless_somebody_says_otherwise(void **state)
 
 /* ---- deadlines ---- */
 
-static void init_must_be_done_within_a_minute_of_the_connection(void **state)
+TEST(init_must_be_done_within_a_minute_of_the_connection)
 {
-    (void)state;
     for (int said = 0; said < 3; said++) {
         driver_init(&d);
         driver_connect(&d, 1);
@@ -475,7 +462,7 @@ static void init_must_be_done_within_a_minute_of_the_connection(void **state)
     }
 }
 
-static void a_silent_client_is_dropped_after_one_and_a_half_heartbeats(void **state)
+TEST(a_silent_client_is_dropped_after_one_and_a_half_heartbeats)
 {
     static const struct {
         uint32_t heartbeat_ms;
@@ -484,7 +471,6 @@ static void a_silent_client_is_dropped_after_one_and_a_half_heartbeats(void **st
     } cases[] = {{8000, 1500, 12000}, {2000, 1500, 3000},     {1001, 1250, 1251},
                  {1000, 1000, 1000},  {120000, 1500, 180000}, {120000, 1000000, 120000000}};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct arbiter_settings settings;
 
@@ -502,9 +488,8 @@ static void a_silent_client_is_dropped_after_one_and_a_half_heartbeats(void **st
 }
 
 /* A whole message of a known type is a sign of life, whatever its contents; a discarded one is not. */
-static void what_counts_as_a_sign_of_life(void **state)
+TEST(what_counts_as_a_sign_of_life)
 {
-    (void)state;
     for (int kind = 0; kind < 5; kind++) {
         driver_init(&d);
         driver_join(&d, 1, 1, FF, "1,2");
@@ -526,11 +511,10 @@ static void what_counts_as_a_sign_of_life(void **state)
 }
 
 /* However many echoes there are, the heap is not touched before the old deadline expires. */
-static void an_echo_costs_no_timer_work(void **state)
+TEST(an_echo_costs_no_timer_work)
 {
     uint64_t deadline_ms;
 
-    (void)state;
     driver_join(&d, 1, 1, FF, "1,2");
     deadline_ms = arbiter_deadline_ms(d.arbiter);
     for (int i = 0; i < 11; i++) {
@@ -542,9 +526,8 @@ static void an_echo_costs_no_timer_work(void **state)
     assert_true(arbiter_deadline_ms(d.arbiter) == deadline_ms + 11000);
 }
 
-static void set_option_changes_the_dead_peer_interval_at_once(void **state)
+TEST(set_option_changes_the_dead_peer_interval_at_once)
 {
-    (void)state;
     driver_join(&d, 1, 1, FF, "1,2");
     assert_string_equal(driver_heartbeat(&d, 1, 2000), "1<SET_OPTION_REPLY");
     assert_int_equal(d.message.u.set_option.heartbeat_ms, 2000);
@@ -552,11 +535,10 @@ static void set_option_changes_the_dead_peer_interval_at_once(void **state)
     assert_string_equal(driver_pass(&d, 1), "1<CLOSE");
 }
 
-static void without_dead_peer_detection_nobody_is_dropped_for_silence(void **state)
+TEST(without_dead_peer_detection_nobody_is_dropped_for_silence)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     settings.dpd_enabled = false;
@@ -569,9 +551,8 @@ static void without_dead_peer_detection_nobody_is_dropped_for_silence(void **sta
 }
 
 /* Closing takes the shell time, in which it answers nobody. */
-static void a_crowd_without_init_is_closed_in_batches(void **state)
+TEST(a_crowd_without_init_is_closed_in_batches)
 {
-    (void)state;
     for (int slot = 1; slot <= 60; slot++)
         driver_connect(&d, slot);
     driver_pass(&d, 60000);
@@ -582,11 +563,10 @@ static void a_crowd_without_init_is_closed_in_batches(void **state)
 
 /* ---- limits ---- */
 
-static void p10_clients_beyond_the_limit_are_closed_without_a_word(void **state)
+TEST(p10_clients_beyond_the_limit_are_closed_without_a_word)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_UNSUPPORTED;
     settings.clients_max = 2;
@@ -606,11 +586,10 @@ static void p10_clients_beyond_the_limit_are_closed_without_a_word(void **state)
     assert_string_equal(driver_connect(&d, 4), "");
 }
 
-static void a_flood_from_one_address_pushes_out_only_itself(void **state)
+TEST(a_flood_from_one_address_pushes_out_only_itself)
 {
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.clients_max = 2;
     driver_init_with(&d, &settings, true);
@@ -624,9 +603,8 @@ static void a_flood_from_one_address_pushes_out_only_itself(void **state)
         assert_string_equal(driver_connect(&d, 2), "2<CLOSE");
 }
 
-static void the_oldest_connection_without_init_is_the_one_to_sacrifice(void **state)
+TEST(the_oldest_connection_without_init_is_the_one_to_sacrifice)
 {
-    (void)state;
     assert_int_equal(arbiter_oldest_uninitialised(d.arbiter), 0);
     for (int slot = 1; slot <= 4; slot++)
         driver_connect(&d, slot);
@@ -643,9 +621,8 @@ static void the_oldest_connection_without_init_is_the_one_to_sacrifice(void **st
 }
 
 /* Data still under way from a closed connection must not reach its successor in the same slot. */
-static void events_of_a_former_connection_are_ignored(void **state)
+TEST(events_of_a_former_connection_are_ignored)
 {
-    (void)state;
     driver_join(&d, 1, 1, FF, "1,2");
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
     assert_string_equal(driver_echo(&d, 1), "");
@@ -656,37 +633,4 @@ static void events_of_a_former_connection_are_ignored(void **state)
     d.generation[1]++;
     assert_string_equal(driver_preinit(&d, 1, "C"), "1<PREINIT_REPLY");
     assert_int_equal(arbiter_client_count(d.arbiter), 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        DRIVER_TEST(every_message_in_every_state_is_answered_by_the_table),
-        DRIVER_TEST(what_cannot_be_decoded_is_answered_alike_in_every_state),
-        DRIVER_TEST(nothing_in_plain_text_is_taken_behind_starttls),
-        DRIVER_TEST(preinit_reply_states_the_policy),
-        DRIVER_TEST(a_preinit_without_name_may_be_corrected),
-        DRIVER_TEST(p02_a_second_init_changes_nothing),
-        DRIVER_TEST(p02_a_refused_init_leaves_no_trace),
-        DRIVER_TEST(p03_p09_a_second_preinit_changes_nothing),
-        DRIVER_TEST(p03_a_second_starttls_changes_nothing),
-        DRIVER_TEST(p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not),
-        DRIVER_TEST(a_certificate_must_spell_the_name_exactly),
-        DRIVER_TEST(a_name_with_a_nul_is_not_what_comes_before_it),
-        DRIVER_TEST(without_the_policy_no_certificate_is_needed),
-        DRIVER_TEST(p04_tls_is_required_unless_somebody_says_otherwise),
-        DRIVER_TEST(init_must_be_done_within_a_minute_of_the_connection),
-        DRIVER_TEST(a_silent_client_is_dropped_after_one_and_a_half_heartbeats),
-        DRIVER_TEST(what_counts_as_a_sign_of_life),
-        DRIVER_TEST(an_echo_costs_no_timer_work),
-        DRIVER_TEST(set_option_changes_the_dead_peer_interval_at_once),
-        DRIVER_TEST(without_dead_peer_detection_nobody_is_dropped_for_silence),
-        DRIVER_TEST(a_crowd_without_init_is_closed_in_batches),
-        DRIVER_TEST(p10_clients_beyond_the_limit_are_closed_without_a_word),
-        DRIVER_TEST(a_flood_from_one_address_pushes_out_only_itself),
-        DRIVER_TEST(the_oldest_connection_without_init_is_the_one_to_sacrifice),
-        DRIVER_TEST(events_of_a_former_connection_are_ignored),
-    };
-
-    return cmocka_run_group_tests_name("session", tests, NULL, NULL);
 }

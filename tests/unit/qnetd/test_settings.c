@@ -27,11 +27,10 @@ static enum q_err parse(const char *line)
     return settings_parse(&settings, argc, argv, &why);
 }
 
-static void defaults_are_the_upstream_ones_but_strict(void **state)
+TEST(defaults_are_the_upstream_ones_but_strict)
 {
     struct arbiter_settings logic;
 
-    (void)state;
     assert_int_equal(parse(""), Q_OK);
     assert_int_equal(settings.listen_port, 5403);
     assert_int_equal(settings.logic.tls, WIRE_TLS_REQUIRED);
@@ -54,9 +53,8 @@ static void defaults_are_the_upstream_ones_but_strict(void **state)
     assert_false(logic.keep_active_partition);
 }
 
-static void both_spellings_of_required_are_taken(void **state)
+TEST(both_spellings_of_required_are_taken)
 {
-    (void)state;
     assert_int_equal(parse("-s req"), Q_OK);
     assert_int_equal(settings.logic.tls, WIRE_TLS_REQUIRED);
     assert_int_equal(parse("-s Required"), Q_OK);
@@ -68,9 +66,8 @@ static void both_spellings_of_required_are_taken(void **state)
     assert_int_equal(parse("-s maybe"), Q_ERR_INVALID);
 }
 
-static void simple_options(void **state)
+TEST(simple_options)
 {
-    (void)state;
     assert_int_equal(parse("-4 -d -d -f -l 10.0.0.1 -p 6000 -c no -m 12"), Q_OK);
     assert_int_equal(settings.family, SETTINGS_FAMILY_IPV4);
     assert_int_equal(settings.daemon.debug_count, 2);
@@ -86,9 +83,8 @@ static void simple_options(void **state)
     assert_int_equal(parse("-c perhaps"), Q_ERR_INVALID);
 }
 
-static void help_and_version_come_before_what_follows(void **state)
+TEST(help_and_version_come_before_what_follows)
 {
-    (void)state;
     assert_int_equal(parse("-h -p nonsense"), Q_OK);
     assert_int_equal(settings.daemon.command, SETTINGS_SHOW_HELP);
     assert_int_equal(parse("--help"), Q_OK);
@@ -99,7 +95,7 @@ static void help_and_version_come_before_what_follows(void **state)
     assert_int_equal(settings.daemon.command, SETTINGS_SHOW_VERSION);
 }
 
-static void advanced_settings_have_the_upstream_ranges(void **state)
+TEST(advanced_settings_have_the_upstream_ranges)
 {
     static const char *const good[] = {
         "listen_backlog=1",
@@ -152,7 +148,6 @@ static void advanced_settings_have_the_upstream_ranges(void **state)
     };
     char line[128];
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(good); i++) {
         snprintf(line, sizeof(line), "-S %s", good[i]);
         if (parse(line) != Q_OK)
@@ -166,22 +161,20 @@ static void advanced_settings_have_the_upstream_ranges(void **state)
     }
 }
 
-static void an_obsolete_setting_leaves_a_warning(void **state)
+TEST(an_obsolete_setting_leaves_a_warning)
 {
-    (void)state;
     assert_int_equal(parse("-S dpd_interval=1,dpd_enabled=off"), Q_OK);
     assert_string_not_equal(why.text, "");
     assert_false(settings.logic.dpd_enabled);
 }
 
-static void the_state_lies_beside_the_lock_file(void **state)
+TEST(the_state_lies_beside_the_lock_file)
 {
-    (void)state;
     assert_int_equal(parse("-S lock_file=/a/b/c.pid"), Q_OK);
     assert_string_equal(settings.state_dir, "/a/b/state");
 }
 
-static void etcd_needs_urls_and_strict_settings(void **state)
+TEST(etcd_needs_urls_and_strict_settings)
 {
     static const char *const bad[] = {
         "-S etcd=",
@@ -199,7 +192,6 @@ static void etcd_needs_urls_and_strict_settings(void **state)
         "-S etcd_prefix=/p",
     };
 
-    (void)state;
     assert_int_equal(parse("-S etcd=https://a:2379/+http://[::1]:2379"), Q_OK);
     assert_int_equal(settings.etcd_member_count, 2);
     assert_string_equal(settings.etcd_members[0], "https://a:2379");
@@ -208,20 +200,4 @@ static void etcd_needs_urls_and_strict_settings(void **state)
     for (size_t i = 0; i < ARRAY_COUNT(bad); i++)
         if (parse(bad[i]) != Q_ERR_INVALID)
             fail_msg("accepted: %s", bad[i]);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(defaults_are_the_upstream_ones_but_strict),
-        cmocka_unit_test(both_spellings_of_required_are_taken),
-        cmocka_unit_test(simple_options),
-        cmocka_unit_test(help_and_version_come_before_what_follows),
-        cmocka_unit_test(advanced_settings_have_the_upstream_ranges),
-        cmocka_unit_test(an_obsolete_setting_leaves_a_warning),
-        cmocka_unit_test(the_state_lies_beside_the_lock_file),
-        cmocka_unit_test(etcd_needs_urls_and_strict_settings),
-    };
-
-    return cmocka_run_group_tests_name("settings", tests, NULL, NULL);
 }

@@ -41,6 +41,8 @@ static int tear_down(void **state)
     return system(command);
 }
 
+FIXTURE(set_up, tear_down);
+
 static void on_record(void *context, const struct grant_record *record)
 {
     (void)context;
@@ -111,18 +113,16 @@ static enum arbiter_persist_result persist(struct wire_bytes name)
     return result;
 }
 
-static void the_first_life_knows_nothing(void **state)
+TEST(the_first_life_knows_nothing)
 {
-    (void)state;
     assert_false(begin_life());
     assert_non_null(state_dir.start_reason);
     assert_int_equal(state_dir_status(&state_dir), STATE_DIR_WORKING);
     end_life();
 }
 
-static void a_directory_that_another_user_can_change_is_not_trusted(void **state)
+TEST(a_directory_that_another_user_can_change_is_not_trusted)
 {
-    (void)state;
     begin_knowing_life();
     crash();
     /* Only root can give a directory away. */
@@ -138,22 +138,20 @@ static void a_directory_that_another_user_can_change_is_not_trusted(void **state
 }
 
 /* corosync-keygen writes its key in the same way. */
-static void whoever_holds_the_temporary_file_reads_nothing(void **state)
+TEST(whoever_holds_the_temporary_file_reads_nothing)
 {
     int directory = open(top, O_RDONLY | O_DIRECTORY);
     int planted = openat(directory, "key.new", O_RDWR | O_CREAT, 0666);
     char byte;
 
-    (void)state;
     assert_true(file_replace(directory, "key", "key.new", "secret", 6));
     assert_int_equal(read(planted, &byte, 1), 0);
     close(planted);
     close(directory);
 }
 
-static void records_survive_a_crash_and_a_stop(void **state)
+TEST(records_survive_a_crash_and_a_stop)
 {
-    (void)state;
     begin_knowing_life();
     assert_int_equal(persist(name_a), ARBITER_PERSIST_DONE);
     crash();
@@ -170,9 +168,8 @@ static void records_survive_a_crash_and_a_stop(void **state)
 }
 
 /* vote_lease=upstream: ACKs leave unrecorded, so earlier records of strict arbiters are out of date. */
-static void nobody_trusts_records_after_a_life_that_did_not_write_them(void **state)
+TEST(nobody_trusts_records_after_a_life_that_did_not_write_them)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         begin_knowing_life();
         assert_int_equal(persist(name_a), ARBITER_PERSIST_DONE);
@@ -188,11 +185,10 @@ static void nobody_trusts_records_after_a_life_that_did_not_write_them(void **st
     }
 }
 
-static void ignorance_is_inherited_with_its_date(void **state)
+TEST(ignorance_is_inherited_with_its_date)
 {
     uint64_t since_ms;
 
-    (void)state;
     assert_false(begin_life());
     since_ms = state_dir.unknown_since_ms;
     assert_int_equal(persist(name_a), ARBITER_PERSIST_DONE);
@@ -221,11 +217,10 @@ static void visit_lock_directory(void)
     } while (after.st_mtim.tv_nsec == before.st_mtim.tv_nsec);
 }
 
-static void another_arbiter_in_between_is_noticed(void **state)
+TEST(another_arbiter_in_between_is_noticed)
 {
     FILE *file;
 
-    (void)state;
     begin_knowing_life();
     crash();
     file = fopen(lock_path, "w");
@@ -242,12 +237,11 @@ static void another_arbiter_in_between_is_noticed(void **state)
     end_life();
 }
 
-static void a_damaged_record_makes_knowledge_incomplete(void **state)
+TEST(a_damaged_record_makes_knowledge_incomplete)
 {
     char path[160];
     FILE *file;
 
-    (void)state;
     begin_knowing_life();
     persist(name_a);
     persist(name_b);
@@ -263,11 +257,10 @@ static void a_damaged_record_makes_knowledge_incomplete(void **state)
     end_life();
 }
 
-static void a_record_that_cannot_be_written_is_never_trusted(void **state)
+TEST(a_record_that_cannot_be_written_is_never_trusted)
 {
     char path[160];
 
-    (void)state;
     begin_knowing_life();
     assert_int_equal(persist(name_a), ARBITER_PERSIST_DONE);
     /* A directory in place of the temporary file makes every write fail, for root too. */
@@ -281,11 +274,10 @@ static void a_record_that_cannot_be_written_is_never_trusted(void **state)
     end_life();
 }
 
-static void a_deleted_directory_is_noticed_before_the_next_grant(void **state)
+TEST(a_deleted_directory_is_noticed_before_the_next_grant)
 {
     char command[160];
 
-    (void)state;
     begin_knowing_life();
     snprintf(command, sizeof(command), "rm -r %s", state_path);
     assert_int_equal(system(command), 0);
@@ -297,11 +289,10 @@ static void a_deleted_directory_is_noticed_before_the_next_grant(void **state)
     end_life();
 }
 
-static void a_later_success_restores_trust(void **state)
+TEST(a_later_success_restores_trust)
 {
     char path[160];
 
-    (void)state;
     begin_knowing_life();
     snprintf(path, sizeof(path), "%s/writing", state_path);
     assert_int_equal(mkdir(path, 0700), 0);
@@ -316,11 +307,10 @@ static void a_later_success_restores_trust(void **state)
     end_life();
 }
 
-static void a_directory_that_vanished_is_not_trusted(void **state)
+TEST(a_directory_that_vanished_is_not_trusted)
 {
     char command[160];
 
-    (void)state;
     begin_knowing_life();
     persist(name_a);
     snprintf(command, sizeof(command), "rm -rf %s", state_path);
@@ -332,9 +322,8 @@ static void a_directory_that_vanished_is_not_trusted(void **state)
     end_life();
 }
 
-static void a_directory_that_cannot_be_used_is_no_obstacle(void **state)
+TEST(a_directory_that_cannot_be_used_is_no_obstacle)
 {
-    (void)state;
     snprintf(state_path, sizeof(state_path), "/proc/nowhere");
     assert_false(begin_life());
     assert_int_equal(state_dir_status(&state_dir), STATE_DIR_OFF);
@@ -343,14 +332,13 @@ static void a_directory_that_cannot_be_used_is_no_obstacle(void **state)
     end_life();
 }
 
-static void the_lock_keeps_a_second_instance_out(void **state)
+TEST(the_lock_keeps_a_second_instance_out)
 {
     struct q_failure why;
     struct pid_lock second;
     int status = 1;
     pid_t child;
 
-    (void)state;
     begin_life();
     /* A process never conflicts with its own record locks. */
     child = fork();
@@ -359,29 +347,4 @@ static void the_lock_keeps_a_second_instance_out(void **state)
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
     end_life();
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_first_life_knows_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_directory_that_another_user_can_change_is_not_trusted, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(whoever_holds_the_temporary_file_reads_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(records_survive_a_crash_and_a_stop, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(nobody_trusts_records_after_a_life_that_did_not_write_them, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(ignorance_is_inherited_with_its_date, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(another_arbiter_in_between_is_noticed, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_damaged_record_makes_knowledge_incomplete, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_record_that_cannot_be_written_is_never_trusted, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_later_success_restores_trust, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_directory_that_vanished_is_not_trusted, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_directory_that_cannot_be_used_is_no_obstacle, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_deleted_directory_is_noticed_before_the_next_grant, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(the_lock_keeps_a_second_instance_out, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("state_dir", tests, NULL, NULL);
 }

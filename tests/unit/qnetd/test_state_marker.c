@@ -31,14 +31,13 @@ static const char *doubt(const struct state_marker *marker, const struct pid_loc
     return state_marker_doubt(marker, BOOT, 101000, 19000, lock);
 }
 
-static void what_is_written_is_read(void **state)
+TEST(what_is_written_is_read)
 {
     struct state_marker marker, again;
     struct pid_lock lock;
     char text[STATE_MARKER_SIZE_MAX];
     size_t size;
 
-    (void)state;
     after_stop(&marker, &lock);
     marker.unknown_since_ms = 42;
     size = state_marker_encode(&marker, text);
@@ -54,14 +53,13 @@ static void what_is_written_is_read(void **state)
     assert_int_equal(state_marker_encode(&marker, text), size);
 }
 
-static void a_damaged_marker_is_refused(void **state)
+TEST(a_damaged_marker_is_refused)
 {
     struct state_marker marker, again;
     struct pid_lock lock;
     char text[STATE_MARKER_SIZE_MAX];
     size_t size;
 
-    (void)state;
     after_crash(&marker, &lock);
     size = state_marker_encode(&marker, text);
     for (size_t cut = 0; cut + 1 < size; cut++)
@@ -70,24 +68,22 @@ static void a_damaged_marker_is_refused(void **state)
     assert_false(state_marker_decode(text, sizeof(text), &again));
 }
 
-static void a_quick_restart_is_trusted(void **state)
+TEST(a_quick_restart_is_trusted)
 {
     struct state_marker marker;
     struct pid_lock lock;
 
-    (void)state;
     after_crash(&marker, &lock);
     assert_null(doubt(&marker, &lock));
     after_stop(&marker, &lock);
     assert_null(doubt(&marker, &lock));
 }
 
-static void another_boot_is_not(void **state)
+TEST(another_boot_is_not)
 {
     struct state_marker marker;
     struct pid_lock lock;
 
-    (void)state;
     after_crash(&marker, &lock);
     marker.boot_id[0] = 'a';
     assert_non_null(doubt(&marker, &lock));
@@ -95,12 +91,11 @@ static void another_boot_is_not(void **state)
     assert_non_null(state_marker_doubt(&marker, "", 101000, 19000, &lock));
 }
 
-static void another_arbiter_in_between_is_noticed(void **state)
+TEST(another_arbiter_in_between_is_noticed)
 {
     struct state_marker marker;
     struct pid_lock lock;
 
-    (void)state;
     after_crash(&marker, &lock);
     lock.before.pid = 99; /* it wrote its own id */
     assert_non_null(doubt(&marker, &lock));
@@ -121,12 +116,11 @@ static void another_arbiter_in_between_is_noticed(void **state)
     assert_non_null(doubt(&marker, &lock));
 }
 
-static void a_long_absence_is_not_trusted(void **state)
+TEST(a_long_absence_is_not_trusted)
 {
     struct state_marker marker;
     struct pid_lock lock;
 
-    (void)state;
     after_crash(&marker, &lock);
     assert_null(state_marker_doubt(&marker, BOOT, 160000, 0, &lock));
     assert_non_null(state_marker_doubt(&marker, BOOT, 160001, 0, &lock));
@@ -135,28 +129,12 @@ static void a_long_absence_is_not_trusted(void **state)
     assert_non_null(state_marker_doubt(&marker, BOOT, 99999, 270000, &lock));
 }
 
-static void a_writer_that_could_not_write_is_not_trusted(void **state)
+TEST(a_writer_that_could_not_write_is_not_trusted)
 {
     struct state_marker marker;
     struct pid_lock lock;
 
-    (void)state;
     after_crash(&marker, &lock);
     marker.trusted = false;
     assert_non_null(doubt(&marker, &lock));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_written_is_read),
-        cmocka_unit_test(a_damaged_marker_is_refused),
-        cmocka_unit_test(a_quick_restart_is_trusted),
-        cmocka_unit_test(another_boot_is_not),
-        cmocka_unit_test(another_arbiter_in_between_is_noticed),
-        cmocka_unit_test(a_long_absence_is_not_trusted),
-        cmocka_unit_test(a_writer_that_could_not_write_is_not_trusted),
-    };
-
-    return cmocka_run_group_tests_name("state_marker", tests, NULL, NULL);
 }

@@ -39,6 +39,8 @@ static int tear_down(void **state)
     return 0;
 }
 
+FIXTURE(set_up, tear_down);
+
 static const char *take(struct q_buf *buf)
 {
     assert_false(buf->failed);
@@ -80,18 +82,16 @@ static void two_nodes_with_votes(void)
     source.now_ms = driver.now_ms;
 }
 
-static void status_of_an_idle_arbiter(void **state)
+TEST(status_of_an_idle_arbiter)
 {
-    (void)state;
     assert_string_equal(status(false), "QNetd address:\t\t\t*:5403\n"
                                        "TLS:\t\t\t\tRequired (client certificate required)\n"
                                        "Connected clients:\t\t0\n"
                                        "Connected clusters:\t\t0\n");
 }
 
-static void status_counts_and_names_its_address(void **state)
+TEST(status_counts_and_names_its_address)
 {
-    (void)state;
     two_nodes_with_votes();
     driver_connect(&driver, 3);
     settings.listen_address = "fd77::4";
@@ -104,7 +104,7 @@ static void status_counts_and_names_its_address(void **state)
                                        "Connected clusters:\t\t1\n");
 }
 
-static void verbose_status_begins_like_the_upstream_one(void **state)
+TEST(verbose_status_begins_like_the_upstream_one)
 {
     static const char expected[] = "QNetd address:\t\t\t*:5403\n"
                                    "TLS:\t\t\t\tUnsupported\n"
@@ -113,16 +113,14 @@ static void verbose_status_begins_like_the_upstream_one(void **state)
                                    "Maximum allowed clients:\t5\n"
                                    "Maximum send/receive size:\t32768/32768 bytes\n";
 
-    (void)state;
     settings.clients_max = 5;
     settings.logic.tls = WIRE_TLS_UNSUPPORTED;
     assert_memory_equal(status(true), expected, strlen(expected));
     assert_non_null(strstr(shown, "Warning:\t\t\tTLS is off (-s off)"));
 }
 
-static void list_of_two_nodes(void **state)
+TEST(list_of_two_nodes)
 {
-    (void)state;
     two_nodes_with_votes();
     list(false, NULL);
     /* Addresses are the driver's. */
@@ -138,9 +136,8 @@ static void list_of_two_nodes(void **state)
     assert_null(strstr(shown, "Effective"));
 }
 
-static void verbose_list_adds_the_upstream_lines_in_their_order(void **state)
+TEST(verbose_list_adds_the_upstream_lines_in_their_order)
 {
-    (void)state;
     two_nodes_with_votes();
     list(true, NULL);
     assert_non_null(strstr(shown,
@@ -155,9 +152,8 @@ static void verbose_list_adds_the_upstream_lines_in_their_order(void **state)
     assert_non_null(strstr(shown, "    Decision:\t\tffsplit: 2 of 2 nodes"));
 }
 
-static void heuristics_show_once_there_are_any(void **state)
+TEST(heuristics_show_once_there_are_any)
 {
-    (void)state;
     two_nodes_with_votes();
     driver_heuristics(&driver, 1, WIRE_HEURISTICS_FAIL);
     assert_non_null(strstr(list(false, NULL), "        Heuristics:\t\tFail\n"));
@@ -165,9 +161,8 @@ static void heuristics_show_once_there_are_any(void **state)
         strstr(list(true, NULL), "        Heuristics:\t\tFail (membership: Undefined, regular: Fail)\n"));
 }
 
-static void the_keep_active_suffix_needs_all_nodes(void **state)
+TEST(the_keep_active_suffix_needs_all_nodes)
 {
-    (void)state;
     two_nodes_with_votes();
     driver_keep_active(&driver, 1, true);
     assert_null(strstr(list(false, NULL), "KAP"));
@@ -175,17 +170,15 @@ static void the_keep_active_suffix_needs_all_nodes(void **state)
     assert_non_null(strstr(list(false, NULL), "    Algorithm:\t\tFifty-Fifty split (KAP Tie-breaker)\n"));
 }
 
-static void the_filter_is_exact(void **state)
+TEST(the_filter_is_exact)
 {
-    (void)state;
     two_nodes_with_votes();
     assert_string_equal(list(false, "c"), "");
     assert_string_not_equal(list(false, "C"), "");
 }
 
-static void a_cluster_of_expiring_grants_is_not_listed_as_connected(void **state)
+TEST(a_cluster_of_expiring_grants_is_not_listed_as_connected)
 {
-    (void)state;
     two_nodes_with_votes();
     driver_disconnect(&driver, 1, ARBITER_GONE_EOF);
     list(true, NULL);
@@ -206,12 +199,11 @@ static json_t *load(struct q_buf *buf)
     return value;
 }
 
-static void json_tells_votes_and_reasons(void **state)
+TEST(json_tells_votes_and_reasons)
 {
     struct q_buf buf;
     json_t *root, *cluster, *node;
 
-    (void)state;
     two_nodes_with_votes();
     q_buf_init(&buf);
     status_list_json(&source, (struct wire_bytes){0}, 0, UINT64_MAX, &buf);
@@ -230,14 +222,13 @@ static void json_tells_votes_and_reasons(void **state)
     json_decref(root);
 }
 
-static void the_overview_lists_nodes(void **state)
+TEST(the_overview_lists_nodes)
 {
     struct roster_arrival arrival = {{(const uint8_t *)"C", 1}, 2, "n2", "10.0.0.2:1", .is_verified = true};
     json_t *root, *cluster, *nodes;
     struct roster roster;
     struct q_buf buf;
 
-    (void)state;
     two_nodes_with_votes();
     roster_init(&roster, NULL, false);
     roster_configure(&roster, driver.arbiter, roster_join(&roster, &arrival)->cluster);
@@ -258,12 +249,11 @@ static void the_overview_lists_nodes(void **state)
     roster_fini(&roster);
 }
 
-static void json_comes_in_pages(void **state)
+TEST(json_comes_in_pages)
 {
     struct q_buf buf;
     json_t *root;
 
-    (void)state;
     two_nodes_with_votes();
     q_buf_init(&buf);
     status_list_json(&source, (struct wire_bytes){0}, 0, 0, &buf);
@@ -279,13 +269,12 @@ static void json_comes_in_pages(void **state)
     json_decref(root);
 }
 
-static void json_tells_decisions(void **state)
+TEST(json_tells_decisions)
 {
     static const struct wire_bytes name = {(const uint8_t *)"a\xff", 2};
     struct q_buf buf;
     json_t *root, *first;
 
-    (void)state;
     for (int i = 0; i < 3; i++)
         decisions_add(&decisions, 1000 * i, name, "", "text");
     q_buf_init(&buf);
@@ -304,13 +293,12 @@ static void json_tells_decisions(void **state)
     json_decref(root);
 }
 
-static void a_reader_gets_only_the_departure_that_it_lacks(void **state)
+TEST(a_reader_gets_only_the_departure_that_it_lacks)
 {
     static const struct wire_bytes name = {(const uint8_t *)"a", 1};
     struct q_buf buf = {0};
     json_t *root, *entries;
 
-    (void)state;
     decisions_add_presence(&decisions, 1000, name, DECIDED_CONNECTED, 2, 0);
     decisions_add_presence(&decisions, 20000, name, DECIDED_LOST, 2, 12);
     status_decisions_json(&source, (struct wire_bytes){0}, 1, &buf);
@@ -322,12 +310,11 @@ static void a_reader_gets_only_the_departure_that_it_lacks(void **state)
     json_decref(root);
 }
 
-static void the_oldest_decisions_give_way(void **state)
+TEST(the_oldest_decisions_give_way)
 {
     static const struct wire_bytes name = {(const uint8_t *)"C", 1};
     const struct decision *oldest;
 
-    (void)state;
     assert_null(decisions_after(&decisions, 0));
     for (int i = 0; i < DECISIONS_KEPT + 10; i++)
         decisions_add(&decisions, 0, name, "", "text");
@@ -335,29 +322,4 @@ static void the_oldest_decisions_give_way(void **state)
     assert_int_equal(oldest->seq, 11);
     assert_int_equal(decisions_after(&decisions, DECISIONS_KEPT + 9)->seq, DECISIONS_KEPT + 10);
     assert_null(decisions_after(&decisions, DECISIONS_KEPT + 10));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(status_of_an_idle_arbiter, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(status_counts_and_names_its_address, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(verbose_status_begins_like_the_upstream_one, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(list_of_two_nodes, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(verbose_list_adds_the_upstream_lines_in_their_order, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(heuristics_show_once_there_are_any, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_keep_active_suffix_needs_all_nodes, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_filter_is_exact, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_cluster_of_expiring_grants_is_not_listed_as_connected, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(json_tells_votes_and_reasons, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_overview_lists_nodes, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(json_comes_in_pages, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(json_tells_decisions, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_reader_gets_only_the_departure_that_it_lacks, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_oldest_decisions_give_way, set_up, tear_down),
-    };
-
-    return cmocka_run_group_tests_name("status_text", tests, NULL, NULL);
 }

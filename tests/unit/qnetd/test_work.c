@@ -38,7 +38,7 @@ static void crowd_step(struct arbiter_event event)
 }
 
 /* Serving a crowd takes about as much work as its arrival, not hundreds of times as much. */
-static void test_crowd_of_nodes(void **state)
+TEST(test_crowd_of_nodes)
 {
     static struct wire_message preinit = {.type = WIRE_PREINIT, .present = WIRE_HAS(WIRE_TLV_CLUSTER_NAME)};
     static const struct wire_message init = {
@@ -50,7 +50,6 @@ static void test_crowd_of_nodes(void **state)
     uint64_t start = blocks, arrived;
     struct arbiter_settings settings;
 
-    (void)state;
     arbiter_settings_default(&settings);
     settings.tls = WIRE_TLS_SUPPORTED;
     settings.shared = true;
@@ -98,13 +97,12 @@ static uint64_t for_all_clusters(struct owner *owner, enum owner_event_type type
     return blocks - start;
 }
 
-static void test_crowd_of_claims(void **state)
+TEST(test_crowd_of_claims)
 {
     struct owner *owner = owner_new(1, 1000);
     struct owner_peer self = {1, 10};
     uint64_t acquired;
 
-    (void)state;
     step(owner, (struct owner_event){.type = OWNER_EV_TIME});
     step(owner, (struct owner_event){
                     .type = OWNER_EV_KEEPALIVE_DONE, .revision = 10, .peers = &self, .peer_count = 1});
@@ -125,14 +123,13 @@ static uint64_t work_of_view(const struct cluster *cluster, bool forced)
 }
 
 /* If all these nodes time out together, the view is built for each while no other cluster is served. */
-static void overlapping_reports_are_settled_cheaply(void **state)
+TEST(overlapping_reports_are_settled_cheaply)
 {
     enum { COUNT = 128 };
     static struct member members[COUNT];
     static uint32_t ids[COUNT][COUNT];
     struct cluster cluster = {.algorithm = WIRE_ALGORITHM_LMS, .members = members};
 
-    (void)state;
     for (uint32_t i = 0; i < COUNT; i++) {
         for (uint32_t j = 0; j < COUNT; j++)
             ids[i][j] = j == 0 ? i + 1 : 1000 + j;
@@ -143,15 +140,4 @@ static void overlapping_reports_are_settled_cheaply(void **state)
             .reported = {.has_membership = true, .membership = {ids[i], COUNT}, .ring = {i + 1, 1}}};
     }
     assert_in_range(work_of_view(&cluster, true), 1, 30 * work_of_view(&cluster, false));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_crowd_of_nodes),
-        cmocka_unit_test(test_crowd_of_claims),
-        cmocka_unit_test(overlapping_reports_are_settled_cheaply),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

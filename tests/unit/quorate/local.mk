@@ -15,7 +15,7 @@ quorate_tests = \
 	tests/unit/quorate/test_services \
 	tests/unit/quorate/test_target
 UNIT_TESTS += $(quorate_tests)
-quorate_test_libs = libquorate_logic.a $(SHELL_LIBS)
+quorate_test_libs = libunit.a libquorate_logic.a $(SHELL_LIBS)
 $(quorate_tests): LDADD = $(quorate_test_libs) $(CMOCKA_LIBS)
 $(quorate_tests): $(filter %.a,$(quorate_test_libs))
 

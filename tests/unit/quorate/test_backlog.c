@@ -33,6 +33,8 @@ static int start(void **state)
     return 0;
 }
 
+FIXTURE(start, NULL);
+
 /* Gives all attempts up to a second this result. Returns their messages and seconds: "A0 A5 B5". */
 static const char *run_until(uint64_t end_s, enum attempt result)
 {
@@ -56,13 +58,12 @@ static void answer(char letter, enum attempt result)
     backlog_record(&backlog, result, now_ms);
 }
 
-static void a_message_that_was_not_sent_is_retried_within_a_minute(void **state)
+TEST(a_message_that_was_not_sent_is_retried_within_a_minute)
 {
-    (void)state;
     assert_string_equal(run_until(200, ATTEMPT_UNSENT), "A0 A1 A3 A7 A15 A31 A63 A123 A183");
 }
 
-static void a_message_that_may_have_arrived_is_retried_ever_more_slowly(void **state)
+TEST(a_message_that_may_have_arrived_is_retried_ever_more_slowly)
 {
     for (enum attempt result = ATTEMPT_REFUSED; result <= ATTEMPT_FAILED; result++) {
         start(state);
@@ -71,7 +72,7 @@ static void a_message_that_may_have_arrived_is_retried_ever_more_slowly(void **s
     }
 }
 
-static void any_mix_of_failures_is_reported_within_seven_seconds(void **state)
+TEST(any_mix_of_failures_is_reported_within_seven_seconds)
 {
     for (unsigned mix = 0; mix < 16; mix++) {
         start(state);
@@ -85,44 +86,39 @@ static void any_mix_of_failures_is_reported_within_seven_seconds(void **state)
     }
 }
 
-static void a_new_message_is_tried_at_once_and_ends_each_round(void **state)
+TEST(a_new_message_is_tried_at_once_and_ends_each_round)
 {
-    (void)state;
     run_until(100, ATTEMPT_REFUSED);
     add('B');
     assert_string_equal(run_until(1400, ATTEMPT_REFUSED), "A100 B100 B105 B160 B460 A1360 B1360");
     assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "A2260 B2260");
 }
 
-static void the_newest_message_waits_for_only_one_timeout(void **state)
+TEST(the_newest_message_waits_for_only_one_timeout)
 {
-    (void)state;
     add('B');
     add('C');
     assert_string_equal(run_until(0, ATTEMPT_FAILED), "A0 C0");
     assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "A5 B5 C5");
 }
 
-static void a_message_that_has_overtaken_another_is_repeated_after_it(void **state)
+TEST(a_message_that_has_overtaken_another_is_repeated_after_it)
 {
-    (void)state;
     run_until(400, ATTEMPT_FAILED);
     add('B');
     assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "B400 A1260 B1260");
 }
 
-static void a_refused_message_is_given_up_when_the_next_arrives(void **state)
+TEST(a_refused_message_is_given_up_when_the_next_arrives)
 {
-    (void)state;
     add('B');
     answer('A', ATTEMPT_REFUSED);
     assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "B0");
     assert_string_equal(given_up, "A");
 }
 
-static void a_failing_message_is_given_up_when_overtaken_twice(void **state)
+TEST(a_failing_message_is_given_up_when_overtaken_twice)
 {
-    (void)state;
     add('B');
     answer('A', ATTEMPT_FAILED);
     answer('B', ATTEMPT_ARRIVED);
@@ -131,7 +127,7 @@ static void a_failing_message_is_given_up_when_overtaken_twice(void **state)
     assert_string_equal(given_up, "A");
 }
 
-static void only_the_newest_message_outlasts_a_day_of_failures(void **state)
+TEST(only_the_newest_message_outlasts_a_day_of_failures)
 {
     for (enum attempt result = ATTEMPT_UNSENT; result <= ATTEMPT_FAILED; result++) {
         start(state);
@@ -145,29 +141,9 @@ static void only_the_newest_message_outlasts_a_day_of_failures(void **state)
     }
 }
 
-static void a_full_backlog_gives_up_its_oldest_message(void **state)
+TEST(a_full_backlog_gives_up_its_oldest_message)
 {
-    (void)state;
     for (int i = 0; i < BACKLOG_MAX; i++)
         add('B');
     assert_string_equal(given_up, "A");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_message_that_was_not_sent_is_retried_within_a_minute, start),
-        cmocka_unit_test_setup(a_message_that_may_have_arrived_is_retried_ever_more_slowly, start),
-        cmocka_unit_test_setup(any_mix_of_failures_is_reported_within_seven_seconds, start),
-        cmocka_unit_test_setup(a_new_message_is_tried_at_once_and_ends_each_round, start),
-        cmocka_unit_test_setup(the_newest_message_waits_for_only_one_timeout, start),
-        cmocka_unit_test_setup(a_message_that_has_overtaken_another_is_repeated_after_it, start),
-        cmocka_unit_test_setup(a_refused_message_is_given_up_when_the_next_arrives, start),
-        cmocka_unit_test_setup(a_failing_message_is_given_up_when_overtaken_twice, start),
-        cmocka_unit_test_setup(only_the_newest_message_outlasts_a_day_of_failures, start),
-        cmocka_unit_test_setup(a_full_backlog_gives_up_its_oldest_message, start),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

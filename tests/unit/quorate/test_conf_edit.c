@@ -42,20 +42,18 @@ static void expect_both_ways(const char *before, const char *after)
     assert_string_equal(edited(after, &leave, Q_OK), before);
 }
 
-static void two_node_and_expected_votes_are_replaced(void **state)
+TEST(two_node_and_expected_votes_are_replaced)
 {
-    (void)state;
     assert_string_equal(
         edited("# two_node: 1\n" TWO_NODES QUORUM("  # why\n  expected_votes: 2\n  two_node: 1\n"), &join,
                Q_OK),
         "# two_node: 1\n" TWO_NODES QUORUM("  # why\n" DEVICE("", AT_ARB)));
 }
 
-static void leaving_sets_two_node_only_on_request(void **state)
+TEST(leaving_sets_two_node_only_on_request)
 {
     const struct conf_request request = {CONF_LEAVE, .two_node = true};
 
-    (void)state;
     expect_both_ways(TWO_NODES QUORUM(""), TWO_NODES QUORUM(DEVICE("", AT_ARB)));
     assert_string_equal(edited(TWO_NODES QUORUM(DEVICE("", AT_ARB)), &request, Q_OK),
                         TWO_NODES QUORUM("  two_node: 1\n"));
@@ -64,9 +62,8 @@ static void leaving_sets_two_node_only_on_request(void **state)
     edited("nodelist {\n" NODE NODE NODE "}\n" QUORUM(DEVICE("", AT_ARB)), &request, Q_ERR_NOT_FOUND);
 }
 
-static void a_section_without_an_arbiter_is_completed(void **state)
+TEST(a_section_without_an_arbiter_is_completed)
 {
-    (void)state;
     assert_string_equal(edited(TWO_NODES QUORUM("  device {\n    sync_timeout: 4000\n  }\n"), &join, Q_OK),
                         TWO_NODES QUORUM(DEVICE("    sync_timeout: 4000\n", AT_ARB)));
     assert_string_equal(
@@ -75,35 +72,32 @@ static void a_section_without_an_arbiter_is_completed(void **state)
                          "      tls: required\n    }\n    model: net\n  }\n"));
 }
 
-static void tabs_line_ends_and_an_open_last_line_are_kept(void **state)
+TEST(tabs_line_ends_and_an_open_last_line_are_kept)
 {
-    (void)state;
     expect_both_ways("nodelist {\n" NODE NODE NODE "}\nquorum {\r\n\tprovider: corosync_votequorum\r\n}",
                      "nodelist {\n" NODE NODE NODE "}\nquorum {\r\n\tprovider: corosync_votequorum\r\n"
                      "\tdevice {\r\n\t\tmodel: net\r\n\t\tnet {\r\n\t\t\thost: arb\r\n\t\t\ttls: required\r\n"
                      "\t\t\talgorithm: lms\r\n\t\t}\r\n\t}\r\n}");
 }
 
-static void the_version_is_raised_only_with_a_change(void **state)
+TEST(the_version_is_raised_only_with_a_change)
 {
     static const char after[] = TWO_NODES QUORUM(DEVICE("", AT_ARB)) "totem {\n  config_version: 10\n}\n";
     const struct conf_request shared = {CONF_JOIN, .host = "arb", .port = ARBITER_PORT_DEFAULT,
                                         .raise_version = true};
 
-    (void)state;
     assert_string_equal(edited(TWO_NODES QUORUM("") "totem {\n  config_version: 9\n}\n", &shared, Q_OK),
                         after);
     assert_string_equal(edited(after, &shared, Q_OK), after);
     assert_non_null(strstr(edited(TWO_NODES QUORUM(""), &shared, Q_ERR_INVALID), "config_version"));
 }
 
-static void another_arbiter_is_replaced_only_on_request(void **state)
+TEST(another_arbiter_is_replaced_only_on_request)
 {
     static const char old[] = TWO_NODES QUORUM(DEVICE("", "      port: 99\n      host: old\n"));
     const struct conf_request replace = {CONF_JOIN, .host = "arb", .port = ARBITER_PORT_DEFAULT,
                                          .replace = true};
 
-    (void)state;
     assert_non_null(strstr(edited(old, &join, Q_ERR_BUSY), "old, port 99"));
     assert_string_equal(edited(old, &replace, Q_OK), TWO_NODES QUORUM(DEVICE("", AT_ARB)));
 }
@@ -118,12 +112,11 @@ static const char *set(const char *text, const char *key, const char *value, enu
     return edited(text, &(struct conf_request){CONF_SET, .key = key, .value = value}, expected);
 }
 
-static void the_votes_follow_the_algorithm(void **state)
+TEST(the_votes_follow_the_algorithm)
 {
     static const char lms[] = TWO_NODES SECTION("", USES("lms"), "");
     static const char ffsplit[] = TWO_NODES SECTION("", USES("ffsplit"), "    votes: 1\n");
 
-    (void)state;
     assert_string_equal(set(lms, "algorithm", "ffsplit", Q_OK), ffsplit);
     assert_string_equal(set(ffsplit, "algorithm", "lms", Q_OK), lms);
     assert_string_equal(set(lms, "tie_breaker", "2", Q_OK),
@@ -132,16 +125,15 @@ static void the_votes_follow_the_algorithm(void **state)
     set(TWO_NODES QUORUM(""), "without_arbiter", "0", Q_ERR_NOT_FOUND);
 }
 
-static void an_undo_outranks_the_edit(void **state)
+TEST(an_undo_outranks_the_edit)
 {
     const struct conf_request revert = {CONF_REVERT, .raise_version = true};
 
-    (void)state;
     assert_string_equal(edited(QUORUM("") "totem {\n  config_version: 9\n}\n", &revert, Q_OK),
                         QUORUM("") "totem {\n  config_version: 11\n}\n");
 }
 
-static void joining_keeps_the_algorithm_and_the_votes(void **state)
+TEST(joining_keeps_the_algorithm_and_the_votes)
 {
     static const char *const cases[] = {
         TWO_NODES SECTION("", USES("lms"), ""),
@@ -152,12 +144,11 @@ static void joining_keeps_the_algorithm_and_the_votes(void **state)
         THREE_NODES QUORUM("  expected_votes: 4\n" DEVICE("", AT_ARB)),
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++)
         assert_string_equal(edited(cases[i], &join, Q_OK), cases[i]);
 }
 
-static void a_text_that_is_in_doubt_is_refused(void **state)
+TEST(a_text_that_is_in_doubt_is_refused)
 {
     static const char *const cases[][2] = {
         {"", "provider"},
@@ -169,12 +160,11 @@ static void a_text_that_is_in_doubt_is_refused(void **state)
         {TWO_NODES QUORUM("  two_node: 1\n" DEVICE("", AT_ARB)), "both"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++)
         assert_non_null(strstr(edited(cases[i][0], &join, Q_ERR_INVALID), cases[i][1]));
 }
 
-static void a_cluster_that_cannot_have_an_arbiter_is_refused(void **state)
+TEST(a_cluster_that_cannot_have_an_arbiter_is_refused)
 {
     static const char *const cases[][2] = {
         {QUORUM(""), "fewer than two"},
@@ -184,35 +174,13 @@ static void a_cluster_that_cannot_have_an_arbiter_is_refused(void **state)
         {"nodelist {\n" NODE "  node {\n    quorum_votes: 2\n  }\n}\n" QUORUM(""), "one vote"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++)
         assert_non_null(strstr(edited(cases[i][0], &join, Q_ERR_NOT_FOUND), cases[i][1]));
 }
 
-static void a_host_cannot_smuggle_in_other_lines(void **state)
+TEST(a_host_cannot_smuggle_in_other_lines)
 {
-    (void)state;
     assert_true(conf_edit_is_host("arb-1.example") && conf_edit_is_host("fe80::1%eth0"));
     assert_false(conf_edit_is_host("") || conf_edit_is_host("a\n}") || conf_edit_is_host("a {") ||
                  conf_edit_is_host("--yes"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(two_node_and_expected_votes_are_replaced),
-        cmocka_unit_test(leaving_sets_two_node_only_on_request),
-        cmocka_unit_test(a_section_without_an_arbiter_is_completed),
-        cmocka_unit_test(tabs_line_ends_and_an_open_last_line_are_kept),
-        cmocka_unit_test(the_version_is_raised_only_with_a_change),
-        cmocka_unit_test(another_arbiter_is_replaced_only_on_request),
-        cmocka_unit_test(the_votes_follow_the_algorithm),
-        cmocka_unit_test(an_undo_outranks_the_edit),
-        cmocka_unit_test(joining_keeps_the_algorithm_and_the_votes),
-        cmocka_unit_test(a_text_that_is_in_doubt_is_refused),
-        cmocka_unit_test(a_cluster_that_cannot_have_an_arbiter_is_refused),
-        cmocka_unit_test(a_host_cannot_smuggle_in_other_lines),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -49,6 +49,8 @@ static int start(void **state)
     return 0;
 }
 
+FIXTURE(start, NULL);
+
 static void expect(const char *name, const char *text, const char *cause)
 {
     const struct event *event = events_get(&history, told++);
@@ -64,9 +66,8 @@ static void expect_no_more(void)
     assert_int_equal(history.count, told);
 }
 
-static void a_brief_loss_has_its_cause(void **state)
+TEST(a_brief_loss_has_its_cause)
 {
-    (void)state;
     log_line(5000, "members 2");
     log_line(10, REFUSED);
     log_line(1, "quorum 0");
@@ -82,17 +83,15 @@ static void a_brief_loss_has_its_cause(void **state)
     expect_no_more();
 }
 
-static void a_loss_to_the_services_says_so(void **state)
+TEST(a_loss_to_the_services_says_so)
 {
-    (void)state;
     log_line(5000, "vote 0 vote=refused rule=services winners=1 losers=2");
     expect("vote_lost", "n2 lost the arbiter's vote.",
            "The cluster was split, and the other side ran more of the services.");
 }
 
-static void two_writers_make_one_event(void **state)
+TEST(two_writers_make_one_event)
 {
-    (void)state;
     log_line(5000, "vote 0 ");
     log_line(0, "quorum 0");
     log_line(2, "vote 0 vote=unreachable obstacle=network");
@@ -102,9 +101,8 @@ static void two_writers_make_one_event(void **state)
     expect_no_more();
 }
 
-static void an_old_cause_is_not_used_again(void **state)
+TEST(an_old_cause_is_not_used_again)
 {
-    (void)state;
     log_line(5000, REFUSED);
     log_line(5000, "vote 1 ");
     log_line(5000, "vote 0 ");
@@ -113,9 +111,8 @@ static void an_old_cause_is_not_used_again(void **state)
 }
 
 /* Device and recorder log a forced vote in either order. It ends with a new ring, or with a real grant. */
-static void a_forced_vote_is_not_the_arbiters(void **state)
+TEST(a_forced_vote_is_not_the_arbiters)
 {
-    (void)state;
     log_line(5000, "vote 0 vote=unreachable obstacle=network");
     log_line(5000, "vote 1 ");
     log_line(1, "vote 1 vote=forced");
@@ -130,9 +127,8 @@ static void a_forced_vote_is_not_the_arbiters(void **state)
     expect_no_more();
 }
 
-static void a_gap_is_admitted(void **state)
+TEST(a_gap_is_admitted)
 {
-    (void)state;
     log_line(9000, "begin");
     log_line(0, "members 2");
     log_line(0, "quorum 0");
@@ -143,32 +139,29 @@ static void a_gap_is_admitted(void **state)
     assert_int_equal(events_known_since_ms(&history), 0);
 }
 
-static void quorum_ends_with_corosync(void **state)
+TEST(quorum_ends_with_corosync)
 {
-    (void)state;
     log_line(5000, "stopped");
     log_line(0, "vote 0 vote=no_ring");
     expect("quorum_lost", "n2 lost quorum.", "corosync was stopped, or crashed, on this node.");
     expect_no_more();
 }
 
-static void nonsense_is_ignored(void **state)
+TEST(nonsense_is_ignored)
 {
     static const char *const lines[] = {
         "",          "5",         "x quorum 0",  "-5 quorum 0",
         "5 quorum ", "5 members", "5 members x", "99999999999999999999 quorum 0"};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
         events_read_line(&history, lines[i]);
     expect_no_more();
 }
 
-static void links_and_certificates_are_compared(void **state)
+TEST(links_and_certificates_are_compared)
 {
     struct link_facts *link = &facts.core.nodes[0].links[1];
 
-    (void)state;
     *link = (struct link_facts){.known = true, .up = true, .address = "10.0.0.1"};
     events_compare(&history, &facts, now_ms);
     expect_no_more();
@@ -191,11 +184,10 @@ static void links_and_certificates_are_compared(void **state)
     expect_no_more();
 }
 
-static void a_late_look_does_not_date_a_change(void **state)
+TEST(a_late_look_does_not_date_a_change)
 {
     struct link_facts *link = &facts.core.nodes[0].links[1];
 
-    (void)state;
     *link = (struct link_facts){.known = true, .up = true};
     events_compare(&history, &facts, now_ms);
     link->up = false;
@@ -227,9 +219,8 @@ static void lose_quorum(unsigned times)
     }
 }
 
-static void the_doctor_remembers_for_a_day(void **state)
+TEST(the_doctor_remembers_for_a_day)
 {
-    (void)state;
     assert_null(losses());
     lose_quorum(1);
     assert_int_equal(losses()->severity, SEVERITY_ADVICE);
@@ -246,18 +237,16 @@ static void the_doctor_remembers_for_a_day(void **state)
     assert_null(losses());
 }
 
-static void old_events_make_room(void **state)
+TEST(old_events_make_room)
 {
-    (void)state;
     lose_quorum(EVENTS_MAX);
     assert_null(events_get(&history, EVENTS_MAX - 1));
     assert_int_equal(events_first_of_day(&history, NOW), EVENTS_MAX);
     assert_int_equal(events_known_since_ms(&history), events_get(&history, EVENTS_MAX)->time_ms);
 }
 
-static void a_shutdown_is_no_failure(void **state)
+TEST(a_shutdown_is_no_failure)
 {
-    (void)state;
     log_line(5000, "stopped");
     assert_non_null(losses());
     log_line(200, "exited");
@@ -276,13 +265,12 @@ static void a_shutdown_is_no_failure(void **state)
     assert_non_null(losses());
 }
 
-static void earlier_boots_are_read_despite_damage(void **state)
+TEST(earlier_boots_are_read_despite_damage)
 {
     static const char saved[] = "\n1000 1000 quorum 1\n1000 2000 end"
                                 "\n3000 3000 members 2\n3000 3000 quorum 1\n3000 4000 quorum 0\n30\0\0\0"
                                 "\n9000 9000 quorum 1\n9000 9500 quorum 0\n";
 
-    (void)state;
     events_read_saved(&history, saved, sizeof(saved) - 1, 9000, 8000);
     expect("node_rebooted", "n2 was rebooted.", "");
     expect("quorum_lost", "n2 lost quorum.", "n1 was missing.");
@@ -316,12 +304,11 @@ static int start_arbiter(void **state)
     return 0;
 }
 
-static void the_arbiters_log_replaces_what_a_late_look_has_noticed(void **state)
+TEST_WITH(the_arbiters_log_replaces_what_a_late_look_has_noticed, start_arbiter, NULL)
 {
     static const struct arbiter_facts before = {.state = SOURCE_ABSENT};
     const struct event *list[EVENTS_LISTED_MAX];
 
-    (void)state;
     log_line(20000, "quorum 0");
     events_compare_arbiter(&history, &before, &facts, facts.now * 1000);
     read_entry(1, 10, "decided=lost node=2");
@@ -337,9 +324,8 @@ static void the_arbiters_log_replaces_what_a_late_look_has_noticed(void **state)
     assert_string_equal(list[0]->name, "cluster_healthy");
 }
 
-static void the_time_before_lost_entries_or_a_restart_is_unknown(void **state)
+TEST_WITH(the_time_before_lost_entries_or_a_restart_is_unknown, start_arbiter, NULL)
 {
-    (void)state;
     read_entry(1, 10, "decided=connected node=2");
     assert_int_equal(events_known_since_ms(&arbiter_history) / 1000, NOW);
     read_entry(7, 20, "decided=lost node=2");
@@ -349,29 +335,4 @@ static void the_time_before_lost_entries_or_a_restart_is_unknown(void **state)
     strcpy(facts.arbiter.started_text, "second");
     assert_int_equal(events_follow_arbiter(&arbiter_history, &facts), 0);
     assert_int_equal(events_known_since_ms(&arbiter_history) / 1000, NOW + 30);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_brief_loss_has_its_cause, start),
-        cmocka_unit_test_setup(a_loss_to_the_services_says_so, start),
-        cmocka_unit_test_setup(two_writers_make_one_event, start),
-        cmocka_unit_test_setup(an_old_cause_is_not_used_again, start),
-        cmocka_unit_test_setup(a_forced_vote_is_not_the_arbiters, start),
-        cmocka_unit_test_setup(a_gap_is_admitted, start),
-        cmocka_unit_test_setup(quorum_ends_with_corosync, start),
-        cmocka_unit_test_setup(nonsense_is_ignored, start),
-        cmocka_unit_test_setup(links_and_certificates_are_compared, start),
-        cmocka_unit_test_setup(a_late_look_does_not_date_a_change, start),
-        cmocka_unit_test_setup(the_doctor_remembers_for_a_day, start),
-        cmocka_unit_test_setup(a_shutdown_is_no_failure, start),
-        cmocka_unit_test_setup(earlier_boots_are_read_despite_damage, start),
-        cmocka_unit_test_setup(old_events_make_room, start),
-        cmocka_unit_test_setup(the_arbiters_log_replaces_what_a_late_look_has_noticed, start_arbiter),
-        cmocka_unit_test_setup(the_time_before_lost_entries_or_a_restart_is_unknown, start_arbiter),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -84,7 +84,7 @@ static void assert_says(const char *text, const char *words, bool wanted)
 }
 
 /* /health is 503 exactly if the status is 2. */
-static void the_exit_status_follows_the_manual(void **state)
+TEST(the_exit_status_follows_the_manual)
 {
     static const struct {
         uint32_t nodes, online;
@@ -105,7 +105,6 @@ static void the_exit_status_follows_the_manual(void **state)
         {2, 2, TWO_NODE, 0, 1}, {2, 1, TWO_NODE, 0, 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         cluster(rows[i].nodes, rows[i].online, rows[i].arbiter);
         facts.device.extended_left_s = rows[i].extended_s;
@@ -114,9 +113,8 @@ static void the_exit_status_follows_the_manual(void **state)
     }
 }
 
-static void effects_are_left_out(void **state)
+TEST(effects_are_left_out)
 {
-    (void)state;
     cluster(2, 2, GONE);
     facts.certificate.not_after = NOW - 1;
     assert_says(found("certificate_ended")->what, "0 days", false);
@@ -139,7 +137,7 @@ static void effects_are_left_out(void **state)
     assert_null(found("odd_with_ffsplit"));
 }
 
-static void what_the_arbiter_sees_counts(void **state)
+TEST(what_the_arbiter_sees_counts)
 {
     static const struct {
         const char *presence;
@@ -157,7 +155,6 @@ static void what_the_arbiter_sees_counts(void **state)
         {"read_only=2", 0, 1, "neighbour_disk"},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         cluster(2, 2, VOTES);
         strcpy(facts.device.presence, rows[i].presence);
@@ -169,7 +166,7 @@ static void what_the_arbiter_sees_counts(void **state)
     }
 }
 
-static void every_key_is_compared(void **state)
+TEST(every_key_is_compared)
 {
     static const char text[] = "totem {\ntoken: 1\ntoken: 03000\ninterface {\nttl: 2\nlinknumber: 1\n}\n}\n"
                                "nodelist {\nnode {\n}\nnode {\nname: b\n}\n}\nlogging {\ndebug: on\n}\n";
@@ -181,7 +178,6 @@ static void every_key_is_compared(void **state)
         {"quorum.device.heuristics.exec_a", "secret", "exec_a differs."},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         cluster(2, 2, VOTES);
         settings_read_file(text, strlen(text), &facts.file_settings);
@@ -196,9 +192,8 @@ static void every_key_is_compared(void **state)
     }
 }
 
-static void the_last_node_is_not_told_to_restart(void **state)
+TEST(the_last_node_is_not_told_to_restart)
 {
-    (void)state;
     cluster(2, 1, VOTES);
     facts.corosync_started = NOW - 600;
     facts.core.nodes[1].links[0].down_count = 9;
@@ -208,16 +203,4 @@ static void the_last_node_is_not_told_to_restart(void **state)
         assert_says(findings.list[i].remedy.text, "estart corosync", false);
         assert_says(findings.list[i].remedy.text, "estart the cluster", false);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_exit_status_follows_the_manual),   cmocka_unit_test(effects_are_left_out),
-        cmocka_unit_test(what_the_arbiter_sees_counts),         cmocka_unit_test(every_key_is_compared),
-        cmocka_unit_test(the_last_node_is_not_told_to_restart),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

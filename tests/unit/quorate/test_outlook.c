@@ -101,9 +101,8 @@ static void assert_contains(const char *whole, const char *part)
 
 /* ---- the outlook ---- */
 
-static void all_failures_in_short(void **state)
+TEST(all_failures_in_short)
 {
-    (void)state;
     with_device(2);
     assert_string_equal(summary(),
                         "If any one node or the arbiter fails, the others keep quorum. If n1 and n2 "
@@ -121,9 +120,8 @@ static void all_failures_in_short(void **state)
     assert_string_equal(summary(), "");
 }
 
-static void the_doctor_agrees_with_the_outlook(void **state)
+TEST(the_doctor_agrees_with_the_outlook)
 {
-    (void)state;
     without_device(2);
     facts.core.auto_tie_breaker = true;
     assert_string_equal(finding("even_without_device"),
@@ -138,9 +136,8 @@ static void the_doctor_agrees_with_the_outlook(void **state)
     assert_string_equal(finding("even_without_device"), "");
 }
 
-static void a_lease_that_ends_is_said_to_end(void **state)
+TEST(a_lease_that_ends_is_said_to_end)
 {
-    (void)state;
     with_device(2);
     facts.device.extended_left_s = 299;
     lose(2);
@@ -161,11 +158,10 @@ static void a_lease_that_ends_is_said_to_end(void **state)
     assert_int_equal(outlook_countdown_s(&facts), 0);
 }
 
-static void what_cannot_be_known_is_unknown(void **state)
+TEST(what_cannot_be_known_is_unknown)
 {
     struct stop_advice advice;
 
-    (void)state;
     with_device(2);
     lose(2);
     set(CONF_DEVICE_HOST, "a1 a2");
@@ -229,7 +225,7 @@ static const char *refusal(struct view view, uint32_t passes)
     return why;
 }
 
-static void a_decision_becomes_sentences(void **state)
+TEST(a_decision_becomes_sentences)
 {
     static const struct {
         struct wire_tie_breaker tie_breaker;
@@ -248,7 +244,6 @@ static void a_decision_becomes_sentences(void **state)
          "n2, because it scores higher in connected nodes and heuristics."},
     };
 
-    (void)state;
     with_device(2);
     for (size_t i = 0; i < 2 * ARRAY_COUNT(samples); i++) {
         struct view view = {.algorithm = i % 2 == 0 ? WIRE_ALGORITHM_FFSPLIT : WIRE_ALGORITHM_LMS,
@@ -265,7 +260,7 @@ static void a_decision_becomes_sentences(void **state)
     }
 }
 
-static void other_reasons_become_sentences(void **state)
+TEST(other_reasons_become_sentences)
 {
     static const char *const samples[][2] = {
         {"vote=refused rule=majority winners=2,3,4 losers=1",
@@ -286,7 +281,6 @@ static void other_reasons_become_sentences(void **state)
         {"Something new", "This node does not have the arbiter's vote."},
     };
 
-    (void)state;
     with_device(4);
     for (size_t i = 0; i < ARRAY_COUNT(samples); i++) {
         const struct cause cause = cause_read(samples[i][0]);
@@ -298,12 +292,11 @@ static void other_reasons_become_sentences(void **state)
 
 /* ---- the screen ---- */
 
-static void the_losing_side_of_a_split(void **state)
+TEST(the_losing_side_of_a_split)
 {
     static struct findings findings;
     struct headline headline;
 
-    (void)state;
     with_device(2);
     facts.device.votes_yes = false;
     lose(2);
@@ -330,20 +323,4 @@ static void the_losing_side_of_a_split(void **state)
             assert_in_range(strcspn(line, "\n"), 0, columns);
         q_buf_fini(&out);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_failures_in_short),
-        cmocka_unit_test(the_doctor_agrees_with_the_outlook),
-        cmocka_unit_test(a_lease_that_ends_is_said_to_end),
-        cmocka_unit_test(what_cannot_be_known_is_unknown),
-        cmocka_unit_test(a_decision_becomes_sentences),
-        cmocka_unit_test(other_reasons_become_sentences),
-        cmocka_unit_test(the_losing_side_of_a_split),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

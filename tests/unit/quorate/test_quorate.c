@@ -5,9 +5,8 @@
 #include "quorate/logic/words/words.h"
 #include "tests/unit/support/unit.h"
 
-static void durations(void **state)
+TEST(durations)
 {
-    (void)state;
     assert_string_equal(text_duration(1).text, "1 second");
     assert_string_equal(text_duration(119).text, "119 seconds");
     assert_string_equal(text_duration(121).text, "2 minutes 1 second");
@@ -16,11 +15,10 @@ static void durations(void **state)
     assert_string_equal(text_duration(400 * 86400 + 3600).text, "400 days");
 }
 
-static void paragraphs(void **state)
+TEST(paragraphs)
 {
     struct q_buf out;
 
-    (void)state;
     q_buf_init(&out);
     words_wrap(&out, "1234567890 ", "aaaaaaaaaaaaaaaaaaaa bbbbbbbbbbbbbbbbbbbb cccccccccccccccccccc ddddd e");
     q_buf_append_u8(&out, '\0');
@@ -32,11 +30,10 @@ static void paragraphs(void **state)
 
 /* ---- the device's answer ---- */
 
-static void an_upstream_answer(void **state)
+TEST(an_upstream_answer)
 {
     struct device_facts device = {0};
 
-    (void)state;
     facts_read_upstream_device(
         "Qdevice information\n-------------------\nModel:\t\t\tNet\nNode ID:\t\t1\n\nQdevice-net "
         "information\n"
@@ -50,16 +47,4 @@ static void an_upstream_answer(void **state)
     assert_false(device.is_ours);
     facts_read_upstream_device("Poll timer running:\tYes\nState:\t\t\tConnect failed\n", &device);
     assert_false(device.connected || device.votes_yes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(durations),
-        cmocka_unit_test(paragraphs),
-        cmocka_unit_test(an_upstream_answer),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@ static const char *redacted(const char *text)
     return (const char *)q_buf_bytes(&out);
 }
 
-static void test_no_spelling_leaks(void **state)
+TEST(test_no_spelling_leaks)
 {
     static const char *const texts[] = {
         "totem {\nkey: Sesame\n}\n",
@@ -43,36 +43,22 @@ static void test_no_spelling_leaks(void **state)
         "fence.password: Sesame\n",
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
         if (strstr(redacted(texts[i]), "Sesame") != NULL)
             fail_msg("The secret is still in: %s", redacted(texts[i]));
     }
 }
 
-static void test_the_rest_stays(void **state)
+TEST(test_the_rest_stays)
 {
     const char *plain = "key {\n}\ntotem {\n    keyfile: /etc/a\n    token: 3000\n}\na.ring0_addr: fd00::1\n";
 
-    (void)state;
     assert_string_equal(redacted(plain), plain);
     assert_string_equal(redacted("a.exec_b: /bin/c d\n"), "a.exec_b: /bin/c (arguments left out)\n");
 }
 
-static void test_an_error_hides_everything(void **state)
+TEST(test_an_error_hides_everything)
 {
-    (void)state;
     assert_string_equal(redacted("a: b\n}\nc: d\n"),
                         "# Left out, because of an error in line 2: this '}' closes no section\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_no_spelling_leaks),
-        cmocka_unit_test(test_the_rest_stays),
-        cmocka_unit_test(test_an_error_hides_everything),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -187,11 +187,10 @@ static void reset(void)
     }
 }
 
-static void one_failure_is_undone_everywhere(void **state)
+TEST(one_failure_is_undone_everywhere)
 {
     unsigned undone = 0;
 
-    (void)state;
     for (seed = 0; seed < SEEDS; seed++) {
         reset();
         run(0, 1, false);
@@ -203,13 +202,12 @@ static void one_failure_is_undone_everywhere(void **state)
 }
 
 /* A run reports its failure a moment before it reports that it undoes. */
-static void a_peer_that_has_failed_is_not_ready(void **state)
+TEST(a_peer_that_has_failed_is_not_ready)
 {
     static struct rollout rollout = {.own_id = 1, .own.needs_all = true, .is_delivered = true};
     struct rollout_peer *peer = rollout_peer(&rollout, 2);
     struct rollout_report report = rollout.own;
 
-    (void)state;
     peer->is_present = peer->is_required = true;
     rollout_hear(&rollout, peer, &report);
     assert_int_equal(rollout_next(&rollout), ROLLOUT_ACT);
@@ -218,9 +216,8 @@ static void a_peer_that_has_failed_is_not_ready(void **state)
     assert_int_equal(rollout_next(&rollout), ROLLOUT_WAIT);
 }
 
-static void one_repeated_command_finishes_after_a_kill(void **state)
+TEST(one_repeated_command_finishes_after_a_kill)
 {
-    (void)state;
     for (seed = 0; seed < SEEDS; seed++) {
         reset();
         run(1, 0, seed % 2 == 0);
@@ -231,9 +228,8 @@ static void one_repeated_command_finishes_after_a_kill(void **state)
     }
 }
 
-static void several_faults_are_safe_and_can_be_repaired(void **state)
+TEST(several_faults_are_safe_and_can_be_repaired)
 {
-    (void)state;
     for (seed = 0; seed < SEEDS; seed++) {
         reset();
         run(2, 2, seed % 2 == 0);
@@ -243,16 +239,4 @@ static void several_faults_are_safe_and_can_be_repaired(void **state)
         if (!all_have(NEW))
             fail_msg("seed %u: not finished", seed);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_failure_is_undone_everywhere),
-        cmocka_unit_test(a_peer_that_has_failed_is_not_ready),
-        cmocka_unit_test(one_repeated_command_finishes_after_a_kill),
-        cmocka_unit_test(several_faults_are_safe_and_can_be_repaired),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,35 +38,32 @@ static struct table read_table(const char *path)
     return table;
 }
 
-static void the_manual_page_follows_the_rule(void **state)
+TEST(the_manual_page_follows_the_rule)
 {
     struct table manual = read_table(SOURCE_DIR "/docs/man/corosync-qnetd.8");
 
-    (void)state;
     for (const struct row *row = manual.rows; row < manual.rows + manual.count; row++) {
         assert_int_equal(row->watchdog_s, sbd_watchdog_s(row->sync_timeout_ms));
         assert_int_equal(row->fence_wait_s, sbd_fence_wait_s(row->sync_timeout_ms, row->watchdog_s));
     }
 }
 
-static void the_how_to_has_the_same_table(void **state)
+TEST(the_how_to_has_the_same_table)
 {
     struct table manual = read_table(SOURCE_DIR "/docs/man/corosync-qnetd.8");
     struct table how_to = read_table(SOURCE_DIR "/docs/howto/sbd.md");
 
-    (void)state;
     assert_int_equal(how_to.count, manual.count);
     assert_memory_equal(how_to.rows, manual.rows, manual.count * sizeof(struct row));
 }
 
 /* crmsh 5.1 wants a watchdog of 15 s or more, and sets the wait to exactly twice that. */
-static void crmsh_leaves_its_row_alone(void **state)
+TEST(crmsh_leaves_its_row_alone)
 {
     FILE *file = fopen(SOURCE_DIR "/docs/howto/sbd.md", "re");
     struct row row = {0};
     char line[256];
 
-    (void)state;
     assert_non_null(file);
     while (fgets(line, sizeof(line), file) != NULL)
         (void)!sscanf(line, "| any | Quorate, with crmsh | %*u | %u | %u | %u", &row.sync_timeout_ms,
@@ -75,16 +72,4 @@ static void crmsh_leaves_its_row_alone(void **state)
     assert_true(row.watchdog_s >= 15 && row.watchdog_s >= sbd_watchdog_s(row.sync_timeout_ms));
     assert_int_equal(row.fence_wait_s, 2 * row.watchdog_s);
     assert_int_equal(row.fence_wait_s, sbd_fence_wait_s(row.sync_timeout_ms, row.watchdog_s));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_manual_page_follows_the_rule),
-        cmocka_unit_test(crmsh_leaves_its_row_alone),
-        cmocka_unit_test(the_how_to_has_the_same_table),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

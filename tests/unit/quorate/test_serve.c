@@ -10,14 +10,13 @@
 
 /* ---- snapshots ---- */
 
-static void a_snapshot_arrives_in_any_pieces(void **state)
+TEST(a_snapshot_arrives_in_any_pieces)
 {
     static const char *const texts[SNAPSHOT_PARTS] = {"{}", "", "all is well\n"};
     struct snapshot sent = {.version = 0x123456789abcdef, .problem = true}, got;
     struct q_buf pipe;
     size_t length;
 
-    (void)state;
     q_buf_init(&pipe);
     for (int i = 0; i < SNAPSHOT_PARTS; i++)
         sent.parts[i] = (struct snapshot_text){.bytes = (const uint8_t *)texts[i], .size = strlen(texts[i])};
@@ -64,22 +63,20 @@ static const struct {
     {{.method = "GET", .path = "/", .host = "localhost.example.com"}, SITE_HOST},
 };
 
-static void requests_and_their_answers(void **state)
+TEST(requests_and_their_answers)
 {
     struct site_state site = {.is_up_to_date = true, .etag = "\"7\""};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(requests); i++) {
         if (site_choose(&requests[i].request, &site) != requests[i].content)
             fail_msg("%s %s (request %zu)", requests[i].request.method, requests[i].request.path, i);
     }
 }
 
-static void nothing_stale_is_served(void **state)
+TEST(nothing_stale_is_served)
 {
     struct site_state site = {.etag = "\"7\""};
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(requests); i++) {
         enum site_content content = site_choose(&requests[i].request, &site);
 
@@ -88,25 +85,11 @@ static void nothing_stale_is_served(void **state)
     }
 }
 
-static void problem_and_names_of_this_host(void **state)
+TEST(problem_and_names_of_this_host)
 {
     struct site_state site = {.is_up_to_date = true, .problem = true, .any_host = true, .etag = "\"7\""};
     struct site_request request = {.method = "GET", .path = "/health", .host = "n1.example.com"};
 
-    (void)state;
     assert_int_equal(site_choose(&request, &site), SITE_HEALTH_PROBLEM);
     assert_int_equal(site_rows[SITE_HEALTH_PROBLEM].status, 503);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_snapshot_arrives_in_any_pieces),
-        cmocka_unit_test(requests_and_their_answers),
-        cmocka_unit_test(nothing_stale_is_served),
-        cmocka_unit_test(problem_and_names_of_this_host),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

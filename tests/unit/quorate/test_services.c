@@ -59,7 +59,7 @@ static const struct finding *finding(const char *name)
     return &none;
 }
 
-static void an_invalid_answer_leaves_only_a_problem(void **state)
+TEST(an_invalid_answer_leaves_only_a_problem)
 {
     static const char *const answers[] = {
         "",
@@ -79,7 +79,6 @@ static void an_invalid_answer_leaves_only_a_problem(void **state)
         "{'weight': 1, 'watchdog': {'kind': 'sbd', 'timeout_s': -1}}",
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(answers); i++) {
         given(answers[i]);
         assert_contains(finding("services_unknown")->what, "printed no valid");
@@ -91,7 +90,7 @@ static void an_invalid_answer_leaves_only_a_problem(void **state)
     assert_null(strchr(facts.services.manager, '\033'));
 }
 
-static void can_stop_needs_a_place_for_each_service(void **state)
+TEST(can_stop_needs_a_place_for_each_service)
 {
     static const struct {
         const char *db, *wanted;
@@ -105,7 +104,6 @@ static void can_stop_needs_a_place_for_each_service(void **state)
     };
     struct stop_advice advice;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         char answer[512] = "";
 
@@ -124,9 +122,8 @@ static void assert_can_stop(uint32_t id, enum can_stop wanted)
     assert_int_equal(advice.answer, wanted);
 }
 
-static void can_stop_does_not_guess(void **state)
+TEST(can_stop_does_not_guess)
 {
-    (void)state;
     given("{'weight': 0}");
     assert_can_stop(1, CAN_STOP_YES);
     assert_can_stop(2, CAN_STOP_UNKNOWN);
@@ -142,9 +139,8 @@ static void can_stop_does_not_guess(void **state)
     assert_can_stop(2, CAN_STOP_UNKNOWN);
 }
 
-static void fencing_needs_a_device(void **state)
+TEST(fencing_needs_a_device)
 {
-    (void)state;
     given("{'fencing': {'enabled': true, 'device': false}}");
     assert_false(facts.services.has_fencing);
     assert_contains(finding("no_fence_device")->what, "cannot fail over");
@@ -153,7 +149,7 @@ static void fencing_needs_a_device(void **state)
     assert_string_equal(finding("no_fence_device")->what, "");
 }
 
-static void the_time_until_a_reset_counts_down(void **state)
+TEST(the_time_until_a_reset_counts_down)
 {
     static struct history history = {.count = 1, .ring = {{.time_ms = 1000000, .name = "quorum_lost"}}};
     static const struct {
@@ -162,7 +158,6 @@ static void the_time_until_a_reset_counts_down(void **state)
     } cases[] = {
         {1010, 5, "in about 44 s"}, {1054, 5, "at any moment"}, {1100, 1090, "If this node has had quorum"}};
 
-    (void)state;
     given(HA);
     facts.history = &history;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
@@ -175,12 +170,11 @@ static void the_time_until_a_reset_counts_down(void **state)
     }
 }
 
-static void nothing_outlives_the_last_node(void **state)
+TEST(nothing_outlives_the_last_node)
 {
     struct stop_advice advice;
     char text[OUTLOOK_TEXT_SIZE];
 
-    (void)state;
     given("{'without_quorum': 'freeze'}");
     facts.core.node_count = facts.core.expected_votes = facts.core.total_votes = facts.core.quorum = 1;
     can_stop_node(&facts, &facts.core.nodes[0], &advice);
@@ -189,7 +183,7 @@ static void nothing_outlives_the_last_node(void **state)
     assert_contains(text, "services stop");
 }
 
-static void no_service_is_said_to_stop_while_it_runs(void **state)
+TEST(no_service_is_said_to_stop_while_it_runs)
 {
     static const struct {
         const char *policy, *db, *wanted;
@@ -200,7 +194,6 @@ static void no_service_is_said_to_stop_while_it_runs(void **state)
         {"demote", ", 'unmanaged': true", "but still runs db."},
     };
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         char answer[512] = "", text[FACTS_WHY_SIZE] = "";
 
@@ -210,20 +203,4 @@ static void no_service_is_said_to_stop_while_it_runs(void **state)
         services_without_quorum(&facts, text, sizeof(text));
         assert_contains(text, cases[i].wanted);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_invalid_answer_leaves_only_a_problem),
-        cmocka_unit_test(can_stop_needs_a_place_for_each_service),
-        cmocka_unit_test(can_stop_does_not_guess),
-        cmocka_unit_test(fencing_needs_a_device),
-        cmocka_unit_test(the_time_until_a_reset_counts_down),
-        cmocka_unit_test(nothing_outlives_the_last_node),
-        cmocka_unit_test(no_service_is_said_to_stop_while_it_runs),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

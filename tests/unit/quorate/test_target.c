@@ -4,18 +4,17 @@
 #include "quorate/logic/notify/target.h"
 #include "tests/unit/support/unit.h"
 
-static void answers_have_no_secrets(void **state)
+TEST(answers_have_no_secrets)
 {
     char answer[] = "Cannot POST /hook/abc?token=xy: the token 0123456789 is not valid";
     struct target target;
 
-    (void)state;
     assert_true(target_parse("https://me:0123456789@example.org/hook/abc?token=xy", &target));
     target_redact(&target, answer);
     assert_string_equal(answer, "Cannot POST /****/***?token=**: the token ********** is not valid");
 }
 
-static void labels_have_no_secrets(void **state)
+TEST(labels_have_no_secrets)
 {
     static const char *const good[][2] = {
         {"https://ntfy.sh/secret", "ntfy at ntfy.sh"},
@@ -31,22 +30,10 @@ static void labels_have_no_secrets(void **state)
                                       "file:///x", "mailto:",   "mailto:a\nBcc:b",  "mailto://a:b@c"};
     struct target target;
 
-    (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(good); i++) {
         assert_true(target_parse(good[i][0], &target));
         assert_string_equal(target.label, good[i][1]);
     }
     for (size_t i = 0; i < ARRAY_COUNT(bad); i++)
         assert_false(target_parse(bad[i], &target));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(answers_have_no_secrets),
-        cmocka_unit_test(labels_have_no_secrets),
-    };
-
-    cmocka_set_message_output(CM_OUTPUT_TAP);
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }
