@@ -21,7 +21,10 @@
 #define OVERLOAD_PAUSE_MS 250
 #define TIME_MS_MAX (INT64_MAX / 2) /* so that differences cannot overflow */
 
-/* "TIME granted", "TIME refused WHY" or "TIME failed", and certificates in PEM after the first. */
+/*
+ * Parses the arbiter's answer. Its first line is "TIME granted", "TIME refused WHY" or "TIME failed".
+ * Certificates in PEM may follow.
+ */
 static enum q_err take_apart(const struct q_buf *text, struct ask_answer *answer, struct q_failure *why)
 {
     static const char *const words[] = {
@@ -64,7 +67,7 @@ static enum q_err talk(struct exchange *x, const struct q_buf *request, struct a
     return err;
 }
 
-/* Adds advice for the user. */
+/* Describes a failed exchange in `why`, with advice for the user. */
 static enum q_err explain(const char *host, uint16_t port, enum q_err err, const struct exchange *x,
                           struct q_failure *why)
 {
@@ -92,7 +95,7 @@ enum q_err ask_arbiter(const char *host, uint16_t port, const struct exchange_si
         if (err != Q_OK)
             return err;
         err = exchange_open(&x, side, fd, request->size > 0 ? REQUEST_TIMEOUT_MS : QUESTION_TIMEOUT_MS);
-        /* Upstream's arbiter always closes the connection, so a mere question is not repeated. */
+        /* Do not retry an empty request: the peer may be upstream's arbiter, which always disconnects. */
         if (err != Q_ERR_CLOSED || request->size == 0 || clock_monotonic_ms() >= until_ms)
             break;
         exchange_close(&x);

@@ -18,17 +18,21 @@ enum ask_outcome { ASK_GRANTED, ASK_REFUSED, ASK_FAILED };
 
 struct ask_answer {
     enum ask_outcome outcome;
-    char reason[1024]; /* of a refusal: a sentence without its end */
-    /* the node's own, then the CAs to trust; free them. Empty unless a request was granted */
+    /* Why the arbiter has refused, for the user. */
+    char reason[1024];
+    /* The node's new certificate, followed by the CAs to trust. Empty unless a request was granted. */
     STACK_OF(X509) * certificates;
-    /* since 1970: when we asked (0: we did not), the arbiter's clock, when the answer had come */
+    /*
+     * In ms since 1970: when we sent the request (0 if we never did), the arbiter's time in its answer, and
+     * when the answer arrived.
+     */
     int64_t before_ms, arbiter_ms, after_ms;
 };
 
 /*
- * Sends the arbiter a request in PKCS #10 PEM, and reads its answer. An empty request asks what the arbiter
- * makes of our certificate. Q_ERR_NOT_FOUND, Q_ERR_CLOSED, Q_ERR_AGAIN: nobody answers there, or not now.
- * Q_ERR_INVALID: it is not our arbiter, or does not keep to the protocol.
+ * Sends the arbiter a request in PKCS #10 PEM, and reads its answer. An empty request asks whether the
+ * arbiter accepts our certificate. Q_ERR_NOT_FOUND, Q_ERR_CLOSED, Q_ERR_AGAIN: nobody answers there, or not
+ * now. Q_ERR_INVALID: it is not our arbiter, or does not keep to the protocol.
  */
 enum q_err ask_arbiter(const char *host, uint16_t port, const struct exchange_side *side,
                        const struct q_buf *request, struct ask_answer *answer, struct q_failure *why);

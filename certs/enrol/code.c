@@ -15,8 +15,10 @@
 /* Crockford's base 32, without the letters that look or sound like others. */
 static const char alphabet[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
-/* Luhn's algorithm modulo 32: it finds every single wrong character, and nearly every two neighbours that
- * changed places. */
+/*
+ * Computes the check character with Luhn's algorithm modulo 32. It detects every single wrong character, and
+ * nearly every swap of two neighbours.
+ */
 static uint8_t check_value(const uint8_t values[LENGTH - 1])
 {
     unsigned sum = 0;

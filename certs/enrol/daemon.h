@@ -10,7 +10,7 @@
 #include "common/control/json.h"
 
 struct daemon_request {
-    const char *socket; /* NULL: the usual one */
+    const char *socket; /* NULL for the default path */
     const char *words;
     const char *cluster; /* may be NULL */
     uint64_t timeout_ms;

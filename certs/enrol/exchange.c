@@ -27,7 +27,7 @@ static bool is_arbiter(const struct exchange *x)
 
 /* ---- the code ------------------------------------------------------------------------------------------ */
 
-/* A pre-shared key as OpenSSL wants it; NULL: no memory. */
+/* Wraps the code in an SSL_SESSION, which is how OpenSSL takes a pre-shared key. NULL if out of memory. */
 static SSL_SESSION *session_of(SSL *ssl, const char *code)
 {
     const SSL_CIPHER *suite = SSL_CIPHER_find(ssl, suite_number);
@@ -54,7 +54,10 @@ static int offer_code(SSL *ssl, const EVP_MD *md, const unsigned char **id, size
     return *session != NULL;
 }
 
-/* An unknown code reveals only the arbiter's certificate, which a joining node rejects. */
+/*
+ * Finds the pre-shared key for the ID that a node offers. If the ID is unknown, the handshake falls back to
+ * the arbiter's certificate, which a joining node rejects.
+ */
 static int look_code_up(SSL *ssl, const unsigned char *id, size_t size, SSL_SESSION **session)
 {
     struct exchange *x = SSL_get_app_data(ssl);
@@ -77,8 +80,10 @@ static int look_code_up(SSL *ssl, const unsigned char *id, size_t size, SSL_SESS
 
 /* ---- certificates -------------------------------------------------------------------------------------- */
 
-/* In place of OpenSSL's own check. The arbiter goes on whatever the node shows, so that it can tell it why it
- * refuses. */
+/*
+ * Verifies the peer's certificate, in place of OpenSSL's own check. The arbiter continues the handshake with
+ * an untrusted node, so that it can tell the node why it is refused.
+ */
 static int verify_peer(X509_STORE_CTX *store, void *context)
 {
     struct exchange *x = context;
@@ -133,7 +138,7 @@ static SSL_CTX *new_context(struct exchange *x)
     return ctx;
 }
 
-/* After a call of OpenSSL's that did not succeed: waits if that helps. False: it failed for good. */
+/* Waits until an unfinished OpenSSL call can be retried. Returns false on a real error or a timeout. */
 static bool again(const struct exchange *x, int result)
 {
     switch (SSL_get_error(x->ssl, result)) {
@@ -146,7 +151,7 @@ static bool again(const struct exchange *x, int result)
     }
 }
 
-/* An error that was recorded earlier takes precedence: it is the cause. */
+/* Describes a failed OpenSSL call in x->why, unless a callback has already recorded the real cause. */
 static enum q_err explain(struct exchange *x, int result)
 {
     int error = SSL_get_error(x->ssl, result);
@@ -173,7 +178,7 @@ enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, i
 
     *x = (struct exchange){.side = side, .fd = fd, .until_ms = clock_monotonic_ms() + timeout_ms};
     ERR_clear_error();
-    /* the end of a message is a segment of its own */
+    /* A message ends with a separate small TLS alert, which Nagle's algorithm would delay. */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     x->ctx = new_context(x);
     x->ssl = x->ctx == NULL ? NULL : SSL_new(x->ctx);
@@ -203,7 +208,7 @@ enum q_err exchange_send(struct exchange *x, const struct q_buf *message)
         if (!again(x, result))
             return explain(x, result);
     }
-    /* Closes this direction only. */
+    /* Mark the end of the message. This closes only our direction of the connection. */
     while ((result = SSL_shutdown(x->ssl)) < 0) {
         if (!again(x, result))
             return explain(x, result);

@@ -20,11 +20,13 @@
 
 /* Our side of the exchange; all fields are borrowed. */
 struct exchange_side {
-    const struct certs_identity *own; /* what to show, if it has a certificate, and what to trust */
-    const char *code;                 /* node: join with this one; NULL: certificates decide */
-    /* node: an arbiter whose certificate is valid but for the time is fine */
+    /* Our certificate and key, if we have any, and the CAs that we trust. */
+    const struct certs_identity *own;
+    /* On a node: the invitation code to authenticate with, or NULL to use certificates. */
+    const char *code;
+    /* On a node: accept the arbiter's certificate even if it has expired. */
     bool any_time;
-    /* arbiter, where a node has none: the code with this id. False: there is none. */
+    /* On the arbiter: looks up the code with this ID, and returns false if it is unknown. NULL on a node. */
     bool (*find_code)(void *context, const char *id, char code[CODE_SIZE]);
     void *context;
 };
@@ -36,24 +38,27 @@ struct exchange {
     SSL_CTX *ctx;
     SSL *ssl;
     bool by_code;          /* the peer knows the code */
-    char id[CODE_ID_SIZE]; /* arbiter: of that code */
-    X509 *peer;            /* the certificate that the peer has shown, and whose key it has; NULL: none */
-    enum q_err peer_err;   /* arbiter: what is wrong with it; the sentence is in why */
+    char id[CODE_ID_SIZE]; /* the ID of the code that the node has offered */
+    X509 *peer;            /* the peer's certificate, or NULL */
+    /* On the arbiter: what is wrong with the node's certificate or code. The message is in `why`. */
+    enum q_err peer_err;
     struct q_failure why;
 };
 
 /*
- * Performs the handshake on a connected, non-blocking socket, which exchange_close closes. An arbiter accepts
- * every node, and then looks at by_code, peer and peer_err; a node goes on with the right arbiter only. On
- * failure x->why says why: Q_ERR_CLOSED, the peer closed the connection; Q_ERR_AGAIN, the time is up;
- * Q_ERR_INVALID.
+ * Performs the handshake on a connected, non-blocking socket, which exchange_close() closes. The arbiter also
+ * completes it with an untrusted node, and must then check by_code, peer and peer_err. A node completes it
+ * only with an authenticated arbiter.
+ *
+ * Fails with Q_ERR_CLOSED if the peer disconnects, Q_ERR_AGAIN on a timeout, or Q_ERR_INVALID. The message is
+ * in x->why.
  */
 enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, int fd, unsigned timeout_ms);
 
-/* Sends our only message. Errors as above. */
+/* Sends our only message. Fails like exchange_open(). */
 enum q_err exchange_send(struct exchange *x, const struct q_buf *message);
 
-/* Appends the peer's message, at most `max` bytes. Errors as above. */
+/* Appends the peer's message, of at most `max` bytes, to `message`. Fails like exchange_open(). */
 enum q_err exchange_receive(struct exchange *x, struct q_buf *message, size_t max);
 
 void exchange_close(struct exchange *x);

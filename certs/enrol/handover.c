@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 union control {
-    struct cmsghdr header; /* for its alignment */
+    struct cmsghdr header; /* aligns the buffer */
     char bytes[CMSG_SPACE(sizeof(int))];
 };
 

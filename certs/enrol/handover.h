@@ -11,15 +11,19 @@
 #include "common/base/err.h"
 
 struct handover {
-    char peer[64];   /* address and port, terminated */
+    char peer[64];   /* address and port, as a C string */
     uint32_t origin; /* the same for all connections from one IPv4 address, or one IPv6 network of 64 bits */
 };
 
-/* Passes a copy of `fd`; the caller closes its own in any case. Q_ERR_AGAIN: busy; Q_ERR_CLOSED: the program
- * has ended. */
+/*
+ * Sends a copy of `fd` to the enrolment program; the caller must still close `fd`. Q_ERR_AGAIN: the program
+ * is busy. Q_ERR_CLOSED: the program has exited.
+ */
 enum q_err handover_send(int channel, const struct handover *handover, int fd);
 
-/* Receives the next connection. Q_ERR_AGAIN: none; Q_ERR_CLOSED: there will be none. */
+/*
+ * Receives the next connection. Q_ERR_AGAIN: none is waiting. Q_ERR_CLOSED: the arbiter closed the channel.
+ */
 enum q_err handover_receive(int channel, struct handover *handover, int *fd);
 
 #endif

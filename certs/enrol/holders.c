@@ -17,10 +17,13 @@ struct search {
     struct name_users holders;
     struct enrolment_record *records;
     size_t capacity;
-    bool is_on_record; /* the name has a certificate, valid or not */
+    bool is_on_record; /* a certificate was once issued for the cluster's name */
 };
 
-/* The address "::ffff:10.0.0.1:33390" becomes "10.0.0.1", as in the arbiter's roster. */
+/*
+ * Converts an invitation to a record. The address "::ffff:10.0.0.1:33390" becomes "10.0.0.1", as in the
+ * arbiter's roster.
+ */
 static struct enrolment_record record_of(const struct invitation *one)
 {
     struct enrolment_record record = {
@@ -63,7 +66,10 @@ static enum q_err note_invitations(struct search *s, const struct invitation *al
     return Q_OK;
 }
 
-/* If the arbiter does not answer, the certificates still protect the name. */
+/*
+ * Asks the running arbiter which devices use the cluster's name. If it does not answer, the check relies on
+ * the issued certificates alone.
+ */
 static void note_devices(struct search *s)
 {
     const struct daemon_request request = {s->sources->socket, "roster", s->wanted->cluster,
@@ -81,7 +87,10 @@ static void note_devices(struct search *s)
         s->holders.is_connected |= json_is_true(json_object_get(node, "connected"));
         enrollee_list_add(s->holders.seen_at, q_json_string(node, "address"));
     }
-    /* Upstream's procedure leaves only one copy of a certificate here, which people move to the node. */
+    /*
+     * If devices have connected, assume that they have a certificate even if none is on record. Upstream's
+     * procedure leaves only one copy on the arbiter, and people often move that to the node.
+     */
     s->holders.has_certificates |= !s->is_on_record && s->holders.seen_at[0] != '\0';
     json_decref(roster);
 }

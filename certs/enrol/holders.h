@@ -17,8 +17,8 @@ struct holders_sources {
 
 /*
  * Checks whether a node may redeem an invitation, given who already holds certificates for its cluster's
- * name. `invitation` already has its node, ring and used_from. Q_ERR_ACCESS: refused; `why` names the ways
- * out.
+ * name. `invitation` already has its node, ring and used_from. Q_ERR_ACCESS: refused; `why` says what the
+ * administrator can do.
  */
 enum q_err holders_check(const struct holders_sources *sources, const struct invitation *invitation,
                          const struct enrollee *enrollee, struct q_failure *why);

@@ -26,7 +26,7 @@ struct identities_entry {
 struct identities {
     struct identities_entry *items;
     size_t count, capacity;
-    bool failed; /* no memory for some */
+    bool failed; /* some entries are missing for lack of memory */
 };
 
 /* Collects the identities in the directory of invitations and in these certificates. */
@@ -43,7 +43,7 @@ void identities_fini(struct identities *identities);
 enum q_err identities_choose(const struct identities *identities, const char *name, const char *wanted,
                              struct cluster_identity *identity, bool *known, struct q_failure *why);
 
-/* Keeps another one; on disk when this returns. */
+/* Records a new cluster identity. It is on disk when this returns. */
 enum q_err identities_add(struct certs_directory *directory, const char *name,
                           const struct cluster_identity *identity, struct q_failure *why);
 

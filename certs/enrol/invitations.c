@@ -31,7 +31,7 @@ struct revocation_subject invitation_subject(const struct invitation *one)
         .cluster = one->cluster, .node = one->node, .identity = one->identity, .made_ms = one->created_ms};
 }
 
-/* Under another name until it has its owner. The parent above is root's. */
+/* The directory is prepared under a temporary name, so that it never appears with the wrong owner. */
 enum q_err invitations_make_parent(struct q_failure *why)
 {
     const struct passwd *user = arbiter_data_dir() == NULL ? getpwnam(INVITATIONS_USER) : NULL;
@@ -149,7 +149,7 @@ enum q_err invitation_remove(struct certs_directory *directory, const struct inv
     return certs_directory_remove(directory, file_of(invitation->id, name), why);
 }
 
-/* ---- all ----------------------------------------------------------------------------------------------- */
+/* ---- all invitations ---- */
 
 enum q_err invitations_read(const struct certs_directory *directory, struct invitation **list,
                             struct q_failure *why)

@@ -21,25 +21,31 @@
 
 #define INVITATIONS_PARENT arbiter_path(ARBITER_PATH_DURABLE)
 #define INVITATIONS_DIR arbiter_path(ARBITER_PATH_INVITATIONS)
-/* The arbiter's. */
+/* The user that the arbiter runs as. */
 #define INVITATIONS_USER "coroqnetd"
 
 struct invitation {
     char id[CODE_ID_SIZE];
-    char code[CODE_SIZE]; /* "": the record of a renewal */
+    char code[CODE_SIZE]; /* empty if this records a renewal */
     char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
-    /* which cluster of that name; none: one of the upstream flow */
+    /*
+     * Distinguishes clusters with the same name. Unset when a certificate from upstream's procedure is
+     * renewed.
+     */
     struct cluster_identity identity;
-    char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* "": whichever has the code */
-    /* since 1970, after all revocations of that time (certs_ca_now_ms) */
+    char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* empty if any node may use the code */
+    /* The time of creation, in ms since 1970. For a code it comes from certs_ca_now_ms(). */
     int64_t created_ms;
-    int64_t expires_s;         /* the first second in which it is not accepted */
-    bool is_vouched;           /* the administrator has named the identity */
-    int64_t used_s;            /* 0: it was not; else the next three are set */
-    struct enrollee_ring ring; /* as the node described it */
-    char used_from[64];        /* address and port */
-    X509 *certificate;         /* owned */
-    struct invitation *next;   /* in a list */
+    /* The code is refused from this time on, in seconds since 1970. */
+    int64_t expires_s;
+    /* The administrator has named the cluster with --identity. */
+    bool is_vouched;
+    /* When the code was redeemed, or 0. Redeeming it also sets ring, used_from and certificate. */
+    int64_t used_s;
+    struct enrollee_ring ring; /* the node's description of its cluster */
+    char used_from[64];        /* the node's address and port */
+    X509 *certificate;         /* the issued certificate, which this struct owns */
+    struct invitation *next;
 };
 
 void invitation_fini(struct invitation *invitation);
@@ -48,8 +54,8 @@ void invitation_fini(struct invitation *invitation);
 struct revocation_subject invitation_subject(const struct invitation *invitation);
 
 /*
- * Opens the directory for change; makes it, for the arbiter's user, if it is missing. Q_ERR_ACCESS: this user
- * may not.
+ * Opens and locks the directory of invitations. If it is missing, it is created for the arbiter's user.
+ * Q_ERR_ACCESS: permission denied.
  */
 enum q_err invitations_open(struct certs_directory *directory, struct q_failure *why);
 
@@ -59,11 +65,15 @@ enum q_err invitations_open(struct certs_directory *directory, struct q_failure 
  */
 enum q_err invitations_make_parent(struct q_failure *why);
 
-/* Reads, writes or removes an invitation's file. Q_ERR_NOT_FOUND: no such id. Q_ERR_INVALID: damaged. */
+/* Reads the invitation with this ID. Q_ERR_NOT_FOUND: there is none. Q_ERR_INVALID: its file is damaged. */
 enum q_err invitation_read(const struct certs_directory *directory, const char *id, struct invitation *out,
                            struct q_failure *why);
+
+/* Creates or replaces the invitation's file. */
 enum q_err invitation_write(struct certs_directory *directory, const struct invitation *invitation,
                             struct q_failure *why);
+
+/* Removes the invitation's file, if it exists. */
 enum q_err invitation_remove(struct certs_directory *directory, const struct invitation *invitation,
                              struct q_failure *why);
 
@@ -75,8 +85,8 @@ struct invitation *invitations_readable(void);
 void invitations_free(struct invitation *list);
 
 /*
- * Lists every certificate of an arbiter: those on record (certs_ca_issued), and what nodes have got since
- * root's last command, as far as the caller may read that.
+ * Lists every certificate that the arbiter has issued: those in the store (certs_ca_issued), and those that
+ * so far are only in the files of invitations, if the caller may read these.
  */
 enum q_err invitations_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, size_t *unreadable,
                               struct q_failure *why);

@@ -15,8 +15,8 @@
 #include "common/base/array.h"
 
 /*
- * Unused invitations are kept this long after their end, so that an expired code is told from an unknown one.
- * Used ones stay, because they describe the cluster that has the name (holders.h).
+ * Unused invitations are kept this long after they expire, so that an expired code can be told from an
+ * unknown one. Used ones stay, because they describe the cluster that has the name (holders.h).
  */
 #define REMEMBERED_S ((int64_t)30 * 86400)
 
@@ -91,7 +91,7 @@ enum q_err invite_withdraw(struct certs_directory *directory, const struct revoc
     enum q_err err = invitations_read(directory, &all, why);
 
     for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
-        /* The node may have a code that names none, and could join with it under any name. */
+        /* The revoked node may have a code that names no node, and could join with it under any name. */
         bool names_none = node[0] != '\0' && one->node[0] == '\0';
         struct revocation_subject subject = invitation_subject(one);
 
@@ -112,7 +112,7 @@ enum q_err invite_withdraw(struct certs_directory *directory, const struct revoc
     return err;
 }
 
-/* ---- new ones ------------------------------------------------------------------------------------------ */
+/* ---- new invitations ---- */
 
 /* Rejects a name that differs from an invited one only in case: arbiters would confuse the two. */
 static enum q_err check_spelling(const struct invite_params *params, const struct certs_directory *directory,
@@ -135,7 +135,7 @@ static enum q_err check_spelling(const struct invite_params *params, const struc
     return err;
 }
 
-/* A UUID of version 4. */
+/* Generates a random cluster identity, in the form of a version 4 UUID. */
 static enum q_err draw_identity(struct cluster_identity *identity, struct q_failure *why)
 {
     if (RAND_bytes(identity->bytes, sizeof(identity->bytes)) != 1)
@@ -145,11 +145,11 @@ static enum q_err draw_identity(struct cluster_identity *identity, struct q_fail
     return Q_OK;
 }
 
-/* The certificates of the requested name that are not revoked. */
+/* A summary of the unrevoked certificates for the requested cluster name. */
 struct name_use {
     bool is_used;
-    bool has_several;                 /* identities */
-    struct cluster_identity identity; /* one of them */
+    bool has_several;                 /* the certificates have different cluster identities */
+    struct cluster_identity identity; /* any one of the certificates' identities */
 };
 
 static enum q_err find_use(const struct invite_params *params, const STACK_OF(X509) * issued,
@@ -176,8 +176,8 @@ static enum q_err find_use(const struct invite_params *params, const STACK_OF(X5
 }
 
 /*
- * The identity of the requested cluster; a new one is on disk before any certificate has it. Identities that
- * are revoked, or were never used, do not make the name ambiguous.
+ * Finds or creates the identity of the requested cluster. A new identity is written to disk before any
+ * certificate carries it. Identities that are revoked, or were never used, do not make the name ambiguous.
  */
 static enum q_err choose_identity(struct arbiter_stores *stores, const struct invite_params *params,
                                   struct cluster_identity *identity, struct q_failure *why)
@@ -219,7 +219,7 @@ static enum q_err choose_identity(struct arbiter_stores *stores, const struct in
     return err == Q_OK && !known ? identities_add(&stores->invitations, params->cluster, identity, why) : err;
 }
 
-/* `one` has what is the same for all nodes. */
+/* Creates, stores and shows one node's invitation. `one` is a template with the fields that all share. */
 static enum q_err invite_one(const struct invite_params *params, struct certs_directory *directory,
                              struct invitation one, const char *node, struct q_failure *why)
 {

@@ -20,18 +20,20 @@
 
 struct invite_params {
     const struct certs_place *place;
-    const char *cluster;      /* checked: certs_name_problem */
-    const char *identity;     /* of several of that name: how its identity begins; may be NULL */
-    bool another;             /* another cluster of a name that there is already */
-    const char *const *nodes; /* checked: certs_node_name_problem */
-    size_t node_count;        /* 0: one invitation, for whichever node has the code */
+    const char *cluster; /* must have passed certs_name_problem() */
+    /* The first digits of an identity, to choose among clusters with the same name. May be NULL. */
+    const char *identity;
+    /* Create a new identity, even if a cluster with this name is already known. */
+    bool another;
+    const char *const *nodes; /* each must have passed certs_node_name_problem() */
+    size_t node_count;        /* 0 creates one invitation that any node may use */
     int64_t valid_s;          /* 1 to INVITE_VALID_MAX_S */
-    void (*show)(void *context,
-                 const struct invitation *invitation); /* called for each, once it is on disk */
+    /* Called for each invitation, once it is on disk. */
+    void (*show)(void *context, const struct invitation *invitation);
     void *context;
 };
 
-/* Notes go to standard error. */
+/* Creates and stores the invitations. Prints notes for the administrator to standard error. */
 enum q_err invite_nodes(const struct invite_params *params, struct q_failure *why);
 
 /* Parses "90", "90s", "30m", "2h" or "7d" into 1 to INVITE_VALID_MAX_S seconds. Otherwise Q_ERR_INVALID. */
@@ -44,16 +46,17 @@ struct arbiter_stores {
 };
 
 /*
- * Opens both for change: no node gets a certificate meanwhile. Those that nodes have got before are on record
- * then, and unused invitations that ended long ago are gone. To be closed, also after a failure.
+ * Opens and locks both stores, so that no node gets a certificate meanwhile. Also copies the certificates
+ * from recent enrolments into the CA's record, and deletes unused invitations that expired long ago. Call
+ * arbiter_stores_close() even after a failure.
  */
 enum q_err arbiter_stores_open(const struct certs_place *place, struct arbiter_stores *stores,
                                struct q_failure *why);
 void arbiter_stores_close(struct arbiter_stores *stores);
 
 /*
- * Withdraws every unused invitation that this revocation covers (NULL: all); if it is of a node also those
- * that name none, which a note on standard error says.
+ * Withdraws every unused invitation that the revocation covers, or all if it is NULL. Revoking one node also
+ * withdraws the cluster's codes that name no node, and says so on standard error.
  */
 enum q_err invite_withdraw(struct certs_directory *directory, const struct revocation *revocation,
                            struct q_failure *why);

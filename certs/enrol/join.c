@@ -21,11 +21,14 @@ struct joining {
     const struct join_params *params;
     struct q_failure *why;
     char code[CODE_SIZE];
-    struct certs_identity present;                   /* what the store has */
-    char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1]; /* that the certificate must be for; "": any */
+    struct certs_identity present; /* the present contents of the node's store */
+    /* The cluster that the new certificate must be for. If empty, any cluster will do. */
+    char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
     EVP_PKEY *key;
-    char pending[CODE_ID_SIZE + 16]; /* file of the key until its certificate is installed */
-    bool key_is_unseen;              /* by the arbiter */
+    /* The file that holds the key until its certificate is installed. */
+    char pending[CODE_ID_SIZE + 16];
+    /* The key was generated in this run, and no request for it has been sent yet. */
+    bool key_is_unseen;
 };
 
 /* ---- the key ------------------------------------------------------------------------------------------- */
@@ -53,7 +56,7 @@ static enum q_err prepare_key(struct joining *j)
     return err;
 }
 
-/* A key that cannot be removed is not a reason to fail. */
+/* Removes the file with the pending key. A failure is only printed. */
 static void remove_key(struct joining *j)
 {
     struct certs_directory directory;
@@ -65,9 +68,9 @@ static void remove_key(struct joining *j)
     certs_directory_close(&directory);
 }
 
-/* ---- asking -------------------------------------------------------------------------------------------- */
+/* ---- the request ---- */
 
-/* One line of JSON, which read_enrollee() in serve.c reads. */
+/* Appends the node's description as one line of JSON, for read_enrollee() in serve.c. */
 static void write_enrollee(const struct enrollee *enrollee, struct q_buf *out)
 {
     q_json_write(json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b}", "names", enrollee->names, "other_names",
@@ -111,7 +114,7 @@ static enum q_err ask(struct joining *j, struct ask_answer *answer)
     return err;
 }
 
-/* ---- what came ----------------------------------------------------------------------------------------- */
+/* ---- the answer ---- */
 
 static enum q_err refused(struct joining *j, const struct ask_answer *answer)
 {
@@ -172,7 +175,7 @@ static enum q_err install(struct joining *j, struct ask_answer *answer, char *cl
     return err;
 }
 
-/* ---- all of it ----------------------------------------------------------------------------------------- */
+/* ---- the whole procedure ---- */
 
 static enum q_err read_store(struct joining *j)
 {

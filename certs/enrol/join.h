@@ -17,17 +17,22 @@
 
 struct join_params {
     const struct certs_place *place;
-    const char *code; /* as typed; NULL: renew the certificate that the node has */
+    /* The invitation code as the user typed it, or NULL to renew the node's certificate. */
+    const char *code;
     const char *host; /* name or address of the arbiter */
     uint16_t port;
-    const char *cluster;             /* the one that this node is in; "": as the code says */
-    const char *node;                /* what the node calls itself; NULL: nothing */
+    /* The name of this node's cluster. If empty, the code determines the cluster. */
+    const char *cluster;
+    const char *node;                /* this node's name, or NULL */
     const struct enrollee *enrollee; /* NULL for a renewal */
-    bool replace; /* another arbiter's or cluster's certificates that the node has already */
+    /* Overwrite certificates that the node has from another arbiter, or for another cluster. */
+    bool replace;
 };
 
-/* Says each step on standard output. `cluster` gets the name in the certificate. Q_ERR_ACCESS: the arbiter
- * refuses. */
+/*
+ * Enrols the node or renews its certificate, and prints each step to standard output. `cluster` receives the
+ * name in the new certificate. Q_ERR_ACCESS: the arbiter refuses.
+ */
 enum q_err join_cluster(const struct join_params *params, char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1],
                         struct q_failure *why);
 

@@ -27,7 +27,10 @@
 #define CHANNEL 3
 #define TICK_MS 1000
 
-/* Processes at once, and for one origin: a flood from a few addresses leaves room for others. */
+/*
+ * The limits on concurrent child processes, in total and per source address. A flood from a few addresses
+ * thus leaves room for others.
+ */
 #define PLACES 24
 #define PLACES_PER_ORIGIN 2
 /* A hard limit on the life of each process. */
@@ -35,16 +38,19 @@
 /* After an unauthenticated client, its slot stays empty for a while, so that nobody can keep the machine busy
  * by starting processes. */
 #define PENALTY_MS 3000
-/* So does a member's, beyond this many at once and one more per second: each connection is logged. */
+/*
+ * Authenticated clients get PENALTY_MS too, once they exceed this burst plus one connection per second. Each
+ * connection is logged, so they could otherwise flood the log.
+ */
 #define MEMBERS_BURST 100
 #define MEMBERS_REFILL_MS 1000
-/* The program ends after so many ticks without a connection. */
+/* The program exits after this many ticks without a connection. */
 #define IDLE_TICKS 60
 
 struct place {
-    pid_t pid; /* 0: it has ended */
+    pid_t pid; /* 0 if no process runs in this slot */
     uint32_t origin;
-    uint64_t until_ms; /* it stays empty */
+    uint64_t until_ms; /* the slot may not be reused before this time */
 };
 
 struct enrol_options {
@@ -61,7 +67,10 @@ static bool is_socket(int fd)
 
 static void give_way_to_the_arbiter(void)
 {
-    (void)setpriority(PRIO_PROCESS, 0, 5); /* it does little itself, and has to be quicker than a flood */
+    /*
+     * Lower the priority only a little: this parent process does little work, but must keep up with a flood.
+     */
+    (void)setpriority(PRIO_PROCESS, 0, 5);
     (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     (void)prctl(PR_SET_DUMPABLE, 0);
     signal(SIGPIPE, SIG_IGN);
@@ -70,7 +79,7 @@ static void give_way_to_the_arbiter(void)
     umask(077);
 }
 
-/* Reaps finished processes. A penalty counts from here. */
+/* Reaps finished child processes, and blocks the slots that have earned a penalty. */
 static void collect(struct place places[PLACES])
 {
     static struct log_budget members;

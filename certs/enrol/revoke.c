@@ -20,7 +20,7 @@ enum q_err revoke_check_identity(const char *text, struct q_failure *why)
                   text);
 }
 
-/* Which of several clusters of that name is meant. A guess could disconnect the wrong one. */
+/* Sets the revocation's cluster identity. Fails if that is ambiguous: a guess could hit the wrong cluster. */
 static enum q_err choose_identity(const struct revoke_params *params, const struct certs_directory *directory,
                                   const STACK_OF(X509) * issued, struct revocation *revocation,
                                   struct q_failure *why)
@@ -42,11 +42,14 @@ static enum q_err choose_identity(const struct revoke_params *params, const stru
                 "Note: this arbiter knows no cluster \"%s\" with the identity %s; its certificates, if there "
                 "are any, are still revoked.\n",
                 params->cluster, params->identity);
-    return err == Q_ERR_NOT_FOUND ? Q_OK : err; /* those of the upstream flow have no identity */
+    /* A cluster that was set up with upstream's procedure has no identity, which is not an error. */
+    return err == Q_ERR_NOT_FOUND ? Q_OK : err;
 }
 
-/* How many certificates it covers. *until_ms becomes the time of the last of them, if that is later: the
- * clock may have been ahead then. */
+/*
+ * Counts the issued certificates that the revocation covers. Raises *until_ms to the latest of their issue
+ * times, in case the clock was ahead when one was issued.
+ */
 static size_t count_covered(const struct revocation *revocation, const STACK_OF(X509) * issued,
                             int64_t *until_ms)
 {

@@ -12,26 +12,31 @@
 #include "certs/failure.h"
 #include "certs/store/place.h"
 
-/* Said for an identity: all clusters of that name; certificates that have none. */
+/* Special values of --identity: all clusters with the name, or only certificates without an identity. */
 #define IDENTITY_ALL "all"
 #define IDENTITY_NONE "none"
 
 struct revoke_params {
     const struct certs_place *place;
-    const char *cluster; /* checked: certs_name_problem */
-    const char *node;    /* checked: certs_node_name_problem; NULL: the whole cluster */
-    /* of several of that name: how its identity begins, IDENTITY_ALL or IDENTITY_NONE; NULL: the only one */
+    const char *cluster; /* must have passed certs_name_problem() */
+    /* The node to revoke, or NULL for the whole cluster. Must have passed certs_node_name_problem(). */
+    const char *node;
+    /*
+     * Chooses among clusters with the same name: the first digits of an identity, IDENTITY_ALL or
+     * IDENTITY_NONE. May be NULL if only one cluster has the name.
+     */
     const char *identity;
 };
 
-/* Returns whether the text has the form of `identity` above. Q_ERR_INVALID. */
+/* Checks that the text is a possible value of revoke_params.identity. Q_ERR_INVALID if not. */
 enum q_err revoke_check_identity(const char *text, struct q_failure *why);
 
 /*
- * Revokes all certificates of a cluster, or of a node of it, and withdraws invitations that have not been
- * used. On disk when it returns. *count: how many certificates of the record these are. Q_ERR_NOT_FOUND: the
- * certificates are of someone else's CA. Q_ERR_INVALID: no
- * cluster of that name has that identity, or there are several.
+ * Revokes all certificates of a cluster or of one node, and withdraws the unused invitations. The change is
+ * on disk when this returns. *count receives the number of recorded certificates that are affected.
+ *
+ * Q_ERR_NOT_FOUND: the certificates come from an external CA. Q_ERR_INVALID: name and identity match no
+ * cluster, or several.
  */
 enum q_err revoke_certificates(const struct revoke_params *params, size_t *count, struct q_failure *why);
 

@@ -26,8 +26,8 @@
 #define WHO_SIZE (CERTS_CLUSTER_NAME_LENGTH_MAX + CERTS_NODE_NAME_LENGTH_MAX + 32)
 
 /*
- * Functions here return Q_OK, Q_ERR_ACCESS (the node may not have it; the sentence is for both sides), or
- * another error, of which the node is told only that the arbiter failed.
+ * The state of one connection. In this file, Q_ERR_ACCESS means that the request is refused, and `why` is
+ * both logged and sent to the node. After any other error, the node is told only that the arbiter failed.
  */
 struct enrol_session {
     const struct serve_setting *setting;
@@ -35,11 +35,11 @@ struct enrol_session {
     struct exchange exchange;
     struct enrollee enrollee;
     struct q_failure why;
-    char who[WHO_SIZE]; /* cluster "alpha", node "n1" */
-    X509 *cert;         /* the answer */
+    char who[WHO_SIZE]; /* for the log, such as: cluster "alpha", node "n1" */
+    X509 *cert;         /* the certificate to send to the node */
 };
 
-/* Without the sentence's end, which the answer adds. */
+/* Refuses the request. The reason needs no final full stop. */
 #define REFUSE(session, ...) q_fail(&(session)->why, Q_ERR_ACCESS, __VA_ARGS__)
 
 static void set_who(struct enrol_session *v, const char *cluster, const char *node)
@@ -75,7 +75,7 @@ static bool find_code(void *context, const char *id, char code[CODE_SIZE])
     return found;
 }
 
-/* The code may be older than a revocation, and its cluster's name may belong to another cluster. */
+/* Checks that the code has not been revoked, and that no other cluster uses its cluster's name. */
 static enum q_err check_records(struct enrol_session *v, const struct certs_directory *directory,
                                 const struct invitation *one)
 {
@@ -92,8 +92,10 @@ static enum q_err check_records(struct enrol_session *v, const struct certs_dire
     return err;
 }
 
-/* `says`: the subject of the request, how the node calls itself and, unless that is "", which cluster it
- * believes to be in. */
+/*
+ * Loads the invitation for the node's code, and checks that the node may redeem it. `says` is the subject of
+ * the request: it has the node's name, and the cluster's name if the node knows it.
+ */
 static enum q_err find_invitation(struct enrol_session *v, const struct certs_directory *directory,
                                   const X509_NAME *says, EVP_PKEY *key, struct invitation *one)
 {
@@ -133,7 +135,7 @@ static enum q_err find_invitation(struct enrol_session *v, const struct certs_di
 
 /* ---- with a certificate -------------------------------------------------------------------------------- */
 
-/* The names in the certificate that the node has shown, if it is good for a device; free them. */
+/* Checks that the node's certificate is trusted and not revoked. The caller frees *names. */
 static enum q_err check_certificate(struct enrol_session *v, struct tls_peer_names **names)
 {
     struct revocations revoked;
@@ -154,7 +156,7 @@ static enum q_err check_certificate(struct enrol_session *v, struct tls_peer_nam
     return err;
 }
 
-/* A new certificate lives no longer than the present one was made for. */
+/* Returns the lifetime that `cert` was issued with, so that its renewal gets the same. */
 static int64_t lifetime_of(const X509 *cert)
 {
     int days = 0, seconds = 0;
@@ -167,8 +169,10 @@ static int64_t lifetime_of(const X509 *cert)
     return lifetime_s < CERTS_LIFETIME_MIN_S ? CERTS_LIFETIME_MIN_S : lifetime_s;
 }
 
-/* In place of an invitation: the same names again. The file has a name made of them, so that a member cannot
- * fill the disk. */
+/*
+ * Fills in an invitation for a renewal, with the names in the node's certificate. Its ID, and so its file
+ * name, is derived from those names, so that repeated renewals cannot fill the disk.
+ */
 static enum q_err find_renewal(struct enrol_session *v, struct invitation *one)
 {
     char identity[CLUSTER_IDENTITY_TEXT_SIZE], text[WHO_SIZE + CLUSTER_IDENTITY_TEXT_SIZE];
@@ -194,8 +198,10 @@ static enum q_err find_renewal(struct enrol_session *v, struct invitation *one)
 
 /* ---- the conversation ---------------------------------------------------------------------------------- */
 
-/* Under the lock of the directory, so that nothing is revoked meanwhile. A node that asks again with the same
- * key gets the same certificate. */
+/*
+ * Issues the certificate. The caller has locked the directory, so nothing is revoked meanwhile. A node that
+ * repeats its request with the same code and key gets the same certificate.
+ */
 static enum q_err certify(struct enrol_session *v, struct certs_directory *directory, const X509_NAME *says,
                           EVP_PKEY *key)
 {
@@ -224,7 +230,7 @@ static enum q_err certify(struct enrol_session *v, struct certs_directory *direc
     return err;
 }
 
-/* Returns the size of the line of JSON in front of the request; a renewal has none. */
+/* Parses the line of JSON in front of the request. Returns its size, or 0 if there is no such line. */
 static size_t read_enrollee(const struct q_buf *text, struct enrollee *enrollee)
 {
     const char *start = (const char *)q_buf_bytes(text), *end = memchr(start, '\n', text->size);
@@ -267,7 +273,7 @@ static enum q_err grant(struct enrol_session *v, const struct q_buf *text)
     return err;
 }
 
-/* A node that asks for nothing wants to know what a device with its certificate would be told. */
+/* Handles the request. An empty request only asks whether the arbiter accepts the node's certificate. */
 static enum q_err decide(struct enrol_session *v, const struct q_buf *request)
 {
     struct tls_peer_names *names;
@@ -280,8 +286,10 @@ static enum q_err decide(struct enrol_session *v, const struct q_buf *request)
     return err;
 }
 
-/* "TIME granted", "TIME refused WHY" or "TIME failed"; after the first the certificate, then the CAs
- * to trust. */
+/*
+ * Sends the answer: "TIME granted", "TIME refused WHY" or "TIME failed". If a certificate was issued, it
+ * follows, and then the CAs to trust.
+ */
 static void answer(struct enrol_session *v, enum q_err err)
 {
     struct q_buf text = {0};

@@ -15,7 +15,7 @@
 
 struct serve_setting {
     struct certs_place place; /* where the arbiter's certificates are */
-    const char *invitations;  /* directory */
+    const char *invitations;  /* the directory of invitations */
     const char *socket;       /* the arbiter's control socket; may be NULL */
     const char *peer;         /* address and port of the node, for the log */
 };

@@ -7,7 +7,8 @@
 #include "common/base/conf_reader.h"
 
 struct position {
-    char path[CONF_VALUE_SIZE]; /* of the section that we are in, with a dot after each name */
+    /* The path of the current section, with a dot after each name. */
+    char path[CONF_VALUE_SIZE];
     size_t ends[CONF_DEPTH_MAX + 1];
     size_t depth; /* sections deeper than CONF_DEPTH_MAX are only counted */
 };

@@ -14,7 +14,7 @@
 
 /* ---- lists ---- */
 
-/* Copies the first item, and moves *list past it. False: there is none. */
+/* Copies the first item, and moves *list past it. Returns false at the end of the list. */
 static bool next_item(const char **list, char item[ENROLLEE_LIST_SIZE])
 {
     const char *end = strchr(*list, '/');
@@ -58,7 +58,7 @@ void enrollee_list_add(char list[ENROLLEE_LIST_SIZE], const char *item)
         snprintf(list + used, ENROLLEE_LIST_SIZE - used, "%s/", item);
 }
 
-/* ---- which node ---- */
+/* ---- identifying the node ---- */
 
 /* The host name counts last, because it may be another node's name in corosync.conf. */
 bool enrollee_is_node(const struct enrollee *enrollee, const char *name)
@@ -70,13 +70,14 @@ bool enrollee_is_node(const struct enrollee *enrollee, const char *name)
     return own > other;
 }
 
-/* ---- which cluster ---- */
+/* ---- identifying the cluster ---- */
 
 struct inquiry {
     const struct enrolment_record *wanted;
     const struct name_users *holders;
-    bool is_new_node;      /* no node of this name has enrolled */
-    bool trusts_addresses; /* those that the arbiter sees */
+    bool is_new_node; /* no node of this name has enrolled */
+    /* The source addresses that the arbiter sees can be used to tell hosts apart. */
+    bool trusts_addresses;
 };
 
 static bool is_same_node(const struct enrolment_record *a, const struct enrolment_record *b)
@@ -95,9 +96,12 @@ static bool is_same_host(const struct inquiry *q, const struct enrolment_record 
 }
 
 /*
- * One common address is enough, because nodes come and go. The key tells apart clusters with the same private
- * addresses. It can be replaced, though, so a host that has enrolled before needs no matching key. Without
- * keys, such a twin shows only by repeating a node's name from another host.
+ * Returns whether the enrolling node is in the same cluster as the node of `record`.
+ *
+ * One common ring address is enough, because nodes come and go. The ring's key tells apart clusters with the
+ * same private addresses. The key can be replaced, though, so a host that has enrolled before needs no
+ * matching key. If neither cluster has a key, the only sign of a second cluster is that a known node name
+ * enrols from another host.
  */
 static bool is_same_ring(const struct inquiry *q, const struct enrolment_record *record)
 {
@@ -111,14 +115,21 @@ static bool is_same_ring(const struct inquiry *q, const struct enrolment_record 
            (ring->key[0] != '\0' || q->is_new_node || record->invited_ms == q->wanted->invited_ms);
 }
 
-/* For a node that enrols before it has a corosync.conf, while its cluster is being set up. */
+/*
+ * Guesses whether two nodes belong to the same cluster if one of them enrols before it has a corosync.conf,
+ * so that their rings cannot be compared.
+ */
 static bool is_same_setup(const struct inquiry *q, const struct enrolment_record *record)
 {
     return record->invited_ms == q->wanted->invited_ms || is_same_host(q, record) ||
            (q->is_new_node && q->holders->seen_at[0] == '\0');
 }
 
-/* Upstream's procedure leaves no records. Then only the addresses of the cluster's devices are known. */
+/*
+ * Returns whether there is evidence that the node belongs to the cluster for which the code was made. A
+ * cluster that was set up with upstream's procedure has no enrolment records, so the only evidence is the
+ * addresses of its devices.
+ */
 static bool fits_code(const struct inquiry *q)
 {
     const struct name_users *holders = q->holders;
@@ -140,7 +151,7 @@ static bool fits_code(const struct inquiry *q)
             enrollee_lists_overlap(holders->seen_at, q->wanted->ring->addresses));
 }
 
-/* A node of the same ring with another identity than the code; NULL: none. */
+/* Finds a node of the same ring that has enrolled with an identity other than the code's, or returns NULL. */
 static const struct enrolment_record *find_other_identity(const struct inquiry *q)
 {
     const struct enrolment_record *peer = NULL;
@@ -163,7 +174,10 @@ enum enrollee_verdict enrollee_check(const struct enrollee *enrollee, const stru
                                      bool is_vouched, const struct name_users *holders,
                                      struct cluster_identity *identity)
 {
-    /* If devices are connected, and this node's cluster has none, an equal address only shows NAT. */
+    /*
+     * If devices are connected under this name, but this node's cluster uses no device, they belong to
+     * another cluster. An equal source address then only means that both are behind one NAT.
+     */
     struct inquiry q = {wanted, holders, .is_new_node = true,
                         .trusts_addresses = enrollee->has_device || !holders->is_connected};
     const struct enrolment_record *peer;

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a node says about itself when it enrols, and whether that fits its code. Pure. This catches accidents:
- * the code of another node, or a second cluster with the same name. The code alone authenticates the node.
+ * An enrollee is a node that asks for a certificate with an invitation code. This module holds the node's
+ * description of itself, and checks that the description fits the code. Pure.
+ *
+ * The check only catches accidents: the code of another node, or a second cluster with the same name. The
+ * code alone authenticates the node.
  */
 #ifndef QUORATE_CERTS_LOGIC_ENROLLEE_H
 #define QUORATE_CERTS_LOGIC_ENROLLEE_H
@@ -15,23 +18,27 @@
 #define ENROLLEE_LIST_SIZE 1024
 #define ENROLLEE_KEY_SIZE 17
 
-/* Leaves out an item that is empty, is already there, or does not fit. */
+/* Appends an item to the list, unless the item is not a valid name, is already there, or does not fit. */
 void enrollee_list_add(char list[ENROLLEE_LIST_SIZE], const char *item);
 bool enrollee_lists_overlap(const char *list, const char *other);
 
 /* What all nodes of a cluster have in common. */
 struct enrollee_ring {
-    char addresses[ENROLLEE_LIST_SIZE]; /* of all nodes and links; "": the node has no node list yet */
-    char key[ENROLLEE_KEY_SIZE];        /* a digest of the ring's key; "": the ring uses none */
+    /* The addresses of all nodes on all links. Empty if the node has no node list yet. */
+    char addresses[ENROLLEE_LIST_SIZE];
+    /* A digest of the ring's encryption key. Empty if the ring uses no key. */
+    char key[ENROLLEE_KEY_SIZE];
 };
 
 struct enrollee {
     char names[ENROLLEE_LIST_SIZE];       /* this node's name and addresses in corosync.conf */
-    char other_names[ENROLLEE_LIST_SIZE]; /* those of the other nodes */
+    char other_names[ENROLLEE_LIST_SIZE]; /* the names and addresses of the other nodes */
     char host_name[ENROLLEE_LIST_SIZE];
     struct enrollee_ring ring;
-    bool has_device; /* its cluster is configured to use this arbiter */
-    bool is_served;  /* and a member of its ring has the vote; or the arbiter accepts its certificate */
+    /* The node's cluster is configured to use this arbiter. */
+    bool has_device;
+    /* A member of the node's ring has this arbiter's vote, or the arbiter accepts the node's certificate. */
+    bool is_served;
 };
 
 /* Returns whether an administrator who writes `name` means this node, and no other. */
@@ -43,23 +50,27 @@ struct enrolment_record {
     char from[64]; /* the node's address, as the arbiter saw it */
     const struct enrollee_ring *ring;
     struct cluster_identity identity;
-    int64_t invited_ms; /* the same for all codes of one `quorate invite` */
+    /* When the code was created. All codes of one `quorate invite` have the same time. */
+    int64_t invited_ms;
 };
 
 /* What the arbiter knows about the users of a cluster name. */
 struct name_users {
-    const struct enrolment_record *records; /* without those that are revoked */
+    /* The earlier enrolments under this name, except revoked ones. */
+    const struct enrolment_record *records;
     size_t record_count;
-    bool has_certificates;            /* valid ones, with the code's identity or with none */
-    bool is_connected;                /* a device is connected under this name */
-    struct cluster_identity served;   /* the identity of such devices */
-    char seen_at[ENROLLEE_LIST_SIZE]; /* where its devices last connected from; "": never */
+    /* Valid certificates exist for this name, with the code's cluster identity or with no identity. */
+    bool has_certificates;
+    bool is_connected;              /* a device is connected under this name */
+    struct cluster_identity served; /* the cluster identity of the connected devices */
+    /* The addresses from which devices last connected under this name. Empty if none ever has. */
+    char seen_at[ENROLLEE_LIST_SIZE];
 };
 
 enum enrollee_verdict {
     ENROLLEE_FITS,
     ENROLLEE_NAME_TAKEN,    /* the name is in use, and nothing shows that the node is in that cluster */
-    ENROLLEE_OTHER_IDENTITY /* the node's cluster already has another identity than the code */
+    ENROLLEE_OTHER_IDENTITY /* the node's cluster and the code have different identities */
 };
 
 /*

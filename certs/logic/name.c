@@ -6,7 +6,7 @@
 
 #include "common/base/printable.h"
 
-/* The rules for both kinds of name. */
+/* Checks the rules that cluster names and node names share. Returns what is wrong, or NULL. */
 static const char *text_problem(const char *name)
 {
     size_t length = strlen(name);

@@ -19,7 +19,7 @@
 #define CERTS_NICK_SERVER "QNetd Cert"
 #define CERTS_NICK_CLUSTER "Cluster Cert"
 
-/* In bytes: "cluster-", the name, ".crt" and what is added while it is written must fit into a file name. */
+/* The longest cluster name, in bytes. "cluster-NAME.crt" must fit into a file name, with room to spare. */
 #define CERTS_CLUSTER_NAME_LENGTH_MAX 200
 
 /*
@@ -35,7 +35,7 @@ bool certs_name_same(const char *a, const char *b);
 
 #define CERTS_NODE_NAME_LENGTH_MAX 64
 
-/* Checks a node's name, the certificate's organizational unit, like a cluster's, but for 1 to 64 bytes. */
+/* Checks a node's name like certs_name_problem(), but allows only 64 bytes, and reserves no names. */
 const char *certs_node_name_problem(const char *name);
 
 /* Returns false if the name is a list, a pattern or the like: "n1,n2", "n1 n2", "n[1-2]", "root@n1". */

@@ -12,9 +12,9 @@
 #include <stdint.h>
 
 enum certs_kind {
-    CERTS_KIND_CA,     /* signs the other two */
-    CERTS_KIND_SERVER, /* the arbiter's own */
-    CERTS_KIND_CLIENT  /* of a cluster, or of a node of it */
+    CERTS_KIND_CA,     /* signs server and client certificates */
+    CERTS_KIND_SERVER, /* the arbiter's certificate */
+    CERTS_KIND_CLIENT  /* the certificate of one node, or of a whole cluster */
 };
 
 /* One extension, for OpenSSL's parser of extensions. */
@@ -26,7 +26,7 @@ struct certs_extension {
 /* Returns the extensions, ended by a NULL name. The issuer adds key identifiers and alternative names. */
 const struct certs_extension *certs_extensions(enum certs_kind kind);
 
-/* As the upstream scripts have it: 1200 months. Certificates that renew themselves are given less. */
+/* The default lifetime of a certificate is 100 years, as with upstream's scripts. */
 #define CERTS_LIFETIME_DEFAULT_S ((int64_t)36525 * 86400)
 #define CERTS_LIFETIME_MIN_S 60
 #define CERTS_LIFETIME_MAX_S CERTS_LIFETIME_DEFAULT_S
@@ -40,9 +40,9 @@ struct certs_validity {
 };
 
 /*
- * Computes the validity of a certificate made at `now` for lifetime_s (0: the default; else
- * CERTS_LIFETIME_MIN_S to _MAX_S, which the caller has checked), never beyond the issuer's end.
- * issuer_not_after: INT64_MAX for a self-signed one. False if the issuer itself has ended by now.
+ * Computes the validity period of a certificate that is issued at `now`. lifetime_s is 0 for the default, or
+ * else between CERTS_LIFETIME_MIN_S and _MAX_S. The period never ends after issuer_not_after, which is
+ * INT64_MAX for a self-signed certificate. Returns false if the issuer has already expired.
  */
 bool certs_validity(int64_t now, int64_t lifetime_s, int64_t issuer_not_after, struct certs_validity *out);
 

@@ -8,11 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The last line tells a whole file from one that was cut. */
+/* The first and last line of the file. A missing last line shows that the file was truncated. */
 static const char head[] = "quorate-revocations 3\n", tail[] = "end\n";
-/* Names have no slash, so that one can stand between them: "until 1800000000000 * n1/alpha". */
+/* An entry looks like "until 1800000000000 * n1/alpha". Node and cluster names cannot contain a slash. */
 static const char line_format[] = "until %" PRId64 " %s %s/%s\n";
-static const char anybody[] = "*", nobody[] = "-"; /* in place of an identity: any or none; none */
+/* In the identity column, "*" matches all certificates, and "-" only those without an identity. */
+static const char anybody[] = "*", nobody[] = "-";
 
 #define LINE_SIZE                                                                                            \
     (CERTS_CLUSTER_NAME_LENGTH_MAX + CERTS_NODE_NAME_LENGTH_MAX + CLUSTER_IDENTITY_TEXT_SIZE + 64)

@@ -21,10 +21,13 @@
 #define REVOCATIONS_MAX 4096
 
 struct revocation {
-    int64_t until_ms; /* since 1970, not 0: what was made then is covered too */
-    bool narrow;      /* only certificates with the identity below, or without one if it is unset */
+    /* Certificates issued up to and including this time are revoked. In ms since 1970; never 0. */
+    int64_t until_ms;
+    /* The entry covers only certificates with `identity`, or, if that is unset, those without any. */
+    bool narrow;
     struct cluster_identity identity;
-    char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* only certificates that name this node; "": all */
+    /* The entry covers only the certificates of this node. If empty, it covers all nodes. */
+    char node[CERTS_NODE_NAME_LENGTH_MAX + 1];
     char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
 };
 
@@ -36,18 +39,21 @@ struct revocations {
 
 void revocations_fini(struct revocations *revocations);
 
-/* Returns whether an entry of the list covers every certificate that this one covers. */
+/* Returns whether some entry of the list already covers every certificate that `revocation` covers. */
 bool revocations_include(const struct revocations *revocations, const struct revocation *revocation);
 
-/* Adds a revocation unless it is covered, and drops those that it covers. Q_ERR_LIMIT, Q_ERR_NO_MEMORY. */
+/*
+ * Adds a revocation unless the list already covers it, and drops the entries that it makes redundant. Fails
+ * with Q_ERR_LIMIT or Q_ERR_NO_MEMORY.
+ */
 enum q_err revocations_add(struct revocations *revocations, const struct revocation *revocation);
 
-/* The facts about a certificate, or a code for one, that revocations are matched against. */
+/* The attributes of a certificate, or of an invitation code, that revocations are matched against. */
 struct revocation_subject {
     const char *cluster;
-    const char *node; /* "": it names none */
+    const char *node; /* empty if no node is named */
     struct cluster_identity identity;
-    int64_t made_ms; /* certs_serial_made_ms */
+    int64_t made_ms; /* the time of issue; see certs_serial_made_ms() */
 };
 
 bool revocation_covers(const struct revocation *revocation, const struct revocation_subject *subject);
@@ -55,7 +61,7 @@ bool revocation_covers(const struct revocation *revocation, const struct revocat
 /* Returns when the subject was revoked, in milliseconds since 1970, or 0 if it was not. */
 int64_t revocations_when(const struct revocations *revocations, const struct revocation_subject *subject);
 
-/* Returns now_ms, or a time after every revocation if the clock was set back since, or stands still. */
+/* Returns a time that is later than every revocation: normally now_ms, unless the clock was set back. */
 int64_t revocations_next_ms(const struct revocations *revocations, int64_t now_ms);
 
 /* Appends the list to `out`, as text. An allocation that failed shows in out->failed. */

@@ -16,7 +16,10 @@ uint64_t certs_serial_renewed(uint64_t former, int64_t now_ms, uint64_t random)
 {
     int64_t made_ms = certs_serial_made_ms(former);
 
-    /* The upstream tools' numbers are all alike, so their successors are spread over early 1970. */
+    /*
+     * Upstream's small serial numbers all decode to almost the same time. To avoid collisions, their renewals
+     * get a random time early in 1970.
+     */
     if (made_ms < SPREAD_MS)
         made_ms = SPREAD_MS + (int64_t)(random >> RANDOM_BITS) % SPREAD_MS;
     return certs_serial_new(made_ms < now_ms ? made_ms : now_ms, random);

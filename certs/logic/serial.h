@@ -10,7 +10,7 @@
 
 #include <stdint.h>
 
-/* Positive in a signed 64-bit number, which every program that shows serial numbers can hold. */
+/* Serial numbers stay within a signed 64-bit integer, so that every program can display them. */
 #define CERTS_SERIAL_MAX ((uint64_t)INT64_MAX)
 
 #define CERTS_SERIAL_MS_MAX (INT64_MAX >> 20) /* in the year 2248 */
@@ -19,9 +19,9 @@
 uint64_t certs_serial_new(int64_t made_ms, uint64_t random);
 
 /*
- * Makes the serial number for a renewal of `former`. A renewal keeps the time of its predecessor, so that a
- * revocation covers it even if it is made later, by an arbiter of the group that does not know yet. That time
- * is now_ms at most.
+ * Makes the serial number for a renewal of `former`. A renewal keeps the issue time of its predecessor,
+ * capped at now_ms. A revocation of the predecessor therefore covers the renewal too, even if another arbiter
+ * of the group issues the renewal before it learns of the revocation.
  */
 uint64_t certs_serial_renewed(uint64_t former, int64_t now_ms, uint64_t random);
 

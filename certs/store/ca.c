@@ -32,7 +32,7 @@ static X509 *ca_signing(const struct store_material *m)
 
 /* --- New certificates ------------------------------------------------------------------------------ */
 
-/* former: the client's certificate that is being renewed, or NULL. */
+/* Generates a serial number. `former` is the client certificate that is being renewed, or NULL. */
 static enum q_err draw_serial(int64_t made_ms, const X509 *former, uint64_t *serial, struct q_failure *why)
 {
     uint64_t random, former_serial;
@@ -46,7 +46,7 @@ static enum q_err draw_serial(int64_t made_ms, const X509 *former, uint64_t *ser
     return Q_OK;
 }
 
-/* For a new key. signer NULL: self-signed. */
+/* Generates a key, and issues a certificate for it. If `signer` is NULL, the certificate is self-signed. */
 static enum q_err new_certificate(struct certs_order *order, const struct certs_signer *signer,
                                   EVP_PKEY **key, X509 **cert, struct q_failure *why)
 {
@@ -111,11 +111,11 @@ enum q_err ca_new_server(struct store_material *m, const struct certs_ca_params 
 
 /* --- Making a store -------------------------------------------------------------------------------- */
 
-/* A new CA would lock out every node with a certificate from the lost one. */
+/* Fails if any certificate has been issued: replacing a lost CA would lock out the nodes that hold them. */
 static enum q_err check_nothing_issued(const struct certs_directory *directory, struct q_failure *why)
 {
     STACK_OF(X509) * issued;
-    size_t count = 0; /* of unreadable ones first */
+    size_t count = 0; /* issued certificates, including unreadable ones */
     enum q_err err = issued_all(directory, &issued, &count, why);
 
     if (err != Q_OK)
@@ -284,7 +284,7 @@ enum q_err certs_ca_issue(struct certs_ca *a, const struct certs_order *client, 
     order.now = time(NULL);
     if (err == Q_OK)
         err = certs_ca_now_ms(a, &made_ms, why);
-    /* A node's renewals share the time in their numbers, so a number may come up again. */
+    /* All renewals of a certificate have the same timestamp in their serials, so retry on a collision. */
     while (err == Q_OK && (*out == NULL || certs_ca_has_record(a, *out))) {
         X509_free(*out);
         *out = NULL;
@@ -319,7 +319,7 @@ enum q_err certs_ca_write(struct certs_ca *a, const char *name, const void *byte
     return certs_directory_write(&a->store.directory, name, bytes, size, CERTS_MODE_SHARED, why);
 }
 
-/* Nodes may use the certificate in the file for years, so it must be on record. */
+/* Records the certificate in an exported file before that is overwritten: nodes may use it for years. */
 static enum q_err keep_exported(struct certs_ca *a, const char *name, struct q_failure *why)
 {
     X509 *cert = issued_read(&a->store.directory, name);

@@ -29,23 +29,23 @@ struct certs_ca;
 
 /* Settings for the arbiter's new certificates. */
 struct certs_ca_params {
-    /* more names of the server, see struct certs_order; NULL: those that it has */
+    /* The server's alternative names, as in struct certs_order. NULL keeps the present names. */
     const char *const *alternatives;
     int64_t lifetime_s; /* 0: the default */
 };
 
 /*
- * Makes the store: key and certificate of the CA, of the server, exported CA. Q_ERR_BUSY: there is one
- * already, complete, and it is left alone. One that an interrupted or failed run (ours or the upstream
- * script's) left without CA or server certificate is completed; a complete CA in it is kept.
+ * Creates the store, with keys and certificates for the CA and the server, and exports the CA. Fails with
+ * Q_ERR_BUSY if a complete store exists. If an interrupted run, of our tool or upstream's, has left an
+ * incomplete store, this completes it and keeps a usable CA.
  */
 enum q_err certs_ca_create(const struct certs_place *place, const struct certs_ca_params *params,
                            struct q_failure *why);
 
 /*
- * Makes a store of certificates from someone else's CA, or replaces those in one: server's certificate, key,
- * intermediates and the CAs to trust (all borrowed). Q_ERR_BUSY: the store has a CA of its own.
- * Q_ERR_INVALID: devices would not accept it; the sentence names the field.
+ * Installs a server certificate from an external CA, with its key, intermediates and trusted CAs (all
+ * borrowed). Creates the store if necessary. Fails with Q_ERR_BUSY if the store has its own CA, and with
+ * Q_ERR_INVALID if devices would reject the certificate; `why` then names the field.
  */
 enum q_err certs_ca_import(const struct certs_place *place, const struct certs_identity *server,
                            struct q_failure *why);
@@ -54,7 +54,7 @@ enum q_err certs_ca_import(const struct certs_place *place, const struct certs_i
 enum q_err certs_ca_restore(const struct certs_place *place, const struct certs_identity *server,
                             EVP_PKEY *ca_key, struct q_failure *why);
 
-/* Copies a whole store into the other form. The target must not exist yet (certs_place_exists). */
+/* Copies a whole store from NSS to PEM, or back. The target must not exist yet (certs_place_exists). */
 enum q_err certs_ca_convert(const struct certs_place *source, const struct certs_place *target,
                             struct q_failure *why);
 
@@ -65,24 +65,24 @@ enum q_err certs_ca_open(const struct certs_place *place, enum certs_access acce
 /* Drops the lock and all keys. NULL is allowed. */
 void certs_ca_close(struct certs_ca *ca);
 
-/* Returns whether it has a CA of its own, with its key. */
+/* Returns whether the store has the private key of its CA. */
 bool certs_ca_can_sign(const struct certs_ca *ca);
 
 /* Returns the private key of the CA that signs, for a backup, or NULL. It lives until the store is closed. */
 const EVP_PKEY *certs_ca_key(const struct certs_ca *ca);
 
-/* Returns the certificate of the CA that signs; lives until closed. */
+/* Returns the certificate of the signing CA. It is valid until the store is closed. */
 X509 *certs_ca_certificate(const struct certs_ca *ca);
 
-/* Returns the arbiter's own certificate (NULL: it has none), and all that it trusts; lives until closed. */
+/* Returns the arbiter's certificate (may be NULL), key and trusted CAs. Valid until the store is closed. */
 const struct certs_identity *certs_ca_identity(const struct certs_ca *ca);
 
-/* Returns whether one of those that the arbiter trusts has signed it. */
+/* Returns whether one of the arbiter's trusted CAs has signed `cert`. */
 bool certs_ca_trusts(const struct certs_ca *ca, X509 *cert);
 
 /*
- * Gets the time to note in what is made now, so that no revocation covers it (revocations_next_ms). The
- * caller must hold a lock that excludes a revocation.
+ * Gets the timestamp for a new certificate or code. It is later than every revocation, so that none covers
+ * it. The caller must hold a lock that prevents new revocations.
  */
 enum q_err certs_ca_now_ms(const struct certs_ca *ca, int64_t *now_ms, struct q_failure *why);
 
@@ -91,7 +91,7 @@ enum q_err certs_ca_now_ms(const struct certs_ca *ca, int64_t *now_ms, struct q_
  * node_name, cluster, former, public_key and lifetime_s. With CERTS_CHANGE a copy is kept as
  * issued/SERIAL.crt before this returns; with CERTS_READ nothing is written, and the caller must record it
  * (certs_ca_record, by somebody who may write). *out is the caller's. Q_ERR_INVALID: name, key or lifetime
- * not allowed. Q_ERR_EXPIRED: the CA itself has ended.
+ * not allowed. Q_ERR_EXPIRED: the CA has expired.
  */
 enum q_err certs_ca_issue(struct certs_ca *ca, const struct certs_order *client, X509 **out,
                           struct q_failure *why);
@@ -108,9 +108,9 @@ enum q_err certs_ca_write(struct certs_ca *ca, const char *name, const void *byt
                           struct q_failure *why);
 
 /*
- * Writes cluster-NAME.crt (DER; PEM stores: cluster-NAME.pem), which the upstream flow carries on; `path`
- * gets its absolute path. A former one is replaced: its copy stays in issued/, or gets there if the upstream
- * script has signed it. Needs CERTS_CHANGE.
+ * Writes `cert` to cluster-NAME.crt in DER (in a PEM store: cluster-NAME.pem), the file that upstream's
+ * procedure copies to the nodes. `path` receives the absolute path. If the file exists, its certificate is
+ * first recorded in issued/. Needs CERTS_CHANGE.
  */
 enum q_err certs_ca_export(struct certs_ca *ca, const char *cluster_name, X509 *cert,
                            char path[CERTS_PATH_SIZE], struct q_failure *why);

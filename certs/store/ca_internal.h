@@ -17,13 +17,13 @@ struct certs_ca {
 };
 
 /*
- * Makes a new CA, which signs from now on and comes first of those that are trusted; `another`: beside
- * others, so that it needs a subject of its own. Only in *m, as below.
+ * Creates a CA in *m, in memory only. It becomes the signing CA, and the first trusted one. Set `another` if
+ * other CAs remain trusted, so that the new CA gets a unique subject.
  */
 enum q_err ca_new_signer(struct store_material *m, const struct certs_ca_params *params, bool another,
                          struct q_failure *why);
 
-/* Makes a new key and certificate for the arbiter itself, by the CA that signs. */
+/* Creates a key and certificate for the arbiter in *m, in memory only. The signing CA issues it. */
 enum q_err ca_new_server(struct store_material *m, const struct certs_ca_params *params,
                          struct q_failure *why);
 

@@ -57,7 +57,7 @@ static enum q_err copy_file(const struct certs_directory *from, struct certs_dir
     return err;
 }
 
-/* Revoked certificates must stay revoked in the other form. */
+/* Copies the issued certificates, the revocations and upstream's serial counter to the converted store. */
 static enum q_err copy_records(const struct certs_directory *from, struct certs_directory *to,
                                struct q_failure *why)
 {
@@ -80,7 +80,8 @@ enum q_err certs_ca_convert(const struct certs_place *source, const struct certs
 
     if (err == Q_OK)
         err = store_open(&to, target, &ca_owner, CERTS_CREATE, why);
-    if (err == Q_OK) /* only now: the target's lock, in the parent directory, covers both */
+    /* Load the source only now: the target's lock is on the common parent, so it covers both stores. */
+    if (err == Q_OK)
         err = from.form->load(&from.directory, &ca_owner, &from.material, why);
     if (err == Q_OK && (sk_X509_num(from.material.own.ca_certs) < 1 || from.material.own.cert == NULL))
         err = q_fail(why, Q_ERR_NOT_FOUND, "The certificates in %s are not complete.", source->dir);

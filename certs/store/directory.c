@@ -23,7 +23,7 @@
 #define LOCK_RETRY_MS 50
 #define HOLDER_SIZE 64
 
-/* A database has 40 KB; room for somebody who keeps more in it. */
+/* An NSS database normally has 40 KB. The limit is generous, in case it also holds other certificates. */
 #define DATABASE_SIZE_MAX ((size_t)64 << 20)
 
 unsigned certs_directory_lock_timeout_ms = 20000;
@@ -46,7 +46,7 @@ static const char *leaf(const char *name)
     return slash != NULL ? slash + 1 : name;
 }
 
-/* mkdir -p. New ones are visible to all, whatever the umask: the secret is in the directory below. */
+/* Works like mkdir -p. New directories are world-readable, whatever the umask: only the store is secret. */
 static enum q_err make_parents(const char *path, struct q_failure *why)
 {
     enum q_err err = Q_OK;
@@ -71,7 +71,7 @@ static int flag_for_links(const struct stat *st)
     return st->st_uid != 0 || (st->st_mode & others) != 0 ? O_NOFOLLOW : 0;
 }
 
-/* Opens a subdirectory, and closes `parent`. -1 with errno. */
+/* Opens a subdirectory, and closes `parent`. Returns -1 and sets errno on failure. */
 static int descend(int parent, const char *name, int flags)
 {
     struct stat st;
@@ -81,7 +81,7 @@ static int descend(int parent, const char *name, int flags)
 
     if (fd < 0 && no_follow != 0 && fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
         S_ISLNK(st.st_mode))
-        error = ELOOP; /* the kernel says ENOTDIR */
+        error = ELOOP; /* with O_DIRECTORY, the kernel reports a link as ENOTDIR */
     close(parent);
     errno = error;
     return fd;
@@ -95,7 +95,7 @@ int certs_directory_reach(const char *path)
 
     if (geteuid() != 0)
         return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    /* The administrator has named the data directory, so the way there may have any links. */
+    /* The administrator has named the data directory, so links in that part of the path are trusted. */
     if (data != NULL && strncmp(path, data, strlen(data)) == 0 && strcspn(path + strlen(data), "/") == 0) {
         start = data;
         path += strlen(data);
@@ -151,7 +151,7 @@ static void find_holder(int fd, char text[HOLDER_SIZE])
         fclose(locks);
 }
 
-/* Times out, in case the holder hangs. */
+/* Takes the writers' lock. Gives up after a timeout, in case the lock's holder hangs. */
 static enum q_err take_lock(const struct certs_directory *directory, struct q_failure *why)
 {
     const struct timespec pause = {.tv_nsec = LOCK_RETRY_MS * 1000000L};
@@ -197,7 +197,7 @@ static void remove_stage(const struct certs_directory *directory, int stage)
     unlinkat(directory->fd, CERTS_STAGE, AT_REMOVEDIR);
 }
 
-/* A directory of ours below `at`, open; -1 with errno: somebody else has put something in its place. */
+/* Opens a directory that we have just created. Fails with -1 and errno if another user has replaced it. */
 static int open_own(int at, const char *name)
 {
     int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
@@ -210,8 +210,10 @@ static int open_own(int at, const char *name)
     return -1;
 }
 
-/* A new one each time: what lies there was left by an interrupted run, or by somebody who would like to see
- * what we write. */
+/*
+ * Creates and opens a fresh ".new". An existing one is removed first: it was left by an interrupted run, or
+ * planted by somebody who wants to read what we write.
+ */
 static enum q_err open_stage(struct certs_directory *directory, struct q_failure *why)
 {
     int left = openat(directory->fd, CERTS_STAGE, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
@@ -224,8 +226,10 @@ static enum q_err open_stage(struct certs_directory *directory, struct q_failure
     return directory->stage >= 0 ? Q_OK : fail_at(directory, "Cannot open", CERTS_STAGE, why);
 }
 
-/* A directory `name` in `at`, unless it is there: it has its owner and mode before it has its name, or there
- * is none. */
+/*
+ * Creates the directory `name` in `at`, unless it exists. It is prepared under a temporary name, so that it
+ * never appears with the wrong owner or mode.
+ */
 static enum q_err make_directory(const struct certs_directory *directory, int at, const char *name,
                                  struct q_failure *why)
 {
@@ -239,8 +243,7 @@ static enum q_err make_directory(const struct certs_directory *directory, int at
     snprintf(early, sizeof(early), ".%s.new", name);
     unlinkat(at, early, AT_REMOVEDIR);
     fd = mkdirat(at, early, 0700) == 0 ? open_own(at, early) : -1;
-    /* Losing the owner is not worth failing: the upstream script ignores it too, on file systems without
-     * owners. */
+    /* Ignore a failed chown, as upstream's script does: some file systems have no owners. */
     if (fd >= 0 && directory->give && fchown(fd, directory->uid, directory->gid) != 0)
         errno = 0;
     if (fd < 0 || fchmod(fd, CERTS_MODE_DIR) != 0 || renameat(at, early, at, name) != 0)
@@ -388,7 +391,7 @@ enum q_err certs_directory_read_pem(const struct certs_directory *directory, con
 
 /* --- Writing ---------------------------------------------------------------------------------------- */
 
-/* The directory that a file of that name is in, not through a link; -1 with errno. */
+/* Opens the directory that contains the file `name`, without following a link. Returns -1 on failure. */
 static int open_holder(const struct certs_directory *directory, const char *name)
 {
     const char *slash = strrchr(name, '/');
@@ -402,7 +405,7 @@ static int open_holder(const struct certs_directory *directory, const char *name
 static bool complete(const struct certs_directory *directory, int fd, mode_t mode)
 {
     if (directory->give && fchown(fd, directory->uid, directory->gid) != 0)
-        errno = 0; /* as for the directory */
+        errno = 0; /* ignored: some file systems have no owners */
     return fchmod(fd, mode) == 0 && fsync(fd) == 0;
 }
 
@@ -417,7 +420,7 @@ enum q_err certs_directory_publish(struct certs_directory *directory, const char
         renameat(directory->stage, leaf(name), holder, leaf(name)) != 0)
         err = fail_at(directory, "Cannot replace", name, why);
     else
-        fsync(holder); /* some file systems do not do this for directories */
+        fsync(holder); /* may fail: some file systems cannot sync directories */
     if (fd >= 0)
         close(fd);
     if (holder >= 0)

@@ -24,8 +24,7 @@
 
 #define CERTS_STAGE ".new"
 
-/* Modes of files. Nobody outside of owner and group sees a private key; the group reads, since a daemon has
- * to. */
+/* File modes. Only the owner and the daemon's group may read private keys. */
 #define CERTS_MODE_PUBLIC 0644
 #define CERTS_MODE_SHARED 0640
 #define CERTS_MODE_SECRET 0600
@@ -33,34 +32,41 @@
 
 struct certs_directory {
     const char *path; /* borrowed until the directory is closed */
-    int fd;           /* of the directory; -1: not open */
-    int stage;        /* of ".new"; -1: read only */
-    int lock;         /* locked; -1: read only */
-    /* O_NOFOLLOW: others than root can put links there, or into its parent; else 0 */
+    int fd;           /* the directory; -1 if it is not open */
+    int stage;        /* the subdirectory ".new"; -1 if opened for reading */
+    int lock;         /* the locked parent directory; -1 if opened for reading */
+    /* O_NOFOLLOW if we are root and other users can put links into the directory or its parent; else 0. */
     int no_follow;
-    bool give; /* new files get this owner and group */
+    bool give; /* new files are given to `uid` and `gid` */
     uid_t uid;
     gid_t gid;
 };
 
-/* Can be given to certs_directory_close. */
+/* Initialises a struct certs_directory so that certs_directory_close() is safe to call. */
 #define CERTS_DIRECTORY_CLOSED                                                                               \
     {                                                                                                        \
         .fd = -1, .stage = -1, .lock = -1                                                                    \
     }
 
 enum certs_access {
-    CERTS_READ,   /* Q_ERR_NOT_FOUND if it is not there; nothing is locked or written */
-    CERTS_CHANGE, /* the same, but locked */
-    CERTS_CREATE /* made if missing, with CERTS_MODE_DIR, parents with 0755; an existing one keeps its mode */
+    /* Read only, without a lock. Opening fails with Q_ERR_NOT_FOUND if the directory is missing. */
+    CERTS_READ,
+    /* Lock an existing directory for writing. */
+    CERTS_CHANGE,
+    /* Like CERTS_CHANGE, but create a missing directory with CERTS_MODE_DIR, and its parents with 0755. */
+    CERTS_CREATE
 };
 
 /*
- * Opens and locks a store's directory. If run as root, new files get owner and group of the parent directory,
- * as with the upstream script (certificates.md 3.1); where that group is root's too and a group named
- * reader_group exists (NULL: none), they get that, so that the daemon can read them. Waits for the lock, and
- * says so on stderr. Q_ERR_BUSY: somebody holds it for longer than certs_directory_lock_timeout_ms; the
- * sentence says who. Q_ERR_NOT_FOUND: it is missing. Q_ERR_ACCESS: this user may not open it.
+ * Opens a store's directory, and locks it unless `access` is CERTS_READ. Prints a note on stderr if it has to
+ * wait for the lock.
+ *
+ * If run as root, new files get the owner and group of the parent directory, as with upstream's script
+ * (certificates.md 3.1). If that group is root, they get `reader_group` (may be NULL) instead, so that the
+ * daemon can read them.
+ *
+ * Q_ERR_BUSY: the lock stayed taken for certs_directory_lock_timeout_ms; `why` names its holder.
+ * Q_ERR_NOT_FOUND: the directory is missing. Q_ERR_ACCESS: this user may not open it.
  */
 enum q_err certs_directory_open(struct certs_directory *directory, const char *path, enum certs_access access,
                                 const char *reader_group, struct q_failure *why);
@@ -74,7 +80,7 @@ int certs_directory_reach(const char *path);
 /* Takes only the writers' lock, for all directories in `parent`. Q_ERR_NOT_FOUND, Q_ERR_BUSY. */
 enum q_err certs_directory_lock(struct certs_directory *directory, const char *parent, struct q_failure *why);
 
-/* Tests lower it. */
+/* How long to wait for the lock. This is a variable so that tests can lower it. */
 extern unsigned certs_directory_lock_timeout_ms;
 
 /* Removes ".new" and drops the lock. Also allowed after a failed open, and a second time. */
@@ -99,7 +105,7 @@ enum q_err certs_directory_read(const struct certs_directory *directory, const c
 enum q_err certs_directory_read_pem(const struct certs_directory *directory, const char *name,
                                     STACK_OF(X509) * *certs, EVP_PKEY **key, struct q_failure *why);
 
-/* Replaces or creates a file. Needs a directory open for change, as all below. */
+/* Replaces or creates a file. This and the following functions need a directory that is open for change. */
 enum q_err certs_directory_write(struct certs_directory *directory, const char *name, const void *bytes,
                                  size_t size, mode_t mode, struct q_failure *why);
 
@@ -117,7 +123,7 @@ enum q_err certs_directory_write_pem(struct certs_directory *directory, const ch
 /* Removes a file; fine if there is none. */
 enum q_err certs_directory_remove(struct certs_directory *directory, const char *name, struct q_failure *why);
 
-/* Makes a subdirectory (CERTS_MODE_DIR) unless it is there. Names above may then be "SUB/NAME". */
+/* Creates a subdirectory with CERTS_MODE_DIR unless it exists. Its files are addressed as "SUB/NAME". */
 enum q_err certs_directory_make_sub(struct certs_directory *directory, const char *name,
                                     struct q_failure *why);
 

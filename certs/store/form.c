@@ -69,7 +69,7 @@ STACK_OF(X509) * store_exported(const struct store_material *material)
 
     for (int i = 1; material->own.cert != NULL && i < sk_X509_num(list); i++) {
         if (certs_is_signed_by(material->own.cert, sk_X509_value(list, i)))
-            sk_X509_unshift(list, sk_X509_delete(list, i)); /* there is room for it */
+            sk_X509_unshift(list, sk_X509_delete(list, i)); /* cannot fail: the list does not grow */
     }
     return list;
 }

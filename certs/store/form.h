@@ -15,16 +15,21 @@
 
 /* The differences between the arbiter's store and a node's. */
 struct store_owner {
-    const char *nickname;     /* of its own certificate, in a database */
-    const char *file;         /* with its own certificate, intermediates and key, as PEM */
-    const char *reader_group; /* of the daemon that reads it, see certs_directory_open; NULL: root */
-    const char *missing;      /* what to say where there is no store: a sentence without its end */
-    /* CAs count in a database if they are trusted to sign for servers (C) or clients (T) */
+    /* The nickname of this host's certificate in an NSS database. */
+    const char *nickname;
+    /* The PEM file with this host's certificate, intermediates and key. */
+    const char *file;
+    /* The group of the daemon that reads the store (see certs_directory_open), or NULL for root. */
+    const char *reader_group;
+    /* The error message if the store does not exist, without the final full stop. */
+    const char *missing;
+    /* The NSS trust flag that a CA needs: 'C' to sign for servers, or 'T' to sign for clients. */
     char trust;
-    bool signs; /* it may have a CA of its own, and exports it */
+    /* The store may have its own CA, and exports that CA's certificate. */
+    bool signs;
 };
 
-/* Any part may be missing. The first CA is the one that signs, if its key is there. */
+/* The contents of a store; any part may be missing. `ca_key` belongs to the first of own.ca_certs. */
 struct store_material {
     struct certs_identity own;
     EVP_PKEY *ca_key;
@@ -37,15 +42,16 @@ struct store_form {
     enum q_err (*load)(const struct certs_directory *directory, const struct store_owner *owner,
                        struct store_material *out, struct q_failure *why);
     /*
-     * All of it, which has a CA, in place of what there is; without an own certificate the present
-     * one stays, with one the keys of requests go. Done again, it completes what an interrupted one left.
+     * Replaces the store's contents with `material`, which must have a CA. If `material` has no certificate
+     * for this host, the present one stays; otherwise the keys of pending requests are deleted. Repeating an
+     * interrupted call completes it.
      */
     enum q_err (*save)(struct certs_directory *directory, const struct store_owner *owner,
                        const struct store_material *material, struct q_failure *why);
-    /* The private key of this certificate, be it the node's own or that of a request. Q_ERR_NOT_FOUND. */
+    /* Finds the private key of `cert`: the node's key, or that of a pending request. Else Q_ERR_NOT_FOUND. */
     enum q_err (*find_key)(const struct certs_directory *directory, X509 *cert, EVP_PKEY **key,
                            struct q_failure *why);
-    /* Keep the key of a request. */
+    /* Stores the private key of a pending certificate request. */
     enum q_err (*add_key)(struct certs_directory *directory, EVP_PKEY *key, struct q_failure *why);
 };
 
@@ -65,9 +71,9 @@ enum q_err store_exists(const struct certs_place *place, const struct store_owne
                         struct q_failure *why);
 
 /*
- * Opens the directory of a store, which must exist unless CERTS_CREATE is said. Q_ERR_BUSY, with the way out,
- * if there is nothing but an NSS database of the old format (cert8.db), which only the daemons read. Close
- * the store after a failure, too.
+ * Opens the directory of a store, which must exist unless `access` is CERTS_CREATE. Fails with Q_ERR_BUSY,
+ * and advice in `why`, if there is nothing but an NSS database of the old format (cert8.db), which only the
+ * daemons read. Close the store after a failure, too.
  *
  * If root opens an NSS database that another user can change, the process becomes that user for the rest of
  * its life. Do anything that needs root first.
@@ -85,8 +91,9 @@ enum q_err store_close(struct certs_store *store, enum q_err err);
 void store_material_fini(struct store_material *material);
 
 /*
- * Lists the CAs as nodes are given them: first the one that has signed the own certificate, since upstream
- * tools take one from a file. Free the list only. NULL: no memory.
+ * Lists the CAs in the order for export. The issuer of this host's certificate comes first, because
+ * upstream's tools read only one CA from a file. Free the list, but not its elements. Returns NULL if out of
+ * memory.
  */
 STACK_OF(X509) * store_exported(const struct store_material *material);
 

@@ -18,8 +18,9 @@
 #include "common/tls/nss_objects.h"
 
 /*
- * A process can type commands into its controlling terminal, and root's shell would run them. A session
- * leader keeps the terminal: it has no such shell, and would get SIGHUP.
+ * Detaches from the controlling terminal before root is dropped. Otherwise the unprivileged process could
+ * inject input there, which root's shell would run. A session leader stays attached: no shell waits behind
+ * it, and detaching would send it SIGHUP.
  */
 static void leave_terminal(void)
 {
@@ -122,14 +123,14 @@ static enum q_err put_own(struct nss_db *db, const struct certs_identity *own, c
     for (int i = 0; err == Q_OK && i < sk_X509_num(own->intermediates); i++) {
         X509 *cert = sk_X509_value(own->intermediates, i);
 
-        /* These would lose their nickname and their trust. */
+        /* Storing our own certificate or a CA again as an intermediate would erase its nickname and trust. */
         if (!certs_same(cert, own->cert) && !certs_on_list(cert, own->ca_certs))
             err = nss_db_put_cert(db, cert, NULL, ",,", why);
     }
     return err;
 }
 
-/* The first CA comes after the others, since one of them may have its nickname. */
+/* Stores the CAs. The first CA is stored last, because an older CA may still hold its nickname. */
 static enum q_err put_ca_certs(struct nss_db *db, const struct store_material *m, struct q_failure *why)
 {
     const char *trust = m->ca_key != NULL ? "CTu,u,u" : "CT,c,c";
@@ -157,7 +158,10 @@ static enum q_err put_all(struct nss_db *db, const struct store_owner *owner, co
     return err == Q_OK && m->own.cert != NULL ? put_own(db, &m->own, owner->nickname, why) : err;
 }
 
-/* After the change that made them idle, never with it: no certificate is ever there without its key. */
+/*
+ * Deletes the keys that no certificate uses. This is a separate step after the certificates have been
+ * replaced, so that a reader never sees a certificate without its key.
+ */
 static enum q_err drop_idle_keys(struct certs_directory *directory, struct q_failure *why)
 {
     struct nss_db *db;
@@ -171,7 +175,10 @@ static enum q_err drop_idle_keys(struct certs_directory *directory, struct q_fai
     return certs_directory_publish(directory, "key4.db", CERTS_MODE_SHARED, why);
 }
 
-/* A store exists as soon as its database does, so these files come before it. */
+/*
+ * Writes the password file, the serial counter and the exported CA. They must be written before the database,
+ * whose presence marks the store as complete.
+ */
 static enum q_err save_texts(struct certs_directory *directory, const struct store_owner *owner,
                              const struct store_material *m, struct q_failure *why)
 {

@@ -8,7 +8,7 @@
 
 /* ---- reading ------------------------------------------------------------------------------------------- */
 
-/* The one that signs comes first, whatever the order of the file. */
+/* Loads the signing CA's key, and moves that CA to the front of the trusted CAs. */
 static enum q_err load_ca(const struct certs_directory *directory, struct store_material *out,
                           struct q_failure *why)
 {
@@ -19,7 +19,7 @@ static enum q_err load_ca(const struct certs_directory *directory, struct store_
     for (int i = 0; err == Q_OK && signing != NULL && i < sk_X509_num(trusted); i++) {
         if (!certs_same(sk_X509_value(trusted, i), sk_X509_value(signing, 0)))
             continue;
-        sk_X509_unshift(trusted, sk_X509_delete(trusted, i)); /* there is room for it */
+        sk_X509_unshift(trusted, sk_X509_delete(trusted, i)); /* cannot fail: the list does not grow */
         out->ca_key = key;
         key = NULL;
         break;
@@ -69,8 +69,9 @@ static enum q_err write_ca_certs(struct certs_directory *directory, STACK_OF(X50
 }
 
 /*
- * The old and the new certificate may come from different CAs, so the file holds both until the
- * change is complete. Where there is no such file it comes last, since by it a store counts as being there.
+ * Adds the `coming` CAs to ca.pem. The old and the new certificate may come from different CAs, so the file
+ * must hold both until the change is complete. A missing ca.pem is not created yet, because its presence
+ * marks the store as complete.
  */
 static enum q_err widen_ca_certs(struct certs_directory *directory, const STACK_OF(X509) * coming,
                                  struct q_failure *why)

@@ -83,7 +83,7 @@ static enum q_err collect(const struct certs_directory *directory, const char *s
     return err;
 }
 
-/* The serial numbers of a node's renewals are in no order. */
+/* Orders certificates by their start of validity. Serial numbers alone would not order renewals. */
 static int by_age(const X509 *const *a, const X509 *const *b)
 {
     int order = ASN1_TIME_compare(X509_get0_notBefore(*a), X509_get0_notBefore(*b));
@@ -103,7 +103,7 @@ enum q_err issued_all(const struct certs_directory *directory, STACK_OF(X509) * 
     if (err == Q_OK)
         err = collect(directory, ".", "cluster-*" ENDING, found, &damaged, why);
     sk_X509_sort(found);
-    /* The newest of a cluster is there under both names. */
+    /* Remove duplicates: a cluster's newest certificate is both in issued/ and in cluster-NAME.crt. */
     for (int i = sk_X509_num(found) - 1; i > 0; i--) {
         if (certs_same(sk_X509_value(found, i - 1), sk_X509_value(found, i)))
             X509_free(sk_X509_delete(found, i));

@@ -97,9 +97,9 @@ enum q_err certs_node_accept(const struct certs_place *place, X509 *cert,
     return store_close(&store, err);
 }
 
-/* --- Whole identities ------------------------------------------------------------------------------ */
+/* --- Installing a certificate with its key --- */
 
-/* Which CAs the store is to have: those that it has, or the given ones. */
+/* Sets *wanted to the given identity, with either the given CAs or those that the store already has. */
 static enum q_err choose_ca_certs(const struct certs_place *place, const struct certs_identity *there,
                                   const struct certs_identity *given, enum certs_replace replace,
                                   struct certs_identity *wanted, struct q_failure *why)

@@ -22,48 +22,51 @@
 enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *why);
 
 /*
- * Makes the store with these CAs (borrowed), the first one being the arbiter's: -i. Q_ERR_BUSY: there is one
- * already with a CA in it. One without (a run that was interrupted, or failed in the upstream script) is
- * completed. The directory may exist; its mode is then left alone.
+ * Creates the store with these CAs (borrowed), of which the first is the arbiter's. This implements option
+ * -i. Fails with Q_ERR_BUSY if a store with a CA exists. A store without a CA, as an interrupted run leaves
+ * it, is completed. An existing directory keeps its mode.
  */
 enum q_err certs_node_create(const struct certs_place *place, const STACK_OF(X509) * ca_certs,
                              struct q_failure *why);
 
-/* Keeps the private key of a request until its certificate comes: -r. Q_ERR_NOT_FOUND: no store. */
+/* Stores the key of a request until its certificate arrives (option -r). Q_ERR_NOT_FOUND: no store. */
 enum q_err certs_node_add_key(const struct certs_place *place, EVP_PKEY *key, struct q_failure *why);
 
 /*
- * Makes cert, whose key the store has, the node's own: -M. Certificates and keys that it had in this place
- * before, and keys of requests never answered, are dropped. identity, if not NULL, gets all that the store
- * then has (free it). Q_ERR_NOT_FOUND: no store, or it has no key for this certificate. Q_ERR_INVALID: not
- * signed by a CA of the store.
+ * Installs `cert` as the node's certificate (option -M). Its key must already be in the store. The previous
+ * certificate and key are dropped, as are the keys of unanswered requests. Unless `identity` is NULL, it
+ * receives the store's new contents, which the caller frees.
+ *
+ * Q_ERR_NOT_FOUND: there is no store, or no key for `cert`. Q_ERR_INVALID: no CA of the store has signed
+ * `cert`.
  */
 enum q_err certs_node_accept(const struct certs_place *place, X509 *cert,
                              const STACK_OF(X509) * intermediates, struct certs_identity *identity,
                              struct q_failure *why);
 
-/* How certs_node_install treats a store whose CAs are others than the ones it is given. */
+/* What certs_node_install() does if the given CAs differ from those in the store. */
 enum certs_replace {
-    CERTS_KEEP_CA_CERTS,   /* refuse with Q_ERR_BUSY unless the store has all of them already */
-    CERTS_REPLACE_CA_CERTS /* the store trusts the given ones afterwards, and no other */
+    CERTS_KEEP_CA_CERTS,   /* fail with Q_ERR_BUSY unless the store already has all given CAs */
+    CERTS_REPLACE_CA_CERTS /* afterwards, the store trusts only the given CAs */
 };
 
 /*
- * Makes identity (borrowed) the node's own, key included: -m, and enrolment. Without a store one is made, if
- * identity has CAs. CAs of identity may be NULL: those of the store are kept. The same identity again is
- * fine. Q_ERR_INVALID: key and certificate do not belong together, or the certificate is not signed by a CA.
+ * Installs the certificate and key of `identity` (borrowed) as the node's own, for option -m and for
+ * enrolment. If `identity` has CAs, a missing store is created; if it has none, the store keeps its CAs. The
+ * call can be repeated. Q_ERR_INVALID: the key does not match the certificate, or no trusted CA has signed
+ * the certificate.
  */
 enum q_err certs_node_install(const struct certs_place *place, const struct certs_identity *identity,
                               enum certs_replace replace, struct q_failure *why);
 
 /*
- * Writes a file into the directory of the store, for others to carry away (request, PKCS #12).
- * Modes are those of directory.h. Q_ERR_NOT_FOUND: no store.
+ * Writes a file that will be copied to another host, such as a request, into the store's directory. `mode` is
+ * one of the modes in directory.h. Q_ERR_NOT_FOUND: no store.
  */
 enum q_err certs_node_write(const struct certs_place *place, const char *name, const struct q_buf *bytes,
                             mode_t mode, struct q_failure *why);
 
-/* Loads the store without locking or writing. What it lacks is NULL. Q_ERR_NOT_FOUND: no store. */
+/* Loads the store without locking or writing. Missing parts are NULL. Q_ERR_NOT_FOUND: no store. */
 enum q_err certs_node_load(const struct certs_place *place, struct certs_identity *out,
                            struct q_failure *why);
 

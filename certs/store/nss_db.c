@@ -76,8 +76,10 @@ static enum q_err open_slot(struct nss_db *db, enum nss_db_access mode, struct q
     return log_in(db, why);
 }
 
-/* certutil -N writes the same file. NSS would note the path of the stage here, but reads none of it for a
- * database given by path. */
+/*
+ * Creates pkcs11.txt, as certutil -N does. Left to itself, NSS would record the path of our staging directory
+ * in that file. The path can stay empty, since NSS ignores it for a database that is opened by path.
+ */
 static enum q_err write_module_list(const char *dir, struct q_failure *why)
 {
     static const char text[] =
@@ -148,8 +150,10 @@ static CERTCertificate *to_nss(X509 *cert)
     return out;
 }
 
-/* A CA with at least this trust. Setting trust again renews its seal in key4.db, which invalidates
- * the previous cert9.db. */
+/*
+ * Returns whether `cert` is a CA that already has the wanted trust flags. Setting them again would renew
+ * their signature in key4.db, and so invalidate the previous cert9.db.
+ */
 static bool is_trusted(CERTCertificate *cert, const CERTCertTrust *wanted)
 {
     const unsigned ca = CERTDB_TRUSTED_CA | CERTDB_TRUSTED_CLIENT_CA;
@@ -168,7 +172,7 @@ static bool same(const CERTCertificate *a, X509 *b)
     return equal;
 }
 
-/* If the database has this certificate, it goes by that nickname from now on. */
+/* Gives the certificate this nickname, if it is in the database. */
 static enum q_err rename_cert(struct nss_db *db, X509 *cert, const char *nickname, struct q_failure *why)
 {
     CERTCertList *all = PK11_ListCertsInSlot(db->slot);
@@ -208,7 +212,7 @@ enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, 
     return err;
 }
 
-/* Any certificate of that nickname, for one that has no key. */
+/* Returns any certificate with this nickname, even if it has no private key, or NULL. */
 static X509 *without_key(const char *nickname)
 {
     CERTCertificate *cert = PK11_FindCertFromNickname(nickname, NULL);
@@ -328,7 +332,7 @@ enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname,
 
 /* --- Keys -------------------------------------------------------------------------------------------- */
 
-/* NSS finds a key by the modulus or the point of its public half. */
+/* Gets the value by which NSS looks up a key: the RSA modulus, or the public point on the curve. */
 static bool public_value(const EVP_PKEY *key, SECItem *value)
 {
     unsigned char *bytes = NULL;
@@ -351,7 +355,7 @@ static bool public_value(const EVP_PKEY *key, SECItem *value)
     return bytes != NULL && size > 0;
 }
 
-/* The private key that goes with the public half of this one; NULL: the database has none. */
+/* Finds the private key for a result of public_value(). Returns NULL if the database has none. */
 static SECKEYPrivateKey *find_private(struct nss_db *db, SECItem *value)
 {
     SECItem *id = PK11_MakeIDFromPubKey(value);
@@ -411,7 +415,7 @@ enum q_err nss_db_drop_idle_keys(struct nss_db *db, unsigned *count, struct q_fa
         if (cert != NULL)
             CERT_DestroyCertificate(cert);
         else if (PK11_DeleteTokenPrivateKey(SECKEY_CopyPrivateKey(n->key), PR_TRUE) !=
-                 SECSuccess) /* takes over what it is given */
+                 SECSuccess) /* the call frees its argument, hence the copy */
             err = fail_nss(why, db, "Cannot remove a private key from");
         else
             (*count)++;

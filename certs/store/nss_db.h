@@ -15,14 +15,13 @@
 
 struct nss_db;
 
-/* The files of a database, in the order in which a store publishes them: the one whose presence counts is
- * last. */
+/* The files of a database, in the order of publishing. The last file marks the database as existing. */
 #define NSS_DB_FILE_COUNT 3
 extern const char *const nss_db_files[NSS_DB_FILE_COUNT];
 
 enum nss_db_access {
-    NSS_DB_READ,  /* Q_ERR_NOT_FOUND if there is none */
-    NSS_DB_CHANGE /* made, with an empty password, if there is none */
+    NSS_DB_READ,  /* a missing database is Q_ERR_NOT_FOUND */
+    NSS_DB_CHANGE /* a missing database is created, with an empty password */
 };
 
 /* Opens the database in `dir`. If it has a password, that is the first line of dir/pwdfile.txt. */
@@ -37,13 +36,14 @@ enum q_err nss_db_close(struct nss_db *db, enum q_err err, struct q_failure *why
 /* ---- reading ------------------------------------------------------------------------------------------- */
 
 /*
- * Finds the certificate of that nickname that has its key, the newest valid one of several, and the key.
- * Q_ERR_NOT_FOUND: none, or none with a key; then *cert is the newest without one, or NULL.
+ * Finds the certificate with this nickname, and its private key. Of several, it takes the newest valid one.
+ * Fails with Q_ERR_NOT_FOUND if no such certificate has a key; *cert is then a certificate without a key, or
+ * NULL.
  */
 enum q_err nss_db_find_own(struct nss_db *db, const char *nickname, X509 **cert, EVP_PKEY **key,
                            struct q_failure *why);
 
-/* Finds the private key of this certificate (free it). Q_ERR_NOT_FOUND. */
+/* Finds the private key of this certificate, for the caller to free. Q_ERR_NOT_FOUND if there is none. */
 enum q_err nss_db_find_key(struct nss_db *db, const X509 *cert, EVP_PKEY **key, struct q_failure *why);
 
 /*
@@ -57,9 +57,9 @@ enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname,
 
 /*
  * Stores the certificate under that nickname (NULL: one made from its subject), with that trust: "CTu,u,u"
- * and the like, see certutil(1). An existing certificate is changed in place: key4.db holds the seals of the
- * trust in cert9.db, so a reader with the new key4.db and the old cert9.db would not trust one that was
- * removed and added again. No two subjects can share a nickname, not even for a moment.
+ * and the like, see certutil(1). An existing certificate is changed in place: key4.db holds the signatures of
+ * the trust flags in cert9.db, so a reader with the new key4.db and the old cert9.db would not trust one that
+ * was removed and added again. No two subjects can share a nickname, not even for a moment.
  */
 enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, const char *trust,
                            struct q_failure *why);

@@ -35,17 +35,15 @@ struct certs_place {
 /* The list of what an arbiter has revoked, beside its certificates (certs/store/revoked.h). */
 #define CERTS_REVOKED "revoked"
 
-/* The last serial number of the upstream script, which counts. Ours only leave it for that script to go on
- * with. */
+/* The serial number counter of upstream's script. We do not use it, but keep it so that the script works. */
 #define CERTS_UPSTREAM_COUNT "serial.txt"
 
-/* Files of the PEM form. A certificate and its key share one file, so that they are replaced at one
- * stroke. */
+/* The files of a PEM store. A certificate and its key share a file, so that they are replaced together. */
 #define CERTS_PEM_CA "ca.pem"            /* both sides: one or more CAs to trust */
 #define CERTS_PEM_CA_KEY "ca.key"        /* arbiter: the CA that signs, certificate and key */
 #define CERTS_PEM_SERVER "server.pem"    /* arbiter: certificate, then intermediates, then key */
 #define CERTS_PEM_NODE "node.pem"        /* node: certificate, then intermediates, then key */
-#define CERTS_PEM_PENDING_KEY "node.key" /* node: of the request that has not been answered yet */
+#define CERTS_PEM_PENDING_KEY "node.key" /* node: the key of a pending request */
 
 /* Writes "DIR/NAME" into path and returns it. A truncated path is still too long for any system call. */
 #define CERTS_PATH_SIZE (PATH_MAX + 1)
@@ -58,8 +56,9 @@ bool certs_place_exists(const struct certs_place *place);
 void certs_place_choose(bool pem, const char *nss_dir, const char *pem_dir, struct certs_place *place);
 
 /*
- * Fills in where a daemon's credentials are now: in `pem` if that names files; else in the database `nss`,
- * unless that is the default one and there are only PEM files beside it. Borrows the paths.
+ * Determines where a daemon loads its credentials from. Files that `pem` names take precedence. Otherwise the
+ * source is the database `nss`, except that the default PEM files replace a default database that does not
+ * exist. `source` borrows the paths.
  */
 void certs_place_source(enum tls_role role, const struct tls_source_nss *nss,
                         const struct tls_source_pem *pem, struct tls_credentials_source *source);

@@ -35,7 +35,7 @@ bool revoked_covers(const struct revocation *revocation, const struct tls_peer_n
     struct revocation_subject subject = {
         .node = peer->node, .identity = peer->cluster, .made_ms = certs_serial_made_ms(peer->serial)};
 
-    /* A number too large for us is of somebody else's CA, and does not tell when. */
+    /* Serial 0 stands for an oversized number from an external CA, which contains no time of issue. */
     for (size_t i = 0; peer->serial != 0 && i < peer->count; i++) {
         subject.cluster = peer->names[i];
         if (revocation_covers(revocation, &subject))

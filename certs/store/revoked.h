@@ -14,7 +14,7 @@
  * empty. */
 enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failure *why);
 
-/* Returns whether an entry covers the certificate with these names, under any of them. */
+/* Returns whether the revocation covers the peer's certificate, under any of the certificate's names. */
 bool revoked_covers(const struct revocation *revocation, const struct tls_peer_names *peer);
 
 /* Returns when the certificate with these names was revoked, in ms since 1970, or 0 if it was not. */

@@ -22,7 +22,10 @@ static enum q_err save(struct certs_ca *a, struct q_failure *why)
     return store_save(&a->store, &a->store.material, why);
 }
 
-/* The issuer of the arbiter's certificate shows which step is next, so that certificate must exist. */
+/*
+ * Checks that the store has the CA's key and the arbiter's certificate. The issuer of that certificate shows
+ * which step of a rollover is next.
+ */
 static enum q_err check_own(const struct certs_ca *a, struct q_failure *why)
 {
     if (a->store.material.ca_key == NULL)

@@ -15,17 +15,26 @@
 
 #include "certs/store/ca.h"
 
-/* Returns whether it is between the two steps. */
+/* Returns whether a rollover has begun, and is not finished yet. */
 bool roll_over_has_begun(const struct certs_ca *ca);
 
 /*
- * Makes a new key and certificate for the arbiter itself. params->alternatives NULL: the names of the present
- * one. Q_ERR_BUSY: between the two steps. Q_ERR_NOT_FOUND: the store has no CA of its own, or no certificate
- * of the arbiter; also of the others.
+ * Creates a new key and certificate for the arbiter. If params->alternatives is NULL, the names stay the
+ * same. Q_ERR_BUSY: a rollover is in progress. Q_ERR_NOT_FOUND: the store lacks the CA's key or the arbiter's
+ * certificate.
  */
 enum q_err roll_over_renew(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
 
+/*
+ * Adds a new CA, which signs the nodes' certificates from now on. The old CA stays trusted. Q_ERR_NOT_FOUND:
+ * the store lacks the CA's key or the arbiter's certificate.
+ */
 enum q_err roll_over_begin(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
+
+/*
+ * Gives the arbiter a certificate from the new CA, and stops trusting the old CA. Q_ERR_NOT_FOUND: the store
+ * lacks the CA's key or the arbiter's certificate.
+ */
 enum q_err roll_over_finish(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
 
 #endif

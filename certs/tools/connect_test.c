@@ -15,7 +15,7 @@
 #include "common/tls/peer_names.h"
 
 #define ANSWER_MS 5000
-/* An arbiter that does not like a certificate says so at once. */
+/* How long to wait for a refusal after the handshake. An arbiter rejects a certificate at once. */
 #define OBJECTION_MS 700
 #define BRIEF_OBJECTION_MS 100
 
@@ -45,8 +45,7 @@ enum q_err connect_test_credentials(const struct certs_place *place, struct tls_
         source.kind = TLS_SOURCE_NSS;
         source.nss = (struct tls_source_nss){.dir = place->dir, .nickname = CERTS_NICK_CLUSTER};
     }
-    /* An own certificate that has ended has been found already, and is shown: the arbiter says what it makes
-     * of it. */
+    /* Use our certificate even if it has expired, to learn whether the arbiter still accepts it. */
     err = tls_credentials_load(&source, TLS_ROLE_CLIENT, out, why);
     return *out != NULL ? Q_OK : err;
 }
@@ -88,7 +87,7 @@ static enum q_err say(struct connect_test *p, const struct wire_message *message
     return Q_OK;
 }
 
-/* The next message, or Q_ERR_AGAIN by then, Q_ERR_CLOSED, Q_ERR_INVALID: nothing that this protocol knows. */
+/* Receives the next message. Q_ERR_AGAIN: timeout. Q_ERR_CLOSED: disconnected. Q_ERR_INVALID: malformed. */
 static enum q_err hear(struct connect_test *p, uint64_t until_ms, struct wire_message *message)
 {
     struct wire_frame_message frame;

@@ -17,20 +17,23 @@
 
 #define CONNECT_TEST_ID_SIZE 32
 
-/* How far it came. */
+/* The steps of the test, in order. */
 enum connect_test_step {
-    CONNECT_TEST_CONNECT,   /* name, address, port */
+    CONNECT_TEST_CONNECT,   /* resolving the name, and opening the TCP connection */
     CONNECT_TEST_GREETING,  /* the arbiter's answer to PREINIT */
     CONNECT_TEST_HANDSHAKE, /* TLS, and the arbiter's certificate */
-    CONNECT_TEST_ACCEPTED   /* nothing was objected to our certificate */
+    CONNECT_TEST_ACCEPTED   /* waiting to see whether the arbiter refuses our certificate */
 };
 
 struct connect_test_result {
-    enum connect_test_step step; /* the last one tried; with Q_OK CONNECT_TEST_ACCEPTED, unless without TLS */
-    enum obstacle obstacle;      /* if it has failed */
+    /* The last step that was tried. A successful test with TLS ends at CONNECT_TEST_ACCEPTED. */
+    enum connect_test_step step;
+    enum obstacle obstacle; /* why the test has failed; meaningless after success */
     time_t arbiter_not_after;
-    bool has_greeted;                      /* an arbiter has answered, */
-    char arbiter_id[CONNECT_TEST_ID_SIZE]; /* with this (FIELDS in wire.h); upstream's has none */
+    /* An arbiter has answered PREINIT. */
+    bool has_greeted;
+    /* The FIELDS of the answer to PREINIT (wire.h), which identify the arbiter. Upstream's sends none. */
+    char arbiter_id[CONNECT_TEST_ID_SIZE];
 };
 
 struct connect_test_params {
@@ -38,7 +41,7 @@ struct connect_test_params {
     const char *cluster_name;
     const char *host;
     uint16_t port;
-    bool is_brief;    /* hardly wait for a refusal, at the risk of missing it */
+    bool is_brief;    /* wait only briefly for a refusal, at the risk of missing it */
     bool without_tls; /* quorum.device.net.tls is off: the test ends with the greeting */
 };
 

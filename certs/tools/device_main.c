@@ -29,12 +29,12 @@
 
 enum { OPTION_RENEW = COMMON_END };
 
-/* certs/tools/quick-start.sh */
+/* The text of certs/tools/quick-start.sh, which the build compiles in. */
 extern const char quick_start_script[];
 
 struct node_certutil {
     struct certutil_options common;
-    struct certs_place place; /* of the present certificates */
+    struct certs_place place; /* where the node's certificates are now */
     const char *file;
     const char *name;
     const char *ssh, *scp;
@@ -75,7 +75,7 @@ static void usage(const char *program)
            program);
 }
 
-/* --- -i -------------------------------------------------------------------------------------------- */
+/* --- -i: create the store --- */
 
 static int initialize(const struct node_certutil *call)
 {
@@ -95,9 +95,12 @@ static int initialize(const struct node_certutil *call)
     return status;
 }
 
-/* --- -r -------------------------------------------------------------------------------------------- */
+/* --- -r: create a request --- */
 
-/* Writes bytes into the store's directory and says where; cleans them. */
+/*
+ * Writes `bytes` to a file in the store and prints its path, unless `err` already is an error. Wipes `bytes`,
+ * and returns the exit status.
+ */
 static int store_file(const struct certs_place *place, const char *name, struct q_buf *bytes, mode_t mode,
                       const char *label, enum q_err err, struct q_failure *why)
 {
@@ -136,7 +139,7 @@ static int request(const struct node_certutil *call)
                       &why);
 }
 
-/* --- -M and -m -------------------------------------------------------------------------------------- */
+/* --- -M and -m: import a certificate --- */
 
 static int accept_certificate(const struct node_certutil *call)
 {
@@ -154,7 +157,7 @@ static int accept_certificate(const struct node_certutil *call)
     puts("Importing signed cluster certificate");
     err = certs_node_accept(&call->place, own, certs, &identity, &why);
     if (err == Q_OK) {
-        /* One file for all other nodes of the cluster, as in the upstream flow. */
+        /* Export certificate and key in one file for all other nodes, as upstream's script does. */
         err = certs_encode_pkcs12(&identity, &packed, &why);
         certs_identity_fini(&identity);
     }
@@ -174,7 +177,10 @@ static void read_setting(const char *key, char value[CONF_VALUE_SIZE])
     q_buf_fini(&text);
 }
 
-/* Not an error: when a cluster is renamed, its certificate may change before corosync.conf does. */
+/*
+ * Warns if the certificate is not for the cluster in corosync.conf. That is not an error: when a cluster is
+ * renamed, its certificate may change first.
+ */
 static void warn_of_other_cluster(X509 *cert)
 {
     char name[CONF_VALUE_SIZE];
@@ -319,7 +325,7 @@ static int list(const struct node_certutil *call)
     return listing_end(&listing) ? TOOL_OK : TOOL_FAILED;
 }
 
-/* The hosts follow the options, the arbiter first. */
+/* Runs the script for -Q. The arguments after the options are the hosts, beginning with the arbiter. */
 static int quick_start(const struct node_certutil *call, int argc, char **argv)
 {
     const char *const first[] = {
@@ -386,7 +392,9 @@ int main(int argc, char **argv)
         return tool_check_name(call.name) ? quick_start(&call, argc, argv) : TOOL_ARGUMENT;
     default:
         usage(argv[0]);
-        /* The quick start of the upstream script runs it without anything to see whether it is there. */
+        /*
+         * Succeed without arguments: upstream's quick start runs the tool like that to see whether it exists.
+         */
         return call.common.operation == 'h' || argc == 1 ? TOOL_OK : TOOL_FAILED;
     }
 }

@@ -43,8 +43,7 @@ static void fingerprint(const X509 *cert, char text[FINGERPRINT_SIZE])
         OPENSSL_buf2hexstr_ex(text, FINGERPRINT_SIZE, NULL, digest, length, ':');
 }
 
-/* The fingerprint of the CA that has signed it, among those listed; "" if none has. CAs may
- * share a name. */
+/* Gets the fingerprint of the listed CA that signed `cert`, or "". Names would not do: CAs may share one. */
 static void issuer_fingerprint(const struct listing *listing, X509 *cert, char text[FINGERPRINT_SIZE])
 {
     text[0] = '\0';
@@ -67,9 +66,9 @@ static void iso_time(time_t at, char text[32])
 
 /* The holder of a certificate, according to its names. */
 struct holder {
-    char identity[CLUSTER_IDENTITY_TEXT_SIZE]; /* "": none */
-    char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* "": none */
-    int64_t revoked_s;                         /* 0: it was not */
+    char identity[CLUSTER_IDENTITY_TEXT_SIZE]; /* empty if the certificate has no cluster identity */
+    char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* empty if the certificate names no node */
+    int64_t revoked_s;                         /* 0 if the certificate is not revoked */
 };
 
 static void find_holder(const struct listing *listing, X509 *cert, struct holder *holder)

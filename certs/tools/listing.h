@@ -16,10 +16,10 @@
 struct json_t;
 
 struct listing {
-    struct json_t *array; /* NULL: text */
+    struct json_t *array; /* the JSON entries so far; NULL for text output */
     int64_t now;
     const struct revocations *revoked; /* borrowed; NULL: there is no list */
-    /* those listed, borrowed; NULL: none. By them issuers are told apart */
+    /* The CAs among which the issuer of each certificate is looked up. Borrowed; may be NULL. */
     const STACK_OF(X509) * ca_certs;
     bool any;
     bool any_invitation;

@@ -32,14 +32,14 @@ enum { OPTION_RENEW = COMMON_END, OPTION_ROLL_OVER };
 
 struct qnetd_certutil {
     struct certutil_options common;
-    struct certs_place place; /* of the present certificates */
+    struct certs_place place; /* where the arbiter's certificates are now */
     const char *file;
     const char *name;
     int64_t lifetime_s;
     char server_names[SERVER_NAMES_MAX][SERVER_NAME_SIZE];
     const char *alternatives[SERVER_NAMES_MAX + 1];
     size_t alternative_count;
-    const char *step; /* of --roll-over */
+    const char *step; /* the argument of --roll-over */
     bool force;
 };
 
@@ -75,7 +75,7 @@ static void usage(const char *program)
            program, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM);
 }
 
-/* --- -i -------------------------------------------------------------------------------------------- */
+/* --- -i: create the CA --- */
 
 static bool add_server_name(struct qnetd_certutil *call, const char *name)
 {
@@ -110,17 +110,17 @@ static bool daemon_has_user(void)
     return geteuid() != 0 || arbiter_data_dir() != NULL || getpwnam(INVITATIONS_USER) != NULL;
 }
 
-/* Codes from before belong to a former CA. */
+/* Withdraws all unused codes after a new CA was created, since they were made for the previous CA. */
 static enum q_err withdraw_codes(struct q_failure *why)
 {
     struct certs_directory directory;
     enum q_err err;
 
-    /* In a container, only /etc/corosync may be writable. */
+    /* Do not create a missing directory: in a container, /etc/corosync may be the only writable place. */
     if (access(INVITATIONS_DIR, F_OK) != 0)
         return Q_OK;
     err = invitations_open(&directory, why);
-    /* The database's user is the arbiter's. Codes that this user cannot read cannot be redeemed either. */
+    /* We now run as the arbiter's user. Codes that this user cannot read cannot be redeemed either. */
     if (err == Q_ERR_ACCESS && certs_dropped_root)
         return Q_OK;
     if (err != Q_OK)
@@ -149,7 +149,7 @@ static int initialize(struct qnetd_certutil *call)
     add_host_name(call);
     if (!certs_place_exists(&place))
         puts("Creating new key and cert db\nCreating new CA");
-    (void)invitations_make_parent(NULL); /* the arbiter can do without it */
+    (void)invitations_make_parent(NULL); /* a failure is ignored: the arbiter can run without it */
     err = certs_ca_create(&place, &params, &why);
     if (err == Q_ERR_ACCESS && geteuid() != 0 && arbiter_data_dir() == NULL)
         return tool_fail_text(TOOL_FAILED, "%s " ARBITER_DATA_ADVICE, why.text);
@@ -161,18 +161,18 @@ static int initialize(struct qnetd_certutil *call)
     return TOOL_OK;
 }
 
-/* --- -s -------------------------------------------------------------------------------------------- */
+/* --- -s: sign a request --- */
 
 /*
- * A former certificate of the whole cluster stays good, and on record. It may have been another cluster's of
- * the same name, which nobody can see here.
+ * Prints a note if the cluster already has a shared certificate for a different key. That certificate stays
+ * valid, and may belong to another cluster with the same name.
  */
 static enum q_err note_other_key(const struct certs_ca *ca, const char *cluster, EVP_PKEY *key,
                                  struct q_failure *why)
 {
     char name[CERTS_CLUSTER_NAME_LENGTH_MAX + 2];
     STACK_OF(X509) * issued;
-    bool other = false; /* the newest one's */
+    bool other = false; /* the cluster's newest shared certificate has a different key */
     enum q_err err = certs_ca_issued(ca, &issued, NULL, why);
 
     for (int i = 0; i < sk_X509_num(issued); i++) {
@@ -277,7 +277,7 @@ static int convert(const struct qnetd_certutil *call)
     return TOOL_OK;
 }
 
-/* Users who may not read them see certificates only. */
+/* Lists the invitation codes, unless this user may not read them. */
 static void list_invitations(struct listing *listing)
 {
     struct invitation *all = invitations_readable();
@@ -289,8 +289,10 @@ static void list_invitations(struct listing *listing)
     invitations_free(all);
 }
 
-/* Certificates of CAs that the arbiter had before are on record too, but nobody accepts them any
- * more. */
+/*
+ * Lists the CAs, the arbiter's certificate, and the issued certificates. Certificates from a CA that is no
+ * longer trusted are listed as "dropped".
+ */
 static void list_certificates(struct listing *listing, const struct certs_ca *ca,
                               const STACK_OF(X509) * issued)
 {
@@ -368,7 +370,7 @@ static void take_server_name(void *call, const char *argument)
                             "\"%s\" is not a host name or address, or there are too many names", argument));
 }
 
-/* Only the operations that create a store may start a data directory. */
+/* Exits if the data directory is unusable. Only the operations that create a store may create it. */
 static void check_data_dir(int operation)
 {
     bool creates = operation == 'i' || operation == COMMON_IMPORT;
@@ -418,8 +420,10 @@ int main(int argc, char **argv)
         return list(&call);
     default:
         usage(argv[0]);
-        /* Front ends run it without arguments to see whether it exists; a command that lacks only the
-         * operation must fail. */
+        /*
+         * Succeed without arguments: front ends run the tool like that to see whether it exists. Options
+         * without an operation are an error.
+         */
         return call.common.operation == 'h' || argc == 1 ? TOOL_OK : TOOL_FAILED;
     }
 }

@@ -19,7 +19,7 @@
 struct record {
     const struct certs_ca *ca;
     struct revocations revoked;
-    STACK_OF(X509) * current, *former; /* of the CA that signs, and of others */
+    STACK_OF(X509) * current, *former; /* issued by the signing CA, and by other trusted CAs */
 };
 
 static void sort_one(struct record *record, X509 *cert)
@@ -44,8 +44,10 @@ static const ASN1_OCTET_STRING *alternative_names(const X509 *cert)
     return index >= 0 ? X509_EXTENSION_get_data(X509_get_ext(cert, index)) : NULL;
 }
 
-/* Whether both say the same of the same node. A certificate without alternative names is a whole cluster's,
- * and nobody knows how many have it. */
+/*
+ * Returns whether two certificates name the same node. A certificate without alternative names never matches,
+ * because an unknown number of nodes share it.
+ */
 static bool same_node(const X509 *a, const X509 *b)
 {
     const ASN1_OCTET_STRING *of_a = alternative_names(a);
@@ -56,7 +58,7 @@ static bool same_node(const X509 *a, const X509 *b)
            ASN1_OCTET_STRING_cmp(of_a, of_b) == 0;
 }
 
-/* Returns how many have no certificate of the CA that signs, and names them on standard error. */
+/* Prints the nodes that have no certificate from the new CA to standard error, and returns their number. */
 static size_t tell_waiting(const struct record *record)
 {
     size_t count = 0;
@@ -102,7 +104,7 @@ static enum q_err count_waiting(const struct certs_ca *ca, const struct certs_pl
 
 /* ---- steps --------------------------------------------------------------------------------------------- */
 
-/* Names the nodes that the second step would lock out; Q_ERR_BUSY if there are any, unless forced. */
+/* Names the nodes that finishing the rollover would lock out. Q_ERR_BUSY if there are any, unless forced. */
 static enum q_err check_ready(const struct certs_ca *ca, const struct certs_place *place, bool force,
                               struct q_failure *why)
 {

@@ -15,12 +15,11 @@
 #include "common/base/buf.h"
 #include "common/os/options.h"
 
-/* Exit statuses. The first three are the upstream scripts'; so are the last two, which come from the tools
- * they run. */
+/* Exit statuses. All but TOOL_CONTENT are those of upstream's scripts, or of the NSS tools that they run. */
 #define TOOL_OK 0
-#define TOOL_FAILED 1   /* the environment, a store that is (not) there, an unknown option */
-#define TOOL_ARGUMENT 2 /* a file that cannot be opened, a name that is missing or cannot be */
-#define TOOL_CONTENT 3  /* a file that is not what it should be */
+#define TOOL_FAILED 1   /* a system error, a missing or existing store, or an unknown option */
+#define TOOL_ARGUMENT 2 /* a file cannot be opened, or a name is missing or invalid */
+#define TOOL_CONTENT 3  /* a file has the wrong contents */
 #define TOOL_NOT_PKCS12 18
 #define TOOL_NOT_CA 255
 
@@ -31,14 +30,14 @@ struct transfer_files {
     const char *ca;
 };
 
-/* Operations of both tools that have no letter. Each tool's own begin at COMMON_END. */
+/* Keys of the long options that both tools share. Each tool's own keys begin at COMMON_END. */
 enum { COMMON_LIST = OPTION_LONG, COMMON_IMPORT, COMMON_CONVERT, COMMON_END };
 
 struct certutil_options {
-    int operation; /* key of the option that selects it; 0: none */
+    int operation; /* the key of the option that selected the operation, or 0 */
     bool pem;
     bool json;
-    const char *form; /* to convert to */
+    const char *form; /* the argument of --convert */
     struct transfer_files files;
 };
 
@@ -48,7 +47,7 @@ struct certutil_options {
  */
 void tool_init(struct certutil_options *call, const struct option_row *own, int argc, char **argv);
 
-/* Says what failed; returns `status`, so that "return tool_fail(...)" reads well. */
+/* Prints the error message, and returns `status`, so that callers can write "return tool_fail(...)". */
 int tool_fail(const struct q_failure *why, int status);
 int tool_fail_text(int status, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -140,8 +140,10 @@ static enum q_err verify_with(const struct certs_identity *identity, struct veri
     return err;
 }
 
-/* OpenSSL stops at the first fault. If that is the time of a CA, it has not looked at what the
- * CA is said to have signed. */
+/*
+ * Verifies the chain, and returns Q_ERR_EXPIRED only if expiry is the only problem. OpenSSL stops at the
+ * first error, so an expired chain is verified again with the time check switched off.
+ */
 static enum q_err verify(const struct certs_identity *identity, int purpose, struct q_failure *why)
 {
     struct verification now = {.purpose = purpose};
@@ -154,7 +156,7 @@ static enum q_err verify(const struct certs_identity *identity, int purpose, str
     return q_fail(why, Q_ERR_INVALID, "%s", other.text);
 }
 
-/* Devices ignore the case of the arbiter's name; the arbiter does not ignore that of a cluster's. */
+/* Returns whether the certificate has the wanted name. Case is ignored only for the arbiter's name. */
 static bool goes_by(const struct tls_peer_names *names, const char *wanted)
 {
     enum cert_names_match match = cert_names_match(names->names, names->count, wanted, strlen(wanted));
@@ -162,7 +164,7 @@ static bool goes_by(const struct tls_peer_names *names, const char *wanted)
     return match == CERT_NAMES_EXACT || (match == CERT_NAMES_SAME && strcmp(wanted, CERTS_SERVER_NAME) == 0);
 }
 
-/* `wanted` NULL: any name that a cluster can have. */
+/* Checks that the certificate has the name `wanted`, or, if that is NULL, that it has any name. */
 static enum q_err check_name(X509 *cert, const char *wanted, const char *who, struct q_failure *why)
 {
     struct tls_peer_names *names;

@@ -11,7 +11,7 @@
 #include "certs/x509/identity.h"
 #include "common/tls/credentials.h"
 
-/* Checks that there is a CA, and that each may sign. Expired ones pass, so that they can be renewed. */
+/* Checks that the list is not empty, and holds only CAs. Expired CAs pass, so that they can be renewed. */
 enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failure *why);
 
 /*
@@ -20,10 +20,10 @@ enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failur
  */
 enum q_err chain_check_client(const struct certs_identity *identity, struct q_failure *why);
 
-/* Checks the identity as a device checks the arbiter, for the name CERTS_SERVER_NAME. Errors as above. */
+/* Checks a server certificate as a device would, for CERTS_SERVER_NAME. Fails like chain_check_client(). */
 enum q_err chain_check_server(const struct certs_identity *identity, struct q_failure *why);
 
-/* Returns whether the arbiter would take the certificate for this cluster's: Q_ERR_INVALID if not. */
+/* Checks that the certificate's name matches the cluster, as the arbiter would. Q_ERR_INVALID if not. */
 enum q_err chain_check_name(X509 *cert, const char *cluster_name, struct q_failure *why);
 
 /*

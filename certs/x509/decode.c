@@ -81,7 +81,10 @@ static enum q_err wrong(const char *name, const char *wanted, const void *bytes,
 
 /* --- Certificates ---------------------------------------------------------------------------------- */
 
-/* The daemons will load what the tools accept, and someone else may have chosen it. Either may be NULL. */
+/*
+ * Applies the daemons' checks (common/tls/vetting.h) to certificates from a file, because the daemons will
+ * later load whatever the tools accept. `first` and `others` may each be NULL.
+ */
 static enum q_err vet(const char *name, const X509 *first, STACK_OF(X509) * others, struct q_failure *why)
 {
     const char *problem = first == NULL ? NULL : tls_vetting_certificate(first, &(int){0});
@@ -196,7 +199,7 @@ enum q_err certs_decode_key(const char *name, const void *bytes, size_t size, EV
 
 /* --- PKCS #12 -------------------------------------------------------------------------------------- */
 
-/* The self-signed among `others` are CAs, the rest intermediates; takes them over. */
+/* Moves the certificates from `others` into `out`: self-signed ones as CAs, the rest as intermediates. */
 static enum q_err sort_others(STACK_OF(X509) * others, struct certs_identity *out, struct q_failure *why)
 {
     enum q_err err = Q_OK;

@@ -21,10 +21,7 @@
 /* More certificates in one file than any chain or list of CAs needs. */
 #define CERTS_PER_FILE_MAX 32
 
-/*
- * Decodes one or more certificates, in the order of the file. Here and below, `name` is the file's, for
- * messages, and the errors are Q_ERR_INVALID, if the bytes are not what is asked for, and Q_ERR_NO_MEMORY.
- */
+/* Decodes one or more certificates, in the order of the file. `name` is the file's name, for messages. */
 enum q_err certs_decode_certificates(const char *name, const void *bytes, size_t size, STACK_OF(X509) * *out,
                                      struct q_failure *why);
 

@@ -9,10 +9,10 @@
 #include "certs/logic/name.h"
 #include "certs/x509/fips.h"
 
-/* The key is protected by the file's mode, not by a password everybody knows is empty. */
+/* Few rounds of key derivation suffice: the password is empty, and the file's mode protects the key. */
 #define PKCS12_ROUNDS 2048
 
-/* Appends what was written to bio and frees it. `good`: nothing has failed so far. */
+/* Appends the contents of `bio` to `out`, and frees `bio`. `good` says whether writing to it succeeded. */
 static enum q_err finish(BIO *bio, bool good, struct q_buf *out, struct q_failure *why)
 {
     char *bytes = NULL;
@@ -94,7 +94,7 @@ enum q_err certs_encode_exported(const X509 *cert, struct q_buf *out, struct q_f
     return err;
 }
 
-/* The certificates that go along, the first CA under its nickname; NULL without memory. */
+/* Copies the CAs and intermediates for a PKCS #12 file, and labels the first CA. NULL if out of memory. */
 static STACK_OF(X509) * other_certificates(const struct certs_identity *identity)
 {
     STACK_OF(X509) *all = sk_X509_new_null();

@@ -13,7 +13,7 @@
 #include <openssl/evp.h>
 #include <openssl/provider.h>
 
-/* Pass the result to fips_resume(). */
+/* Switches FIPS mode off. Returns whether it was on; pass that to fips_resume(). */
 static inline bool fips_suspend(void)
 {
     if (!OSSL_PROVIDER_available(NULL, "default"))

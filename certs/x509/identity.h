@@ -16,16 +16,17 @@
 
 struct certs_identity {
     X509 *cert;
-    EVP_PKEY *key;                  /* private, of cert */
-    STACK_OF(X509) * intermediates; /* to send along, own issuer first; NULL: none */
-    STACK_OF(X509) * ca_certs;      /* to trust */
+    EVP_PKEY *key; /* the private key of `cert` */
+    /* The intermediates that are sent with `cert`, beginning with its issuer. May be NULL. */
+    STACK_OF(X509) * intermediates;
+    STACK_OF(X509) * ca_certs; /* the trusted CAs */
 };
 
 void certs_identity_fini(struct certs_identity *identity);
 
 /*
- * Returns whether two certificates are the same, byte for byte. (X509_cmp compares digests that objects may
- * have from before they were signed.)
+ * Returns whether two certificates are the same, byte for byte. X509_cmp() is no substitute: it compares
+ * cached digests, which may date from before a certificate was signed.
  */
 bool certs_same(const X509 *a, const X509 *b);
 bool certs_on_list(const X509 *cert, const STACK_OF(X509) * list);

@@ -34,7 +34,7 @@ static bool usable_curve(EVP_PKEY *key)
     char name[64];
     size_t length;
 
-    /* OpenSSL can name explicit parameters too, but the daemons refuse them (common/tls/vetting.h). */
+    /* Reject a curve given by explicit parameters, as the daemons do (common/tls/vetting.h). */
     if (EVP_PKEY_get_utf8_string_param(key, OSSL_PKEY_PARAM_EC_ENCODING, name, sizeof(name), &length) != 1 ||
         strcmp(name, OSSL_PKEY_EC_ENCODING_GROUP) != 0 ||
         EVP_PKEY_get_utf8_string_param(key, OSSL_PKEY_PARAM_GROUP_NAME, name, sizeof(name), &length) != 1)
@@ -80,7 +80,10 @@ enum q_err certs_key_check(EVP_PKEY *key, struct q_failure *why)
 
 /* --- Requests -------------------------------------------------------------------------------------- */
 
-/* As UTF-8 of whatever length; OpenSSL's own limit of 64 characters is not the upstream tools'. */
+/*
+ * Adds a field to the name as raw UTF-8. That avoids OpenSSL's limit of 64 characters, which upstream's tools
+ * do not have.
+ */
 static bool add_to_name(X509_NAME *name, const char *field, const char *text)
 {
     return X509_NAME_add_entry_by_txt(name, field, V_ASN1_UTF8STRING, (const unsigned char *)text,
@@ -177,8 +180,8 @@ static enum q_err set_names(struct making *m)
 }
 
 /*
- * If the clock is before the beginning of `cert`, it is behind, and the time at which `cert` was made is the
- * better guess. Otherwise a certificate with a short lifetime would have expired before it was issued.
+ * Returns `now`, or the issue time of `cert` if `cert` is not valid yet, which shows that our clock is
+ * behind. Otherwise a new certificate with a short lifetime could be expired from the start.
  */
 static int64_t not_earlier_than(const X509 *cert, int64_t now)
 {
@@ -215,7 +218,7 @@ static enum q_err add_extension(struct making *m, X509V3_CTX *context, const cha
     return added == 1 ? Q_OK : certs_fail_openssl(m->why, "Cannot create an extension");
 }
 
-/* Adds a name of a type to the list. Takes over the value; NULL: it could not be made. */
+/* Appends an alternative name to the list, and takes ownership of `value`. Fails if `value` is NULL. */
 static bool append_name(GENERAL_NAMES *names, int type, void *value)
 {
     GENERAL_NAME *name = GENERAL_NAME_new();
@@ -232,7 +235,7 @@ static bool append_name(GENERAL_NAMES *names, int type, void *value)
     return false;
 }
 
-/* The value of a GEN_DNS or GEN_URI. */
+/* Converts text to the string type of a GEN_DNS or GEN_URI name. */
 static ASN1_IA5STRING *ascii(const char *text)
 {
     ASN1_IA5STRING *string = ASN1_IA5STRING_new();
@@ -243,7 +246,7 @@ static ASN1_IA5STRING *ascii(const char *text)
     return NULL;
 }
 
-/* The value of a GEN_DIRNAME: CN=NODE, which may be any text. */
+/* Builds the GEN_DIRNAME value CN=NODE. Unlike a DNS name, it may contain any text. */
 static X509_NAME *directory_name(const char *node)
 {
     X509_NAME *name = X509_NAME_new();
@@ -255,9 +258,9 @@ static X509_NAME *directory_name(const char *node)
 }
 
 /*
- * The server's names: first the one that devices look for, since a certificate with dNSNames is not looked up
- * by its common name any more; then those by which other TLS clients reach the host (certificates.md, pain
- * point 8).
+ * Adds the server's alternative names. The common name comes first, because clients ignore the subject of a
+ * certificate that has dNSNames. The names by which other TLS clients reach the host follow (certificates.md,
+ * pain point 8).
  */
 static enum q_err name_server(const struct making *m, GENERAL_NAMES *names)
 {
@@ -278,8 +281,8 @@ static enum q_err name_server(const struct making *m, GENERAL_NAMES *names)
 }
 
 /*
- * Which cluster of that name, and which node. The subject stays CN=CLUSTER, by which pcs and others recognise
- * the certificate; and there is no dNSName, so that everybody goes on by the common name.
+ * Adds the cluster identity and the node's name as alternative names. The subject stays CN=CLUSTER, by which
+ * pcs and others recognise the certificate. No dNSName is added, because it would override the common name.
  */
 static enum q_err name_member(const struct making *m, GENERAL_NAMES *names)
 {
@@ -328,7 +331,7 @@ static enum q_err add_extensions(struct making *m)
         err = add_extension(m, &context, extension->name, extension->value);
     if (err == Q_OK)
         err = add_extension(m, &context, "subjectKeyIdentifier", "hash");
-    /* The upstream CA has no key identifier; then there is none to point at. */
+    /* A CA made by upstream's script has no key identifier to refer to. */
     if (err == Q_OK && m->signer->cert != NULL && X509_get0_subject_key_id(m->signer->cert) != NULL)
         err = add_extension(m, &context, "authorityKeyIdentifier", "keyid:always");
     return err == Q_OK && m->order->kind != CERTS_KIND_CA ? add_names(m) : err;

@@ -19,15 +19,19 @@
 /* The contents of a new certificate. */
 struct certs_order {
     enum certs_kind kind;
-    const char *common_name; /* CERTS_SERVER_NAME, the cluster, ...; checked by the caller */
-    /* clients: the node, as an alternative name; NULL: one certificate for the whole cluster */
+    /* The name of the arbiter, the CA or the cluster. The caller must have validated it. */
+    const char *common_name;
+    /*
+     * For a client: the node's name, stored as an alternative name. NULL if all nodes share the certificate.
+     */
     const char *node_name;
-    /* CAs: the subject has the serial number too, which tells it from others of that name */
+    /* For a CA: put the serial number into the subject, to distinguish the CA from its predecessors. */
     bool numbered;
-    struct cluster_identity cluster; /* clients: which cluster of that name; may be none */
-    /* servers: more names, "DNS:arbiter.example" or "IP:10.0.0.1"; NULL, or ended by NULL */
+    /* For a client: the identity that distinguishes clusters with the same name. May be unset. */
+    struct cluster_identity cluster;
+    /* For a server: a NULL-terminated list of names like "DNS:arbiter.example" or "IP:10.0.0.1", or NULL. */
     const char *const *alternatives;
-    /* the certificate that this one renews, or NULL; a server gets its alternative names instead */
+    /* The certificate that is being renewed, or NULL. A server inherits its alternative names. */
     const X509 *former;
     EVP_PKEY *public_key; /* borrowed; certs_key_check must have accepted it */
     uint64_t serial;      /* 1 to CERTS_SERIAL_MAX */
@@ -35,7 +39,7 @@ struct certs_order {
     int64_t lifetime_s;   /* 0: the default */
 };
 
-/* Both fields are borrowed. NULL certificate: self-signed with this key. */
+/* The CA that signs. Both fields are borrowed. If `cert` is NULL, the new certificate is self-signed. */
 struct certs_signer {
     X509 *cert;
     EVP_PKEY *key;
@@ -43,8 +47,8 @@ struct certs_signer {
 
 /*
  * Generates a new private key. The arbiter signs in every handshake, so its key is on the curve P-256, which
- * signs thirty times as fast as RSA. It only verifies what the others sign, and there RSA is faster: they get
- * 2048 bits, which takes 0.1 s.
+ * signs thirty times as fast as RSA. The arbiter only verifies the signatures of CAs and clients, and RSA
+ * verifies faster. So they get RSA keys of 2048 bits, which take 0.1 s to generate.
  */
 enum q_err certs_key_new(enum certs_kind kind, EVP_PKEY **out, struct q_failure *why);
 
@@ -66,8 +70,8 @@ enum q_err certs_request_new(EVP_PKEY *key, const char *common_name, const char 
 enum q_err certs_request_key(X509_REQ *request, EVP_PKEY **out, struct q_failure *why);
 
 /*
- * Makes and signs the ordered certificate. Q_ERR_EXPIRED: the signer's own has ended. Q_ERR_INVALID: a
- * malformed alternative name.
+ * Creates and signs the certificate that `order` describes. Fails with Q_ERR_EXPIRED if the signer's
+ * certificate has expired, and with Q_ERR_INVALID if an alternative name is malformed.
  */
 enum q_err certs_issue(const struct certs_order *order, const struct certs_signer *signer, X509 **out,
                        struct q_failure *why);
