@@ -18,7 +18,7 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 
-/* A piece of `data`; texts are terminated (size excludes the terminator). */
+/* A range of bytes in actions.data. A text is NUL-terminated, but `size` does not count the NUL. */
 struct span {
     size_t offset;
     size_t size;

@@ -10,19 +10,19 @@
 #include <stddef.h>
 
 /*
- * Makes room for one more item behind `count` others, if there is none. False without memory: the array is as
- * it was. `items` is the pointer to the first item, `capacity` a size_t; both may change.
+ * Grows the array if it has no room for one more item, which changes `items` and `capacity` (a size_t).
+ * Evaluates to false if out of memory; the array is then unchanged.
  */
 #define ARRAY_HAS_ROOM(items, count, capacity)                                                               \
     ((count) < (capacity) || array_grow(&(items), &(capacity), sizeof(*(items))))
 
-/* Doubles the capacity of the array that *items, a pointer to objects of that size, points to. */
+/* Doubles an array's capacity. `items` is the address of the array's pointer. False if out of memory. */
 bool array_grow(void *items, size_t *capacity, size_t item_size);
 
 /* The number of items in an array of fixed size. */
 #define ARRAY_COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
-/* Inserts a zeroed item at `index` (at most `count`) and counts it. False without memory, as above. */
+/* Inserts a zeroed item at `index` (at most `count`), and increments `count`. False if out of memory. */
 #define ARRAY_INSERT(items, count, capacity, index)                                                          \
     (ARRAY_HAS_ROOM(items, count, capacity) && (array_insert(items, &(count), sizeof(*(items)), index), true))
 void array_insert(void *items, size_t *count, size_t item_size, size_t index);

@@ -49,7 +49,7 @@ static bool grow(struct q_buf *buf, size_t size)
     }
     if (buf->size > 0) {
         memcpy(data, buf->data + buf->start, buf->size);
-        explicit_bzero(buf->data + buf->start, buf->size); /* it may be a key */
+        explicit_bzero(buf->data + buf->start, buf->size); /* the buffer may hold a private key */
     }
     free(buf->data);
     buf->data = data;
@@ -66,7 +66,7 @@ uint8_t *q_buf_reserve(struct q_buf *buf, size_t size)
     if (buf->data != NULL && buf->capacity - buf->start - buf->size >= size) {
         return buf->data + buf->start + buf->size;
     }
-    /* Sliding down is only worth it when it moves no more bytes than were consumed since the last time. */
+    /* Move the contents to the front only if that reclaims at least as many bytes as it copies. */
     if (buf->data != NULL && buf->start >= buf->size && buf->capacity - buf->size >= size) {
         memmove(buf->data, buf->data + buf->start, buf->size);
         buf->start = 0;

@@ -33,8 +33,10 @@ uint8_t *q_buf_reserve(struct q_buf *buf, size_t size);
 void q_buf_commit(struct q_buf *buf, size_t size);
 
 void q_buf_append(struct q_buf *buf, const void *bytes, size_t size);
+
+/* These append an integer in big-endian byte order. */
 void q_buf_append_u8(struct q_buf *buf, uint8_t value);
-void q_buf_append_u16(struct q_buf *buf, uint16_t value); /* big-endian, as the next two */
+void q_buf_append_u16(struct q_buf *buf, uint16_t value);
 void q_buf_append_u32(struct q_buf *buf, uint32_t value);
 void q_buf_append_u64(struct q_buf *buf, uint64_t value);
 

@@ -17,11 +17,14 @@
 
 enum cert_names_match {
     CERT_NAMES_OTHER,
-    CERT_NAMES_SAME, /* apart from letter case, or not the first name */
+    CERT_NAMES_SAME, /* a name matches, but it differs in case or is not the first name */
     CERT_NAMES_EXACT
 };
 
-/* Returns the best match of terminated names with a cluster's of `size` bytes. An empty one has none. */
+/*
+ * Returns the best match between a certificate's names and `cluster`, which has `size` bytes and needs no
+ * terminator. An empty cluster name matches nothing.
+ */
 enum cert_names_match cert_names_match(const char *const *names, size_t count, const void *cluster,
                                        size_t size);
 

@@ -32,7 +32,7 @@ bool cluster_identity_conflict(const struct cluster_identity *a, const struct cl
 /* Writes an identity as "3f2a9c04-5d1e-4b7a-9e02-8c6f1a2b3c4d", or "" if there is none. */
 void cluster_identity_text(const struct cluster_identity *identity, char text[CLUSTER_IDENTITY_TEXT_SIZE]);
 
-/* Parses exactly that text, in lower case. False: it is malformed, and *identity is zeroed. */
+/* Parses the output of cluster_identity_text(). If it is malformed, zeroes *identity and returns false. */
 bool cluster_identity_parse(const char *text, size_t length, struct cluster_identity *identity);
 
 /* Parses an identity that follows CLUSTER_IDENTITY_URI. */

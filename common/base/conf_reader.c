@@ -12,7 +12,7 @@ void conf_reader_init(struct conf_reader *reader, const void *text, size_t size)
     *reader = (struct conf_reader){.next = text, .end = (const char *)text + size, .pending = NOTHING};
 }
 
-/* An error, and what the line is assumed to mean. */
+/* Reports a syntax error. `pending` is the event that the line was probably meant to be. */
 static enum conf_event fail(struct conf_reader *reader, enum conf_event pending, const char *error,
                             const char *advice)
 {
@@ -36,7 +36,7 @@ static bool is_blank(char c)
     return c == ' ' || c == '\t';
 }
 
-/* text[0..size-1] without blanks around it, as `to`; what else may stand at its end is `also`. */
+/* Copies `size` bytes to `to`, without surrounding blanks and without trailing `also` characters. */
 static void copy_trimmed(char *to, const char *text, size_t size, char also)
 {
     while (size > 0 && is_blank(text[0])) {
@@ -58,7 +58,7 @@ static enum conf_event read_section(struct conf_reader *reader, const char *line
     }
     copy_trimmed(reader->name, line, (size_t)(bracket - line), ':');
     if (reader->name[0] == '\0')
-        strcpy(reader->name, ":"); /* as the upstream daemon has it */
+        strcpy(reader->name, ":"); /* upstream's parser does the same */
     if (bracket[1] != '\0')
         return fail(
             reader, strchr(bracket, '}') == NULL ? CONF_EVENT_SECTION : NOTHING, "text follows the '{'",
@@ -85,7 +85,7 @@ static enum conf_event read_end(struct conf_reader *reader, const char *line)
     return enter(reader, CONF_EVENT_END);
 }
 
-/* The next line into `line`, trimmed. False: it cannot be used, the error is set. */
+/* Reads the next line into `line`, trimmed. If the line is unusable, sets the error and returns false. */
 static bool read_line(struct conf_reader *reader, char line[CONF_LINE_MAX + 1])
 {
     const char *newline = memchr(reader->next, '\n', (size_t)(reader->end - reader->next));

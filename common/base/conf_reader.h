@@ -10,28 +10,30 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define CONF_LINE_MAX 510 /* without its newline */
+#define CONF_LINE_MAX 510 /* bytes in a line, without the newline */
 
 enum conf_event {
-    CONF_EVENT_SECTION, /* name */
-    CONF_EVENT_END,     /* of the innermost section */
-    CONF_EVENT_KEY,     /* name and value */
-    CONF_EVENT_ERROR,   /* error and advice */
+    CONF_EVENT_SECTION, /* a section begins; see `name` */
+    CONF_EVENT_END,     /* the innermost section ends */
+    CONF_EVENT_KEY,     /* a key was read; see `name` and `value` */
+    CONF_EVENT_ERROR,   /* a syntax error; see `error` and `advice` */
     CONF_EVENT_END_OF_TEXT
 };
 
 struct conf_reader {
     const char *next, *end;
-    uint32_t line; /* of what was read last, from 1; 0 before */
+    /* The number of the line that was read last, counted from 1. */
+    uint32_t line;
     uint32_t depth;
-    enum conf_event pending; /* what follows the error; CONF_EVENT_ERROR: nothing */
+    /* After an error, the event that the bad line was probably meant to be; CONF_EVENT_ERROR if none. */
+    enum conf_event pending;
     char name[CONF_LINE_MAX + 1];
     char value[CONF_LINE_MAX + 1];
     const char *error, *advice;
 };
 
 void conf_reader_init(struct conf_reader *reader, const void *text, size_t size);
-/* Sections and ends are always balanced; at the end of the text nothing is open. */
+/* Returns the next event. Every CONF_EVENT_SECTION gets its CONF_EVENT_END, even in a malformed file. */
 enum conf_event conf_reader_next(struct conf_reader *reader);
 
 #endif

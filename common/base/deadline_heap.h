@@ -16,9 +16,9 @@
 
 struct deadline {
     uint64_t at_ms;
-    uint64_t order; /* ties */
-    size_t index;   /* position + 1 in the heap; 0: not in it */
-    int kind;       /* for the owner */
+    uint64_t order; /* breaks ties between equal deadlines */
+    size_t index;   /* position in the heap plus 1, or 0 if not in the heap */
+    int kind;       /* a tag for the owner's use */
 };
 
 struct deadline_heap {
@@ -35,7 +35,7 @@ void deadline_heap_fini(struct deadline_heap *heap);
 enum q_err deadline_heap_reserve(struct deadline_heap *heap, size_t count);
 
 void deadline_init(struct deadline *deadline, int kind);
-/* Inserts or moves; DEADLINE_NEVER removes. Asserts that room was reserved. */
+/* Sets a deadline, inserting it if necessary; DEADLINE_NEVER removes it. Room must have been reserved. */
 void deadline_set(struct deadline_heap *heap, struct deadline *deadline, uint64_t at_ms);
 void deadline_clear(struct deadline_heap *heap, struct deadline *deadline);
 

@@ -5,7 +5,7 @@
 
 #include "common/base/text.h"
 
-/* Returns the end of the value. A quote at its start, or a backslash, continues it on the next line. */
+/* Copies a value, and returns where it ends. Inside quotes or after a backslash, it may span lines. */
 static const char *read_value(const char *at, char *value, size_t size)
 {
     size_t length = 0;

@@ -45,6 +45,6 @@ enum q_err q_fail(struct q_failure *why, enum q_err err, const char *format, ...
     va_start(arguments, format);
     vsnprintf(why->text, sizeof(why->text), format, arguments);
     va_end(arguments);
-    printable_disarm(why->text, strlen(why->text), true); /* others may have chosen a file's name */
+    printable_disarm(why->text, strlen(why->text), true); /* the text may quote untrusted names */
     return err;
 }

@@ -35,8 +35,8 @@ struct q_failure {
 };
 
 /*
- * Writes the sentences, without control characters, and returns err, so that "return q_fail(...)" reads well.
- * `why` may be NULL, here and where it is passed on: then nobody reads them.
+ * Formats an error message into `why`, replacing control characters. Returns `err`, so that callers can write
+ * "return q_fail(...)". `why` may be NULL if nobody needs the message.
  */
 enum q_err q_fail(struct q_failure *why, enum q_err err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -12,19 +12,19 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define FIELDS_SIZE 512 /* of a line, with its terminator */
+#define FIELDS_SIZE 512 /* bytes in a line, including the terminator */
 
 /* Appends one or more fields to a terminated line. If they do not fit, the line stays as it is. */
 void fields_add(char line[FIELDS_SIZE], const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* A new line, for use as an argument: fields_of("peers=%u", id).line. */
+/* A line that is returned by value, for use as an argument: fields_of("peers=%u", id).line. */
 struct fields {
     char line[FIELDS_SIZE];
 };
 
 struct fields fields_of(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
-/* Adds a node ID to the list `key`, which must be new or the last field. The same applies. */
+/* Appends a node ID to the list `key`, which must be new or the last field. Does nothing if it won't fit. */
 void fields_add_id(char line[FIELDS_SIZE], const char *key, uint32_t id);
 
 /* Returns the value, which ends at the next space or with the line; NULL if there is no such key. */
@@ -32,7 +32,7 @@ const char *fields_find(const char *line, const char *key);
 
 bool fields_is(const char *line, const char *key, const char *value);
 
-/* Returns the value, or the first of a list; 0 if there is none. */
+/* Returns the key's value as a number, or the first number of a list. Returns 0 if there is none. */
 uint32_t fields_number(const char *line, const char *key);
 
 /* Takes the next ID from a value of fields_find(), which may be NULL. 0 at the end of the list. */

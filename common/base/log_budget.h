@@ -13,7 +13,7 @@
 
 struct log_budget {
     struct rate_limit limit;
-    uint64_t left_out; /* lines since the last one that was allowed */
+    uint64_t left_out; /* lines suppressed since the last one that was written */
 };
 
 /*

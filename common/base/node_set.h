@@ -37,8 +37,8 @@ bool node_set_has(const struct node_set *set, uint32_t id);
 bool node_set_equal(const struct node_set *a, const struct node_set *b);
 bool node_set_is_subset(const struct node_set *part, const struct node_set *whole);
 bool node_set_overlap(const struct node_set *a, const struct node_set *b);
-uint32_t node_set_lowest(const struct node_set *set);  /* 0 when empty */
-uint32_t node_set_highest(const struct node_set *set); /* 0 when empty */
+uint32_t node_set_lowest(const struct node_set *set);  /* 0 for the empty set */
+uint32_t node_set_highest(const struct node_set *set); /* 0 for the empty set */
 
 /* Writes "1,2,7", or "none" for the empty set. A text that does not fit ends in "...". */
 void node_set_text(const struct node_set *set, char *text, size_t size);

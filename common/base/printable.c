@@ -20,7 +20,7 @@ static size_t utf8_length(uint8_t first)
 /* Returns the length of the character at bytes[0] if it is valid UTF-8 and no control character, else 0. */
 static size_t plain_length(const uint8_t *bytes, size_t byte_count)
 {
-    /* By length. Lower code points are C0 or C1 controls, or have a shorter encoding. */
+    /* The lowest allowed code point for each length. Lower ones are controls, or overlong encodings. */
     static const uint32_t lowest[] = {[1] = 0x20, [2] = 0xa0, [3] = 0x800, [4] = 0x10000};
     size_t length = utf8_length(bytes[0]);
     uint32_t code = bytes[0] & (0xffu >> length);
@@ -72,7 +72,7 @@ bool printable_text(const void *bytes, size_t byte_count, char *text, size_t siz
 {
     const uint8_t *at = bytes;
     size_t used = 0;
-    size_t cut = 0; /* where "..." still fits */
+    size_t cut = 0; /* the last position at which "..." still fits */
 
     assert(size > 0);
     while (byte_count > 0) {

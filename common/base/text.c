@@ -6,7 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define GUESS 128 /* most pieces fit, and need formatting only once */
+/* The room for the first attempt to format a text. Most texts fit, and need no second attempt. */
+#define GUESS 128
 
 void text_append(struct q_buf *buf, const char *format, ...)
 {

@@ -8,7 +8,7 @@
 
 #include "common/base/buf.h"
 
-/* Appends, without a terminator. Without memory the buffer is marked as failed: check once at the end. */
+/* Appends formatted text, without a terminator. If memory runs out, it sets buf->failed. */
 void text_append(struct q_buf *buf, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 struct duration_text {
@@ -34,10 +34,14 @@ bool text_starts_with(const char *text, const char *start);
  */
 bool text_has_setting(const char *text, const char *key, const char *value);
 
-/* Parses the whole text, ignoring case. Returns false if it is not valid, and leaves *value unchanged. */
-bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value); /* digits */
-bool text_parse_bool(const char *text, bool *value); /* on, yes, 1; off, no, 0 */
-/* Parses a word like the above. *value becomes its index in `choices`, which ends with NULL. */
+/*
+ * Parses a text of decimal digits. If it is invalid or out of range, returns false and leaves *value alone.
+ */
+bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value);
+
+/* Parses on, yes or 1, and off, no or 0, ignoring case. Returns false for anything else. */
+bool text_parse_bool(const char *text, bool *value);
+/* Sets *value to the text's index in the NULL-terminated `choices`, ignoring case. False if not found. */
 bool text_parse_choice(const char *text, const char *const *choices, int *value);
 
 #endif

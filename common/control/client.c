@@ -77,7 +77,7 @@ static bool send_request(int fd, const char *request, size_t size, uint64_t dead
             request += count;
             size -= (size_t)count;
         } else if (errno == EPIPE || errno == ECONNRESET) {
-            return true; /* there may be a reply to read, or nothing */
+            return true; /* the daemon may have replied before it closed, so go on to read */
         } else if (errno != EAGAIN && errno != EINTR) {
             return fail(answer, CONTROL_INTERNAL, "The request could not be sent; try again");
         } else if (!wait_for(fd, POLLOUT, deadline_ms)) {

@@ -18,7 +18,7 @@
 #define CONTROL_ERR_SIZE 256
 
 enum control_outcome {
-    CONTROL_OK,             /* body is what followed OK */
+    CONTROL_OK,             /* `body` is the reply after the line "OK" */
     CONTROL_REFUSED,        /* body is the daemon's error text, without control characters */
     CONTROL_INTERNAL,       /* the request is too long, cannot be sent, or the status line is too long */
     CONTROL_CANNOT_CONNECT, /* error_text is that of errno */
@@ -29,7 +29,7 @@ enum control_outcome {
 
 struct control_answer {
     enum control_outcome outcome;
-    bool is_denied; /* CONTROL_CANNOT_CONNECT: for lack of permission */
+    bool is_denied; /* with CONTROL_CANNOT_CONNECT: permission was denied */
     struct q_buf body;
     char error_text[CONTROL_ERR_SIZE]; /* what went wrong, without the program's name */
 };

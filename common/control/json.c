@@ -10,11 +10,12 @@
 #include "common/log/condition.h"
 #include "common/os/clock.h"
 
-#define ANSWER_COST 262144 /* so that empty pages come to an end too */
+/* The base cost of each answer, so that even an endless series of empty pages uses up the budget. */
+#define ANSWER_COST 262144
 #define CONTAINER_COST 256
 #define VALUE_COST 128
 
-/* Three bytes of text can become hundreds in memory. */
+/* Estimates the memory needed to parse a JSON text. Three bytes of text can become hundreds in memory. */
 static uint64_t cost_of(const char *text, size_t size)
 {
     uint64_t cost = ANSWER_COST + size;
@@ -45,8 +46,8 @@ static bool disarm_string(json_t *string)
 }
 
 /*
- * Disarms all strings in a value, and drops members whose keys are not plain. Returns false without memory.
- * Jansson's parser limits the depth of the recursion.
+ * Replaces the control characters in all strings of a value, and drops members whose keys have any. Returns
+ * false if out of memory. Jansson's parser limits the depth of the recursion.
  */
 static bool disarm(json_t *value)
 {
@@ -215,7 +216,7 @@ int64_t q_json_read_time_ms(const json_t *object, const char *key)
 
     if (rest == NULL || strptime(rest + strspn(rest, ".0123456789"), "%z", &time) == NULL)
         return 0;
-    offset_s = time.tm_gmtoff; /* which timegm() ignores, and clears */
+    offset_s = time.tm_gmtoff; /* timegm() ignores this field, and clears it */
     return (timegm(&time) - offset_s) * 1000 + (rest[0] == '.' ? atoi(rest + 1) : 0);
 }
 

@@ -22,13 +22,13 @@
 #include "common/control/client.h"
 #include "common/wire/wire.h"
 
-/* Bytes of memory for all pages of one list, by a generous estimate: enough for some 50,000 nodes. */
+/* The memory that a tool may use to decode all pages of one listing: enough for about 50,000 nodes. */
 #define CONTROL_JSON_BUDGET ((size_t)512 << 20)
 
 /*
- * Decodes an answer for a tool, which may run as root and does not trust the daemon.
- * The body's object or array, with '?' in place of control characters; NULL: it is not JSON, or too large.
- * Its estimated size in memory is taken from *budget, which is 0 afterwards if it did not suffice.
+ * Parses a daemon's answer for a tool, which may run as root and does not trust the daemon. Control
+ * characters in strings become '?'. Returns NULL if the answer is not JSON, or is too large. Its estimated
+ * size in memory is subtracted from *budget, which becomes 0 if it does not suffice.
  */
 json_t *control_json(const struct control_answer *answer, size_t *budget);
 
@@ -54,11 +54,13 @@ json_t *q_json_time(int64_t wall_ms);
 json_t *q_json_time_s(time_t wall_s);
 json_t *q_json_nodes(const struct node_set *nodes);
 json_t *q_json_ring(struct wire_ring_id ring);
-json_t *q_json_weight(struct wire_weight weight); /* null if it is unknown */
+json_t *q_json_weight(struct wire_weight weight); /* JSON null if the weight is unknown */
 
-/* Writes the value and a newline, and releases it. NULL counts as a failure: out->failed, or false. */
+/* Appends the value and a newline to `out`, and releases the value. A NULL value sets out->failed. */
 void q_json_write(json_t *json, size_t flags, struct q_buf *out);
-bool q_json_print(json_t *json, size_t flags); /* to stdout, flushed */
+
+/* Prints the value and a newline to stdout, flushes, and releases the value. False on failure or NULL. */
+bool q_json_print(json_t *json, size_t flags);
 
 /* Returns the time that q_json_time() has written, in seconds since 1970; 0 if there is no such member. */
 int64_t q_json_read_time_s(const json_t *object, const char *key);

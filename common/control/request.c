@@ -16,7 +16,7 @@ static bool is_blank(char byte)
     return byte == ' ' || byte == '\f' || byte == '\t' || byte == '\v';
 }
 
-/* The next byte of the word into *byte; false at its end. */
+/* Reads the next byte of the current word into *byte. Returns false at the end of the word. */
 static bool next_byte(struct reader *reader, bool *quoted, char *byte)
 {
     while (reader->at < reader->end) {
@@ -55,7 +55,7 @@ static char *read_word(struct reader *reader, char *into)
     char byte;
 
     while (next_byte(reader, &quoted, &byte)) {
-        if (byte == '\0') /* ends the word; the rest of it is ignored */
+        if (byte == '\0') /* a NUL byte truncates the word */
             ended = true;
         if (!ended)
             *into++ = byte;
@@ -73,7 +73,7 @@ enum q_err control_request_parse(struct control_request *request, const char *by
     memset(request, 0, sizeof(*request));
     while (reader.end < bytes + size && *reader.end != '\r' && *reader.end != '\n')
         reader.end++;
-    /* A word of n bytes needs n + 1, and takes at least one byte and a blank of the line. */
+    /* The words fit into the length of the line: each terminator but the last replaces a blank. */
     request->storage = into = malloc((size_t)(reader.end - bytes) + 2);
     if (into == NULL)
         return Q_ERR_NO_MEMORY;

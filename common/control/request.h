@@ -22,8 +22,8 @@ struct control_request {
 };
 
 /*
- * Parses the line at the start of `bytes`: everything up to the first CR or LF, or all of it. `quoting`:
- * "..." and backslash group and escape as at the arbiter's socket; the device's socket has no quoting.
+ * Splits `bytes` into words, up to the first CR or LF. With `quoting`, double quotes group words and a
+ * backslash escapes; the arbiter's socket uses that, and the device's does not. Can fail with
  * Q_ERR_NO_MEMORY.
  */
 enum q_err control_request_parse(struct control_request *request, const char *bytes, size_t size,

@@ -62,7 +62,7 @@ static void on_timeout(void *data)
     for (struct control_client *client = server->clients, *next; client != NULL; client = next) {
         next = client->next;
         if (client->deadline_ms > now_ms) {
-            next_ms = client->deadline_ms; /* the list ends with the oldest */
+            next_ms = client->deadline_ms; /* the oldest client comes last, so its deadline wins */
             continue;
         }
         log_line(LOG_WARNING, "Control socket: a client was dropped: it %s in time (ipc_timeout)",
@@ -110,7 +110,7 @@ static enum q_err write_reply(struct control_client *client)
     return Q_OK;
 }
 
-/* Returns whether the client is kept. */
+/* Reads the client's request, or goes on sending the reply. Returns false when the client is done. */
 static bool advance(struct control_client *client)
 {
     const struct control_server_config *config = &client->server->config;
@@ -231,7 +231,7 @@ static int open_socket(const struct daemon_options *options)
     fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return -1;
-    /* Left over from a crash; the lock shows that no other instance uses it. */
+    /* Remove a socket left by a crash. We hold the PID lock, so no other instance is using it. */
     unlink(options->local_socket_file);
     if (options->local_socket_umask >= 0)
         old_mask = umask((mode_t)options->local_socket_umask);

@@ -22,24 +22,25 @@
 /* A command's reply. Either the body, or an error text. */
 struct control_reply {
     struct q_buf body;
-    const char *error; /* NULL: OK */
-    bool stop_daemon;  /* when the reply has been delivered */
+    const char *error; /* NULL on success */
+    bool stop_daemon;  /* stop the daemon once the reply has been delivered */
 };
 
 struct control_command {
-    const char *name; /* lower case; compared in any case */
+    const char *name; /* in lower case; requests may use any case */
     void (*run)(void *context, const struct control_request *request, struct control_reply *reply);
-    const char *too_large; /* error text when the body does not fit into send_size_max */
+    const char *too_large; /* the error text if the body exceeds ipc_max_send_size */
 };
 
 struct control_server_config {
     qb_loop_t *loop;
-    const struct daemon_options *options; /* local_socket_* and ipc_* */
+    const struct daemon_options *options; /* only local_socket_* and ipc_* are used */
     bool quoting;
     const struct control_command *commands;
     size_t command_count;
-    void *context;                  /* for commands and on_stop */
-    void (*on_stop)(void *context); /* a reply with stop_daemon was delivered; NULL: the loop ends */
+    void *context; /* passed to the commands and to on_stop */
+    /* Called when a reply with stop_daemon has been delivered. If NULL, the event loop is stopped. */
+    void (*on_stop)(void *context);
 };
 
 struct control_server;

@@ -13,23 +13,23 @@ enum tool_exit {
     TOOL_EXIT_OK = 0,
     TOOL_EXIT_USAGE = 1,
     TOOL_EXIT_INTERNAL = 2,
-    TOOL_EXIT_UNREACHABLE = 3, /* cannot connect, no answer in time, or not an answer */
+    TOOL_EXIT_UNREACHABLE = 3, /* no connection, a timeout, or a malformed answer */
     TOOL_EXIT_REFUSED = 4
 };
 
-/* Operations of both tools. Each tool's own are letters, or begin at OPTION_LONG. */
+/* The operations that both tools have. A tool's own operations are letters, or start at OPTION_LONG. */
 enum { TOOL_STATUS = 's', TOOL_SHUTDOWN = 'H' };
 
 struct control_tool {
-    /* Preset by the tool. */
+    /* The tool sets these three fields before it calls control_tool_init(). */
     struct option_program program;
     const char *cannot_connect; /* the error if nothing accepts the connection */
     const char *socket_path;
 
-    int operation; /* key of the option that selects it */
+    int operation; /* the key of the option that selected the operation */
     bool verbose;
     bool json;
-    const char *cluster; /* NULL: all */
+    const char *cluster; /* NULL for all clusters */
     uint32_t timeout_ms;
 };
 

@@ -72,7 +72,10 @@ static int run_logged(const struct daemon_program *program, const struct daemon_
         fprintf(stderr, "%s: can't fork: %s\n", program->name, strerror(errno));
         return EXIT_FAILURE;
     }
-    /* Helpers inherit this. SIGUSR2 is meant for the core, but `pkill -USR2 corosync` finds us too. */
+    /*
+     * SIGUSR2 is meant for the core, but `pkill -USR2 corosync` also hits this daemon. Helper processes
+     * inherit both settings.
+     */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGUSR2, SIG_IGN);
     log_open(&log);

@@ -15,24 +15,24 @@
 #include "common/base/err.h"
 #include "common/os/options.h"
 
-/* The action for main: the key of the option that selects it. */
+/* What the command line asks the daemon to do. The values are the letters of the options. */
 enum settings_command { SETTINGS_RUN = 0, SETTINGS_SHOW_HELP = 'h', SETTINGS_SHOW_VERSION = 'v' };
 
 struct daemon_options {
     int command;     /* enum settings_command */
-    int debug_count; /* -d */
-    bool foreground; /* -f */
+    int debug_count; /* how often -d was given */
+    bool foreground; /* option -f */
 
-    /* -S */
+    /* The remaining fields are advanced settings (-S name=value). */
     const char *lock_file;
     const char *local_socket_file;
-    int64_t local_socket_umask; /* -1: untouched */
-    int64_t local_socket_gid;   /* -1: untouched */
+    int64_t local_socket_umask; /* -1 keeps the process's umask */
+    int64_t local_socket_gid;   /* -1 keeps the default group */
     uint64_t local_socket_backlog;
     uint64_t ipc_max_clients; /* 0: no limit */
     uint64_t ipc_max_receive_size;
     uint64_t ipc_max_send_size;
-    uint64_t ipc_timeout; /* ms; ours */
+    uint64_t ipc_timeout; /* in milliseconds; upstream has no such setting */
 };
 
 /*
@@ -63,9 +63,9 @@ int daemon_main(const struct daemon_program *program, const struct daemon_option
                 const char *text);
 
 struct daemon_handlers {
-    void (*stop)(void *context);   /* SIGTERM or SIGINT; NULL: the loop ends */
-    void (*reload)(void *context); /* SIGHUP */
-    void (*tick)(void *context);   /* about once a second */
+    void (*stop)(void *context);   /* called on SIGTERM or SIGINT; if NULL, the loop stops */
+    void (*reload)(void *context); /* called on SIGHUP */
+    void (*tick)(void *context);   /* called about once a second */
     void *context;
 };
 

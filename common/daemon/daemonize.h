@@ -9,9 +9,9 @@
 #include "common/base/err.h"
 
 /*
- * Forks. In the child returns with Q_OK, in a session of its own, standard descriptors untouched; the caller
- * goes on starting up. The parent does not return: it exits with 0 after daemonize_completed, with the exit
- * status of the child if that ends before. Q_ERR_IO (with errno) if there was no child.
+ * Forks. The child returns Q_OK in a new session, with its standard descriptors untouched, and goes on
+ * starting up. The parent never returns: it exits with 0 once the child calls daemonize_completed(), or with
+ * a failure status if the child exits first. Returns Q_ERR_IO, with errno, if the fork fails.
  */
 enum q_err daemonize_begin(void);
 

@@ -26,25 +26,29 @@ struct pid_lock_trace {
 struct pid_lock {
     int fd;
     char *path;
-    struct pid_lock_trace before;           /* what was found */
-    struct pid_lock_trace directory_before; /* its directory (pid -1), before anything was done */
-    struct pid_lock_trace own;              /* what we left */
+    struct pid_lock_trace before; /* the lock file as we found it */
+    /* The lock file's directory as we found it. Its `pid` is -1. */
+    struct pid_lock_trace directory_before;
+    struct pid_lock_trace own; /* the lock file after we wrote our PID */
 };
 
 /*
- * Creates the file (mode 0640) and, one level, its directory (0770) if missing, locks it and writes our
- * process id. Q_ERR_BUSY: another instance holds it; Q_ERR_IO, Q_ERR_NO_MEMORY. why is a sentence for the
- * log.
+ * Locks the file, and writes our process ID into it. Creates the file (mode 0640) and its directory (0770) if
+ * they are missing. Fails with Q_ERR_BUSY if another instance holds the lock, or with Q_ERR_IO or
+ * Q_ERR_NO_MEMORY.
  */
 enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failure *why);
 
-/* Returns whether another process holds the lock; false if it is unreadable. Not for the holder to call. */
+/*
+ * Returns whether another process holds the lock, or false if the file is unreadable. The holder must not
+ * call this: closing the file would release its lock.
+ */
 bool pid_lock_is_held(const char *path);
 
-/* Removes the file, still locked. *directory gets the state of its directory afterwards. */
+/* Removes the file without releasing the lock. *directory receives the directory's state afterwards. */
 void pid_lock_remove(struct pid_lock *lock, struct pid_lock_trace *directory);
 
-/* Lets the lock go. */
+/* Releases the lock. */
 void pid_lock_release(struct pid_lock *lock);
 
 bool pid_lock_trace_equal(const struct pid_lock_trace *a, const struct pid_lock_trace *b);

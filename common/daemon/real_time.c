@@ -14,10 +14,7 @@
 
 #define NICE_HIGHEST (-20)
 
-/*
- * Version 1 with the cpu controller, and version 2. Trying shows which one exists and whether real time needs
- * it.
- */
+/* The process lists of the root group in cgroup v1 (cpu controller) and v2. We simply try both. */
 static const char *const root_groups[] = {"/sys/fs/cgroup/cpu/tasks", "/sys/fs/cgroup/cgroup.procs"};
 
 /* Moves this process into the root control group. Returns 0, or errno. */
@@ -28,7 +25,7 @@ static int move_to_root_group(void)
     for (size_t i = 0; i < ARRAY_COUNT(root_groups); i++) {
         int fd = open(root_groups[i], O_WRONLY | O_CLOEXEC);
 
-        error = fd >= 0 && write(fd, "0", 1) == 1 ? 0 : errno; /* 0: this process */
+        error = fd >= 0 && write(fd, "0", 1) == 1 ? 0 : errno; /* "0" means this process */
         if (fd >= 0)
             close(fd);
         if (error == 0) {
@@ -75,7 +72,10 @@ int real_time_set(int priority, bool is_inherited)
     return set_policy(SCHED_RR, priority, is_inherited);
 }
 
-/* The flag is set first: it also keeps children from inheriting the nice value. */
+/*
+ * Falls back to the highest ordinary priority. The policy is set first, because SCHED_RESET_ON_FORK also
+ * keeps children from inheriting the nice value.
+ */
 static int set_highest_ordinary(bool is_inherited)
 {
     int error = set_policy(SCHED_OTHER, 0, is_inherited);

@@ -9,21 +9,22 @@
 #include <stdbool.h>
 
 struct real_time_params {
-    int priority; /* of SCHED_RR */
-    /* by threads and child processes; otherwise those start with ordinary priority */
+    int priority; /* the SCHED_RR priority */
+    /* New threads and child processes inherit the priority. Otherwise they start with ordinary priority. */
     bool is_inherited;
-    /* if refused, move to the root control group and try again: others may not permit real time */
+    /* If real time is denied, retry in the root control group: other groups may not permit it. */
     bool may_change_group;
-    const char *consequence; /* of being refused, for the log: "on a busy machine ..." */
+    /* What a denial means for this daemon, for the log: "on a busy machine ...". */
+    const char *consequence;
 };
 
-/* Logs once what was refused, and what is used instead. */
+/* Switches to real-time scheduling. If that is denied, logs a warning with the priority used instead. */
 void real_time_request(const struct real_time_params *params);
 
 /* Switches to real-time scheduling, for a process without a log. Returns 0, or errno. */
 int real_time_set(int priority, bool is_inherited);
 
-/* Logs a refusal. */
+/* Moves the process into the root control group. Logs a warning if that fails. */
 void real_time_move_to_root_group(void);
 
 #endif

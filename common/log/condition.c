@@ -11,13 +11,16 @@
 #include "common/base/printable.h"
 #include "common/os/clock.h"
 
-/* Enough for a few arbiters that each fail in their own way, but a counter cannot flood the log. */
+/*
+ * How many different texts of one condition are logged. That suffices for a few arbiters that each fail
+ * differently, but keeps a text with a changing number from flooding the log.
+ */
 #define SENTENCES_MAX 12
 
 static struct entry {
     struct condition condition;
-    uint64_t began_ms, expires_ms;  /* monotonic */
-    uint64_t logged[SENTENCES_MAX]; /* hashes */
+    uint64_t began_ms, expires_ms;  /* on the monotonic clock */
+    uint64_t logged[SENTENCES_MAX]; /* hashes of the texts that were logged */
     size_t logged_count;
 } entries[CONDITIONS_MAX];
 static size_t entry_count;

@@ -15,16 +15,19 @@
 
 #include "common/log/log.h"
 
-#define CONDITIONS_MAX 32 /* more than any daemon has codes */
+#define CONDITIONS_MAX 32 /* more than the number of codes in any daemon */
 #define CONDITION_TEXT_SIZE 1024
 
-/* The core has no control socket. Its map of statistics has "SEVERITY SINCE_S TEXT" under each code. */
+/*
+ * The core has no control socket, so it publishes each condition in its statistics map. The key is this
+ * prefix plus the code, and the value is "SEVERITY SINCE_S TEXT".
+ */
 #define CONDITION_KEYS "stats.conditions."
 
 struct condition {
-    const char *code;     /* "config_rejected": for programs, never changed */
+    const char *code;     /* a stable name for programs, such as "config_rejected" */
     const char *severity; /* "problem", "warning" or "advice" */
-    int64_t since_ms;     /* since 1970 */
+    int64_t since_ms;     /* when the condition began, in ms since 1970 */
     char text[CONDITION_TEXT_SIZE];
 };
 
@@ -42,11 +45,13 @@ void condition_expire(const char *code, uint64_t after_ms);
 /* Ends the condition, if it has begun. */
 void condition_clear(const char *code);
 
-/* Sets or ends it. The sentence's arguments are evaluated only if it holds. */
+/*
+ * Sets the condition if `holds`, and otherwise clears it. The other arguments are evaluated only if needed.
+ */
 #define condition_update(holds, code, ...)                                                                   \
     ((holds) ? condition_set(code, __VA_ARGS__) : condition_clear(code))
 
-/* Ends those that have expired. To be called about once a second. */
+/* Ends the conditions that have expired. Call it about once a second. */
 void conditions_tick(void);
 
 /* Returns a condition, oldest first, or NULL after the last. It is valid until one is set or ends. */

@@ -67,7 +67,7 @@ bool log_enabled_for(enum log_subsystem subsystem, int priority)
            goes_to_stderr(route, priority);
 }
 
-/* To stderr or a file; `origin` comes between the time and the priority. */
+/* Writes a line to stderr or a log file. `origin` goes between the time and the priority. */
 static void write_to(int fd, const char *origin, int priority, const char *text)
 {
     static const char *const words[] = {"emerg",  "alert", "crit",  "error", "warning",
@@ -205,7 +205,8 @@ void log_open(const struct log_config *config)
     if (config->is_core)
         log_writer_start();
     qb_log_init(config->ident, LOG_DAEMON, LOG_EMERG);
-    qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_FALSE); /* it would block on the log daemon */
+    /* Switch off libqb's syslog target, which would block while the log daemon is busy. */
+    qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_FALSE);
     state.qb_target = qb_log_custom_open(on_qb_line, NULL, NULL, NULL);
     if (state.qb_target >= 0)
         qb_log_ctl(state.qb_target, QB_LOG_CONF_ENABLED, QB_TRUE);

@@ -41,23 +41,27 @@ enum log_subsystem {
 extern const char *const log_subsystem_names[LOGGING_SUBSYSTEM_COUNT];
 
 struct log_route {
-    int stderr_priority, syslog_priority, file_priority; /* the least urgent that goes there; -1: none */
-    int facility;                                        /* such as LOG_DAEMON */
-    int fd;                                              /* of the file; borrowed */
+    /* For each destination, the least urgent priority that is written there, or -1 for nothing. */
+    int stderr_priority, syslog_priority, file_priority;
+    int facility; /* such as LOG_DAEMON */
+    int fd;       /* the log file; borrowed */
 };
 
 struct log_routes {
     struct log_route of[LOGGING_SUBSYSTEM_COUNT];
-    bool with_time, with_milliseconds; /* on stderr and in files */
+    bool with_time, with_milliseconds; /* timestamps on stderr and in files */
 };
 
 struct log_config {
-    const char *ident; /* of syslog; must outlive the log */
-    bool foreground;   /* to stderr too, unless that is the journal, which already has the line from syslog */
-    int debug_count;   /* 0: from info up; 1: debug lines too; 2: syslog gets them as info */
+    /* The program's name in syslog. It must outlive the log. */
+    const char *ident;
+    /* Log to stderr too, unless stderr is the journal, which already gets the line through syslog. */
+    bool foreground;
+    /* 0 logs info and above, 1 adds debug lines, and 2 also sends debug lines to syslog as info. */
+    int debug_count;
     /*
-     * Shows subsystems, starts with warnings and errors only, and writes from a thread, so the process must
-     * not fork. Unprintable bytes are replaced; other daemons pass printable texts.
+     * Set by the core. The log then shows subsystems, starts with warnings and errors only, and replaces
+     * unprintable bytes. It also writes from a thread, so the process must not fork.
      */
     bool is_core;
 };

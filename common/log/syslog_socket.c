@@ -52,7 +52,9 @@ static bool is_connected(struct syslog_socket *log)
     return false;
 }
 
-/* Returns whether the datagram need not be kept. */
+/*
+ * Tries to send a datagram. Returns true if it was sent or never can be, and false if it should be retried.
+ */
 static bool send_datagram(struct syslog_socket *log, const void *bytes, size_t size)
 {
     /* The second attempt is for a log daemon that was restarted meanwhile. */
@@ -86,7 +88,7 @@ bool syslog_socket_flush(struct syslog_socket *log)
 
 static void enqueue(struct syslog_socket *log, const char *line, uint32_t size)
 {
-    /* Without a log daemon there is no one to send them to. */
+    /* Drop the line if there is no log daemon, or if the queue is full. */
     if (log->fd < 0 || log->queue.size + size > SYSLOG_SOCKET_QUEUE_MAX) {
         log->lost_count++;
         return;

@@ -14,25 +14,25 @@
 #include "common/base/buf.h"
 
 #define SYSLOG_SOCKET_PATH "/dev/log"
-#define SYSLOG_SOCKET_QUEUE_MAX                                                                              \
-    (16u << 20) /* bytes: the lines of thousands of clusters that decide at once */
+/* The queue's limit in bytes: enough for the lines of thousands of clusters that fail over at once. */
+#define SYSLOG_SOCKET_QUEUE_MAX (16u << 20)
 
 struct syslog_socket {
     int fd;              /* -1: not connected */
     const char *path;    /* borrowed */
     const char *ident;   /* borrowed */
     struct q_buf queue;  /* each entry: u32 size, then the datagram */
-    uint64_t lost_count; /* lines left out since the last one that was taken */
-    uint64_t retry_ms;   /* no earlier attempt to connect */
+    uint64_t lost_count; /* dropped lines that have not been reported yet */
+    uint64_t retry_ms;   /* do not try to connect again before this time */
 };
 
 void syslog_socket_init(struct syslog_socket *log, const char *path, const char *ident);
 void syslog_socket_fini(struct syslog_socket *log);
 
-/* Sends one line with its priority (syslog(3)), and a facility unless it is daemon. Never blocks. */
+/* Sends one line without blocking. `priority` is as for syslog(3); the default facility is LOG_DAEMON. */
 void syslog_socket_write(struct syslog_socket *log, int priority, const char *text);
 
-/* Sends what is queued, as far as it goes. Returns whether anything is left. */
+/* Sends as many queued lines as the socket accepts. Returns whether any are left. */
 bool syslog_socket_flush(struct syslog_socket *log);
 
 /* Gives the log daemon up to `wait_ms` to take the remaining lines. Call it at the end of a program. */

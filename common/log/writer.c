@@ -18,7 +18,7 @@
 
 struct log_entry {
     int fd;
-    uint32_t size; /* of the line behind it; 0: close */
+    uint32_t size; /* the size of the line that follows, or 0 to close `fd` */
 };
 
 static struct {
@@ -26,7 +26,8 @@ static struct {
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t wanted, idle;
-    struct q_buf waiting; /* records; the mutex protects this and the following fields */
+    /* The queued entries, each followed by its line. The mutex protects this and the following fields. */
+    struct q_buf waiting;
     uint64_t lost_count;
     bool stopping, busy;
 } state;
@@ -93,7 +94,9 @@ static void *run(void *data)
     return NULL;
 }
 
-/* The loop must not wait for a thread that gets no processor time. */
+/*
+ * Creates the mutex with priority inheritance, so that the real-time loop never waits for a starved writer.
+ */
 static void init_mutex(void)
 {
     pthread_mutexattr_t attributes;
@@ -114,7 +117,7 @@ void log_writer_start(void)
     state.running = thread_start(&state.thread, run, NULL);
 }
 
-/* Returns whether everything has been written. */
+/* Waits up to DRAIN_S for the thread. Returns whether everything has been written. */
 static bool drain(void)
 {
     struct timespec until;
@@ -143,7 +146,7 @@ void log_writer_stop(void)
         return;
     state.running = false;
     if (!drain()) {
-        pthread_detach(state.thread); /* it is stuck in a write: the process ends without waiting for it */
+        pthread_detach(state.thread); /* the thread is stuck in a write; exit without it */
         return;
     }
     pthread_mutex_lock(&state.mutex);
@@ -154,7 +157,7 @@ void log_writer_stop(void)
     q_buf_fini(&state.waiting);
 }
 
-/* ---- what is to be written ---- */
+/* ---- queueing ---- */
 
 static void add(struct log_entry record, const char *line)
 {

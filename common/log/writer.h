@@ -22,7 +22,7 @@ void log_writer_stop(void);
 
 /* Queues one line, which includes its newline, for `fd`. */
 void log_writer_add(int fd, const char *line, size_t size);
-/* Closes the descriptor after what was added before. */
+/* Closes the descriptor once the lines that are already queued have been written. */
 void log_writer_close(int fd);
 
 #endif

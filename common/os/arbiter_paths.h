@@ -11,21 +11,21 @@
 
 #define ARBITER_DATA_VARIABLE "QUORATE_DATA"
 
-/* Ends the errors that a user meets who runs the arbiter without root, or straight from the build. */
+/* Appended to the errors that users get when they run the arbiter without root, or from the build tree. */
 #define ARBITER_DATA_ADVICE                                                                                  \
     "To run an arbiter as any user, without installing it, export " ARBITER_DATA_VARIABLE                    \
     "=DIR, and run corosync-qnetd -f. For a new DIR, run corosync-qnetd-certutil -i first."
 
 enum arbiter_path {
-    ARBITER_PATH_CERTIFICATES, /* the parent of the next two */
+    ARBITER_PATH_CERTIFICATES, /* the parent of the NSS and PEM directories */
     ARBITER_PATH_NSS,
     ARBITER_PATH_PEM,
-    ARBITER_PATH_DURABLE, /* what survives a reboot, besides certificates */
+    ARBITER_PATH_DURABLE, /* state that survives a reboot, other than certificates */
     ARBITER_PATH_INVITATIONS,
-    ARBITER_PATH_RUN, /* what counts only until the next reboot */
+    ARBITER_PATH_RUN, /* state that is valid only until the next reboot */
     ARBITER_PATH_LOCK,
     ARBITER_PATH_SOCKET,
-    ARBITER_PATH_MARKER, /* of a data directory (data_dir.h); NULL without one */
+    ARBITER_PATH_MARKER, /* the file that marks a data directory (data_dir.h), or NULL */
     ARBITER_PATH_COUNT
 };
 

@@ -13,7 +13,8 @@
 #include "common/os/clock.h"
 
 #define OUTPUT_SIZE_MAX ((size_t)16 << 20)
-#define LOOK_MS 10 /* for the exit: a child of the program may keep the pipe open */
+/* How often to check whether the program has exited. Its children may keep the pipe open beyond that. */
+#define LOOK_MS 10
 
 static _Noreturn void execute(const struct capture *capture, int input_fd, int output_fd)
 {
@@ -42,7 +43,7 @@ static _Noreturn void execute(const struct capture *capture, int input_fd, int o
     _exit(CAPTURE_CANNOT_RUN);
 }
 
-/* Leaves the zombie, so that the ID of its process group cannot be reused yet. */
+/* Checks for exit without reaping the process, so that its process group ID cannot be reused yet. */
 static bool has_exited(pid_t pid)
 {
     siginfo_t info = {0};

@@ -15,27 +15,29 @@ enum capture_mode {
      */
     CAPTURE_OUTPUT,
     /*
-     * The others are for programs that change something. These run in a session of their own, so that Ctrl-C
-     * does not interrupt them, and they may leave processes behind, as sendmail does.
+     * The CAPTURE_SHOW modes are for programs that change something. These run in a session of their own, so
+     * that Ctrl-C does not interrupt them, and they may leave processes behind, as sendmail does.
      */
     CAPTURE_SHOW_NOTHING,
-    CAPTURE_SHOW_ERRORS, /* on the caller's standard error */
-    CAPTURE_SHOW_ALL     /* and on its standard output */
+    CAPTURE_SHOW_ERRORS, /* the program shares the caller's standard error */
+    CAPTURE_SHOW_ALL     /* the program shares the caller's standard error and output */
 };
 
-#define CAPTURE_CANNOT_RUN 127 /* exit status */
+#define CAPTURE_CANNOT_RUN 127 /* the exit status if exec fails */
 
 struct capture {
     const char *const *argv; /* ends with NULL; argv[0] is looked up in $PATH */
-    const char *input;       /* at most 8 KiB, so that it fits into a pipe; NULL: none */
+    /* The program's standard input, or NULL. At most 8 KiB, so that it fits into a pipe. */
+    const char *input;
     enum capture_mode mode;
     uint64_t timeout_ms;
-    int cancel_fd; /* if its other end is closed, the time is up; -1: none */
+    /* Closing the other end of this descriptor cancels the run like a timeout. -1 if not needed. */
+    int cancel_fd;
 
     /* The results. */
     struct q_buf output; /* the caller frees it, after a failure too */
     int status;          /* as in the shell: 127 if it cannot be executed, 128 + N after signal N */
-    uint64_t cpu_us;     /* including the children that it has waited for */
+    uint64_t cpu_us;     /* CPU time of the program, and of the children that it waited for */
 };
 
 /*

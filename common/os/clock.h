@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The clocks of the shells. Logic receives the time in events and never reads a clock itself.
- */
+/* Clocks for the code that does I/O. Pure logic receives the time in events, and never reads a clock. */
 #ifndef QUORATE_COMMON_OS_CLOCK_H
 #define QUORATE_COMMON_OS_CLOCK_H
 
@@ -18,12 +16,12 @@ uint64_t clock_monotonic_ms(void);
 /* Returns CLOCK_REALTIME in milliseconds since 1970: only for people to read. */
 int64_t clock_wall_ms(void);
 
-/* "2026-11-22T08:43:49.123+01:00", local time with its zone, or without the milliseconds. */
+/* clock_text() writes local time as "2026-11-22T08:43:49.123+01:00"; clock_text_s() omits the ms. */
 #define CLOCK_TEXT_SIZE 40
 void clock_text(int64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
 void clock_text_s(time_t wall_s, char text[CLOCK_TEXT_SIZE]);
 
-/* Waits for one of these events of poll(2). False: the monotonic time has come, or a signal. */
+/* Waits for the poll(2) events until the monotonic time until_ms. Returns false on a timeout or a signal. */
 bool clock_poll_until(int fd, short events, uint64_t until_ms);
 
 #endif

@@ -11,7 +11,10 @@
 
 #include "common/os/arbiter_paths.h"
 
-/* What file systems and NAS software put into a new volume. run/ may be a tmpfs, or a link to one. */
+/*
+ * Entries that do not keep a directory from counting as empty: what file systems and NAS software put into a
+ * new volume, and run/, which may be a tmpfs or a link to one.
+ */
 #define IN_NEW_VOLUME "@(.|..|lost+found|.zfs|.snapshot|@eaDir|#recycle|#snapshot|.DS_Store|run)"
 
 static bool has_only(const char *path, const char *pattern)

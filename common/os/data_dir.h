@@ -12,7 +12,7 @@
 
 #include "common/base/err.h"
 
-/* Checks that the directory is marked, or with `may_be_new` is empty or missing. Changes nothing. */
+/* Checks that the data directory has the marker. With `may_be_new`, an empty or missing one passes too. */
 enum q_err data_dir_check(bool may_be_new, struct q_failure *why);
 
 /* Creates and marks the directory if it is new. Fails if it holds somebody else's files. */

@@ -48,7 +48,10 @@ bool file_read_path(const char *path, struct q_buf *bytes)
     return fd >= 0 && file_read(fd, FILE_SIZE_MAX, bytes);
 }
 
-/* The owner of the directory could replace the name with a link at any time, so it is opened only once. */
+/*
+ * Creates a fresh file. Callers must go on with the descriptor, never the name: the directory's owner could
+ * replace the name with a link at any time.
+ */
 static int create(int directory_fd, const char *name)
 {
     (void)unlinkat(directory_fd, name, 0);

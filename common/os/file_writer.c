@@ -36,14 +36,14 @@ struct file_writer {
     file_writer_done_fn done;
     void *context;
     STAILQ_HEAD(, job) queue;
-    struct job *job; /* being written; NULL: none */
-    int error;       /* its result */
+    struct job *job; /* the job being written, or NULL */
+    int error;       /* the result of `job`: 0 or an errno value */
     int done_fd;     /* an eventfd, readable when the result is there */
     pthread_t thread;
     bool has_thread;
 };
 
-/* A new directory is on the disk only when its parent has been flushed. */
+/* Opens the directory. If it has to be created, its parent is flushed too, to make that durable. */
 static int open_directory(const char *path)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), parent_fd;

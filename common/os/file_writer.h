@@ -14,7 +14,7 @@
 
 struct file_writer;
 
-/* What the caller wants back with the result. */
+/* Identifies a write. The caller chooses the values, and gets them back with the result. */
 struct file_writer_tag {
     uint64_t id;
     uint64_t generation;

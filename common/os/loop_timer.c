@@ -23,7 +23,7 @@ static int32_t on_ready(int32_t fd, int32_t revents, void *data)
 
     (void)revents;
     if (read(fd, &count, sizeof(count)) != (ssize_t)sizeof(count))
-        return 0; /* it was set again meanwhile */
+        return 0; /* the timer was set again after it fired */
     timer->at_ms = LOOP_TIMER_NEVER;
     timer->on_due(timer->data);
     return 0;
@@ -56,7 +56,7 @@ void loop_timer_close(struct loop_timer *timer)
 static void set(struct loop_timer *timer, int flags, const struct itimerspec *when)
 {
     if (timerfd_settime(timer->fd, flags, when, NULL) != 0)
-        assert(0); /* the descriptor and the time are valid */
+        assert(0); /* cannot fail: the descriptor and the time are valid */
 }
 
 static void set_ms(struct loop_timer *timer, int flags, uint64_t ms)
@@ -65,7 +65,7 @@ static void set_ms(struct loop_timer *timer, int flags, uint64_t ms)
         .it_value = {.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000}};
 
     if (ms == 0)
-        when.it_value.tv_nsec = 1; /* at once, because 0 means never */
+        when.it_value.tv_nsec = 1; /* fire at once; a zero time would disarm the timer */
     set(timer, flags, &when);
 }
 
@@ -85,7 +85,8 @@ void loop_timer_set(struct loop_timer *timer, uint64_t at_ms)
     timer->at_ms = at_ms;
     if (at_ms == LOOP_TIMER_NEVER)
         set(timer, 0, &never);
-    else if (timer->is_fallback) /* the two clocks differ by the time that the machine has been suspended */
+    else if (timer->is_fallback)
+        /* Use a relative time: the fallback clock lags by the time that the machine has been suspended. */
         set_ms(timer, 0, ms_until(at_ms));
     else
         set_ms(timer, TFD_TIMER_ABSTIME, at_ms);

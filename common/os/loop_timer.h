@@ -20,9 +20,9 @@
 #define LOOP_TIMER_NEVER UINT64_MAX
 
 struct loop_timer {
-    qb_loop_t *loop; /* NULL: not open */
+    qb_loop_t *loop; /* NULL while the timer is not open */
     int fd;
-    /* The descriptor counts CLOCK_MONOTONIC: see loop_timer_allow_fallback(). */
+    /* The timerfd uses CLOCK_MONOTONIC instead of CLOCK_BOOTTIME: see loop_timer_allow_fallback(). */
     bool is_fallback;
     uint64_t at_ms;
     void (*on_due)(void *data);
@@ -50,10 +50,10 @@ void loop_timer_close(struct loop_timer *timer);
  */
 void loop_timer_set(struct loop_timer *timer, uint64_t at_ms);
 
-/* Sets the timer to so many milliseconds from now. */
+/* Sets the timer to `ms` milliseconds from now. */
 void loop_timer_set_in_ms(struct loop_timer *timer, uint64_t ms);
 
-/* Sets the timer to so many microseconds from now: 1 to 999,999. */
+/* Sets the timer to `us` microseconds from now, which must be from 1 to 999,999. */
 void loop_timer_set_in_us(struct loop_timer *timer, uint32_t us);
 
 /* Returns whether a call of on_due is still to come. */

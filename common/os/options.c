@@ -97,7 +97,7 @@ static bool store(const struct option_row *row, const char *argument)
 
 /* ---- tables ---- */
 
-/* The row itself or, at the end of a table, the first one of the next table; NULL after the last. */
+/* Returns `row` or, if that ends a table, the first row of the next table. NULL after the last table. */
 static const struct option_row *follow(const struct option_row *row)
 {
     while (row != NULL && row->key == 0 && row->name == NULL)
@@ -155,7 +155,8 @@ static enum q_err parse(const struct option_row *rows, bool like_script, int arg
                         struct q_failure *why)
 {
     const struct option_row *by_key[OPTION_LONG + OPTIONS_MAX] = {
-        NULL}; /* of two rows the later one counts */
+        /* If two rows have the same letter, the later one wins. */
+        NULL};
     struct option longs[OPTIONS_MAX + 1] = {{0}}, *next_long = longs;
     char letters[2 * OPTIONS_MAX + 2], *end = stpcpy(letters, like_script ? ":" : "");
     int key, count = 0;
@@ -171,7 +172,7 @@ static enum q_err parse(const struct option_row *rows, bool like_script, int arg
     }
     kept_text_free_all();
     why->text[0] = '\0';
-    optind = 0; /* glibc: start again, even if the last run ended early */
+    optind = 0; /* makes glibc's getopt start afresh, even if its last run ended early */
     while ((key = getopt_long(argc, argv, letters, longs, NULL)) != -1 && by_key[key] != NULL) {
         enum q_err result = apply(by_key[key], optarg, why);
 

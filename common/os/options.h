@@ -16,36 +16,40 @@
 
 #include "common/base/err.h"
 
-/* Keys from here on are not letters. */
+/* The first key for options that have no letter. */
 #define OPTION_LONG 1000
 
 struct option_row {
-    int key;          /* the letter; without one 0, or for `select` a number from OPTION_LONG on */
-    const char *name; /* NULL: a letter only */
+    /* The option's letter. Without a letter it is 0 or, if `select` is used, OPTION_LONG or more. */
+    int key;
+    const char *name; /* the long name, or NULL if there is only a letter */
 
-    int *select; /* becomes the key */
-    bool *flag;  /* becomes true */
-    int *count;  /* is incremented */
+    int *select; /* the option sets this variable to `key` */
+    bool *flag;  /* the option sets this variable to true */
+    int *count;  /* the option increments this variable */
     bool ends;   /* like --help: the rest of the line is ignored */
 
-    /* An option with any of these takes an argument. */
-    const char **text;                 /* min..max bytes; lives as long as argv and any kept_text() */
-    uint64_t *number;                  /* decimal, min..max */
-    uint32_t *number32;                /* decimal, min..max */
+    /* If one of the following pointers is set, the option takes an argument, which is stored there. */
+    const char **text;                 /* a text of min..max bytes, in argv or a kept_text() */
+    uint64_t *number;                  /* a decimal number in min..max */
+    uint32_t *number32;                /* a decimal number in min..max */
     uint32_t *permille;                /* a decimal fraction times 1000; min..max applies to the result */
     bool *on_off;                      /* on, yes, 1; off, no, 0 */
-    bool *json;                        /* text or json */
+    bool *json;                        /* true for the argument "json", false for "text" */
     int *choice;                       /* an index into `choices` */
-    int64_t *umask;                    /* octal 0..0777; empty: -1 */
-    int64_t *group;                    /* name or number of a group; empty or -1: -1 */
-    const struct option_row *settings; /* a list as for -S */
-    void (*take)(void *context, const char *argument); /* anything else; exits if it is not valid */
+    int64_t *umask;                    /* an octal number up to 0777; -1 if empty */
+    int64_t *group;                    /* a group's name or number; -1 if empty or "-1" */
+    const struct option_row *settings; /* the table for a list of name=value pairs, as for -S */
+    /* A custom parser for the argument. It must exit if the argument is not valid. */
+    void (*take)(void *context, const char *argument);
 
-    uint64_t min, max;          /* max 0: UINT32_MAX */
+    uint64_t min, max;          /* a max of 0 means UINT32_MAX */
     const char *const *choices; /* ends with NULL */
     void *context;
-    const char *expected; /* the error message is "'ARGUMENT' EXPECTED"; not for `json` or within -S */
-    bool is_obsolete;     /* within -S: ignored with a warning */
+    /* Completes the error message "'ARGUMENT' EXPECTED". Not used for `json`, or for settings of -S. */
+    const char *expected;
+    /* This setting of -S is ignored, with a warning. */
+    bool is_obsolete;
 
     /* A table ends with {0}, or with {.more = table} to continue there. At most 64 options in all. */
     const struct option_row *more;
@@ -63,7 +67,8 @@ enum q_err options_parse(const struct option_row *rows, int argc, char **argv, s
 
 struct option_program {
     const char *name;
-    const char *help;  /* for --help, and -h unless that has a row; NULL: both have rows */
+    /* The text for --help, and for -h unless a row defines that. NULL if the rows handle both. */
+    const char *help;
     const char *usage; /* printed on stdout after an unknown option; may be NULL */
     int usage_status;  /* exit status for wrong usage */
     bool like_script;  /* report unknown options in the words of the upstream shell scripts */

@@ -11,7 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* `fd` is connected to the service. */
+/* Checks that the peer of `fd`, a socket connected to `service`, runs as root. */
 static enum q_err check_peer(int fd, const char *service, pid_t *pid, struct q_failure *why)
 {
     struct ucred peer = {.pid = 0};
@@ -50,11 +50,14 @@ enum q_err qb_listener_check(const char *service, struct q_failure *why)
     return err;
 }
 
-/* The socket has an abstract name, or is a file if libqb's force-filesystem-sockets is set. */
+/*
+ * Returns whether `fd` is connected to the service's socket. That socket has an abstract name, or is a file
+ * if libqb's force-filesystem-sockets is set.
+ */
 static bool is_connected_to(int fd, const char *service)
 {
     struct sockaddr_un address = {.sun_family = AF_UNSPEC};
-    socklen_t size = sizeof(address) - 1; /* it ends with a zero in any case */
+    socklen_t size = sizeof(address) - 1; /* keeps the path NUL-terminated */
     const char *name = address.sun_path, *slash;
 
     if (getpeername(fd, (struct sockaddr *)&address, &size) != 0 || address.sun_family != AF_UNIX)

@@ -14,10 +14,7 @@ void tcp_be_prompt(int fd)
 
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_THIN_LINEAR_TIMEOUTS, &on, sizeof(on));
-    /*
-     * With BBR such a connection never leaves slow start, during which the kernel does not keep the even
-     * pace.
-     */
+    /* Avoid BBR: it keeps such a quiet connection in slow start, where linear timeouts do not apply. */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, congestion_control, sizeof(congestion_control) - 1);
 }
 

@@ -9,10 +9,9 @@
 #include <stdbool.h>
 
 /*
- * Makes TCP send small, rare, urgent messages at once, and repeat them at an even pace until they are
- * acknowledged: about four times a second, where TCP would double the interval each time and be silent for 1,
- * then 2 seconds of a lease of 2.5. Settings that the kernel refuses are skipped:
- * that only costs time.
+ * Tunes TCP for small, rare, urgent messages: they are sent at once, and retransmitted about four times a
+ * second. By default TCP doubles that interval each time, and its pauses of 1 and 2 s would use up a short
+ * lease. Options that the kernel refuses are skipped, which only makes recovery slower.
  */
 void tcp_be_prompt(int fd);
 

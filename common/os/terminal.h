@@ -14,19 +14,19 @@
 /* Returns the width of standard output, or 80 if that is not a terminal. */
 unsigned terminal_columns(void);
 
-/* Returns whether standard output is a terminal that understands escape sequences, which TERM=dumb denies. */
+/* Returns whether standard output is a terminal that understands escape sequences (not TERM=dumb). */
 bool terminal_can_draw(void);
 
 /* Returns whether terminal_can_draw() holds, and the user has not set NO_COLOR. */
 bool terminal_has_colour(void);
 
 struct terminal {
-    int drawn; /* lines of the block; 0 at first */
+    int drawn; /* the number of status lines on the screen; initially 0 */
 };
 
 void terminal_erase(struct terminal *terminal);
 
-/* Draws whole lines, as many as fit, each as far as it fits. They may have colours. */
+/* Draws the status block, cut to the terminal's width and height. The text may contain colour codes. */
 void terminal_draw(struct terminal *terminal, const struct q_buf *text);
 
 /*

@@ -3,7 +3,7 @@
 #ifndef QUORATE_COMMON_OS_VERSION_H
 #define QUORATE_COMMON_OS_VERSION_H
 
-/* For example "commit 0123456789ab, static". */
+/* Describes the build, for example "commit 0123456789ab, static". */
 extern const char version_build[];
 
 #endif

@@ -20,13 +20,13 @@
 /* The most a TLS record can carry. */
 #define RECORD_SIZE_MAX 16384
 
-/* How many more records that carry no data (key updates and the like) than records with data a peer may
- * send. */
+/* By how many the peer's records without data, such as key updates, may outnumber its data records. */
 #define IDLE_RECORDS_MAX 32
 
 /*
- * How often one call reads from the socket, and how many such calls a handshake may take: OpenSSL itself
- * takes in all that has come, and a hello in records of one byte each keeps it busy for a tenth of a second.
+ * Limits on the socket reads per call, and on the calls per handshake that use them all up. OpenSSL would
+ * otherwise read all that has arrived, and a ClientHello in one-byte records would block the loop for a tenth
+ * of a second.
  */
 #define READS_PER_CALL 64
 #define HANDSHAKE_CUTS_MAX 300
@@ -87,7 +87,7 @@ static enum q_err die_of_tls(struct tls_channel *ch)
     return die(ch, TLS_END_REFUSED);
 }
 
-/* After an OpenSSL call that neither succeeded nor asked to wait. */
+/* Ends the channel after a failed OpenSSL call, and records the most specific reason. */
 static enum q_err die_of_ssl(struct tls_channel *ch, int ssl_error)
 {
     if (ssl_error == SSL_ERROR_ZERO_RETURN) {
@@ -115,8 +115,8 @@ static enum q_err die_of_ssl(struct tls_channel *ch, int ssl_error)
 }
 
 /*
- * Sort out an OpenSSL call that returned failure. Q_OK: it stopped only because it took in a record
- * without data; call it again.
+ * Classifies an unsuccessful OpenSSL call. Returns Q_OK if it only consumed a record without data, and should
+ * be repeated.
  */
 static enum q_err sort_out(struct tls_channel *ch, int result)
 {
@@ -150,7 +150,7 @@ static void begin_call(struct tls_channel *ch)
     ERR_clear_error();
 }
 
-/* --- Life ----------------------------------------------------------------------------------------- */
+/* --- Setup, handshake and shutdown --- */
 
 void tls_channel_init(struct tls_channel *ch, int fd)
 {
@@ -188,11 +188,11 @@ enum q_err tls_channel_start(struct tls_channel *ch, struct tls_credentials *cre
     }
     SSL_set_bio(ch->ssl, bio, bio);
     SSL_set_info_callback(ch->ssl, on_info);
-    SSL_set_app_data(ch->ssl, &ch->error); /* for verify.c */
+    SSL_set_app_data(ch->ssl, &ch->error); /* verify.c stores its reason for a refusal there */
     if (creds->role == TLS_ROLE_SERVER) {
         SSL_set_accept_state(ch->ssl);
     } else {
-        /* OpenSSL checks no syntax here, so the space in "Qnetd Server" goes out as upstream peers do it. */
+        /* Send the name as SNI, as upstream does. OpenSSL does not mind the space in "Qnetd Server". */
         if (SSL_set_tlsext_host_name(ch->ssl, creds->peer_name) != 1)
             goto no_memory;
         SSL_set_connect_state(ch->ssl);
@@ -326,7 +326,7 @@ enum q_err tls_channel_read(struct tls_channel *ch, void *buf, size_t size, size
         }
         err = sort_out(ch, result);
     } while (err == Q_OK);
-    /* TLS wants to answer the peer before it reads on, and never can. */
+    /* OpenSSL has to write before it can read on, but writing has failed for good. */
     if (err == Q_ERR_AGAIN && ch->want == TLS_WANT_WRITE && ch->send_broken)
         return die_of_socket(ch, EPIPE);
     return err;
@@ -352,7 +352,9 @@ static enum q_err secure_write(struct tls_channel *ch, const void *buf, size_t s
 
     if (size > RECORD_SIZE_MAX)
         size = RECORD_SIZE_MAX;
-    /* OpenSSL has sealed a record of these bytes and sent part of it. */
+    /*
+     * After a partial write, the caller must offer the same bytes again: OpenSSL has already encrypted them.
+     */
     assert(size >= ch->write_offered);
     do {
         int result;
@@ -382,7 +384,7 @@ enum q_err tls_channel_write(struct tls_channel *ch, const void *buf, size_t siz
     return secure_write(ch, buf, size, count);
 }
 
-/* --- Questions ------------------------------------------------------------------------------------ */
+/* --- Accessors --- */
 
 bool tls_channel_pending(const struct tls_channel *ch)
 {

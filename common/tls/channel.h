@@ -3,9 +3,10 @@
  * A byte stream over a connected non-blocking socket that starts in plain text and can be upgraded to
  * TLS in place (qnet-protocol 10). The caller owns the descriptor and the readiness loop and closes the
  * descriptor after tls_channel_fini. The structure is embedded and must not move once started, since
- * OpenSSL keeps its address. Order of life: init, any reads and writes in plain text, optionally start,
- * handshake until Q_OK, reads and writes under TLS, optionally shutdown, fini. After any error other
- * than Q_ERR_AGAIN only tls_channel_error, _end, _shutdown and _fini make sense; later calls repeat it.
+ * OpenSSL keeps its address. The order of calls is: init, any reads and writes in plain text, optionally
+ * start, handshake until Q_OK, reads and writes under TLS, optionally shutdown, fini. After any error other
+ * than Q_ERR_AGAIN only tls_channel_error, _end, _shutdown and _fini make sense; other calls repeat the
+ * error.
  *
  * Readiness. Q_ERR_AGAIN comes with tls_channel_want, the direction to wait for; a read may want
  * writing and the reverse. Decrypted bytes may be waiting inside the channel while the socket is silent:
@@ -23,7 +24,7 @@
 #include "common/base/err.h"
 #include "common/base/obstacle.h"
 
-/* alert_in and alert_out when there was none; no alert has this number. */
+/* The value of alert_in and alert_out if there was no alert. No TLS alert has this number. */
 #define TLS_ALERT_NONE 255
 
 struct ssl_st;
@@ -41,40 +42,41 @@ enum tls_want { TLS_WANT_NOTHING, TLS_WANT_READ, TLS_WANT_WRITE };
 
 /* How a channel ended. */
 enum tls_end {
-    TLS_END_NONE,   /* it has not */
+    TLS_END_NONE,   /* still open, or failed for a local reason */
     TLS_END_CLEAN,  /* TLS close_notify, or in plain text the end of the stream */
     TLS_END_EOF,    /* the stream ended without close_notify (usual for peers that just exit) */
     TLS_END_RESET,  /* connection reset, broken pipe, timed out, host unreachable */
     TLS_END_REFUSED /* TLS failed: not TLS, no common version, certificate refused by a side, garbage */
 };
 
-/* Private to channel.c, except that it is embedded. */
+/* The fields are private to the channel's code. The struct is public only so that it can be embedded. */
 struct tls_channel {
     int fd;
     uint8_t state; /* enum tls_channel_state */
     uint8_t want;  /* enum tls_want */
     uint8_t end;   /* enum tls_end */
     bool handshake_done;
-    bool first_byte_seen;   /* the peer's first byte after start has been looked at */
-    bool would_block;       /* the socket said so during this call */
-    bool eof;               /* the socket reported the end of the stream */
-    bool send_broken;       /* writing has failed; there may still be unread input */
-    bool not_tls;           /* the first byte was not TLS */
-    uint8_t alert_in;       /* fatal alert received, TLS_ALERT_NONE */
-    uint8_t alert_out;      /* fatal alert sent */
-    uint8_t idle_records;   /* TLS control records beyond those with application data */
-    uint8_t reads_left;     /* of the socket, in this call */
-    bool cut_short;         /* the call ended because they were used up */
-    uint16_t cut_count;     /* how often during the handshake */
-    int socket_errno;       /* of the last failed socket call */
-    uint32_t write_offered; /* bytes of the write that OpenSSL has half sent; must be offered again */
+    bool first_byte_seen; /* the first byte of the peer's handshake has been checked */
+    bool would_block;     /* the current call has to wait for the socket */
+    bool eof;             /* the socket reported the end of the stream */
+    bool send_broken;     /* writing has failed; there may still be unread input */
+    bool not_tls;         /* the first byte was not TLS */
+    uint8_t alert_in;     /* the alert received, or TLS_ALERT_NONE */
+    uint8_t alert_out;    /* the alert sent, or TLS_ALERT_NONE */
+    uint8_t idle_records; /* the peer's excess of control records over data records */
+    uint8_t reads_left;   /* how many more socket reads the current call may do */
+    bool cut_short;       /* the current call ended because reads_left reached 0 */
+    uint16_t cut_count;   /* how many calls were cut short during the handshake */
+    int socket_errno;     /* errno of the last failed socket call */
+    /* The size of a write that OpenSSL has only partly sent. The caller must offer these bytes again. */
+    uint32_t write_offered;
     struct ssl_st *ssl;
     struct tls_credentials *creds;
     struct tls_peer_names *peer;
-    char *error; /* sentence on the failure, NULL as long as there is none */
+    char *error; /* why the channel has ended or failed; NULL until then */
 };
 
-/* Begins in plain text over fd: connected, non-blocking, stays the caller's. Cannot fail. */
+/* Starts a plain-text channel over a connected, non-blocking socket. The caller still owns `fd`. */
 void tls_channel_init(struct tls_channel *ch, int fd);
 
 /*
@@ -121,7 +123,7 @@ enum tls_end tls_channel_end(const struct tls_channel *ch);
 /* Returns whether it failed because a side did not accept the other's certificate, or the lack of one. */
 bool tls_channel_disputed(const struct tls_channel *ch);
 
-/* Returns what a client's failure means; OBSTACLE_UNKNOWN as long as the channel works. */
+/* Classifies why a client's channel has failed. Returns OBSTACLE_UNKNOWN as long as the channel works. */
 enum obstacle tls_channel_obstacle(const struct tls_channel *ch);
 
 /*
@@ -139,7 +141,7 @@ const char *tls_channel_version(const struct tls_channel *ch);
 /* Shuts down cleanly (close_notify) as far as the socket takes it right now. Never blocks, never fails. */
 void tls_channel_shutdown(struct tls_channel *ch);
 
-/* Frees everything but the descriptor. Allowed in every state after init, and once more after itself. */
+/* Frees everything but the descriptor. It may be called in any state after init, and more than once. */
 void tls_channel_fini(struct tls_channel *ch);
 
 #endif

@@ -7,13 +7,13 @@
 
 #include <openssl/ssl.h>
 
-/* A type of our own, outside the numbers OpenSSL has given out. */
+/* The type number of our BIO, outside the range that OpenSSL uses. */
 #define BIO_TYPE_CHANNEL (120 | BIO_TYPE_SOURCE_SINK)
 
 #define RECORD_TYPE_ALERT 0x15
 #define RECORD_TYPE_HANDSHAKE 0x16
 
-/* The very first byte tells TLS from anything else; OpenSSL itself would wait for five. */
+/* Returns whether a TLS handshake can begin with this byte. OpenSSL itself would wait for five bytes. */
 static bool begins_tls(const struct tls_channel *ch, unsigned char first)
 {
     return first == RECORD_TYPE_HANDSHAKE || (first == RECORD_TYPE_ALERT && !SSL_is_server(ch->ssl));
@@ -59,9 +59,9 @@ static int on_read(BIO *bio, char *buf, size_t size, size_t *count)
 }
 
 /*
- * A peer that has shut down cleanly and gone breaks the next write, while its close_notify still lies
- * unread in the socket. So once the channel is secure a broken connection only stops writing: reading on
- * gives what was said, and then the end.
+ * Returns whether reading may go on after this write error. When a peer has shut down cleanly, our next write
+ * fails while its last messages and its close_notify are still unread. They must be read, so that the
+ * shutdown is recognised as clean.
  */
 static bool only_stops_writing(const struct tls_channel *ch, int reason)
 {
@@ -123,7 +123,7 @@ static BIO_METHOD *new_method(void)
 
 BIO *tls_bio_new(struct tls_channel *ch)
 {
-    static BIO_METHOD *method; /* for all channels, until the process ends */
+    static BIO_METHOD *method; /* shared by all channels, and never freed */
     BIO *bio;
 
     if (method == NULL)

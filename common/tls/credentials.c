@@ -33,7 +33,7 @@ static bool set_own_certificate(SSL_CTX *ctx, const struct tls_material *m)
     return true;
 }
 
-/* Every trusted CA is an anchor by itself, even if another one issued it: as in NSS. */
+/* Installs the trusted CAs. As in NSS, each is a trust anchor even if another CA has issued it. */
 static bool set_trusted(SSL_CTX *ctx, const struct tls_material *m, enum tls_role role)
 {
     X509_STORE *store = SSL_CTX_get_cert_store(ctx);
@@ -67,7 +67,7 @@ static SSL_CTX *new_ctx(const struct tls_material *m, enum tls_role role)
     SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
                               SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_NO_AUTO_CHAIN);
-    SSL_CTX_clear_mode(ctx, SSL_MODE_AUTO_RETRY); /* channel.c limits records without data */
+    SSL_CTX_clear_mode(ctx, SSL_MODE_AUTO_RETRY); /* channel.c retries, and counts records without data */
     tls_vetting_install(ctx);
     if (SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) == 1 &&
         SSL_CTX_set_max_proto_version(ctx, TLS1_3_VERSION) == 1 && SSL_CTX_set_num_tickets(ctx, 0) == 1 &&
@@ -107,7 +107,7 @@ static void note_certificate(const X509 *cert, struct tls_cert_facts *facts)
     X509_digest(cert, EVP_sha256(), facts->fingerprint, NULL);
 }
 
-/* Takes over the texts of m. */
+/* Fills in `facts`, and takes ownership of m->source and m->warning. */
 static enum q_err note_facts(struct tls_facts *facts, struct tls_material *m, struct q_failure *why)
 {
     size_t count = (size_t)sk_X509_num(m->trusted);
@@ -149,7 +149,7 @@ static enum q_err check_validity(const struct tls_facts *facts, time_t now, stru
                   facts->ca[0].subject, facts->source, when);
 }
 
-/* --- The object ----------------------------------------------------------------------------------- */
+/* --- Loading and reference counting --- */
 
 static void free_material(struct tls_material *m)
 {

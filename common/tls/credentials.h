@@ -25,7 +25,7 @@ enum tls_source_kind { TLS_SOURCE_NSS, TLS_SOURCE_PEM };
 
 struct tls_source_nss {
     const char *dir;           /* database directory, cert9.db/key4.db or the older cert8.db/key3.db */
-    const char *nickname;      /* of the local certificate, for instance "QNetd Cert" */
+    const char *nickname;      /* the nickname of this host's certificate, such as "QNetd Cert" */
     const char *password_file; /* NULL: the database has an empty password */
 };
 
@@ -35,14 +35,14 @@ struct tls_source_pem {
     const char *ca_file;   /* one or more trusted CAs */
 };
 
-/* Where to load from, and how strict. All strings are only borrowed for the call. */
+/* Where credentials are loaded from, and how strictly peers are checked. All strings are borrowed. */
 struct tls_credentials_source {
     enum tls_source_kind kind;
     union {
         struct tls_source_nss nss;
         struct tls_source_pem pem;
     };
-    /* Accept a local certificate that has expired (start of a daemon; not for a reload). */
+    /* Accept our own certificate even if it has expired. Daemons do that at startup, but not for a reload. */
     bool allow_expired;
     /* Server: ask for a client certificate and refuse clients that have none or an untrusted one. */
     bool client_cert_required;
@@ -62,11 +62,12 @@ struct tls_cert_facts {
 };
 
 struct tls_facts {
-    char *source; /* "NSS database /etc/corosync/qnetd/nssdb, certificate \"QNetd Cert\"" */
+    /* Where the credentials came from: "NSS database /etc/corosync/qnetd/nssdb, certificate ...". */
+    char *source;
     struct tls_cert_facts own;
     struct tls_cert_facts *ca; /* the trusted CAs, at least one */
     size_t ca_count;
-    char *warning; /* full sentences on what deserves attention (file modes), or NULL */
+    char *warning; /* a warning about unsafe file modes, or NULL */
 };
 
 struct tls_credentials;
@@ -88,10 +89,10 @@ enum q_err tls_credentials_load(const struct tls_credentials_source *src, enum t
 /* Takes another reference to creds, which is not NULL, and returns creds. */
 struct tls_credentials *tls_credentials_ref(struct tls_credentials *creds);
 
-/* Gives one reference back; the last one frees. NULL is allowed. */
+/* Drops one reference, and frees the credentials with the last one. NULL is allowed. */
 void tls_credentials_unref(struct tls_credentials *creds);
 
-/* Facts for status and log; live as long as creds. */
+/* Returns details of the certificates, for status and log. They are valid as long as `creds` is. */
 const struct tls_facts *tls_credentials_facts(const struct tls_credentials *creds);
 
 /* Returns whether the own certificate or a CA's is not yet valid; then `text` is the warning to show. */

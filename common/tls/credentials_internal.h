@@ -26,8 +26,8 @@ struct tls_material {
     EVP_PKEY *key;
     STACK_OF(X509) * chain;   /* intermediate CAs to send along, own issuer first */
     STACK_OF(X509) * trusted; /* trusted CAs */
-    char *source;             /* see struct tls_facts */
-    char *warning;            /* or NULL */
+    char *source;             /* becomes tls_facts.source */
+    char *warning;            /* becomes tls_facts.warning; may be NULL */
 };
 
 /* Loads the material into `m`, which starts out zeroed. On failure the caller frees what is there. */
@@ -36,23 +36,23 @@ enum q_err tls_material_from_pem(const struct tls_source_pem *src, struct tls_ma
 enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role role, struct tls_material *m,
                                  struct q_failure *why);
 
-/* Puts into m->chain the issuers of m->cert found among candidates, up to and without the root. */
+/* Builds m->chain from the issuers of m->cert among `candidates`, leaving out the root CA. */
 enum q_err tls_material_chain_from(struct tls_material *m, const STACK_OF(X509) * candidates);
 
 /*
- * Warns if anyone but owner and group may read or write the file, called kind in the text. Appends to
- * m->warning; without memory the warning is dropped.
+ * Appends a warning to m->warning if the file is world-readable or world-writable. `kind` describes the file
+ * in that warning. If memory runs out, the warning is dropped.
  */
 void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, const char *path);
 
 /*
- * Lets creds->ctx check the peer's certificate in each handshake. OpenSSL checks the chain; this adds the
- * exact name for clients, the switch that accepts expired servers, and the reason of a refusal, for
- * tls_explain with the SSL object's app data. creds outlives its context.
+ * Makes creds->ctx verify the peer's certificate in each handshake. Beyond OpenSSL's check of the chain, a
+ * client checks the server's name, and honours accept_expired_peer. The reason for a refusal is stored with
+ * tls_explain() in the string that the SSL object's app data points to.
  */
 void tls_verify_install(struct tls_credentials *creds);
 
-/* Sets the text unless there is one: the first explanation is the cause. NULL without memory. */
+/* Allocates a message in *error unless there is one already, since the first error is the real cause. */
 void tls_explain(char **error, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Returns the reason of the oldest error in OpenSSL's queue, never NULL; empties the queue. */

@@ -28,7 +28,7 @@
 struct nss_load {
     const struct tls_source_nss *src;
     struct q_failure *why;
-    bool as_user; /* see nss_find_user */
+    bool as_user; /* root reads the database as another user: see nss_find_user() */
     PK11SlotInfo *slot;
     CERTCertificate *cert;
     SECKEYPrivateKey *key;
@@ -43,7 +43,7 @@ static bool database_file(const char *dir, const char *name, char *path, size_t 
     return access(path, F_OK) == 0;
 }
 
-/* Find the kind of the database and see to it that NSS will be able to read its files. */
+/* Detects the database's format, sets *prefix to match, and checks that its files are readable. */
 static enum q_err check_files(struct nss_load *l, const char **prefix)
 {
     static const char *const files[2][2] = {{"cert9.db", "key4.db"}, {"cert8.db", "key3.db"}};
@@ -123,7 +123,9 @@ static bool is_trusted(const CERTCertificate *cert, enum tls_role role)
     return CERT_GetCertTrust(cert, &trust) == SECSuccess && (trust.sslFlags & wanted) != 0;
 }
 
-/* *cert is a copy of `original`. If it is refused, it is freed and set to NULL. */
+/*
+ * Applies the checks of vetting.h to *cert, a copy of `original`. A refused *cert is freed and set to NULL.
+ */
 static enum q_err vet(struct nss_load *l, const CERTCertificate *original, X509 **cert)
 {
     const char *problem = tls_vetting_certificate(*cert, &(int){0});
@@ -165,7 +167,7 @@ static enum q_err copy_trusted(struct nss_load *l, enum tls_role role, struct tl
     return Q_OK;
 }
 
-/* The intermediate CAs to send along, from whatever certificates the database has. */
+/* Builds the chain of intermediate CAs from the certificates in the database. */
 static enum q_err copy_chain(struct nss_load *l, struct tls_material *m)
 {
     STACK_OF(X509) *candidates = sk_X509_new_null();
@@ -202,7 +204,7 @@ static enum q_err copy_key(struct nss_load *l, EVP_PKEY **key)
     return Q_OK;
 }
 
-/* --- The whole ------------------------------------------------------------------------------------ */
+/* --- Loading --- */
 
 static enum q_err copy_out(struct nss_load *l, enum tls_role role, struct tls_material *m)
 {
@@ -297,7 +299,7 @@ enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role
         return err;
     l.as_user = nss_find_user(src->dir, &user);
     if (l.as_user) {
-        (void)setgroups(0, NULL); /* root does not need them back */
+        (void)setgroups(0, NULL); /* not restored later: root needs no supplementary groups */
         (void)setfsgid(user.gid);
         (void)setfsuid(user.uid);
     }

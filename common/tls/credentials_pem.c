@@ -12,7 +12,7 @@
 
 #include "common/tls/vetting.h"
 
-/* Open for reading; kind names the file in the sentence. */
+/* Opens a file for reading. `kind` describes the file in error messages. */
 static enum q_err open_file(const char *path, const char *kind, BIO **bio, struct q_failure *why)
 {
     FILE *file = fopen(path, "re");

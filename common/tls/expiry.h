@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <time.h>
 
-/* How long before the end the warnings begin. */
+/* Warnings begin this many days before a certificate expires. */
 #define EXPIRY_WARN_DAYS 30
 
 enum expiry_state {

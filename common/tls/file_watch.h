@@ -13,8 +13,8 @@
 #include "common/tls/credentials.h"
 
 struct tls_file_watch {
-    uint64_t loaded; /* of the files that were loaded */
-    uint64_t seen;   /* at the last look */
+    uint64_t loaded; /* hash of the files' state when they were loaded */
+    uint64_t seen;   /* hash of the files' state at the last check */
 };
 
 /* Notes the present state of the files. Call it right before the credentials are loaded. */

@@ -20,8 +20,8 @@
 #include "common/wire/framer.h"
 
 struct message_stream_limits {
-    size_t receive_size;      /* of one message */
-    uint32_t queued_messages; /* waiting to be sent */
+    size_t receive_size;      /* the largest message that is accepted */
+    uint32_t queued_messages; /* the most messages that may wait to be sent */
     size_t queued_bytes;
 };
 
@@ -30,12 +30,12 @@ struct message_stream {
     struct tls_channel channel;
     struct wire_framer framer;
 
-    struct q_buf out;           /* whole messages, of which the first may have gone in part */
-    uint32_t out_messages;      /* how many */
-    size_t out_first_remaining; /* bytes missing of the first one */
+    struct q_buf out;           /* the send queue; its first message may be partly sent */
+    uint32_t out_messages;      /* the number of messages in `out` */
+    size_t out_first_remaining; /* the unsent bytes of the first message in `out` */
 };
 
-/* Takes ownership of the descriptor: connected and non-blocking, or (only to be closed) still connecting. */
+/* Takes ownership of a non-blocking socket. While that is still connecting, the stream may only be closed. */
 void message_stream_init(struct message_stream *stream, int fd, const struct message_stream_limits *limits);
 
 /*
@@ -44,13 +44,14 @@ void message_stream_init(struct message_stream *stream, int fd, const struct mes
  */
 void message_stream_close(struct message_stream *stream, bool clean_shutdown);
 
-/* Frees the rest; after message_stream_close. */
+/* Frees the buffers. Call it after message_stream_close(). */
 void message_stream_fini(struct message_stream *stream);
 
 /* Bookkeeping for one turn of reading, so that no peer keeps the others waiting. */
 struct message_stream_turn {
-    uint32_t steps_left; /* messages to hand out, and reads: a message can come in any number of pieces */
-    bool drained;        /* the last read emptied the socket, or epoll will report what is left */
+    /* The budget of this turn. Each read and each message costs one step, so tiny fragments count too. */
+    uint32_t steps_left;
+    bool drained; /* the last read emptied the socket, or epoll will report what is left */
 };
 
 /*
@@ -63,14 +64,14 @@ enum q_err message_stream_receive(struct message_stream *stream, struct message_
                                   enum wire_frame *frame, struct wire_frame_message *message);
 
 /*
- * Sends one whole message, as much as goes right now (nothing if `more` is to follow at once), and queues the
- * rest. Q_ERR_LIMIT: the peer does not read its messages and the queue is full; others: the connection is
- * lost.
+ * Sends as much of one message as the socket accepts, and queues the rest. With `more`, the message is only
+ * queued, because another follows at once. Q_ERR_LIMIT: the peer is not reading, and the queue is full. After
+ * any other error, the connection is lost.
  */
 enum q_err message_stream_send(struct message_stream *stream, const struct message_stream_limits *limits,
                                const uint8_t *bytes, size_t size, bool more);
 
-/* Sends from the queue. Q_OK: what the socket took, see message_stream_has_output. Else: lost. */
+/* Sends as much of the queue as the socket accepts. After an error, the connection is lost. */
 enum q_err message_stream_flush(struct message_stream *stream);
 
 bool message_stream_has_output(const struct message_stream *stream);

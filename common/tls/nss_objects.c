@@ -23,7 +23,10 @@
 
 #include "common/base/array.h"
 
-/* The password has as many random bits as AES takes. Rounds add nothing, but FIPS mode wants this many. */
+/*
+ * Parameters for encrypting a key on its way into or out of NSS. The password is as random as an AES key, so
+ * the rounds add no security, but FIPS mode requires them.
+ */
 #define TRANSPORT_PASSWORD_RANDOM_SIZE 32
 #define TRANSPORT_ROUNDS 1000
 #define TRANSPORT_SALT_SIZE 16
@@ -107,7 +110,7 @@ bool nss_read_password(const char *path, char *password, size_t size)
     return true;
 }
 
-/* Whether a is the better one of two certificates of the same nickname. */
+/* Returns whether certificate `a` is preferable to `b`: a valid one wins, and then the newer one. */
 static bool better(CERTCertificate *a, CERTCertificate *b)
 {
     PRTime a_before = 0, a_after = 0, b_before = 0, b_after = 0;

@@ -23,7 +23,7 @@
 struct nss_user {
     uid_t uid;
     gid_t gid;
-    bool is_nobody; /* only the group is known, and `uid` stands in for its members */
+    bool is_nobody; /* only a group can write, and `uid` is the user "nobody" */
 };
 
 /*
@@ -33,7 +33,7 @@ struct nss_user {
  */
 bool nss_find_user(const char *dir, struct nss_user *user);
 
-/* For the message if the database does not open with those rights. */
+/* Appended to the error message if the database cannot be opened as the user from nss_find_user(). */
 #define NSS_USER_HINT " Users other than root can change it, so they must be able to read it too."
 
 /* Returns the reason of the last failure in NSS, in its words; never NULL. */
@@ -63,8 +63,8 @@ X509 *nss_to_x509(const CERTCertificate *cert);
 enum q_err nss_key_export(PK11SlotInfo *slot, SECKEYPrivateKey *key, EVP_PKEY **out);
 
 /*
- * Stores an RSA or EC key, which travels the same way, because in FIPS mode NSS takes no plain keys.
- * `public_value` is its modulus or its point. False: see nss_reason.
+ * Imports an RSA or EC key. It is passed encrypted under a random password, because NSS accepts no plain keys
+ * in FIPS mode. `public_value` is its modulus or its point. On failure, see nss_reason().
  */
 bool nss_key_import(PK11SlotInfo *slot, const EVP_PKEY *key, SECItem *nickname, SECItem *public_value);
 

@@ -21,7 +21,7 @@ struct finder {
     struct found found[TLS_PEER_NAME_COUNT_MAX];
     size_t count;
     struct cluster_identity cluster;
-    char node[NODE_SIZE]; /* "": none */
+    char node[NODE_SIZE]; /* empty if the certificate names no node */
     struct q_failure *why;
 };
 
@@ -31,8 +31,9 @@ static enum q_err reject(struct finder *f, const char *reason)
 }
 
 /*
- * Names decide whose votes somebody may give and are written to logs, so whatever could read differently
- * in two places is refused: NUL, other control characters, and for alternative names anything but ASCII.
+ * Adds a name to the list. Names decide which cluster a peer may join, and are logged. So anything that two
+ * programs could read differently is refused: NUL, other control characters, and non-ASCII bytes in
+ * alternative names.
  */
 static enum q_err add(struct finder *f, const ASN1_STRING *string)
 {
@@ -60,7 +61,7 @@ static enum q_err add(struct finder *f, const ASN1_STRING *string)
     return printable_is_plain(bytes, (size_t)length) ? Q_OK : reject(f, "contains a control character");
 }
 
-/* The first one counts. A malformed one is ignored: another CA may put anything there. */
+/* Takes the cluster identity from the first URI that holds one. An external CA may add other URIs. */
 static void note_identity(struct finder *f, const ASN1_IA5STRING *uri)
 {
     if (!cluster_identity_is_set(&f->cluster))
@@ -68,7 +69,7 @@ static void note_identity(struct finder *f, const ASN1_IA5STRING *uri)
                                          (size_t)ASN1_STRING_length(uri), &f->cluster);
 }
 
-/* The last one of its kind in a name; NULL: there is none. */
+/* Returns the last field of type `nid` in the name, or NULL. */
 static const ASN1_STRING *last_of(const X509_NAME *name, int nid)
 {
     int last = -1;
@@ -99,7 +100,8 @@ static enum q_err find_alternative_names(struct finder *f, const X509 *cert)
     GENERAL_NAMES *all = X509_get_ext_d2i(cert, NID_subject_alt_name, &critical, NULL);
     enum q_err err = Q_OK;
 
-    if (all == NULL) /* -1: there is none; else it is there twice or does not parse */
+    /* `critical` is -1 if the extension is absent. Otherwise it is repeated or malformed. */
+    if (all == NULL)
         return critical == -1 ? Q_OK : reject(f, "cannot be read");
     for (int i = 0; err == Q_OK && i < sk_GENERAL_NAME_num(all); i++) {
         const GENERAL_NAME *name = sk_GENERAL_NAME_value(all, i);

@@ -24,12 +24,12 @@ struct x509_st;
 struct tls_peer_names {
     time_t not_before;
     time_t not_after;
-    uint64_t serial; /* 0: larger than 64 bits */
+    uint64_t serial; /* 0 if the serial number exceeds 64 bits */
     /* the node's name, from an alternative name CN=NODE; "" if it is missing or not plain text */
     const char *node;
-    /* which cluster of that name; none in certificates that nobody enrolled for */
+    /* Distinguishes clusters with the same name. Only certificates from enrolment have an identity. */
     struct cluster_identity cluster;
-    size_t count;        /* 0: the certificate names nobody */
+    size_t count;        /* the number of names; may be 0 */
     const char *names[]; /* NUL-terminated; in the same allocation */
 };
 
@@ -44,8 +44,8 @@ enum q_err tls_peer_names_new(const struct x509_st *cert, struct tls_peer_names 
 void tls_peer_names_free(struct tls_peer_names *names);
 
 /*
- * Copies the last field of that kind in a name, as NSS takes it, in UTF-8; "" if there is none, or if it does
- * not fit or is not plain text.
+ * Copies the last field of type `nid` from an X.509 name, as UTF-8. NSS also uses the last one. The result is
+ * "" if there is no such field, or if it does not fit or is not plain text.
  */
 void tls_name_field(const struct X509_name_st *name, int nid, char *text, size_t size);
 

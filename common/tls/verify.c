@@ -34,10 +34,7 @@ static void explain(X509_STORE_CTX *store_ctx, X509 *cert, const char *reason)
                 reason);
 }
 
-/*
- * OpenSSL's text, after a plainer one for the errors that mean that certificates were recreated or their
- * CA was dropped.
- */
+/* Returns a plain-language prefix for OpenSSL's text if the error means an untrusted issuer, or else "". */
 static const char *reason_of(int code)
 {
     switch (code) {
@@ -63,7 +60,10 @@ static int on_finding(int ok, X509_STORE_CTX *store_ctx)
 
     if (ok)
         return 1;
-    /* A clock that is behind costs no connection (expiry.h). OpenSSL goes on with its other checks. */
+    /*
+     * Tolerate a certificate that is not valid yet (expiry.h), a bare CA (bare_ca.h) and, if configured, an
+     * expired server. OpenSSL goes on with its other checks.
+     */
     if (code == X509_V_ERR_CERT_NOT_YET_VALID || tls_bare_ca_excuses(store_ctx) ||
         (code == X509_V_ERR_CERT_HAS_EXPIRED && creds->accept_expired_peer && depth == 0)) {
         X509_STORE_CTX_set_error(store_ctx, X509_V_OK);
@@ -74,7 +74,7 @@ static int on_finding(int ok, X509_STORE_CTX *store_ctx)
     return 0;
 }
 
-/* Exact, ASCII case-insensitive, no wildcards: the name of an arbiter is a label, not a host name. */
+/* Returns whether the certificate has the wanted name, ignoring ASCII case. There are no wildcards. */
 static bool carries_name(const X509 *cert, const char *wanted, struct q_failure *why)
 {
     struct tls_peer_names *names;

@@ -33,7 +33,7 @@ static const char malformed[] = "its certificates cannot be decoded";
 /* A library context without algorithms, in which keys are left undecoded. NULL: no memory. */
 static OSSL_LIB_CTX *without_algorithms(void)
 {
-    static OSSL_LIB_CTX *context; /* both until the process ends */
+    static OSSL_LIB_CTX *context; /* the context and the provider are never freed */
     static OSSL_PROVIDER *provider;
 
     if (context == NULL)
@@ -140,7 +140,7 @@ static const char *vet_message(struct tls_span body, bool is_tls13)
 
 /* ---- the message ClientHello (RFC 8446 4.2.8) ---- */
 
-/* shares: its extension key_share. OpenSSL itself refuses a malformed one. */
+/* Checks a ClientHello of `size` bytes. `shares` is its key_share extension, whose syntax OpenSSL checks. */
 static const char *vet_hello(size_t size, struct tls_span shares)
 {
     struct tls_span list, ignored;
@@ -150,7 +150,7 @@ static const char *vet_hello(size_t size, struct tls_span shares)
         return "its ClientHello is too long";
     has_more = take_vector(&shares, 2, &list);
     while (has_more && list.size >= 2) {
-        if (list.bytes[0] == 1) /* the groups 256 to 511 (RFC 7919) */
+        if (list.bytes[0] == 1) /* 256 to 511 are the finite-field groups (RFC 7919) */
             return "it offers a finite-field key exchange; use an elliptic curve";
         list = (struct tls_span){list.bytes + 2, list.size - 2};
         has_more = take_vector(&list, 2, &ignored);
@@ -160,15 +160,15 @@ static const char *vet_hello(size_t size, struct tls_span shares)
 
 /* ---- the handshake ---- */
 
-/* These are used only within tls_vetting_handshake. */
-static size_t message_size; /* of the newest one */
+/* State for the callbacks, valid only during one call of tls_vetting_handshake(). */
+static size_t message_size; /* the size of the latest handshake message */
 static const char *refusal;
 static OSSL_LIB_CTX *usual_context;
 
 /*
  * Vets the peer's certificate message. This is OpenSSL's only callback between receiving a message and
- * decoding it, and it cannot fail. So it takes the algorithms away: OpenSSL leaves the keys undecoded, and
- * asks the verify callback next.
+ * decoding it, and it cannot fail. To refuse a peer, it switches to a library context without algorithms.
+ * OpenSSL then leaves the keys undecoded, and asks the verify callback next.
  */
 static void on_message(int is_sent, int version, int type, const void *bytes, size_t size, SSL *ssl,
                        void *unused)

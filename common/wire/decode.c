@@ -67,7 +67,7 @@ static bool has(const struct values *values, uint32_t slot)
     return (values->present & WIRE_HAS(slot)) != 0;
 }
 
-/* A whole value as a number; 0 if it is absent. */
+/* Returns a TLV's value as a big-endian number, or 0 if the TLV is absent. */
 static uint64_t number(const struct values *values, uint32_t slot)
 {
     return has(values, slot) ? q_big_endian(values->value[slot].data, values->value[slot].size) : 0;
@@ -122,7 +122,10 @@ static bool belongs_in_node_info(uint32_t slot)
     return slot == WIRE_TLV_NODE_ID || slot == WIRE_TLV_DATA_CENTER_ID || slot == WIRE_TLV_NODE_STATE;
 }
 
-/* The nested TLVs of one node info. All kinds but three are skipped unseen, as the upstream arbiter does. */
+/*
+ * Decodes the TLVs nested in one node info. Like upstream's arbiter, it skips all types but the node ID, the
+ * data center ID and the state, without validating them.
+ */
 static bool decode_node_info(struct wire_bytes bytes, struct wire_node_info *out)
 {
     struct tlv_cursor cursor = {bytes.data, bytes.size};
@@ -148,8 +151,8 @@ static bool decode_node_info(struct wire_bytes bytes, struct wire_node_info *out
 }
 
 /*
- * Walks the body. Node infos are checked in every message; they are kept (in wire order) if `list` is given.
- * After a fault `values` holds what came before it.
+ * Validates the TLVs of a message body, and collects them in `values`. Node infos are always validated, but
+ * stored only if `list` is given. After an error, `values` holds the TLVs before the bad one.
  */
 static bool decode_body(struct tlv_cursor cursor, struct values *values, struct wire_node_list *list)
 {
@@ -278,13 +281,13 @@ static void fill_init_reply(struct wire_init_reply *out, const struct values *va
 
 static void fill_set_option(struct wire_set_option *out, const struct values *values)
 {
-    memset(out, 0, sizeof(*out)); /* too large for clear() */
+    memset(out, 0, sizeof(*out)); /* clear() zeroes only the start of this large struct */
     out->heartbeat_ms = number32(values, WIRE_TLV_HEARTBEAT_INTERVAL);
     out->keep_active_partition = number(values, WIRE_TLV_KEEP_ACTIVE_PARTITION) != 0;
     fill_numbers(&out->off, view(values, WIRE_SLOT_OFF));
 }
 
-/* The node infos are there already. */
+/* Fills in a NODE_LIST, except for its nodes, which decode_body() has already stored. */
 static void fill_node_list(struct wire_node_list *out, const struct values *values)
 {
     out->list_type = (enum wire_node_list_type)number32(values, WIRE_TLV_NODE_LIST_TYPE);

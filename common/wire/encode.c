@@ -24,10 +24,7 @@ static void tlv_end(struct q_buf *buf, uint32_t slot, size_t offset)
         return;
     }
     size = buf->size - offset - WIRE_TLV_HEADER_SIZE;
-    /*
-     * Encoding what a receiver would refuse is a bug here; sending it would only show as error 9 at the
-     * device.
-     */
+    /* An invalid value is our own bug. If it were sent, the peer would only answer WIRE_ERROR_DECODING. */
     assert(size <= UINT16_MAX);
     assert(wire_value_is_valid(slot, q_buf_bytes(buf) + offset + WIRE_TLV_HEADER_SIZE, size));
     q_buf_put_u16(buf, offset + 2, (uint16_t)size);
@@ -51,7 +48,7 @@ static void append_tie_breaker(struct q_buf *buf, struct wire_tie_breaker tie_br
     q_buf_append_u32(buf, tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID ? tie_breaker.node_id : 0);
 }
 
-/* An array of u16; a view without data but with a size stands for 0..known_count-1. */
+/* Appends an array of u16. If array.data is NULL but its size is not 0, appends 0 to known_count - 1. */
 static void append_array(struct q_buf *buf, struct wire_bytes array, uint16_t known_count)
 {
     if (array.data != NULL || array.size == 0) {
@@ -291,7 +288,7 @@ static void append_vote(struct q_buf *buf, const struct wire_vote_message *vote,
     }
 }
 
-/* The value of one TLV. The order table admits for each type only slots that its branch knows. */
+/* Appends the value of one TLV. wire_tlv_order guarantees that `slot` belongs to the message's type. */
 static void append_value(struct q_buf *buf, const struct wire_message *message, uint32_t slot)
 {
     if (slot == WIRE_TLV_MSG_SEQ_NUMBER) {

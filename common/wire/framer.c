@@ -3,10 +3,9 @@
 
 #include <assert.h>
 
-/* How much one read may add to what has already arrived, so that an announced length alone costs no
- * memory. */
+/* A read may add this many bytes, or double the buffer. So merely announcing a length costs no memory. */
 #define ROOM_MIN 1024
-/* While skipping, nothing is kept. */
+/* The size of a read while a refused message is skipped. It can be large, because the bytes are not kept. */
 #define ROOM_SKIP 16384
 
 void wire_framer_init(struct wire_framer *framer, size_t size_max)
@@ -93,7 +92,7 @@ static enum wire_frame skip(struct wire_framer *framer, struct wire_frame_messag
     return WIRE_FRAME_SKIPPED;
 }
 
-/* Why the message whose header lies at `bytes` is refused; the type is looked at first. */
+/* Returns why the message with this header is refused, or WIRE_ERROR_NONE. */
 static enum wire_error refusal(const struct wire_framer *framer, const uint8_t *bytes)
 {
     if (!wire_type_is_known((uint32_t)q_big_endian(bytes, 2))) {

@@ -18,7 +18,7 @@
 
 enum wire_frame {
     WIRE_FRAME_MORE,    /* feed more bytes */
-    WIRE_FRAME_MESSAGE, /* bytes/size are one whole message; consumed by the next call */
+    WIRE_FRAME_MESSAGE, /* a whole message is available, until the next call */
     WIRE_FRAME_SKIPPED, /* a whole message was thrown away; skip_error says why */
     WIRE_FRAME_NO_MEMORY
 };
@@ -26,7 +26,7 @@ enum wire_frame {
 struct wire_framer {
     struct q_buf buf;
     size_t size_max;            /* largest message accepted, header included */
-    size_t message_size;        /* of the message handed out, dropped by the next wire_framer_next */
+    size_t message_size;        /* the size of the message last returned, which is still in `buf` */
     uint64_t skip_remaining;    /* bytes of a refused message still to be thrown away */
     enum wire_error skip_error; /* WIRE_ERROR_NONE when not skipping */
 };
@@ -52,8 +52,9 @@ void wire_framer_set_size_max(struct wire_framer *framer, size_t size_max);
 size_t wire_framer_wanted(const struct wire_framer *framer);
 
 /*
- * Returns room to read into: at least 1 byte, at most `size` (which is not 0). NULL without memory. Then
- * report how much was read, 0 if nothing. A message handed out before is no longer valid.
+ * Returns a buffer to read into, and its size in *room: from 1 to `size` bytes. Returns NULL if out of
+ * memory. Afterwards call wire_framer_fed() with the number of bytes read, even if that is 0. Invalidates the
+ * previous message.
  */
 uint8_t *wire_framer_room(struct wire_framer *framer, size_t size, size_t *room);
 void wire_framer_fed(struct wire_framer *framer, size_t size);

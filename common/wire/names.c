@@ -73,7 +73,7 @@ bool wire_type_is_server_only(enum wire_type type)
     return false;
 }
 
-/* The text of `value` in a table without gaps. */
+/* Returns texts[value], or "unknown" if the value is out of range. */
 static const char *lookup(const char *const *texts, uint32_t count, uint32_t value)
 {
     return value < count ? texts[value] : "unknown";

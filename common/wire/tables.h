@@ -55,20 +55,22 @@ enum wire_length {
 struct wire_tlv_rule {
     enum wire_length length;
     uint16_t size;
-    bool ranged;      /* the first byte of the value is limited to ... */
-    uint8_t byte_min; /* ... this */
-    uint8_t byte_max; /* ... to this */
+    /* The first byte of the value must be from byte_min to byte_max. */
+    bool ranged;
+    uint8_t byte_min;
+    uint8_t byte_max;
 };
 
 /* One row: a message of `type` must carry all TLVs of `mask`. */
 struct wire_required {
     enum wire_type type;
-    int32_t when; /* only if the discriminator has this value; WIRE_ALWAYS */
+    /* The row applies only to this list type (NODE_LIST) or error code (INIT_REPLY), or WIRE_ALWAYS. */
+    int32_t when;
     uint64_t mask;
 };
 #define WIRE_ALWAYS (-1)
 
-#define WIRE_ORDER_MAX 14 /* slots in the longest order, the end mark included */
+#define WIRE_ORDER_MAX 14 /* the longest row of wire_tlv_order, including its end mark */
 
 extern const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT];
 /* The TLVs a message type may carry, in the upstream programs' order, ended by WIRE_SLOT_COUNT. */
@@ -82,11 +84,12 @@ uint16_t wire_slot_tlv(uint32_t slot);
 /* Returns the slot of a TLV type; WIRE_SLOT_NONE for a type we do not know. */
 uint32_t wire_slot(uint16_t tlv);
 
-/* Returns the bits of all TLVs in a type's order. */
+/* Returns the `present` bits of all TLVs that a message type may carry. */
 uint64_t wire_type_mask(enum wire_type type);
 
 /*
- * Returns whether a TLV of the type's order is written: by its bit, but HEURISTICS of NODE_LIST by its field.
+ * Returns whether the encoder writes this TLV. Its bit in `present` decides, except that a NODE_LIST carries
+ * HEURISTICS whenever that field is defined.
  */
 bool wire_is_written(const struct wire_message *message, uint32_t slot);
 

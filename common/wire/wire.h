@@ -199,8 +199,8 @@ enum wire_error {
     WIRE_ERROR_DUPLICATE_NODE_ID = 17,
     WIRE_ERROR_INVALID_CONFIG_LIST = 18,
     WIRE_ERROR_INVALID_MEMBERSHIP_LIST = 19,
-    WIRE_ERROR_NAME_TAKEN =
-        0x5104 /* ours, to devices of ours: another cluster of this name is being served */
+    /* Our extension, sent only to our devices: another cluster with this name is being served. */
+    WIRE_ERROR_NAME_TAKEN = 0x5104
 };
 
 /* A view into somebody else's bytes; not terminated. */
@@ -210,7 +210,7 @@ struct wire_bytes {
 };
 
 struct wire_ring_id {
-    uint32_t node_id; /* representative */
+    uint32_t node_id; /* the ring's representative */
     uint64_t seq;
 };
 
@@ -229,39 +229,48 @@ struct wire_lease {
 
 /* What the nodes of a cluster have agreed to (docs/design/safety.md, "The extended lease"). */
 struct wire_agreement {
-    uint64_t id;       /* random; 0: none */
-    uint32_t seconds;  /* no node holds a longer extended lease */
-    uint32_t common_s; /* every node has stored at least this many seconds */
+    uint64_t id;       /* a random ID, or 0 if there is no agreement */
+    uint32_t seconds;  /* the longest extended lease that any node may hold */
+    uint32_t common_s; /* every node has stored an agreement of at least this many seconds */
 };
 
-/* How a connecting device stands to the vote. */
+/* A claim is what a connecting device says about its present hold on the vote. */
 enum wire_claim {
     WIRE_CLAIM_NONE = 0,
-    WIRE_CLAIM_LAST_HOLDER =
-        1,                     /* its lease still runs, or its last verdict was an ACK for its present ring */
-    WIRE_CLAIM_SOLE_HOLDER = 2 /* it is casting YES now, in a ring of exactly half of the nodes */
+    /* The device's lease still runs, or its last verdict was an ACK for its present ring. */
+    WIRE_CLAIM_LAST_HOLDER = 1,
+    /* The device is casting YES now, in a ring of exactly half of the nodes. */
+    WIRE_CLAIM_SOLE_HOLDER = 2
 };
 
 struct wire_device_state {
-    struct wire_agreement stored; /* on the node's disk */
+    struct wire_agreement stored; /* the agreement on the node's disk */
     uint32_t setting_s;           /* quorum.device.net.without_arbiter */
     uint32_t device_timeout_ms;   /* quorum.device.timeout */
     uint32_t ring_change_ms;      /* the token and consensus timeouts together; 0: not known */
-    uint32_t heuristics_ms;       /* how long heuristics may hold up its next report; 0: they do not */
-    uint32_t extended_s;          /* INIT only: the whole length of the extended lease it holds; 0: none */
-    uint64_t extended_number;     /* INIT only: of that lease */
-    uint8_t claim;                /* INIT only: enum wire_claim */
-    bool promised;                /* pre-election: it casts NO in any ring without the other node */
-    bool elected;                 /* pre-election: it casts YES whatever the arbiter says */
-    bool forced;                  /* an administrator has forced its vote, until the next verdict */
-    bool stale_waits;             /* quorum.device.net.stale_node is "wait" */
-    bool promoted;                /* the services probe last saw a promoted resource on this node */
+    /* How long heuristics may delay the device's next report, or 0 if they do not. */
+    uint32_t heuristics_ms;
+    /* Only in INIT: the full length of the extended lease that the device holds, or 0. */
+    uint32_t extended_s;
+    /* Only in INIT: the number of the extended lease that the device holds. */
+    uint64_t extended_number;
+    /* Only in INIT: an enum wire_claim. */
+    uint8_t claim;
+    /* The device has promised the vote in a pre-election, and casts NO in any ring without the other node. */
+    bool promised;
+    /* The device has won a pre-election, and casts YES whatever the arbiter says. */
+    bool elected;
+    /* An administrator has forced the device's vote, until the next verdict. */
+    bool forced;
+    bool stale_waits; /* quorum.device.net.stale_node is "wait" */
+    bool promoted;    /* the services probe last saw a promoted resource on this node */
 };
 
 struct wire_extended {
     uint32_t node_id;
     uint32_t seconds;
-    uint64_t number; /* unique; 0: the arbiter has lost its records, and only assumes this lease */
+    /* The lease's unique number, or 0 if the arbiter has lost its records and only assumes this lease. */
+    uint64_t number;
 };
 
 #define WIRE_NUMBERS_MAX 32
@@ -271,13 +280,13 @@ struct wire_numbers {
     uint64_t values[WIRE_NUMBERS_MAX];
 };
 
-/* The sum over WIRE_NODES_MAX nodes fits an int64_t. */
+/* The largest weight of a node, chosen so that the sum over WIRE_NODES_MAX nodes fits into an int64_t. */
 #define WIRE_WEIGHT_MAX UINT64_C(1000000000000000)
-#define WIRE_WEIGHTS_MAX 64 /* nodes in one WEIGHTS */
+#define WIRE_WEIGHTS_MAX 64 /* the most nodes in one WEIGHTS TLV */
 
 struct wire_weight {
     bool is_known;
-    uint64_t value; /* 0 unless it is known */
+    uint64_t value; /* 0 unless is_known */
 };
 
 struct wire_weights {
@@ -305,11 +314,13 @@ struct wire_init {
     uint32_t heartbeat_ms;
     struct wire_tie_breaker tie_breaker;
     struct wire_ring_id ring_id;
-    struct wire_lease lease;        /* WIRE_HAS_LEASE */
-    uint64_t instance;              /* WIRE_HAS_INSTANCE */
-    struct wire_device_state state; /* WIRE_HAS_DEVICE_STATE */
-    struct wire_bytes node_name;    /* WIRE_HAS_NODE_NAME; any bytes */
-    /* Arrays of u16, still encoded. Encoding a view with data == NULL and size > 0 sends all we know. */
+    struct wire_lease lease;        /* valid with WIRE_HAS_LEASE */
+    uint64_t instance;              /* valid with WIRE_HAS_INSTANCE */
+    struct wire_device_state state; /* valid with WIRE_HAS_DEVICE_STATE */
+    struct wire_bytes node_name;    /* valid with WIRE_HAS_NODE_NAME; may hold any bytes */
+    /*
+     * Arrays of big-endian u16. If `data` is NULL and `size` is not 0, the encoder lists all standard types.
+     */
     struct wire_bytes supported_messages;
     struct wire_bytes supported_options;
 };
@@ -317,44 +328,45 @@ struct wire_init_reply {
     enum wire_error error;
     uint32_t maximum_request_size; /* bytes, header included */
     uint32_t maximum_reply_size;
-    struct wire_lease lease; /* WIRE_HAS_LEASE */
-    uint64_t group;          /* WIRE_HAS_GROUP */
+    struct wire_lease lease; /* valid with WIRE_HAS_LEASE */
+    uint64_t group;          /* valid with WIRE_HAS_GROUP */
     struct wire_bytes supported_messages;
     struct wire_bytes supported_options;
     struct wire_bytes supported_algorithms;
 };
 struct wire_server_error {
-    uint32_t error; /* any u16 */
+    uint32_t error; /* an enum wire_error, but a peer may send any u16 */
 };
-struct wire_set_option { /* also SET_OPTION_REPLY; which fields are there is told by `present` */
+/* The body of SET_OPTION and SET_OPTION_REPLY. wire_message.present says which fields are valid. */
+struct wire_set_option {
     uint32_t heartbeat_ms;
     bool keep_active_partition;
-    struct wire_device_state state;  /* SET_OPTION, WIRE_HAS_DEVICE_STATE */
-    struct wire_agreement agreement; /* SET_OPTION_REPLY, WIRE_HAS_AGREEMENT */
-    struct wire_extended extended;   /* SET_OPTION_REPLY, WIRE_HAS_EXTENDED */
-    struct wire_weight weight;       /* SET_OPTION, WIRE_HAS_WEIGHT */
-    struct wire_weights weights;     /* SET_OPTION_REPLY, WIRE_HAS_WEIGHTS */
-    struct wire_numbers ended;       /* SET_OPTION, WIRE_HAS_ENDED */
-    struct wire_numbers off;         /* WIRE_HAS_OFF */
+    struct wire_device_state state;  /* in the request, with WIRE_HAS_DEVICE_STATE */
+    struct wire_agreement agreement; /* in the reply, with WIRE_HAS_AGREEMENT */
+    struct wire_extended extended;   /* in the reply, with WIRE_HAS_EXTENDED */
+    struct wire_weight weight;       /* in the request, with WIRE_HAS_WEIGHT */
+    struct wire_weights weights;     /* in the reply, with WIRE_HAS_WEIGHTS */
+    struct wire_numbers ended;       /* in the request, with WIRE_HAS_ENDED */
+    struct wire_numbers off;         /* in request and reply, with WIRE_HAS_OFF */
 };
 struct wire_node_list {
     enum wire_node_list_type list_type;
-    struct wire_ring_id ring_id; /* membership */
-    uint64_t config_version;     /* config lists, WIRE_HAS(WIRE_TLV_CONFIG_VERSION) */
-    bool quorate;                /* quorum list */
+    struct wire_ring_id ring_id; /* only in a membership list */
+    uint64_t config_version;     /* optional, and only in configuration lists */
+    bool quorate;                /* only in a quorum list */
     enum wire_heuristics heuristics;
-    struct wire_weight weight; /* membership, WIRE_HAS_WEIGHT */
+    struct wire_weight weight; /* only in a membership list, with WIRE_HAS_WEIGHT */
     uint32_t node_count;
     struct wire_node_info nodes[WIRE_NODES_MAX]; /* in wire order, duplicates kept */
 };
-/* NODE_LIST_REPLY, ASK_FOR_VOTE_REPLY, VOTE_INFO and HEURISTICS_CHANGE_REPLY */
+/* The body of NODE_LIST_REPLY, ASK_FOR_VOTE_REPLY, VOTE_INFO and HEURISTICS_CHANGE_REPLY. */
 struct wire_vote_message {
     enum wire_vote vote;
     struct wire_ring_id ring_id;
-    enum wire_node_list_type list_type; /* NODE_LIST_REPLY */
-    enum wire_heuristics heuristics;    /* HEURISTICS_CHANGE_REPLY */
-    struct wire_bytes reason;           /* WIRE_HAS_REASON */
-    struct wire_extended extended;      /* VOTE_INFO, WIRE_HAS_EXTENDED */
+    enum wire_node_list_type list_type; /* only in NODE_LIST_REPLY */
+    enum wire_heuristics heuristics;    /* only in HEURISTICS_CHANGE_REPLY */
+    struct wire_bytes reason;           /* valid with WIRE_HAS_REASON */
+    struct wire_extended extended;      /* only in VOTE_INFO, with WIRE_HAS_EXTENDED */
 };
 struct wire_heuristics_change {
     enum wire_heuristics heuristics;
@@ -368,8 +380,8 @@ struct wire_heuristics_change {
 struct wire_message {
     enum wire_type type;
     uint64_t present;
-    uint32_t seq;             /* WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) */
-    struct wire_bytes fields; /* WIRE_HAS_FIELDS; any bytes */
+    uint32_t seq;             /* valid with WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) */
+    struct wire_bytes fields; /* valid with WIRE_HAS_FIELDS; may hold any bytes */
     union {
         struct wire_preinit preinit;
         struct wire_preinit_reply preinit_reply;
@@ -386,11 +398,11 @@ struct wire_message {
 /*
  * Decodes one whole message (header included; `size` must equal 6 + body length; the type must be known).
  * Views in `out` point into `bytes`. Returns false if the body breaks the rules of section 5.2: the receiver
- * answers error 9. Then only out->type, and out->seq if WIRE_TLV_MSG_SEQ_NUMBER is set in out->present
- * (it was decoded before the fault), are meaningful. Unknown TLVs are ignored, the last of a repeated TLV
- * wins, node infos accumulate; more than WIRE_NODES_MAX of them are a fault; inside one, only node id, data
- * center and state are looked at. TLVs that do not belong to the message's
- * type are checked like all others but leave no trace in `out`. Required TLVs are not checked here.
+ * answers WIRE_ERROR_DECODING. Then only out->type, and out->seq if WIRE_TLV_MSG_SEQ_NUMBER is set in
+ * out->present (it was decoded before the fault), are meaningful. Unknown TLVs are ignored, the last of a
+ * repeated TLV wins, node infos accumulate; more than WIRE_NODES_MAX of them are a fault; inside one, only
+ * node id, data center and state are looked at. TLVs that do not belong to the message's type are checked
+ * like all others but leave no trace in `out`. Required TLVs are not checked here.
  */
 bool wire_decode(const uint8_t *bytes, size_t size, struct wire_message *out);
 
@@ -406,7 +418,7 @@ bool wire_has_required(const struct wire_message *message);
  */
 void wire_encode(struct q_buf *buf, const struct wire_message *message);
 
-/* Adds FIELDS, unless the line is empty. The message borrows it. */
+/* Adds the FIELDS TLV to the message, unless `line` is empty. The message borrows the line. */
 void wire_set_fields(struct wire_message *message, const char *line);
 
 /* Returns whether a standard TLV was (or is to be) in the message. */
@@ -419,8 +431,11 @@ bool wire_ring_id_equal(struct wire_ring_id a, struct wire_ring_id b);
 bool wire_tie_breaker_equal(struct wire_tie_breaker a, struct wire_tie_breaker b);
 bool wire_agreement_equal(struct wire_agreement a, struct wire_agreement b);
 bool wire_numbers_equal(const struct wire_numbers *a, const struct wire_numbers *b);
-bool wire_numbers_have(const struct wire_numbers *numbers, uint64_t value); /* false for 0 */
-/* Returns whether the vote only ever decides between exact halves. Only those get extended leases. */
+bool wire_numbers_have(const struct wire_numbers *numbers, uint64_t value); /* the value 0 is never found */
+/*
+ * Returns whether, in such a cluster, the arbiter's vote only decides between two partitions with exactly
+ * half of the nodes each. Only these clusters get extended leases.
+ */
 bool wire_has_halves(enum wire_algorithm algorithm, uint32_t node_count);
 bool wire_type_is_known(uint32_t type);
 bool wire_type_is_server_only(enum wire_type type); /* types only an arbiter sends */
@@ -432,7 +447,7 @@ const char *wire_vote_name(enum wire_vote vote);
 const char *wire_heuristics_name(enum wire_heuristics heuristics); /* "undefined", "pass", "fail" */
 const char *wire_error_text(uint32_t error);
 
-/* The length of an extended lease: "for 90 seconds", "for 5 minutes" or "indefinitely". Returns `text`. */
+/* Writes the length of an extended lease, such as "for 5 minutes" or "indefinitely". Returns `text`. */
 #define WIRE_DURATION_TEXT_SIZE 48
 const char *wire_duration_text(uint32_t seconds, char text[WIRE_DURATION_TEXT_SIZE]);
 
