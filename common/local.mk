@@ -16,6 +16,7 @@ libwire_a_SOURCES = \
 
 libcommon_a_SOURCES = \
 	common/base/actions.c \
+	common/base/alloc.c \
 	common/base/array.c \
 	common/base/buf.c \
 	common/base/cause.c \

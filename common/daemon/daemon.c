@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/daemon/daemonize.h"
 #include "common/daemon/systemd.h"
 #include "common/log/condition.h"
@@ -61,6 +62,11 @@ enum q_err daemon_check_pem(const char *prefix, const char *cert_file, const cha
                   prefix);
 }
 
+static void log_out_of_memory(void)
+{
+    log_line(LOG_CRIT, "Out of memory; aborting. Check the host's free memory and the service's limits");
+}
+
 static int run_logged(const struct daemon_program *program, const struct daemon_options *options,
                       const char *warning)
 {
@@ -79,6 +85,7 @@ static int run_logged(const struct daemon_program *program, const struct daemon_
     signal(SIGPIPE, SIG_IGN);
     signal(SIGUSR2, SIG_IGN);
     log_open(&log);
+    q_set_out_of_memory_handler(log_out_of_memory);
     if (warning[0] != '\0')
         log_line(LOG_WARNING, "%s", warning);
     status = program->run();

@@ -34,6 +34,8 @@ ALLOWED = set(
 """.split()
 )
 FORTIFIED = {"__%s_chk" % name for name in ALLOWED}
+# Like assert(), the allocator may write a line and abort.
+ALLOWED_IN_OBJECT = {"alloc.o": {"abort", "fputs", "fwrite", "stderr"}}
 
 
 def symbols(archive, *options):
@@ -58,7 +60,7 @@ def check(archives):
         "%s(%s) calls %s" % (os.path.basename(archive), member, name)
         for archive in archives
         for member, name in symbols(archive, "--undefined-only")
-        if name not in defined | ALLOWED | FORTIFIED
+        if name not in defined | ALLOWED | FORTIFIED | ALLOWED_IN_OBJECT.get(member, set())
     ]
 
 
@@ -81,6 +83,7 @@ WRONG = {
     "randomness": "#include <stdlib.h>\nint f(void) { return rand(); }\n",
     "output": '#include <stdio.h>\nvoid f(int i) { printf("%d", i); }\n',
     "exit": "#include <stdlib.h>\nvoid f(void) { exit(1); }\n",
+    "abort outside the allocator": "#include <stdlib.h>\nvoid f(void) { abort(); }\n",
     "a library": "int SSL_read(void *);\nint f(void) { return SSL_read(0); }\n",
 }
 
