@@ -10,6 +10,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "common/base/alloc.h"
 #include "common/daemon/systemd.h"
 #include "common/log/condition.h"
 #include "common/os/clock.h"
@@ -30,6 +31,12 @@ static _Noreturn void node_die(int status, const char *why)
     watchdog_disconnect_clients();
     logging_close();
     _exit(status);
+}
+
+/* Exits with upstream's status for a lack of memory, instead of letting the allocator abort. */
+static void on_out_of_memory(void)
+{
+    node_die(NODE_EXIT_FATAL, "Out of memory: this node can no longer follow the others");
 }
 
 /* ---- the timer ---- */
@@ -162,13 +169,12 @@ static enum q_err load_next(struct node *node, struct config_loaded *next, struc
 
 static void reload_one(struct node *node)
 {
-    struct config_loaded *next = malloc(sizeof(*next));
+    struct config_loaded *next = q_malloc(sizeof(*next));
     struct stack_event event = {.type = STACK_EV_RELOADED, .u.reloaded = {.next = NULL}};
     struct q_failure why = {""};
-    enum q_err err = next != NULL ? load_next(node, next, &why) : Q_ERR_NO_MEMORY;
+    enum q_err err = load_next(node, next, &why);
 
-    if (err == Q_ERR_NO_MEMORY)
-        node_die(NODE_EXIT_FATAL, "Out of memory");
+    q_require_memory(err != Q_ERR_NO_MEMORY);
     event.u.reloaded.has_new_key = transport_has_new_key(node->transport); /* even if refused */
     if (err == Q_OK) {
         event.u.reloaded.map = &next->map;
@@ -406,8 +412,7 @@ static void node_step(struct node *node, struct stack_event *event)
     event->now_ms = clock_monotonic_ms();
     event->wall_ms = (uint64_t)clock_wall_ms();
     event->random = next_random(node);
-    if (stack_step(node->stack, event, &node->actions) != Q_OK)
-        node_die(NODE_EXIT_FATAL, "Out of memory: this node can no longer follow the others");
+    stack_step(node->stack, event, &node->actions);
     node_carry_out(node);
     stack_actions_reset(&node->actions);
     node->stepping = false;
@@ -501,9 +506,9 @@ static enum q_err start_stack(struct node *node, struct q_failure *why)
     }
     node->exit_status = NODE_EXIT_SERVICE;
     err = stack_new(&node->stack, &start);
-    if (err == Q_ERR_INVALID)
+    if (err != Q_OK)
         return q_fail(why, err, "The configuration has too many keys");
-    return err == Q_ERR_NO_MEMORY ? q_fail(why, err, "Out of memory") : err;
+    return Q_OK;
 }
 
 static enum q_err start_clients(struct node *node, struct q_failure *why)
@@ -532,6 +537,7 @@ enum q_err node_start(struct node *node, qb_loop_t *loop, struct config_loaded *
     const struct core_config *core = &config->config;
     enum q_err err;
 
+    q_set_out_of_memory_handler(on_out_of_memory);
     *node = (struct node){.loop = loop, .config_file = config_file, .config = config};
     node->id = core->nodes[core->local_index].id;
     stack_actions_init(&node->actions);

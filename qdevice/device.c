@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "common/base/cause.h"
 #include "common/daemon/real_time.h"
@@ -58,15 +59,6 @@ static void give_up(void *context)
 }
 
 /* ---- actions ---- */
-
-/* Without memory, some actions are missing. The voter, left alone, casts NO. */
-static void require(bool has_memory)
-{
-    if (has_memory)
-        return;
-    log_line(LOG_CRIT, "Out of memory");
-    abort();
-}
 
 static void follow_up(struct device *device, enum agent_event_type type, uint64_t conn,
                       enum obstacle obstacle, const char *text)
@@ -149,7 +141,7 @@ static void carry_out(struct device *device, const struct agent_action *action)
         heuristics_run(device->heuristics, action->run, action->sequence, action->timeout_ms);
         return;
     case AGENT_ACT_STORE:
-        require(state_file_write(&device->state, action->stored));
+        q_require_memory(state_file_write(&device->state, action->stored));
         return;
     case AGENT_ACT_JOIN:
         group_join(&device->group);
@@ -173,7 +165,7 @@ static void one_step(struct device *device, struct agent_event *event)
     event->now_ms = clock_monotonic_ms();
     if (getrandom(&event->random, sizeof(event->random), 0) != (ssize_t)sizeof(event->random))
         event->random = (uint32_t)event->now_ms;
-    require(agent_step(device->agent, event, &device->actions) == Q_OK);
+    agent_step(device->agent, event, &device->actions);
     for (size_t i = 0; i < device->actions.count; i++)
         carry_out(device, actions_at(&device->actions, i));
     actions_reset(&device->actions);
@@ -593,7 +585,7 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
         return err;
     device->loop = daemon_loop_new((struct daemon_handlers){shut_down, reload, on_tick, device});
     device->agent = agent_new();
-    if (device->loop == NULL || device->agent == NULL ||
+    if (device->loop == NULL ||
         loop_timer_open(&device->timer, device->loop, QB_LOOP_HIGH, on_timer, device) != Q_OK ||
         state_file_open(&device->state, device->loop, settings->durable_dir, step, device) != Q_OK ||
         getrandom(&device->instance, sizeof(device->instance), 0) != (ssize_t)sizeof(device->instance))

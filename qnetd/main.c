@@ -132,7 +132,7 @@ static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
     server->state = &daemon->state;
     server->decisions.started_ms = clock_wall_ms();
     daemon->status.arbiter = server->arbiter = arbiter_new(&logic, start_ms);
-    return server->arbiter != NULL ? server_init(server, why) : q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
+    return server_init(server, why);
 }
 
 /*

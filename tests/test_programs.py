@@ -15,7 +15,7 @@ from build_info import BUILD, SRC
 
 _SIMULATOR_ARGUMENTS = {"qsim": ["--tap"], "ringsim": ["--tap"], "pathsim": ["0", "60"], "shrinksim": []}
 _SLOW = """
-    qsim pathsim ringsim no_memory test_tls_nss test_transport_knet test_certs_roll shrinksim
+    qsim pathsim ringsim test_tls_nss test_transport_knet test_certs_roll shrinksim
     test_stack_overdue test_tls_handshake test_identity test_certs_store
 """.split()
 """Too slow for `make check`; CI runs them with sanitizers. They start first, so that no run ends waiting for them."""

@@ -6,14 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 
 #define TEXT_SIZE 1024
-#define ITEM_SIZE_MAX 256
 
 void actions_init(struct actions *actions, size_t item_size)
 {
-    assert(item_size <= ITEM_SIZE_MAX);
     *actions = (struct actions){.item_size = item_size};
 }
 
@@ -27,30 +26,22 @@ void actions_fini(struct actions *actions)
 void actions_reset(struct actions *actions)
 {
     actions->count = 0;
-    actions->failed = false;
     q_buf_reset(&actions->data);
 }
 
 void *actions_add(struct actions *actions)
 {
-    static max_align_t nowhere[ITEM_SIZE_MAX / sizeof(max_align_t)];
-    void *item = nowhere;
+    void *item;
 
-    if (actions->count < actions->capacity ||
-        array_grow(&actions->items, &actions->capacity, actions->item_size))
-        item = (char *)actions->items + actions->item_size * actions->count++;
-    else
-        actions->failed = true;
+    if (actions->count == actions->capacity)
+        q_require_memory(array_grow(&actions->items, &actions->capacity, actions->item_size));
+    item = (char *)actions->items + actions->item_size * actions->count++;
     return memset(item, 0, actions->item_size);
-}
-
-enum q_err actions_result(const struct actions *actions)
-{
-    return actions->failed || actions->data.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }
 
 struct span actions_since(const struct actions *actions, size_t offset)
 {
+    q_require_memory(!actions->data.failed);
     return (struct span){offset, actions->data.size - offset};
 }
 
@@ -69,7 +60,7 @@ struct span actions_put_text(struct actions *actions, const char *format, va_lis
 
     vsnprintf(text, sizeof(text), format, arguments);
     span = actions_put(actions, text, strlen(text) + 1);
-    span.size -= span.size > 0;
+    span.size--;
     return span;
 }
 

@@ -4,8 +4,7 @@
  * refer to their bytes and texts by spans in the list. The shell owns the list, passes it to the step,
  * carries out the actions in order, and resets it. Pure.
  *
- * Callers need not check each append. If memory runs out, `failed` is set, the step returns Q_ERR_NO_MEMORY,
- * and the shell must carry out none of the actions.
+ * A list is never incomplete: if memory runs out, the process ends before the step returns (alloc.h).
  */
 #ifndef QUORATE_COMMON_BASE_ACTIONS_H
 #define QUORATE_COMMON_BASE_ACTIONS_H
@@ -30,7 +29,6 @@ struct actions {
     size_t count;
     size_t capacity;
     struct q_buf data;
-    bool failed; /* out of memory; the step may also set it when another allocation fails */
 };
 
 void actions_init(struct actions *actions, size_t item_size);
@@ -40,10 +38,10 @@ void actions_reset(struct actions *actions);
 /* Appends a zeroed action and returns it. It is valid until the next one. */
 void *actions_add(struct actions *actions);
 
-/* Returns the step's result: Q_OK, or Q_ERR_NO_MEMORY if anything is missing. */
-enum q_err actions_result(const struct actions *actions);
-
-/* Returns the bytes appended to `data` since it had the size `offset`. */
+/*
+ * Returns the bytes appended to `data` since it had the size `offset`. Ends the process if an append has
+ * failed, so code that encodes directly into `data` needs no check of its own.
+ */
 struct span actions_since(const struct actions *actions, size_t offset);
 struct span actions_put(struct actions *actions, const void *bytes, size_t size);
 /* Formats a text of at most 1023 bytes into `data`, and returns its span. */

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
+
 void node_set_init(struct node_set *set)
 {
     set->ids = NULL;
@@ -26,19 +28,16 @@ static int compare_ids(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-enum q_err node_set_assign(struct node_set *set, const uint32_t *ids, size_t count)
+void node_set_assign(struct node_set *set, const uint32_t *ids, size_t count)
 {
     uint32_t *copy;
     uint32_t unique = 0;
 
     if (count == 0) {
         node_set_fini(set);
-        return Q_OK;
+        return;
     }
-    copy = malloc(count * sizeof(*copy));
-    if (copy == NULL)
-        return Q_ERR_NO_MEMORY;
-    memcpy(copy, ids, count * sizeof(*copy));
+    copy = q_memdup(ids, count * sizeof(*copy));
     qsort(copy, count, sizeof(*copy), compare_ids);
     for (size_t i = 0; i < count; i++)
         if (i == 0 || copy[i] != copy[unique - 1])
@@ -46,38 +45,32 @@ enum q_err node_set_assign(struct node_set *set, const uint32_t *ids, size_t cou
     free(set->ids);
     set->ids = copy;
     set->count = unique;
-    return Q_OK;
 }
 
-enum q_err node_set_copy(struct node_set *set, const struct node_set *from)
+void node_set_copy(struct node_set *set, const struct node_set *from)
 {
     uint32_t *copy = NULL;
 
     if (set == from)
-        return Q_OK;
-    if (from->count > 0) {
-        copy = malloc(from->count * sizeof(*copy));
-        if (copy == NULL)
-            return Q_ERR_NO_MEMORY;
-        memcpy(copy, from->ids, from->count * sizeof(*copy));
-    }
+        return;
+    if (from->count > 0)
+        copy = q_memdup(from->ids, from->count * sizeof(*copy));
     free(set->ids);
     set->ids = copy;
     set->count = from->count;
-    return Q_OK;
 }
 
 /* Merges the two sets. Both are in order, so one walk along both is enough. */
-enum q_err node_set_unite(struct node_set *set, const struct node_set *other)
+bool node_set_try_unite(struct node_set *set, const struct node_set *other)
 {
     uint32_t *all;
     uint32_t i = 0, j = 0, count = 0;
 
     if (node_set_is_subset(other, set))
-        return Q_OK;
+        return true;
     all = malloc(((size_t)set->count + other->count) * sizeof(*all));
     if (all == NULL)
-        return Q_ERR_NO_MEMORY;
+        return false;
     while (i < set->count || j < other->count) {
         bool from_set = j == other->count || (i < set->count && set->ids[i] <= other->ids[j]);
         bool from_other = i == set->count || (j < other->count && other->ids[j] <= set->ids[i]);
@@ -89,14 +82,20 @@ enum q_err node_set_unite(struct node_set *set, const struct node_set *other)
     free(set->ids);
     set->ids = all;
     set->count = count;
-    return Q_OK;
+    return true;
 }
 
-enum q_err node_set_add(struct node_set *set, uint32_t id)
+void node_set_unite(struct node_set *set, const struct node_set *other)
+{
+    q_require_memory(node_set_try_unite(set, other));
+}
+
+void node_set_add(struct node_set *set, uint32_t id)
 {
     struct node_set one = {.ids = &id, .count = 1};
 
-    return node_set_has(set, id) ? Q_OK : node_set_unite(set, &one);
+    if (!node_set_has(set, id))
+        node_set_unite(set, &one);
 }
 
 void node_set_intersect(struct node_set *set, const struct node_set *other)

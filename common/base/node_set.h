@@ -2,6 +2,9 @@
 /*
  * A set of node IDs, stored as a sorted array without duplicates, which the set owns. Pure. Sets are assigned
  * as a whole, compared and printed, but never edited in place.
+ *
+ * Except for node_set_try_unite(), a function that lacks memory ends the process (alloc.h). So check the
+ * length of a peer's list before making a set of it.
  */
 #ifndef QUORATE_COMMON_BASE_NODE_SET_H
 #define QUORATE_COMMON_BASE_NODE_SET_H
@@ -9,8 +12,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include "common/base/err.h"
 
 struct node_set {
     uint32_t *ids; /* ascending, unique; NULL when empty */
@@ -20,15 +21,17 @@ struct node_set {
 void node_set_init(struct node_set *set);
 void node_set_fini(struct node_set *set);
 
-/* Becomes the set of ids[0..count-1] (any order, duplicates allowed). Unchanged on Q_ERR_NO_MEMORY. */
-enum q_err node_set_assign(struct node_set *set, const uint32_t *ids, size_t count);
-enum q_err node_set_copy(struct node_set *set, const struct node_set *from);
+/* Becomes the set of ids[0..count-1] (any order, duplicates allowed). */
+void node_set_assign(struct node_set *set, const uint32_t *ids, size_t count);
+void node_set_copy(struct node_set *set, const struct node_set *from);
 /* Adds every element of `other`. */
-enum q_err node_set_unite(struct node_set *set, const struct node_set *other);
-enum q_err node_set_add(struct node_set *set, uint32_t id);
+void node_set_unite(struct node_set *set, const struct node_set *other);
+/* Adds every element of `other`. Without memory, returns false and leaves the set unchanged. */
+bool node_set_try_unite(struct node_set *set, const struct node_set *other);
+void node_set_add(struct node_set *set, uint32_t id);
 /* Removes an id. Does nothing if it is not an element. */
 void node_set_remove(struct node_set *set, uint32_t id);
-/* Keeps only the elements that are also in `other`. Cannot fail. */
+/* Keeps only the elements that are also in `other`. */
 void node_set_intersect(struct node_set *set, const struct node_set *other);
 /* Takes over the array of `from`, which becomes empty. */
 void node_set_move(struct node_set *set, struct node_set *from);

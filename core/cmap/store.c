@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/cmap/store_internal.h"
 
@@ -348,4 +349,9 @@ enum cs_error cmap_client_get(const struct cmap_store *store, const char *name, 
     if (error == CS_ERROR_OK && room > 0 && room < value->size)
         return CS_ERROR_INVALID_PARAM;
     return error;
+}
+
+void cmap_require_memory(enum cs_error error)
+{
+    q_require_memory(error != CS_ERROR_NO_MEMORY);
 }

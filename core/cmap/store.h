@@ -176,4 +176,10 @@ enum cs_error cmap_tracker_add(struct cmap_store *store, struct cmap_client *cli
 enum cs_error cmap_tracker_remove(struct cmap_store *store, struct cmap_client *client, uint64_t handle,
                                   uint64_t *cookie);
 
+/*
+ * Checks the result of a write by the core itself. If clients have filled the map, only the key is lost. A
+ * lack of memory ends the process (alloc.h).
+ */
+void cmap_require_memory(enum cs_error error);
+
 #endif

@@ -5,9 +5,8 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "core/services/ipc_wire.h"
-
-#define HEAD_NOWHERE_SIZE 65536
 
 void outbox_init(struct outbox *out)
 {
@@ -35,6 +34,7 @@ struct outbox_item *outbox_add(struct outbox *out, enum outbox_type type)
 
 static struct outbox_item *newest(struct outbox *out)
 {
+    assert(out->list.count > 0);
     return (struct outbox_item *)out->list.items + out->list.count - 1;
 }
 
@@ -45,14 +45,9 @@ const struct outbox_item *outbox_at(const struct outbox *out, size_t index)
 
 uint8_t *outbox_head(struct outbox *out, size_t size)
 {
-    static uint8_t nowhere[HEAD_NOWHERE_SIZE];
     uint8_t *head = q_buf_reserve(&out->list.data, size);
 
-    assert(head != NULL || size <= sizeof(nowhere));
-    if (head == NULL || out->list.count == 0) {
-        out->list.failed = true;
-        return nowhere;
-    }
+    q_require_memory(head != NULL);
     memset(head, 0, size);
     q_buf_commit(&out->list.data, size);
     newest(out)->head_size += size;
@@ -61,7 +56,7 @@ uint8_t *outbox_head(struct outbox *out, size_t size)
 
 void outbox_body(struct outbox *out, const uint8_t *body, size_t size)
 {
-    if (size == 0 || out->list.count == 0)
+    if (size == 0)
         return;
     newest(out)->body = body;
     newest(out)->body_size = size;
@@ -69,11 +64,8 @@ void outbox_body(struct outbox *out, const uint8_t *body, size_t size)
 
 void outbox_repeat(struct outbox *out, uint64_t conn)
 {
-    struct outbox_item item;
+    struct outbox_item item = *newest(out);
 
-    if (out->list.count == 0)
-        return;
-    item = *newest(out);
     item.conn = conn;
     *outbox_add(out, item.type) = item;
 }
@@ -109,7 +101,6 @@ void outbox_note(struct outbox *out, uint32_t service, int priority, const char 
     va_start(arguments, format);
     item->head_size = actions_put_text(&out->list, format, arguments).size;
     va_end(arguments);
-    out->list.failed |= out->list.data.failed;
 }
 
 struct outbox_item *outbox_task(struct outbox *out, enum outbox_task task, uint64_t number, const char *text)
@@ -120,7 +111,6 @@ struct outbox_item *outbox_task(struct outbox *out, enum outbox_task task, uint6
     item->number = number;
     item->head_size = text != NULL ? strlen(text) : 0;
     actions_put(&out->list, text != NULL ? text : "", item->head_size + 1);
-    out->list.failed |= out->list.data.failed;
     return item;
 }
 

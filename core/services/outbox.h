@@ -59,10 +59,7 @@ struct outbox_item {
 };
 
 struct outbox {
-    /*
-     * Of struct outbox_item, with the heads as data. If it has failed, an action is missing: the node must
-     * stop, because it cannot stay consistent with the others.
-     */
+    /* The list holds items of struct outbox_item, and their heads as its data. */
     struct actions list;
 };
 

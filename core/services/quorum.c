@@ -6,6 +6,7 @@
 #include <string.h>
 #include <syslog.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/services/ipc_wire.h"
 
@@ -42,10 +43,8 @@ struct quorum {
 
 struct quorum *quorum_new(bool has_provider)
 {
-    struct quorum *quorum = calloc(1, sizeof(*quorum)); /* node sets are empty when they are zero */
+    struct quorum *quorum = q_calloc(1, sizeof(*quorum)); /* node sets are empty when they are zero */
 
-    if (quorum == NULL)
-        return NULL;
     quorum->has_provider = has_provider;
     quorum->quorate = !has_provider;
     return quorum;
@@ -145,13 +144,12 @@ static void tell_nodelist(const struct quorum *quorum, const struct quorum_clien
 /* ---- memberships --------------------------------------------------------------------------------------- */
 
 /* `to` becomes `all` minus `some`. */
-static void subtract(struct node_set *to, const struct node_set *all, const struct node_set *some,
-                     struct outbox *out)
+static void subtract(struct node_set *to, const struct node_set *all, const struct node_set *some)
 {
     node_set_fini(to);
     for (uint32_t i = 0; i < all->count; i++)
-        if (!node_set_has(some, all->ids[i]) && node_set_add(to, all->ids[i]) != Q_OK)
-            out->list.failed = true;
+        if (!node_set_has(some, all->ids[i]))
+            node_set_add(to, all->ids[i]);
 }
 
 /* These lines, and those about the primary component, are upstream's: support tools search for them. */
@@ -170,9 +168,9 @@ static void log_sync(const struct quorum *quorum, struct outbox *out)
     struct node_set changed = {NULL, 0};
 
     log_nodes("Sync members", &quorum->next_members, out);
-    subtract(&changed, &quorum->next_members, &quorum->carried, out);
+    subtract(&changed, &quorum->next_members, &quorum->carried);
     log_nodes("Sync joined", &changed, out);
-    subtract(&changed, &quorum->members, &quorum->carried, out);
+    subtract(&changed, &quorum->members, &quorum->carried);
     log_nodes("Sync left", &changed, out);
     node_set_fini(&changed);
 }
@@ -184,8 +182,7 @@ static void log_sync(const struct quorum *quorum, struct outbox *out)
 static void on_sync_init(struct quorum *quorum, const struct service_event *event, struct outbox *out)
 {
     quorum->next_ring_id = event->u.init.ring_id;
-    if (node_set_copy(&quorum->next_members, event->u.init.members) != Q_OK)
-        out->list.failed = true;
+    node_set_copy(&quorum->next_members, event->u.init.members);
     node_set_intersect(&quorum->carried, event->u.init.transitional);
     node_set_intersect(&quorum->carried, event->u.init.members);
     log_sync(quorum, out);
@@ -193,12 +190,11 @@ static void on_sync_init(struct quorum *quorum, const struct service_event *even
 
 static void on_sync_activate(struct quorum *quorum, struct outbox *out)
 {
-    subtract(&quorum->joined, &quorum->next_members, &quorum->carried, out);
-    subtract(&quorum->left, &quorum->members, &quorum->carried, out);
+    subtract(&quorum->joined, &quorum->next_members, &quorum->carried);
+    subtract(&quorum->left, &quorum->members, &quorum->carried);
     quorum->ring_id = quorum->next_ring_id;
-    if (node_set_copy(&quorum->members, &quorum->next_members) != Q_OK ||
-        node_set_copy(&quorum->carried, &quorum->next_members) != Q_OK)
-        out->list.failed = true;
+    node_set_copy(&quorum->members, &quorum->next_members);
+    node_set_copy(&quorum->carried, &quorum->next_members);
     for (size_t i = 0; i < quorum->client_count; i++)
         if (quorum->clients[i].tracks)
             tell_nodelist(quorum, &quorum->clients[i], &quorum->joined, &quorum->left, out);
@@ -222,8 +218,7 @@ void quorum_report(struct quorum *quorum, bool quorate, struct totem_ring_id rin
                    const struct node_set *members, struct outbox *out)
 {
     quorum->view_ring_id = ring_id;
-    if (node_set_copy(&quorum->view, members) != Q_OK)
-        out->list.failed = true;
+    node_set_copy(&quorum->view, members);
     publish(quorum, quorate, out);
 }
 
@@ -234,12 +229,10 @@ void quorum_suspend(struct quorum *quorum, struct outbox *out)
 
 /* ---- clients ------------------------------------------------------------------------------------------- */
 
-static void on_connect(struct quorum *quorum, uint64_t conn, struct outbox *out)
+static void on_connect(struct quorum *quorum, uint64_t conn)
 {
-    if (ARRAY_HAS_ROOM(quorum->clients, quorum->client_count, quorum->client_capacity))
-        quorum->clients[quorum->client_count++] = (struct quorum_client){.conn = conn};
-    else
-        out->list.failed = true;
+    q_require_memory(ARRAY_HAS_ROOM(quorum->clients, quorum->client_count, quorum->client_capacity));
+    quorum->clients[quorum->client_count++] = (struct quorum_client){.conn = conn};
 }
 
 static struct quorum_client *find_client(const struct quorum *quorum, uint64_t conn)
@@ -333,7 +326,7 @@ static void on_request(struct quorum *quorum, const struct service_event *event,
     outbox_answer(out, conn, messages[type].answer_id, error);
 }
 
-enum q_err quorum_step(struct quorum *quorum, const struct service_event *event, struct outbox *out)
+void quorum_step(struct quorum *quorum, const struct service_event *event, struct outbox *out)
 {
     switch (event->type) {
     case SERVICE_EV_SYNC_INIT:
@@ -346,7 +339,7 @@ enum q_err quorum_step(struct quorum *quorum, const struct service_event *event,
         on_sync_activate(quorum, out);
         break;
     case SERVICE_EV_CONNECT:
-        on_connect(quorum, event->u.client.conn, out);
+        on_connect(quorum, event->u.client.conn);
         break;
     case SERVICE_EV_REQUEST:
         on_request(quorum, event, out);
@@ -359,5 +352,4 @@ enum q_err quorum_step(struct quorum *quorum, const struct service_event *event,
     case SERVICE_EV_TIME:
         break;
     }
-    return out->list.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }

@@ -35,13 +35,12 @@ enum quorum_track { QUORUM_TRACK_CURRENT = 1, QUORUM_TRACK_CHANGES = 2, QUORUM_T
 
 struct quorum;
 
-/* NULL without memory. */
 struct quorum *quorum_new(bool has_provider);
 /* NULL is allowed. */
 void quorum_free(struct quorum *quorum);
 
-/* Q_OK or Q_ERR_NO_MEMORY. */
-enum q_err quorum_step(struct quorum *quorum, const struct service_event *event, struct outbox *out);
+/* Applies one event, and appends what must be done to `out`. */
+void quorum_step(struct quorum *quorum, const struct service_event *event, struct outbox *out);
 
 /* The provider's verdict on the membership of a ring, at the end of each synchronisation and when it
  * changes. */

@@ -82,16 +82,11 @@ static void abort_sync(struct sync *sync, struct actions *out)
 
 static void on_begin(struct sync *sync, const struct sync_event *event, struct actions *out)
 {
-    enum q_err err;
-
     abort_sync(sync, out);
     sync->ring_id = event->u.begin.ring_id;
     node_set_fini(&sync->heard);
-    err = node_set_assign(&sync->members, event->u.begin.members, event->u.begin.member_count);
-    if (err == Q_OK)
-        err = node_set_assign(&sync->transitional, event->u.begin.transitional,
-                              event->u.begin.transitional_count);
-    out->failed |= err != Q_OK;
+    node_set_assign(&sync->members, event->u.begin.members, event->u.begin.member_count);
+    node_set_assign(&sync->transitional, event->u.begin.transitional, event->u.begin.transitional_count);
     node_set_intersect(&sync->transitional, &sync->members);
     sync->all_services = sync->services;
     sync->state = SYNC_BUILD;
@@ -101,9 +96,9 @@ static void on_begin(struct sync *sync, const struct sync_event *event, struct a
 }
 
 /* A node has sent the expected message; true: all have. */
-static bool mark_received(struct sync *sync, uint32_t sender, struct actions *out)
+static bool mark_received(struct sync *sync, uint32_t sender)
 {
-    out->failed |= node_set_add(&sync->heard, sender) != Q_OK;
+    node_set_add(&sync->heard, sender);
     return node_set_is_subset(&sync->members, &sync->heard);
 }
 
@@ -112,7 +107,7 @@ static void on_services(struct sync *sync, uint32_t sender, uint64_t services, s
     if (sync->state != SYNC_BUILD)
         return;
     sync->all_services |= services;
-    if (mark_received(sync, sender, out))
+    if (mark_received(sync, sender))
         enter_process(sync, out, 0);
 }
 
@@ -121,7 +116,7 @@ static void on_barrier(struct sync *sync, uint32_t sender, struct actions *out)
 {
     if (sync->state != SYNC_PROCESS && sync->state != SYNC_BARRIER_WAIT)
         return;
-    if (mark_received(sync, sender, out) && sync->state == SYNC_BARRIER_WAIT) {
+    if (mark_received(sync, sender) && sync->state == SYNC_BARRIER_WAIT) {
         call(sync, out, SYNC_ACT_ACTIVATE, sync->current);
         enter_process(sync, out, sync->current + 1);
     }
@@ -146,7 +141,7 @@ static void on_delivered(struct sync *sync, const struct sync_event *event, stru
         on_services(sync, sender, message.services, out);
 }
 
-enum q_err sync_step(struct sync *sync, const struct sync_event *event, struct actions *out)
+void sync_step(struct sync *sync, const struct sync_event *event, struct actions *out)
 {
     actions_reset(out);
     switch (event->type) {
@@ -164,5 +159,4 @@ enum q_err sync_step(struct sync *sync, const struct sync_event *event, struct a
         abort_sync(sync, out);
         break;
     }
-    return actions_result(out);
 }

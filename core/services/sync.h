@@ -89,10 +89,7 @@ struct sync {
 void sync_init(struct sync *sync, enum totem_order order, uint64_t services);
 void sync_fini(struct sync *sync);
 
-/*
- * `out`, a list of struct sync_action, is overwritten. Q_ERR_NO_MEMORY: the node must stop, because it cannot
- * stay consistent with the others.
- */
-enum q_err sync_step(struct sync *sync, const struct sync_event *event, struct actions *out);
+/* Applies one event. Overwrites `out`, a list of struct sync_action, with what must be done. */
+void sync_step(struct sync *sync, const struct sync_event *event, struct actions *out);
 
 #endif

@@ -2,6 +2,7 @@
 /* Fills the map of keys at startup, and reacts when a client or a reload changes it. */
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "core/config/config_reload.h"
 #include "core/config/config_start.h"
 #include "core/stack/stack_internal.h"
@@ -37,17 +38,11 @@ enum q_err keys_start(struct stack *stack, const struct stack_start *start)
     cmap_service_set_config(stack->cmap, start->config);
     stack->settings = start->config->totem;
     stack->counters_changed = true;
-    if (w.error == CS_ERROR_NO_MEMORY)
-        return Q_ERR_NO_MEMORY;
+    cmap_require_memory(w.error);
     return w.error == CS_ERROR_OK ? Q_OK : Q_ERR_INVALID;
 }
 
 /* ---- changes ------------------------------------------------------------------------------------------- */
-
-void keys_check(struct stack *stack, enum cs_error error)
-{
-    stack_failed(stack, error == CS_ERROR_NO_MEMORY ? Q_ERR_NO_MEMORY : Q_OK);
-}
 
 void keys_tell(struct stack *stack)
 {
@@ -87,7 +82,7 @@ static void on_totem_key(struct stack *stack)
     conf_report_init(&report);
     err = totem_config_update(&stack->settings, &stack->keys, stack->config->token_node_count, &report);
     if (err == Q_OK) {
-        keys_check(stack, totem_config_publish(&stack->settings, &stack->keys, &stack->changes));
+        cmap_require_memory(totem_config_publish(&stack->settings, &stack->keys, &stack->changes));
         keys_tell(stack);
         apply_ring_settings(stack);
     } else if (err == Q_ERR_INVALID) {
@@ -98,7 +93,7 @@ static void on_totem_key(struct stack *stack)
                     finding != NULL ? finding->text : "they contradict each other");
     }
     conf_report_fini(&report);
-    stack_failed(stack, err == Q_ERR_NO_MEMORY ? err : Q_OK);
+    q_require_memory(err != Q_ERR_NO_MEMORY);
 }
 
 static void on_force_gather(struct stack *stack)
@@ -109,7 +104,7 @@ static void on_force_gather(struct stack *stack)
         return;
     outbox_note(&stack->out->services, SERVICE_TOTEM, LOG_NOTICE,
                 "runtime.force_gather requested a new membership");
-    keys_check(stack, cmap_store_set_text(&stack->keys, "runtime.force_gather", "no", &stack->changes));
+    cmap_require_memory(cmap_store_set_text(&stack->keys, "runtime.force_gather", "no", &stack->changes));
     keys_tell(stack);
     ring_step(stack, &(struct totem_event){.type = TOTEM_EV_LINK_UP});
 }
@@ -169,12 +164,12 @@ void keys_on_reloaded(struct stack *stack, const struct stack_event *event)
 {
     enum cs_error result = CS_ERROR_INVALID_PARAM;
 
-    keys_check(stack, config_reload_begin(&stack->keys, &stack->changes));
+    cmap_require_memory(config_reload_begin(&stack->keys, &stack->changes));
     keys_tell(stack);
     if (event->u.reloaded.next != NULL)
         result = take_over(stack, event);
-    keys_check(stack, result);
-    keys_check(stack, config_reload_end(&stack->keys, result, event->u.reloaded.reason, &stack->changes));
+    cmap_require_memory(result);
+    cmap_require_memory(config_reload_end(&stack->keys, result, event->u.reloaded.reason, &stack->changes));
     keys_tell(stack);
     cfg_reloaded(stack->cfg, result, &stack->out->services);
     if (event->u.reloaded.has_new_key)
@@ -202,6 +197,6 @@ void keys_refresh_counters(struct stack *stack)
                        "runtime.services.%s.%u.rx", services[service].name, function);
         }
     }
-    keys_check(stack, w.error);
+    cmap_require_memory(w.error);
     keys_tell(stack);
 }

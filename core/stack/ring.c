@@ -3,8 +3,10 @@
  * Connects the ring to the services: dispatches delivered messages and membership changes, and sends the
  * services' messages.
  */
+#include <assert.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "core/services/cpg/wire.h"
 #include "core/services/ipc_wire.h"
 #include "core/stack/stack_internal.h"
@@ -16,9 +18,12 @@
 
 void ring_step(struct stack *stack, struct totem_event *event)
 {
+    enum q_err err;
+
     event->now_ms = stack->now_ms;
     event->random = stack->random;
-    stack_failed(stack, totem_step(stack->totem, event, &stack->out->ring));
+    err = totem_step(stack->totem, event, &stack->out->ring);
+    assert(err == Q_OK);
 }
 
 void ring_synced(struct stack *stack)
@@ -52,7 +57,7 @@ static void send_queued(struct stack *stack, const char *group, struct message_q
 
         if (err == Q_ERR_AGAIN)
             break;
-        stack_failed(stack, err);
+        assert(err == Q_OK);
         message_queue_remove_first(queue);
     }
 }
@@ -60,8 +65,7 @@ static void send_queued(struct stack *stack, const char *group, struct message_q
 /* Rings in which this node never got to send may have filled Totem's queue. */
 void ring_send_sync(struct stack *stack, const uint8_t *bytes, size_t size)
 {
-    if (!message_queue_add(&stack->sync_backlog, bytes, size, NULL, 0, true))
-        stack_failed(stack, Q_ERR_NO_MEMORY);
+    q_require_memory(message_queue_add(&stack->sync_backlog, bytes, size, NULL, 0, true));
     send_queued(stack, GROUP_SYNC, &stack->sync_backlog);
 }
 
@@ -88,11 +92,10 @@ void ring_multicast(struct stack *stack, const struct outbox_item *item)
     if (stack->backlog.first == NULL)
         err = send(stack, GROUP_SERVICES, head, body);
     if (err == Q_ERR_AGAIN)
-        err = message_queue_add(&stack->backlog, head.bytes, head.size, body.bytes, body.size,
-                                item->for_this_ring)
-                  ? Q_OK
-                  : Q_ERR_NO_MEMORY;
-    stack_failed(stack, err);
+        q_require_memory(message_queue_add(&stack->backlog, head.bytes, head.size, body.bytes, body.size,
+                                           item->for_this_ring));
+    else
+        assert(err == Q_OK);
 }
 
 void ring_send_backlog(struct stack *stack)
@@ -149,7 +152,7 @@ static void on_change(struct stack *stack, const struct totem_action *change)
     switch (change->kind) {
     case TOTEM_TRANSITIONAL:
         sync_driver_abort(stack);
-        stack_failed(stack, node_set_assign(&stack->transitional, change->members, change->member_count));
+        node_set_assign(&stack->transitional, change->members, change->member_count);
         break;
     case TOTEM_REGULAR:
         message_queue_drop_obsolete(&stack->backlog);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "core/services/ipc_wire.h"
 #include "core/stack/stack_internal.h"
 
@@ -28,14 +29,6 @@ void stack_actions_reset(struct stack_actions *actions)
     outbox_reset(&actions->services);
 }
 
-void stack_failed(struct stack *stack, enum q_err err)
-{
-    if (err == Q_ERR_NO_MEMORY)
-        stack->out_of_memory = true;
-    else
-        assert(err == Q_OK);
-}
-
 /* ---- the services -------------------------------------------------------------------------------------- */
 
 void stack_service_step(struct stack *stack, enum service_id service, struct service_event *event)
@@ -45,21 +38,21 @@ void stack_service_step(struct stack *stack, enum service_id service, struct ser
     event->now_ms = stack->now_ms;
     switch (service) {
     case SERVICE_CMAP:
-        stack_failed(stack, cmap_service_step(stack->cmap, event, out));
+        cmap_service_step(stack->cmap, event, out);
         break;
     case SERVICE_CFG:
-        stack_failed(stack, cfg_step(stack->cfg, event, out));
+        cfg_step(stack->cfg, event, out);
         break;
     case SERVICE_CPG:
-        stack_failed(stack, cpg_step(stack->cpg, event, out));
+        cpg_step(stack->cpg, event, out);
         break;
     case SERVICE_QUORUM:
-        stack_failed(stack, quorum_step(stack->quorum, event, out));
+        quorum_step(stack->quorum, event, out);
         break;
     case SERVICE_VOTEQUORUM:
         if (stack->votequorum == NULL)
             break;
-        stack_failed(stack, votequorum_step(stack->votequorum, event, out));
+        votequorum_step(stack->votequorum, event, out);
         keys_tell(stack);
         break;
     case SERVICE_COUNT:
@@ -133,7 +126,7 @@ static void settle(struct stack *stack)
 {
     const struct stack_actions *out = stack->out;
 
-    while (!stack->out_of_memory && !out->services.list.failed) {
+    for (;;) {
         if (stack->services_done < out->services.list.count) {
             const struct outbox_item item = *outbox_at(&out->services, stack->services_done++);
 
@@ -304,11 +297,11 @@ static void advance_time(struct stack *stack, uint64_t now_ms)
         stack_service_step(stack, SERVICE_VOTEQUORUM, &(struct service_event){.type = SERVICE_EV_TIME});
 }
 
-enum q_err stack_step(struct stack *stack, const struct stack_event *event, struct stack_actions *out)
+void stack_step(struct stack *stack, const struct stack_event *event, struct stack_actions *out)
 {
     assert(event->now_ms >= stack->now_ms);
     if (stack->leaving == STACK_GONE)
-        return Q_OK;
+        return;
     stack->out = out;
     stack->ring_done = out->ring.list.count;
     stack->services_done = out->services.list.count;
@@ -323,7 +316,6 @@ enum q_err stack_step(struct stack *stack, const struct stack_event *event, stru
     while (go_on_leaving(stack));
     update_flow(stack);
     stack->out = NULL;
-    return stack->out_of_memory || out->services.list.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }
 
 static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
@@ -353,8 +345,7 @@ static uint64_t services_in_sync(const struct stack *stack)
     return stack->votequorum != NULL ? services | 1u << SERVICE_VOTEQUORUM : services;
 }
 
-/* The machines; false without memory. */
-static bool make_services(struct stack *stack, bool has_provider)
+static void make_services(struct stack *stack, bool has_provider)
 {
     stack->cmap = cmap_service_new(stack->me, &stack->keys);
     stack->cfg = cfg_new(stack->me, 1);
@@ -364,8 +355,6 @@ static bool make_services(struct stack *stack, bool has_provider)
         stack->votequorum =
             votequorum_new(TOTEM_ORDER_OURS,
                            &(struct votequorum_surroundings){stack->quorum, &stack->keys, &stack->changes});
-    return stack->cmap != NULL && stack->cfg != NULL && stack->cpg != NULL && stack->quorum != NULL &&
-           (stack->votequorum != NULL || !has_provider);
 }
 
 static enum q_err make(struct stack *stack, const struct stack_start *start)
@@ -373,15 +362,12 @@ static enum q_err make(struct stack *stack, const struct stack_start *start)
     bool has_provider = start->config->quorum_provider != NULL;
     enum q_err err;
 
-    if (!make_services(stack, has_provider))
-        return Q_ERR_NO_MEMORY;
+    make_services(stack, has_provider);
     stack->keys.votequorum_runs = has_provider;
     err = keys_start(stack, start);
     if (err != Q_OK)
         return err;
     stack->totem = totem_new(&stack->settings, stack->me);
-    if (stack->totem == NULL)
-        return Q_ERR_NO_MEMORY;
     sync_init(&stack->sync, TOTEM_ORDER_OURS, services_in_sync(stack));
     cfg_set_view(stack->cfg, start->config, &stack->keys, &stack->links);
     return Q_OK;
@@ -394,12 +380,10 @@ static uint32_t own_id(const struct core_config *config)
 
 enum q_err stack_new(struct stack **made, const struct stack_start *start)
 {
-    struct stack *stack = calloc(1, sizeof(*stack));
+    struct stack *stack = q_calloc(1, sizeof(*stack));
     enum q_err err;
 
     *made = NULL;
-    if (stack == NULL)
-        return Q_ERR_NO_MEMORY;
     stack->me = own_id(start->config);
     stack->config = start->config;
     stack->stored_expected_votes = start->stored_expected_votes;

@@ -19,7 +19,7 @@
  *    have no listening socket. A client's first event is CONNECT, its last is GONE.
  *  - Each request to cfg comes with the current `links`, so that the answer is up to date.
  *  - OUTBOX_RELOAD is answered by RELOADED, in a later step; OUTBOX_EXIT ends the loop.
- *  - Q_ERR_NO_MEMORY: actions are missing, stop the process.
+ *  - A step that lacks memory does not return, but ends the process (common/base/alloc.h).
  */
 #ifndef QUORATE_CORE_STACK_STACK_H
 #define QUORATE_CORE_STACK_STACK_H
@@ -101,12 +101,12 @@ struct stack_start {
     uint32_t stored_expected_votes; /* OUTBOX_STORE_EXPECTED of a former run, 0: none */
 };
 
-/* Q_ERR_INVALID: the configuration has more keys than the map takes. Q_ERR_NO_MEMORY. */
+/* Creates the stack. Returns Q_ERR_INVALID if the configuration has more keys than the map takes. */
 enum q_err stack_new(struct stack **stack, const struct stack_start *start);
 void stack_free(struct stack *stack);
 
-/* Applies one event; appends what must be done. Q_OK or Q_ERR_NO_MEMORY. */
-enum q_err stack_step(struct stack *stack, const struct stack_event *event, struct stack_actions *out);
+/* Applies one event; appends what must be done. */
+void stack_step(struct stack *stack, const struct stack_event *event, struct stack_actions *out);
 
 /* When STACK_EV_TIME is due; coming early or late is harmless. */
 uint64_t stack_deadline_ms(const struct stack *stack);

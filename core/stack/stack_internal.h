@@ -47,7 +47,6 @@ struct stack {
     struct stack_actions *out; /* of the step that is going on */
     size_t ring_done;          /* items of out->ring that have been handled */
     size_t services_done;      /* likewise of out->services */
-    bool out_of_memory;
 
     struct cmap_store keys;
     struct cmap_changes changes;
@@ -105,10 +104,8 @@ void sync_driver_on_done(struct stack *stack, uint32_t service);
 
 /* ---- keys.c: the map ---- */
 
-/* Q_ERR_INVALID, Q_ERR_NO_MEMORY. */
+/* Fills the map at the start. Returns Q_ERR_INVALID if the keys do not fit. */
 enum q_err keys_start(struct stack *stack, const struct stack_start *start);
-/* A full map only loses keys; lack of memory stops the node. */
-void keys_check(struct stack *stack, enum cs_error error);
 
 void keys_tell(struct stack *stack);
 void keys_on_changed(struct stack *stack, const char *name);
@@ -150,6 +147,5 @@ void requests_on_request(struct stack *stack, const struct stack_event *event);
 
 /* Nothing happens for a service that is not loaded. */
 void stack_service_step(struct stack *stack, enum service_id service, struct service_event *event);
-void stack_failed(struct stack *stack, enum q_err err);
 
 #endif

@@ -25,7 +25,7 @@ static void publish(struct stack *stack)
         cmap_write(&w, CMAP_INTEGER(CMAP_U64, stack->stalls[i].wall_ms), PREFIX "%zu.timestamp", i);
         cmap_write(&w, (struct cmap_value){CMAP_FLOAT, sizeof(delay_ms), &delay_ms}, PREFIX "%zu.delay", i);
     }
-    keys_check(stack, w.error);
+    cmap_require_memory(w.error);
 }
 
 static void tell(struct stack *stack, uint64_t wall_ms, uint64_t delay_ms, double threshold_ms)

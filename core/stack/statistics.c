@@ -74,7 +74,7 @@ void statistics_refresh(struct stack *stack)
 
     for (size_t i = 0; i < ARRAY_COUNT(statistics); i++)
         cmap_write(&w, CMAP_INTEGER(statistics[i].type, statistics[i].value), "stats.%s", statistics[i].name);
-    keys_check(stack, w.error);
+    cmap_require_memory(w.error);
 }
 
 void statistics_clear(struct stack *stack, const char *what)

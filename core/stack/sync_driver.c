@@ -34,8 +34,8 @@ static void step(struct stack *stack, const struct sync_event *event)
 {
     struct actions *actions = &stack->sync_actions;
 
-    stack_failed(stack, sync_step(&stack->sync, event, actions));
-    for (size_t i = 0; i < actions->count && !stack->out_of_memory; i++) {
+    sync_step(&stack->sync, event, actions);
+    for (size_t i = 0; i < actions->count; i++) {
         const struct sync_action *action = actions_at(actions, i);
 
         switch (action->type) {

@@ -30,15 +30,10 @@ static struct totem_action *add_action(struct totem *m, enum totem_action_type t
     return action;
 }
 
-/* Keeps what an action points to until the actions are reset. Takes over the reference; false without
- * memory. */
-static bool hold(struct totem *m, struct datagram *datagram)
+/* Keeps what an action points to until the actions are reset. Takes over the reference. */
+static void hold(struct totem *m, struct datagram *datagram)
 {
-    if (datagram == NULL || !datagram_queue_push(&m->out->held, datagram)) {
-        m->out->list.failed = true;
-        return false;
-    }
-    return true;
+    datagram_queue_push(&m->out->held, datagram);
 }
 
 void act_send(struct totem *m, uint32_t target, struct datagram *datagram)
@@ -48,8 +43,7 @@ void act_send(struct totem *m, uint32_t target, struct datagram *datagram)
     if (backoff_is_silent(m) && totem_type_of(datagram->bytes) != TOTEM_HOLD_CANCEL)
         return;
     m->counters.sent[totem_type_of(datagram->bytes)]++;
-    if (!hold(m, datagram_ref(datagram)))
-        return;
+    hold(m, datagram_ref(datagram));
     action = add_action(m, TOTEM_ACT_SEND);
     action->node_id = target;
     action->bytes = datagram->bytes;
@@ -65,10 +59,6 @@ struct datagram *act_encode(struct totem *m, uint32_t node_id, uint32_t target)
     m->sending.header.node_id = node_id;
     m->sending.header.target_id = target;
     datagram = datagram_new(totem_encoded_size(&m->sending));
-    if (datagram == NULL) {
-        m->out->list.failed = true;
-        return NULL;
-    }
     totem_encode(datagram->bytes, &m->sending);
     return datagram;
 }
@@ -77,11 +67,9 @@ void act_multicast(struct totem *m, uint32_t node_id, bool to_myself)
 {
     struct datagram *datagram = act_encode(m, node_id, 0);
 
-    if (datagram == NULL)
-        return;
     act_send(m, 0, datagram);
-    if (to_myself && !datagram_queue_push(&m->loopback, datagram_ref(datagram)))
-        m->out->list.failed = true;
+    if (to_myself)
+        datagram_queue_push(&m->loopback, datagram_ref(datagram));
     datagram_unref(datagram);
 }
 
@@ -89,8 +77,7 @@ void act_deliver(struct totem *m, uint32_t sender, struct datagram *holder, cons
 {
     struct totem_action *action;
 
-    if (!hold(m, datagram_ref(holder)))
-        return;
+    hold(m, datagram_ref(holder));
     action = add_action(m, TOTEM_ACT_DELIVER);
     action->node_id = sender;
     action->bytes = bytes;
@@ -113,8 +100,7 @@ void act_change(struct totem *m, enum totem_change_kind kind, const struct totem
         count += lists[i] != NULL ? lists[i]->count : 0;
     }
     holder = datagram_new(sizeof(uint32_t) * count);
-    if (!hold(m, holder))
-        return;
+    hold(m, holder);
     /* Behind two 32-bit numbers in a block from malloc: aligned. */
     ids = (uint32_t *)(void *)holder->bytes;
     for (size_t i = 0; i < 3; i++) {
@@ -144,10 +130,7 @@ void act_drain(struct totem *m)
 
 void act_delay(struct totem *m, uint32_t us)
 {
-    struct totem_action *action = add_action(m, TOTEM_ACT_DELAY);
-
-    if (action != NULL)
-        action->us = us;
+    add_action(m, TOTEM_ACT_DELAY)->us = us;
 }
 
 void act_note(struct totem *m, int priority, const char *format, ...)

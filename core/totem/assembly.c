@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 
 #define PARTIAL_CAPACITY_MIN 4096
@@ -52,11 +53,8 @@ static struct assembly *insert(struct assembly_table *table, uint32_t at, uint32
 {
     struct assembly *assembly;
 
-    if (!ARRAY_HAS_ROOM(table->items, table->count, table->capacity))
-        return NULL;
-    assembly = calloc(1, sizeof(*assembly));
-    if (assembly == NULL)
-        return NULL;
+    q_require_memory(ARRAY_HAS_ROOM(table->items, table->count, table->capacity));
+    assembly = q_calloc(1, sizeof(*assembly));
     assembly->node_id = node_id;
     memmove(&table->items[at + 1], &table->items[at], (table->count - at) * sizeof(table->items[0]));
     table->items[at] = assembly;
@@ -82,18 +80,15 @@ static struct assembly *find_or_insert(struct assembly_table *table, uint32_t no
     return insert(table, low, node_id);
 }
 
-/*
- * A message that grows beyond the maximum size is dropped, like one without a beginning. False without
- * memory.
- */
-static bool append_piece(struct assembly *assembly, const uint8_t *piece, size_t size)
+/* Appends a piece. A message that outgrows the maximum size is dropped, like one without a beginning. */
+static void append_piece(struct assembly *assembly, const uint8_t *piece, size_t size)
 {
     size_t filled = assembly->partial != NULL ? assembly->partial->size : 0;
 
     if (filled + size > TOTEM_MESSAGE_MAX) {
         forget_partial(assembly);
         assembly->beginning_lost = true;
-        return true;
+        return;
     }
     if (assembly->partial == NULL || filled + size > assembly->capacity) {
         size_t capacity = assembly->capacity > 0 ? assembly->capacity : PARTIAL_CAPACITY_MIN;
@@ -102,8 +97,6 @@ static bool append_piece(struct assembly *assembly, const uint8_t *piece, size_t
         while (capacity < filled + size)
             capacity *= 2;
         larger = datagram_new(capacity);
-        if (larger == NULL)
-            return false;
         if (filled > 0)
             memcpy(larger->bytes, assembly->partial->bytes, filled);
         datagram_unref(assembly->partial);
@@ -112,7 +105,6 @@ static bool append_piece(struct assembly *assembly, const uint8_t *piece, size_t
     }
     memcpy(assembly->partial->bytes + filled, piece, size);
     assembly->partial->size = (uint32_t)(filled + size);
-    return true;
 }
 
 /*
@@ -126,20 +118,18 @@ static bool stands_between(const struct assembly *assembly, const struct totem_f
            frame->item_count > 0;
 }
 
-bool assembly_add(struct assembly_table *table, uint32_t sender, const struct totem_frame *frame,
+void assembly_add(struct assembly_table *table, uint32_t sender, const struct totem_frame *frame,
                   struct datagram *holder, assembly_deliver_fn *deliver, void *context)
 {
     struct assembly *assembly = find_or_insert(table, sender);
     const uint8_t *item = frame->items;
 
-    if (assembly == NULL)
-        return false;
     if (stands_between(assembly, frame)) {
         for (uint16_t i = 0; i < frame->item_count; i++) {
             deliver(context, sender, holder, item, totem_frame_item_size(frame, i));
             item += totem_frame_item_size(frame, i);
         }
-        return true;
+        return;
     }
     if (frame->continuation != assembly->fragment) {
         forget_partial(assembly);
@@ -155,8 +145,8 @@ bool assembly_add(struct assembly_table *table, uint32_t sender, const struct to
             assembly->beginning_lost = false;
         }
         if (continues || unfinished) {
-            if (!assembly->beginning_lost && !append_piece(assembly, item, size))
-                return false;
+            if (!assembly->beginning_lost)
+                append_piece(assembly, item, size);
             if (!unfinished && !assembly->beginning_lost && assembly->partial != NULL)
                 deliver(context, sender, assembly->partial, assembly->partial->bytes,
                         assembly->partial->size);
@@ -170,5 +160,4 @@ bool assembly_add(struct assembly_table *table, uint32_t sender, const struct to
     if (frame->item_count == 0)
         assembly->beginning_lost = true;
     assembly->fragment = frame->fragmented;
-    return true;
 }

@@ -29,8 +29,8 @@ typedef void assembly_deliver_fn(void *context, uint32_t sender, struct datagram
 
 void assembly_table_fini(struct assembly_table *table);
 
-/* Delivers the whole messages that end in this frame, which lies in `holder`. False without memory. */
-bool assembly_add(struct assembly_table *table, uint32_t sender, const struct totem_frame *frame,
+/* Delivers the whole messages that end in this frame, which lies in `holder`. */
+void assembly_add(struct assembly_table *table, uint32_t sender, const struct totem_frame *frame,
                   struct datagram *holder, assembly_deliver_fn *deliver, void *context);
 
 /* Drops the incomplete messages of nodes that have left. */

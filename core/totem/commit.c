@@ -73,8 +73,7 @@ static void enter(struct totem *m, struct totem_commit *commit)
     m->sending.header.type = TOTEM_COMMIT;
     m->sending.u.commit = *commit;
     datagram = act_encode(m, m->me, m->target);
-    if (datagram != NULL)
-        token_pass(m, datagram, true);
+    token_pass(m, datagram, true);
     timer_arm(m, TIMER_TOKEN_RETRANSMIT, m->settings.token_retransmit_ms);
     timer_arm(m, TIMER_TOKEN_LOSS, m->settings.token_ms);
     m->sent_last_visit = 0;

@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "common/base/alloc.h"
+
 #define QUEUE_CAPACITY_MIN 16
 
 struct datagram *datagram_new(size_t size)
@@ -11,9 +13,7 @@ struct datagram *datagram_new(size_t size)
     struct datagram *datagram;
 
     assert(size <= UINT32_MAX);
-    datagram = malloc(sizeof(*datagram) + size);
-    if (datagram == NULL)
-        return NULL;
+    datagram = q_malloc(sizeof(*datagram) + size);
     datagram->references = 1;
     datagram->size = (uint32_t)size;
     return datagram;
@@ -47,31 +47,25 @@ void datagram_queue_fini(struct datagram_queue *queue)
     *queue = (struct datagram_queue){0};
 }
 
-static bool grow(struct datagram_queue *queue)
+static void grow(struct datagram_queue *queue)
 {
     size_t capacity = queue->capacity > 0 ? 2 * queue->capacity : QUEUE_CAPACITY_MIN;
-    struct datagram **items = malloc(capacity * sizeof(items[0]));
+    struct datagram **items = q_malloc(capacity * sizeof(items[0]));
 
-    if (items == NULL)
-        return false;
     for (size_t i = 0; i < queue->count; i++)
         items[i] = queue->items[(queue->first + i) & (queue->capacity - 1)];
     free(queue->items);
     queue->items = items;
     queue->first = 0;
     queue->capacity = capacity;
-    return true;
 }
 
-bool datagram_queue_push(struct datagram_queue *queue, struct datagram *datagram)
+void datagram_queue_push(struct datagram_queue *queue, struct datagram *datagram)
 {
-    if (queue->count == queue->capacity && !grow(queue)) {
-        datagram_unref(datagram);
-        return false;
-    }
+    if (queue->count == queue->capacity)
+        grow(queue);
     queue->items[(queue->first + queue->count) & (queue->capacity - 1)] = datagram;
     queue->count++;
-    return true;
 }
 
 struct datagram *datagram_queue_pop(struct datagram_queue *queue)

@@ -17,7 +17,7 @@ struct datagram {
     uint8_t bytes[];
 };
 
-/* With one reference; contents are not set. NULL without memory. */
+/* Allocates a datagram with one reference. Its bytes are not initialised. */
 struct datagram *datagram_new(size_t size);
 struct datagram *datagram_ref(struct datagram *datagram);
 /* Gives one reference back; NULL is fine. */
@@ -33,8 +33,8 @@ struct datagram_queue {
 
 void datagram_queue_fini(struct datagram_queue *queue);
 void datagram_queue_clear(struct datagram_queue *queue);
-/* Takes over the reference, even on failure: false without memory. */
-bool datagram_queue_push(struct datagram_queue *queue, struct datagram *datagram);
+/* Appends a datagram, and takes over the caller's reference. */
+void datagram_queue_push(struct datagram_queue *queue, struct datagram *datagram);
 /* The caller gets the reference; NULL if the queue is empty. */
 struct datagram *datagram_queue_pop(struct datagram_queue *queue);
 

@@ -10,6 +10,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "common/base/alloc.h"
 #include "core/totem/machine.h"
 
 struct delivery {
@@ -39,8 +40,7 @@ static void give_frame(struct totem *m, struct datagram *mcast)
         act_note(m, LOG_WARNING, "dropped a damaged frame from node %u: its lengths do not add up", sender);
         return;
     }
-    if (!assembly_add(table, sender, &frame, mcast, deliver_message, m))
-        m->out->list.failed = true;
+    assembly_add(table, sender, &frame, mcast, deliver_message, m);
     m->delivery_paused = m->sync_delivery && m->out->list.count > actions;
 }
 
@@ -57,15 +57,10 @@ static void give_change(struct totem *m, enum totem_change_kind kind, const stru
     }
 }
 
-/* NULL without memory. */
 static struct delivery *stand_in_line(struct totem *m)
 {
-    struct delivery *added = malloc(sizeof(*added));
+    struct delivery *added = q_malloc(sizeof(*added));
 
-    if (added == NULL) {
-        m->out->list.failed = true;
-        return NULL;
-    }
     added->next = NULL;
     added->mcast = NULL;
     if (m->deliveries == NULL)
@@ -88,8 +83,7 @@ void delivery_frame(struct totem *m, struct datagram *mcast)
         return;
     }
     added = stand_in_line(m);
-    if (added != NULL)
-        added->mcast = datagram_ref(mcast);
+    added->mcast = datagram_ref(mcast);
 }
 
 void delivery_change(struct totem *m, enum totem_change_kind kind, const struct totem_nodes *members,
@@ -102,8 +96,6 @@ void delivery_change(struct totem *m, enum totem_change_kind kind, const struct 
         return;
     }
     added = stand_in_line(m);
-    if (added == NULL)
-        return;
     added->kind = kind;
     added->ring = m->ring;
     totem_nodes_copy(&added->members, members);
@@ -125,7 +117,7 @@ static void remove_first(struct totem *m)
 void delivery_continue(struct totem *m)
 {
     m->delivery_paused = false;
-    while (m->deliveries != NULL && !m->delivery_paused && !m->out->list.failed) {
+    while (m->deliveries != NULL && !m->delivery_paused) {
         struct delivery *first = m->deliveries;
 
         if (first->mcast != NULL)

@@ -196,7 +196,7 @@ struct totem {
 
 /* The datagram is held until the next step. Both count; target 0 means all others. */
 void act_send(struct totem *m, uint32_t target, struct datagram *datagram);
-/* Encodes m->sending, whose header.type and u are filled in. NULL without memory. */
+/* Encodes m->sending, whose header.type and u are filled in. */
 struct datagram *act_encode(struct totem *m, uint32_t node_id, uint32_t target);
 /* act_encode and act_send to all others; `to_myself`: heard here too. */
 void act_multicast(struct totem *m, uint32_t node_id, bool to_myself);

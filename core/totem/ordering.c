@@ -64,10 +64,6 @@ void ordering_on_mcast(struct totem *m, const struct totem_mcast *mcast, const u
     if (store == NULL || !store_in_window(store, mcast->seq) || store_get(store, mcast->seq) != NULL)
         return;
     datagram = datagram_new(size);
-    if (datagram == NULL) {
-        m->out->list.failed = true;
-        return;
-    }
     memcpy(datagram->bytes, bytes, size);
     store_put(store, mcast->seq, datagram);
     note_seq(m, mcast->seq);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "core/totem/frame.h"
 
 #define QUEUE_BYTES (4 * TOTEM_MESSAGE_MAX)
@@ -14,15 +15,14 @@ static size_t smaller(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-bool packing_init(struct packing *packing, uint32_t netmtu)
+void packing_init(struct packing *packing, uint32_t netmtu)
 {
     *packing = (struct packing){0};
     assert(netmtu > 2 * TOTEM_MCAST_SIZE + 256);
     packing->frame_size_max = netmtu - 2 * TOTEM_MCAST_SIZE;
     packing->queue_max = QUEUE_BYTES / packing->frame_size_max;
-    packing->items = malloc(packing->frame_size_max);
-    packing->sizes = malloc(packing->frame_size_max / TOTEM_FRAME_ITEM_SIZE * sizeof(packing->sizes[0]));
-    return packing->items != NULL && packing->sizes != NULL;
+    packing->items = q_malloc(packing->frame_size_max);
+    packing->sizes = q_malloc(packing->frame_size_max / TOTEM_FRAME_ITEM_SIZE * sizeof(packing->sizes[0]));
 }
 
 void packing_fini(struct packing *packing)
@@ -41,15 +41,13 @@ static size_t room(const struct packing *packing)
     return packing->frame_size_max - smaller(used, packing->frame_size_max);
 }
 
-static bool finish_frame(struct packing *packing, struct datagram_queue *queue, uint8_t fragmented)
+static void finish_frame(struct packing *packing, struct datagram_queue *queue, uint8_t fragmented)
 {
     size_t lengths_size = (size_t)packing->item_count * TOTEM_FRAME_ITEM_SIZE;
     struct datagram *datagram =
         datagram_new(TOTEM_MCAST_SIZE + TOTEM_FRAME_SIZE + lengths_size + packing->items_size);
     uint8_t *at;
 
-    if (datagram == NULL)
-        return false;
     at = datagram->bytes + TOTEM_MCAST_SIZE;
     totem_frame_encode_header(at, fragmented, packing->continuation, packing->item_count);
     at += TOTEM_FRAME_SIZE;
@@ -59,7 +57,7 @@ static bool finish_frame(struct packing *packing, struct datagram_queue *queue, 
     packing->item_count = 0;
     packing->items_size = 0;
     packing->continuation = fragmented;
-    return datagram_queue_push(queue, datagram);
+    datagram_queue_push(queue, datagram);
 }
 
 bool packing_has_room(const struct packing *packing, const struct datagram_queue *queue, size_t size)
@@ -83,7 +81,7 @@ static void copy_parts(uint8_t *out, const struct totem_part *part, size_t at, s
     }
 }
 
-bool packing_add(struct packing *packing, struct datagram_queue *queue, const struct totem_part *parts,
+void packing_add(struct packing *packing, struct datagram_queue *queue, const struct totem_part *parts,
                  size_t count)
 {
     uint8_t fragment = 0;
@@ -94,22 +92,21 @@ bool packing_add(struct packing *packing, struct datagram_queue *queue, const st
     for (size_t at = 0; at < size;) {
         size_t piece = smaller(room(packing), size - at);
 
-        if (piece == 0)
-            return false; /* an earlier call had no memory to finish the frame */
+        assert(piece > 0); /* a frame is finished as soon as it is full */
         copy_parts(packing->items + packing->items_size, parts, at, piece);
         packing->sizes[packing->item_count++] = (uint16_t)piece;
         packing->items_size += (uint32_t)piece;
         at += piece;
         fragment = at == size ? 0 : fragment == UINT8_MAX ? 1 : (uint8_t)(fragment + 1);
-        if (room(packing) == 0 && !finish_frame(packing, queue, fragment))
-            return false;
+        if (room(packing) == 0)
+            finish_frame(packing, queue, fragment);
     }
-    return true;
 }
 
-bool packing_flush(struct packing *packing, struct datagram_queue *queue)
+void packing_flush(struct packing *packing, struct datagram_queue *queue)
 {
-    return packing->item_count == 0 || finish_frame(packing, queue, 0);
+    if (packing->item_count > 0)
+        finish_frame(packing, queue, 0);
 }
 
 static struct totem_frame frame_of(const struct datagram *datagram)
@@ -140,24 +137,22 @@ static size_t end_of_rest(const struct datagram_queue *queue)
 }
 
 /* A frame of one item, or of a part of one. */
-static bool push_piece(struct datagram_queue *queue, const uint8_t *bytes, uint16_t size,
+static void push_piece(struct datagram_queue *queue, const uint8_t *bytes, uint16_t size,
                        uint8_t continuation, uint8_t fragmented)
 {
     struct datagram *datagram =
         datagram_new(TOTEM_MCAST_SIZE + TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE + size);
     uint8_t *at;
 
-    if (datagram == NULL)
-        return false;
     at = datagram->bytes + TOTEM_MCAST_SIZE;
     totem_frame_encode_header(at, fragmented, continuation, 1);
     totem_put_u16(at + TOTEM_FRAME_SIZE, size, TOTEM_ORDER_OURS);
     memcpy(at + TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE, bytes, size);
-    return datagram_queue_push(queue, datagram);
+    datagram_queue_push(queue, datagram);
 }
 
 /* All but the first item of a frame. */
-static bool push_others(struct datagram_queue *queue, const struct totem_frame *frame)
+static void push_others(struct datagram_queue *queue, const struct totem_frame *frame)
 {
     uint16_t first_size = totem_frame_item_size(frame, 0);
     size_t lengths_size = (size_t)(frame->item_count - 1) * TOTEM_FRAME_ITEM_SIZE;
@@ -165,17 +160,15 @@ static bool push_others(struct datagram_queue *queue, const struct totem_frame *
         datagram_new(TOTEM_MCAST_SIZE + TOTEM_FRAME_SIZE + lengths_size + frame->items_size - first_size);
     uint8_t *at;
 
-    if (datagram == NULL)
-        return false;
     at = datagram->bytes + TOTEM_MCAST_SIZE;
     totem_frame_encode_header(at, frame->fragmented, 0, (uint16_t)(frame->item_count - 1));
     at += TOTEM_FRAME_SIZE;
     memcpy(at, frame->sizes + TOTEM_FRAME_ITEM_SIZE, lengths_size);
     memcpy(at + lengths_size, frame->items + first_size, frame->items_size - first_size);
-    return datagram_queue_push(queue, datagram);
+    datagram_queue_push(queue, datagram);
 }
 
-bool packing_keep(struct datagram_queue *sent, struct datagram *datagram)
+void packing_keep(struct datagram_queue *sent, struct datagram *datagram)
 {
     struct totem_frame frame;
     bool begins;
@@ -184,8 +177,8 @@ bool packing_keep(struct datagram_queue *sent, struct datagram *datagram)
     begins = frame.continuation == 0 || frame.item_count > 1;
     if (begins || frame.fragmented == 0)
         datagram_queue_clear(sent);
-    return frame.fragmented == 0 || (!begins && sent->count == 0) ||
-           datagram_queue_push(sent, datagram_ref(datagram));
+    if (frame.fragmented != 0 && (begins || sent->count > 0))
+        datagram_queue_push(sent, datagram_ref(datagram));
 }
 
 /*
@@ -193,11 +186,12 @@ bool packing_keep(struct datagram_queue *sent, struct datagram *datagram)
  * fragment number 1 is avoided: it would make an upstream receiver stop dropping in the first of the two
  * frames, and start again in the second.
  */
-static bool push_dummies(struct datagram_queue *queue, uint8_t expected)
+static void push_dummies(struct datagram_queue *queue, uint8_t expected)
 {
     static const uint8_t nothing = 0;
 
-    return push_piece(queue, &nothing, 1, expected == 2 ? 3 : 2, 2) && push_piece(queue, &nothing, 1, 2, 0);
+    push_piece(queue, &nothing, 1, expected == 2 ? 3 : 2, 2);
+    push_piece(queue, &nothing, 1, 2, 0);
 }
 
 struct whole {
@@ -216,60 +210,57 @@ static void add_item(struct whole *whole, const struct totem_frame *frame, uint1
 }
 
 /* `sent` has the beginning of the message, and `rest` the end, up to frame number `end`. */
-static bool push_whole(struct datagram_queue *queue, uint32_t frame_size_max,
+static void push_whole(struct datagram_queue *queue, uint32_t frame_size_max,
                        const struct datagram_queue *sent, const struct datagram_queue *rest, size_t end)
 {
     const size_t piece_max = frame_size_max - TOTEM_FRAME_SIZE - TOTEM_FRAME_ITEM_SIZE;
-    struct whole whole = {malloc((sent->count + end + 1) * frame_size_max), 0};
+    struct whole whole = {q_malloc((sent->count + end + 1) * frame_size_max), 0};
     uint8_t number = 0;
-    bool done = whole.bytes != NULL;
 
-    for (size_t i = 0; i < sent->count && done; i++) {
+    for (size_t i = 0; i < sent->count; i++) {
         struct totem_frame frame = frame_of(datagram_queue_at(sent, i));
 
         add_item(&whole, &frame, frame.item_count - 1);
     }
-    for (size_t i = 0; i <= end && done; i++) {
+    for (size_t i = 0; i <= end; i++) {
         struct totem_frame frame = frame_of(datagram_queue_at(rest, i));
 
         add_item(&whole, &frame, 0);
     }
-    for (size_t at = 0; at < whole.size && done; at += piece_max) {
+    for (size_t at = 0; at < whole.size; at += piece_max) {
         size_t piece = smaller(whole.size - at, piece_max);
         uint8_t next = at + piece == whole.size ? 0 : number == UINT8_MAX ? 1 : (uint8_t)(number + 1);
 
-        done = push_piece(queue, whole.bytes + at, (uint16_t)piece, number, next);
+        push_piece(queue, whole.bytes + at, (uint16_t)piece, number, next);
         number = next;
     }
     free(whole.bytes);
-    return done;
 }
 
-bool packing_begin_again(const struct packing *packing, struct datagram_queue *queue,
+void packing_begin_again(const struct packing *packing, struct datagram_queue *queue,
                          struct datagram_queue *sent)
 {
     struct datagram_queue again = {0};
     size_t end = end_of_rest(queue);
     struct totem_frame frame;
-    bool done;
 
     if (end == queue->count || sent->count == 0)
-        return true;
+        return;
     frame = frame_of(datagram_queue_at(queue, 0));
-    done = push_dummies(&again, frame.continuation) &&
-           push_whole(&again, packing->frame_size_max, sent, queue, end);
+    push_dummies(&again, frame.continuation);
+    push_whole(&again, packing->frame_size_max, sent, queue, end);
     frame = frame_of(datagram_queue_at(queue, end));
-    done = done && (frame.item_count == 1 || push_others(&again, &frame));
+    if (frame.item_count != 1)
+        push_others(&again, &frame);
     for (size_t i = 0; queue->count > 0; i++) {
         struct datagram *datagram = datagram_queue_pop(queue);
 
         if (i <= end)
             datagram_unref(datagram);
         else
-            done = datagram_queue_push(&again, datagram) && done;
+            datagram_queue_push(&again, datagram);
     }
     datagram_queue_clear(sent);
     datagram_queue_fini(queue);
     *queue = again;
-    return done;
 }

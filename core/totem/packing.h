@@ -20,34 +20,31 @@ struct packing {
     uint8_t continuation; /* of the frame that is being filled */
 };
 
-/* False without memory (packing_fini is fine then too). */
-bool packing_init(struct packing *packing, uint32_t netmtu);
+void packing_init(struct packing *packing, uint32_t netmtu);
 void packing_fini(struct packing *packing);
 
 /* Whether a message of this size fits into the queue, after what is already in the frame. */
 bool packing_has_room(const struct packing *packing, const struct datagram_queue *queue, size_t size);
 
-/* Appends the message made up of these parts; full frames go to the queue. False without memory. */
-bool packing_add(struct packing *packing, struct datagram_queue *queue, const struct totem_part *parts,
+/* Appends the message made up of these parts; full frames go to the queue. */
+void packing_add(struct packing *packing, struct datagram_queue *queue, const struct totem_part *parts,
                  size_t count);
 
-/* Puts a partly filled frame into the queue. False without memory. */
-bool packing_flush(struct packing *packing, struct datagram_queue *queue);
+/* Puts a partly filled frame into the queue. */
+void packing_flush(struct packing *packing, struct datagram_queue *queue);
 
 /*
- * Called for each frame that is sent: `sent` keeps those of a message whose end has not been sent yet. False
- * without memory.
+ * Called for each frame that is sent: `sent` keeps those of a message whose end has not been sent yet.
  */
-bool packing_keep(struct datagram_queue *sent, struct datagram *datagram);
+void packing_keep(struct datagram_queue *sent, struct datagram *datagram);
 
 /*
  * Called when nodes join the ring. If the queue begins with the rest of a message whose beginning they did
  * not receive, the whole message is sent again, so that all members deliver it. Two frames come first that
  * make present members drop the beginning: an upstream receiver does so until it has dropped a continuation
- * frame and then one that only contains the end of a message (docs/spec/totem-wire.md section 6.3). False
- * without memory: some of the queue is lost.
+ * frame and then one that only contains the end of a message (docs/spec/totem-wire.md section 6.3).
  */
-bool packing_begin_again(const struct packing *packing, struct datagram_queue *queue,
+void packing_begin_again(const struct packing *packing, struct datagram_queue *queue,
                          struct datagram_queue *sent);
 
 #endif

@@ -42,13 +42,8 @@ static void queue_again(struct totem *m, const struct datagram *old)
     if (old->size + TOTEM_MCAST_SIZE > TOTEM_DATAGRAM_MAX)
         return;
     datagram = datagram_new(TOTEM_MCAST_SIZE + old->size);
-    if (datagram == NULL) {
-        m->out->list.failed = true;
-        return;
-    }
     memcpy(datagram->bytes + TOTEM_MCAST_SIZE, old->bytes, old->size);
-    if (!datagram_queue_push(&m->recovery_queue, datagram))
-        m->out->list.failed = true;
+    datagram_queue_push(&m->recovery_queue, datagram);
 }
 
 /* Resends everything that this node has and another member of the old ring may lack. */
@@ -90,8 +85,7 @@ void recovery_enter(struct totem *m, struct totem_commit *commit)
     m->sending.header.type = TOTEM_COMMIT;
     m->sending.u.commit = *commit;
     datagram = act_encode(m, m->me, m->target);
-    if (datagram != NULL)
-        token_pass(m, datagram, true);
+    token_pass(m, datagram, true);
     m->my_token_seq = UINT32_MAX;
     find_who_comes_along(m);
     queue_old_messages(m);
@@ -133,10 +127,6 @@ static void unwrap(struct totem *m, const struct datagram *outer)
         !store_in_window(m->regular, inner->u.mcast.seq) || store_get(m->regular, inner->u.mcast.seq) != NULL)
         return;
     datagram = datagram_new(size);
-    if (datagram == NULL) {
-        m->out->list.failed = true;
-        return;
-    }
     memcpy(datagram->bytes, outer->bytes + TOTEM_MCAST_SIZE, size);
     store_put(m->regular, inner->u.mcast.seq, datagram);
     if (totem_seq_before(m->old_high, inner->u.mcast.seq))
@@ -192,8 +182,7 @@ static void deliver_rest(struct totem *m)
 /* Messages sent before a transitional change and those of the synchronisation after it must not be mixed. */
 static void begin_waiting(struct totem *m)
 {
-    if (!packing_flush(&m->packing, outgoing_queue(m)))
-        m->out->list.failed = true;
+    packing_flush(&m->packing, outgoing_queue(m));
     m->waiting = true;
 }
 
@@ -208,9 +197,10 @@ static void change_configuration(struct totem *m)
     totem_nodes_copy(&m->members, &m->new_members);
     delivery_change(m, TOTEM_TRANSITIONAL, &m->trans_members, &left);
     begin_waiting(m);
-    if (joined.count > 0 && !(packing_begin_again(&m->packing, &m->queue, &m->sent) &&
-                              packing_begin_again(&m->packing, &m->sync_queue, &m->sync_sent)))
-        m->out->list.failed = true;
+    if (joined.count > 0) {
+        packing_begin_again(&m->packing, &m->queue, &m->sent);
+        packing_begin_again(&m->packing, &m->sync_queue, &m->sync_sent);
+    }
     deliver_rest(m);
     delivery_change(m, TOTEM_REGULAR, &m->members, &joined);
 }

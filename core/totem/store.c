@@ -4,9 +4,11 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "common/base/alloc.h"
+
 struct store *store_new(void)
 {
-    return calloc(1, sizeof(struct store));
+    return q_calloc(1, sizeof(struct store));
 }
 
 void store_free(struct store *store)

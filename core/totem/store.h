@@ -18,7 +18,7 @@ struct store {
     uint32_t missed[TOTEM_WINDOW];
 };
 
-/* Empty, nothing released. NULL without memory. */
+/* Creates an empty store, in which nothing has been released. */
 struct store *store_new(void);
 void store_free(struct store *store);
 /* Empty, nothing released. */

@@ -31,8 +31,7 @@ void token_resend(struct totem *m)
         act_send(m, m->target, m->last_token);
         return;
     }
-    if (!datagram_queue_push(&m->loopback, datagram_ref(m->last_token)))
-        m->out->list.failed = true;
+    datagram_queue_push(&m->loopback, datagram_ref(m->last_token));
 }
 
 /* Counts for how many visits the ring has been idle, before the token is checked any further. */
@@ -127,8 +126,8 @@ static uint32_t send_messages(struct totem *m, struct totem_token *token, uint32
 
     while (sent < allowed && queue->count > 0 && store_in_window(store, token->seq + 1) &&
            store_get(store, token->seq + 1) == NULL) {
-        if (!recovering && !packing_keep(m->waiting ? &m->sync_sent : &m->sent, datagram_queue_at(queue, 0)))
-            m->out->list.failed = true;
+        if (!recovering)
+            packing_keep(m->waiting ? &m->sync_sent : &m->sent, datagram_queue_at(queue, 0));
         token->seq++;
         ordering_send(m, datagram_queue_pop(queue), recovering ? TOTEM_OLD_RING : TOTEM_PLAIN, token->seq);
         sent++;
@@ -176,8 +175,7 @@ static void keep_token(struct totem *m, const struct totem_token *token, bool fo
     m->sending.header.type = TOTEM_TOKEN;
     m->sending.u.token = *token;
     datagram = act_encode(m, m->me, m->target);
-    if (datagram != NULL)
-        token_pass(m, datagram, forward);
+    token_pass(m, datagram, forward);
 }
 
 static void arm_timers(struct totem *m, bool forward)
@@ -288,8 +286,8 @@ void token_take(struct totem *m, struct totem_token *token)
     notes_on_token(m, token);
     notice_idleness(m, token);
     release_messages(m, token);
-    if (m->state == TOTEM_OPERATIONAL && !packing_flush(&m->packing, outgoing_queue(m)))
-        m->out->list.failed = true;
+    if (m->state == TOTEM_OPERATIONAL)
+        packing_flush(&m->packing, outgoing_queue(m));
     visit(m, token);
 }
 

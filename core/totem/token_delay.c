@@ -66,8 +66,7 @@ static void answer(struct totem *m)
         delay->kind = DELAY_NONE;
         return;
     }
-    if (!packing_flush(&m->packing, &m->queue))
-        m->out->list.failed = true;
+    packing_flush(&m->packing, &m->queue);
     delay->allowed -= token_visit_on(m, &delay->token, delay->allowed);
     if (m->queue.count == 0)
         m->messages_since_visit = 0; /* the token takes them along */

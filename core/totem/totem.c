@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/totem/machine.h"
 
@@ -198,7 +199,7 @@ static void hear_oneself(struct totem *m)
 {
     struct datagram *datagram;
 
-    for (int i = 0; i < HEARD_AT_ONCE_MAX && !m->out->list.failed; i++) {
+    for (int i = 0; i < HEARD_AT_ONCE_MAX; i++) {
         datagram = datagram_queue_pop(&m->loopback);
         if (datagram == NULL)
             break;
@@ -260,8 +261,7 @@ static enum q_err on_message(struct totem *m, const struct totem_part *parts, si
         return Q_ERR_AGAIN;
     token_cancel_hold(m);
     m->messages_since_visit++;
-    if (!packing_add(&m->packing, queue, parts, count))
-        m->out->list.failed = true;
+    packing_add(&m->packing, queue, parts, count);
     token_delay_on_message(m);
     return Q_OK;
 }
@@ -278,14 +278,11 @@ static void on_synced(struct totem *m)
     m->sync_delivery = false;
     if (!m->waiting || m->changes_in_line > 0)
         return;
-    if (!packing_flush(&m->packing, &m->sync_queue))
-        m->out->list.failed = true;
+    packing_flush(&m->packing, &m->sync_queue);
     m->waiting = false;
     datagram_queue_clear(&m->sync_sent);
-    while ((datagram = datagram_queue_pop(&m->sync_queue)) != NULL) {
-        if (!datagram_queue_push(&m->queue, datagram))
-            m->out->list.failed = true;
-    }
+    while ((datagram = datagram_queue_pop(&m->sync_queue)) != NULL)
+        datagram_queue_push(&m->queue, datagram);
     if (m->queue.count > 0)
         token_cancel_hold(m);
 }
@@ -354,7 +351,7 @@ enum q_err totem_step(struct totem *m, const struct totem_event *event, struct t
     }
     hear_oneself(m);
     m->out = NULL;
-    return actions_result(&out->list) == Q_OK ? result : Q_ERR_NO_MEMORY;
+    return result;
 }
 
 bool totem_has_room(const struct totem *m, size_t size)
@@ -366,11 +363,9 @@ bool totem_has_room(const struct totem *m, size_t size)
 
 struct totem *totem_new(const struct totem_settings *settings, uint32_t node_id)
 {
-    struct totem *m = calloc(1, sizeof(*m));
+    struct totem *m = q_calloc(1, sizeof(*m));
 
     assert(node_id != 0);
-    if (m == NULL)
-        return NULL;
     m->me = node_id;
     m->settings = *settings;
     m->state = TOTEM_OPERATIONAL;
@@ -380,10 +375,7 @@ struct totem *totem_new(const struct totem_settings *settings, uint32_t node_id)
         timer_stop(m, (enum timer)timer);
     m->regular = store_new();
     m->recovery = store_new();
-    if (!packing_init(&m->packing, settings->netmtu) || m->regular == NULL || m->recovery == NULL) {
-        totem_free(m);
-        return NULL;
-    }
+    packing_init(&m->packing, settings->netmtu);
     return m;
 }
 

@@ -36,7 +36,7 @@
  *    time.
  *  - When a message that was delivered ends the synchronisation, TOTEM_EV_SYNCED comes before any other event
  *    but MESSAGE.
- *  - Q_ERR_NO_MEMORY means that actions are missing: stop the process.
+ *  - A step that lacks memory does not return, but ends the process (common/base/alloc.h).
  */
 #ifndef QUORATE_CORE_TOTEM_TOTEM_H
 #define QUORATE_CORE_TOTEM_TOTEM_H
@@ -142,7 +142,7 @@ void totem_actions_reset(struct totem_actions *actions);
 
 /* ---- the machine --------------------------------------------------------------------------------------- */
 
-/* Completed settings; node_id is not 0. NULL without memory. */
+/* Creates the ring's state machine. The settings must be complete, and node_id must not be 0. */
 struct totem *totem_new(const struct totem_settings *settings, uint32_t node_id);
 void totem_free(struct totem *totem);
 

@@ -10,9 +10,10 @@ static enum q_err take_nodes(struct transport *transport, const struct core_conf
     free(transport->links);
     transport->links = calloc(config->node_count, sizeof(transport->links[0]));
     node_set_fini(&transport->nodes);
+    if (transport->links == NULL)
+        return Q_ERR_NO_MEMORY;
     for (size_t i = 0; i < config->node_count; i++)
-        if (transport->links == NULL || node_set_add(&transport->nodes, config->nodes[i].id) != Q_OK)
-            return Q_ERR_NO_MEMORY;
+        node_set_add(&transport->nodes, config->nodes[i].id);
     return Q_OK;
 }
 

@@ -6,15 +6,14 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/base/alloc.h"
 #include "common/base/mutation.h"
 #include "qdevice/logic/agent_machine.h"
 
 struct agent *agent_new(void)
 {
-    struct agent *a = calloc(1, sizeof(*a));
+    struct agent *a = q_calloc(1, sizeof(*a));
 
-    if (a == NULL)
-        return NULL;
     a->link = AGENT_IDLE;
     a->idle_until_ms = AGENT_NEVER;
     a->cast = AGENT_CAST_NOTHING;
@@ -50,27 +49,17 @@ void agent_free(struct agent *agent)
 
 static struct wire_node_info *copy_nodes(const struct wire_node_info *nodes, uint32_t count)
 {
-    struct wire_node_info *copy = malloc((count > 0 ? count : 1) * sizeof(*copy));
-
-    if (copy != NULL && count > 0)
-        memcpy(copy, nodes, count * sizeof(*copy));
-    return copy;
+    return q_memdup(nodes, count * sizeof(*nodes));
 }
 
-static bool take_config(struct agent *a, const struct agent_config *config)
+static void take_config(struct agent *a, const struct agent_config *config)
 {
-    bool ok = true;
-
     free_config(a);
     a->config = *config;
-    a->cluster_name = strdup(config->cluster_name);
+    a->cluster_name = q_strdup(config->cluster_name);
     a->nodes = copy_nodes(config->nodes, config->node_count);
-    ok = a->cluster_name != NULL && a->nodes != NULL;
-    for (size_t i = 0; i < config->host_count; i++) {
-        a->hosts[i] = strdup(config->hosts[i]);
-        ok = ok && a->hosts[i] != NULL;
-    }
-    return ok;
+    for (size_t i = 0; i < config->host_count; i++)
+        a->hosts[i] = q_strdup(config->hosts[i]);
 }
 
 static bool same_hosts(const struct agent *a, const struct agent_config *config)
@@ -132,10 +121,7 @@ static void on_config(struct agent *a, const struct agent_config *config)
     if (a->configured && !same_node_ids(a, config))
         extended_limit(a, 0, "the node list has changed");
     extended_limit(a, config->without_arbiter_s, "quorum.device.net.without_arbiter is 0");
-    if (!take_config(a, config)) {
-        a->out->failed = true;
-        return;
-    }
+    take_config(a, config);
     election_on_config(a, !a->configured);
     a->configured = true;
     if (other_pace)
@@ -182,8 +168,7 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
 
     if (!first)
         node_set_move(&former, &a->members);
-    if (node_set_assign(&a->members, event->u.nodelist.members, event->u.nodelist.member_count) != Q_OK)
-        a->out->failed = true;
+    node_set_assign(&a->members, event->u.nodelist.members, event->u.nodelist.member_count);
     a->has_ring = true;
     a->ring = event->u.nodelist.ring_id;
     weight_on_ring(a);
@@ -209,10 +194,6 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
 {
     struct wire_node_info *nodes = copy_nodes(event->u.quorum.nodes, event->u.quorum.node_count);
 
-    if (nodes == NULL) {
-        a->out->failed = true;
-        return;
-    }
     free(a->quorum_nodes);
     a->quorum_nodes = nodes;
     a->quorum_node_count = event->u.quorum.node_count;
@@ -400,7 +381,7 @@ static void dispatch(struct agent *a, const struct agent_event *event)
     }
 }
 
-enum q_err agent_step(struct agent *agent, const struct agent_event *event, struct actions *out)
+void agent_step(struct agent *agent, const struct agent_event *event, struct actions *out)
 {
     struct agent *a = agent;
 
@@ -420,7 +401,6 @@ enum q_err agent_step(struct agent *agent, const struct agent_event *event, stru
     election_announce(a);
     vote_finish_stop(a);
     a->out = NULL;
-    return actions_result(out);
 }
 
 uint64_t agent_deadline_ms(const struct agent *agent)

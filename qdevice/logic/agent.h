@@ -272,9 +272,11 @@ struct agent_action {
 struct agent *agent_new(void);
 void agent_free(struct agent *agent);
 
-/* Applies one event; appends what must be done, a list of struct agent_action. Q_ERR_NO_MEMORY: actions are
- * missing, stop the process: the voter casts NO. */
-enum q_err agent_step(struct agent *agent, const struct agent_event *event, struct actions *out);
+/*
+ * Applies one event, and appends what must be done to `out`, a list of struct agent_action. A step that lacks
+ * memory aborts the process (common/base/alloc.h). The voter, left alone, then casts NO.
+ */
+void agent_step(struct agent *agent, const struct agent_event *event, struct actions *out);
 
 /*
  * Sets what to tell our arbiter about this host, from the next step on. In return, the arbiter says what it

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/base/alloc.h"
 #include "common/base/mutation.h"
 #include "common/base/printable.h"
 #include "qdevice/logic/agent_machine.h"
@@ -354,13 +355,9 @@ static void send_config(struct agent *a, enum wire_node_list_type type)
 
 static void send_membership(struct agent *a)
 {
-    struct wire_node_info *nodes = calloc(a->members.count > 0 ? a->members.count : 1, sizeof(*nodes));
+    struct wire_node_info *nodes = q_calloc(a->members.count, sizeof(*nodes));
     uint64_t present = WIRE_HAS(WIRE_TLV_RING_ID);
 
-    if (nodes == NULL) {
-        a->out->failed = true;
-        return;
-    }
     for (uint32_t i = 0; i < a->members.count; i++)
         nodes[i].node_id = a->members.ids[i];
     if (a->heuristics != WIRE_HEURISTICS_UNDEFINED)

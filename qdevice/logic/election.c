@@ -378,8 +378,7 @@ void election_announce(struct agent *a)
 
 void election_on_group(struct agent *a, const uint32_t *members, uint32_t member_count)
 {
-    if (node_set_assign(&a->election.group, members, member_count) != Q_OK)
-        a->out->failed = true;
+    node_set_assign(&a->election.group, members, member_count);
     a->election.has_logged_message = false;
     forget_peer(a);
 }

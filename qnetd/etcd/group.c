@@ -10,6 +10,7 @@
 
 #include <openssl/rand.h>
 
+#include "common/base/alloc.h"
 #include "common/base/printable.h"
 #include "common/base/rate_limit.h"
 #include "common/log/condition.h"
@@ -55,14 +56,6 @@ struct etcd_group {
 };
 
 static void step(struct etcd_group *group, struct owner_event *event);
-
-static void require(bool has_memory)
-{
-    if (has_memory)
-        return;
-    log_line(LOG_CRIT, "Out of memory: stopping. Other arbiters take over the clusters");
-    abort();
-}
 
 /* ---- etcd's health ------------------------------------------------------------------------------------- */
 
@@ -114,7 +107,7 @@ static void describe(struct etcd_group *group)
 {
     free(group->description);
     group->description = group->callbacks.describe(group->callbacks.data);
-    require(group->description != NULL);
+    q_require_memory(group->description != NULL);
 }
 
 static void on_keepalive_done(void *data, const json_t *answer, const char *error)
@@ -145,9 +138,8 @@ static void queue_write(struct etcd_group *group, const struct owner_action *act
                         const struct actions *list)
 {
     const char *prefix = group->settings->etcd_prefix;
-    struct write *write = malloc(sizeof(*write) + action->name.size);
+    struct write *write = q_malloc(sizeof(*write) + action->name.size);
 
-    require(write != NULL);
     write->kind = action->type == OWNER_ACT_EVICT ? WRITE_EVICTION : WRITE_RECORD;
     write->txn = write->kind == WRITE_EVICTION ? etcd_txn_evict(prefix, action->absent, action->revision)
                                                : etcd_txn_write(prefix, group->view.id, action, list);
@@ -235,8 +227,8 @@ static void send_batch(struct etcd_group *group, uint64_t now_ms)
     }
     if (write == NULL) /* a full batch is followed by the next one without a pause */
         rate_limit_charge(&group->batches, OWNER_PACE_MS, now_ms);
-    require(etcd_client_send(group->etcd, ETCD_LANE_WRITE, etcd_txn_batch(txns, group->writes_sent),
-                             on_written, group));
+    q_require_memory(etcd_client_send(group->etcd, ETCD_LANE_WRITE, etcd_txn_batch(txns, group->writes_sent),
+                                      on_written, group));
 }
 
 /* ---- registration, each time under a new ID ------------------------------------------------------------ */
@@ -244,10 +236,9 @@ static void send_batch(struct etcd_group *group, uint64_t now_ms)
 static void begin_registration(struct etcd_group *group, uint64_t first_keepalive_ms)
 {
     do
-        require(RAND_bytes((unsigned char *)&group->view.id, sizeof(group->view.id)) == 1);
+        q_require_memory(RAND_bytes((unsigned char *)&group->view.id, sizeof(group->view.id)) == 1);
     while (group->view.id == 0);
     group->owner = owner_new(group->view.id, first_keepalive_ms);
-    require(group->owner != NULL);
     group->group_id = 0;
     group->next_view_ms = 0;
     describe(group);
@@ -292,7 +283,6 @@ static void report_acquire_done(struct etcd_group *group, const struct owner_act
     grant_record_init(&record);
     if (action->record.size > 0)
         err = grant_record_decode(&record, actions_bytes(list, action->record), action->record.size);
-    require(err != Q_ERR_NO_MEMORY);
     event.u.acquire_done.name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
     event.u.acquire_done.ours = action->owner != 0;
     event.u.acquire_done.group = group->group_id;
@@ -313,7 +303,7 @@ static void carry_out(struct etcd_group *group, const struct owner_action *actio
         txn = etcd_txn_keepalive(group->settings->etcd_prefix, group->view.id, action->made,
                                  group->description);
         group->keepalive_sent_ms = clock_monotonic_ms();
-        require(etcd_client_send(group->etcd, ETCD_LANE_KEEPALIVE, txn, on_keepalive_done, group));
+        q_require_memory(etcd_client_send(group->etcd, ETCD_LANE_KEEPALIVE, txn, on_keepalive_done, group));
         break;
     case OWNER_ACT_EVICT:
         if (action->absent == 0) /* a stray key */
@@ -350,7 +340,7 @@ static void step(struct etcd_group *group, struct owner_event *event)
 
     event->now_ms = clock_monotonic_ms();
     actions_init(&list, sizeof(struct owner_action));
-    require(owner_step(group->owner, event, &list) == Q_OK);
+    owner_step(group->owner, event, &list);
     for (size_t i = 0; i < list.count; i++)
         carry_out(group, actions_at(&list, i), &list);
     actions_fini(&list);
@@ -388,9 +378,8 @@ bool group_can_ask_owner(const struct etcd_group *group)
 /* The question leaves with the next step, which each keep-alive causes. */
 void group_ask_owner(struct etcd_group *group, struct wire_bytes name)
 {
-    struct write *write = malloc(sizeof(*write) + name.size);
+    struct write *write = q_malloc(sizeof(*write) + name.size);
 
-    require(write != NULL);
     *write = (struct write){.txn = etcd_txn_read(group->settings->etcd_prefix, name),
                             .kind = WRITE_QUESTION,
                             .name_size = name.size};

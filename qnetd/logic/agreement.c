@@ -111,8 +111,7 @@ static void allow_for_foreign(struct arbiter *a, struct cluster *cluster, struct
 
         if ((other != NULL && other->conn != 0) || node_set_has(&cluster->confirmed_off, lease.node_id))
             continue;
-        if (extended_inherit(a, cluster, &lease) == NULL)
-            a->out->failed = true;
+        extended_inherit(a, cluster, &lease);
     }
 }
 
@@ -319,7 +318,7 @@ static void adopt(struct arbiter *a, struct cluster *cluster, const struct summa
     struct agreement *agreement = &cluster->agreement;
     char length[WIRE_DURATION_TEXT_SIZE];
 
-    cluster_copy_set(a, &agreement->nodes, &cluster->config);
+    node_set_copy(&agreement->nodes, &cluster->config);
     agreement->id = cluster->proposal.terms.id;
     agreement->next_id = 0;
     agreement->replaced_id = cluster->proposal.replaced_id;

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "common/base/alloc.h"
 #include "common/base/mutation.h"
 #include "qnetd/logic/machine.h"
 
@@ -29,10 +30,8 @@ void arbiter_settings_default(struct arbiter_settings *settings)
 
 struct arbiter *arbiter_new(const struct arbiter_settings *settings, uint64_t now_ms)
 {
-    struct arbiter *a = calloc(1, sizeof(*a));
+    struct arbiter *a = q_calloc(1, sizeof(*a));
 
-    if (a == NULL)
-        return NULL;
     a->settings = *settings;
     a->start_ms = now_ms;
     a->now_ms = now_ms;
@@ -75,61 +74,49 @@ void arbiter_reset(struct arbiter *arbiter)
 
 /* ---- knowledge from before a restart ---- */
 
-static enum q_err restore_holder(struct arbiter *a, struct cluster *cluster,
-                                 const struct grant_holder *holder)
+static void restore_holder(struct arbiter *a, struct cluster *cluster, const struct grant_holder *holder)
 {
     struct member *member = cluster_add_member(cluster, holder->node_id);
 
-    if (member == NULL)
-        return Q_ERR_NO_MEMORY;
     cluster->expiring_count += member->grant.state != GRANT_EXPIRING;
     member->grant.state = GRANT_EXPIRING;
     member->grant.restored = true;
     member->grant.until_ms = member->grant.cast_until_ms = a->now_ms + holder->lease_ms;
     member->grant.lease_ms = holder->lease_ms;
     member->grant.recorded_lease_ms = holder->lease_ms;
-    return Q_OK;
 }
 
-static enum q_err restore_grants(struct arbiter *a, struct cluster *cluster,
-                                 const struct grant_record *record)
+static void restore_grants(struct arbiter *a, struct cluster *cluster, const struct grant_record *record)
 {
-    enum q_err err = Q_OK;
-
     cluster->identity = record->identity;
     cluster->record.identity = record->identity;
-    if (node_set_copy(&cluster->granted.nodes, &record->active) != Q_OK ||
-        node_set_copy(&cluster->granted.config, &record->config) != Q_OK ||
-        node_set_copy(&cluster->record.active, &record->active) != Q_OK ||
-        node_set_copy(&cluster->record.config, &record->config) != Q_OK)
-        return Q_ERR_NO_MEMORY;
-    for (uint32_t i = 0; i < record->holder_count && err == Q_OK && !MUTATION(expiring_grants); i++)
-        err = restore_holder(a, cluster, &record->holders[i]);
-    cluster->record.is_written = err == Q_OK;
+    node_set_copy(&cluster->granted.nodes, &record->active);
+    node_set_copy(&cluster->granted.config, &record->config);
+    node_set_copy(&cluster->record.active, &record->active);
+    node_set_copy(&cluster->record.config, &record->config);
+    for (uint32_t i = 0; i < record->holder_count && !MUTATION(expiring_grants); i++)
+        restore_holder(a, cluster, &record->holders[i]);
+    cluster->record.is_written = true;
     cluster->record.stored_count = record->holder_count;
-    return err;
 }
 
 /*
  * A single arbiter restores two records for one cluster, in any order. Only one of them has ordinary grants.
  */
-static enum q_err restore_cluster(struct arbiter *a, struct cluster *cluster,
-                                  const struct grant_record *record)
+static void restore_cluster(struct arbiter *a, struct cluster *cluster, const struct grant_record *record)
 {
     bool has_grants = record->active.count > 0 || record->holder_count > 0;
-    enum q_err err = has_grants ? restore_grants(a, cluster, record) : Q_OK;
     uint64_t first_end = ARBITER_NEVER;
 
-    if (err == Q_OK)
-        err = durable_restore(a, cluster, record);
+    if (has_grants)
+        restore_grants(a, cluster, record);
+    durable_restore(a, cluster, record);
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (grant_end_ms(&m->grant) < first_end)
             first_end = grant_end_ms(&m->grant);
     deadline_set(&a->deadlines, &cluster->deadline, first_end);
-    return err;
 }
 
-/* A record that cannot be loaded is as good as lost: not all grants are known any more. */
 static void restore(struct arbiter *a, const struct grant_record *record)
 {
     struct cluster *cluster = clusters_find(a, record->name);
@@ -138,17 +125,13 @@ static void restore(struct arbiter *a, const struct grant_record *record)
         return;
     if (cluster == NULL)
         cluster = clusters_add(a, record->name);
-    if (cluster == NULL || restore_cluster(a, cluster, record) != Q_OK) {
-        a->out->failed = true;
-        a->restore_failed = true;
-    }
-    if (cluster != NULL)
-        clusters_collect(a, cluster);
+    restore_cluster(a, cluster, record);
+    clusters_collect(a, cluster);
 }
 
 static void on_restored(struct arbiter *a, bool complete)
 {
-    a->restored_complete = complete && !a->restore_failed;
+    a->restored_complete = complete;
     for (struct cluster *c = a->first_cluster; c != NULL; c = c->next)
         c->restored_complete = a->restored_complete;
 }
@@ -158,16 +141,12 @@ static void take_over(struct arbiter *a, struct wire_bytes name, const struct gr
 {
     struct cluster *cluster = clusters_add(a, name);
 
-    if (cluster == NULL) {
-        a->out->failed = true;
-        return;
-    }
     cluster->since_ms = a->now_ms;
     cluster->restored_complete = record != NULL && !record->incomplete;
     cluster->record.incomplete = !cluster->restored_complete;
     cluster->record.is_written = true; /* it names this arbiter */
-    if (record != NULL && restore_cluster(a, cluster, record) != Q_OK)
-        a->out->failed = true;
+    if (record != NULL)
+        restore_cluster(a, cluster, record);
 }
 
 static void on_acquire_done(struct arbiter *a, const struct arbiter_event *event)
@@ -190,9 +169,7 @@ static void on_time(struct arbiter *a)
 {
     struct deadline *first = deadline_heap_first(&a->deadlines);
 
-    /* Without memory a decision may be put off without its deadline having moved: leave the loop, the shell
-     * stops. */
-    while (first != NULL && first->at_ms <= a->now_ms && !a->out->failed) {
+    while (first != NULL && first->at_ms <= a->now_ms) {
         switch ((enum deadline_kind)first->kind) {
         case DEADLINE_SESSION:
             session_on_deadline(a, (struct session *)((char *)first - offsetof(struct session, deadline)));
@@ -209,8 +186,7 @@ static void on_time(struct arbiter *a)
 static void on_connected(struct arbiter *a, const struct arbiter_event *event)
 {
     assert(event->conn != 0 && session_find(a, event->conn) == NULL);
-    if (session_open(a, event) != Q_OK)
-        a->out->failed = true;
+    session_open(a, event);
 }
 
 static void on_persisted(struct arbiter *a, const struct arbiter_event *event)
@@ -321,7 +297,7 @@ static void dispatch(struct arbiter *a, const struct arbiter_event *event)
     }
 }
 
-enum q_err arbiter_step(struct arbiter *arbiter, const struct arbiter_event *event, struct actions *out)
+void arbiter_step(struct arbiter *arbiter, const struct arbiter_event *event, struct actions *out)
 {
     struct arbiter *a = arbiter;
 
@@ -339,7 +315,6 @@ enum q_err arbiter_step(struct arbiter *arbiter, const struct arbiter_event *eve
     }
     delivery_finish_step(a);
     a->out = NULL;
-    return actions_result(out);
 }
 
 uint64_t arbiter_deadline_ms(const struct arbiter *arbiter)

@@ -17,7 +17,7 @@
  *  - ARBITER_ACT_SAVE must be answered by ARBITER_EV_SAVED, however late. The disk may hang, so the shell
  *    must not wait for it. Only the offer of an extended lease depends on the answer for longer than a
  *    second.
- *  - Q_ERR_NO_MEMORY means that actions may be missing: carry out none of them, and exit at once so that the
+ *  - A step that lacks memory does not return, but aborts the process (common/base/alloc.h), and the
  *    service is restarted. The grants are on record, and our devices keep their votes meanwhile.
  *  - On orderly shutdown just close the sockets: grants stay recorded, clients keep their state.
  *
@@ -204,16 +204,15 @@ struct arbiter_action {
 
 /* ---- the machine --------------------------------------------------------------------------------------- */
 
-/* Creates an arbiter; NULL without memory. The startup grace period is counted from `now_ms`. */
+/* Creates an arbiter. The startup grace period is counted from `now_ms`. */
 struct arbiter *arbiter_new(const struct arbiter_settings *settings, uint64_t now_ms);
 void arbiter_free(struct arbiter *arbiter);
 
 /* Forgets all connections and clusters, like a restart without records. Cluster ids are not reused. */
 void arbiter_reset(struct arbiter *arbiter);
 
-/* Applies one event; appends what must be done to `out`, a list of struct arbiter_action. Q_ERR_NO_MEMORY:
- * see the contract above. */
-enum q_err arbiter_step(struct arbiter *arbiter, const struct arbiter_event *event, struct actions *out);
+/* Applies one event; appends what must be done to `out`, a list of struct arbiter_action. */
+void arbiter_step(struct arbiter *arbiter, const struct arbiter_event *event, struct actions *out);
 
 /* Returns when ARBITER_EV_TIME is due, by the events' clock, or ARBITER_NEVER. Takes constant time. */
 uint64_t arbiter_deadline_ms(const struct arbiter *arbiter);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/hash.h"
 #include "qnetd/logic/machine.h"
 
@@ -92,17 +93,9 @@ static void cluster_free(struct cluster *cluster)
 
 static struct cluster *cluster_new(struct arbiter *a, struct wire_bytes name)
 {
-    struct cluster *cluster = calloc(1, sizeof(*cluster));
-    uint8_t *copy = malloc(name.size > 0 ? name.size : 1);
+    struct cluster *cluster = q_calloc(1, sizeof(*cluster));
 
-    if (cluster == NULL || copy == NULL) {
-        free(cluster);
-        free(copy);
-        return NULL;
-    }
-    if (name.size > 0)
-        memcpy(copy, name.data, name.size);
-    cluster->name = (struct wire_bytes){copy, name.size};
+    cluster->name = (struct wire_bytes){q_memdup(name.data, name.size), name.size};
     cluster->id = a->next_cluster_id++;
     cluster->since_ms = a->start_ms;
     cluster->restored_complete = a->restored_complete;
@@ -120,22 +113,11 @@ static struct cluster *cluster_new(struct arbiter *a, struct wire_bytes name)
 
 struct cluster *clusters_add(struct arbiter *a, struct wire_bytes name)
 {
-    struct cluster *cluster;
+    struct cluster *cluster = cluster_new(a, name);
 
-    if (deadline_heap_reserve(&a->deadlines, a->client_count + a->cluster_total + 1u) != Q_OK)
-        return NULL;
-    cluster = cluster_new(a, name);
-    if (cluster == NULL)
-        return NULL;
-    if (tsearch(cluster, &a->clusters_by_name, compare_names) == NULL) {
-        cluster_free(cluster);
-        return NULL;
-    }
-    if (tsearch(cluster, &a->clusters_by_id, compare_identifiers) == NULL) {
-        tdelete(cluster, &a->clusters_by_name, compare_names);
-        cluster_free(cluster);
-        return NULL;
-    }
+    q_require_memory(deadline_heap_reserve(&a->deadlines, a->client_count + a->cluster_total + 1u) == Q_OK);
+    q_require_memory(tsearch(cluster, &a->clusters_by_name, compare_names) != NULL);
+    q_require_memory(tsearch(cluster, &a->clusters_by_id, compare_identifiers) != NULL);
     cluster->previous = a->last_cluster;
     if (a->last_cluster != NULL)
         a->last_cluster->next = cluster;
@@ -228,9 +210,7 @@ struct member *cluster_add_member(struct cluster *cluster, uint32_t node_id)
         place = &(*place)->next;
     if (*place != NULL && (*place)->node_id == node_id)
         return *place;
-    member = calloc(1, sizeof(*member));
-    if (member == NULL)
-        return NULL;
+    member = q_calloc(1, sizeof(*member));
     member->node_id = node_id;
     member->next = *place;
     *place = member;
@@ -263,12 +243,6 @@ void member_forget_connection(struct member *member)
     member->reported = (struct report){.keep_active_partition = member->reported.keep_active_partition,
                                        .ring = member->reported.ring}; /* still shown */
     member->vote = (struct member_vote){0};
-}
-
-void cluster_copy_set(struct arbiter *a, struct node_set *set, const struct node_set *from)
-{
-    if (node_set_copy(set, from) != Q_OK)
-        a->out->failed = true;
 }
 
 uint64_t cluster_new_number(const struct arbiter *a, struct cluster *cluster)

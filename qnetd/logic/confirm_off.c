@@ -35,9 +35,8 @@ void confirm_off_apply(struct arbiter *a, struct cluster *cluster, uint32_t node
         cluster_remove_member(cluster, member);
     }
     cluster->extend_from_ms = a->now_ms;
-    if (cluster->connected_count > 0 && cluster->confirmed_off.count < a->settings.nodes_per_cluster_max &&
-        node_set_add(&cluster->confirmed_off, node_id) != Q_OK)
-        a->out->failed = true;
+    if (cluster->connected_count > 0 && cluster->confirmed_off.count < a->settings.nodes_per_cluster_max)
+        node_set_add(&cluster->confirmed_off, node_id);
 }
 
 /* A device that has forced quorum asks before its first report, so the node list may not be known yet. */

@@ -206,24 +206,15 @@ static void set_phase(struct cluster *cluster, enum cluster_phase phase)
         cluster->waiting_for[0] = '\0';
 }
 
-/* Records the winner as the partition that was granted last. All or nothing. */
-static enum q_err remember_grant(struct cluster *cluster, uint64_t now_ms)
+/* Records the winner as the partition that was granted last. */
+static void remember_grant(struct cluster *cluster, uint64_t now_ms)
 {
-    struct node_set granted = {0};
-    struct node_set config = {0};
-
-    if (node_set_copy(&granted, &cluster->winner) != Q_OK ||
-        node_set_copy(&config, &cluster->config) != Q_OK) {
-        node_set_fini(&granted);
-        return Q_ERR_NO_MEMORY;
-    }
-    node_set_move(&cluster->granted.nodes, &granted);
-    node_set_move(&cluster->granted.config, &config);
+    node_set_copy(&cluster->granted.nodes, &cluster->winner);
+    node_set_copy(&cluster->granted.config, &cluster->config);
     cluster->granted.is_exclusive = cluster->verdict.rank == VERDICT_EXCLUSIVE;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (m->grant.state == GRANT_EXPIRING && m->grant.cast_until_ms <= now_ms)
             cluster->granted.is_exclusive = false; /* what is left of this grant is not in the way */
-    return Q_OK;
 }
 
 /* Sends the ACKs: nothing stands in the way and the record is in place. */
@@ -231,10 +222,7 @@ static void release(struct arbiter *a, struct cluster *cluster)
 {
     bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
 
-    if (remember_grant(cluster, a->now_ms) != Q_OK) {
-        a->out->failed = true;
-        return;
-    }
+    remember_grant(cluster, a->now_ms);
     if (changed) {
         cluster->granted.since_ms = a->now_ms;
         stale_on_grant(a, cluster);
@@ -484,18 +472,18 @@ static void deliver(struct arbiter *a, struct cluster *cluster, const struct vie
 /* ---- deciding ---- */
 
 /* The winner as reported, to be compared with clients' reports. */
-static enum q_err set_winner(struct cluster *cluster, const struct view *view, int winner)
+static void set_winner(struct cluster *cluster, const struct view *view, int winner)
 {
     const struct member *member = cluster->members;
 
     if (winner == VERDICT_NOBODY) {
         node_set_fini(&cluster->winner);
-        return Q_OK;
+        return;
     }
     while (member->node_id != view->partitions[winner].lowest_reporting)
         member = member->next;
     cluster->winner_ring = member->reported.ring;
-    return node_set_copy(&cluster->winner, &member->reported.membership);
+    node_set_copy(&cluster->winner, &member->reported.membership);
 }
 
 /* Refuses a winner that has to wait for minutes or without end, so that its NACK names the cause. */
@@ -519,17 +507,14 @@ static void refuse_rivals(struct cluster *cluster, const struct view *view, stru
     }
 }
 
-/* Stores the verdict. Returns false without memory: the previous one remains, and does not fit this view. */
-static bool decide(struct arbiter *a, struct cluster *cluster, const struct view *view)
+/* Asks the algorithm for its verdict on this view, and stores the verdict. */
+static void decide(struct arbiter *a, struct cluster *cluster, const struct view *view)
 {
     struct verdict verdict;
 
     algorithm_table[cluster->algorithm].decide(view, &verdict);
-    if (set_winner(cluster, view, verdict.winner) != Q_OK ||
-        node_set_copy(&cluster->config, view->config) != Q_OK) {
-        a->out->failed = true;
-        return false;
-    }
+    set_winner(cluster, view, verdict.winner);
+    node_set_copy(&cluster->config, view->config);
     if (verdict.winner != VERDICT_NOBODY)
         refuse_rivals(cluster, view, &verdict);
     if (strcmp(verdict.reason, cluster->verdict.reason) != 0) /* do not log a line twice */
@@ -543,7 +528,6 @@ static bool decide(struct arbiter *a, struct cluster *cluster, const struct view
     cluster->config_disputed = view->config_disputed;
     cluster->is_split = view->partition_count > 1;
     view_warn(a, cluster, view);
-    return true;
 }
 
 static void wait_for_agreement(struct arbiter *a, struct cluster *cluster, const char *why)
@@ -583,13 +567,9 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
     case VIEW_STABLE:
         if (storage.why[0] == '\0')
             cluster->unstable_until_ms = ARBITER_NEVER;
-        if (!decide(a, cluster, &storage.view))
-            break;
-        grace_note_reports(a, cluster, &storage);
+        decide(a, cluster, &storage.view);
+        grace_note_reports(cluster, &storage);
         deliver(a, cluster, &storage);
-        break;
-    case VIEW_NO_MEMORY:
-        a->out->failed = true;
         break;
     }
     conclude(a, cluster);

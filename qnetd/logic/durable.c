@@ -8,6 +8,7 @@
  */
 #include <stdlib.h>
 
+#include "common/base/alloc.h"
 #include "common/base/hash.h"
 #include "qnetd/logic/machine.h"
 
@@ -59,18 +60,14 @@ bool durable_is_awaited(const struct cluster *cluster, uint64_t now_ms)
            !durable_is_current(cluster);
 }
 
-void durable_add_to(struct arbiter *a, struct cluster *cluster, struct grant_record *record)
+void durable_add_to(struct cluster *cluster, struct grant_record *record)
 {
     uint32_t count = 0;
 
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         count += seconds_to_record(&m->grant) > 0;
     record->agreement = cluster->agreement;
-    record->extended = calloc(count > 0 ? count : 1, sizeof(*record->extended));
-    if (record->extended == NULL) {
-        a->out->failed = true;
-        return;
-    }
+    record->extended = q_calloc(count, sizeof(*record->extended));
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
         struct grant *grant = &m->grant;
 
@@ -99,7 +96,7 @@ void durable_update(struct arbiter *a, struct cluster *cluster)
         return;
     }
     durable->generation++;
-    durable_add_to(a, cluster, &record);
+    durable_add_to(cluster, &record);
     emit_save(a, cluster, &record);
     free(record.extended);
 }
@@ -123,25 +120,21 @@ void durable_on_written(struct arbiter *a, struct cluster *cluster, bool ok)
         durable->awaited_until_ms = 0;
 }
 
-enum q_err durable_restore(struct arbiter *a, struct cluster *cluster, const struct grant_record *record)
+void durable_restore(struct arbiter *a, struct cluster *cluster, const struct grant_record *record)
 {
     if (record->agreement.id == 0 && record->agreement.next_id == 0 && record->extended_count == 0)
-        return Q_OK;
-    if (agreement_copy(&cluster->agreement, &record->agreement) != Q_OK)
-        return Q_ERR_NO_MEMORY;
+        return;
+    agreement_copy(&cluster->agreement, &record->agreement);
     /* A disk that cannot be written may name the wrong nodes as current. */
     cluster->durable.is_probing = cluster->agreement.stale_waits && !a->settings.shared;
     for (uint32_t i = 0; i < record->extended_count; i++) {
         const struct extended_holder *holder = &record->extended[i];
         struct member *member = extended_inherit(a, cluster, holder);
 
-        if (member == NULL)
-            return Q_ERR_NO_MEMORY;
         member->grant.saving_s = member->grant.saved_s = holder->seconds;
         cluster->identity = record->identity;
     }
     cluster->durable.digest = digest_of(cluster);
-    return Q_OK;
 }
 
 uint64_t durable_deadline_ms(const struct cluster *cluster, uint64_t now_ms)

@@ -44,8 +44,7 @@ void emit_echo(struct arbiter *a, struct session *session, struct wire_bytes req
         return;
     }
     span = actions_put(a->out, request.data, request.size);
-    if (span.size > 0)
-        q_buf_put_u16(&a->out->data, span.offset, WIRE_ECHO_REPLY);
+    q_buf_put_u16(&a->out->data, span.offset, WIRE_ECHO_REPLY);
     send_span(a, session, span);
 }
 

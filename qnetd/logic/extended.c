@@ -83,7 +83,7 @@ static void add_lease(struct arbiter *a, struct cluster *cluster, struct member 
     }
     if (grant->extended_s == 0) {
         renumber(grant, lease->number);
-        cluster_copy_set(a, &grant->half, &lease->half);
+        node_set_copy(&grant->half, &lease->half);
         grant->withdrawal_ms = lease->withdrawal_ms;
     } else if (grant->number != lease->number) {
         renumber(grant, 0);
@@ -100,8 +100,6 @@ struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
 {
     struct member *member = cluster_add_member(cluster, lease->node_id);
 
-    if (member == NULL)
-        return NULL;
     member->grant.restored = member->grant.restored || member->grant.state == GRANT_NONE;
     member->grant.is_inherited = member->grant.is_inherited || member->grant.extended_s == 0;
     add_lease(a, cluster, member, lease);
@@ -135,7 +133,7 @@ bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member 
  * still used this connection after INIT was answered, so it holds at most what INIT named. A device reports
  * the end of a lease before the ring that ended it, so the membership is the lease's half.
  */
-void extended_on_reporting(struct arbiter *a, struct member *member)
+void extended_on_reporting(struct member *member)
 {
     struct grant *grant = &member->grant;
 
@@ -147,7 +145,7 @@ void extended_on_reporting(struct arbiter *a, struct member *member)
     }
     if (grant->number != member->vote.claimed_number)
         renumber(grant, member->vote.claimed_number);
-    cluster_copy_set(a, &grant->half, &member->reported.membership);
+    node_set_copy(&grant->half, &member->reported.membership);
     grant->is_inherited = false;
 }
 
@@ -207,10 +205,10 @@ bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct 
  * vote had first seen the end of the other half's leases. The other nodes may still hold leases for a half
  * that overlaps this one, unless there are only two nodes.
  */
-static void note_unrivalled(struct arbiter *a, struct cluster *cluster, const struct node_set *half)
+static void note_unrivalled(struct cluster *cluster, const struct node_set *half)
 {
     if (!node_set_equal(&cluster->unrivalled, half))
-        cluster_copy_set(a, &cluster->unrivalled, half);
+        node_set_copy(&cluster->unrivalled, half);
     for (struct member *m = cluster->members; m != NULL && half->count == 1; m = m->next)
         if (m->grant.is_inherited && !node_set_has(half, m->node_id))
             extended_end(m);
@@ -263,8 +261,7 @@ static void end_superseded(struct arbiter *a, struct cluster *cluster, const str
             continue;
         if (m->grant.half.count > 0 && !node_set_has(&m->grant.half, witness->node_id))
             continue;
-        if (node_set_add(&cluster->superseded, m->node_id) != Q_OK)
-            a->out->failed = true;
+        node_set_add(&cluster->superseded, m->node_id);
         extended_end(m);
         emit_decision(
             a, cluster,
@@ -281,7 +278,7 @@ void extended_review(struct arbiter *a, struct cluster *cluster)
         if (!member_is_reporting(cluster, m) || report->config.count == 0)
             continue;
         if ((m->claim == WIRE_CLAIM_SOLE_HOLDER || extended_running_s(m) > 0) && is_in_half(cluster, m))
-            note_unrivalled(a, cluster, &report->membership);
+            note_unrivalled(cluster, &report->membership);
         if (node_set_is_subset(&report->config, &report->membership))
             end_unlisted(a, cluster, &report->config);
         end_superseded(a, cluster, m);
@@ -388,7 +385,7 @@ void extended_plan(struct arbiter *a, struct cluster *cluster)
         if (seconds > 0 && grant->extended_s == 0 &&
             (grant->planned_s == 0 || !node_set_equal(&grant->half, &cluster->winner))) {
             renumber(grant, cluster_new_number(a, cluster));
-            cluster_copy_set(a, &grant->half, &cluster->winner);
+            node_set_copy(&grant->half, &cluster->winner);
             node_set_remove(&cluster->superseded, m->node_id);
         }
         grant->planned_s = seconds;

@@ -80,11 +80,11 @@ static bool all_report_or_are_off(const struct cluster *cluster, const struct vi
  * report, so every vote that may be out is known. That remains true when nodes leave, but not when a node is
  * added to the configuration.
  */
-void grace_note_reports(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage)
+void grace_note_reports(struct cluster *cluster, const struct view_storage *storage)
 {
     if (cluster->restored_complete ||
         !(all_report_or_are_off(cluster, storage) || has_sole_holder(cluster) || MUTATION(accounted)) ||
         node_set_equal(&cluster->accounted, &storage->config))
         return;
-    cluster_copy_set(a, &cluster->accounted, &storage->config);
+    node_set_copy(&cluster->accounted, &storage->config);
 }

@@ -30,6 +30,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/hash.h"
 
 #define FIRST_LINE "quorate-grants 1\n"
@@ -48,15 +49,14 @@ void agreement_fini(struct agreement *agreement)
     *agreement = (struct agreement){0};
 }
 
-enum q_err agreement_copy(struct agreement *agreement, const struct agreement *from)
+void agreement_copy(struct agreement *agreement, const struct agreement *from)
 {
     agreement_fini(agreement);
     *agreement = *from;
     agreement->nodes = agreement->freshness.current = agreement->freshness.displaced = (struct node_set){0};
-    if (node_set_copy(&agreement->nodes, &from->nodes) != Q_OK ||
-        node_set_copy(&agreement->freshness.current, &from->freshness.current) != Q_OK)
-        return Q_ERR_NO_MEMORY;
-    return node_set_copy(&agreement->freshness.displaced, &from->freshness.displaced);
+    node_set_copy(&agreement->nodes, &from->nodes);
+    node_set_copy(&agreement->freshness.current, &from->freshness.current);
+    node_set_copy(&agreement->freshness.displaced, &from->freshness.displaced);
 }
 
 void grant_record_init(struct grant_record *record)
@@ -254,9 +254,7 @@ static enum q_err take_name(struct cursor *cursor, struct grant_record *record)
 
     if (digits % 2 != 0)
         return Q_ERR_INVALID;
-    name = malloc(digits / 2 + 1);
-    if (name == NULL)
-        return Q_ERR_NO_MEMORY;
+    name = q_malloc(digits / 2 + 1);
     record->name = (struct wire_bytes){name, digits / 2};
     for (size_t i = 0; i < digits / 2; i++) {
         int high = hex_digit(cursor->at[2 * i]);
@@ -289,9 +287,7 @@ static enum q_err take_set(struct cursor *cursor, struct node_set *set)
 
     if (take(cursor, "-"))
         return Q_OK;
-    ids = malloc(GRANT_RECORD_HOLDERS_MAX * sizeof(*ids));
-    if (ids == NULL)
-        return Q_ERR_NO_MEMORY;
+    ids = q_malloc(GRANT_RECORD_HOLDERS_MAX * sizeof(*ids));
     do {
         if (count == GRANT_RECORD_HOLDERS_MAX || !take_number(cursor, &ids[count]))
             goto out;
@@ -299,7 +295,8 @@ static enum q_err take_set(struct cursor *cursor, struct node_set *set)
             goto out;
         count++;
     } while (take(cursor, ","));
-    err = node_set_assign(set, ids, count);
+    node_set_assign(set, ids, count);
+    err = Q_OK;
 out:
     free(ids);
     return err;
@@ -307,9 +304,7 @@ out:
 
 static enum q_err take_holders(struct cursor *cursor, struct grant_record *record)
 {
-    record->holders = malloc(GRANT_RECORD_HOLDERS_MAX * sizeof(*record->holders));
-    if (record->holders == NULL)
-        return Q_ERR_NO_MEMORY;
+    record->holders = q_malloc(GRANT_RECORD_HOLDERS_MAX * sizeof(*record->holders));
     while (take(cursor, "holder ")) {
         struct grant_holder *holder = &record->holders[record->holder_count];
 
@@ -384,9 +379,7 @@ static enum q_err take_extended(struct cursor *cursor, struct grant_record *reco
         if (record->extended_count > 0 &&
             holder.node_id <= record->extended[record->extended_count - 1].node_id)
             return Q_ERR_INVALID;
-        all = realloc(record->extended, (record->extended_count + 1) * sizeof(*all));
-        if (all == NULL)
-            return Q_ERR_NO_MEMORY;
+        all = q_realloc(record->extended, (record->extended_count + 1) * sizeof(*all));
         record->extended = all;
         if (take(cursor, " "))
             err = take_id(cursor, &holder.number) && take(cursor, " ") ? take_set(cursor, &holder.half)

@@ -76,8 +76,8 @@ struct grant_record {
 /* Frees the sets, and leaves a zeroed struct. */
 void freshness_fini(struct freshness *freshness);
 void agreement_fini(struct agreement *agreement);
-/* Replaces `agreement` with a copy of `from`. After Q_ERR_NO_MEMORY, some of the sets are empty. */
-enum q_err agreement_copy(struct agreement *agreement, const struct agreement *from);
+/* Replaces `agreement` with a copy of `from`. */
+void agreement_copy(struct agreement *agreement, const struct agreement *from);
 
 void grant_record_init(struct grant_record *record);
 void grant_record_fini(struct grant_record *record);
@@ -91,7 +91,7 @@ void grant_record_encode(struct q_buf *buf, const struct grant_record *record);
 
 /*
  * Decodes exactly `size` bytes. The name is a view into memory owned by the record (freed by _fini).
- * Q_ERR_INVALID: damaged, truncated, unknown version or over a limit; Q_ERR_NO_MEMORY.
+ * Q_ERR_INVALID: damaged, truncated, unknown version or over a limit.
  */
 enum q_err grant_record_decode(struct grant_record *record, const uint8_t *bytes, size_t size);
 

@@ -175,8 +175,8 @@ static bool is_full(const struct arbiter *a, struct cluster *cluster, uint32_t n
 }
 
 /*
- * Adds the cluster that a session has named. Returns NULL without memory, or if there are too many without
- * certificates from its address; the session is then to be closed.
+ * Adds the cluster that a session has named. Closes the session and returns NULL if there are too many
+ * clusters without certificates from its address.
  */
 static struct cluster *open_cluster(struct arbiter *a, struct session *session)
 {
@@ -191,7 +191,7 @@ static struct cluster *open_cluster(struct arbiter *a, struct session *session)
         return NULL;
     }
     cluster = clusters_add(a, (struct wire_bytes){session->name, session->name_size});
-    if (cluster != NULL && !session->cert_verified) {
+    if (!session->cert_verified) {
         cluster->origin_count = count;
         ++*count;
     }
@@ -337,10 +337,6 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
         return WIRE_ERROR_INTERNAL;
     }
     member = cluster_add_member(cluster, init->node_id);
-    if (member == NULL) {
-        clusters_collect(a, cluster);
-        return WIRE_ERROR_INTERNAL;
-    }
     if (cluster->connected_count == 0) {
         cluster->algorithm = (enum wire_algorithm)init->algorithm;
         cluster->tie_breaker = init->tie_breaker;

@@ -58,7 +58,6 @@ struct arbiter {
     uint64_t start_ms;
     uint64_t group;                               /* as in the newest ARBITER_EV_ACQUIRE_DONE */
     bool restored_complete;                       /* every grant of an earlier life is known: new clusters */
-    bool restore_failed;                          /* there was no memory for one of them */
     uint32_t unverified_clusters[ORIGIN_BUCKETS]; /* opened without a certificate, by origin */
 
     struct session **sessions; /* by slot: low half of the connection id */
@@ -114,7 +113,7 @@ void emit_close(struct arbiter *a, struct session *session, const char *format, 
 
 /* ---- session.c: one connection's protocol ---- */
 
-enum q_err session_open(struct arbiter *a, const struct arbiter_event *event);
+void session_open(struct arbiter *a, const struct arbiter_event *event);
 struct session *session_find(const struct arbiter *a, uint64_t conn);
 void session_on_message(struct arbiter *a, struct session *session, const struct arbiter_event *event);
 void session_on_undecodable(struct arbiter *a, struct session *session, const struct wire_message *message);
@@ -166,20 +165,16 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
 
 struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name);
 struct cluster *clusters_find_id(const struct arbiter *a, uint64_t id);
-/* Adds a cluster. Returns NULL without memory. */
 struct cluster *clusters_add(struct arbiter *a, struct wire_bytes name);
 /* Forgets all of the cluster but its agreement, if it is idle, and frees it if it has none. */
 void clusters_collect(struct arbiter *a, struct cluster *cluster);
 void clusters_free_all(struct arbiter *a);
 
-/* Returns the member of that id, and adds it if there is none. NULL without memory. */
+/* Returns the member of that id, and adds it if there is none. */
 struct member *cluster_add_member(struct cluster *cluster, uint32_t node_id);
 void cluster_remove_member(struct cluster *cluster, struct member *member);
 /* Forgets what was reported and what was sent on a former connection; the grant stays. */
 void member_forget_connection(struct member *member);
-
-/* Copies a set like node_set_copy(). Without memory, the step fails. */
-void cluster_copy_set(struct arbiter *a, struct node_set *set, const struct node_set *from);
 
 /* Returns a number for an agreement or an extended lease: unique, but not secret, and never 0 or small. */
 uint64_t cluster_new_number(const struct arbiter *a, struct cluster *cluster);
@@ -194,7 +189,6 @@ enum view_state {
     VIEW_EMPTY,    /* nobody reports */
     VIEW_STABLE,   /* the reports are consistent */
     VIEW_UNSTABLE, /* they are not: `why` says so */
-    VIEW_NO_MEMORY
 };
 
 struct view_storage {
@@ -206,8 +200,8 @@ struct view_storage {
 };
 
 /*
- * Returns whether `list` and the lists of all connected members together name more than `max` nodes (or
- * memory ran out). What a decision costs grows with that number.
+ * Returns whether `list` and the lists of all connected members together name more than `max` nodes.
+ * What a decision costs grows with that number.
  */
 bool view_names_too_many(const struct cluster *cluster, const struct node_set *list, uint32_t max);
 /* Builds the view of the committed reports. `forced`: contradictions no longer hold a decision up. */
@@ -248,7 +242,7 @@ bool delivery_is_due(const struct cluster *cluster, const struct member *member)
 /* ---- grace.c: the startup grace period ---- */
 
 /* Ends it for this cluster if the reports show that every earlier grant is known. */
-void grace_note_reports(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage);
+void grace_note_reports(struct cluster *cluster, const struct view_storage *storage);
 /* Returns whether unknown grants from before the start may not have expired yet. */
 bool grace_is_early(const struct arbiter *a, const struct cluster *cluster);
 /* Returns whether this cluster, or this member, may have unknown grants from before the start. */
@@ -341,7 +335,7 @@ uint32_t cluster_count_off(const struct cluster *cluster);
 
 /*
  * Records that an absent node may hold this lease from an earlier arbiter, counted from now. Returns its
- * member; NULL without memory.
+ * member.
  */
 struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
                                 const struct extended_holder *lease);
@@ -352,7 +346,7 @@ void extended_end(struct member *member);
 /* Handles a completed INIT. Returns true if the member holds an extended lease: decide again. */
 bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member);
 /* Handles the member's first report. */
-void extended_on_reporting(struct arbiter *a, struct member *member);
+void extended_on_reporting(struct member *member);
 /* Handles a report of the numbers of leases that have ended. Returns true if one was still counted. */
 bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct member *reporter,
                        const struct wire_numbers *ended);
@@ -413,10 +407,10 @@ void stale_add_newer(const struct cluster *cluster, struct verdict *verdict);
 /* Writes the durable record if it has changed, unless a write is under way or has just failed. */
 void durable_update(struct arbiter *a, struct cluster *cluster);
 /* Adds the durable part to a record that is about to be emitted. The caller frees record->extended. */
-void durable_add_to(struct arbiter *a, struct cluster *cluster, struct grant_record *record);
+void durable_add_to(struct cluster *cluster, struct grant_record *record);
 void durable_on_written(struct arbiter *a, struct cluster *cluster, bool ok);
 /* Takes over the durable part of a record, if it has one. */
-enum q_err durable_restore(struct arbiter *a, struct cluster *cluster, const struct grant_record *record);
+void durable_restore(struct arbiter *a, struct cluster *cluster, const struct grant_record *record);
 /* Returns whether the disk has the present agreement and extended leases. */
 bool durable_is_current(const struct cluster *cluster);
 /* Returns whether ACKs have to wait for the disk. */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/queue.h>
 
+#include "common/base/alloc.h"
 #include "common/base/buf.h"
 #include "common/base/mutation.h"
 #include "common/base/rate_limit.h"
@@ -83,10 +84,8 @@ struct owner {
 
 struct owner *owner_new(uint64_t id, uint64_t now_ms)
 {
-    struct owner *o = calloc(1, sizeof(*o));
+    struct owner *o = q_calloc(1, sizeof(*o));
 
-    if (o == NULL)
-        return NULL;
     o->id = id;
     o->next_ms = now_ms;
     return o;
@@ -147,21 +146,12 @@ static struct holding *find(const struct owner *o, struct wire_bytes name)
 
 static struct holding *add(struct owner *o, struct wire_bytes name)
 {
-    struct holding *h = calloc(1, sizeof(*h));
-    uint8_t *copy = malloc(name.size > 0 ? name.size : 1);
+    struct holding *h = q_calloc(1, sizeof(*h));
 
-    if (h != NULL && copy != NULL) {
-        if (name.size > 0)
-            memcpy(copy, name.data, name.size);
-        h->name = (struct wire_bytes){copy, name.size};
-        q_buf_init(&h->record);
-        if (tsearch(h, &o->holdings, compare_names) != NULL)
-            return h;
-    }
-    free(copy);
-    free(h);
-    o->out->failed = true;
-    return NULL;
+    h->name = (struct wire_bytes){q_memdup(name.data, name.size), name.size};
+    q_buf_init(&h->record);
+    q_require_memory(tsearch(h, &o->holdings, compare_names) != NULL);
+    return h;
 }
 
 static void drop(struct owner *o, struct holding *h)
@@ -170,11 +160,11 @@ static void drop(struct owner *o, struct holding *h)
     free_holding(h);
 }
 
-static void set_record(struct owner *o, struct holding *h, struct wire_bytes record)
+static void set_record(struct holding *h, struct wire_bytes record)
 {
     q_buf_reset(&h->record);
     q_buf_append(&h->record, record.data, record.size);
-    o->out->failed = o->out->failed || h->record.failed;
+    q_require_memory(!h->record.failed);
 }
 
 /* Nobody has to be waited for: the record, if there is one, names nobody, or this arbiter. */
@@ -313,8 +303,7 @@ static void on_acquire(struct owner *o, const struct owner_event *event)
         h = add(o, event->name);
     else if (h->state != RELEASED)
         return;
-    if (h != NULL)
-        begin_acquisition(o, h);
+    begin_acquisition(o, h);
 }
 
 static void on_record(struct owner *o, const struct owner_event *event)
@@ -323,7 +312,7 @@ static void on_record(struct owner *o, const struct owner_event *event)
 
     if (h == NULL || h->state != OWNED)
         return;
-    set_record(o, h, event->record);
+    set_record(h, event->record);
     h->cluster_id = event->cluster_id;
     h->generation = event->generation;
     h->is_due = true;
@@ -342,7 +331,7 @@ static void after_acquisition(struct owner *o, struct holding *h, const struct o
         return;
     }
     if (event->answer == OWNER_REFUSED)
-        set_record(o, h, event->record);
+        set_record(h, event->record);
     try_acquire(o, h);
 }
 
@@ -405,12 +394,8 @@ static void on_written(struct owner *o, const struct owner_event *event)
 /* Updates the list of arbiters, and evicts those that have been silent for too long. */
 static void see_peers(struct owner *o, const struct owner_event *event)
 {
-    struct peer *peers = calloc(event->peer_count + 1, sizeof(*peers));
+    struct peer *peers = q_calloc(event->peer_count, sizeof(*peers));
 
-    if (peers == NULL) {
-        o->out->failed = true;
-        return;
-    }
     for (size_t i = 0; i < event->peer_count; i++) {
         const struct peer *known = find_peer(o, event->peers[i].id);
 
@@ -465,7 +450,7 @@ static void keepalive(struct owner *o)
     act(o, OWNER_ACT_KEEPALIVE)->made = o->made;
 }
 
-enum q_err owner_step(struct owner *owner, const struct owner_event *event, struct actions *out)
+void owner_step(struct owner *owner, const struct owner_event *event, struct actions *out)
 {
     struct owner *o = owner;
 
@@ -494,7 +479,6 @@ enum q_err owner_step(struct owner *owner, const struct owner_event *event, stru
     if (!o->has_ended)
         keepalive(o);
     o->out = NULL;
-    return actions_result(out);
 }
 
 uint64_t owner_deadline_ms(const struct owner *owner)

@@ -111,15 +111,12 @@ struct owner_action {
     uint64_t generation;
 };
 
-/* Creates the state machine; NULL without memory. `id` is random, and not 0. */
+/* Creates the state machine. `id` is random, and not 0. */
 struct owner *owner_new(uint64_t id, uint64_t now_ms);
 void owner_free(struct owner *owner);
 
-/*
- * Applies one event; appends what must be done, a list of struct owner_action. Q_ERR_NO_MEMORY: carry none of
- * it out, end the process.
- */
-enum q_err owner_step(struct owner *owner, const struct owner_event *event, struct actions *out);
+/* Applies one event, and appends what must be done to `out`, a list of struct owner_action. */
+void owner_step(struct owner *owner, const struct owner_event *event, struct actions *out);
 
 /* Returns when OWNER_EV_TIME is due; UINT64_MAX: no timer needed. */
 uint64_t owner_deadline_ms(const struct owner *owner);

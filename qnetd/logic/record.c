@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "common/base/alloc.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 
@@ -106,8 +107,8 @@ static void take_verdict(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next)
         m->grant.recorded_lease_ms = is_holder(cluster, m) ? lease_to_record(a, cluster, m) : 0;
-    cluster_copy_set(a, &cluster->record.active, &cluster->winner);
-    cluster_copy_set(a, &cluster->record.config, &cluster->config);
+    node_set_copy(&cluster->record.active, &cluster->winner);
+    node_set_copy(&cluster->record.config, &cluster->config);
     cluster->record.identity = cluster->identity;
     cluster->record.incomplete = a->settings.shared && grace_is_early(a, cluster);
 }
@@ -125,17 +126,13 @@ void record_emit(struct arbiter *a, struct cluster *cluster)
     record.config = cluster->record.config;
     record.identity = cluster->record.identity;
     record.incomplete = cluster->record.incomplete;
-    record.holders = calloc(count > 0 ? count : 1, sizeof(*record.holders));
-    if (record.holders == NULL) {
-        a->out->failed = true;
-        return;
-    }
+    record.holders = q_calloc(count, sizeof(*record.holders));
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (m->grant.recorded_lease_ms > 0)
             record.holders[record.holder_count++] =
                 (struct grant_holder){m->node_id, m->grant.recorded_lease_ms};
     if (a->settings.shared)
-        durable_add_to(a, cluster, &record);
+        durable_add_to(cluster, &record);
     emit_persist(a, cluster, &record);
     cluster->record.in_flight = true;
     cluster->record.emitted_count = record.holder_count;

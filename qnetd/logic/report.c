@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "qnetd/logic/machine.h"
 
 static bool has_current_verdict(const struct member *member)
@@ -117,18 +118,15 @@ static bool names_two_nodes(const struct wire_node_list *list)
     return list->node_count == 2 && list->nodes[0].node_id != list->nodes[1].node_id;
 }
 
-static enum q_err list_to_set(const struct wire_node_list *list, struct node_set *set)
+/* Makes a set of a list that has passed check_list(), which limits its length. */
+static void list_to_set(const struct wire_node_list *list, struct node_set *set)
 {
-    uint32_t *ids = malloc((list->node_count > 0 ? list->node_count : 1) * sizeof(*ids));
-    enum q_err err;
+    uint32_t *ids = q_malloc(list->node_count * sizeof(*ids));
 
-    if (ids == NULL)
-        return Q_ERR_NO_MEMORY;
     for (uint32_t i = 0; i < list->node_count; i++)
         ids[i] = list->nodes[i].node_id;
-    err = node_set_assign(set, ids, list->node_count);
+    node_set_assign(set, ids, list->node_count);
     free(ids);
-    return err;
 }
 
 /*
@@ -138,7 +136,7 @@ static enum q_err list_to_set(const struct wire_node_list *list, struct node_set
  */
 static void on_reporting(struct arbiter *a, struct cluster *cluster, struct member *member)
 {
-    extended_on_reporting(a, member);
+    extended_on_reporting(member);
     if (member->grant.state == GRANT_EXPIRING) {
         member->grant.state = GRANT_HELD;
         member->grant.restored = false;
@@ -163,7 +161,6 @@ static void on_config(struct arbiter *a, struct session *session, const struct w
     struct member *member = session->member;
     bool was_reporting = member_is_reporting(session->cluster, member);
     enum wire_error error = check_list(a, session, list, WIRE_ERROR_INVALID_CONFIG_LIST);
-    struct wire_node_info *nodes;
     struct node_set config = {NULL, 0};
 
     if (algorithm_of(session)->two_nodes_only && !names_two_nodes(list))
@@ -172,21 +169,14 @@ static void on_config(struct arbiter *a, struct session *session, const struct w
         emit_error(a, session, error, message);
         return;
     }
-    nodes = malloc((list->node_count > 0 ? list->node_count : 1) * sizeof(*nodes));
-    if (nodes == NULL || list_to_set(list, &config) != Q_OK) {
-        free(nodes);
-        emit_close(a, session, "out of memory");
-        return;
-    }
+    list_to_set(list, &config);
     if (names_too_many(a, session->cluster, &config)) {
-        free(nodes);
         node_set_fini(&config);
         emit_error(a, session, WIRE_ERROR_INVALID_CONFIG_LIST, message);
         return;
     }
-    memcpy(nodes, list->nodes, list->node_count * sizeof(*nodes));
     free(member->reported.config_nodes);
-    member->reported.config_nodes = nodes;
+    member->reported.config_nodes = q_memdup(list->nodes, list->node_count * sizeof(*list->nodes));
     if (!member->reported.has_config || !node_set_equal(&member->reported.config, &config))
         delivery_on_new_lists(a, session->cluster);
     node_set_move(&member->reported.config, &config);
@@ -211,11 +201,8 @@ static void on_membership(struct arbiter *a, struct session *session, const stru
         emit_error(a, session, error, message);
         return;
     }
-    if (list_to_set(list, &membership) != Q_OK || node_set_add(&membership, member->node_id) != Q_OK) {
-        node_set_fini(&membership);
-        emit_close(a, session, "out of memory");
-        return;
-    }
+    list_to_set(list, &membership);
+    node_set_add(&membership, member->node_id);
     if (names_too_many(a, session->cluster, &membership)) {
         node_set_fini(&membership);
         emit_error(a, session, WIRE_ERROR_INVALID_MEMBERSHIP_LIST, message);

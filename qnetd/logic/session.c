@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/base/alloc.h"
 #include "common/base/cert_names.h"
 #include "common/base/hash.h"
 #include "qnetd/logic/lease.h"
@@ -115,7 +116,7 @@ void session_expire_uninitialised(struct arbiter *a)
 
 /* ---- begin and end ---- */
 
-static enum q_err make_slot(struct arbiter *a, uint32_t slot)
+static void make_slot(struct arbiter *a, uint32_t slot)
 {
     size_t capacity = a->session_capacity > 0 ? a->session_capacity : 64;
     struct session **sessions;
@@ -123,14 +124,11 @@ static enum q_err make_slot(struct arbiter *a, uint32_t slot)
     while (capacity <= slot)
         capacity *= 2;
     if (capacity == a->session_capacity)
-        return Q_OK;
-    sessions = realloc(a->sessions, capacity * sizeof(struct session *));
-    if (sessions == NULL)
-        return Q_ERR_NO_MEMORY;
+        return;
+    sessions = q_realloc(a->sessions, capacity * sizeof(struct session *));
     memset(sessions + a->session_capacity, 0, (capacity - a->session_capacity) * sizeof(struct session *));
     a->sessions = sessions;
     a->session_capacity = capacity;
-    return Q_OK;
 }
 
 static void join_uninitialised(struct arbiter *a, struct session *session)
@@ -175,19 +173,16 @@ static struct session *least_wanted(const struct arbiter *a, struct session *new
                : oldest;
 }
 
-enum q_err session_open(struct arbiter *a, const struct arbiter_event *event)
+void session_open(struct arbiter *a, const struct arbiter_event *event)
 {
     uint64_t conn = event->conn;
     struct session *session;
 
-    if (make_slot(a, slot_of(conn)) != Q_OK ||
-        deadline_heap_reserve(&a->deadlines, a->client_count + a->cluster_total + 1u) != Q_OK)
-        return Q_ERR_NO_MEMORY;
+    make_slot(a, slot_of(conn));
+    q_require_memory(deadline_heap_reserve(&a->deadlines, a->client_count + a->cluster_total + 1u) == Q_OK);
     /* the shell ends a connection before it gives its slot away */
     assert(a->sessions[slot_of(conn)] == NULL);
-    session = calloc(1, sizeof(*session));
-    if (session == NULL)
-        return Q_ERR_NO_MEMORY;
+    session = q_calloc(1, sizeof(*session));
     session->conn = conn;
     session->state = SESSION_CONNECTED;
     snprintf(session->peer, sizeof(session->peer), "%s", event->u.connected.peer);
@@ -199,7 +194,6 @@ enum q_err session_open(struct arbiter *a, const struct arbiter_event *event)
     join_uninitialised(a, session);
     if (a->settings.clients_max != 0 && a->client_count > a->settings.clients_max)
         emit_close(a, least_wanted(a, session), "more than %u clients (-m)", a->settings.clients_max);
-    return Q_OK;
 }
 
 static void leave_cluster(struct arbiter *a, struct session *session, enum arbiter_disconnect how)

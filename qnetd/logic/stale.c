@@ -140,7 +140,7 @@ void stale_on_grant(struct arbiter *a, struct cluster *cluster)
     struct cluster_handback *handback = &cluster->handback;
 
     handback->until_ms = a->now_ms + EXTENDED_DELAY_MS;
-    cluster_copy_set(a, &handback->current, &cluster->agreement.freshness.current);
+    node_set_copy(&handback->current, &cluster->agreement.freshness.current);
     handback->since_s = cluster->agreement.freshness.since_s;
     node_set_fini(&handback->left);
 }
@@ -164,13 +164,11 @@ void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct 
 
     if (a->now_ms >= handback->until_ms || !node_set_has(&cluster->granted.nodes, member->node_id))
         return;
-    if (node_set_add(&handback->left, member->node_id) != Q_OK)
-        a->out->failed = true;
+    node_set_add(&handback->left, member->node_id);
     if (!node_set_is_subset(&cluster->granted.nodes, &handback->left) ||
         node_set_is_subset(&handback->current, &freshness->current))
         return;
-    if (node_set_unite(&freshness->current, &handback->current) != Q_OK)
-        a->out->failed = true;
+    node_set_unite(&freshness->current, &handback->current);
     freshness->since_s = handback->since_s;
     emit_cluster_note(a, LOG_INFO, cluster, member->node_id,
                       "it has shut down right after the other nodes, so they are current again");
@@ -184,7 +182,7 @@ static void shrink_to(struct arbiter *a, struct cluster *cluster, const struct m
     struct freshness *freshness = &cluster->agreement.freshness;
     char nodes[64];
 
-    cluster_copy_set(a, &freshness->current, &member->reported.membership);
+    node_set_copy(&freshness->current, &member->reported.membership);
     freshness->ring_seq = member->reported.ring.seq;
     freshness->since_s = a->wall_s;
     if (member->vote.verdict == WIRE_VOTE_ACK && node_set_equal(&cluster->granted.nodes, &freshness->current))
@@ -207,7 +205,7 @@ static void displace(struct arbiter *a, struct cluster *cluster, const struct me
 }
 
 /* While a node is stale, each new ring is recorded. That node may have been in an unreported one before. */
-static void grow(struct arbiter *a, struct cluster *cluster)
+static void grow(struct cluster *cluster)
 {
     struct freshness *freshness = &cluster->agreement.freshness;
 
@@ -216,8 +214,7 @@ static void grow(struct arbiter *a, struct cluster *cluster)
     if (node_set_is_subset(&cluster->winner, &freshness->current))
         return;
     node_set_intersect(&freshness->current, &cluster->config);
-    if (node_set_unite(&freshness->current, &cluster->winner) != Q_OK)
-        a->out->failed = true;
+    node_set_unite(&freshness->current, &cluster->winner);
     if (node_set_is_subset(&cluster->config, &freshness->current))
         freshness->since_s = 0; /* or it would be told to a node that is added later */
     if (node_set_overlap(&freshness->displaced, &cluster->winner))
@@ -245,7 +242,7 @@ static void follow_member(struct arbiter *a, struct cluster *cluster, const stru
     bool is_independent = has_planned_lease || votes_without_arbiter(member);
 
     if (reports_current_ring(cluster, member)) {
-        grow(a, cluster);
+        grow(cluster);
         if (stale_is_due(cluster, member) || (is_independent && current->count > cluster->winner.count))
             shrink_to(a, cluster, member);
     } else if (!node_set_overlap(&cluster->winner, current) &&
@@ -262,7 +259,7 @@ void stale_follow_winner(struct arbiter *a, struct cluster *cluster)
     if (cluster->winner.count == 0 || !can_keep_record(cluster))
         return;
     if (current->count == 0)
-        cluster_copy_set(a, current, &cluster->config);
+        node_set_copy(current, &cluster->config);
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (delivery_is_winner(cluster, m))
             follow_member(a, cluster, m);

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "common/base/mutation.h"
 #include "qnetd/logic/machine.h"
@@ -27,16 +28,15 @@ static struct view_partition *partition_of(struct view_storage *storage, const s
     return NULL;
 }
 
-static enum q_err add_report(struct view_storage *storage, const struct cluster *cluster,
-                             const struct member *member, uint64_t now_ms)
+static void add_report(struct view_storage *storage, const struct cluster *cluster,
+                       const struct member *member, uint64_t now_ms)
 {
     struct view_partition *partition = partition_of(storage, member);
 
     if (partition == NULL) {
         partition = &storage->partitions[storage->view.partition_count];
         memset(partition, 0, sizeof(*partition));
-        if (node_set_copy(&partition->members, &member->reported.membership) != Q_OK)
-            return Q_ERR_NO_MEMORY;
+        node_set_copy(&partition->members, &member->reported.membership);
         storage->view.partition_count++;
         partition->ring = member->reported.ring;
         partition->lowest_reporting = member->node_id;
@@ -55,12 +55,11 @@ static enum q_err add_report(struct view_storage *storage, const struct cluster 
     partition->fail += member->reported.heuristics == WIRE_HEURISTICS_FAIL;
     if (!member->reported.keep_active_partition && algorithm_table[cluster->algorithm].keeps_active)
         storage->view.keep_active_partition = false;
-    return Q_OK;
 }
 
 /* The configuration that all agree on, or every node that any of them names; `why` is set if they
  * disagree. */
-static enum q_err gather_config(struct view_storage *storage, const struct cluster *cluster)
+static void gather_config(struct view_storage *storage, const struct cluster *cluster)
 {
     const struct member *first = NULL;
     const struct node_set *listed;
@@ -77,10 +76,8 @@ static enum q_err gather_config(struct view_storage *storage, const struct clust
         if (m->reported.has_config && first == NULL)
             first = m;
         listed = m->reported.has_config ? &m->reported.config : &m->reported.membership;
-        if (node_set_unite(&storage->config, listed) != Q_OK)
-            return Q_ERR_NO_MEMORY;
+        node_set_unite(&storage->config, listed);
     }
-    return Q_OK;
 }
 
 static void explain_overlap(struct view_storage *storage, const struct view_partition *a,
@@ -175,24 +172,19 @@ static void drop_moved_on(struct view_partition *partition, const struct node_se
     members->count = kept;
 }
 
-static enum q_err settle_overlap(struct view_storage *storage, const struct cluster *cluster)
+static void settle_overlap(struct view_storage *storage, const struct cluster *cluster)
 {
     struct node_set named = {NULL, 0};
-    struct whereabouts *places = NULL;
-    enum q_err err = Q_OK;
+    struct whereabouts *places;
 
-    for (size_t i = 0; i < storage->view.partition_count && err == Q_OK; i++)
-        err = node_set_unite(&named, &storage->partitions[i].members);
-    if (err == Q_OK && (places = calloc(named.count, sizeof(*places))) == NULL)
-        err = Q_ERR_NO_MEMORY;
-    if (err == Q_OK) {
-        locate_nodes(storage, cluster, &named, places);
-        for (size_t i = 0; i < storage->view.partition_count; i++)
-            drop_moved_on(&storage->partitions[i], &named, places);
-    }
+    for (size_t i = 0; i < storage->view.partition_count; i++)
+        node_set_unite(&named, &storage->partitions[i].members);
+    places = q_calloc(named.count, sizeof(*places));
+    locate_nodes(storage, cluster, &named, places);
+    for (size_t i = 0; i < storage->view.partition_count; i++)
+        drop_moved_on(&storage->partitions[i], &named, places);
     free(places);
     node_set_fini(&named);
-    return err;
 }
 
 /* Only configured nodes count under ffsplit (defect U14); done after grouping, which compares what was
@@ -233,14 +225,16 @@ static size_t count_reporting(const struct cluster *cluster)
 bool view_names_too_many(const struct cluster *cluster, const struct node_set *list, uint32_t max)
 {
     struct node_set all = {NULL, 0};
-    bool too_many = node_set_unite(&all, list) != Q_OK || all.count > max;
+    bool too_many;
 
-    for (const struct member *m = cluster->members; m != NULL && !too_many; m = m->next) {
+    node_set_copy(&all, list);
+    for (const struct member *m = cluster->members; m != NULL && all.count <= max; m = m->next) {
         if (m->conn == 0)
             continue;
-        too_many = node_set_unite(&all, &m->reported.config) != Q_OK ||
-                   node_set_unite(&all, &m->reported.membership) != Q_OK || all.count > max;
+        node_set_unite(&all, &m->reported.config);
+        node_set_unite(&all, &m->reported.membership);
     }
+    too_many = all.count > max;
     node_set_fini(&all);
     return too_many;
 }
@@ -255,24 +249,21 @@ enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t 
     storage->view.config = &storage->config;
     if (reporting == 0)
         return VIEW_EMPTY;
-    storage->partitions = calloc(reporting, sizeof(*storage->partitions));
-    if (storage->partitions == NULL)
-        return VIEW_NO_MEMORY;
+    storage->partitions = q_calloc(reporting, sizeof(*storage->partitions));
     storage->view.algorithm = cluster->algorithm;
     storage->view.tie_breaker = cluster->tie_breaker;
     storage->view.keep_active_partition = true;
     storage->view.refuses_stale = cluster_refuses_stale(cluster);
     storage->view.partitions = storage->partitions;
-    if (gather_config(storage, cluster) != Q_OK)
-        return VIEW_NO_MEMORY;
+    gather_config(storage, cluster);
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (member_is_reporting(cluster, m) && add_report(storage, cluster, m, now_ms) != Q_OK)
-            return VIEW_NO_MEMORY;
+        if (member_is_reporting(cluster, m))
+            add_report(storage, cluster, m, now_ms);
     overlap = find_overlap(storage);
     if (storage->why[0] != '\0' && !forced && !MUTATION(stable_view))
         return VIEW_UNSTABLE;
-    if (overlap && settle_overlap(storage, cluster) != Q_OK)
-        return VIEW_NO_MEMORY;
+    if (overlap)
+        settle_overlap(storage, cluster);
     storage->view.recovering = is_recovering(cluster, now_ms);
     storage->knows_all = names_only_configured(cluster, &storage->config);
     if (algorithm_table[cluster->algorithm].needs_config)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/log/log.h"
@@ -17,20 +18,12 @@ struct held_header {
     size_t size;
 };
 
-/* A lost event or answer would break the contract with the arbiter, and a vote could be given twice. */
-static void require(bool has_memory)
-{
-    if (has_memory)
-        return;
-    log_line(LOG_CRIT, "Out of memory; exiting. Votes that were granted stay valid");
-    abort();
-}
-
 /* ---- events for the arbiter ---------------------------------------------------------------------------- */
 
 static void queue_event(struct server_actions *actions, const struct arbiter_event *event)
 {
-    require(ARRAY_HAS_ROOM(actions->events, actions->event_count, actions->event_capacity));
+    /* A lost event would break the contract with the arbiter, and a vote could be given twice. */
+    q_require_memory(ARRAY_HAS_ROOM(actions->events, actions->event_count, actions->event_capacity));
     actions->events[actions->event_count++] = *event;
 }
 
@@ -193,7 +186,7 @@ static void hold(struct server_actions *actions, struct connection *connection, 
     }
     q_buf_append(&connection->held, &header, sizeof(header));
     q_buf_append(&connection->held, bytes, size);
-    require(!connection->held.failed);
+    q_require_memory(!connection->held.failed);
     if (connection->held_count++ == 0)
         LIST_INSERT_HEAD(&actions->holding, connection, holding);
     /* Echoes can wait for the regular keep-alive, and unauthenticated clients must not load etcd. */
@@ -342,7 +335,7 @@ void server_actions_carry_out(struct server_actions *actions, const struct actio
                 state_dir_forget(actions->state, name);
             break;
         case ARBITER_ACT_SAVE:
-            require(durable_dir_save(actions->durable, list, action));
+            q_require_memory(durable_dir_save(actions->durable, list, action));
             break;
         case ARBITER_ACT_NOTE:
             carry_out_note(actions, list, action);

@@ -68,15 +68,7 @@ static void one_step(struct server *server, struct arbiter_event *event)
     event->now_ms = clock_monotonic_ms();
     event->wall_s = (uint32_t)(clock_wall_ms() / 1000);
     history_before_step(&server->history, server->arbiter, event);
-    /*
-     * If memory has run out, some actions are missing and we cannot tell which. Aborting is safe: the grants
-     * are on record, and the service manager restarts the daemon.
-     */
-    if (arbiter_step(server->arbiter, event, &server->action_list) == Q_ERR_NO_MEMORY) {
-        log_line(LOG_CRIT, "Out of memory: stopping so that systemd can start the arbiter again. Votes that "
-                           "were granted stay valid");
-        abort();
-    }
+    arbiter_step(server->arbiter, event, &server->action_list);
     history_after_step(&server->history, server->arbiter, event, &server->action_list);
     server_actions_carry_out(&server->actions, &server->action_list);
     actions_reset(&server->action_list);

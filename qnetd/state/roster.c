@@ -370,7 +370,7 @@ static void find_configured(const struct arbiter *arbiter, const struct roster_c
         const struct member *member = node->connections > 0 ? cluster_find_member(served, node->id) : NULL;
 
         if (member != NULL && !node_set_equal(&member->reported.config, configured))
-            (void)node_set_unite(configured, &member->reported.config);
+            (void)node_set_try_unite(configured, &member->reported.config);
     }
 }
 

@@ -535,7 +535,7 @@ void agent_model_step(struct agent_model *model, struct agent_event *event)
     event->random = model->steps * UINT32_C(2654435761);
     note_event(model, event);
     actions_reset(&model->actions);
-    assert(agent_step(model->agent, event, &model->actions) == Q_OK);
+    agent_step(model->agent, event, &model->actions);
     agent_get_status(model->agent, &status);
     if (status.link == AGENT_READY && !model->line.ready) {
         assert(event->type == AGENT_EV_MESSAGE);
@@ -576,7 +576,6 @@ void agent_model_init(struct agent_model *model, uint64_t now_ms)
     model->hash = UINT64_C(0xcbf29ce484222325);
     model->now_ms = now_ms;
     model->agent = agent_new();
-    assert(model->agent != NULL);
     actions_init(&model->actions, sizeof(struct agent_action));
 }
 

@@ -32,9 +32,9 @@ struct run {
     unsigned reloads_done;
 };
 
-static enum q_err step(void *service, const struct service_event *event, struct outbox *out)
+static void step(void *service, const struct service_event *event, struct outbox *out)
 {
-    return cfg_step(service, event, out);
+    cfg_step(service, event, out);
 }
 
 static void start(struct run *run, const uint8_t *data, size_t size)
@@ -52,7 +52,6 @@ static void start(struct run *run, const uint8_t *data, size_t size)
     run->config = (struct core_config){.nodes = run->nodes, .node_count = NODES};
     run->links = (struct link_status_table){run->node_links, NODES};
     run->cfg = cfg_new(OWN, 7);
-    assert(run->cfg != NULL);
     cfg_set_view(run->cfg, &run->config, &run->keys, &run->links);
     run->world.service = run->cfg;
     run->world.step = step;

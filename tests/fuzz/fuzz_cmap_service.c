@@ -48,9 +48,9 @@ static const char *const names[] = {"totem.version",
                                     "quorum.cancel_wait_for_all"};
 #define NAMES ARRAY_COUNT(names)
 
-static enum q_err step(void *service, const struct service_event *event, struct outbox *out)
+static void step(void *service, const struct service_event *event, struct outbox *out)
 {
-    return cmap_service_step(service, event, out);
+    cmap_service_step(service, event, out);
 }
 
 static void statistic(struct run *run, unsigned index, uint64_t value)
@@ -72,7 +72,6 @@ static void start(struct run *run, const uint8_t *data, size_t size)
     cmap_changes_init(&run->changes);
     assert(cmap_store_set_number(&run->keys, "totem.version", CMAP_U32, 2, NULL) == CS_ERROR_OK);
     run->service = cmap_service_new(OWN, &run->keys);
-    assert(run->service != NULL);
     static struct core_node own = {.id = OWN, .addresses = {{.family = 4, .text = "10.0.0.2"}}};
     static const struct core_config config = {.nodes = &own, .node_count = 1};
     cmap_service_set_config(run->service, &config);
@@ -166,7 +165,7 @@ static void fill_set(struct node_set *set, uint8_t bits)
     node_set_init(set);
     for (uint32_t i = 0; i < 8; i++)
         if ((bits & 1u << i) != 0)
-            assert(node_set_add(set, i + 1) == Q_OK);
+            node_set_add(set, i + 1);
 }
 
 static void synchronise(struct run *run)

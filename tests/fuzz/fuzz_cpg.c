@@ -171,7 +171,7 @@ static void step(struct run *run, struct service_event *event)
     run->answers = 0;
     run->done = 0;
     outbox_reset(&run->out);
-    assert(cpg_step(run->cpg, event, &run->out) == Q_OK);
+    cpg_step(run->cpg, event, &run->out);
     for (size_t i = 0; i < run->out.list.count; i++)
         carry_out(run, outbox_at(&run->out, i));
     cpg_check(run->cpg);
@@ -369,8 +369,8 @@ static void init_sync(struct run *run)
     run->queue_count = kept;
     node_set_init(&member_set);
     node_set_init(&together_set);
-    assert(node_set_assign(&member_set, members, member_count) == Q_OK);
-    assert(node_set_assign(&together_set, together, together_count) == Q_OK);
+    node_set_assign(&member_set, members, member_count);
+    node_set_assign(&together_set, together, together_count);
     event.u.init.ring_id = (struct totem_ring_id){OWN, ++run->seq};
     event.u.init.members = &member_set;
     event.u.init.transitional = &together_set;
@@ -465,7 +465,6 @@ static uint64_t run_once(const uint8_t *data, size_t size)
     struct run run = {.data = data, .size = size, .hash = UINT64_C(14695981039346656037)};
 
     run.cpg = cpg_new(OWN);
-    assert(run.cpg != NULL);
     outbox_init(&run.out);
     while (run.size > 0)
         run_event(&run);

@@ -56,9 +56,9 @@ static void ask(struct servers *servers, bool vote, const uint8_t *data, size_t 
     assert(bytes != NULL);
     memcpy(bytes, data, size);
     if (vote)
-        assert(votequorum_step(servers->votequorum, &event, &servers->out) == Q_OK);
+        votequorum_step(servers->votequorum, &event, &servers->out);
     else
-        assert(quorum_step(servers->quorum, &event, &servers->out) == Q_OK);
+        quorum_step(servers->quorum, &event, &servers->out);
     answers = take_answers(servers);
     assert(answers == 1 || (vote && answers == 0 && ipc_request_id(data) == VOTEQUORUM_REGISTER));
     votequorum_check(servers->votequorum);
@@ -75,11 +75,10 @@ static void start(struct servers *servers)
     cmap_changes_init(&servers->changes);
     outbox_init(&servers->out);
     servers->quorum = quorum_new(true);
-    assert(servers->quorum != NULL && quorum_step(servers->quorum, &connect, &servers->out) == Q_OK);
+    quorum_step(servers->quorum, &connect, &servers->out);
     servers->votequorum =
         votequorum_new(TOTEM_ORDER_OURS,
                        &(struct votequorum_surroundings){servers->quorum, &servers->keys, &servers->changes});
-    assert(servers->votequorum != NULL);
     votequorum_config_default(&config);
     config.node_id = 1;
     config.nodes = nodes;

@@ -232,7 +232,7 @@ static void step(struct state *state, struct arbiter_event *event)
     event->now_ms = state->now_ms;
     state->steps++;
     actions_reset(&state->actions);
-    assert(arbiter_step(state->arbiter, event, &state->actions) == Q_OK);
+    arbiter_step(state->arbiter, event, &state->actions);
     assert(state->actions.count <= ACTIONS_MAX);
     for (size_t i = 0; i < state->actions.count; i++) {
         check_action(state, actions_at(&state->actions, i));
@@ -597,7 +597,6 @@ static void start(struct state *state, bool complete)
 
     arbiter_free(state->arbiter);
     state->arbiter = arbiter_new(&state->settings, state->now_ms);
-    assert(state->arbiter != NULL);
     memset(state->devices, 0, sizeof(state->devices));
     memset(state->acquiring, 0, sizeof(state->acquiring));
     for (unsigned i = 0; i < CLUSTERS && complete && !state->settings.shared; i++) {

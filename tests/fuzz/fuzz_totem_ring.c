@@ -170,7 +170,7 @@ static void step(struct totem_event event)
     event.random = (uint32_t)now_ms;
     totem_actions_reset(&actions);
     result = totem_step(ring, &event, &actions);
-    assert(result == Q_OK || (event.type == TOTEM_EV_MESSAGE && result != Q_ERR_NO_MEMORY));
+    assert(result == Q_OK || event.type == TOTEM_EV_MESSAGE);
     totem_check(ring);
     for (size_t i = 0; i < actions.list.count; i++)
         check_action(actions_at(&actions.list, i));
@@ -383,7 +383,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     settings.cancel_token_hold_on_retransmit = byte() & 1;
     settings.seqno_unchanged_const = 3;
     ring = totem_new(&settings, ME);
-    assert(ring != NULL);
     totem_actions_init(&actions);
     step((struct totem_event){.type = TOTEM_EV_START});
     for (int i = 0; i < STEPS_MAX && left > 0; i++)

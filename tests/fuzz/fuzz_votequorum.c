@@ -118,7 +118,6 @@ static void check_item(struct world *world, const struct outbox_item *item)
 /* What the last call has given out. */
 static void check(struct world *world)
 {
-    assert(!world->out.list.failed);
     world->answers = 0;
     for (size_t i = 0; i < world->out.list.count; i++)
         check_item(world, outbox_at(&world->out, i));
@@ -131,7 +130,7 @@ static void check(struct world *world)
 static void step(struct world *world, struct service_event *event)
 {
     event->now_ms = world->now_ms;
-    assert(votequorum_step(world->machine, event, &world->out) == Q_OK);
+    votequorum_step(world->machine, event, &world->out);
     check(world);
 }
 
@@ -364,10 +363,8 @@ static uint64_t run(struct input input)
     cmap_changes_init(&world.changes);
     outbox_init(&world.out);
     world.quorum = quorum_new(true);
-    assert(world.quorum != NULL);
     world.machine = votequorum_new(
         TOTEM_LITTLE_ENDIAN, &(struct votequorum_surroundings){world.quorum, &world.keys, &world.changes});
-    assert(world.machine != NULL);
     read_config(&world, &input);
     votequorum_configure(world.machine, &world.config, &world.out);
     if (outbox_at(&world.out, 0)->type != OUTBOX_TASK || outbox_at(&world.out, 0)->task != OUTBOX_DIE) {

@@ -145,7 +145,6 @@ static void check_item(struct service_world *world, const struct outbox_item *it
 
 void world_check(struct service_world *world)
 {
-    assert(!world->out.list.failed);
     for (size_t i = 0; i < world->out.list.count; i++)
         check_item(world, outbox_at(&world->out, i));
     outbox_reset(&world->out);
@@ -157,7 +156,7 @@ void world_step(struct service_world *world, struct service_event event)
 {
     event.now_ms = world->now_ms;
     outbox_reset(&world->out);
-    assert(world->step(world->service, &event, &world->out) == Q_OK);
+    world->step(world->service, &event, &world->out);
     world_check(world);
 }
 

@@ -32,7 +32,7 @@ struct service_world {
     const uint8_t *input;
     size_t input_size;
     void *service;
-    enum q_err (*step)(void *service, const struct service_event *event, struct outbox *out);
+    void (*step)(void *service, const struct service_event *event, struct outbox *out);
     enum service_id id;
     uint32_t node_id;
 

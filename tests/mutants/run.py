@@ -31,14 +31,14 @@ RULES = {
     " stale view",
     "qdevice": "confirm_off election vote voting without_arbiter",
 }
-SLOW = {"no_memory", "test_identity", "test_ffsplit", "test_lms"}
+SLOW = {"test_identity", "test_ffsplit", "test_lms"}
 """These take seconds, so test_NAME runs only for the mutants of NAME.c."""
 SURVIVORS_PERCENT_MAX = 5
 
 SWAPS = {"&&": "||", "||": "&&", "==": "!=", "!=": "=="}
 NOT_A_RULE = re.compile(
     r"""/\*.*?\*/ | "(?:\\.|[^"\\])*" | \bassert\([^;]*; | (?<!!)MUTATION\(\w+\)\ &&[^)]*
-      | [!=]=\ Q_OK(?:\s*\|\|)? | \w+->out->failed\ =\ true;  # allocation failures""",
+      | \bq_require_memory\([^;]*;""",
     re.DOTALL | re.VERBOSE,
 )
 ASSIGNMENT = re.compile(r"(?<=^ {4}) *(?:\*\w+|\w+->[\w.>\[\]+-]+?)(?: [-+&|]?= [^;]*|\+\+|--);", re.MULTILINE)

@@ -401,7 +401,7 @@ static bool run_confirm_off(struct world *world, struct script_line *line)
 static bool run_recorded(struct world *world, struct script_line *line)
 {
     (void)line;
-    world->recorded = world->forgiving = true;
+    world->recorded = true;
     return true;
 }
 

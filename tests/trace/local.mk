@@ -15,17 +15,3 @@ tests_trace_run_trace_SOURCES = \
 	tests/trace/words.c \
 	tests/trace/world.c
 tests_trace_run_trace_LDADD = libqnetd_logic.a $(SHELL_LIBS)
-
-# The same traces, with each of the arbiter's allocations failing in turn.
-TRACE_TESTS += tests/trace/no_memory
-tests_trace_no_memory_SOURCES = \
-	qnetd/server/history.c \
-	tests/trace/commands.c \
-	tests/trace/devices.c \
-	tests/trace/disks.c \
-	tests/trace/no_memory.c \
-	tests/trace/script.c \
-	tests/trace/words.c \
-	tests/trace/world.c
-tests_trace_no_memory_LDADD = libqnetd_logic.a $(SHELL_LIBS)
-tests_trace_no_memory_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc

@@ -12,8 +12,6 @@
 
 #define START_MS 1000000
 
-void (*world_step_hook)(bool begins);
-
 static struct wire_message decoded; /* too large for the stack */
 
 void world_init(struct world *world)
@@ -430,26 +428,12 @@ static void step(struct world *world, struct arbiter_event *event)
     uint32_t acked_seq[WORLD_CONNS_MAX];
     unsigned acked_count = 0;
     bool persists = false, acquires = false;
-    enum q_err err;
 
     event->now_ms = world->now_ms;
     event->wall_s = (uint32_t)(1000 + (world->now_ms - START_MS) / 1000);
     actions_reset(&world->actions);
     history_before_step(&world->history, world->arbiter, event);
-    if (world_step_hook != NULL) {
-        world_step_hook(true);
-    }
-    err = arbiter_step(world->arbiter, event, &world->actions);
-    if (world_step_hook != NULL) {
-        world_step_hook(false);
-    }
-    if (err != Q_OK) {
-        if (!world->forgiving) {
-            fail("out of memory");
-        }
-        world_restart(world, WORLD_RECORDS_KEPT); /* as the daemon does, with none of the step carried out */
-        return;
-    }
+    arbiter_step(world->arbiter, event, &world->actions);
     history_after_step(&world->history, world->arbiter, event, &world->actions);
     arbiter_check(world->arbiter);
     for (size_t i = 0; i < world->actions.count; i++) {
@@ -537,7 +521,7 @@ void world_connect(struct world *world, struct world_conn *conn)
         world_restart(world, WORLD_RECORDS_KEPT);
     }
     if (conn->id != 0) {
-        if (world->forgiving) {
+        if (world->recorded) {
             return;
         }
         fail("%s is connected already", conn->label);
@@ -554,7 +538,7 @@ void world_connect(struct world *world, struct world_conn *conn)
 
 static bool is_connected(const struct world *world, const struct world_conn *conn)
 {
-    if (conn->id == 0 && !world->forgiving) {
+    if (conn->id == 0 && !world->recorded) {
         fail("%s is not connected", conn->label);
     }
     return conn->id != 0;
@@ -645,7 +629,7 @@ void world_put_record(struct world *world)
 {
     struct world_cluster *cluster = world->persist_cluster;
 
-    if (cluster == NULL) { /* forgiving: the arbiter had no memory to ask for it */
+    if (cluster == NULL) { /* the arbiter has not asked for a write */
         return;
     }
     q_buf_reset(&cluster->record);

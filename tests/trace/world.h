@@ -75,7 +75,6 @@ struct world {
     bool whole;             /* it has told how all was well: now devices confirm only when it says so */
     struct q_buf decisions; /* since then, one per line */
     struct q_buf expected;  /* and those of the running arbiter */
-    bool forgiving; /* the arbiter may run out of memory, so that lines of the script become impossible */
     bool has_our_devices;
     bool shows_agreement; /* `show agreement` */
     struct q_buf log;     /* the arbiter's notes, one per line */
@@ -98,9 +97,6 @@ enum world_restart {
     WORLD_RECORDS_KEPT, /* the records are found again and are the whole truth */
     WORLD_RECORDS_LOST, /* only the durable record is left, as after a reboot */
 };
-
-/* Called before and after each step of the arbiter, if set: to take its memory away. */
-extern void (*world_step_hook)(bool begins);
 
 void world_init(struct world *world);
 void world_fini(struct world *world);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/services/cfg/machine.h"
 #include "core/services/ipc_wire.h"
@@ -28,10 +29,8 @@
 
 struct cfg *cfg_new(uint32_t node_id, uint64_t private_id)
 {
-    struct cfg *cfg = calloc(1, sizeof(*cfg));
+    struct cfg *cfg = q_calloc(1, sizeof(*cfg));
 
-    if (cfg == NULL)
-        return NULL;
     cfg->node_id = node_id;
     cfg->next_cookie = private_id;
     return cfg;
@@ -80,12 +79,10 @@ static void announce_loaded(struct cfg *cfg, struct outbox *out)
 
 /* ---- reload ---- */
 
-static enum q_err reloads_add(struct cfg_reloads *reloads, struct cfg_reload reload)
+static void reloads_add(struct cfg_reloads *reloads, struct cfg_reload reload)
 {
-    if (!ARRAY_HAS_ROOM(reloads->items, reloads->count, reloads->capacity))
-        return Q_ERR_NO_MEMORY;
+    q_require_memory(ARRAY_HAS_ROOM(reloads->items, reloads->count, reloads->capacity));
     reloads->items[reloads->count++] = reload;
-    return Q_OK;
 }
 
 static struct cfg_reload reloads_take(struct cfg_reloads *reloads, size_t index)
@@ -103,17 +100,17 @@ static void reloads_forget(struct cfg_reloads *reloads, uint64_t conn)
             reloads->items[i].conn = 0;
 }
 
-enum q_err cfg_order_reload(struct cfg *cfg, uint64_t conn, struct outbox *out)
+void cfg_order_reload(struct cfg *cfg, uint64_t conn, struct outbox *out)
 {
     uint64_t cookie = cfg->next_cookie++;
     uint8_t *bytes = cfg_multicast(out, CFG_MESSAGE_RELOAD, RELOAD_SIZE);
 
     totem_put_u32(bytes + RELOAD_NODE, cfg->node_id, TOTEM_ORDER_OURS);
     totem_put_u64(bytes + RELOAD_COOKIE, cookie, TOTEM_ORDER_OURS);
-    return reloads_add(&cfg->ordered, (struct cfg_reload){conn, cookie});
+    reloads_add(&cfg->ordered, (struct cfg_reload){conn, cookie});
 }
 
-static enum q_err on_reload(struct cfg *cfg, const struct service_event *event, struct outbox *out)
+static void on_reload(struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {
     const uint8_t *bytes = event->u.delivered.bytes;
     struct cfg_reload reload = {0, 0};
@@ -133,7 +130,7 @@ static enum q_err on_reload(struct cfg *cfg, const struct service_event *event, 
         node_set_fini(&cfg->crypto_loaded);
     outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Node %u asks for a reload", event->u.delivered.sender);
     outbox_task(out, OUTBOX_RELOAD, reload.conn != 0, NULL);
-    return reloads_add(&cfg->running, reload);
+    reloads_add(&cfg->running, reload);
 }
 
 void cfg_reloaded(struct cfg *cfg, enum cs_error result, struct outbox *out)
@@ -179,22 +176,21 @@ static uint32_t find_late_member(const struct cfg *cfg)
  * members have said so, this node's own newest message has arrived, and no reload is under way: a key that
  * has been replaced meanwhile is not used.
  */
-static enum q_err on_crypto(struct cfg *cfg, const struct service_event *event, struct outbox *out)
+static void on_crypto(struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {
     bool is_own = event->u.delivered.sender == cfg->node_id;
     uint32_t phase;
 
     if (event->u.delivered.size < CRYPTO_SIZE)
-        return Q_OK;
+        return;
     phase = totem_get_u32(event->u.delivered.bytes + CRYPTO_PHASE, event->u.delivered.order);
     if (phase == CFG_CRYPTO_USE) {
-        if (node_set_add(&cfg->crypto_loaded, event->u.delivered.sender) != Q_OK)
-            return Q_ERR_NO_MEMORY;
+        node_set_add(&cfg->crypto_loaded, event->u.delivered.sender);
         if (is_own && cfg->crypto_first_count > 0)
             cfg->crypto_first_count--;
         if (!cfg->crypto_waits || cfg->crypto_first_count > 0 || cfg->running.count > 0 ||
             find_late_member(cfg) != 0)
-            return Q_OK;
+            return;
         cfg->crypto_waits = false;
         outbox_task(out, OUTBOX_CRYPTO_USE, 0, NULL);
         cfg->crypto_second_count++;
@@ -203,7 +199,6 @@ static enum q_err on_crypto(struct cfg *cfg, const struct service_event *event, 
                --cfg->crypto_second_count == 0 && !cfg->crypto_waits) {
         outbox_task(out, OUTBOX_CRYPTO_FORGET, 0, NULL);
     }
-    return Q_OK;
 }
 
 /* Repeated for nodes that were out of reach, and because a late member may have left. */
@@ -275,48 +270,48 @@ static void on_kill(const struct cfg *cfg, const struct service_event *event, st
 
 /* ---- steps ---- */
 
-static enum q_err on_delivered(struct cfg *cfg, const struct service_event *event, struct outbox *out)
+static void on_delivered(struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {
     uint32_t id;
 
     if (event->u.delivered.size < SERVICE_MESSAGE_HEADER_SIZE)
-        return Q_OK;
+        return;
     id = totem_get_u32(event->u.delivered.bytes, event->u.delivered.order);
     if (id == service_message_id(SERVICE_CFG, CFG_MESSAGE_KILL))
         on_kill(cfg, event, out);
     else if (id == service_message_id(SERVICE_CFG, CFG_MESSAGE_SHUTDOWN))
         cfg_shutdown_delivered(cfg, event->u.delivered.sender, out);
     else if (id == service_message_id(SERVICE_CFG, CFG_MESSAGE_RELOAD))
-        return on_reload(cfg, event, out);
+        on_reload(cfg, event, out);
     else if (id == service_message_id(SERVICE_CFG, CFG_MESSAGE_CRYPTO))
-        return on_crypto(cfg, event, out);
-    return Q_OK;
+        on_crypto(cfg, event, out);
 }
 
-static enum q_err apply(struct cfg *cfg, const struct service_event *event, struct outbox *out)
+void cfg_step(struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {
     switch (event->type) {
     case SERVICE_EV_DELIVERED:
-        return on_delivered(cfg, event, out);
+        on_delivered(cfg, event, out);
+        return;
     case SERVICE_EV_REQUEST:
-        return cfg_request(cfg, event, out);
+        cfg_request(cfg, event, out);
+        return;
     case SERVICE_EV_GONE:
         reloads_forget(&cfg->ordered, event->u.client.conn);
         reloads_forget(&cfg->running, event->u.client.conn);
         cfg_shutdown_gone(cfg, event->u.client.conn, out);
-        return Q_OK;
+        return;
     case SERVICE_EV_TIME:
         cfg_shutdown_time(cfg, event->now_ms, out);
         repeat_loaded(cfg, event->now_ms, out);
-        return Q_OK;
+        return;
     case SERVICE_EV_SYNC_INIT: /* cfg needs no synchronisation */
     case SERVICE_EV_SYNC_PROCESS:
     case SERVICE_EV_SYNC_ACTIVATE:
     case SERVICE_EV_SYNC_ABORT:
     case SERVICE_EV_CONNECT:
-        return Q_OK;
+        return;
     }
-    return Q_OK;
 }
 
 uint64_t cfg_deadline_ms(const struct cfg *cfg)
@@ -324,11 +319,4 @@ uint64_t cfg_deadline_ms(const struct cfg *cfg)
     uint64_t at_ms = cfg_shutdown_deadline_ms(cfg);
 
     return cfg->crypto_waits && cfg->crypto_deadline_ms < at_ms ? cfg->crypto_deadline_ms : at_ms;
-}
-
-enum q_err cfg_step(struct cfg *cfg, const struct service_event *event, struct outbox *out)
-{
-    enum q_err err = apply(cfg, event, out);
-
-    return err == Q_OK && out->list.failed ? Q_ERR_NO_MEMORY : err;
 }

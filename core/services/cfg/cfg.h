@@ -39,7 +39,7 @@ enum cfg_message {
 
 struct cfg;
 
-/* private_id: distinguishes this run's reload requests from earlier ones of the node. NULL: no memory. */
+/* private_id: distinguishes this run's reload requests from earlier ones of the node. */
 struct cfg *cfg_new(uint32_t node_id, uint64_t private_id);
 /* NULL is allowed. */
 void cfg_free(struct cfg *cfg);
@@ -51,8 +51,8 @@ void cfg_free(struct cfg *cfg);
 void cfg_set_view(struct cfg *cfg, const struct core_config *config, const struct cmap_store *keys,
                   const struct link_status_table *links);
 
-/* Q_OK or Q_ERR_NO_MEMORY. */
-enum q_err cfg_step(struct cfg *cfg, const struct service_event *event, struct outbox *out);
+/* Applies one event, and appends what must be done to `out`. */
+void cfg_step(struct cfg *cfg, const struct service_event *event, struct outbox *out);
 /* SERVICE_NEVER: none. */
 uint64_t cfg_deadline_ms(const struct cfg *cfg);
 

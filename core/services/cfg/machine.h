@@ -89,13 +89,13 @@ void cfg_answer_short(struct outbox *out, enum cfg_request_type type, uint64_t c
 uint8_t *cfg_multicast(struct outbox *out, enum cfg_message message, size_t size);
 
 /* cfg.c */
-enum q_err cfg_order_reload(struct cfg *cfg, uint64_t conn, struct outbox *out);
+void cfg_order_reload(struct cfg *cfg, uint64_t conn, struct outbox *out);
 
 /* `reason` need not be terminated; at most 255 bytes of it are read. */
 void cfg_send_kill(struct outbox *out, uint32_t node_id, const char *reason, size_t length);
 
 /* requests.c */
-enum q_err cfg_request(struct cfg *cfg, const struct service_event *event, struct outbox *out);
+void cfg_request(struct cfg *cfg, const struct service_event *event, struct outbox *out);
 
 /* status.c; conn has asked. */
 void cfg_tell_rings(const struct cfg *cfg, uint64_t conn, struct outbox *out);
@@ -106,7 +106,7 @@ void cfg_tell_node(const struct cfg *cfg, uint64_t conn, uint32_t node_id, uint3
 bool cfg_has_joined(const struct cfg *cfg, uint32_t node_id);
 
 /* shutdown.c */
-enum q_err cfg_track(struct cfg *cfg, uint64_t conn, struct outbox *out);
+void cfg_track(struct cfg *cfg, uint64_t conn, struct outbox *out);
 void cfg_untrack(struct cfg *cfg, uint64_t conn, struct outbox *out);
 void cfg_try_shutdown(struct cfg *cfg, uint64_t conn, uint32_t flags, uint64_t now_ms, struct outbox *out);
 enum cs_error cfg_reply_shutdown(struct cfg *cfg, uint64_t conn, bool yes, struct outbox *out);

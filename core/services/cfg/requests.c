@@ -53,73 +53,72 @@ static enum cs_error kill_node(const struct cfg *cfg, const uint8_t *request, st
     return CS_ERROR_OK;
 }
 
-static enum q_err carry_out(struct cfg *cfg, const struct service_event *event, enum cfg_request_type type,
-                            struct outbox *out)
+static void carry_out(struct cfg *cfg, const struct service_event *event, enum cfg_request_type type,
+                      struct outbox *out)
 {
     const uint8_t *bytes = event->u.client.bytes;
     uint64_t conn = event->u.client.conn;
-    enum q_err err;
 
     switch (type) {
     case CFG_RING_STATUS:
         cfg_tell_rings(cfg, conn, out);
-        return Q_OK;
+        return;
     case CFG_RING_REENABLE:
         cfg_answer_short(out, type, conn, CS_ERROR_NOT_SUPPORTED);
-        return Q_OK;
+        return;
     case CFG_KILL:
         cfg_answer_short(out, type, conn, kill_node(cfg, bytes, out));
-        return Q_OK;
+        return;
     case CFG_TRY_SHUTDOWN:
         cfg_try_shutdown(cfg, conn, ipc_get_u32(bytes, ONLY_FIELD), event->now_ms, out);
-        return Q_OK;
+        return;
     case CFG_REPLY_SHUTDOWN:
         cfg_answer_short(out, type, conn,
                          cfg_reply_shutdown(cfg, conn, ipc_get_u32(bytes, ONLY_FIELD) != 0, out));
-        return Q_OK;
+        return;
     case CFG_NODE_ADDRESSES:
         cfg_tell_addresses(cfg, conn, ipc_get_u32(bytes, ONLY_FIELD), out);
-        return Q_OK;
+        return;
     case CFG_LOCAL:
         ipc_put_u32(cfg_answer(out, type, conn, CS_ERROR_OK, LOCAL_ANSWER_SIZE), LOCAL_ANSWER_NODE,
                     cfg->node_id);
-        return Q_OK;
+        return;
     case CFG_RELOAD:
-        return cfg_order_reload(cfg, conn, out);
+        cfg_order_reload(cfg, conn, out);
+        return;
     case CFG_REOPEN_LOGS:
         outbox_task(out, OUTBOX_REOPEN_LOGS, 0, NULL);
         cfg_answer_short(out, type, conn, CS_ERROR_OK);
-        return Q_OK;
+        return;
     case CFG_NODE_STATUS:
         cfg_tell_node(cfg, conn, ipc_get_u32(bytes, ONLY_FIELD), ipc_get_u32(bytes, NODE_STATUS_VERSION),
                       out);
-        return Q_OK;
+        return;
     case CFG_TRACK:
-        err = cfg_track(cfg, conn, out);
+        cfg_track(cfg, conn, out);
         cfg_answer_short(out, type, conn, CS_ERROR_OK);
-        return err;
+        return;
     case CFG_TRACK_END:
         cfg_untrack(cfg, conn, out);
         cfg_answer_short(out, type, conn, CS_ERROR_OK);
-        return Q_OK;
+        return;
     case CFG_REQUEST_COUNT:
         break;
     }
-    return Q_OK;
 }
 
-enum q_err cfg_request(struct cfg *cfg, const struct service_event *event, struct outbox *out)
+void cfg_request(struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {
     const uint8_t *bytes = event->u.client.bytes;
     uint32_t id = (uint32_t)ipc_request_id(bytes);
 
     if (id >= CFG_REQUEST_COUNT) {
         outbox_answer(out, event->u.client.conn, 0, CS_ERROR_INVALID_PARAM);
-        return Q_OK;
+        return;
     }
     if (!ipc_request_is_whole(bytes, event->u.client.size, messages[id].request_size)) {
         cfg_answer_short(out, (enum cfg_request_type)id, event->u.client.conn, CS_ERROR_INVALID_PARAM);
-        return Q_OK;
+        return;
     }
-    return carry_out(cfg, event, (enum cfg_request_type)id, out);
+    carry_out(cfg, event, (enum cfg_request_type)id, out);
 }

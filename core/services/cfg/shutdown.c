@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/services/cfg/machine.h"
 #include "core/services/ipc_wire.h"
@@ -141,19 +142,17 @@ enum cs_error cfg_reply_shutdown(struct cfg *cfg, uint64_t conn, bool yes, struc
 
 /* ---- the clients that are asked ---- */
 
-enum q_err cfg_track(struct cfg *cfg, uint64_t conn, struct outbox *out)
+void cfg_track(struct cfg *cfg, uint64_t conn, struct outbox *out)
 {
     struct cfg_tracker *tracker = tracker_of(cfg, conn);
 
     if (tracker == NULL) {
-        if (!ARRAY_HAS_ROOM(cfg->trackers, cfg->tracker_count, cfg->tracker_capacity))
-            return Q_ERR_NO_MEMORY;
+        q_require_memory(ARRAY_HAS_ROOM(cfg->trackers, cfg->tracker_count, cfg->tracker_capacity));
         tracker = &cfg->trackers[cfg->tracker_count++];
         *tracker = (struct cfg_tracker){conn, CFG_NOT_ASKED};
         if (cfg->shutdown == CFG_ASKING && conn != cfg->requester)
             ask_client(cfg, tracker, out);
     }
-    return Q_OK;
 }
 
 void cfg_untrack(struct cfg *cfg, uint64_t conn, struct outbox *out)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/services/cmap/machine.h"
 #include "core/services/cmap/wire.h"
@@ -17,11 +18,9 @@
 
 struct cmap_service *cmap_service_new(uint32_t node_id, struct cmap_store *keys)
 {
-    struct cmap_service *service = calloc(1, sizeof(*service));
+    struct cmap_service *service = q_calloc(1, sizeof(*service));
     uint64_t handle;
 
-    if (service == NULL)
-        return NULL;
     service->node_id = node_id;
     service->keys = keys;
     service->sample_at_ms = SERVICE_NEVER;
@@ -30,12 +29,9 @@ struct cmap_service *cmap_service_new(uint32_t node_id, struct cmap_store *keys)
     cmap_changes_init(&service->changes);
     node_set_init(&service->members);
     cmap_client_init(&service->self, 0);
-    if (cmap_tracker_add(keys, &service->self, "",
-                         CMAP_ON_ADD | CMAP_ON_MODIFY | CMAP_ON_DELETE | CMAP_ON_PREFIX, 0,
-                         &handle) != CS_ERROR_OK) {
-        cmap_service_free(service);
-        return NULL;
-    }
+    q_require_memory(cmap_tracker_add(keys, &service->self, "",
+                                      CMAP_ON_ADD | CMAP_ON_MODIFY | CMAP_ON_DELETE | CMAP_ON_PREFIX, 0,
+                                      &handle) == CS_ERROR_OK);
     return service;
 }
 
@@ -87,25 +83,21 @@ struct cmap_connection *cmap_service_connection(const struct cmap_service *servi
                : NULL;
 }
 
-static enum q_err connect_client(struct cmap_service *service, uint64_t conn)
+static void connect_client(struct cmap_service *service, uint64_t conn)
 {
     size_t place = connection_place(service, conn);
     struct cmap_connection *connection;
 
     assert(conn != 0 && cmap_service_connection(service, conn) == NULL);
-    connection = calloc(1, sizeof(*connection));
-    if (connection == NULL ||
-        !ARRAY_INSERT(service->connections, service->connection_count, service->connection_capacity, place)) {
-        free(connection);
-        return Q_ERR_NO_MEMORY;
-    }
+    connection = q_calloc(1, sizeof(*connection));
+    q_require_memory(
+        ARRAY_INSERT(service->connections, service->connection_count, service->connection_capacity, place));
     connection->conn = conn;
     connection->map = CMAP_MAP_KEYS;
     cmap_client_init(&connection->keys, conn);
     cmap_client_init(&connection->statistics, conn);
     cmap_client_init(&connection->sampled, conn);
     service->connections[place] = connection;
-    return Q_OK;
 }
 
 static void client_gone(struct cmap_service *service, uint64_t conn)
@@ -220,12 +212,6 @@ void cmap_service_set_config(struct cmap_service *service, const struct core_con
     service->config = config;
 }
 
-/* If clients have filled up the map, updates about members are lost; only lack of memory stops the node. */
-static enum q_err kept(enum cs_error error)
-{
-    return error == CS_ERROR_NO_MEMORY ? Q_ERR_NO_MEMORY : Q_OK;
-}
-
 static void member_arrived(const struct cmap_service *service, struct cmap_writer *w, uint32_t node_id)
 {
     const struct core_node *node = core_config_node(service->config, node_id);
@@ -245,8 +231,8 @@ static void member_arrived(const struct cmap_service *service, struct cmap_write
 }
 
 /* A node that has left and come back at once does both. */
-static enum q_err record_members(struct cmap_service *service, const struct node_set *members,
-                                 const struct node_set *transitional)
+static void record_members(struct cmap_service *service, const struct node_set *members,
+                           const struct node_set *transitional)
 {
     struct cmap_writer w = {service->keys, &service->changes, CS_ERROR_OK};
 
@@ -263,7 +249,8 @@ static enum q_err record_members(struct cmap_service *service, const struct node
             (id != service->node_id && !node_set_has(transitional, id)))
             member_arrived(service, &w, id);
     }
-    return node_set_copy(&service->members, members) != Q_OK ? Q_ERR_NO_MEMORY : kept(w.error);
+    cmap_require_memory(w.error);
+    node_set_copy(&service->members, members);
 }
 
 /* ---- synchronisation ---- */
@@ -276,19 +263,16 @@ static uint64_t own_version(const struct cmap_service *service)
     return version;
 }
 
-static enum q_err on_init(struct cmap_service *service, const struct service_event *event, struct outbox *out)
+static void on_init(struct cmap_service *service, const struct service_event *event, struct outbox *out)
 {
-    enum q_err err = record_members(service, event->u.init.members, event->u.init.transitional);
-
+    record_members(service, event->u.init.members, event->u.init.transitional);
     service->came_along = service->has_ring && event->u.init.transitional->count > 0;
     service->has_ring = true;
     service->version_highest = own_version(service);
     cmap_service_tell(service, &service->changes, out);
-    return err;
 }
 
-static enum q_err on_delivered(struct cmap_service *service, const struct service_event *event,
-                               struct outbox *out)
+static void on_delivered(struct cmap_service *service, const struct service_event *event, struct outbox *out)
 {
     uint32_t sender = event->u.delivered.sender;
     struct cmap_writer w = {service->keys, &service->changes, CS_ERROR_OK};
@@ -297,12 +281,12 @@ static enum q_err on_delivered(struct cmap_service *service, const struct servic
     if (!node_set_has(&service->members, sender) ||
         !cmap_wire_decode(event->u.delivered.bytes, event->u.delivered.size, event->u.delivered.order,
                           &version))
-        return Q_OK;
+        return;
     cmap_write(&w, CMAP_INTEGER(CMAP_U64, version), MEMBER "config_version", sender);
     if (sender != service->node_id && version > service->version_highest)
         service->version_highest = version;
     cmap_service_tell(service, &service->changes, out);
-    return kept(w.error);
+    cmap_require_memory(w.error);
 }
 
 /*
@@ -327,43 +311,43 @@ static void on_activate(struct cmap_service *service, struct outbox *out)
 
 /* ---- steps ---- */
 
-static enum q_err apply(struct cmap_service *service, const struct service_event *event, struct outbox *out)
+static void apply(struct cmap_service *service, const struct service_event *event, struct outbox *out)
 {
     switch (event->type) {
     case SERVICE_EV_SYNC_INIT:
-        return on_init(service, event, out);
+        on_init(service, event, out);
+        return;
     case SERVICE_EV_SYNC_PROCESS:
         announce_version(service, CMAP_WIRE_SYNC, out);
         outbox_sync_done(out, SERVICE_CMAP);
-        return Q_OK;
+        return;
     case SERVICE_EV_SYNC_ACTIVATE:
         on_activate(service, out);
-        return Q_OK;
+        return;
     case SERVICE_EV_SYNC_ABORT:
-        return Q_OK;
+        return;
     case SERVICE_EV_DELIVERED:
-        return on_delivered(service, event, out);
+        on_delivered(service, event, out);
+        return;
     case SERVICE_EV_CONNECT:
-        return connect_client(service, event->u.client.conn);
+        connect_client(service, event->u.client.conn);
+        return;
     case SERVICE_EV_REQUEST:
         cmap_request(service, event, out);
-        return Q_OK;
+        return;
     case SERVICE_EV_GONE:
         client_gone(service, event->u.client.conn);
-        return Q_OK;
+        return;
     case SERVICE_EV_TIME:
-        return kept(cmap_sample(service, event->now_ms, out));
+        cmap_require_memory(cmap_sample(service, event->now_ms, out));
+        return;
     }
-    return Q_OK;
 }
 
-enum q_err cmap_service_step(struct cmap_service *service, const struct service_event *event,
-                             struct outbox *out)
+void cmap_service_step(struct cmap_service *service, const struct service_event *event, struct outbox *out)
 {
-    enum q_err err = apply(service, event, out);
-
+    apply(service, event, out);
     assert(service->changes.count == 0);
-    return err == Q_OK && out->list.failed ? Q_ERR_NO_MEMORY : err;
 }
 
 uint64_t cmap_service_deadline_ms(const struct cmap_service *service)

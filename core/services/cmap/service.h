@@ -34,7 +34,7 @@
 
 struct cmap_service;
 
-/* NULL: no memory. From here on changes of the map must be reported, see cmap_service_tell. */
+/* Creates the service. From here on changes of the map must be reported, see cmap_service_tell. */
 struct cmap_service *cmap_service_new(uint32_t node_id, struct cmap_store *keys);
 /* NULL is allowed. */
 void cmap_service_free(struct cmap_service *service);
@@ -45,9 +45,8 @@ void cmap_service_free(struct cmap_service *service);
  */
 void cmap_service_set_config(struct cmap_service *service, const struct core_config *config);
 
-/* Q_OK or Q_ERR_NO_MEMORY. */
-enum q_err cmap_service_step(struct cmap_service *service, const struct service_event *event,
-                             struct outbox *out);
+/* Applies one event, and appends what must be done to `out`. */
+void cmap_service_step(struct cmap_service *service, const struct service_event *event, struct outbox *out);
 /* SERVICE_NEVER: none. */
 uint64_t cmap_service_deadline_ms(const struct cmap_service *service);
 

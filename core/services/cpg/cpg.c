@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/services/cpg/machine.h"
 
@@ -13,14 +14,10 @@
 
 /* ---- shared helpers ------------------------------------------------------------------------------------ */
 
-bool cpg_list_add(struct cpg *cpg, uint32_t node_id, uint32_t pid, enum cpg_reason reason)
+void cpg_list_add(struct cpg *cpg, uint32_t node_id, uint32_t pid, enum cpg_reason reason)
 {
-    if (!ARRAY_HAS_ROOM(cpg->list, cpg->list_count, cpg->list_capacity)) {
-        cpg->no_memory = true;
-        return false;
-    }
+    q_require_memory(ARRAY_HAS_ROOM(cpg->list, cpg->list_count, cpg->list_capacity));
     cpg->list[cpg->list_count++] = (struct cpg_address){node_id, pid, reason};
-    return true;
 }
 
 void cpg_complain(struct cpg *cpg, struct log_budget *complaints, const char *format, ...)
@@ -62,14 +59,10 @@ static struct cpg_conn *find_conn(const struct cpg *cpg, uint64_t id)
 static void on_connect(struct cpg *cpg, uint64_t id)
 {
     size_t index = find_place(cpg, id);
-    struct cpg_conn *conn = calloc(1, sizeof(*conn));
+    struct cpg_conn *conn = q_calloc(1, sizeof(*conn));
 
     assert(id != 0 && (index == cpg->conn_count || cpg->conns[index]->id != id));
-    if (conn == NULL || !ARRAY_INSERT(cpg->conns, cpg->conn_count, cpg->conn_capacity, index)) {
-        cpg->no_memory = true;
-        free(conn);
-        return;
-    }
+    q_require_memory(ARRAY_INSERT(cpg->conns, cpg->conn_count, cpg->conn_capacity, index));
     conn->id = id;
     cpg->conns[index] = conn;
 }
@@ -114,10 +107,8 @@ static void on_gone(struct cpg *cpg, uint64_t id)
 
 struct cpg *cpg_new(uint32_t node_id)
 {
-    struct cpg *cpg = calloc(1, sizeof(*cpg));
+    struct cpg *cpg = q_calloc(1, sizeof(*cpg));
 
-    if (cpg == NULL)
-        return NULL;
     cpg->node_id = node_id;
     node_set_init(&cpg->sync.members);
     node_set_init(&cpg->sync.carried);
@@ -151,7 +142,7 @@ void cpg_free(struct cpg *cpg)
     free(cpg);
 }
 
-enum q_err cpg_step(struct cpg *cpg, const struct service_event *event, struct outbox *out)
+void cpg_step(struct cpg *cpg, const struct service_event *event, struct outbox *out)
 {
     uint64_t conn = event->u.client.conn;
 
@@ -186,5 +177,4 @@ enum q_err cpg_step(struct cpg *cpg, const struct service_event *event, struct o
         break;
     }
     cpg->out = NULL;
-    return cpg->no_memory || out->list.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }

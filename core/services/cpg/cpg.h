@@ -45,13 +45,11 @@
 
 struct cpg;
 
-/* NULL without memory. */
 struct cpg *cpg_new(uint32_t node_id);
 void cpg_free(struct cpg *cpg);
 
-/* Applies one event; appends what must be done. Q_OK, or Q_ERR_NO_MEMORY: this node cannot follow the
- * others. */
-enum q_err cpg_step(struct cpg *cpg, const struct service_event *event, struct outbox *out);
+/* Applies one event; appends what must be done. */
+void cpg_step(struct cpg *cpg, const struct service_event *event, struct outbox *out);
 
 /* Asserts the invariants (tests, simulator, fuzzers). */
 void cpg_check(const struct cpg *cpg);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/base/alloc.h"
 #include "core/services/cpg/machine.h"
 #include "core/services/ipc_wire.h"
 
@@ -24,10 +25,7 @@ static void on_join(struct cpg *cpg, uint32_t sender, const struct cpg_message *
     struct cpg_group *group = cpg_group_get(cpg, message->group);
     struct cpg_conn *conn = NULL;
 
-    if (group == NULL) {
-        cpg->no_memory = true;
-        return;
-    }
+    q_require_memory(group != NULL);
     if (sender == cpg->node_id)
         conn = cpg_group_conn(group, message->pid);
     /* A member without a connection would never be removed. */
@@ -37,15 +35,14 @@ static void on_join(struct cpg *cpg, uint32_t sender, const struct cpg_message *
         cpg_group_tidy(cpg, group);
         return;
     }
-    if (cpg_member_add(cpg, group, sender, message->pid) == NULL)
-        return;
+    cpg_member_add(cpg, group, sender, message->pid);
     if (conn != NULL) {
         conn->joined_at = ++cpg->sequence;
         if (conn->state == CPG_JOINING)
             conn->state = CPG_JOINED;
     }
-    if (cpg_list_add(cpg, sender, message->pid, CPG_REASON_JOIN))
-        cpg_tell_change(cpg, group, true);
+    cpg_list_add(cpg, sender, message->pid, CPG_REASON_JOIN);
+    cpg_tell_change(cpg, group, true);
 }
 
 static void on_leave(struct cpg *cpg, uint32_t sender, const struct cpg_message *message)
@@ -63,8 +60,8 @@ static void on_leave(struct cpg *cpg, uint32_t sender, const struct cpg_message 
     index = cpg_member_from(group, sender, message->pid);
     if (cpg_member_find(group, sender, message->pid) != NULL) {
         cpg_member_remove(cpg, group, index);
-        if (cpg_list_add(cpg, sender, message->pid, message->reason))
-            cpg_tell_change(cpg, group, false);
+        cpg_list_add(cpg, sender, message->pid, message->reason);
+        cpg_tell_change(cpg, group, false);
     }
     if (conn != NULL)
         cpg_conn_unjoin(cpg, conn);

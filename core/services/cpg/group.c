@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/services/cpg/machine.h"
 
@@ -135,10 +136,7 @@ struct cpg_member *cpg_member_add(struct cpg *cpg, struct cpg_group *group, uint
     struct cpg_node *node = cpg_node_find(cpg, node_id);
     struct cpg_member *place;
 
-    if (!ARRAY_INSERT(group->members, group->member_count, group->member_capacity, index)) {
-        cpg->no_memory = true;
-        return NULL;
-    }
+    q_require_memory(ARRAY_INSERT(group->members, group->member_count, group->member_capacity, index));
     place = &group->members[index];
     *place = (struct cpg_member){.node_id = node_id, .pid = pid};
     if (node != NULL)

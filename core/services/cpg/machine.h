@@ -120,7 +120,6 @@ struct cpg {
     /* during a step */
     uint64_t now_ms;
     struct outbox *out;
-    bool no_memory;
 };
 
 /* ---- cpg.c --------------------------------------------------------------------------------------------- */
@@ -149,7 +148,7 @@ struct cpg_conn *cpg_group_conn(const struct cpg_group *group, uint32_t pid);
 size_t cpg_member_from(const struct cpg_group *group, uint32_t node_id, uint32_t pid);
 struct cpg_member *cpg_member_find(const struct cpg_group *group, uint32_t node_id, uint32_t pid);
 bool cpg_group_has_node(const struct cpg_group *group, uint32_t node_id);
-/* The member must not exist yet. NULL: no memory. */
+/* Adds a member, which must not exist yet. */
 struct cpg_member *cpg_member_add(struct cpg *cpg, struct cpg_group *group, uint32_t node_id, uint32_t pid);
 void cpg_member_remove(struct cpg *cpg, struct cpg_group *group, size_t index);
 
@@ -191,7 +190,7 @@ void cpg_sync_fini(struct cpg *cpg);
 
 /* Whether a fragment fits what came before it, which is then brought up to date. */
 bool cpg_pieces_take(struct cpg_pieces *pieces, enum cpg_fragment type, uint32_t whole_size, uint32_t size);
-/* Appends to cpg->list. False: no memory. */
-bool cpg_list_add(struct cpg *cpg, uint32_t node_id, uint32_t pid, enum cpg_reason reason);
+/* Appends to cpg->list. */
+void cpg_list_add(struct cpg *cpg, uint32_t node_id, uint32_t pid, enum cpg_reason reason);
 
 #endif

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/services/cpg/machine.h"
 
@@ -32,8 +33,7 @@ void cpg_on_sync_init(struct cpg *cpg, const struct service_event *event)
     clear_reports(cpg);
     sync->running = true;
     sync->ring_id = event->u.init.ring_id;
-    if (node_set_copy(&sync->members, event->u.init.members) != Q_OK)
-        cpg->no_memory = true;
+    node_set_copy(&sync->members, event->u.init.members);
     node_set_intersect(&sync->carried, event->u.init.transitional);
 }
 
@@ -89,9 +89,8 @@ static struct cpg_report *report_of(struct cpg *cpg, uint32_t node_id)
     size_t i;
 
     ARRAY_BISECT(i, sync->report_count, sync->reports[i].node_id < node_id);
-    if ((i == sync->report_count || sync->reports[i].node_id != node_id) &&
-        !ARRAY_INSERT(sync->reports, sync->report_count, sync->report_capacity, i))
-        return NULL;
+    if (i == sync->report_count || sync->reports[i].node_id != node_id)
+        q_require_memory(ARRAY_INSERT(sync->reports, sync->report_count, sync->report_capacity, i));
     sync->reports[i].node_id = node_id;
     return &sync->reports[i];
 }
@@ -107,13 +106,7 @@ void cpg_on_join_list(struct cpg *cpg, uint32_t sender, const uint8_t *bytes, si
     if (!cpg->sync.running || sender == cpg->node_id || !node_set_has(&cpg->sync.members, sender))
         return;
     report = report_of(cpg, sender);
-    copy = malloc(size);
-    if (report == NULL || copy == NULL) {
-        cpg->no_memory = true;
-        free(copy);
-        return;
-    }
-    memcpy(copy, bytes, size);
+    copy = q_memdup(bytes, size);
     free(report->bytes);
     *report = (struct cpg_report){sender, copy, size, order};
 }
@@ -131,24 +124,20 @@ static void drop_lost(struct cpg *cpg, struct cpg_group *group)
         if (node_set_has(&cpg->sync.carried, member->node_id) &&
             node_set_has(&cpg->sync.members, member->node_id))
             group->members[kept++] = *member;
-        else if (!cpg_list_add(cpg, member->node_id, member->pid, CPG_REASON_NODE_DOWN))
-            return;
+        else
+            cpg_list_add(cpg, member->node_id, member->pid, CPG_REASON_NODE_DOWN);
     }
     group->member_count = kept;
     cpg_tell_change(cpg, group, false);
 }
 
 /* The nodes of the new membership, each with the number of its remaining members. */
-static bool change_nodes(struct cpg *cpg)
+static void change_nodes(struct cpg *cpg)
 {
     const struct node_set *members = &cpg->sync.members;
-    struct cpg_node *nodes = calloc(members->count, sizeof(*nodes));
+    struct cpg_node *nodes = q_calloc(members->count, sizeof(*nodes));
 
-    if (nodes == NULL || node_set_copy(&cpg->sync.carried, members) != Q_OK) {
-        free(nodes);
-        cpg->no_memory = true;
-        return false;
-    }
+    node_set_copy(&cpg->sync.carried, members);
     free(cpg->nodes);
     cpg->nodes = nodes;
     cpg->node_count = members->count;
@@ -159,7 +148,6 @@ static bool change_nodes(struct cpg *cpg)
          group = cpg_group_after(cpg, group))
         for (size_t i = 0; i < group->member_count; i++)
             cpg_node_find(cpg, group->members[i].node_id)->member_count++;
-    return true;
 }
 
 static void take_entry(struct cpg *cpg, const struct cpg_report *report, struct cpg_entry entry)
@@ -167,16 +155,11 @@ static void take_entry(struct cpg *cpg, const struct cpg_report *report, struct 
     struct cpg_group *group = cpg_group_get(cpg, entry.group);
     struct cpg_member *member;
 
-    if (group == NULL) {
-        cpg->no_memory = true;
-        return;
-    }
+    q_require_memory(group != NULL);
     member = cpg_member_find(group, report->node_id, entry.pid);
-    if (member == NULL) {
-        if (cpg_node_find(cpg, report->node_id)->member_count < CPG_NODE_MEMBERS_MAX)
-            member = cpg_member_add(cpg, group, report->node_id, entry.pid);
-        if (member != NULL)
-            member->fresh = true;
+    if (member == NULL && cpg_node_find(cpg, report->node_id)->member_count < CPG_NODE_MEMBERS_MAX) {
+        member = cpg_member_add(cpg, group, report->node_id, entry.pid);
+        member->fresh = true;
     }
     if (member != NULL)
         member->reported = true;
@@ -201,8 +184,8 @@ static void tell_fresh(struct cpg *cpg, struct cpg_group *group)
     for (size_t i = 0; i < group->member_count; i++) {
         struct cpg_member *member = &group->members[i];
 
-        if (member->fresh && !cpg_list_add(cpg, member->node_id, member->pid, CPG_REASON_NODE_UP))
-            return;
+        if (member->fresh)
+            cpg_list_add(cpg, member->node_id, member->pid, CPG_REASON_NODE_UP);
         member->fresh = false;
     }
     cpg_tell_change(cpg, group, true);
@@ -223,8 +206,8 @@ static void drop_unreported(struct cpg *cpg, struct cpg_group *group)
             continue;
         }
         cpg_member_remove(cpg, group, index);
-        if (cpg_list_add(cpg, gone.node_id, gone.pid, CPG_REASON_PROCESS_DOWN))
-            cpg_tell_change(cpg, group, false);
+        cpg_list_add(cpg, gone.node_id, gone.pid, CPG_REASON_PROCESS_DOWN);
+        cpg_tell_change(cpg, group, false);
     }
 }
 
@@ -245,8 +228,7 @@ void cpg_on_sync_activate(struct cpg *cpg)
 {
     assert(cpg->sync.running);
     for_each_group(cpg, drop_lost);
-    if (cpg->no_memory || !change_nodes(cpg))
-        return;
+    change_nodes(cpg);
     take_reports(cpg);
     for_each_group(cpg, tell_fresh);
     for_each_group(cpg, drop_unreported);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/services/ipc_wire.h"
 #include "core/services/votequorum/machine.h"
@@ -160,10 +161,8 @@ static size_t find_tracker(const struct votequorum *vq, uint64_t conn)
 
 static void add_tracker(struct votequorum *vq, struct votequorum_tracker tracker)
 {
-    if (ARRAY_HAS_ROOM(vq->trackers, vq->tracker_count, vq->tracker_capacity))
-        vq->trackers[vq->tracker_count++] = tracker;
-    else
-        vq->out->list.failed = true;
+    q_require_memory(ARRAY_HAS_ROOM(vq->trackers, vq->tracker_count, vq->tracker_capacity));
+    vq->trackers[vq->tracker_count++] = tracker;
 }
 
 static bool remove_tracker(struct votequorum *vq, uint64_t conn)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "common/base/array.h"
 #include "core/services/votequorum/machine.h"
 
@@ -39,11 +40,8 @@ struct votequorum_node *votequorum_add_node(struct votequorum *vq, uint32_t node
 {
     size_t i = position(vq, node_id);
 
-    if (!ARRAY_HAS_ROOM(vq->voters, vq->node_count, vq->voter_capacity) ||
-        !ARRAY_INSERT(vq->nodes, vq->node_count, vq->node_capacity, i)) {
-        vq->out->list.failed = true;
-        return NULL;
-    }
+    q_require_memory(ARRAY_HAS_ROOM(vq->voters, vq->node_count, vq->voter_capacity));
+    q_require_memory(ARRAY_INSERT(vq->nodes, vq->node_count, vq->node_capacity, i));
     vq->nodes[i] = (struct votequorum_node){.node_id = node_id, .state = VOTEQUORUM_DEAD};
     return &vq->nodes[i];
 }
@@ -169,10 +167,8 @@ static void remember_membership(struct votequorum *vq, const struct votequorum_v
 {
     node_set_fini(&vq->quorate_with);
     for (size_t i = 0; i < view->voter_count; i++)
-        if (node_set_add(&vq->quorate_with, view->voters[i].node_id) != Q_OK)
-            vq->out->list.failed = true;
-    if (node_set_copy(&vq->stayed, &vq->quorate_with) != Q_OK)
-        vq->out->list.failed = true;
+        node_set_add(&vq->quorate_with, view->voters[i].node_id);
+    node_set_copy(&vq->stayed, &vq->quorate_with);
     vq->lowest_node_id = node_set_lowest(&vq->quorate_with);
     vq->highest_node_id = node_set_highest(&vq->quorate_with);
     votequorum_publish(vq, "runtime.votequorum.lowest_node_id", CMAP_U32, vq->lowest_node_id);

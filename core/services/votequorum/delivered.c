@@ -45,8 +45,6 @@ static void on_peer_info(struct votequorum *vq, const struct votequorum_message 
 
     if (is_new) {
         node = votequorum_add_node(vq, message->u.node_info.node_id);
-        if (node == NULL)
-            return;
         own = votequorum_own(vq);
     }
     votequorum_on_told_expected(vq, node->node_id, message->u.node_info.expected_votes);

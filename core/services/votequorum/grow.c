@@ -73,8 +73,7 @@ void votequorum_expect_new_nodes(struct votequorum *vq)
     if (own->expected_votes < counted_votes(vq)) /* they were lowered in the previous ring */
         node_set_intersect(&vq->counted, &vq->previous);
     has_new_node = !node_set_is_subset(&vq->members, &vq->counted);
-    if (node_set_unite(&vq->counted, &vq->members) != Q_OK)
-        vq->out->list.failed = true;
+    node_set_unite(&vq->counted, &vq->members);
     /* If no node is missing, the ordinary count raises them when the new node reports. */
     if (!has_new_node || node_set_equal(&vq->counted, &vq->members) ||
         own->expected_votes >= counted_votes(vq))

@@ -123,7 +123,6 @@ void votequorum_publish(struct votequorum *vq, const char *name, enum cmap_type 
 
 /* NULL: not known. Valid until the next votequorum_add_node. */
 struct votequorum_node *votequorum_find_node(const struct votequorum *vq, uint32_t node_id);
-/* NULL without memory. */
 struct votequorum_node *votequorum_add_node(struct votequorum *vq, uint32_t node_id);
 struct votequorum_node *votequorum_own(const struct votequorum *vq);
 /* The cluster as the rules see it; valid until the table changes. */

@@ -149,7 +149,6 @@ void votequorum_resume(struct votequorum *vq)
 
 void votequorum_publish(struct votequorum *vq, const char *name, enum cmap_type type, uint32_t value)
 {
-    if (cmap_store_set_number(vq->surroundings.keys, name, type, value, vq->surroundings.changes) ==
-        CS_ERROR_NO_MEMORY)
-        vq->out->list.failed = true;
+    cmap_require_memory(
+        cmap_store_set_number(vq->surroundings.keys, name, type, value, vq->surroundings.changes));
 }

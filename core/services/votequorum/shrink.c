@@ -16,6 +16,7 @@
  */
 #include <stdlib.h>
 
+#include "common/base/alloc.h"
 #include "core/services/votequorum/machine.h"
 
 static uint64_t votes_of(const struct votequorum *vq, bool members)
@@ -42,12 +43,8 @@ static bool others_may_be_quorate(const struct votequorum *vq)
 static void copy_node_list(struct votequorum *vq, const struct votequorum_config *config)
 {
     free(vq->node_list);
-    vq->node_list = calloc(config->node_count + 1, sizeof(*vq->node_list));
-    vq->node_list_count = vq->node_list != NULL ? config->node_count : 0;
-    if (vq->node_list == NULL)
-        vq->out->list.failed = true;
-    for (size_t i = 0; i < vq->node_list_count; i++)
-        vq->node_list[i] = config->nodes[i];
+    vq->node_list = q_memdup(config->nodes, config->node_count * sizeof(*vq->node_list));
+    vq->node_list_count = config->node_count;
 }
 
 void votequorum_on_list(struct votequorum *vq, const struct votequorum_config *config,
@@ -61,13 +58,11 @@ void votequorum_on_list(struct votequorum *vq, const struct votequorum_config *c
     copy_node_list(vq, config);
     node_set_init(&listed);
     for (size_t i = 0; i < config->node_count; i++)
-        if (node_set_add(&listed, config->nodes[i].node_id) != Q_OK)
-            vq->out->list.failed = true;
+        node_set_add(&listed, config->nodes[i].node_id);
     is_shorter = config->node_count > 0 && !node_set_is_subset(&vq->listed, &listed);
     node_set_fini(&vq->listed);
     vq->listed = listed;
-    if (node_set_copy(&vq->informed, &vq->members) != Q_OK)
-        vq->out->list.failed = true;
+    node_set_copy(&vq->informed, &vq->members);
     node_set_intersect(&vq->informed, &vq->listed);
     if (own->expected_votes >= former_votes || vq->settings.has_device)
         vq->former_votes = 0;
@@ -80,8 +75,8 @@ void votequorum_on_list(struct votequorum *vq, const struct votequorum_config *c
 void votequorum_on_told_expected(struct votequorum *vq, uint32_t node_id, uint32_t expected_votes)
 {
     if (vq->former_votes > 0 && expected_votes == vq->settings.own_expected_votes &&
-        node_set_has(&vq->listed, node_id) && node_set_add(&vq->informed, node_id) != Q_OK)
-        vq->out->list.failed = true;
+        node_set_has(&vq->listed, node_id))
+        node_set_add(&vq->informed, node_id);
 }
 
 static bool concerns_this_ring(const struct votequorum *vq)

@@ -3,14 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/alloc.h"
 #include "core/services/votequorum/machine.h"
 
 struct votequorum *votequorum_new(enum totem_order order, const struct votequorum_surroundings *surroundings)
 {
-    struct votequorum *vq = calloc(1, sizeof(*vq));
+    struct votequorum *vq = q_calloc(1, sizeof(*vq));
 
-    if (vq == NULL)
-        return NULL;
     vq->order = order;
     vq->surroundings = *surroundings;
     vq->window_end_ms = SERVICE_NEVER;
@@ -84,11 +83,8 @@ static void start(struct votequorum *vq, const struct votequorum_config *config)
         outbox_task(vq->out, OUTBOX_DIE, 0, complaints.texts[0]);
         return;
     }
-    own = err == Q_OK ? votequorum_add_node(vq, config->node_id) : NULL;
-    if (own == NULL) {
-        vq->out->list.failed = true;
-        return;
-    }
+    q_require_memory(err == Q_OK);
+    own = votequorum_add_node(vq, config->node_id);
     vq->configured = true;
     vq->own_id = config->node_id;
     own->state = VOTEQUORUM_MEMBER;
@@ -183,10 +179,9 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
     /* Others may have counted the former ring as a majority, though this node did not: it too was away. */
     if (votequorum_ring_has_other_tie_breaker(&view))
         node_set_remove(&vq->stayed, vq->own_id);
-    if (node_set_copy(&vq->members, event->u.init.members) != Q_OK ||
-        node_set_copy(&vq->previous, &vq->settled) != Q_OK)
-        vq->out->list.failed = true;
-    assert(vq->out->list.failed || node_set_has(&vq->members, vq->own_id));
+    node_set_copy(&vq->members, event->u.init.members);
+    node_set_copy(&vq->previous, &vq->settled);
+    assert(node_set_has(&vq->members, vq->own_id));
     node_set_intersect(&vq->stayed, event->u.init.transitional);
     vq->ring_id = event->u.init.ring_id;
     vq->ring_is_gone = false;
@@ -197,8 +192,7 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
     view = votequorum_view(vq);
     if (votequorum_starts_window(&view))
         vq->window_end_ms = vq->now_ms + vq->settings.last_man_standing_window_ms;
-    if (!vq->out->list.failed)
-        mark_dead(vq);
+    mark_dead(vq);
     votequorum_expect_new_nodes(vq);
     votequorum_await_device(vq);
 }
@@ -242,8 +236,7 @@ static void log_waiting(struct votequorum *vq)
 static void on_activate(struct votequorum *vq)
 {
     assert(!vq->pass_is_due);
-    if (node_set_copy(&vq->settled, &vq->members) != Q_OK)
-        vq->out->list.failed = true;
+    node_set_copy(&vq->settled, &vq->members);
     votequorum_count(vq, (struct votequorum_question){false, false});
     wait_if_not_quorate(vq);
     if (vq->waiting)
@@ -297,7 +290,7 @@ void votequorum_shutdown(struct votequorum *vq, struct outbox *out)
     votequorum_send_own_info(vq);
 }
 
-enum q_err votequorum_step(struct votequorum *vq, const struct service_event *event, struct outbox *out)
+void votequorum_step(struct votequorum *vq, const struct service_event *event, struct outbox *out)
 {
     assert(vq->configured && event->now_ms >= vq->now_ms);
     vq->now_ms = event->now_ms;
@@ -332,7 +325,6 @@ enum q_err votequorum_step(struct votequorum *vq, const struct service_event *ev
         on_window_time(vq);
         break;
     }
-    return out->list.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }
 
 void votequorum_check(const struct votequorum *vq)

@@ -88,7 +88,7 @@ struct votequorum_surroundings {
     struct cmap_changes *changes;
 };
 
-/* NULL without memory. `order` is this machine's. */
+/* Creates the service. `order` is this host's byte order. */
 struct votequorum *votequorum_new(enum totem_order order, const struct votequorum_surroundings *surroundings);
 /* NULL is allowed. */
 void votequorum_free(struct votequorum *vq);
@@ -96,8 +96,8 @@ void votequorum_free(struct votequorum *vq);
 /* At the start, and whenever quorum.* or nodelist.* may have changed. `config->node_id` stays the same. */
 void votequorum_configure(struct votequorum *vq, const struct votequorum_config *config, struct outbox *out);
 
-/* Q_OK or Q_ERR_NO_MEMORY. */
-enum q_err votequorum_step(struct votequorum *vq, const struct service_event *event, struct outbox *out);
+/* Applies one event, and appends what must be done to `out`. */
+void votequorum_step(struct votequorum *vq, const struct service_event *event, struct outbox *out);
 /* SERVICE_NEVER: none. */
 uint64_t votequorum_deadline_ms(const struct votequorum *vq);
 

@@ -190,9 +190,7 @@ void stack_host_step_once(struct stack_host *host, struct stack_event *event)
 
     event->now_ms = node_clock(node);
     event->random = (uint32_t)prng_next(&node->world->prng);
-    if (stack_step(host->stack, event, &host->actions) != Q_OK) {
-        world_fail(node->world, "CONTRACT", "stack_step failed");
-    }
+    stack_step(host->stack, event, &host->actions);
     if (host->steps++ % CHECK_EVERY == 0) {
         stack_check(host->stack);
     }

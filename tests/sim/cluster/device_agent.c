@@ -186,10 +186,7 @@ static void step(struct agent_device *device, struct agent_event *event, uint64_
     event->now_ms = now_ms;
     event->random = device_random(device->node, UINT32_MAX);
     actions_reset(&device->actions);
-    if (agent_step(device->agent, event, &device->actions) != Q_OK) {
-        world_fail(device->node->world, "CONTRACT", "agent_step failed");
-        return;
-    }
+    agent_step(device->agent, event, &device->actions);
     follow_status(device, event);
     if (event->type == AGENT_EV_MESSAGE) {
         rights_on_message(device->node, event->u.message.message, timing_of(settings_of(device)).lease_ms);
@@ -502,7 +499,6 @@ static void *agent_device_create(struct node *node)
     assert(device != NULL);
     device->node = node;
     device->agent = agent_new();
-    assert(device->agent != NULL);
     actions_init(&device->actions, sizeof(struct agent_action));
     device->instance = prng_next(&node->world->prng);
     device->regular_ms = SIM_NEVER;

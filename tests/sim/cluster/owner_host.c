@@ -159,9 +159,7 @@ static void step(struct arbiter_host *host, struct owner_event *event)
 
     event->now_ms = arbiter_host_clock(host);
     actions_init(&list, sizeof(struct owner_action));
-    if (owner_step(host->owner, event, &list) != Q_OK) {
-        world_fail(host->world, "CONTRACT", "owner_step failed");
-    }
+    owner_step(host->owner, event, &list);
     for (size_t i = 0; i < list.count && host->owner != NULL && host->life == life; i++) {
         if (!host->world->failed && !arbiter_host_dies_here(host)) {
             carry_out(host, actions_at(&list, i), &list);
@@ -197,7 +195,6 @@ void owner_host_start(struct arbiter_host *host)
     host->id = prng_next(&host->world->prng) | 1;
     host->has_key = host->is_evicted = false;
     host->owner = owner_new(host->id, arbiter_host_clock(host));
-    assert(host->owner != NULL);
     timer_init(&host->owner_timer, &host->world->schedule, on_timer, host);
     NOTE(host->world, NULL, "%s starts", host->name);
     step(host, &event);

@@ -83,7 +83,6 @@ static struct datagram *new_datagram(size_t size)
 {
     struct datagram *datagram = datagram_new(size);
 
-    assert(datagram != NULL);
     return datagram;
 }
 
@@ -262,7 +261,6 @@ static enum q_err step(struct ring_world *world, struct ring_node *node, struct 
         mutation_active = MODEL_OF_UPSTREAM;
     result = totem_step(node->totem, event, &world->actions);
     mutation_active = mutation;
-    assert(result != Q_ERR_NO_MEMORY);
     totem_check(node->totem);
     for (size_t i = 0; i < world->actions.list.count; i++) {
         const struct totem_action *action = actions_at(&world->actions.list, i);
@@ -364,7 +362,6 @@ void ring_world_boot(struct ring_world *world, uint32_t id)
     node->stopped_until_us = 0;
     node->delay_end_us = UINT64_MAX;
     node->totem = totem_new(&world->settings, id);
-    assert(node->totem != NULL);
     node->log = check_new_log(&world->check, id, node->incarnation);
     node->synchronised = node->sync_message_due = node->synced_due = node->answer_due = false;
     tell(world, node, "**", "starts");
@@ -453,8 +450,7 @@ static void arrive(struct ring_world *world, struct ring_node *node, struct data
     if (node->totem == NULL) {
         datagram_unref(datagram);
     } else if (node->stopped_until_us > world->now_us || node->inbox.count > 0) {
-        if (!datagram_queue_push(&node->inbox, datagram))
-            abort();
+        datagram_queue_push(&node->inbox, datagram);
         reschedule(world, node);
     } else {
         receive(world, node, datagram);

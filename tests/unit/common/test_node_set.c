@@ -29,7 +29,7 @@ static int make_sets(void **state)
                 if ((mask >> i & 1) != 0)
                     ids[count++] = id_of[i];
         node_set_init(&sets[mask]);
-        assert_int_equal(node_set_assign(&sets[mask], ids, count), Q_OK);
+        node_set_assign(&sets[mask], ids, count);
     }
     return 0;
 }
@@ -88,10 +88,10 @@ TEST(union_intersection_and_copy_leave_the_other_set_alone)
     node_set_init(&set);
     for (uint32_t a = 0; a < MASKS; a++)
         for (uint32_t b = 0; b < MASKS; b++) {
-            assert_int_equal(node_set_copy(&set, &sets[a]), Q_OK);
-            assert_int_equal(node_set_unite(&set, &sets[b]), Q_OK);
+            node_set_copy(&set, &sets[a]);
+            node_set_unite(&set, &sets[b]);
             assert_int_equal(mask_of(&set), a | b);
-            assert_int_equal(node_set_copy(&set, &sets[a]), Q_OK);
+            node_set_copy(&set, &sets[a]);
             node_set_intersect(&set, &sets[b]);
             assert_int_equal(mask_of(&set), a & b);
             assert_int_equal(mask_of(&sets[b]), b);
@@ -106,7 +106,7 @@ TEST(adding_an_element_twice_adds_it_once)
     node_set_init(&set);
     for (int twice = 0; twice < 2; twice++)
         for (uint32_t i = 0; i < IDS; i++)
-            assert_int_equal(node_set_add(&set, id_of[i]), Q_OK);
+            node_set_add(&set, id_of[i]);
     assert_int_equal(mask_of(&set), MASKS - 1);
     node_set_fini(&set);
 }
@@ -118,8 +118,8 @@ TEST(a_moved_set_has_one_owner)
 
     node_set_init(&from);
     node_set_init(&to);
-    assert_int_equal(node_set_copy(&from, &sets[5]), Q_OK);
-    assert_int_equal(node_set_copy(&to, &sets[2]), Q_OK);
+    node_set_copy(&from, &sets[5]);
+    node_set_copy(&to, &sets[2]);
     node_set_move(&to, &from);
     assert_int_equal(mask_of(&to), 5);
     assert_int_equal(from.count, 0);

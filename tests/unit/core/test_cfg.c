@@ -42,9 +42,9 @@ static struct node_link_status link_nodes[3];
 static struct link_status_table links;
 static struct service_driver driver;
 
-static enum q_err step(void *stepped, const struct service_event *event, struct outbox *out)
+static void step(void *stepped, const struct service_event *event, struct outbox *out)
 {
-    return cfg_step(stepped, event, out);
+    cfg_step(stepped, event, out);
 }
 
 static void make_nodes(void)
@@ -81,7 +81,6 @@ static int setup(void **state)
     make_nodes();
     cmap_store_init(&keys);
     cfg = cfg_new(ME, PRIVATE_ID);
-    assert_non_null(cfg);
     cfg_set_view(cfg, &config, &keys, &links);
     driver_init(&driver, cfg, step);
     for (uint64_t conn = A; conn <= C; conn++)

@@ -18,9 +18,9 @@ static const struct core_config config = {.nodes = nodes, .node_count = 3};
 static const struct link_status_table links;
 static struct service_driver driver;
 
-static enum q_err step(void *stepped, const struct service_event *event, struct outbox *out)
+static void step(void *stepped, const struct service_event *event, struct outbox *out)
 {
-    return cfg_step(stepped, event, out);
+    cfg_step(stepped, event, out);
 }
 
 static int setup(void **state)
@@ -28,7 +28,6 @@ static int setup(void **state)
     (void)state;
     cmap_store_init(&keys);
     cfg = cfg_new(ME, 1);
-    assert_non_null(cfg);
     cfg_set_view(cfg, &config, &keys, &links);
     driver_init(&driver, cfg, step);
     return 0;

@@ -30,8 +30,8 @@ static void ring(const uint32_t *all, size_t count, const uint32_t *stayed, size
 {
     struct service_event event = {.type = SERVICE_EV_SYNC_INIT, .u.init = {{1, 4}, &members, &transitional}};
 
-    assert_int_equal(node_set_assign(&members, all, count), Q_OK);
-    assert_int_equal(node_set_assign(&transitional, stayed, stayed_count), Q_OK);
+    node_set_assign(&members, all, count);
+    node_set_assign(&transitional, stayed, stayed_count);
     driver_step(&driver, event);
     node_set_fini(&members);
     node_set_fini(&transitional);

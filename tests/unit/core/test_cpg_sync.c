@@ -429,7 +429,7 @@ TEST(our_lists_are_those_of_the_wire)
         struct outbox out;
 
         outbox_init(&out);
-        assert_int_equal(cpg_step(node->cpg, &event, &out), Q_OK);
+        cpg_step(node->cpg, &event, &out);
         assert_int_equal(out.list.count, 3);
         assert_int_equal(outbox_at(&out, 0)->type, OUTBOX_MULTICAST);
         assert_true(outbox_at(&out, 0)->for_this_ring && outbox_at(&out, 1)->for_this_ring);

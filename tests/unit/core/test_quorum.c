@@ -18,15 +18,14 @@ static struct quorum *quorum;
 static struct service_driver driver;
 static char text[1024];
 
-static enum q_err step(void *service, const struct service_event *event, struct outbox *out)
+static void step(void *service, const struct service_event *event, struct outbox *out)
 {
-    return quorum_step(service, event, out);
+    quorum_step(service, event, out);
 }
 
 static void start(bool has_provider)
 {
     quorum = quorum_new(has_provider);
-    assert_non_null(quorum);
     driver_init(&driver, quorum, step);
     for (uint64_t conn = OLD; conn <= NEW + 1; conn++)
         driver_connect(&driver, conn);
@@ -125,7 +124,7 @@ static void read_set(struct node_set *set, const char *digits)
 {
     node_set_init(set);
     for (; *digits != '\0'; digits++)
-        assert_int_equal(node_set_add(set, (uint32_t)(*digits - '0')), Q_OK);
+        node_set_add(set, (uint32_t)(*digits - '0'));
 }
 
 static void init(uint64_t seq, const char *members, const char *transitional)

@@ -18,14 +18,14 @@ static struct cmap_store keys;
 static struct cmap_changes changes;
 static struct service_driver driver;
 
-static enum q_err step_quorum(void *service, const struct service_event *event, struct outbox *out)
+static void step_quorum(void *service, const struct service_event *event, struct outbox *out)
 {
-    return quorum_step(service, event, out);
+    quorum_step(service, event, out);
 }
 
-static enum q_err step_votequorum(void *service, const struct service_event *event, struct outbox *out)
+static void step_votequorum(void *service, const struct service_event *event, struct outbox *out)
 {
-    return votequorum_step(service, event, out);
+    votequorum_step(service, event, out);
 }
 
 static int set_up(void **state)
@@ -37,9 +37,7 @@ static int set_up(void **state)
     cmap_store_init(&keys);
     cmap_changes_init(&changes);
     quorum = quorum_new(true);
-    assert_non_null(quorum);
     votequorum = votequorum_new(TOTEM_ORDER_OURS, &(struct votequorum_surroundings){quorum, &keys, &changes});
-    assert_non_null(votequorum);
     driver_init(&driver, quorum, step_quorum);
     driver_connect(&driver, CONN);
     votequorum_config_default(&config);

@@ -176,7 +176,7 @@ static void carry_out(uint32_t id, const struct sync_action *action)
 
 static void step(uint32_t id, const struct sync_event *event)
 {
-    assert_int_equal(sync_step(&nodes[id].sync, event, &actions), Q_OK);
+    sync_step(&nodes[id].sync, event, &actions);
     for (size_t i = 0; i < actions.count; i++)
         carry_out(id, action_at(i));
 }
@@ -299,28 +299,28 @@ TEST(what_is_not_of_this_ring_is_not_heard)
     struct sync sync;
 
     sync_init(&sync, TOTEM_LITTLE_ENDIAN, 1);
-    assert_int_equal(sync_step(&sync, &begin, &actions), Q_OK);
+    sync_step(&sync, &begin, &actions);
     assert_int_equal(sync.transitional.count, 1);
     /* Another ring. */
     sync_message_encode(&message, TOTEM_BIG_ENDIAN, bytes);
-    assert_int_equal(sync_step(&sync, &event, &actions), Q_OK);
+    sync_step(&sync, &event, &actions);
     assert_int_equal(actions.count + sync.heard.count, 0);
     /* Somebody else. */
     message.ring_id.seq = 9;
     sync_message_encode(&message, TOTEM_BIG_ENDIAN, bytes);
     event.u.delivered.sender = 7;
-    assert_int_equal(sync_step(&sync, &event, &actions), Q_OK);
+    sync_step(&sync, &event, &actions);
     assert_int_equal(action_at(0)->type, SYNC_ACT_IGNORED);
     assert_int_equal(action_at(0)->node_id, 7);
     assert_int_equal(sync.heard.count, 0);
     /* The same twice, and then everybody. */
     event.u.delivered.sender = 2;
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(sync_step(&sync, &event, &actions), Q_OK);
+        sync_step(&sync, &event, &actions);
         assert_int_equal(sync.state, SYNC_BUILD);
     }
     event.u.delivered.sender = 1;
-    assert_int_equal(sync_step(&sync, &event, &actions), Q_OK);
+    sync_step(&sync, &event, &actions);
     assert_int_equal(sync.state, SYNC_PROCESS);
     sync_fini(&sync);
 }
@@ -334,13 +334,13 @@ TEST(without_any_service_it_is_complete_when_all_have_said_so)
     struct sync sync;
 
     sync_init(&sync, TOTEM_LITTLE_ENDIAN, 0);
-    assert_int_equal(sync_step(&sync, &event, &actions), Q_OK);
+    sync_step(&sync, &event, &actions);
     assert_int_equal(actions.count, 1);
     size = action_at(0)->bytes.size;
     memcpy(sent, actions_bytes(&actions, action_at(0)->bytes), size);
     event =
         (struct sync_event){.type = SYNC_EV_DELIVERED, .u.delivered = {1, TOTEM_LITTLE_ENDIAN, sent, size}};
-    assert_int_equal(sync_step(&sync, &event, &actions), Q_OK);
+    sync_step(&sync, &event, &actions);
     assert_int_equal(action_at(0)->type, SYNC_ACT_COMPLETE);
     assert_int_equal(sync.state, SYNC_IDLE);
     sync_fini(&sync);

@@ -19,7 +19,7 @@ static bool delivered_right;
 static int set_up(void **state)
 {
     (void)state;
-    assert_true(packing_init(&packing, TOTEM_NETMTU_UDP));
+    packing_init(&packing, TOTEM_NETMTU_UDP);
     delivered_count = 0;
     delivered_right = true;
     return 0;
@@ -48,7 +48,7 @@ static void add(size_t size)
 
     for (size_t i = 0; i < size; i++)
         message[i] = byte_at(size, i);
-    assert_true(packing_add(&packing, &queue, parts, 3));
+    packing_add(&packing, &queue, parts, 3);
 }
 
 static void on_message(void *context, uint32_t sender, struct datagram *holder, const uint8_t *bytes,
@@ -85,7 +85,7 @@ static void pass_frame(uint8_t fragmented, uint8_t continuation, uint16_t items,
     assert_int_equal(frame.continuation, continuation);
     assert_int_equal(frame.item_count, items);
     if (!lose)
-        assert_true(assembly_add(&table, 7, &frame, datagram, on_message, NULL));
+        assembly_add(&table, 7, &frame, datagram, on_message, NULL);
     datagram_unref(datagram);
 }
 
@@ -94,8 +94,8 @@ TEST(small_messages_share_a_frame)
     add(341);
     add(40);
     assert_int_equal(queue.count, 0);
-    assert_true(packing_flush(&packing, &queue));
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
+    packing_flush(&packing, &queue);
     assert_int_equal(queue.count, 1);
     pass_frame(0, 0, 2, false);
     assert_int_equal(delivered_count, 2);
@@ -113,7 +113,7 @@ TEST(a_downlist_is_cut_as_the_upstream_daemon_cuts_it)
     assert_int_equal(queue.items[queue.first]->size, 1455);
     frame = frame_of(queue.items[queue.first]);
     assert_int_equal(totem_frame_item_size(&frame, 0), 1400);
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     pass_frame(1, 0, 1, false);
     assert_int_equal(delivered_count, 0);
     pass_frame(0, 1, 1, false);
@@ -126,7 +126,7 @@ TEST(a_frame_ends_one_message_and_begins_the_next)
 {
     add(3000);
     add(2000);
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     pass_frame(1, 0, 1, false);
     pass_frame(2, 1, 1, false);
     pass_frame(1, 2, 2, false);
@@ -141,7 +141,7 @@ TEST(exactly_full_frames_leave_at_once)
     assert_int_equal(queue.count, 1);
     pass_frame(0, 0, 1, false);
     add(1401);
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     pass_frame(1, 0, 1, false);
     pass_frame(0, 1, 1, false);
     assert_int_equal(delivered_count, 2);
@@ -155,7 +155,7 @@ TEST(the_largest_message_passes_with_its_numbers_wrapping)
 
     assert_true(packing_has_room(&packing, &queue, TOTEM_MESSAGE_MAX));
     add(TOTEM_MESSAGE_MAX);
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     assert_true(queue.count > 2 * UINT8_MAX);
     while ((datagram = datagram_queue_pop(&queue)) != NULL) {
         struct totem_frame frame = frame_of(datagram);
@@ -163,7 +163,7 @@ TEST(the_largest_message_passes_with_its_numbers_wrapping)
         assert_int_equal(frame.continuation, last);
         last = frame.fragmented;
         assert_true(last != 0 || queue.count == 0);
-        assert_true(assembly_add(&table, 7, &frame, datagram, on_message, NULL));
+        assembly_add(&table, 7, &frame, datagram, on_message, NULL);
         datagram_unref(datagram);
     }
     assert_int_equal(delivered_count, 1);
@@ -180,14 +180,14 @@ TEST(all_sizes_around_the_frame_pass_in_all_company)
         add(size);
         count++;
         if (count % 5 == 0)
-            assert_true(packing_flush(&packing, &queue));
+            packing_flush(&packing, &queue);
     }
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     while ((datagram = datagram_queue_pop(&queue)) != NULL) {
         struct totem_frame frame = frame_of(datagram);
 
         assert_true(datagram->size <= TOTEM_NETMTU_UDP - TOTEM_MCAST_SIZE);
-        assert_true(assembly_add(&table, 7, &frame, datagram, on_message, NULL));
+        assembly_add(&table, 7, &frame, datagram, on_message, NULL);
         datagram_unref(datagram);
     }
     assert_int_equal(delivered_count, count);
@@ -200,7 +200,7 @@ TEST(only_what_lost_its_beginning_is_dropped)
     add(100);
     add(2000);
     add(50);
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     pass_frame(1, 0, 1, true);
     pass_frame(2, 1, 1, false);
     pass_frame(1, 2, 3, false);
@@ -220,16 +220,15 @@ TEST(whole_messages_between_the_pieces_of_another_do_no_harm)
     struct totem_frame frame;
     struct datagram *between = datagram_new(64);
 
-    assert_non_null(between);
     add(2000);
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     pass_frame(1, 0, 1, false);
     memset(between->bytes, 0, 64);
     totem_frame_encode_header(between->bytes, 0, 0, 1);
     totem_put_u16(between->bytes + TOTEM_FRAME_SIZE, 3, TOTEM_ORDER_OURS);
     assert_true(totem_frame_decode(between->bytes, TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE + 3,
                                    TOTEM_ORDER_OURS, &frame));
-    assert_true(assembly_add(&table, 7, &frame, between, on_message, NULL));
+    assembly_add(&table, 7, &frame, between, on_message, NULL);
     assert_int_equal(delivered_count, 1);
     assert_int_equal(delivered_sizes[0], 3);
     pass_frame(0, 1, 1, false);
@@ -243,17 +242,17 @@ TEST(a_sender_that_begins_anew_is_understood)
     struct totem_nodes left;
 
     add(3000);
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     pass_frame(1, 0, 1, false);
     datagram_queue_clear(&queue);
     add(80);
     packing.continuation = 0;
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     pass_frame(0, 0, 1, false);
     assert_int_equal(delivered_count, 1);
 
     add(3000);
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     pass_frame(1, 0, 1, false);
     totem_nodes_set_one(&left, 7);
     assembly_forget(&table, &left);
@@ -325,20 +324,20 @@ static void pass_a_new_member(size_t first_size, const size_t *sizes, size_t cou
     add(first_size);
     for (size_t i = 0; i < count; i++)
         add(sizes[i]);
-    assert_true(packing_flush(&packing, &queue));
+    packing_flush(&packing, &queue);
     for (size_t i = 0; (datagram = datagram_queue_pop(&queue)) != NULL; i++) {
         struct totem_frame frame = frame_of(datagram);
 
         assert_true(datagram->size <= TOTEM_NETMTU_UDP - TOTEM_MCAST_SIZE);
-        assert_true(packing_keep(&sent, datagram));
-        assert_true(assembly_add(&table, 7, &frame, datagram, on_message, NULL));
+        packing_keep(&sent, datagram);
+        assembly_add(&table, 7, &frame, datagram, on_message, NULL);
         upstream_receive(&upstream[0], &frame);
         if (i >= frames)
             upstream_receive(&upstream[1], &frame);
         datagram_unref(datagram);
         if (i == frames - 1) {
-            assert_true(packing_begin_again(&packing, &queue, &sent));
-            assert_true(packing_begin_again(&packing, &queue, &sent));
+            packing_begin_again(&packing, &queue, &sent);
+            packing_begin_again(&packing, &queue, &sent);
         }
     }
     datagram_queue_fini(&sent);
@@ -378,11 +377,11 @@ TEST(what_begins_with_a_message_is_left_as_it_is)
 {
     struct datagram_queue sent = {0};
 
-    assert_true(packing_begin_again(&packing, &queue, &sent));
+    packing_begin_again(&packing, &queue, &sent);
     add(3000);
     add(100);
-    assert_true(packing_flush(&packing, &queue));
-    assert_true(packing_begin_again(&packing, &queue, &sent));
+    packing_flush(&packing, &queue);
+    packing_begin_again(&packing, &queue, &sent);
     pass_frame(1, 0, 1, false);
     pass_frame(2, 1, 1, false);
     pass_frame(0, 2, 2, false);

@@ -348,10 +348,10 @@ TEST(in_a_synchronisation_the_window_is_no_deadline)
     machine = cluster.nodes[1].machine;
     assert_int_equal(votequorum_deadline_ms(machine), cluster.now_ms + 10000);
     event.now_ms = cluster.now_ms;
-    assert_int_equal(votequorum_step(machine, &event, &cluster.out), Q_OK);
+    votequorum_step(machine, &event, &cluster.out);
     assert_true(votequorum_deadline_ms(machine) == SERVICE_NEVER);
     event = (struct service_event){.type = SERVICE_EV_TIME, .now_ms = cluster.now_ms + 20000};
-    assert_int_equal(votequorum_step(machine, &event, &cluster.out), Q_OK);
+    votequorum_step(machine, &event, &cluster.out);
     outbox_reset(&cluster.out);
     cluster.now_ms += 20000;
     assert_int_equal(vq_cluster_info(&cluster, 1, 0)->expected_votes, 3);
@@ -540,7 +540,7 @@ TEST(what_cannot_be_sent_is_refused)
         request.type = types[i];
         event.u.client.size = vq_request_encode(&request, bytes);
         outbox_reset(&cluster.out);
-        assert_int_equal(votequorum_step(cluster.nodes[1].machine, &event, &cluster.out), Q_OK);
+        votequorum_step(cluster.nodes[1].machine, &event, &cluster.out);
         assert_int_equal(cluster.out.list.count, 1);
         assert_int_equal(ipc_get_u32(outbox_head_of(&cluster.out, outbox_at(&cluster.out, 0)), 16),
                          wanted[i]);

@@ -45,8 +45,8 @@ static int make_sets(void **state)
     for (uint32_t mask = 0; mask < SETS; mask++) {
         node_set_init(&sets[mask]);
         for (uint32_t i = 0; i < NODES_MAX; i++)
-            if ((mask >> i & 1) != 0 && node_set_add(&sets[mask], i + 1) != Q_OK)
-                return -1;
+            if ((mask >> i & 1) != 0)
+                node_set_add(&sets[mask], i + 1);
     }
     return 0;
 }

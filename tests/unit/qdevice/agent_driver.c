@@ -20,7 +20,6 @@ void agent_driver_init(struct agent_driver *driver, bool ours)
 
     memset(driver, 0, sizeof(*driver));
     driver->agent = agent_new();
-    assert(driver->agent != NULL);
     driver->now_ms = START_MS;
     driver->ours = ours;
     for (uint32_t i = 0; i < ARRAY_COUNT(driver->nodes); i++)
@@ -190,7 +189,7 @@ static void step(struct agent_driver *driver, struct agent_event *event)
     event->now_ms = driver->now_ms;
     event->random = driver->random;
     event->conn = driver->conn;
-    assert(agent_step(driver->agent, event, &actions) == Q_OK);
+    agent_step(driver->agent, event, &actions);
     for (size_t i = 0; i < actions.count; i++)
         carry_out(driver, &actions, actions_at(&actions, i));
     actions_fini(&actions);

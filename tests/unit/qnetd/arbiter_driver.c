@@ -20,9 +20,8 @@ void driver_init_with(struct driver *driver, const struct arbiter_settings *sett
     driver->tie_breaker.mode = WIRE_TIE_BREAKER_LOWEST;
     driver->heartbeat_ms = 8000;
     driver->arbiter = arbiter_new(settings, START_MS);
-    assert(driver->arbiter != NULL);
     actions_init(&driver->actions, sizeof(struct arbiter_action));
-    assert(arbiter_step(driver->arbiter, &event, &driver->actions) == Q_OK);
+    arbiter_step(driver->arbiter, &event, &driver->actions);
 }
 
 void driver_init(struct driver *driver)
@@ -185,7 +184,7 @@ static void step(struct driver *driver, const struct arbiter_event *event)
     struct actions actions; /* of its own: an answered PERSIST steps again in the middle */
 
     actions_init(&actions, sizeof(struct arbiter_action));
-    assert(arbiter_step(driver->arbiter, event, &actions) == Q_OK);
+    arbiter_step(driver->arbiter, event, &actions);
     arbiter_check(driver->arbiter);
     for (size_t i = 0; i < actions.count; i++)
         carry_out(driver, &actions, actions_at(&actions, i));
@@ -481,7 +480,7 @@ static const char *give_record(struct driver *driver, struct arbiter_event *even
     record->holder_count = list->node_count;
     for (uint32_t i = 0; i < list->node_count; i++) {
         record->holders[i] = (struct grant_holder){list->nodes[i].node_id, lease_ms};
-        assert(node_set_add(&record->active, list->nodes[i].node_id) == Q_OK);
+        node_set_add(&record->active, list->nodes[i].node_id);
     }
     run(driver, event, 0);
     free(record->holders);

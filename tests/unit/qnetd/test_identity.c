@@ -212,11 +212,11 @@ TEST(a_restart_does_not_give_the_name_away)
 
     start();
     memset(record.identity.bytes, 0x11, sizeof(record.identity.bytes));
-    assert_int_equal(node_set_add(&active, 1), Q_OK);
+    node_set_add(&active, 1);
     record.active = active;
     event.now_ms = d.now_ms;
     actions_reset(&d.actions);
-    assert_int_equal(arbiter_step(d.arbiter, &event, &d.actions), Q_OK);
+    arbiter_step(d.arbiter, &event, &d.actions);
     assert_false(joins(1, 1, B));
     assert_true(joins(2, 1, A));
     node_set_fini(&active);

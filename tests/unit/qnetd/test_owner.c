@@ -77,7 +77,7 @@ static const char *step(struct owner_event event)
     event.now_ms = now_ms;
     event.name = (struct wire_bytes){(const uint8_t *)"C", 1};
     actions_init(&list, sizeof(struct owner_action));
-    assert_int_equal(owner_step(owner, &event, &list), Q_OK);
+    owner_step(owner, &event, &list);
     for (size_t i = 0; i < list.count; i++)
         print_action(actions_at(&list, i), &list);
     actions_fini(&list);

@@ -6,9 +6,9 @@ struct cmap_store keys;
 struct cmap_service *service;
 struct service_driver driver;
 
-static enum q_err step(void *stepped, const struct service_event *event, struct outbox *out)
+static void step(void *stepped, const struct service_event *event, struct outbox *out)
 {
-    return cmap_service_step(stepped, event, out);
+    cmap_service_step(stepped, event, out);
 }
 
 int set_up_cmap(void **state)
@@ -16,7 +16,6 @@ int set_up_cmap(void **state)
     (void)state;
     cmap_store_init(&keys);
     service = cmap_service_new(ME, &keys);
-    assert_non_null(service);
     driver_init(&driver, service, step);
     driver_connect(&driver, B); /* the later one first */
     driver_connect(&driver, A);

@@ -229,7 +229,7 @@ static void step(struct cluster *cluster, uint32_t id, struct service_event *eve
 
     event->now_ms = cluster->now_ms;
     outbox_reset(&cluster->out);
-    assert_int_equal(cpg_step(node->cpg, event, &cluster->out), Q_OK);
+    cpg_step(node->cpg, event, &cluster->out);
     for (size_t i = 0; i < cluster->out.list.count; i++)
         carry_out(cluster, node, outbox_at(&cluster->out, i));
     if (!cluster->unchecked)
@@ -259,7 +259,6 @@ void cluster_start(struct cluster *cluster, uint32_t id)
 
     assert_null(node->cpg);
     node->cpg = cpg_new(id);
-    assert_non_null(node->cpg);
     node->ring = ++cluster->next_ring; /* alone */
     node->syncing = false;
 }
@@ -306,7 +305,7 @@ static void init_node(struct cluster *cluster, uint32_t id, const struct node_se
     node_set_init(&together);
     for (uint32_t i = 0; i < members->count; i++)
         if (members->ids[i] <= CLUSTER_NODES_MAX && old_rings[members->ids[i]] == old_rings[id])
-            assert_int_equal(node_set_add(&together, members->ids[i]), Q_OK);
+            node_set_add(&together, members->ids[i]);
     event.u.init.ring_id = (struct totem_ring_id){members->ids[0], seq};
     event.u.init.members = members;
     event.u.init.transitional = &together;
@@ -339,7 +338,7 @@ void cluster_init_ring(struct cluster *cluster, const uint32_t *members)
     for (size_t i = 0; members[i] != 0; i++) {
         struct cluster_node *node;
 
-        assert_int_equal(node_set_add(&set, members[i]), Q_OK);
+        node_set_add(&set, members[i]);
         if (members[i] > CLUSTER_NODES_MAX)
             continue;
         node = &cluster->nodes[members[i]];

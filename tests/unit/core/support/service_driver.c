@@ -8,7 +8,7 @@
 #include "tests/unit/support/unit.h"
 
 void driver_init(struct service_driver *driver, void *service,
-                 enum q_err (*step)(void *service, const struct service_event *event, struct outbox *out))
+                 void (*step)(void *service, const struct service_event *event, struct outbox *out))
 {
     memset(driver, 0, sizeof(*driver));
     driver->service = service;
@@ -27,8 +27,7 @@ void driver_step(struct service_driver *driver, struct service_event event)
 {
     event.now_ms = driver->now_ms;
     outbox_reset(&driver->out);
-    assert_int_equal(driver->step(driver->service, &event, &driver->out), Q_OK);
-    assert_false(driver->out.list.failed);
+    driver->step(driver->service, &event, &driver->out);
 }
 
 void driver_connect(struct service_driver *driver, uint64_t conn)

@@ -13,7 +13,7 @@
 #define DRIVER_REQUEST_MAX 20000
 
 struct service_driver {
-    enum q_err (*step)(void *service, const struct service_event *event, struct outbox *out);
+    void (*step)(void *service, const struct service_event *event, struct outbox *out);
     void *service;
     uint64_t now_ms;
     struct outbox out;
@@ -23,7 +23,7 @@ struct service_driver {
 };
 
 void driver_init(struct service_driver *driver, void *service,
-                 enum q_err (*step)(void *service, const struct service_event *event, struct outbox *out));
+                 void (*step)(void *service, const struct service_event *event, struct outbox *out));
 void driver_fini(struct service_driver *driver);
 
 void driver_step(struct service_driver *driver, struct service_event event);

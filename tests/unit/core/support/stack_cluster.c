@@ -201,7 +201,7 @@ void stack_cluster_step(struct stack_cluster *cluster, uint32_t id, struct stack
 
     event->now_ms = cluster->now_us / 1000;
     event->random = id;
-    assert_int_equal(stack_step(host->stack, event, &host->actions), Q_OK);
+    stack_step(host->stack, event, &host->actions);
     stack_check(host->stack);
     carry_out(cluster, host);
 }

@@ -171,7 +171,6 @@ static int set_up_node(uint32_t node_id)
     totem_actions_init(&actions);
     now_ms = 1000;
     ring = totem_new(&settings, node_id);
-    assert_non_null(ring);
     return 0;
 }
 

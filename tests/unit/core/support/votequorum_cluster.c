@@ -138,7 +138,6 @@ static void carry_out_item(const struct vq_cluster *cluster, struct vq_node *nod
 
 static void carry_out(struct vq_cluster *cluster, uint32_t id)
 {
-    assert(!cluster->out.list.failed);
     for (size_t i = 0; i < cluster->out.list.count; i++)
         carry_out_item(cluster, &cluster->nodes[id], outbox_at(&cluster->out, i));
     outbox_reset(&cluster->out);
@@ -149,7 +148,7 @@ static void step(struct vq_cluster *cluster, uint32_t id, struct service_event *
     struct vq_node *node = &cluster->nodes[id];
 
     event->now_ms = cluster->now_ms;
-    assert(votequorum_step(node->machine, event, &cluster->out) == Q_OK);
+    votequorum_step(node->machine, event, &cluster->out);
     votequorum_check(node->machine);
     assert(votequorum_deadline_ms(node->machine) > cluster->now_ms || event->type != SERVICE_EV_TIME);
     carry_out(cluster, id);
@@ -346,7 +345,7 @@ static void watch_reports(struct vq_cluster *cluster, struct vq_node *node)
                                            {QUORUM_TRACK_START, QUORUM_TRACK_CHANGES_ONLY}};
     struct service_event event = {.type = SERVICE_EV_CONNECT, .u.client = {.conn = WATCHER}};
 
-    assert(quorum_step(node->quorum, &event, &cluster->out) == Q_OK);
+    quorum_step(node->quorum, &event, &cluster->out);
     for (size_t i = 0; i < 2; i++) {
         uint8_t bytes[24] = {0};
 
@@ -356,7 +355,7 @@ static void watch_reports(struct vq_cluster *cluster, struct vq_node *node)
         event.type = SERVICE_EV_REQUEST;
         event.u.client.bytes = bytes;
         event.u.client.size = sizeof(bytes);
-        assert(quorum_step(node->quorum, &event, &cluster->out) == Q_OK);
+        quorum_step(node->quorum, &event, &cluster->out);
     }
     outbox_reset(&cluster->out);
 }
@@ -369,10 +368,8 @@ void vq_cluster_start(struct vq_cluster *cluster, uint32_t id)
     cmap_store_init(&node->keys);
     cmap_changes_init(&node->changes);
     node->quorum = quorum_new(true);
-    assert(node->quorum != NULL);
     node->machine = votequorum_new(
         cluster->order[id], &(struct votequorum_surroundings){node->quorum, &node->keys, &node->changes});
-    assert(node->machine != NULL);
     watch_reports(cluster, node);
     votequorum_configure(node->machine, &node->config, &cluster->out);
     carry_out(cluster, id);
