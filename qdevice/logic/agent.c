@@ -7,7 +7,6 @@
 #include <sys/param.h>
 
 #include "common/base/alloc.h"
-#include "common/base/mutation.h"
 #include "qdevice/logic/agent_machine.h"
 
 struct agent *agent_new(void)
@@ -245,7 +244,7 @@ static void on_core_lost(struct agent *a, bool ended)
 
 static void on_core_hung(struct agent *a, bool hung)
 {
-    if (a->hung == hung || MUTATION(hung_core))
+    if (a->hung == hung)
         return;
     a->hung = hung;
     if (hung) {
@@ -254,7 +253,7 @@ static void on_core_hung(struct agent *a, bool hung)
                             "corosync does not answer (it hangs, or the machine is overloaded): leaving the "
                             "arbiter until it does, so that the other nodes need not wait for this one");
         if (a->has_ring)
-            link_leave(a, MUTATION(hung_vote));
+            link_leave(a, false);
         return;
     }
     agent_act_note(a, LOG_NOTICE, "corosync answers again");

@@ -9,7 +9,6 @@
 #include <sys/param.h>
 
 #include "common/base/alloc.h"
-#include "common/base/mutation.h"
 #include "common/base/printable.h"
 #include "qdevice/logic/agent_machine.h"
 
@@ -189,10 +188,8 @@ static void on_init_refused(struct agent *a, enum wire_error error)
 /* The latest time after which the arbiter is known to have heard from this device. */
 static void heard(struct agent *a, uint64_t sent_ms)
 {
-    uint64_t until = (MUTATION(lease_start) ? a->now_ms : sent_ms) + a->lease_ms;
+    uint64_t until = sent_ms + a->lease_ms;
 
-    if (MUTATION(lease_end))
-        until += a->config.timing.heartbeat_ms;
     if (until > a->heard_until_ms)
         a->heard_until_ms = until;
     extended_on_answer(a);
@@ -209,7 +206,7 @@ static void send_echo(struct agent *a)
         m->seq = a->echo_seq;
         agent_act_send(a, m);
     }
-    a->echo_due_ms = a->now_ms + (MUTATION(echo_pacing) ? 2 * a->lease_ms : a->config.timing.echo_ms);
+    a->echo_due_ms = a->now_ms + a->config.timing.echo_ms;
 }
 
 static void become_ready(struct agent *a, const struct wire_message *message)

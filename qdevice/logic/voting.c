@@ -4,8 +4,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "common/base/mutation.h"
-
 #define TRY_AGAIN_MS 20
 /* The voter's own NO was not accepted, and no newer ring is known: votequorum is about to report one. */
 #define WITHDRAWAL_RETRY_MS 200
@@ -38,7 +36,7 @@ static bool is_void(const struct voting *voting, uint64_t now_ms)
 /* What votequorum should have now, or nothing. */
 static bool wants(const struct voting *voting, uint64_t now_ms, struct voting_poll *poll)
 {
-    bool ring_known = voting->newest_ring.seq != 0 && !MUTATION(told_ring);
+    bool ring_known = voting->newest_ring.seq != 0;
 
     poll->yes = false;
     poll->ring_id = voting->command.ring_id;

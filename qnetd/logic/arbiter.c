@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "common/base/alloc.h"
-#include "common/base/mutation.h"
 #include "qnetd/logic/machine.h"
 
 void arbiter_settings_default(struct arbiter_settings *settings)
@@ -94,7 +93,7 @@ static void restore_grants(struct arbiter *a, struct cluster *cluster, const str
     node_set_copy(&cluster->granted.config, &record->config);
     node_set_copy(&cluster->record.active, &record->active);
     node_set_copy(&cluster->record.config, &record->config);
-    for (uint32_t i = 0; i < record->holder_count && !MUTATION(expiring_grants); i++)
+    for (uint32_t i = 0; i < record->holder_count; i++)
         restore_holder(a, cluster, &record->holders[i]);
     cluster->record.is_written = true;
     cluster->record.stored_count = record->holder_count;

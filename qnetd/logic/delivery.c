@@ -14,7 +14,6 @@
 #include <sys/param.h>
 
 #include "common/base/hash.h"
-#include "common/base/mutation.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 
@@ -345,12 +344,9 @@ static void add_blocker(const struct arbiter *a, const struct cluster *cluster, 
 
 static bool is_blocker(const struct arbiter *a, const struct cluster *cluster, const struct member *member)
 {
-    if (!conflicts(cluster, member) ||
-        (member->grant.state == GRANT_EXPIRING && blocker_end_ms(cluster, member) <= a->now_ms))
+    if (!conflicts(cluster, member))
         return false;
-    if (MUTATION(losers_first) && member->grant.state != GRANT_EXPIRING)
-        return false;
-    return !(MUTATION(lease_wait) && member->grant.state == GRANT_EXPIRING);
+    return member->grant.state != GRANT_EXPIRING || blocker_end_ms(cluster, member) > a->now_ms;
 }
 
 /* Every configured node is among the winners, so no other node can hold a vote from before the start. */
@@ -461,7 +457,7 @@ static void deliver(struct arbiter *a, struct cluster *cluster, const struct vie
         find_delays(a, cluster, storage, &blockers);
     if (blockers.code != WAIT_NONE)
         wait_for(a, cluster, &blockers);
-    else if (!a->settings.strict || MUTATION(persist_first) || record_is_in_place(a, cluster))
+    else if (!a->settings.strict || record_is_in_place(a, cluster))
         release(a, cluster);
     else if (record_is_under_way(a, cluster))
         set_phase(cluster, CLUSTER_PERSISTING);

@@ -6,7 +6,6 @@
  */
 #include <sys/param.h>
 
-#include "common/base/mutation.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 
@@ -39,8 +38,7 @@ uint64_t grace_end_ms(const struct arbiter *a, const struct cluster *cluster)
 
 bool grace_is_early(const struct arbiter *a, const struct cluster *cluster)
 {
-    return a->settings.strict && !cluster->restored_complete && !MUTATION(quarantine) &&
-           a->now_ms < grace_end_ms(a, cluster);
+    return a->settings.strict && !cluster->restored_complete && a->now_ms < grace_end_ms(a, cluster);
 }
 
 bool grace_applies(const struct arbiter *a, const struct cluster *cluster)
@@ -83,7 +81,7 @@ static bool all_report_or_are_off(const struct cluster *cluster, const struct vi
 void grace_note_reports(struct cluster *cluster, const struct view_storage *storage)
 {
     if (cluster->restored_complete ||
-        !(all_report_or_are_off(cluster, storage) || has_sole_holder(cluster) || MUTATION(accounted)) ||
+        !(all_report_or_are_off(cluster, storage) || has_sole_holder(cluster)) ||
         node_set_equal(&cluster->accounted, &storage->config))
         return;
     node_set_copy(&cluster->accounted, &storage->config);

@@ -9,7 +9,6 @@
 
 #include "common/base/alloc.h"
 #include "common/base/buf.h"
-#include "common/base/mutation.h"
 #include "common/base/rate_limit.h"
 
 /* Another arbiter counts as dead when it has been silent for this many regular keep-alives of ours. */
@@ -202,7 +201,7 @@ static void write_record(struct owner *o, struct holding *h)
     action->made = o->made;
     action->revision = h->revision;
     action->owner = h->state == RELEASED ? 0 : o->id;
-    if (h->state == ACQUIRING && !is_free(o, h) && !MUTATION(living_owner))
+    if (h->state == ACQUIRING && !is_free(o, h))
         action->absent = h->owner;
     h->written = h->state;
     h->is_due = false;
@@ -270,7 +269,7 @@ static void pursue_acquisition(struct owner *o, struct holding *h)
 {
     const struct peer *peer = is_free(o, h) ? NULL : find_peer(o, h->owner);
 
-    if (peer == NULL || MUTATION(living_owner)) {
+    if (peer == NULL) {
         write_record(o, h);
     } else if (h->owner_keepalive != 0 && h->owner_keepalive != peer->revision) {
         end_acquisition(o, h, false);
@@ -286,9 +285,7 @@ static void pursue_acquisitions(struct owner *o)
 
     for (struct holding *h = LIST_FIRST(&o->acquisitions); h != NULL; h = next) {
         next = LIST_NEXT(h, acquisition);
-        if (MUTATION(given_back) && h->in_flight && h->written == RELEASED)
-            end_acquisition(o, h, true);
-        else if (!h->in_flight && h->asked < o->keepalive)
+        if (!h->in_flight && h->asked < o->keepalive)
             pursue_acquisition(o, h);
     }
 }

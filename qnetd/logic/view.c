@@ -13,7 +13,6 @@
 
 #include "common/base/alloc.h"
 #include "common/base/array.h"
-#include "common/base/mutation.h"
 #include "qnetd/logic/machine.h"
 
 static struct view_partition *partition_of(struct view_storage *storage, const struct member *member)
@@ -260,7 +259,7 @@ enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t 
         if (member_is_reporting(cluster, m))
             add_report(storage, cluster, m, now_ms);
     overlap = find_overlap(storage);
-    if (storage->why[0] != '\0' && !forced && !MUTATION(stable_view))
+    if (storage->why[0] != '\0' && !forced)
         return VIEW_UNSTABLE;
     if (overlap)
         settle_overlap(storage, cluster);

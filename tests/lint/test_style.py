@@ -69,8 +69,8 @@ def check_finished(path, text):
 
 
 def check_mutations(path, text):
-    if path.startswith("core/") and path.endswith((".c", ".h")) and re.search(r"MUTATION|mutation\.h", text):
-        return ["%s: the core's mutations belong in tests/sim/mutations" % path]
+    if not path.startswith("tests/") and path.endswith((".c", ".h")) and "MUTATION" in text:
+        return ["%s: mutations belong in tests/sim/mutations" % path]
     return []
 
 
@@ -122,6 +122,7 @@ WRONG = {
     "a home directory": (check_paths, "a.py", 'open("/ho' 'me/me/x")'),
     "a working directory": (check_paths, "a.md", "cd /wo" "rk/tree"),
     "an unfinished place": (check_finished, "a.c", "/* TO" "DO: later */"),
+    "a mutation in the arbiter": (check_mutations, "qnetd/logic/a.c", "if (!MUTATION(rule))"),
     "a mutation in the core": (check_mutations, "core/a.c", "if (!MUTATION(rule))"),
     "a timer of libqb": (check_timers, "core/a.c", "qb_loop_timer_add(loop);"),
     "an array counted by hand": (check_array_count, "a.c", "n = sizeof(a) / sizeof(a[0]);"),

@@ -37,8 +37,7 @@ SURVIVORS_PERCENT_MAX = 5
 
 SWAPS = {"&&": "||", "||": "&&", "==": "!=", "!=": "=="}
 NOT_A_RULE = re.compile(
-    r"""/\*.*?\*/ | "(?:\\.|[^"\\])*" | \bassert\([^;]*; | (?<!!)MUTATION\(\w+\)\ &&[^)]*
-      | \bq_require_memory\([^;]*;""",
+    r"""/\*.*?\*/ | "(?:\\.|[^"\\])*" | \b(?:assert|q_require_memory)\([^;]*;""",
     re.DOTALL | re.VERBOSE,
 )
 ASSIGNMENT = re.compile(r"(?<=^ {4}) *(?:\*\w+|\w+->[\w.>\[\]+-]+?)(?: [-+&|]?= [^;]*|\+\+|--);", re.MULTILINE)

@@ -1,20 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The simulators (README.md here). They link a variant of the logic in which single rules can be switched off at run
-# time. Files of the arbiter and the device that use MUTATION() are compiled a second time for it. Other files
-# get their switches from tests/sim/mutations/*.patch, in copies under .patched/ in the build directory.
+# time. The switches come from tests/sim/mutations/*.patch, in copies under .patched/ in the build directory.
 
 LOGIC_FILES = $(libcore_logic_a_SOURCES) $(libqdevice_logic_a_SOURCES) $(libqnetd_logic_a_SOURCES)
-MUTABLE_FILES = $(filter-out $(PATCHED_FILES),$(shell cd $(srcdir) && grep -lw MUTATION $(LOGIC_FILES)))
 MUTATION_PATCHES = $(wildcard $(srcdir)/tests/sim/mutations/*.patch)
 PATCHED_FILES = $(sort $(shell sed -n 's/^--- //p' $(MUTATION_PATCHES)))
 PATCHED_COPIES = $(addprefix .patched/,$(PATCHED_FILES))
 EXTRA_LIBRARIES = libmutable_logic.a
 libmutable_logic_a_SOURCES =
-libmutable_logic_a_LIBADD = $(patsubst %.c,%.mutable.o,$(MUTABLE_FILES) $(PATCHED_COPIES)) \
-	$(patsubst %.c,%.o,$(filter-out $(MUTABLE_FILES) $(PATCHED_FILES),$(LOGIC_FILES)))
+libmutable_logic_a_LIBADD = $(patsubst %.c,%.mutable.o,$(PATCHED_COPIES)) \
+	$(patsubst %.c,%.o,$(filter-out $(PATCHED_FILES),$(LOGIC_FILES)))
 libmutable_logic_a_DEPENDENCIES = $(libmutable_logic_a_LIBADD)
 %.mutable.o: %.c
-	$(AM_V_CC)$(MKDIR_P) $(@D) && $(COMPILE) -DQUORATE_MUTATIONS -c -o $@ $<
+	$(AM_V_CC)$(MKDIR_P) $(@D) && $(COMPILE) -c -o $@ $<
 $(PATCHED_COPIES): .patched/%: % tests/sim/mutations/apply.py $(MUTATION_PATCHES)
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(PYTHON3) $(srcdir)/tests/sim/mutations/apply.py $(srcdir) $* > $@.tmp && mv $@.tmp $@
 CLEANFILES += libmutable_logic.a $(PATCHED_COPIES) $(PATCHED_COPIES:.c=.mutable.o)
@@ -61,7 +59,6 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/voter.c \
 	tests/sim/cluster/world.c \
 	tests/sim/tap.c
-tests_sim_qsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_qsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
 # The ring alone: core/totem under an adversarial network (ring/ringsim.c says how to use it).
@@ -71,7 +68,6 @@ tests_sim_ringsim_SOURCES = \
 	tests/sim/ring/repair.c \
 	tests/sim/ring/ringsim.c \
 	tests/sim/ring/world.c
-tests_sim_ringsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_ringsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
 # Clusters that shrink or grow, partitioned at every step.
@@ -79,11 +75,9 @@ SIM_TESTS += tests/sim/shrinksim
 tests_sim_shrinksim_SOURCES = \
 	tests/sim/shrink/shrinksim.c \
 	tests/unit/core/support/votequorum_cluster.c
-tests_sim_shrinksim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_shrinksim_LDADD = libunit.a libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 # Whole cores on a network that fails while a ring forms.
 SIM_TESTS += tests/sim/pathsim
 tests_sim_pathsim_SOURCES = tests/sim/path/pathsim.c $(STACK_CLUSTER)
-tests_sim_pathsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_pathsim_LDADD = libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The mutations that exist only in the simulators, in addition to those of common/base/mutation.h. The
- * patches in this directory describe the ones that they add. apply.py includes this header in every patched
- * file.
+ * Switches that each turn off one rule. A simulator turns off a rule and must then find a violation, which
+ * shows that its checks work. The patches in this directory add the switches to copies of the logic, and
+ * describe them. apply.py includes this header in every patched file.
  */
 #ifndef QUORATE_TESTS_SIM_MUTATIONS_MUTATIONS_H
 #define QUORATE_TESTS_SIM_MUTATIONS_MUTATIONS_H
 
 #include <stdint.h>
 
-#include "common/base/mutation.h"
-
 enum {
+    MUTATION_none,
+
     /* Not a defect: see upstream.patch. */
-    MODEL_OF_UPSTREAM = MUTATIONS_IN_PRODUCT,
+    MODEL_OF_UPSTREAM,
 
     /* In qsim's models of the daemons' I/O and of etcd. */
     MUTATION_proof,         /* answers are sent without proof that the arbiter has not been evicted */
@@ -22,6 +22,26 @@ enum {
     MUTATION_unanswered,    /* a write without an answer is assumed to have failed */
     MUTATION_bare_forget,   /* a cluster is released by deleting its record unconditionally */
     MUTATION_former_stream, /* the device still reads from its previous connection */
+
+    /* arbiter.patch */
+    MUTATION_losers_first,
+    MUTATION_lease_wait,
+    MUTATION_persist_first,
+    MUTATION_stable_view,
+    MUTATION_quarantine,
+    MUTATION_accounted,
+    MUTATION_expiring_grants,
+    MUTATION_living_owner,
+    MUTATION_given_back,
+
+    /* device.patch */
+    MUTATION_lease_start,
+    MUTATION_lease_end,
+    MUTATION_echo_pacing,
+    MUTATION_stale_ring,
+    MUTATION_told_ring,
+    MUTATION_hung_core,
+    MUTATION_hung_vote,
 
     /* ring.patch */
     MUTATION_backoff,
@@ -108,6 +128,12 @@ enum {
     MUTATION_pruned_before_withdrawal,
     MUTATION_pruned_before_extended_end,
 };
+
+/* The mutation that is switched on. Each simulator defines this variable. */
+extern int mutation_active;
+
+/* Is true while the rule is to be ignored. */
+#define MUTATION(rule) (mutation_active == MUTATION_##rule)
 
 /* For lease_on_disk: the end of the extended lease that the starting device held before. */
 extern uint64_t mutation_lease_until_ms;
