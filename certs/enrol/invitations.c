@@ -68,16 +68,22 @@ enum q_err invitation_write(struct certs_directory *directory, const struct invi
     char name[FILE_SIZE], identity[CLUSTER_IDENTITY_TEXT_SIZE];
     struct q_buf pem = {0}, text = {0};
     enum q_err err = one->certificate == NULL ? Q_OK : certs_encode_pem(one->certificate, &pem, why);
-    json_t *json;
+    json_t *json = json_object();
 
     q_buf_append_u8(&pem, 0);
     cluster_identity_text(&one->identity, identity);
-    json = json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:b, s:s, s:s}", "code", one->code,
-                     "cluster", one->cluster, "identity", identity, "node", one->node, "created",
-                     (json_int_t)one->created_ms, "expires", (json_int_t)one->expires_s, "used",
-                     (json_int_t)one->used_s, "used_from", one->used_from, "certificate",
-                     pem.failed ? NULL : (const char *)q_buf_bytes(&pem), "vouched", one->is_vouched,
-                     "ring_addresses", one->ring.addresses, "ring_key", one->ring.key);
+    q_json_set_text(&json, "code", one->code);
+    q_json_set_text(&json, "cluster", one->cluster);
+    q_json_set_text(&json, "identity", identity);
+    q_json_set_text(&json, "node", one->node);
+    q_json_set_integer(&json, "created", one->created_ms);
+    q_json_set_integer(&json, "expires", one->expires_s);
+    q_json_set_integer(&json, "used", one->used_s);
+    q_json_set_text(&json, "used_from", one->used_from);
+    q_json_set_text(&json, "certificate", pem.failed ? NULL : (const char *)q_buf_bytes(&pem));
+    q_json_set_bool(&json, "vouched", one->is_vouched);
+    q_json_set_text(&json, "ring_addresses", one->ring.addresses);
+    q_json_set_text(&json, "ring_key", one->ring.key);
     q_json_write(json, JSON_INDENT(2), &text);
     if (err == Q_OK && text.failed)
         err = certs_fail_memory(why);

@@ -73,11 +73,16 @@ static void remove_key(struct joining *j)
 /* Appends the node's description as one line of JSON, for read_enrollee() in serve.c. */
 static void write_enrollee(const struct enrollee *enrollee, struct q_buf *out)
 {
-    q_json_write(json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b}", "names", enrollee->names, "other_names",
-                           enrollee->other_names, "host_name", enrollee->host_name, "ring_addresses",
-                           enrollee->ring.addresses, "ring_key", enrollee->ring.key, "has_device",
-                           enrollee->has_device, "is_served", enrollee->is_served),
-                 JSON_COMPACT, out);
+    json_t *object = json_object();
+
+    q_json_set_text(&object, "names", enrollee->names);
+    q_json_set_text(&object, "other_names", enrollee->other_names);
+    q_json_set_text(&object, "host_name", enrollee->host_name);
+    q_json_set_text(&object, "ring_addresses", enrollee->ring.addresses);
+    q_json_set_text(&object, "ring_key", enrollee->ring.key);
+    q_json_set_bool(&object, "has_device", enrollee->has_device);
+    q_json_set_bool(&object, "is_served", enrollee->is_served);
+    q_json_write(object, JSON_COMPACT, out);
 }
 
 static enum q_err ask(struct joining *j, struct ask_answer *answer)

@@ -92,18 +92,13 @@ static const char *state_text(const struct listing *listing, const struct holder
     return after <= (time_t)listing->now ? "expired" : "valid";
 }
 
-static json_t *text_or_null(const char *text)
-{
-    return text[0] != '\0' ? json_string(text) : json_null();
-}
-
 static void add_json(struct listing *listing, const char *role, X509 *cert, const char *name,
                      const char *serial, const struct holder *holder)
 {
     char revoked[32] = "", digest[FINGERPRINT_SIZE], by[FINGERPRINT_SIZE], issuer[NAME_SIZE], from[32],
          until[32];
     time_t after = tls_time(X509_get0_notAfter(cert));
-    json_t *one;
+    json_t *object = json_object();
 
     fingerprint(cert, digest);
     issuer_fingerprint(listing, cert, by);
@@ -112,13 +107,20 @@ static void add_json(struct listing *listing, const char *role, X509 *cert, cons
     iso_time(after, until);
     if (holder->revoked_s != 0)
         iso_time((time_t)holder->revoked_s, revoked);
-    one = json_pack("{s:s, s:s, s:o, s:s, s:s, s:s, s:s, s:I, s:s, s:o, s:o, s:s, s:o}", "role", role, "name",
-                    name, "node", text_or_null(holder->node), "serial", serial, "issuer", issuer,
-                    "not_before", from, "not_after", until, "days_left",
-                    (json_int_t)expiry_days_left(after, (time_t)listing->now), "sha256", digest,
-                    "issuer_sha256", text_or_null(by), "identity", text_or_null(holder->identity), "state",
-                    state_text(listing, holder, after), "revoked", text_or_null(revoked));
-    json_array_append_new(listing->array, one);
+    q_json_set_text(&object, "role", role);
+    q_json_set_text(&object, "name", name);
+    q_json_set_text_or_null(&object, "node", holder->node);
+    q_json_set_text(&object, "serial", serial);
+    q_json_set_text(&object, "issuer", issuer);
+    q_json_set_text(&object, "not_before", from);
+    q_json_set_text(&object, "not_after", until);
+    q_json_set_integer(&object, "days_left", expiry_days_left(after, (time_t)listing->now));
+    q_json_set_text(&object, "sha256", digest);
+    q_json_set_text_or_null(&object, "issuer_sha256", by);
+    q_json_set_text_or_null(&object, "identity", holder->identity);
+    q_json_set_text(&object, "state", state_text(listing, holder, after));
+    q_json_set_text_or_null(&object, "revoked", revoked);
+    json_array_append_new(listing->array, object);
 }
 
 static const char *or_dash(const char *text)
@@ -165,18 +167,22 @@ static void add_invitation_json(struct listing *listing, const struct invitation
                                 const char *identity)
 {
     char created[32], expires[32], used[32] = "";
-    json_t *one;
+    json_t *object = json_object();
 
     iso_time((time_t)(invitation->created_ms / 1000), created);
     iso_time((time_t)invitation->expires_s, expires);
     if (invitation->used_s != 0)
         iso_time((time_t)invitation->used_s, used);
-    one = json_pack("{s:s, s:s, s:o, s:s, s:s, s:s, s:o, s:o, s:o}", "role", "invitation", "name",
-                    invitation->cluster, "node", text_or_null(invitation->node), "state",
-                    invitation_text(invitation, listing->now), "created", created, "expires", expires,
-                    "identity", text_or_null(identity), "used", text_or_null(used), "used_from",
-                    text_or_null(invitation->used_from));
-    json_array_append_new(listing->array, one);
+    q_json_set_text(&object, "role", "invitation");
+    q_json_set_text(&object, "name", invitation->cluster);
+    q_json_set_text_or_null(&object, "node", invitation->node);
+    q_json_set_text(&object, "state", invitation_text(invitation, listing->now));
+    q_json_set_text(&object, "created", created);
+    q_json_set_text(&object, "expires", expires);
+    q_json_set_text_or_null(&object, "identity", identity);
+    q_json_set_text_or_null(&object, "used", used);
+    q_json_set_text_or_null(&object, "used_from", invitation->used_from);
+    json_array_append_new(listing->array, object);
 }
 
 void listing_add_invitation(struct listing *listing, const struct invitation *invitation)

@@ -175,10 +175,13 @@ json_t *q_json_weight(struct wire_weight weight)
 json_t *q_json_ring(struct wire_ring_id ring)
 {
     char text[40];
+    json_t *object = json_object();
 
     snprintf(text, sizeof(text), "%" PRIx32 ".%" PRIx64, ring.node_id, ring.seq);
-    return json_pack("{s:o, s:o, s:s}", "node_id", json_integer(ring.node_id), "seq",
-                     json_integer((json_int_t)ring.seq), "text", text);
+    q_json_set_integer(&object, "node_id", ring.node_id);
+    q_json_set_integer(&object, "seq", (json_int_t)ring.seq);
+    q_json_set_text(&object, "text", text);
+    return object;
 }
 
 void q_json_write(json_t *json, size_t flags, struct q_buf *out)
@@ -230,9 +233,14 @@ json_t *q_json_conditions(void)
     json_t *array = json_array();
     const struct condition *condition;
 
-    for (size_t i = 0; (condition = condition_at(i)) != NULL; i++)
-        q_json_append(&array, json_pack("{s:s, s:s, s:o, s:s}", "code", condition->code, "severity",
-                                        condition->severity, "since", q_json_time(condition->since_ms),
-                                        "text", condition->text));
+    for (size_t i = 0; (condition = condition_at(i)) != NULL; i++) {
+        json_t *object = json_object();
+
+        q_json_set_text(&object, "code", condition->code);
+        q_json_set_text(&object, "severity", condition->severity);
+        q_json_set(&object, "since", q_json_time(condition->since_ms));
+        q_json_set_text(&object, "text", condition->text);
+        q_json_append(&array, object);
+    }
     return array;
 }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/control/json.h"
 #include "common/os/clock.h"
 #include "core/tools/nodes.h"
 #include "core/tools/tool.h"
@@ -229,14 +230,19 @@ static json_t *links_json(struct cfgtool *connection, const struct corosync_cfg_
     for (size_t link = 0; link < CFG_MAX_LINKS; link++) {
         const struct corosync_knet_link_status_v1 *status = &node->link_status[link];
         char transport[16];
+        json_t *object;
 
         if (!status->enabled)
             continue;
         link_transport(connection, link, transport);
-        json_array_append_new(links, json_pack("{s:I, s:s, s:s, s:s, s:b, s:I}", "link", (json_int_t)link,
-                                               "transport", transport, "source", status->src_ipaddr,
-                                               "destination", status->dst_ipaddr, "connected",
-                                               status->connected, "mtu", (json_int_t)status->mtu));
+        object = json_object();
+        q_json_set_integer(&object, "link", link);
+        q_json_set_text(&object, "transport", transport);
+        q_json_set_text(&object, "source", status->src_ipaddr);
+        q_json_set_text(&object, "destination", status->dst_ipaddr);
+        q_json_set_bool(&object, "connected", status->connected);
+        q_json_set_integer(&object, "mtu", status->mtu);
+        q_json_append(&links, object);
     }
     return links;
 }
@@ -245,19 +251,25 @@ static int print_json(struct cfgtool *connection, const struct nodes *nodes)
 {
     json_t *array = json_array();
     char now[CLOCK_TEXT_SIZE];
+    json_t *root = json_object();
 
     for (size_t i = 0; i < nodes->count; i++) {
         const struct corosync_cfg_node_status_v1 *node = &nodes->status[i];
+        json_t *object = json_object();
 
-        json_array_append_new(array, json_pack("{s:I, s:b, s:b, s:o}", "node_id", (json_int_t)node->nodeid,
-                                               "local", node->nodeid == connection->own_id, "reachable",
-                                               node->reachable, "links", links_json(connection, node)));
+        q_json_set_integer(&object, "node_id", node->nodeid);
+        q_json_set_bool(&object, "local", node->nodeid == connection->own_id);
+        q_json_set_bool(&object, "reachable", node->reachable);
+        q_json_set(&object, "links", links_json(connection, node));
+        q_json_append(&array, object);
     }
     clock_text(clock_wall_ms(), now);
-    return core_tool_print_json(json_pack("{s:i, s:s, s:I, s:s, s:o}", "schema", 1, "time", now, "node_id",
-                                          (json_int_t)connection->own_id, "transport", connection->transport,
-                                          "nodes", array),
-                                JSON_INDENT(2));
+    q_json_set_integer(&root, "schema", 1);
+    q_json_set_text(&root, "time", now);
+    q_json_set_integer(&root, "node_id", connection->own_id);
+    q_json_set_text(&root, "transport", connection->transport);
+    q_json_set(&root, "nodes", array);
+    return core_tool_print_json(root, JSON_INDENT(2));
 }
 
 static int show(struct cfgtool *connection, const struct cfgtool_options *options)
@@ -284,6 +296,7 @@ static int show_addresses(struct cfgtool *connection, const struct cfgtool_optio
     struct node_addresses addresses;
     cs_error_t error = node_addresses_get(connection->cfg, (uint32_t)options->node_id, true, &addresses);
     json_t *array;
+    json_t *root;
 
     if (error != CS_OK)
         return core_tool_fail(error, "Cannot read the addresses of node %" PRIu64, options->node_id);
@@ -295,10 +308,12 @@ static int show_addresses(struct cfgtool *connection, const struct cfgtool_optio
     }
     array = json_array();
     for (size_t i = 0; i < addresses.count; i++)
-        json_array_append_new(array, json_string(addresses.text[i]));
-    return core_tool_print_json(json_pack("{s:i, s:I, s:o}", "schema", 1, "node_id",
-                                          (json_int_t)options->node_id, "addresses", array),
-                                JSON_INDENT(2));
+        q_json_append(&array, json_string(addresses.text[i]));
+    root = json_object();
+    q_json_set_integer(&root, "schema", 1);
+    q_json_set_integer(&root, "node_id", options->node_id);
+    q_json_set(&root, "addresses", array);
+    return core_tool_print_json(root, JSON_INDENT(2));
 }
 
 /* ---- control ---- */

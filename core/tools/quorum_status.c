@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "common/base/array.h"
+#include "common/control/json.h"
 #include "common/os/clock.h"
 #include "common/os/terminal.h"
 #include "core/tools/nodes.h"
@@ -237,39 +238,56 @@ static json_t *member_json(const struct quorum_member *member, bool local)
 {
     const struct votequorum_info *info = &member->info;
     json_t *device = json_null();
+    json_t *object = json_object();
 
-    if (has(info, VOTEQUORUM_INFO_QDEVICE_REGISTERED))
-        device = json_pack("{s:b, s:b, s:b}", "alive", has(info, VOTEQUORUM_INFO_QDEVICE_ALIVE), "vote",
-                           has(info, VOTEQUORUM_INFO_QDEVICE_CAST_VOTE), "master_wins",
-                           has(info, VOTEQUORUM_INFO_QDEVICE_MASTER_WINS));
-    return json_pack("{s:I, s:s, s:b, s:I, s:o}", "node_id", (json_int_t)member->node_id, "name",
-                     member->name, "local", local, "votes", (json_int_t)info->node_votes, "device", device);
+    if (has(info, VOTEQUORUM_INFO_QDEVICE_REGISTERED)) {
+        device = json_object();
+        q_json_set_bool(&device, "alive", has(info, VOTEQUORUM_INFO_QDEVICE_ALIVE));
+        q_json_set_bool(&device, "vote", has(info, VOTEQUORUM_INFO_QDEVICE_CAST_VOTE));
+        q_json_set_bool(&device, "master_wins", has(info, VOTEQUORUM_INFO_QDEVICE_MASTER_WINS));
+    }
+    q_json_set_integer(&object, "node_id", member->node_id);
+    q_json_set_text(&object, "name", member->name);
+    q_json_set_bool(&object, "local", local);
+    q_json_set_integer(&object, "votes", info->node_votes);
+    q_json_set(&object, "device", device);
+    return object;
 }
 
 json_t *quorum_status_json(const struct quorum_connection *connection, const struct quorum_status *status)
 {
     const struct votequorum_info *own = &status->own;
     json_t *words = json_array(), *nodes = json_array(), *device = json_null();
-    char now[CLOCK_TEXT_SIZE], ring[40];
+    struct wire_ring_id ring = {.node_id = status->ring_id.nodeid, .seq = status->ring_id.seq};
+    char now[CLOCK_TEXT_SIZE];
+    json_t *object = json_object();
 
     for (size_t i = 0; i < FLAG_COUNT; i++) {
         if (has(own, flags[i].flag))
-            json_array_append_new(words, json_string(flags[i].word));
+            q_json_append(&words, json_string(flags[i].word));
     }
     for (size_t i = 0; i < status->member_count; i++)
         json_array_append_new(
             nodes, member_json(&status->members[i], status->members[i].node_id == connection->own_id));
-    if (any_device(status))
-        device =
-            json_pack("{s:s, s:I, s:b}", "name", own->qdevice_name, "votes", (json_int_t)own->qdevice_votes,
-                      "counted", has(own, VOTEQUORUM_INFO_QDEVICE_CAST_VOTE));
+    if (any_device(status)) {
+        device = json_object();
+        q_json_set_text(&device, "name", own->qdevice_name);
+        q_json_set_integer(&device, "votes", own->qdevice_votes);
+        q_json_set_bool(&device, "counted", has(own, VOTEQUORUM_INFO_QDEVICE_CAST_VOTE));
+    }
     clock_text(clock_wall_ms(), now);
-    snprintf(ring, sizeof(ring), CS_PRI_RING_ID, status->ring_id.nodeid, status->ring_id.seq);
-    return json_pack("{s:i, s:s, s:s, s:I, s:{s:I, s:I, s:s}, s:b, s:I, s:I, s:I, s:I, s:o, s:o, s:o}",
-                     "schema", 1, "time", now, "provider", connection->provider, "node_id",
-                     (json_int_t)connection->own_id, "ring", "node_id", (json_int_t)status->ring_id.nodeid,
-                     "seq", (json_int_t)status->ring_id.seq, "text", ring, "quorate", status->quorate,
-                     "expected_votes", (json_int_t)own->node_expected_votes, "highest_expected_votes",
-                     (json_int_t)own->highest_expected, "total_votes", (json_int_t)own->total_votes, "quorum",
-                     (json_int_t)own->quorum, "flags", words, "nodes", nodes, "device", device);
+    q_json_set_integer(&object, "schema", 1);
+    q_json_set_text(&object, "time", now);
+    q_json_set_text(&object, "provider", connection->provider);
+    q_json_set_integer(&object, "node_id", connection->own_id);
+    q_json_set(&object, "ring", q_json_ring(ring));
+    q_json_set_bool(&object, "quorate", status->quorate);
+    q_json_set_integer(&object, "expected_votes", own->node_expected_votes);
+    q_json_set_integer(&object, "highest_expected_votes", own->highest_expected);
+    q_json_set_integer(&object, "total_votes", own->total_votes);
+    q_json_set_integer(&object, "quorum", own->quorum);
+    q_json_set(&object, "flags", words);
+    q_json_set(&object, "nodes", nodes);
+    q_json_set(&object, "device", device);
+    return object;
 }

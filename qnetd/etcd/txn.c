@@ -12,6 +12,7 @@
 #include <openssl/evp.h>
 
 #include "common/base/text.h"
+#include "common/control/json.h"
 
 #define ID_DIGITS 16
 #define OWNER_WORD "owner "
@@ -49,14 +50,22 @@ static json_t *arbiter_key(const char *prefix, uint64_t id)
 /* Builds the condition that a key was created at this revision. A missing key's revisions compare as 0. */
 static json_t *created_at(json_t *key, uint64_t revision)
 {
-    return json_pack("{s:o, s:s, s:o}", "key", key, "target", "CREATE", "create_revision",
-                     json_sprintf("%" PRIu64, revision));
+    json_t *object = json_object();
+
+    q_json_set(&object, "key", key);
+    q_json_set_text(&object, "target", "CREATE");
+    q_json_set(&object, "create_revision", json_sprintf("%" PRIu64, revision));
+    return object;
 }
 
 static json_t *modified_at(json_t *key, uint64_t revision)
 {
-    return json_pack("{s:o, s:s, s:o}", "key", key, "target", "MOD", "mod_revision",
-                     json_sprintf("%" PRIu64, revision));
+    json_t *object = json_object();
+
+    q_json_set(&object, "key", key);
+    q_json_set_text(&object, "target", "MOD");
+    q_json_set(&object, "mod_revision", json_sprintf("%" PRIu64, revision));
+    return object;
 }
 
 static json_t *put(json_t *key, json_t *value)
@@ -64,25 +73,34 @@ static json_t *put(json_t *key, json_t *value)
     return json_pack("{s:{s:o, s:o}}", "request_put", "key", key, "value", value);
 }
 
-/* Without memory the whole array is lost, never just one condition. */
-static json_t *appended(json_t *array, json_t *item)
+static json_t *get(json_t *key)
 {
-    if (json_array_append_new(array, item) == 0)
-        return array;
-    json_decref(array);
-    return NULL;
+    return json_pack("{s:{s:o}}", "request_range", "key", key);
+}
+
+static json_t *delete_key(json_t *key)
+{
+    return json_pack("{s:{s:o}}", "request_delete_range", "key", key);
+}
+
+/* Returns an array with this one item. */
+static json_t *list_of(json_t *item)
+{
+    return json_pack("[o]", item);
 }
 
 /* Reads the group's ID. If there is none yet, the group takes that of this arbiter. */
 static json_t *join_group(const char *prefix, uint64_t id)
 {
     json_t *key = encode(prefix, "/group", "", 0);
+    json_t *txn = json_object();
     char digits[ID_DIGITS + 1];
 
     snprintf(digits, sizeof(digits), "%016" PRIx64, id);
-    return json_pack(
-        "{s:{s:[o], s:[o], s:[{s:{s:o}}]}}", "request_txn", "compare", created_at(json_incref(key), 0),
-        "success", put(json_incref(key), encode(digits, "", "", 0)), "failure", "request_range", "key", key);
+    q_json_set(&txn, "compare", list_of(created_at(json_incref(key), 0)));
+    q_json_set(&txn, "success", list_of(put(json_incref(key), encode(digits, "", "", 0))));
+    q_json_set(&txn, "failure", list_of(get(key)));
+    return json_pack("{s:o}", "request_txn", txn);
 }
 
 json_t *etcd_txn_keepalive(const char *prefix, uint64_t id, uint64_t made, const char *value)
@@ -93,11 +111,13 @@ json_t *etcd_txn_keepalive(const char *prefix, uint64_t id, uint64_t made, const
                   encode(prefix, "/arbiters0", "", 0));
     json_t *operations =
         json_pack("[o, o]", put(arbiter_key(prefix, id), encode(value, "", "", 0)), read_all);
+    json_t *object = json_object();
 
     if (made == 0)
-        operations = appended(operations, join_group(prefix, id));
-    return json_pack("{s:[o], s:o}", "compare", created_at(arbiter_key(prefix, id), made), "success",
-                     operations);
+        q_json_append(&operations, join_group(prefix, id));
+    q_json_set(&object, "compare", list_of(created_at(arbiter_key(prefix, id), made)));
+    q_json_set(&object, "success", operations);
+    return object;
 }
 
 json_t *etcd_txn_write(const char *prefix, uint64_t id, const struct owner_action *action,
@@ -107,31 +127,38 @@ json_t *etcd_txn_write(const char *prefix, uint64_t id, const struct owner_actio
     json_t *conditions = json_pack("[o, o]", created_at(arbiter_key(prefix, id), action->made),
                                    modified_at(json_incref(key), action->revision));
     char owner[ID_DIGITS + 2];
+    json_t *object = json_object();
 
     if (action->absent != 0)
-        conditions = appended(conditions, created_at(arbiter_key(prefix, action->absent), 0));
+        q_json_append(&conditions, created_at(arbiter_key(prefix, action->absent), 0));
     snprintf(owner, sizeof(owner), "%016" PRIx64 "\n", action->owner);
     value = encode(OWNER_WORD, owner, actions_bytes(list, action->record), action->record.size);
-    return json_pack("{s:o, s:[o], s:[{s:{s:o}}]}", "compare", conditions, "success",
-                     put(json_incref(key), value), "failure", "request_range", "key", key);
+    q_json_set(&object, "compare", conditions);
+    q_json_set(&object, "success", list_of(put(json_incref(key), value)));
+    q_json_set(&object, "failure", list_of(get(key)));
+    return object;
 }
 
 json_t *etcd_txn_read(const char *prefix, struct wire_bytes name)
 {
     json_t *key = encode(prefix, "/clusters/", name.data, name.size);
+    json_t *object = json_object();
 
-    return json_pack("{s:[o], s:[{s:{s:o}}]}", "compare", modified_at(json_incref(key), INT64_MAX), "failure",
-                     "request_range", "key", key);
+    q_json_set(&object, "compare", list_of(modified_at(json_incref(key), INT64_MAX)));
+    q_json_set(&object, "failure", list_of(get(key)));
+    return object;
 }
 
 json_t *etcd_txn_evict(const char *prefix, uint64_t id, uint64_t revision)
 {
     json_t *conditions = json_array();
+    json_t *object = json_object();
 
     if (revision != 0)
-        conditions = appended(conditions, modified_at(arbiter_key(prefix, id), revision));
-    return json_pack("{s:o, s:[{s:{s:o}}]}", "compare", conditions, "success", "request_delete_range", "key",
-                     arbiter_key(prefix, id));
+        q_json_append(&conditions, modified_at(arbiter_key(prefix, id), revision));
+    q_json_set(&object, "compare", conditions);
+    q_json_set(&object, "success", list_of(delete_key(arbiter_key(prefix, id))));
+    return object;
 }
 
 json_t *etcd_txn_batch(json_t *const *txns, size_t count)
@@ -139,7 +166,7 @@ json_t *etcd_txn_batch(json_t *const *txns, size_t count)
     json_t *operations = json_array();
 
     for (size_t i = 0; i < count; i++)
-        operations = appended(operations, json_pack("{s:o}", "request_txn", txns[i]));
+        q_json_append(&operations, json_pack("{s:o}", "request_txn", txns[i]));
     return json_pack("{s:o}", "success", operations);
 }
 

@@ -10,6 +10,7 @@
 #include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
+#include "common/control/json.h"
 #include "common/log/condition.h"
 #include "common/log/log.h"
 
@@ -29,7 +30,7 @@ char *group_view_describe(const struct arbiter *arbiter, const struct tls_facts 
     const struct arbiter_settings *s = arbiter_settings(arbiter);
     struct q_buf ca = {0}, revocations = {0}, settings = {0};
     char host[HOST_NAME_MAX + 1] = "", *text;
-    json_t *value;
+    json_t *value = json_object();
 
     gethostname(host, sizeof(host));
     printable_disarm(host, strlen(host), false);
@@ -39,10 +40,12 @@ char *group_view_describe(const struct arbiter *arbiter, const struct tls_facts 
     text_append(&settings, "%u %u %d %u %d %u %u", s->heartbeat_ms_min, s->heartbeat_ms_max, s->dpd_enabled,
                 s->dpd_coefficient_permille, s->keep_active_partition, s->lease_margin_ms,
                 s->nodes_per_cluster_max);
-    value = json_pack("{s:s, s:I, s:I, s:o, s:o, s:o}", "host", host, "clusters",
-                      (json_int_t)arbiter_cluster_count(arbiter), "clients",
-                      (json_int_t)arbiter_client_count(arbiter), "authority", digest(&ca), "revocations",
-                      digest(&revocations), "settings", digest(&settings));
+    q_json_set_text(&value, "host", host);
+    q_json_set_integer(&value, "clusters", arbiter_cluster_count(arbiter));
+    q_json_set_integer(&value, "clients", arbiter_client_count(arbiter));
+    q_json_set(&value, "authority", digest(&ca));
+    q_json_set(&value, "revocations", digest(&revocations));
+    q_json_set(&value, "settings", digest(&settings));
     text = json_dumps(value, JSON_COMPACT);
     json_decref(value);
     return text;

@@ -165,14 +165,19 @@ static void encode(const struct roster_cluster *cluster, bool has_budget, struct
         bool is_connected = !is_to_be_saved_as_gone(node, has_budget);
         json_int_t seen_s = is_connected ? 0 : node->last_seen_s;
 
-        if (node->is_configured)
-            q_json_append(&nodes,
-                          json_pack("{s:I, s:s, s:s, s:I, s:b, s:I, s:b, s:b}", "id", (json_int_t)node->id,
-                                    "name", node->name != NULL ? node->name : "", "address", node->address,
-                                    "certificate_expires", (json_int_t)node->certificate_expires_s,
-                                    "connected", is_connected, "last_seen", seen_s, "before_restart",
-                                    !is_connected && node->is_before_restart, "stopped",
-                                    !is_connected && node->was_stopped));
+        if (node->is_configured) {
+            json_t *object = json_object();
+
+            q_json_set_integer(&object, "id", node->id);
+            q_json_set_text(&object, "name", node->name != NULL ? node->name : "");
+            q_json_set_text(&object, "address", node->address);
+            q_json_set_integer(&object, "certificate_expires", node->certificate_expires_s);
+            q_json_set_bool(&object, "connected", is_connected);
+            q_json_set_integer(&object, "last_seen", seen_s);
+            q_json_set_bool(&object, "before_restart", !is_connected && node->is_before_restart);
+            q_json_set_bool(&object, "stopped", !is_connected && node->was_stopped);
+            q_json_append(&nodes, object);
+        }
     }
     q_json_write(json_pack("{s:s%, s:b, s:o}", "name", cluster->name.data, cluster->name.size, "verified",
                            cluster->is_verified, "nodes", nodes),

@@ -15,15 +15,6 @@
 
 #define SCHEMA_VERSION 1
 
-/* Adds the members. Without memory the object becomes NULL, as with json_pack. */
-static json_t *with(json_t *object, json_t *members)
-{
-    if (json_object_update_new(object, members) == 0)
-        return object;
-    json_decref(object);
-    return NULL;
-}
-
 static json_t *number(uint64_t value)
 {
     return json_integer((json_int_t)value);
@@ -50,18 +41,26 @@ static json_t *moment_value(const struct status_source *source, uint64_t at_ms)
 
 static json_t *new_root(const struct status_source *source)
 {
-    return json_pack("{s:o, s:o, s:o}", "schema", number(SCHEMA_VERSION), "time",
-                     q_json_time(source->now_wall_ms), "started", q_json_time(source->started_wall_ms));
+    json_t *object = json_object();
+
+    q_json_set_integer(&object, "schema", SCHEMA_VERSION);
+    q_json_set(&object, "time", q_json_time(source->now_wall_ms));
+    q_json_set(&object, "started", q_json_time(source->started_wall_ms));
+    return object;
 }
 
 /* ---- status -------------------------------------------------------------------------------------------- */
 
 static json_t *certificate_value(const struct tls_cert_facts *facts)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "subject", text_value(facts->subject), "issuer",
-                     text_value(facts->issuer), "not_before", q_json_time_s(facts->not_before), "not_after",
-                     q_json_time_s(facts->not_after), "days_left",
-                     json_integer(expiry_days_left(facts->not_after, time(NULL))));
+    json_t *object = json_object();
+
+    q_json_set(&object, "subject", text_value(facts->subject));
+    q_json_set(&object, "issuer", text_value(facts->issuer));
+    q_json_set(&object, "not_before", q_json_time_s(facts->not_before));
+    q_json_set(&object, "not_after", q_json_time_s(facts->not_after));
+    q_json_set_integer(&object, "days_left", expiry_days_left(facts->not_after, time(NULL)));
+    return object;
 }
 
 static json_t *tls_value(const struct status_source *source)
@@ -70,37 +69,48 @@ static json_t *tls_value(const struct status_source *source)
     const struct settings *settings = source->settings;
     const struct identity *identity = source->identity;
     bool required = settings->logic.tls != WIRE_TLS_UNSUPPORTED && settings->logic.client_cert_required;
-    json_t *object =
-        json_pack("{s:s, s:b}", "mode", modes[settings->logic.tls], "client_certificate_required", required);
+    json_t *object = json_object();
     json_t *ca_certs = json_array();
     const struct tls_facts *facts;
 
-    if (identity == NULL || identity->credentials == NULL)
-        return with(object, json_pack("{s:o, s:o}", "certificate", json_null(), "authorities", ca_certs));
+    q_json_set_text(&object, "mode", modes[settings->logic.tls]);
+    q_json_set_bool(&object, "client_certificate_required", required);
+    if (identity == NULL || identity->credentials == NULL) {
+        q_json_set_null(&object, "certificate");
+        q_json_set(&object, "authorities", ca_certs);
+        return object;
+    }
     facts = tls_credentials_facts(identity->credentials);
     for (size_t i = 0; i < facts->ca_count; i++)
         q_json_append(&ca_certs, certificate_value(&facts->ca[i]));
-    return with(object, json_pack("{s:o, s:o, s:o}", "source", text_value(facts->source), "certificate",
-                                  certificate_value(&facts->own), "authorities", ca_certs));
+    q_json_set(&object, "source", text_value(facts->source));
+    q_json_set(&object, "certificate", certificate_value(&facts->own));
+    q_json_set(&object, "authorities", ca_certs);
+    return object;
 }
 
 static json_t *state_value(const struct state_dir *state)
 {
     static const char *const texts[] = {"off", "failing", "working"};
+    json_t *object = json_object();
 
-    return json_pack("{s:o, s:s, s:b, s:o}", "directory", text_or_null(state->path), "status",
-                     texts[state_dir_status(state)], "complete_at_start", state->start_reason == NULL,
-                     "incomplete_because", text_or_null(state->start_reason));
+    q_json_set(&object, "directory", text_or_null(state->path));
+    q_json_set_text(&object, "status", texts[state_dir_status(state)]);
+    q_json_set_bool(&object, "complete_at_start", state->start_reason == NULL);
+    q_json_set(&object, "incomplete_because", text_or_null(state->start_reason));
+    return object;
 }
 
 static json_t *limits_value(const struct settings *settings)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "clients",
-                     settings->clients_max == 0 ? json_null() : number(settings->clients_max), "send_size",
-                     number(settings->logic.maximum_reply_size), "receive_size",
-                     number(settings->logic.maximum_request_size), "heartbeat_ms_min",
-                     number(settings->logic.heartbeat_ms_min), "heartbeat_ms_max",
-                     number(settings->logic.heartbeat_ms_max));
+    json_t *object = json_object();
+
+    q_json_set(&object, "clients", settings->clients_max == 0 ? json_null() : number(settings->clients_max));
+    q_json_set_integer(&object, "send_size", settings->logic.maximum_reply_size);
+    q_json_set_integer(&object, "receive_size", settings->logic.maximum_request_size);
+    q_json_set_integer(&object, "heartbeat_ms_min", settings->logic.heartbeat_ms_min);
+    q_json_set_integer(&object, "heartbeat_ms_max", settings->logic.heartbeat_ms_max);
+    return object;
 }
 
 static json_t *quarantine_value(const struct status_source *source, uint64_t end_ms)
@@ -111,52 +121,63 @@ static json_t *quarantine_value(const struct status_source *source, uint64_t end
 static json_t *group_value(const struct group_view *group)
 {
     json_t *arbiters = json_array();
+    json_t *object = json_object();
 
     for (size_t i = 0; i < group->arbiter_count; i++) {
         const struct group_arbiter *one = &group->arbiters[i];
+        json_t *arbiter = json_object();
 
-        q_json_append(&arbiters,
-                      json_pack("{s:o, s:s, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, one->id),
-                                "host", one->host, "clusters", number(one->clusters), "clients",
-                                number(one->clients), "differs", text_or_null(one->differs)));
+        q_json_set(&arbiter, "id", json_sprintf("%016" PRIx64, one->id));
+        q_json_set_text(&arbiter, "host", one->host);
+        q_json_set_integer(&arbiter, "clusters", one->clusters);
+        q_json_set_integer(&arbiter, "clients", one->clients);
+        q_json_set(&arbiter, "differs", text_or_null(one->differs));
+        q_json_append(&arbiters, arbiter);
     }
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, group->id),
-                     "etcd_member", text_value(group->member), "keepalive_ms", number(group->keepalive_ms),
-                     "rejoined", number(group->rejoined), "problem", text_or_null(group->problem), "warning",
-                     text_or_null(group->warning), "arbiters", arbiters);
+    q_json_set(&object, "id", json_sprintf("%016" PRIx64, group->id));
+    q_json_set(&object, "etcd_member", text_value(group->member));
+    q_json_set_integer(&object, "keepalive_ms", group->keepalive_ms);
+    q_json_set_integer(&object, "rejoined", group->rejoined);
+    q_json_set(&object, "problem", text_or_null(group->problem));
+    q_json_set(&object, "warning", text_or_null(group->warning));
+    q_json_set(&object, "arbiters", arbiters);
+    return object;
 }
 
 void status_json(const struct status_source *source, struct q_buf *out)
 {
     const struct settings *settings = source->settings;
-    json_t *root;
+    json_t *root = new_root(source);
     char text[STATUS_WARNING_SIZE], path[CERTS_PATH_SIZE];
 
     status_review(source);
-    root =
-        with(new_root(source),
-             json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s, s:o}", "version", PACKAGE_VERSION, "address",
-                       text_or_null(settings->listen_address), "port", number(settings->listen_port),
-                       "clients", number(arbiter_client_count(source->arbiter)), "clusters",
-                       number(arbiter_cluster_count(source->arbiter)), "tls", tls_value(source), "vote_lease",
-                       settings->logic.strict ? "strict" : "upstream", "limits", limits_value(settings)));
-    if (source->identity != NULL)
-        root = with(root, json_pack("{s:o, s:o}", "certificate_directory",
-                                    text_value(identity_place(settings, path).dir), "enrol_program",
-                                    text_or_null(settings->enrolment ? settings->enrol_program : NULL)));
+    q_json_set_text(&root, "version", PACKAGE_VERSION);
+    q_json_set(&root, "address", text_or_null(settings->listen_address));
+    q_json_set_integer(&root, "port", settings->listen_port);
+    q_json_set_integer(&root, "clients", arbiter_client_count(source->arbiter));
+    q_json_set_integer(&root, "clusters", arbiter_cluster_count(source->arbiter));
+    q_json_set(&root, "tls", tls_value(source));
+    q_json_set_text(&root, "vote_lease", settings->logic.strict ? "strict" : "upstream");
+    q_json_set(&root, "limits", limits_value(settings));
+    if (source->identity != NULL) {
+        q_json_set(&root, "certificate_directory", text_value(identity_place(settings, path).dir));
+        q_json_set(&root, "enrol_program",
+                   text_or_null(settings->enrolment ? settings->enrol_program : NULL));
+    }
     if (source->group != NULL)
-        root = with(root, json_pack("{s:o}", "group", group_value(source->group)));
+        q_json_set(&root, "group", group_value(source->group));
     if (source->state != NULL)
-        root = with(root, json_pack("{s:o}", "state", state_value(source->state)));
-    if (source->decisions != NULL)
-        root = with(root, json_pack("{s:o, s:o}", "started", q_json_time(source->decisions->started_ms),
-                                    "presence_entries", number(source->decisions->presence_count)));
-    root =
-        with(root, json_pack("{s:o, s:o, s:o, s:o}", "quarantine_until",
-                             quarantine_value(source, arbiter_quarantine_end_ms(source->arbiter)),
-                             "newest_decision",
-                             number(source->decisions == NULL ? 0 : source->decisions->newest_seq), "refused",
-                             text_or_null(status_refusals(source, text)), "conditions", q_json_conditions()));
+        q_json_set(&root, "state", state_value(source->state));
+    if (source->decisions != NULL) {
+        q_json_set(&root, "started", q_json_time(source->decisions->started_ms));
+        q_json_set_integer(&root, "presence_entries", source->decisions->presence_count);
+    }
+    q_json_set(&root, "quarantine_until",
+               quarantine_value(source, arbiter_quarantine_end_ms(source->arbiter)));
+    q_json_set_integer(&root, "newest_decision",
+                       source->decisions == NULL ? 0 : source->decisions->newest_seq);
+    q_json_set(&root, "refused", text_or_null(status_refusals(source, text)));
+    q_json_set(&root, "conditions", q_json_conditions());
     q_json_write(root, JSON_COMPACT, out);
 }
 
@@ -171,33 +192,43 @@ static json_t *vote_value(enum wire_vote vote)
 static json_t *config_value(const struct member *member)
 {
     json_t *nodes = json_array();
+    json_t *object = json_object();
 
     for (uint32_t i = 0; i < member->reported.config_node_count; i++) {
         const struct wire_node_info *info = &member->reported.config_nodes[i];
+        json_t *node = json_object();
 
-        q_json_append(&nodes,
-                      json_pack("{s:o, s:o}", "node_id", number(info->node_id), "data_center_id",
-                                info->data_center_id == 0 ? json_null() : number(info->data_center_id)));
+        q_json_set_integer(&node, "node_id", info->node_id);
+        q_json_set(&node, "data_center_id",
+                   info->data_center_id == 0 ? json_null() : number(info->data_center_id));
+        q_json_append(&nodes, node);
     }
-    return json_pack("{s:o, s:o}", "version",
-                     member->reported.has_config_version ? number(member->reported.config_version)
-                                                         : json_null(),
-                     "nodes", nodes);
+    q_json_set(&object, "version",
+               member->reported.has_config_version ? number(member->reported.config_version) : json_null());
+    q_json_set(&object, "nodes", nodes);
+    return object;
 }
 
 static json_t *heuristics_value(const struct member *member)
 {
-    return json_pack("{s:s, s:s, s:s}", "latest", wire_heuristics_name(member->reported.heuristics),
-                     "membership", wire_heuristics_name(member->reported.heuristics_membership), "regular",
-                     wire_heuristics_name(member->reported.heuristics_regular));
+    json_t *object = json_object();
+
+    q_json_set_text(&object, "latest", wire_heuristics_name(member->reported.heuristics));
+    q_json_set_text(&object, "membership", wire_heuristics_name(member->reported.heuristics_membership));
+    q_json_set_text(&object, "regular", wire_heuristics_name(member->reported.heuristics_regular));
+    return object;
 }
 
 static json_t *lease_value(const struct member *member)
 {
+    json_t *object;
+
     if (!member->has_lease)
         return json_null();
-    return json_pack("{s:o, s:o}", "lease_ms", number(member->lease.lease_ms), "hold_ms",
-                     number(member->lease.hold_ms));
+    object = json_object();
+    q_json_set_integer(&object, "lease_ms", member->lease.lease_ms);
+    q_json_set_integer(&object, "hold_ms", member->lease.hold_ms);
+    return object;
 }
 
 static json_t *with_connection(json_t *object, const struct status_source *source,
@@ -206,22 +237,26 @@ static json_t *with_connection(json_t *object, const struct status_source *sourc
     json_t *quorate = member->reported.has_quorum ? json_boolean(member->reported.quorate) : json_null();
     json_t *config = member->reported.has_config ? config_value(member) : json_null();
 
-    object = with(object,
-                  json_pack("{s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:b}", "address", text_value(member->peer),
-                            "connected_since", moment_value(source, member->joined_ms), "last_heard",
-                            moment_value(source, member->heard_ms), "tls", member->tls_active,
-                            "certificate_verified", member->tls_active && member->tls_cert_verified,
-                            "heartbeat_ms", number(member->heartbeat_ms), "lease", lease_value(member),
-                            "keep_active_partition", member->reported.keep_active_partition));
-    object = with(object, json_pack("{s:o, s:o}", "weight", q_json_weight(member->reported.weight),
-                                    "ring_weight", q_json_weight(member->reported.ring_weight)));
-    return with(
-        object,
-        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "configuration", config, "membership",
-                  member->reported.has_membership ? q_json_nodes(&member->reported.membership) : json_null(),
-                  "ring", q_json_ring(member->reported.ring), "heuristics", heuristics_value(member),
-                  "quorate", quorate, "last_message_vote", vote_value(member->vote.latest), "last_verdict",
-                  vote_value(member->vote.verdict), "vote_confirmed", !member->vote.unconfirmed));
+    q_json_set(&object, "address", text_value(member->peer));
+    q_json_set(&object, "connected_since", moment_value(source, member->joined_ms));
+    q_json_set(&object, "last_heard", moment_value(source, member->heard_ms));
+    q_json_set_bool(&object, "tls", member->tls_active);
+    q_json_set_bool(&object, "certificate_verified", member->tls_active && member->tls_cert_verified);
+    q_json_set_integer(&object, "heartbeat_ms", member->heartbeat_ms);
+    q_json_set(&object, "lease", lease_value(member));
+    q_json_set_bool(&object, "keep_active_partition", member->reported.keep_active_partition);
+    q_json_set(&object, "weight", q_json_weight(member->reported.weight));
+    q_json_set(&object, "ring_weight", q_json_weight(member->reported.ring_weight));
+    q_json_set(&object, "configuration", config);
+    q_json_set(&object, "membership",
+               member->reported.has_membership ? q_json_nodes(&member->reported.membership) : json_null());
+    q_json_set(&object, "ring", q_json_ring(member->reported.ring));
+    q_json_set(&object, "heuristics", heuristics_value(member));
+    q_json_set(&object, "quorate", quorate);
+    q_json_set(&object, "last_message_vote", vote_value(member->vote.latest));
+    q_json_set(&object, "last_verdict", vote_value(member->vote.verdict));
+    q_json_set_bool(&object, "vote_confirmed", !member->vote.unconfirmed);
+    return object;
 }
 
 /* With "held" and "expiring", the node may be casting ACK. */
@@ -233,14 +268,17 @@ static json_t *member_value(const struct status_source *source, const struct clu
 {
     bool is_expiring = member->grant.state == GRANT_EXPIRING;
     const char *vote = member->grant.state == GRANT_NONE ? "NACK" : "ACK";
-    json_t *object =
-        json_pack("{s:o, s:b, s:b, s:s, s:s, s:o, s:b}", "node_id", number(member->node_id), "connected",
-                  member->conn != 0, "reporting", member_is_reporting(cluster, member), "effective_vote",
-                  vote, "grant", grant_names[member->grant.state], "expiring_until",
-                  is_expiring ? moment_value(source, grant_end_ms(&member->grant)) : json_null(),
-                  "from_before_restart", member->grant.restored);
+    json_t *object = json_object();
 
-    object = with(object, json_pack("{s:o}", "extended_lease", q_json_lease(member->grant.extended_s)));
+    q_json_set_integer(&object, "node_id", member->node_id);
+    q_json_set_bool(&object, "connected", member->conn != 0);
+    q_json_set_bool(&object, "reporting", member_is_reporting(cluster, member));
+    q_json_set_text(&object, "effective_vote", vote);
+    q_json_set_text(&object, "grant", grant_names[member->grant.state]);
+    q_json_set(&object, "expiring_until",
+               is_expiring ? moment_value(source, grant_end_ms(&member->grant)) : json_null());
+    q_json_set_bool(&object, "from_before_restart", member->grant.restored);
+    q_json_set(&object, "extended_lease", q_json_lease(member->grant.extended_s));
     return member->conn != 0 ? with_connection(object, source, member) : object;
 }
 
@@ -261,6 +299,7 @@ static json_t *partitions_value(const struct cluster *cluster)
         const struct member *first = cluster->members;
         json_t *reporting;
         bool wins;
+        json_t *partition;
 
         if (!member_is_reporting(cluster, member))
             continue;
@@ -274,10 +313,12 @@ static json_t *partitions_value(const struct cluster *cluster)
                 q_json_append(&reporting, number(later->node_id));
         }
         wins = cluster->winner.count > 0 && node_set_equal(&cluster->winner, &member->reported.membership);
-        q_json_append(&array,
-                      json_pack("{s:o, s:o, s:o, s:b}", "nodes", q_json_nodes(&member->reported.membership),
-                                "ring", q_json_ring(member->reported.ring), "reporting", reporting, "winner",
-                                wins));
+        partition = json_object();
+        q_json_set(&partition, "nodes", q_json_nodes(&member->reported.membership));
+        q_json_set(&partition, "ring", q_json_ring(member->reported.ring));
+        q_json_set(&partition, "reporting", reporting);
+        q_json_set_bool(&partition, "winner", wins);
+        q_json_append(&array, partition);
     }
     return array;
 }
@@ -303,9 +344,11 @@ static json_t *tie_breaker_value(struct wire_tie_breaker tie_breaker)
     static const char *const modes[] = {"", "lowest", "highest", "node"};
     const char *mode = (unsigned)tie_breaker.mode < 4 ? modes[tie_breaker.mode] : "";
     bool by_node = tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID;
+    json_t *object = json_object();
 
-    return json_pack("{s:s, s:o}", "mode", mode, "node_id",
-                     by_node ? number(tie_breaker.node_id) : json_null());
+    q_json_set_text(&object, "mode", mode);
+    q_json_set(&object, "node_id", by_node ? number(tie_breaker.node_id) : json_null());
+    return object;
 }
 
 static const char *const phase_names[] = {[CLUSTER_EMPTY] = "empty",
@@ -325,40 +368,43 @@ static uint64_t phase_until_ms(const struct cluster *cluster)
 static json_t *cluster_value(const struct status_source *source, const struct cluster *cluster)
 {
     char text[STATUS_WARNING_SIZE];
-    json_t *object, *nodes = json_array();
+    json_t *object = json_object(), *nodes = json_array();
     const char *stale_node = cluster_refuses_stale(cluster) ? "wait" : "vote";
 
     for (const struct member *member = cluster->members; member != NULL; member = member->next)
         q_json_append(&nodes, member_value(source, cluster, member));
-    object =
-        json_pack("{s:o, s:o, s:s, s:o, s:o}", "name", name_value(cluster->name), "identity",
-                  identity_value(&cluster->identity), "algorithm", wire_algorithm_name(cluster->algorithm),
-                  "tie_breaker", tie_breaker_value(cluster->tie_breaker), "connected_nodes",
-                  number(cluster->connected_count));
-    object = with(object,
-                  json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "phase", phase_names[cluster->phase],
-                            "phase_until", moment_value(source, phase_until_ms(cluster)), "waiting_for",
-                            text_or_null(cluster->waiting_for), "warning", text_or_null(cluster->warning),
-                            "quarantine_until",
-                            quarantine_value(source, arbiter_grace_period_end_ms(source->arbiter, cluster)),
-                            "reason", text_or_null(cluster->verdict.reason), "decided",
-                            moment_value(source, cluster->decided_ms)));
-    object =
-        with(object, json_pack("{s:s, s:o, s:o, s:o}", "stale_node", stale_node, "current_nodes",
-                               q_json_nodes(&cluster->agreement.freshness.current), "without_arbiter",
-                               text_value(status_without_arbiter(source, cluster, text)), "waits_for_node",
-                               cluster->waits_for == 0 ? json_null() : number(cluster->waits_for)));
-    return with(object, json_pack("{s:o, s:o, s:o, s:o}", "winner", q_json_nodes(&cluster->winner),
-                                  "last_granted", q_json_nodes(&cluster->granted.nodes), "partitions",
-                                  partitions_value(cluster), "nodes", nodes));
+    q_json_set(&object, "name", name_value(cluster->name));
+    q_json_set(&object, "identity", identity_value(&cluster->identity));
+    q_json_set_text(&object, "algorithm", wire_algorithm_name(cluster->algorithm));
+    q_json_set(&object, "tie_breaker", tie_breaker_value(cluster->tie_breaker));
+    q_json_set_integer(&object, "connected_nodes", cluster->connected_count);
+    q_json_set_text(&object, "phase", phase_names[cluster->phase]);
+    q_json_set(&object, "phase_until", moment_value(source, phase_until_ms(cluster)));
+    q_json_set(&object, "waiting_for", text_or_null(cluster->waiting_for));
+    q_json_set(&object, "warning", text_or_null(cluster->warning));
+    q_json_set(&object, "quarantine_until",
+               quarantine_value(source, arbiter_grace_period_end_ms(source->arbiter, cluster)));
+    q_json_set(&object, "reason", text_or_null(cluster->verdict.reason));
+    q_json_set(&object, "decided", moment_value(source, cluster->decided_ms));
+    q_json_set_text(&object, "stale_node", stale_node);
+    q_json_set(&object, "current_nodes", q_json_nodes(&cluster->agreement.freshness.current));
+    q_json_set(&object, "without_arbiter", text_value(status_without_arbiter(source, cluster, text)));
+    q_json_set(&object, "waits_for_node", cluster->waits_for == 0 ? json_null() : number(cluster->waits_for));
+    q_json_set(&object, "winner", q_json_nodes(&cluster->winner));
+    q_json_set(&object, "last_granted", q_json_nodes(&cluster->granted.nodes));
+    q_json_set(&object, "partitions", partitions_value(cluster));
+    q_json_set(&object, "nodes", nodes);
+    return object;
 }
 
 static void write_page(const struct status_source *source, json_t *clusters, bool has_more, uint64_t next,
                        struct q_buf *out)
 {
-    q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "clusters", clusters, "next",
-                                                  has_more ? number(next) : json_null())),
-                 JSON_COMPACT, out);
+    json_t *root = new_root(source);
+
+    q_json_set(&root, "clusters", clusters);
+    q_json_set(&root, "next", has_more ? number(next) : json_null());
+    q_json_write(root, JSON_COMPACT, out);
 }
 
 void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
@@ -416,12 +462,20 @@ static json_t *overview_node(const struct status_source *source, const struct cl
     bool is_connected = member != NULL && member->conn != 0;
     int64_t contact_s = is_connected ? status_wall_ms(source, member->heard_ms) / 1000 : node->last_seen_s;
     uint32_t extended_s = member != NULL ? member->grant.extended_s : 0;
+    json_t *row = json_array();
 
-    return json_pack(
-        "[o, s, s, b, b, o, o, I, b, I, b]", number(node->id), node->name != NULL ? node->name : "",
-        node->address, is_connected, member != NULL && member->grant.state != GRANT_NONE, number(extended_s),
-        number(partition_of(cluster, member, node->id)), (json_int_t)contact_s,
-        !is_connected && node->is_before_restart, (json_int_t)node->certificate_expires_s, node->was_stopped);
+    q_json_append(&row, number(node->id));
+    q_json_append(&row, json_string(node->name != NULL ? node->name : ""));
+    q_json_append(&row, json_string(node->address));
+    q_json_append(&row, json_boolean(is_connected));
+    q_json_append(&row, json_boolean(member != NULL && member->grant.state != GRANT_NONE));
+    q_json_append(&row, number(extended_s));
+    q_json_append(&row, number(partition_of(cluster, member, node->id)));
+    q_json_append(&row, json_integer(contact_s));
+    q_json_append(&row, json_boolean(!is_connected && node->is_before_restart));
+    q_json_append(&row, json_integer(node->certificate_expires_s));
+    q_json_append(&row, json_boolean(node->was_stopped));
+    return row;
 }
 
 static enum cause_wait awaited(const struct cluster *cluster)
@@ -478,6 +532,7 @@ static json_t *overview_value(const struct status_source *source, const struct r
     const struct cluster *cluster = arbiter_find_cluster(source->arbiter, entry->name);
     json_t *nodes = json_array(), *cause;
     const char *decision = NULL;
+    json_t *object = json_object();
 
     for (const struct roster_node *node = entry->nodes; node != NULL; node = node->next)
         q_json_append(&nodes, overview_node(source, cluster, node));
@@ -487,9 +542,12 @@ static json_t *overview_value(const struct status_source *source, const struct r
     } else {
         cause = vanished_cause(arbiter_find_agreement(source->arbiter, entry->name));
     }
-    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", name_value(entry->name), "expected_votes",
-                     expected_votes_value(cluster), "decision", text_or_null(decision), "cause", cause,
-                     "nodes", nodes);
+    q_json_set(&object, "name", name_value(entry->name));
+    q_json_set(&object, "expected_votes", expected_votes_value(cluster));
+    q_json_set(&object, "decision", text_or_null(decision));
+    q_json_set(&object, "cause", cause);
+    q_json_set(&object, "nodes", nodes);
+    return object;
 }
 
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
@@ -512,19 +570,23 @@ void status_roster_json(const struct status_source *source, struct wire_bytes cl
     const struct roster_cluster *entry = roster_find(source->roster, cluster_name);
     const struct cluster *cluster = arbiter_find_cluster(source->arbiter, cluster_name);
     json_t *nodes = json_array();
+    json_t *root = json_object();
 
     for (const struct roster_node *node = entry != NULL ? entry->nodes : NULL; node != NULL;
-         node = node->next)
-        q_json_append(
-            &nodes,
-            json_pack("{s:o, s:s, s:b, s:o, s:o}", "name",
-                      node->name != NULL ? text_value(node->name) : json_sprintf("node %" PRIu32, node->id),
-                      "address", node->address, "connected", node->connections > 0, "certified",
-                      text_or_null(node->certified), "identity", identity_value(&node->identity)));
-    q_json_write(json_pack("{s:o, s:o}", "identity",
-                           cluster != NULL ? identity_value(&cluster->identity) : json_null(), "nodes",
-                           nodes),
-                 JSON_COMPACT, out);
+         node = node->next) {
+        json_t *object = json_object();
+
+        q_json_set(&object, "name",
+                   node->name != NULL ? text_value(node->name) : json_sprintf("node %" PRIu32, node->id));
+        q_json_set_text(&object, "address", node->address);
+        q_json_set_bool(&object, "connected", node->connections > 0);
+        q_json_set(&object, "certified", text_or_null(node->certified));
+        q_json_set(&object, "identity", identity_value(&node->identity));
+        q_json_append(&nodes, object);
+    }
+    q_json_set(&root, "identity", cluster != NULL ? identity_value(&cluster->identity) : json_null());
+    q_json_set(&root, "nodes", nodes);
+    q_json_write(root, JSON_COMPACT, out);
 }
 
 /* ---- decisions ----------------------------------------------------------------------------------------- */
@@ -540,16 +602,21 @@ void status_decisions_json(const struct status_source *source, struct wire_bytes
                            struct q_buf *out)
 {
     const struct decision *decision = decisions_after(source->decisions, since);
-    json_t *array = json_array();
+    json_t *root = new_root(source), *array = json_array();
 
     for (; decision != NULL; decision = decisions_after(source->decisions, decision->seq)) {
-        if (is_wanted(decision, cluster_name))
-            q_json_append(&array, json_pack("{s:o, s:o, s:o, s:o, s:o}", "seq", number(decision->seq), "time",
-                                            q_json_time(decision->wall_ms), "cluster",
-                                            name_value(decision->cluster_name), "cause",
-                                            text_value(decision->cause), "text", text_value(decision->text)));
+        if (is_wanted(decision, cluster_name)) {
+            json_t *object = json_object();
+
+            q_json_set_integer(&object, "seq", decision->seq);
+            q_json_set(&object, "time", q_json_time(decision->wall_ms));
+            q_json_set(&object, "cluster", name_value(decision->cluster_name));
+            q_json_set(&object, "cause", text_value(decision->cause));
+            q_json_set(&object, "text", text_value(decision->text));
+            q_json_append(&array, object);
+        }
     }
-    q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "newest",
-                                                  number(source->decisions->newest_seq), "decisions", array)),
-                 JSON_COMPACT, out);
+    q_json_set_integer(&root, "newest", source->decisions->newest_seq);
+    q_json_set(&root, "decisions", array);
+    q_json_write(root, JSON_COMPACT, out);
 }
