@@ -126,7 +126,8 @@ soak-kernels: test-build ## GFS2 and SBD on two emulated machines (ONLY=...): 45
 
 soak-static: static test-build ## the static files, ARM under emulation (ARCHS=...): 3 minutes each
 	@.ci/packages $(if $(filter-out $(ARCHITECTURE),$(ARCHS)),emulator)
-	@$(PYTEST) -m soak $(ARCHS:%=tests/integration/scenarios/quorate/data_dir.py::static_%) \
+	@$(PYTEST) -m soak \
+	    $(ARCHS:%='tests/integration/scenarios/quorate/data_dir.py::test_static_executable[%-quick_start]') \
 	    $(if $(filter $(ARCHITECTURE),$(ARCHS)),tests/integration/test_old_kernel.py)
 
 soak-image: ## the container image under Docker, in a fresh Debian 13: 10 minutes

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The tests must be red whenever something is wrong. Most of these plant a fault, and run pytest on it."""
 
-import fnmatch
 import os
 import re
 import shutil
@@ -14,7 +13,6 @@ import pytest
 from build_info import SRC
 from lab import stalls
 from lab.wait import Failure, wait_for
-from scenarios import tiers
 from test_programs import check_tap
 
 _PLANTED = SRC / "tests/integration/planted.py"
@@ -88,17 +86,12 @@ def test_make_check_allows_skips_only_outside_ci():
 
 
 @pytest.mark.ci
-def test_tiers_name_scenarios_of_every_file():
-    """A misspelt name would silently drop a scenario from CI."""
-    status, output = _pytest("--collect-only", "-q", "--mix", "all", "tests/integration/scenarios")
+def test_ci_runs_a_scenario_of_every_file():
+    directory = SRC / "tests/integration/scenarios"
+    status, output = _pytest("--collect-only", "-q", "-m", "check or ci or sanitized", directory)
     assert status == pytest.ExitCode.OK, output
-    files = {}
-    for file, name, mix in re.findall(r"^(\S+)::(\w+)(\[\w+\])$", output, re.MULTILINE):
-        files[name] = files[name + mix] = file
-    named = {name for names in tiers.TIERS.values() for name in names}
-    assert not named - set(files)
-    assert not set(files.values()) - {files[name] for name in named}
-    assert not [pattern for pattern in tiers.BUSY if not fnmatch.filter(files, pattern)]
+    in_a_tier = {SRC / path for path in re.findall(r"^(\S+)::", output, re.MULTILINE)}
+    assert in_a_tier == set(directory.glob("*/[!_]*.py"))
 
 
 @pytest.mark.quick

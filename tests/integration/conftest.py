@@ -6,7 +6,6 @@ pytest shows its timeline, and its logs are kept. It is never repeated.
 """
 
 import fcntl
-import fnmatch
 import shutil
 import signal
 
@@ -15,30 +14,43 @@ import pytest
 from lab import isolate, runner
 from lab.programs import QUICK_START
 from lab.wait import Failure
-from scenarios import tiers
 
+_TIERS = ("check", "ci", "sanitized")
 _PREPARE_S = 300
 _FOREVER_S = 7 * 24 * 3600
 
 
+def _mixes(test):
+    marker = test.get_closest_marker("mixes")
+    return marker.args if marker else (QUICK_START,)
+
+
+@pytest.hookimpl(trylast=True)  # so that the mix comes last in the test's ID
 def pytest_generate_tests(metafunc):
-    """A test runs with its first mix, and with those that a tier names, unless --mix asks for others."""
-    if "mix" not in metafunc.fixturenames:
+    if "mix" in metafunc.fixturenames:
+        mixes = _mixes(metafunc.definition)
+        metafunc.parametrize("mix", [pytest.param(mix, id=mix.name, marks=pytest.mark.scenario) for mix in mixes])
+
+
+def pytest_itemcollected(item):
+    """Limit each tier's mark to one mix of a scenario: the first, unless the mark names another with `mix=`.
+
+    A scenario runs with its first mix and with the mixes that are in a tier, unless --mix asks for others."""
+    if not item.get_closest_marker("scenario"):
         return
-    marker = metafunc.definition.get_closest_marker("mixes")
-    mixes = marker.args if marker else (QUICK_START,)
-    name, wanted = metafunc.definition.name, metafunc.config.getoption("mix")
-    parameters = []
-    for mix in mixes:
-        labels = {f"{name}[{mix.name}]", name} if mix is mixes[0] else {f"{name}[{mix.name}]"}
-        marks = [getattr(pytest.mark, tier) for tier, names in tiers.TIERS.items() if labels & set(names)]
-        is_usual = mix is mixes[0] or bool(marks)
-        if any(fnmatch.fnmatchcase(name, pattern) for pattern in tiers.BUSY):
-            marks.append(pytest.mark.busy)
-        if not (wanted in ("all", mix.name) if wanted else is_usual):
-            marks.append(pytest.mark.other_mix)
-        parameters.append(pytest.param(mix, id=mix.name, marks=[pytest.mark.scenario, *marks]))
-    metafunc.parametrize("mix", parameters)
+    mix, mixes = item.callspec.params["mix"], _mixes(item)
+    runs_by_default = mix == mixes[0]
+    for tier in [mark for mark in item.own_markers if mark.name in _TIERS]:
+        tier_mix = tier.kwargs.get("mix", mixes[0])
+        if tier_mix not in mixes:
+            raise pytest.UsageError(f"{item.nodeid}: the mark {tier.name} names a mix that the scenario does not have")
+        if tier_mix == mix:
+            runs_by_default = True
+        else:
+            item.own_markers.remove(tier)
+    wanted = item.config.getoption("mix")
+    if not (wanted in ("all", mix.name) if wanted else runs_by_default):
+        item.add_marker(pytest.mark.other_mix)
 
 
 @pytest.fixture(scope="session")
@@ -58,7 +70,8 @@ def scratch(pytestconfig):
 @pytest.fixture
 def lab(request, scratch, mix):
     """A `Lab` with the daemons of `mix`. Its hosts and networks exist only in the sandbox in which the test runs."""
-    return runner.make_lab(scratch, request.node.name.replace("[", "+").rstrip("]"), mix)
+    directory = request.node.name.removeprefix("test_").replace("[", "+").rstrip("]")
+    return runner.make_lab(scratch, directory, mix)
 
 
 def _run_in_lab(test, arguments, limit_s):

@@ -3,9 +3,7 @@
 uses no retired word."""
 import fnmatch
 import glob
-import importlib
 import os
-import pkgutil
 import re
 
 import pytest
@@ -148,10 +146,9 @@ def check_tests(path, text):
 
 
 def scenario_names():
-    """Most families of scenarios get their names from loops, so their modules have to be imported."""
-    package = importlib.import_module("scenarios")
-    modules = [importlib.import_module(found.name) for found in pkgutil.walk_packages(package.__path__, "scenarios.")]
-    return [name for module in modules for name, value in vars(module).items() if getattr(value, "__test__", False)]
+    """The names of the scenarios as documents cite them, without the prefix test_."""
+    paths = [path for path in tree.files(".py") if path.startswith("tests/integration/scenarios/")]
+    return [name for path in paths for name in re.findall(r"^def test_(\w+)", tree.read(path), re.MULTILINE)]
 
 
 def check_scenarios(path, text, names):

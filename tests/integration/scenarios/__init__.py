@@ -4,12 +4,10 @@
 A scenario is a test that takes the fixture `lab` (../conftest.py). Its docstring says what it shows. Afterwards the
 lab's verdict checks for split brain and for crashes, so no scenario has to.
 
-Each scenario names the mixes of programs that it is meant for. It normally runs with the first one, which is the
-README's setup unless the scenario is about something else. Timeouts are the programs' defaults unless it sets others.
-tiers.py names the scenarios of `make check` and of CI.
+The mark `mixes` names the mixes of programs that a scenario is meant for; the default is the README's setup. A scenario
+normally runs with its first mix. Timeouts are the programs' defaults unless it sets others. The marks `check`, `ci` and
+`sanitized` put a scenario into a tier (../README.md).
 """
-
-import sys
 
 import pytest
 
@@ -25,24 +23,8 @@ OUR_CORE = (ALL_OURS,)
 """For scenarios about our core. Many of them also put upstream's core on some nodes."""
 
 
-def scenario(mixes=(QUICK_START,), soak=False):
-    """Makes a function a test, although its name does not begin with test_."""
-
-    def mark(function):
-        function.__test__ = True
-        return pytest.mark.mixes(*mixes)(pytest.mark.soak(function) if soak else function)
-
-    return mark
-
-
-def register(name, doc, function, mixes=(QUICK_START,), soak=False):
-    """Adds one scenario of a family to the module that defines `function`, under a name of its own."""
-
-    def run(lab):
-        function(lab)
-
-    run.__name__, run.__doc__ = name, doc
-    module = sys.modules[function.__module__]
-    if hasattr(module, name):
-        raise ValueError(f"{module.__name__} already has {name}")
-    setattr(module, name, scenario(mixes, soak)(run))
+def mark_some(names, mark, *marked):
+    """Return `names` as values for parametrize, with `mark` on the names in `marked`."""
+    if unknown := set(marked) - set(names):
+        raise ValueError(f"no such cases: {sorted(unknown)}")
+    return [pytest.param(name, marks=mark) if name in marked else name for name in names]

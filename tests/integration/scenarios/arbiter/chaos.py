@@ -9,14 +9,15 @@ but may need several runs. More seeds: QUORATE_CHAOS_SEEDS="1 2 3" pytest -k cha
 import os
 import random
 
+import pytest
+
 from lab.wait import pause_ms
 
-from .. import ANY_NODES, register
+from .. import ANY_NODES
 
 _STEPS = 14
 _PAUSES_MS = (0, 150, 600, 1800, 3600, 7500)
 """The longest is just enough for two nodes to form new rings."""
-_SHAPES = (("ffsplit", 2), ("lms", 2), ("ffsplit", 4), ("lms", 4))
 _SEEDS = [int(seed) for seed in os.environ.get("QUORATE_CHAOS_SEEDS", "1").split()]
 
 
@@ -88,30 +89,22 @@ class _Chaos:
         node.start()
 
 
-def _chaos(seed, algorithm, nodes):
-    def run(lab):
-        lab.arbiter()
-        cluster = lab.cluster(nodes=nodes, algorithm=algorithm)
-        # With majorities, lost arbiters and dying devices mixed, there is no bound for frozen beliefs.
-        lab.frozen_allowed_ms = 60000
-        chaos = _Chaos(lab, cluster, seed)
-        for _ in range(_STEPS):
-            chaos.step()
-        cluster.heal()
-        for node in cluster.nodes.values():
-            if not node.device.running:
-                node.start_device()
-        cluster.wait_all()
-
-    return run
-
-
-for _seed in _SEEDS:
-    for _algorithm, _nodes in _SHAPES:
-        register(
-            f"chaos_{_algorithm}_{_nodes}_{_seed}",
-            f"{_nodes} nodes, {_algorithm}: {_STEPS} random partitions, kills, restarts and pauses drawn from seed {_seed}; "
-            "then everything is repaired.",
-            _chaos(_seed, _algorithm, _nodes),
-            ANY_NODES,
-        )
+@pytest.mark.mixes(*ANY_NODES)
+@pytest.mark.parametrize("seed", _SEEDS)
+@pytest.mark.parametrize(
+    "algorithm, nodes", [pytest.param("ffsplit", 2, marks=pytest.mark.ci), ("lms", 2), ("ffsplit", 4), ("lms", 4)]
+)
+def test_chaos(lab, seed, algorithm, nodes):
+    """Random partitions, kills, restarts and pauses are drawn from the seed; then everything is repaired."""
+    lab.arbiter()
+    cluster = lab.cluster(nodes=nodes, algorithm=algorithm)
+    # With majorities, lost arbiters and dying devices mixed, there is no bound for frozen beliefs.
+    lab.frozen_allowed_ms = 60000
+    chaos = _Chaos(lab, cluster, seed)
+    for _ in range(_STEPS):
+        chaos.step()
+    cluster.heal()
+    for node in cluster.nodes.values():
+        if not node.device.running:
+            node.start_device()
+    cluster.wait_all()

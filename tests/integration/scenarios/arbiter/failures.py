@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Nodes, devices and paths that fail: killed, stopped, cut off, or failing their heuristics."""
 
+import pytest
+
 from lab.cluster import TOLERANCE_MS
 from lab.programs import OUR_ARBITER, UPSTREAM_DEVICE
 from lab.wait import check, now_ns, wait_for
 from lab.watch import quorate_ms
 
-from .. import ANY_MIX, ANY_NODES, register, scenario
+from .. import ANY_MIX, ANY_NODES
 
 _HEALTHY = "healthy"
 _HEURISTICS = {
@@ -37,43 +39,38 @@ def _wait_heuristics(lab, cluster, results):
     wait_for(f"heuristics {results} at the arbiter", shown, 20)
 
 
-def _heuristics(groups, failing, winner, **config):
+def _heuristics(lab, groups, failing, winner, **config):
     """The nodes in `failing` fail their heuristics; then the LAN is partitioned and group `winner` must win."""
-
-    def run(lab):
-        lab.arbiter()
-        cluster = lab.cluster(wait=False, start=False, heuristics=_HEURISTICS, **config)
-        for i in cluster.nodes:
-            _set_health(cluster, i, i not in failing)
-        cluster.start()
-        cluster.wait_all()
-        _wait_heuristics(lab, cluster, {i: "Fail" if i in failing else "Pass" for i in cluster.nodes})
-        cluster.partition(*groups)
-        losers = [i for index, group in enumerate(groups) if index != winner for i in group]
-        cluster.wait_quorate(groups[winner], not_quorate=losers)
-        cluster.heal()
-        cluster.wait_all()
-
-    return run
+    lab.arbiter()
+    cluster = lab.cluster(wait=False, start=False, heuristics=_HEURISTICS, **config)
+    for i in cluster.nodes:
+        _set_health(cluster, i, i not in failing)
+    cluster.start()
+    cluster.wait_all()
+    _wait_heuristics(lab, cluster, {i: "Fail" if i in failing else "Pass" for i in cluster.nodes})
+    cluster.partition(*groups)
+    losers = [i for index, group in enumerate(groups) if index != winner for i in group]
+    cluster.wait_quorate(groups[winner], not_quorate=losers)
+    cluster.heal()
+    cluster.wait_all()
 
 
-for _algorithm in ("ffsplit", "lms"):
-    register(
-        f"heuristics_two_{_algorithm}",
-        f"Two nodes, {_algorithm}, heuristics fail on the favourite: the other node wins.",
-        _heuristics(([1], [2]), {1}, 1, algorithm=_algorithm),
-        ANY_MIX,
-    )
-    register(
-        f"heuristics_four_{_algorithm}",
-        f"Four nodes, {_algorithm}, heuristics fail on one node of the favourite partition: the other partition wins.",
-        _heuristics(([1, 2], [3, 4]), {2}, 1, nodes=4, algorithm=_algorithm),
-        ANY_MIX,
-    )
+@pytest.mark.mixes(*ANY_MIX)
+@pytest.mark.parametrize("algorithm", [pytest.param("ffsplit", marks=pytest.mark.ci), "lms"])
+def test_heuristics_two(lab, algorithm):
+    """Two nodes, heuristics fail on the favourite: the other node wins."""
+    _heuristics(lab, ([1], [2]), {1}, 1, algorithm=algorithm)
 
 
-@scenario(ANY_MIX)
-def heuristics_move_the_vote(lab):
+@pytest.mark.mixes(*ANY_MIX)
+@pytest.mark.parametrize("algorithm", ["ffsplit", "lms"])
+def test_heuristics_four(lab, algorithm):
+    """Four nodes, heuristics fail on one node of the favourite partition: the other partition wins."""
+    _heuristics(lab, ([1, 2], [3, 4]), {2}, 1, nodes=4, algorithm=algorithm)
+
+
+@pytest.mark.mixes(*ANY_MIX)
+def test_heuristics_move_the_vote(lab):
     """Two nodes split: when the holder's heuristics begin to fail, the vote moves; when they pass again, it stays
     where it is (keep-active-partition)."""
     lab.arbiter()
@@ -94,72 +91,52 @@ def heuristics_move_the_vote(lab):
     cluster.hold("scores are equal again", [2], 1.5)
 
 
-def _favourite_killed(algorithm):
-    def run(lab):
-        lab.arbiter()
-        cluster = lab.cluster(algorithm=algorithm)
-        start = now_ns()
-        cluster.nodes[1].kill()
-        cluster.wait_quorate([2])
-        cluster.check_quorate_since([2], start)
-        cluster.nodes[1].start()
-        cluster.wait_all()
-
-    return run
-
-
-def _favourite_stopped(algorithm):
-    def run(lab):
-        lab.arbiter()
-        cluster = lab.cluster(algorithm=algorithm)
-        start = now_ns()
-        cluster.nodes[1].stop()
-        cluster.wait_quorate([2])
-        cluster.check_quorate_since([2], start)
-        cluster.nodes[1].start()
-        cluster.wait_all()
-
-    return run
+@pytest.mark.mixes(*ANY_MIX)
+@pytest.mark.parametrize("algorithm", [pytest.param("ffsplit", marks=pytest.mark.ci), "lms"])
+def test_favourite_killed(lab, algorithm):
+    """The core and the device of the favourite are killed, and the other node takes over. When they are back, both
+    nodes are quorate."""
+    lab.arbiter()
+    cluster = lab.cluster(algorithm=algorithm)
+    start = now_ns()
+    cluster.nodes[1].kill()
+    cluster.wait_quorate([2])
+    cluster.check_quorate_since([2], start)
+    cluster.nodes[1].start()
+    cluster.wait_all()
 
 
-def _favourite_isolated(algorithm):
-    def run(lab):
-        lab.arbiter()
-        cluster = lab.cluster(algorithm=algorithm)
-        start = now_ns()
-        cluster.isolate_host(1)
-        cluster.wait_quorate([2], not_quorate=[1])
-        cluster.check_quorate_since([2], start)
-        cluster.heal()
-        cluster.wait_all()
-
-    return run
-
-
-for _algorithm in ("ffsplit", "lms"):
-    register(
-        f"favourite_killed_{_algorithm}",
-        f"{_algorithm}: corosync and device of the favourite are killed; the other node takes over; when they are back, both are quorate.",
-        _favourite_killed(_algorithm),
-        ANY_MIX,
-    )
-    register(
-        f"favourite_stopped_{_algorithm}",
-        f"{_algorithm}: the favourite is stopped cleanly; the other node stays quorate.",
-        _favourite_stopped(_algorithm),
-        ANY_MIX,
-    )
-    register(
-        f"favourite_isolated_{_algorithm}",
-        f"{_algorithm}: the favourite loses LAN and arbiter at once (as in a power failure, but it keeps running and "
-        "considers itself quorate): the other takes over, but never while the first is still quorate.",
-        _favourite_isolated(_algorithm),
-        ANY_MIX,
-    )
+@pytest.mark.mixes(*ANY_MIX)
+@pytest.mark.parametrize("algorithm", ["ffsplit", "lms"])
+def test_favourite_stopped(lab, algorithm):
+    """The favourite is stopped cleanly; the other node stays quorate."""
+    lab.arbiter()
+    cluster = lab.cluster(algorithm=algorithm)
+    start = now_ns()
+    cluster.nodes[1].stop()
+    cluster.wait_quorate([2])
+    cluster.check_quorate_since([2], start)
+    cluster.nodes[1].start()
+    cluster.wait_all()
 
 
-@scenario(ANY_MIX)
-def favourite_partition_isolated(lab):
+@pytest.mark.mixes(*ANY_MIX)
+@pytest.mark.parametrize("algorithm", ["ffsplit", pytest.param("lms", marks=pytest.mark.ci(mix=UPSTREAM_DEVICE))])
+def test_favourite_isolated(lab, algorithm):
+    """The favourite loses LAN and arbiter at once, as in a power failure, but keeps running and considers itself
+    quorate. The other node takes over, but never while the favourite is still quorate."""
+    lab.arbiter()
+    cluster = lab.cluster(algorithm=algorithm)
+    start = now_ns()
+    cluster.isolate_host(1)
+    cluster.wait_quorate([2], not_quorate=[1])
+    cluster.check_quorate_since([2], start)
+    cluster.heal()
+    cluster.wait_all()
+
+
+@pytest.mark.mixes(*ANY_MIX)
+def test_favourite_partition_isolated(lab):
     """Four nodes: the favourite partition is cut off from the other partition and from the arbiter; the other partition takes over."""
     lab.arbiter()
     cluster = lab.cluster(nodes=4)
@@ -170,8 +147,8 @@ def favourite_partition_isolated(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_MIX)
-def one_of_four_isolated(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_one_of_four_isolated(lab):
     """Four nodes: one is cut off from everything. The majority goes on without the arbiter; the single node gives up when its
     device notices, at most two heartbeat intervals later."""
     lab.arbiter()
@@ -183,8 +160,8 @@ def one_of_four_isolated(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_MIX)
-def device_killed_in_split(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_device_killed_in_split(lab):
     """Two nodes split, the holder's device is killed: corosync keeps its vote until the device's timeout, so the
     other node may get it only after that."""
     lab.arbiter()
@@ -199,8 +176,8 @@ def device_killed_in_split(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_MIX)
-def device_frozen_briefly_in_split(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_device_frozen_briefly_in_split(lab):
     """Two nodes split, SIGSTOP of the holder's device for less than its lease, or its heartbeat interval: nobody notices."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -215,8 +192,9 @@ def device_frozen_briefly_in_split(lab):
     cluster.wait_votes({1: "ACK", 2: "NACK"})
 
 
-@scenario(ANY_MIX)
-def device_frozen_in_split(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_MIX)
+def test_device_frozen_in_split(lab):
     """Two nodes split, SIGSTOP of the holder's device for more than its lease: the vote ends although the device cannot end
     it, moves, and does not come back with SIGCONT. (The upstream device's vote ends quorum.device.timeout after its last poll;
     with ours, the voter casts NO when the lease has ended.)"""
@@ -236,8 +214,8 @@ def device_frozen_in_split(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_MIX)
-def device_killed_outside_split(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_device_killed_outside_split(lab):
     """Two nodes, one device is killed: the two nodes are a majority without it; a split then goes to the other."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -250,8 +228,8 @@ def device_killed_outside_split(lab):
     cluster.wait_quorate([1, 2])
 
 
-@scenario(ANY_MIX)
-def arbiter_unreachable_from_favourite(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_arbiter_unreachable_from_favourite(lab):
     """The favourite loses the arbiter silently: both stay quorate while the LAN holds; after a partition, the other wins."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -265,8 +243,8 @@ def arbiter_unreachable_from_favourite(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_MIX)
-def arbiter_refused_to_favourite(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_arbiter_refused_to_favourite(lab):
     """The same with "no route to host" instead of silence."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -282,8 +260,9 @@ def arbiter_refused_to_favourite(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_MIX)
-def holder_loses_arbiter_in_split(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_MIX)
+def test_holder_loses_arbiter_in_split(lab):
     """Two nodes split, then the holder loses the arbiter: the vote moves, but not before the holder has given up."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -297,8 +276,8 @@ def holder_loses_arbiter_in_split(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_MIX)
-def short_arbiter_outage_in_split(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_short_arbiter_outage_in_split(lab):
     """Two nodes split, the holder's path to the arbiter is silent for less than the device's timeout: nothing moves."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -312,8 +291,9 @@ def short_arbiter_outage_in_split(lab):
     cluster.check_quorate_since([1], start)
 
 
-@scenario((OUR_ARBITER, UPSTREAM_DEVICE))
-def upstream_timing_on_request(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(OUR_ARBITER, UPSTREAM_DEVICE)
+def test_upstream_timing_on_request(lab):
     """With -S vote_lease=upstream, for clusters with fencing, the other node need not wait until the vote of a silent node
     must have ended. (Not checked for safety, which this setting gives up.)"""
     lab.safety_demanded = False
@@ -328,8 +308,8 @@ def upstream_timing_on_request(lab):
     check("vote_lease=upstream" in arbiter.log, "the log says which timing is in force")
 
 
-@scenario(ANY_NODES)
-def corosync_crashes_beside_holder(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_corosync_crashes_beside_holder(lab):
     """Four nodes split two and two; in the partition that holds the vote one corosync crashes. Its device shuts down cleanly, and the
     vote moves to the other partition. The node left behind casts NACK at once, but its votequorum learns of that only when
     the ring, which has just lost a member, has re-formed: until then it goes on, and the other partition has to wait.

@@ -3,10 +3,10 @@
 
 import os
 
+import pytest
+
 from lab.programs import program
 from packages.system import block
-
-from .. import scenario
 
 _HOME = "/var/lib/home"
 _PROGRAMS = ("corosync-qnetd", "corosync-qnetd-certutil", "corosync-qnetd-tool", "quorate/quorate")
@@ -26,16 +26,16 @@ def _as_nobody(host, script):
     return host.run([*user, "env", "-C", _HOME, f"HOME={_HOME}", "bash", "-ec", script])
 
 
-@scenario()
-def readme_starts_an_arbiter_without_root(lab):
+@pytest.mark.check
+def test_readme_starts_an_arbiter_without_root(lab):
     """The README's commands work as they stand."""
     done = _as_nobody(_host_with_a_build(lab), block("README.md", "try") + "\nbuild/corosync-qnetd-tool -H")
     assert done.status == 0, done
     assert "*:5403" in done.out
 
 
-@scenario()
-def errors_without_root_say_what_to_do(lab):
+@pytest.mark.check
+def test_errors_without_root_say_what_to_do(lab):
     """Each evident way to start or ask an arbiter fails with advice."""
     host = _host_with_a_build(lab)
     assert "with sudo" in _as_nobody(host, "build/corosync-qnetd-tool -l").err

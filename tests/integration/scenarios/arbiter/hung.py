@@ -1,39 +1,34 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A core hangs (SIGSTOP) while its device keeps running: the healthy nodes go on, or take over, whatever the core and device."""
 
+import pytest
+
 from lab.wait import now_ns
 
-from .. import ANY_MIX, register, scenario
+from .. import ANY_MIX
 
 
-def _one_hangs(algorithm, nodes, hung):
-    def run(lab):
-        lab.arbiter()
-        cluster = lab.cluster(algorithm=algorithm, nodes=nodes)
-        healthy = [i for i in cluster.nodes if i != hung]
-        start = now_ns()
-        cluster.nodes[hung].hang_corosync()
-        cluster.wait_quorate(healthy)
-        cluster.hold("a core hangs", healthy, 8)
-        cluster.check_quorate_since(healthy, start)
-        cluster.nodes[hung].wake_corosync()
-        cluster.wait_all()
-
-    return run
-
-
-for _algorithm, _nodes, _hung in (("ffsplit", 2, 1), ("ffsplit", 2, 2), ("lms", 2, 1), ("lms", 3, 1), ("lms", 3, 3)):
-    register(
-        f"hung_core_{_algorithm}_{_nodes}_node_{_hung}",
-        f"{_algorithm}, {_nodes} nodes: the core of node {_hung} hangs; the others keep quorum, and all have it again "
-        "when the core continues.",
-        _one_hangs(_algorithm, _nodes, _hung),
-        ANY_MIX,
-    )
+@pytest.mark.mixes(*ANY_MIX)
+@pytest.mark.parametrize(
+    "algorithm, nodes, hung", [("ffsplit", 2, 1), ("ffsplit", 2, 2), ("lms", 2, 1), ("lms", 3, 1), ("lms", 3, 3)]
+)
+def test_hung_core(lab, algorithm, nodes, hung):
+    """The core of node `hung` hangs; the others keep quorum, and all have it again when the core continues."""
+    lab.arbiter()
+    cluster = lab.cluster(algorithm=algorithm, nodes=nodes)
+    healthy = [i for i in cluster.nodes if i != hung]
+    start = now_ns()
+    cluster.nodes[hung].hang_corosync()
+    cluster.wait_quorate(healthy)
+    cluster.hold("a core hangs", healthy, 8)
+    cluster.check_quorate_since(healthy, start)
+    cluster.nodes[hung].wake_corosync()
+    cluster.wait_all()
 
 
-@scenario(ANY_MIX)
-def hung_core_of_holder(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_MIX)
+def test_hung_core_of_holder(lab):
     """Two nodes split, the holder's core hangs: the other takes over. When it continues, the former holder no longer has the vote."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -48,8 +43,8 @@ def hung_core_of_holder(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_MIX)
-def hung_core_in_losing_partition(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_hung_core_in_losing_partition(lab):
     """Four nodes split two and two; a core in the partition without the vote hangs: the other partition does not notice."""
     lab.arbiter()
     cluster = lab.cluster(nodes=4)

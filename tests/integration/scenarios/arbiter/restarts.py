@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The arbiter is killed, stopped or restarted, or is swapped between ours and upstream's."""
 
+import pytest
+
 from lab.cluster import TOLERANCE_MS
 from lab.programs import OUR_ARBITER, QUICK_START
 from lab.wait import check, now_ns, pause_ms
 
-from .. import ANY_MIX, ANY_NODES, register, scenario
+from .. import ANY_MIX, ANY_NODES
 
 
 def _end(arbiter, how):
@@ -18,69 +20,67 @@ def _end(arbiter, how):
         arbiter.shut_down()
 
 
-def _outside_split(how, algorithm):
-    def run(lab):
-        arbiter = lab.arbiter()
-        cluster = lab.cluster(algorithm=algorithm)
-        start = now_ns()
-        _end(arbiter, how)
-        cluster.hold("the arbiter is away", [1, 2], 1.5)
-        arbiter.start()
-        cluster.wait_all()
-        cluster.check_quorate_since([1, 2], start)
-        cluster.partition([1], [2])
-        cluster.wait_quorate([1], not_quorate=[2])
-
-    return run
-
-
-def _in_split(how, **config):
-    def run(lab):
-        arbiter = lab.arbiter()
-        cluster = lab.cluster(**config)
-        ids = list(cluster.nodes)
-        half = len(ids) // 2
-        winners, losers = ids[:half], ids[half:]
-        cluster.partition(winners, losers)
-        cluster.wait_quorate(winners, not_quorate=losers)
-        start = now_ns()
-        _end(arbiter, how)
-        cluster.wait_quorate([], not_quorate=ids)
-        arbiter.start()
-        cluster.wait_quorate(winners, not_quorate=losers)
-        cluster.check_not_quorate_since(losers, start)
-        cluster.heal()
-        cluster.wait_all()
-
-    return run
+@pytest.mark.mixes(*ANY_MIX)
+@pytest.mark.parametrize("algorithm", ["ffsplit", "lms"])
+@pytest.mark.parametrize("how", ["killed", "stopped", "shut_down"])
+def test_arbiter_restarted_outside_split(lab, how, algorithm):
+    """The arbiter is restarted outside a split: nobody loses quorum, and the next split is decided as usual."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(algorithm=algorithm)
+    start = now_ns()
+    _end(arbiter, how)
+    cluster.hold("the arbiter is away", [1, 2], 1.5)
+    arbiter.start()
+    cluster.wait_all()
+    cluster.check_quorate_since([1, 2], start)
+    cluster.partition([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
 
 
-for _how in ("killed", "stopped", "shut_down"):
-    for _algorithm in ("ffsplit", "lms"):
-        register(
-            f"arbiter_{_how}_outside_split_{_algorithm}",
-            f"{_algorithm}: the arbiter is {_how.replace('_', ' ')} and started again outside a split: nobody "
-            "loses quorum, and the next split is decided as usual.",
-            _outside_split(_how, _algorithm),
-            ANY_MIX,
-        )
-        register(
-            f"arbiter_{_how}_in_split_{_algorithm}",
-            f"{_algorithm}: the arbiter is {_how.replace('_', ' ')} and started again during a split: the same "
-            "partition is quorate again, the other never.",
-            _in_split(_how, algorithm=_algorithm),
-            ANY_NODES,
-        )
-register(
-    "arbiter_killed_in_split_four",
-    "Four nodes, two and two: as with two nodes.",
-    _in_split("killed", nodes=4),
-    ANY_NODES,
+def _in_split(lab, how, **config):
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(**config)
+    ids = list(cluster.nodes)
+    half = len(ids) // 2
+    winners, losers = ids[:half], ids[half:]
+    cluster.partition(winners, losers)
+    cluster.wait_quorate(winners, not_quorate=losers)
+    start = now_ns()
+    _end(arbiter, how)
+    cluster.wait_quorate([], not_quorate=ids)
+    arbiter.start()
+    cluster.wait_quorate(winners, not_quorate=losers)
+    cluster.check_not_quorate_since(losers, start)
+    cluster.heal()
+    cluster.wait_all()
+
+
+@pytest.mark.mixes(*ANY_NODES)
+@pytest.mark.parametrize(
+    "how, algorithm",
+    [
+        pytest.param("killed", "ffsplit", marks=[pytest.mark.check, pytest.mark.sanitized]),
+        ("killed", "lms"),
+        ("stopped", "ffsplit"),
+        ("stopped", "lms"),
+        ("shut_down", "ffsplit"),
+        ("shut_down", "lms"),
+    ],
 )
+def test_arbiter_restarted_in_split(lab, how, algorithm):
+    """The arbiter is restarted during a split: the same partition is quorate again, the other never."""
+    _in_split(lab, how, algorithm=algorithm)
 
 
-@scenario(ANY_NODES)
-def restart_serves_the_old_holder_at_once(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_arbiter_killed_in_split_four(lab):
+    """Four nodes, two and two: as with two nodes."""
+    _in_split(lab, "killed", nodes=4)
+
+
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_NODES)
+def test_restart_serves_the_old_holder_at_once(lab):
     """The holder of the vote is not the tie-breaker's choice. The arbiter is killed and restarted: it knows the holder,
     gives it the vote again without waiting for old leases to end, and does not give it to the favourite."""
     arbiter = lab.arbiter()
@@ -100,8 +100,8 @@ def restart_serves_the_old_holder_at_once(lab):
     cluster.check_not_quorate_since([1], start)
 
 
-@scenario(ANY_NODES)
-def restart_with_the_holder_gone(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_restart_with_the_holder_gone(lab):
     """The arbiter is killed during a split and the holder vanishes with it. After a restart it gives the vote to the
     other partition, but only when the vanished holder must have given up."""
     arbiter = lab.arbiter()
@@ -114,8 +114,8 @@ def restart_with_the_holder_gone(lab):
     cluster.wait_quorate([2], not_quorate=[1])
 
 
-@scenario(ANY_MIX)
-def frozen_arbiter_briefly(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_frozen_arbiter_briefly(lab):
     """The arbiter is stopped (SIGSTOP) during a split for less than the lease, or the device's timeout: nobody notices."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -130,8 +130,9 @@ def frozen_arbiter_briefly(lab):
     cluster.wait_votes({1: "ACK", 2: "NACK"})
 
 
-@scenario(ANY_NODES)
-def frozen_arbiter(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_NODES)
+def test_frozen_arbiter(lab):
     """During a split the arbiter is stopped (SIGSTOP) for longer than every lease, then continues: whatever it does then,
     there is no split brain, and the split is decided again."""
     arbiter = lab.arbiter()
@@ -144,8 +145,8 @@ def frozen_arbiter(lab):
     cluster.wait_one_quorate()
 
 
-@scenario(ANY_MIX)
-def swapped_outside_split(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_swapped_outside_split(lab):
     """Upstream arbiter, ours, upstream again, with a running cluster: nobody loses quorum, and each decides a split alike."""
     arbiter = lab.arbiter("upstream")
     cluster = lab.cluster()
@@ -161,8 +162,9 @@ def swapped_outside_split(lab):
         cluster.wait_all()
 
 
-@scenario(ANY_NODES)
-def swapped_in_split(lab):
+@pytest.mark.check(mix=OUR_ARBITER)
+@pytest.mark.mixes(*ANY_NODES)
+def test_swapped_in_split(lab):
     """The upstream arbiter is replaced by ours during a split: the same partition is quorate again, the other never."""
     arbiter = lab.arbiter("upstream")
     cluster = lab.cluster()
@@ -180,8 +182,8 @@ def swapped_in_split(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_NODES)
-def killed_again_and_again(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_killed_again_and_again(lab):
     """During a split the arbiter is killed ever sooner after its start, in the middle of connecting, deciding and
     recording. When it is finally left alone, it serves the partition that had the vote; the other never had it."""
     arbiter = lab.arbiter()
@@ -199,8 +201,9 @@ def killed_again_and_again(lab):
     cluster.check_not_quorate_since([2], start)
 
 
-@scenario((OUR_ARBITER, QUICK_START))
-def relapse_repaired(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(OUR_ARBITER, QUICK_START)
+def test_relapse_repaired(lab):
     """The devices cast ACK after the LAN was partitioned but before the nodes notice: the loser's votequorum then turns its
     withdrawn vote on again (docs/spec/observed.md). The arbiter sees this and repeats its NACK: the relapse ends at once, not
     at the device's next poll."""
@@ -218,8 +221,8 @@ def relapse_repaired(lab):
         check(lasted <= TOLERANCE_MS, f"votequorum relapsed for {lasted:.0f} ms")
 
 
-@scenario(ANY_MIX)
-def two_clusters_apart(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_two_clusters_apart(lab):
     """Two clusters with different algorithms and tie-breakers use one arbiter: each is decided by its own rules, and a split
     of one does not affect the other."""
     lab.arbiter(options=["-s", "req"])

@@ -8,13 +8,13 @@ import select
 import signal
 import ssl
 
+import pytest
+
 from lab import doctor, qnet
 from lab.group import Group
 from lab.our_device import check_no_overlap, split
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 from lab.watch import overlaps
-
-from .. import scenario
 
 _CHAOS_S = int(os.environ.get("Q_CHAOS_S", "1"))
 _CHAOS_SEED = int(os.environ.get("Q_CHAOS_SEED", "1"))
@@ -33,8 +33,8 @@ def _probe(lab, arbiter, name="alpha"):
     return qnet.Probe(arbiter.address, context)
 
 
-@scenario()
-def several_failover(lab):
+@pytest.mark.ci
+def test_several_failover(lab):
     """One node depends on the arbiter's vote. The arbiter in charge is stopped; the next one stands still; then a host dies, with etcd's
     leader. Each time the other arbiter takes over, the node keeps its quorum, and its rival never gets it."""
     group = Group(lab).start()
@@ -65,8 +65,7 @@ def several_failover(lab):
     check_no_overlap(lab)
 
 
-@scenario()
-def several_rivals(lab):
+def test_several_rivals(lab):
     """The partitions of a cluster reach different arbiters. The second arbiter turns its node away while the first one lives. When the
     first loses etcd but not its node, the vote moves, and the two partitions never have it at once."""
     group = Group(lab, members=1).start()
@@ -87,8 +86,7 @@ def several_rivals(lab):
     check_no_overlap(lab)
 
 
-@scenario()
-def several_etcd_problems(lab):
+def test_several_etcd_problems(lab):
     """While etcd stands still, no answer leaves, a client cannot pile answers up, and new connections are sent on. A key of an unknown format
     stops only its cluster. After etcd has lost its data, the arbiter distrusts every cluster."""
     group = Group(lab, arbiters=1, members=1).start()
@@ -135,8 +133,7 @@ def several_etcd_problems(lab):
     )
 
 
-@scenario()
-def several_secured(lab):
+def test_several_secured(lab):
     """etcd demands TLS, a client certificate and a password. Status names a wrong CA, a wrong password, and an arbiter with
     other settings. Arbiters log in again when etcd has revoked their tokens."""
     group = Group(lab, members=1, scheme="https")
@@ -213,8 +210,7 @@ def several_secured(lab):
     _probe(lab, good).join("alpha", 1).echo()
 
 
-@scenario()
-def several_unauthenticated(lab):
+def test_several_unauthenticated(lab):
     """Clients outside any cluster cannot pile up answers that wait for a keep-alive: sending them all at once would hold up every vote."""
     group = Group(lab, arbiters=1, members=1).start()
     lab.wires.attach("arb", 200)
@@ -229,8 +225,7 @@ def several_unauthenticated(lab):
     refused.expect_closed("a request before the refusal of INIT was sent")
 
 
-@scenario()
-def several_spellings(lab):
+def test_several_spellings(lab):
     """A certificate is good only for its own spelling of the name. Another spelling would leave a key in etcd for ever, and could be
     the name of a cluster whose nodes are connected to another arbiter."""
     group = Group(lab, arbiters=1, members=1).start()
@@ -245,8 +240,7 @@ def several_spellings(lab):
     check_equal(keys, ["/quorate/clusters/alpha"], "the clusters in etcd")
 
 
-@scenario()
-def several_priority(lab):
+def test_several_priority(lab):
     """A node that depends on the vote overtakes the handshakes of nodes that can wait."""
     arbiter = Group(lab, arbiters=1, members=1).start().arbiters[0]
     lab.wires.attach("arb", 200)
@@ -349,8 +343,7 @@ class _Chaos:
                 self.repair(one)
 
 
-@scenario()
-def several_chaos(lab):
+def test_several_chaos(lab):
     """Three arbiters and three members of etcd are killed, stopped, paused and cut off at random, while the partitions of two clusters
     reach different arbiters. One cluster has our devices, the other upstream ones and an address that moves. Two partitions are never
     quorate, and after each round all recover. One short round; an hour of them in `make soak NAME=etcd`."""

@@ -3,12 +3,14 @@
 
 import json
 
+import pytest
+
 from lab import tooltext
 from lab.admin import quorate
 from lab.programs import program
 from lab.wait import Failure, check, check_equal, wait_for
 
-from .. import ANY_MIX, ANY_NODES, scenario
+from .. import ANY_MIX, ANY_NODES
 
 _QUERIES = (
     ("-s",),
@@ -72,8 +74,9 @@ def _in_split(cluster):
     cluster.wait_votes({1: "ACK", 2: "NACK"})
 
 
-@scenario(ANY_NODES)
-def tools_crossed(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_NODES)
+def test_tools_crossed(lab):
     """All four pairs of daemon and tool, before and during a split: text has the same shape line by line, the same exit status,
     and pcs can parse it."""
     arbiter = lab.arbiter("upstream", ["-s", "req"])
@@ -97,8 +100,7 @@ def tools_crossed(lab):
     check_equal(sorted(parsed["alpha"]["nodes"]), [1, 2], "nodes as pcs would read them")
 
 
-@scenario()
-def tool_without_daemon(lab):
+def test_tool_without_daemon(lab):
     """No daemon, a dead daemon's socket, usage errors: our tool has the upstream tool's words and exit status."""
     arbiter = lab.arbiter("upstream", start=False)
     cases = [("-s",), ("-l",), ("-H",), (), ("-h",), ("-Z",), ("-c",), ("-s", "-p", ""), ("-s", "-p", "/" + "x" * 120)]
@@ -120,8 +122,8 @@ def tool_without_daemon(lab):
     compare("after a crash")
 
 
-@scenario(ANY_NODES)
-def socket_requests(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_socket_requests(lab):
     """Raw requests on the local socket, including odd ones: both daemons give the same answers."""
     arbiter = lab.arbiter("upstream", ["-s", "req"])
     cluster = lab.cluster()
@@ -143,8 +145,7 @@ def socket_requests(lab):
     check_equal(arbiter.tool("-s").status, 0, "status afterwards")
 
 
-@scenario()
-def crossed_shutdown(lab):
+def test_crossed_shutdown(lab):
     """Each tool shuts down the other flavour's daemon: exit status 0 on both sides, the socket is gone."""
     arbiter = lab.arbiter("upstream")
     for daemon, tool in (("upstream", "ours"), ("ours", "upstream"), ("ours", "ours")):
@@ -156,8 +157,9 @@ def crossed_shutdown(lab):
         check("No such file or directory" in result.err, f"socket gone: {result.err}")
 
 
-@scenario(ANY_NODES)
-def json_and_decisions(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_NODES)
+def test_json_and_decisions(lab):
     """What the text leaves out: reasons, effective votes, partitions and certificates as JSON, and the decisions."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(tie_breaker="highest")
@@ -177,8 +179,8 @@ def json_and_decisions(lab):
     quorate(arbiter, "log", says=["because it has the highest node ID"])
 
 
-@scenario(ANY_MIX)
-def device_tool_against_arbiter(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_device_tool_against_arbiter(lab):
     """The upstream corosync-qdevice-tool shows its device connected, with the arbiter's algorithm and tie-breaker."""
     lab.arbiter()
     cluster = lab.cluster(tie_breaker="highest")
@@ -195,8 +197,7 @@ def device_tool_against_arbiter(lab):
         wait_for("an echo reply", lambda: "Echo reply received" in cluster.nodes[1].device_tool("-s", "-v").out, 10)
 
 
-@scenario()
-def tools_on_a_full_disk(lab):
+def test_tools_on_a_full_disk(lab):
     """A tool whose output is lost says so, and fails."""
     arbiter = lab.arbiter()
     node = lab.cluster().nodes[1]
@@ -206,8 +207,8 @@ def tools_on_a_full_disk(lab):
             check(result.status == 2 and "Cannot write" in result.err, f"{tool}, {form}: {result}")
 
 
-@scenario(ANY_MIX)
-def daemonised(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_daemonised(lab):
     """Without -f the parent exits 0 and the daemon serves; it can be shut down by its tool."""
     arbiter = lab.arbiter(start=False)
     arbiter.start_detached()

@@ -4,10 +4,12 @@
 import pathlib
 import re
 
+import pytest
+
 from lab import certs
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import ANY_MIX, ANY_NODES, register, scenario
+from .. import ANY_MIX, ANY_NODES
 
 _ENDS_AT_ONCE_S = 10
 _PEEK = pathlib.Path(certs.__file__).with_name("peek.py")
@@ -18,39 +20,28 @@ def _split_once(cluster):
     cluster.wait_quorate([1], not_quorate=[2])
 
 
-def _tls_connects(server, device, active):
-    def run(lab):
-        arbiter = lab.arbiter(options=["-s", server])
-        cluster = lab.cluster(tls=device)
-        shown = {node["TLS active"] for node in arbiter.listing("alpha", "-v").values()}
-        check_equal(shown, {active}, "TLS active")
-        _split_once(cluster)
-
-    return run
+def _tls_connects(lab, server, device, active):
+    arbiter = lab.arbiter(options=["-s", server])
+    cluster = lab.cluster(tls=device)
+    shown = {node["TLS active"] for node in arbiter.listing("alpha", "-v").values()}
+    check_equal(shown, {active}, "TLS active")
+    _split_once(cluster)
 
 
-def _tls_refuses(server, device):
-    def run(lab):
-        arbiter = lab.arbiter(options=["-s", server])
-        cluster = lab.cluster(wait=False, tls=device)
-        for node in cluster.nodes.values():
-            _device_refuses(lab, node)
-        if lab.arbiter_flavour == "ours":
-            reason = "did not start TLS" if server == "req" else "was offered no TLS"
-            wait_for("the reason in the arbiter's log", lambda: reason in arbiter.process.text(), _ENDS_AT_ONCE_S)
-        cluster.wait_quorate([1, 2])
-        if lab.device_flavour == "ours":
-            arbiter.stop()
-            arbiter.options = ["-s", "on"]
-            arbiter.start()
-            cluster.wait_connected([1, 2])
-
-    return run
-
-
-def _tls_downgraded(lab):
-    """The upstream device believes any arbiter that says "no TLS"."""
-    (_tls_connects("off", "on", "No") if lab.device_flavour == "upstream" else _tls_refuses("off", "on"))(lab)
+def _tls_refuses(lab, server, device):
+    arbiter = lab.arbiter(options=["-s", server])
+    cluster = lab.cluster(wait=False, tls=device)
+    for node in cluster.nodes.values():
+        _device_refuses(lab, node)
+    if lab.arbiter_flavour == "ours":
+        reason = "did not start TLS" if server == "req" else "was offered no TLS"
+        wait_for("the reason in the arbiter's log", lambda: reason in arbiter.process.text(), _ENDS_AT_ONCE_S)
+    cluster.wait_quorate([1, 2])
+    if lab.device_flavour == "ours":
+        arbiter.stop()
+        arbiter.options = ["-s", "on"]
+        arbiter.start()
+        cluster.wait_connected([1, 2])
 
 
 def _device_refuses(lab, node):
@@ -62,30 +53,42 @@ def _device_refuses(lab, node):
     wait_for("the reason", lambda: re.search("quorum.device.net.tls(?: is|: off)", node.device.text()), _ENDS_AT_ONCE_S)
 
 
-for _server in ("off", "on", "req"):
-    for _device in ("off", "on", "required"):
-        if (_server, _device) in (("off", "required"), ("req", "off")):
-            register(
-                f"tls_{_server}_device_{_device}",
-                f"Arbiter -s {_server}, device tls {_device}: these do not match; the upstream device ends, ours "
-                "says why and tries again.",
-                _tls_refuses(_server, _device),
-                ANY_MIX,
-            )
-        else:
-            _has_certificate = (_server, _device) == ("off", "on")
-            _active = "No" if "off" in (_server, _device) else "Yes (client certificate verified)"
-            register(
-                f"tls_{_server}_device_{_device}",
-                f"Arbiter -s {_server}, device tls {_device}: TLS active is {_active}, a split is decided."
-                + " Our device has a certificate and refuses plain text." * _has_certificate,
-                _tls_downgraded if _has_certificate else _tls_connects(_server, _device, _active),
-                ANY_MIX,
-            )
+@pytest.mark.mixes(*ANY_MIX)
+@pytest.mark.parametrize(
+    "server, device",
+    [
+        ("off", "off"),
+        ("on", "off"),
+        ("on", "on"),
+        ("on", "required"),
+        ("req", "on"),
+        pytest.param("req", "required", marks=pytest.mark.ci),
+    ],
+)
+def test_tls_modes_match(lab, server, device):
+    """TLS is active unless the arbiter's -s or the device's tls is off, and a split is decided."""
+    active = "No" if "off" in (server, device) else "Yes (client certificate verified)"
+    _tls_connects(lab, server, device, active)
 
 
-@scenario(ANY_MIX)
-def tls_no_client_certificates(lab):
+@pytest.mark.mixes(*ANY_MIX)
+@pytest.mark.parametrize("server, device", [("off", "required"), ("req", "off")])
+def test_tls_modes_conflict(lab, server, device):
+    """One side requires TLS, and the other has it off. The upstream device exits; ours says why and tries again."""
+    _tls_refuses(lab, server, device)
+
+
+@pytest.mark.mixes(*ANY_MIX)
+def test_tls_off_device_on(lab):
+    """The upstream device believes any arbiter that says "no TLS". Ours has a certificate, and refuses plain text."""
+    if lab.device_flavour == "upstream":
+        _tls_connects(lab, "off", "on", "No")
+    else:
+        _tls_refuses(lab, "off", "on")
+
+
+@pytest.mark.mixes(*ANY_MIX)
+def test_tls_no_client_certificates(lab):
     """Arbiter -s req -c off: TLS without asking for certificates."""
     arbiter = lab.arbiter(options=["-s", "req", "-c", "off"])
     cluster = lab.cluster()
@@ -94,45 +97,54 @@ def tls_no_client_certificates(lab):
     _split_once(cluster)
 
 
-def _served_at(options, address, **config):
-    def run(lab):
-        arbiter = lab.arbiter(options=options)
-        cluster = lab.cluster(**config)
-        clients = {node["Client address"].rsplit(":", 1)[0] for node in arbiter.listing("alpha").values()}
-        prefix = {"4": "10.2.0.", "6": "fd02::", "m": "::ffff:10.2.0."}[address]
-        check(all(client.startswith(prefix) for client in clients), f"clients connect from {clients}")
-        _split_once(cluster)
-
-    return run
+def _served_at(lab, options, address, **config):
+    arbiter = lab.arbiter(options=options)
+    cluster = lab.cluster(**config)
+    clients = {node["Client address"].rsplit(":", 1)[0] for node in arbiter.listing("alpha").values()}
+    prefix = {"4": "10.2.0.", "6": "fd02::", "m": "::ffff:10.2.0."}[address]
+    check(all(client.startswith(prefix) for client in clients), f"clients connect from {clients}")
+    _split_once(cluster)
 
 
-register(
-    "ipv4_only",
-    "Arbiter -4: listens on IPv4 only; clients are shown with plain IPv4 addresses.",
-    _served_at(["-4"], "4"),
-    ANY_MIX,
-)
-register("ipv6_only", "Arbiter -6, device told an IPv6 address.", _served_at(["-6"], "6", family=6), ANY_MIX)
-register(
-    "both_families", "No option: one socket serves IPv4 as well, shown as ::ffff:a.b.c.d.", _served_at([], "m"), ANY_MIX
-)
-register(
-    "named_address_4",
-    "Arbiter -l NAME where the name has an IPv4 address; the device uses the name too.",
-    _served_at(["-l", "arbiter4"], "4", host="arbiter4"),
-    ANY_MIX,
-)
-register(
-    "named_address_6",
-    "Arbiter -l NAME where the name has an IPv6 address, cluster over IPv6.",
-    _served_at(["-l", "arbiter6"], "6", host="arbiter6", family=6),
-    ANY_MIX,
-)
-register("other_port", "Arbiter -p 6000.", _served_at(["-p", "6000"], "m", net={"port": 6000}), ANY_MIX)
+@pytest.mark.mixes(*ANY_MIX)
+def test_ipv4_only(lab):
+    """Arbiter -4: listens on IPv4 only; clients are shown with plain IPv4 addresses."""
+    _served_at(lab, ["-4"], "4")
 
 
-@scenario(ANY_MIX)
-def max_clients(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_ipv6_only(lab):
+    """Arbiter -6, device told an IPv6 address."""
+    _served_at(lab, ["-6"], "6", family=6)
+
+
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_MIX)
+def test_both_families(lab):
+    """No option: one socket serves IPv4 as well, shown as ::ffff:a.b.c.d."""
+    _served_at(lab, [], "m")
+
+
+@pytest.mark.mixes(*ANY_MIX)
+def test_named_address_4(lab):
+    """Arbiter -l NAME where the name has an IPv4 address; the device uses the name too."""
+    _served_at(lab, ["-l", "arbiter4"], "4", host="arbiter4")
+
+
+@pytest.mark.mixes(*ANY_MIX)
+def test_named_address_6(lab):
+    """Arbiter -l NAME where the name has an IPv6 address, cluster over IPv6."""
+    _served_at(lab, ["-l", "arbiter6"], "6", host="arbiter6", family=6)
+
+
+@pytest.mark.mixes(*ANY_MIX)
+def test_other_port(lab):
+    """Arbiter -p 6000."""
+    _served_at(lab, ["-p", "6000"], "m", net={"port": 6000})
+
+
+@pytest.mark.mixes(*ANY_MIX)
+def test_max_clients(lab):
     """Arbiter -m 1: the second device is disconnected at once and keeps trying; the first one stays connected."""
     arbiter = lab.arbiter(options=["-m", "1"])
     cluster = lab.cluster(wait=False)
@@ -146,8 +158,8 @@ def max_clients(lab):
     wait_for("the other one in", lambda: arbiter.nodes_connected("alpha") == [3 - first[0]], 10)
 
 
-@scenario(ANY_MIX)
-def pid_lock(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_pid_lock(lab):
     """A second arbiter on the same host ends with status 1 and does not disturb the first."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -159,8 +171,8 @@ def pid_lock(lab):
     _split_once(cluster)
 
 
-@scenario(ANY_MIX)
-def unprivileged_user(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_unprivileged_user(lab):
     """The arbiter runs as user coroqnetd with the file ownership that the package sets up."""
     arbiter = lab.arbiter(start=False)
     arbiter.host.run(["/usr/bin/chown", "coroqnetd:coroqnetd", "/run/corosync-qnetd"], ok=True)
@@ -187,8 +199,9 @@ def _server_certificate(arbiter):
     return arbiter.host.run(["/usr/bin/python3", _PEEK, "127.0.0.1", "alpha"], ok=True).out.strip()
 
 
-@scenario(ANY_NODES)
-def certificates_reloaded(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_NODES)
+def test_certificates_reloaded(lab):
     """SIGHUP after the server certificate was renewed: new connections see the new one, no client is dropped, no vote
     is lost, in a split and outside one."""
     arbiter = lab.arbiter(options=["-s", "req"])
@@ -207,8 +220,8 @@ def certificates_reloaded(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_NODES)
-def unreadable_certificates_refused(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_unreadable_certificates_refused(lab):
     """SIGHUP while the database is missing: the old certificate stays in use and the log says so."""
     arbiter = lab.arbiter(options=["-s", "req"])
     cluster = lab.cluster()
@@ -227,8 +240,8 @@ def unreadable_certificates_refused(lab):
 _PEM = ",".join(f"tls_{name}_file=/etc/corosync/qnetd/{name}.pem" for name in ("cert", "key", "ca"))
 
 
-@scenario(ANY_NODES)
-def pem_credentials(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_pem_credentials(lab):
     """Certificate, key and CA from PEM files, no NSS database at all; devices with their NSS databases."""
     arbiter = lab.arbiter(options=["-s", "req", "-S", _PEM], start=False)
     certs.install_arbiter(arbiter.host, lab.certificates, "qnetd-pem")
@@ -242,8 +255,8 @@ def pem_credentials(lab):
     _split_once(cluster)
 
 
-@scenario(ANY_NODES)
-def from_database_to_pem_files(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_from_database_to_pem_files(lab):
     """The arbiter moves from the NSS database to PEM files of the same CA and back, and no client notices."""
     arbiter = lab.arbiter(options=["-s", "req"])
     cluster = lab.cluster()
@@ -257,8 +270,8 @@ def from_database_to_pem_files(lab):
     _split_once(cluster)
 
 
-@scenario(ANY_NODES)
-def password_protected_database(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_password_protected_database(lab):
     """An NSS database with a password from a file; without the file the arbiter ends with status 1 and says why."""
     settings = "nss_pwd_file=/etc/corosync/qnetd/nssdb/password.txt"
     arbiter = lab.arbiter(options=["-s", "req", "-S", settings], start=False)

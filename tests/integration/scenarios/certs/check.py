@@ -6,6 +6,8 @@ import shutil
 import socket
 import ssl
 
+import pytest
+
 from lab import doctor
 from lab.attackers import Relay
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
@@ -14,7 +16,7 @@ from lab.enrolment import Enrolment, quorate
 from lab.programs import program
 from lab.wait import check, check_equal, wait_for
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 HOUR_S = 3600
 DAY_S = 86400
@@ -25,8 +27,7 @@ def _edit(node, pattern, replacement):
     conf.write_text(re.sub(pattern, replacement, conf.read_text(encoding="ascii")), encoding="ascii")
 
 
-@scenario()
-def certs_check(lab):
+def test_certs_check(lab):
     """In a cluster with votes, the doctor finds nothing, and leaves the arbiter's clients unchanged. Then it finds:
     wrong clocks, loose permissions, a lost store, a certificate that expires, a revocation, and a new CA."""
     hands = Hands(lab)
@@ -70,8 +71,7 @@ def certs_check(lab):
     wait_finding(arbiter, "qnetd.clients_refused", "on that node, quorate doctor shows what to do")
 
 
-@scenario()
-def certs_check_of_the_arbiter(lab):
+def test_certs_check_of_the_arbiter(lab):
     """A daemon with other certificates, a unit that is not enabled, and files that are damaged, lost, or hidden from
     the daemon's user."""
     hands = Hands(lab)
@@ -120,8 +120,8 @@ def certs_check_of_the_arbiter(lab):
     check(evidence == "There is no CA.", evidence)
 
 
-@scenario()
-def certs_check_of_a_new_node(lab):
+@pytest.mark.ci
+def test_certs_check_of_a_new_node(lab):
     """What new users run into: a closed firewall, missing root privileges, mistakes in corosync.conf, and a core that
     is down."""
     enrolment = Enrolment(lab)
@@ -182,8 +182,7 @@ class _WrongClock(Relay):
             secure.unwrap()
 
 
-@scenario()
-def certs_check_impossible_time(lab):
+def test_certs_check_impossible_time(lab):
     """The doctor does not calculate with a time that would overflow."""
     arbiter, node = lab.arbiter("ours"), lab.cluster(start=False).nodes[1]
     with _WrongClock(lab, arbiter.address) as liar:

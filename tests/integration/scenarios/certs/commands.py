@@ -7,12 +7,14 @@ import re
 import shutil
 import stat
 
+import pytest
+
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
 from lab.enrolment import quorate
 from lab.programs import program
 from lab.wait import check, check_equal, wait_for
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 
 def _refused(result, status, *words):
@@ -23,8 +25,7 @@ def _refused(result, status, *words):
         check(word in result.err, f"{word!r} in {result.err!r}")
 
 
-@scenario()
-def certs_in_a_container(lab):
+def test_certs_in_a_container(lab):
     """A user without a name, who can write only /etc/corosync, creates the CA, signs, and runs the arbiter."""
     hands = Hands(lab)
     host, node, ca = hands.arbiter.host, hands.nodes[0], "/etc/corosync/ca.crt"
@@ -49,8 +50,8 @@ def certs_in_a_container(lab):
     hands.arbiter.start()
 
 
-@scenario()
-def certs_command_lines(lab):
+@pytest.mark.ci
+def test_certs_command_lines(lab):
     """For wrong command lines, statuses and streams are those of the upstream scripts, and ours name what is wrong."""
     hands = Hands(lab)
     node = hands.nodes[0]
@@ -93,8 +94,8 @@ def certs_command_lines(lab):
     check("-s" not in re.findall(r"\s(-\w)\b", hands.device(node, "ours").out), "an option that is not there")
 
 
-@scenario()
-def certs_requests_refused(lab):
+@pytest.mark.sanitized
+def test_certs_requests_refused(lab):
     """A request with CA:TRUE and the arbiter's name gives a certificate only for the cluster and for clients. Files that are not
     requests, weak keys and wrong steps are refused with a status and a message, without a path; a former certificate stays.
     """
@@ -181,8 +182,7 @@ def certs_requests_refused(lab):
     )
 
 
-@scenario()
-def certs_identity_lost(lab):
+def test_certs_identity_lost(lab):
     """An arbiter that has lost its register of clusters accepts a complete identity, says so, and knows it from then on; it does not
     accept another cluster's. It can still revoke what it does not know."""
     hands = Hands(lab)
@@ -236,8 +236,7 @@ def certs_identity_lost(lab):
     )
 
 
-@scenario()
-def certs_names(lab):
+def test_certs_names(lab):
     """Names with every character that breaks the upstream script survive request, signing and packing, and reach the other node
     unchanged."""
     hands = Hands(lab)
@@ -266,8 +265,7 @@ def certs_names(lab):
         check_equal([one["name"] for one in listed], ["QNet CA", name], "names on the other node")
 
 
-@scenario()
-def certs_lifetimes_and_list(lab):
+def test_certs_lifetimes_and_list(lab):
     """--days and --server-name: the arbiter's list says who has what until when; OpenSSL's own client verifies the
     arbiter's certificate by host name and by address."""
     hands = Hands(lab)
@@ -377,8 +375,7 @@ def certs_lifetimes_and_list(lab):
     server.kill()
 
 
-@scenario()
-def certs_links(lab):
+def test_certs_links(lab):
     """Where the arbiter's user owns the directory of the certificates, as in the RPM layout, that user adds links: root's tool neither writes
     nor changes a mode where they lead, and either does its work or says what is in the way."""
     hands = Hands(lab)
@@ -456,8 +453,7 @@ def certs_links(lab):
     check_victim("nssdb")
 
 
-@scenario()
-def certs_links_for_reading(lab):
+def test_certs_links_for_reading(lab):
     """Nor does root open what such links lead to when it only reads: that may be another service's key, or a device."""
     hands = Hands(lab)
     arbiter = hands.arbiter.host
@@ -492,8 +488,7 @@ def certs_links_for_reading(lab):
     check_unopened("corosync-qnetd-certutil", "--convert", "nss")
 
 
-@scenario()
-def certs_database_of_another_user(lab):
+def test_certs_database_of_another_user(lab):
     """However the arbiter's user comes to control the database, root's tools work, and every process gives up
     root and root's terminal before it loads NSS's database code."""
     hands = Hands(lab)
@@ -559,8 +554,7 @@ def certs_database_of_another_user(lab):
     _refused(hands.qnetd("ours", "--renew", status=None), 1, "chmod -R g-w")
 
 
-@scenario()
-def certs_false_key_in_archive(lab):
+def test_certs_false_key_in_archive(lab):
     """-m refuses an RSA key whose private numbers do not belong to its public ones.
     And it refuses more certificates than the store could read again."""
     hands = Hands(lab)
@@ -595,8 +589,7 @@ def certs_false_key_in_archive(lab):
     )
 
 
-@scenario()
-def certs_revoked_until_the_end_of_time(lab):
+def test_certs_revoked_until_the_end_of_time(lab):
     """A certificate on record with the largest serial number is revoked. No later number is left, and signing says so."""
     hands = Hands(lab)
     host = hands.arbiter.host

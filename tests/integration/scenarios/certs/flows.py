@@ -7,13 +7,15 @@ import shutil
 import stat
 import subprocess
 
+import pytest
+
 from lab import doctor
 from lab.admin import Site
 from lab.certs_by_hand import ARBITER_DB, AS_PCS, NODE_DB, Hands, make_bare_ca, run, seen_from_outside, stored
 from lab.programs import program
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 ARBITER_NICKNAMES = {"QNet CA": "CTu", "QNetd Cert": "u"}
 NODE_NICKNAMES = {"QNet CA": "CT", "Cluster Cert": "u"}
@@ -23,8 +25,8 @@ def _mode(host, path):
     return stat.S_IMODE(seen_from_outside(host, path).stat().st_mode)
 
 
-@scenario()
-def certs_ours_for_upstream_daemons(lab):
+@pytest.mark.ci
+def test_certs_ours_for_upstream_daemons(lab):
     """Certificates made with our tools on all hosts serve the upstream arbiter and the upstream device; databases, nicknames
     and trust are upstream's."""
     hands = Hands(lab, arbiter="upstream", device="upstream")
@@ -36,16 +38,14 @@ def certs_ours_for_upstream_daemons(lab):
     check("client certificate verified" in hands.arbiter.tool("-l", "-v").out, "certificates of clients are verified")
 
 
-@scenario()
-def certs_upstream_tools_on_nodes(lab):
+def test_certs_upstream_tools_on_nodes(lab):
     """Our tool on the arbiter, upstream's on the nodes; our daemons."""
     hands = Hands(lab)
     hands.upstream_flow("ours", "upstream")
     hands.start()
 
 
-@scenario()
-def certs_upstream_tool_on_arbiter(lab):
+def test_certs_upstream_tool_on_arbiter(lab):
     """The upstream tool on the arbiter, ours on the nodes; the upstream device. Then ours signs in the database that the
     upstream one made, and leaves the count of its serial numbers to it."""
     hands = Hands(lab, device="upstream")
@@ -58,8 +58,8 @@ def certs_upstream_tool_on_arbiter(lab):
     hands.start()
 
 
-@scenario()
-def certs_bare_ca(lab):
+@pytest.mark.ci
+def test_certs_bare_ca(lab):
     """A CA without any extension gives our devices the vote, first from upstream's arbiter and then from ours. The doctor
     finds nothing wrong with it, and the vote decides a partition."""
     hands = Hands(lab, arbiter="upstream")
@@ -79,8 +79,7 @@ def certs_bare_ca(lab):
     cluster.wait_quorate([1], not_quorate=[2])
 
 
-@scenario()
-def certs_renewal_replaces_rsa(lab):
+def test_certs_renewal_replaces_rsa(lab):
     """--renew replaces the upstream tool's RSA key with one on P-256, which the upstream device accepts."""
     hands = Hands(lab, device="upstream")
     hands.upstream_flow("upstream", "ours")
@@ -95,8 +94,8 @@ def certs_renewal_replaces_rsa(lab):
     hands.start()
 
 
-@scenario()
-def certs_pcs_calls(lab):
+@pytest.mark.ci
+def test_certs_pcs_calls(lab):
     """The calls that pcs makes, in its environment (certificates.md 6): setup, client set-up over the files of a former cluster,
     request, signing, import on all nodes, a node that is added later, and the check of deployment tools."""
     hands = Hands(lab, nodes=3, device="upstream")
@@ -158,8 +157,7 @@ exec cp "$from" "$to"
 """
 
 
-@scenario()
-def certs_quick_start(lab):
+def test_certs_quick_start(lab):
     """-Q sets up all hosts over ssh and scp. Interrupted half way, because the arbiter cannot sign, it says which step failed, and the
     same command, repeated, finishes. Nodes that are already set up are then refused."""
     hands = Hands(lab)
@@ -202,8 +200,7 @@ def certs_quick_start(lab):
     hands.start()
 
 
-@scenario()
-def certs_pem_flow(lab):
+def test_certs_pem_flow(lab):
     """The same flow with PEM files: our daemons find them without a setting; each node can have its own key."""
     hands = Hands(lab)
     hands.upstream_flow("ours", "ours", "--pem")
@@ -228,8 +225,7 @@ def certs_pem_flow(lab):
     hands.start()
 
 
-@scenario()
-def certs_converted(lab):
+def test_certs_converted(lab):
     """Databases made by the upstream tools are converted to PEM files and serve our daemons; converted back, they serve the upstream
     device again. Serial numbers continue, and a node that depends on the vote keeps it during a conversion."""
     hands = Hands(lab)
@@ -335,8 +331,7 @@ def _foreign_certificates(directory, cluster):
         (directory / f"{name}.crt").write_text((directory / f"{name}.crt").read_text() + issuing, encoding="ascii")
 
 
-@scenario()
-def certs_issuing_ca_stays_trusted(lab):
+def test_certs_issuing_ca_stays_trusted(lab):
     """A node trusts only an issuing CA, and an archive repeats that and the node's own certificate: both keep their roles."""
     hands = Hands(lab)
     node, directory = hands.nodes[0], "/etc/corosync/company"
@@ -364,8 +359,7 @@ def certs_issuing_ca_stays_trusted(lab):
     check("Cluster Cert" in listed, f"the node has no certificate: {listed}")
 
 
-@scenario()
-def certs_of_a_company(lab):
+def test_certs_of_a_company(lab):
     """Certificates from another CA, with an issuing one between: those that devices would not accept are refused with the name
     of the faulty field; the others serve our arbiter and the upstream device."""
     hands = Hands(lab, device="upstream")
@@ -430,15 +424,15 @@ def _switch_fips_on(lab):
     check(subprocess.run(["openssl", "md5", config], capture_output=True, check=False).returncode, "MD5 still works")
 
 
-@scenario(soak=True)
-def certs_fips_join(lab):
+@pytest.mark.soak
+def test_certs_fips_join(lab):
     """The quick start in FIPS mode."""
     _switch_fips_on(lab)
     Site(lab).join()
 
 
-@scenario(soak=True)
-def certs_fips_by_hand(lab):
+@pytest.mark.soak
+def test_certs_fips_by_hand(lab):
     """Upstream's procedure with our tools and daemons, in FIPS mode."""
     _switch_fips_on(lab)
     hands = Hands(lab)

@@ -4,11 +4,13 @@
 import json
 import re
 
+import pytest
+
 from lab.certs_by_hand import NODE_DB, run
 from lab.enrolment import Enrolment, quorate
 from lab.wait import check, check_equal, wait_for
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 
 def _identity(host):
@@ -24,8 +26,8 @@ def _identity(host):
     return found[0]
 
 
-@scenario()
-def certs_identity_upstream(lab):
+@pytest.mark.ci
+def test_certs_identity_upstream(lab):
     """Certificates with an identity serve the upstream arbiter and the upstream device."""
     enrolment = Enrolment(lab, device="upstream")
     for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
@@ -36,8 +38,7 @@ def certs_identity_upstream(lab):
     enrolment.start_cluster()
 
 
-@scenario()
-def certs_identity_two_of_one_name(lab):
+def test_certs_identity_two_of_one_name(lab):
     """Two nodes have certificates of two clusters of one name: the first to connect is served; the other node's status and the arbiter
     say what to do. With a code for the first one's cluster it gets in. Renewal keeps a certificate's identity."""
     enrolment = Enrolment(lab)

@@ -8,6 +8,8 @@ import socket
 import ssl
 import time
 
+import pytest
+
 from lab import attackers, certs, costly
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, run, seen_from_outside
 from lab.programs import program
@@ -17,7 +19,7 @@ from lab.qnet import PORT
 from lab.attackers import Flood, Middle, Relay, attach, forge, guess, say
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 INVITATIONS = "corosync-qnetd/invitations"
 
@@ -30,8 +32,8 @@ def _invitation(enrolment, code):
     return next(path for path in _invitations(enrolment) if json.loads(path.read_text())["code"] == code)
 
 
-@scenario()
-def certs_join_from_nothing(lab):
+@pytest.mark.check
+def test_certs_join_from_nothing(lab):
     """From empty hosts to a cluster with votes: -i and invite on the arbiter, enrol on each node, no files copied. Each
     node has its own key."""
     enrolment = Enrolment(lab)
@@ -52,8 +54,7 @@ def certs_join_from_nothing(lab):
     enrolment.start_cluster()
 
 
-@scenario()
-def certs_join_pem(lab):
+def test_certs_join_pem(lab):
     """The same with PEM files on all hosts, codes in lower case without hyphens, and no step of the upstream flow on the arbiter."""
     enrolment = Enrolment(lab, options=["--pem"])
     for host in enrolment.nodes:
@@ -61,8 +62,7 @@ def certs_join_pem(lab):
     enrolment.start_cluster()
 
 
-@scenario()
-def certs_join_as_upstream_user(lab):
+def test_certs_join_as_upstream_user(lab):
     """The arbiter runs as Debian's user, who can read the database of the upstream layout but write nothing in it; so does the
     program that it starts. A node joins, renews, is revoked."""
     enrolment = Enrolment(lab, start=False)
@@ -94,8 +94,8 @@ def certs_join_as_upstream_user(lab):
     enrolment.join(other, second)
 
 
-@scenario()
-def certs_join_refused(lab):
+@pytest.mark.sanitized
+def test_certs_join_refused(lab):
     """A code that is mistyped, withdrawn, expired, used, or for another cluster is refused with the right reason, on the node
     and in the arbiter's log, and leaves nothing behind."""
     enrolment = Enrolment(lab)
@@ -121,8 +121,7 @@ def certs_join_refused(lab):
     check_equal(len(_invitations(enrolment)), 3, "invitations left: used, other, expired")
 
 
-@scenario()
-def certs_join_interrupted(lab):
+def test_certs_join_interrupted(lab):
     """A node's disk fails after the arbiter has issued its certificate: the same code with the same key gets the same
     certificate again; another node does not. Then the arbiter adds it to its record."""
     enrolment = Enrolment(lab)
@@ -143,8 +142,7 @@ def certs_join_interrupted(lab):
     )
 
 
-@scenario()
-def certs_join_without_code(lab):
+def test_certs_join_without_code(lab):
     """Without a code nobody gets anything, and every attempt is logged: guessed codes, a known invitation with another code, a request
     without a code, with a certificate that the arbiter has not issued, too long, damaged. Good nodes get in meanwhile.
     """
@@ -197,8 +195,7 @@ def certs_join_without_code(lab):
     enrolment.arbiter.check_health()
 
 
-@scenario()
-def certs_join_member_asks_without_end(lab):
+def test_certs_join_member_asks_without_end(lab):
     """Each question is logged, so after a burst a member has to wait like an unauthenticated client."""
     arbiter, here = lab.arbiter("ours"), attach(lab, 240)
     start, answered = time.monotonic(), 0
@@ -207,8 +204,7 @@ def certs_join_member_asks_without_end(lab):
     check(0 < answered <= 105 + 2 * (time.monotonic() - start), f"{answered} questions were answered")
 
 
-@scenario()
-def certs_join_after_flood(lab):
+def test_certs_join_after_flood(lab):
     """Two unauthenticated clients use both places of an address, and leave. Three seconds later the next one from there is served, although nobody
     has connected meanwhile."""
     enrolment = Enrolment(lab)
@@ -230,8 +226,7 @@ def certs_join_after_flood(lab):
     check("neither a code nor a certificate" in say(arbiter, b"", here), "an answer after the penalty")
 
 
-@scenario()
-def certs_join_man_in_the_middle(lab):
+def test_certs_join_man_in_the_middle(lab):
     """A man in the middle who ends TLS himself learns nothing, and the node says why it stops; one who
     passes the bytes on and replays them gets nothing; the code is still good."""
     enrolment = Enrolment(lab)
@@ -253,8 +248,7 @@ def certs_join_man_in_the_middle(lab):
     enrolment.join(second, another)
 
 
-@scenario()
-def certs_join_renewed_and_revoked(lab):
+def test_certs_join_renewed_and_revoked(lab):
     """With a running cluster: a node renews its certificate; it is revoked and disconnected within a second, can neither come back nor
     renew nor join with an older code that names no node, and joins again with a new code; its device loads the new certificate unasked. The
     other node does not notice. Then the whole cluster is revoked."""
@@ -302,8 +296,7 @@ def certs_join_renewed_and_revoked(lab):
     check_equal(connected(), [], "nodes that come back after a restart")
 
 
-@scenario()
-def certs_renewal_with_explicit_curve(lab):
+def test_certs_renewal_with_explicit_curve(lab):
     """A member asks to renew its certificate for a key that spells out its curve. No program of ours would read that certificate, not
     even the arbiter in its own records, so the arbiter refuses. The node can still renew with a new key."""
     enrolment = Enrolment(lab)
@@ -329,8 +322,7 @@ def certs_renewal_with_explicit_curve(lab):
     enrolment.hands.device(host, "ours", "--renew", "--host", enrolment.arbiter.address)
 
 
-@scenario()
-def certs_costly_ca(lab):
+def test_certs_costly_ca(lab):
     """A CA certificate outside the limits of common/tls/vetting.h is not installed. The answers to enrol and --renew take the same
     way as this file."""
     enrolment = Enrolment(lab)
@@ -371,8 +363,7 @@ def certs_costly_ca(lab):
     )
 
 
-@scenario()
-def certs_arbiter_made_anew(lab):
+def test_certs_arbiter_made_anew(lab):
     """The certificates of a running arbiter are replaced, as after a theft. Codes of the former CA no longer work,
     its certificates are listed as dropped; a node that joins again is on record, and can be revoked within a second."""
     enrolment = Enrolment(lab)
@@ -400,8 +391,7 @@ def certs_arbiter_made_anew(lab):
     wait_for("the node to be gone", lambda: enrolment.arbiter.nodes_connected(enrolment.name) == [2], 10)
 
 
-@scenario()
-def certs_arbiter_takes_new_files(lab):
+def test_certs_arbiter_takes_new_files(lab):
     """The arbiter's database is replaced, directory and all: within seconds the arbiter uses the new certificate, without being told;
     while there is no database, it keeps the previous one."""
     arbiter = lab.arbiter("ours")
@@ -411,8 +401,7 @@ def certs_arbiter_takes_new_files(lab):
     arbiter.check_health()
 
 
-@scenario()
-def certs_join_flood(lab):
+def test_certs_join_flood(lab):
     """A flood of unfinished enrolments from eight addresses: the voting cluster does not notice, the arbiter itself stays idle,
     and a good node gets in."""
     enrolment = Enrolment(lab)

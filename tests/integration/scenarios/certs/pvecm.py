@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Proxmox' `pvecm qdevice`, command by command as in pve-cluster 8 and 9, with ssh and scp replaced by copying."""
 
+import pytest
+
 from lab import doctor
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
 from lab.wait import check, check_equal
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 SHARED = "/etc/corosync/pve"
 """Replaces /etc/pve, which all nodes share."""
@@ -71,8 +73,8 @@ class _Pvecm:
         self.cluster.nodes[1].reload()
 
 
-@scenario()
-def certs_pvecm(lab):
+@pytest.mark.ci
+def test_certs_pvecm(lab):
     """`pvecm qdevice setup` gives a running two-node cluster its third vote, with which one node stays quorate without the other; `remove`
     takes it away again, and `setup` brings it back."""
     hands = Hands(lab, device="ours")

@@ -5,13 +5,15 @@ ends")."""
 import json
 import types
 
+import pytest
+
 from lab import doctor
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
 from lab.enrolment import Enrolment
 from lab.our_device import leases_ended
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 LOADED = "new connections use the credentials just loaded"
 NEXT = "/etc/corosync/next.crt"
@@ -70,8 +72,8 @@ def _issuers(hands):
     return {node: sorted(issuers, key=lambda role: role == "authority") for node, issuers in found.items()}
 
 
-@scenario()
-def certs_roll_over(lab):
+@pytest.mark.ci
+def test_certs_roll_over(lab):
     """A new certificate for the arbiter, then another CA, with nodes renewing in between: no vote is lost and no
     lease ends. The second step, which would lock out a node, is refused and names it. At the end a node with a former
     certificate is refused, and the log says why; the others come back after a restart."""
@@ -117,8 +119,7 @@ def certs_roll_over(lab):
     enrolment.arbiter.check_health()
 
 
-@scenario()
-def certs_roll_over_upstream(lab):
+def test_certs_roll_over_upstream(lab):
     """Upstream tools and devices on the nodes: the new CA is installed by hand, then a new certificate by the upstream flow.
     At each step the devices, restarted, are accepted."""
     hands = Hands(lab, device="upstream")

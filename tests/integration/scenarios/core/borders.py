@@ -4,10 +4,12 @@
 import os
 import pathlib
 
+import pytest
+
 from lab.programs import program
 from lab.wait import check, pause_ms, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 _LAB = pathlib.Path(__file__).resolve().parents[2] / "lab"
 _KNOCK = _LAB / "knock.py"
@@ -25,38 +27,33 @@ def _served(node):
     return node.host.run(["/usr/sbin/corosync-cmapctl", "-g", "totem.version"], timeout_s=10).status == 0
 
 
-def _crowd(count, admitted=False):
-    """A scenario function: see the registrations."""
+def _crowd(lab, count, admitted=False):
+    cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"})
+    one, two = cluster.nodes[1], cluster.nodes[2]
+    one.host.run(["/usr/bin/prlimit", f"--nofile={_DESCRIPTORS}", "--pid", one.corosync.pid], ok=True)
+    if admitted:
+        one.host.run(["/usr/sbin/corosync-cmapctl", "-s", f"uidgid.uid.{_NOBODY_ID}", "u8", "1"], ok=True)
+    crowd = one.host.start([*_NOBODY, "/usr/bin/python3", _KNOCK, count], log="crowd")
+    wait_for("the crowd", lambda: "held" in crowd.text() or not crowd.running, 60)
+    check(crowd.running, crowd.text())
+    check(_served(one), "root is not served beside the crowd")
+    check(_open_files(one) < _DESCRIPTORS // 2, f"{_open_files(one)} descriptors are in use")
 
-    def run(lab):
-        cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"})
-        one, two = cluster.nodes[1], cluster.nodes[2]
-        one.host.run(["/usr/bin/prlimit", f"--nofile={_DESCRIPTORS}", "--pid", one.corosync.pid], ok=True)
-        if admitted:
-            one.host.run(["/usr/sbin/corosync-cmapctl", "-s", f"uidgid.uid.{_NOBODY_ID}", "u8", "1"], ok=True)
-        crowd = one.host.start([*_NOBODY, "/usr/bin/python3", _KNOCK, count], log="crowd")
-        wait_for("the crowd", lambda: "held" in crowd.text() or not crowd.running, 60)
-        check(crowd.running, crowd.text())
-        check(_served(one), "root is not served beside the crowd")
-        check(_open_files(one) < _DESCRIPTORS // 2, f"{_open_files(one)} descriptors are in use")
+    logged, used_s = len(one.corosync.text()), one.corosync.cpu_s()
+    pause_ms(2000)
+    used_s, logged = one.corosync.cpu_s() - used_s, len(one.corosync.text()) - logged
+    check(used_s < 1, f"the core has used {used_s} s of 2 s")
+    check(logged < 10000, f"the core has logged {logged} bytes in 2 s")
 
-        logged, used_s = len(one.corosync.text()), one.corosync.cpu_s()
-        pause_ms(2000)
-        used_s, logged = one.corosync.cpu_s() - used_s, len(one.corosync.text()) - logged
-        check(used_s < 1, f"the core has used {used_s} s of 2 s")
-        check(logged < 10000, f"the core has logged {logged} bytes in 2 s")
-
-        two.stop_corosync()
-        wait_for("node 1 to be alone", lambda: one.watch.update().members == frozenset([1]), 20)
-        two.start_corosync()
-        cluster.wait_all()
-        check(one.corosync.running, "the core has ended")
-        check(_served(one), "root is not served after the ring has changed twice")
-        crowd.kill()
-        one.stop_corosync()
-        two.stop_corosync()
-
-    return run
+    two.stop_corosync()
+    wait_for("node 1 to be alone", lambda: one.watch.update().members == frozenset([1]), 20)
+    two.start_corosync()
+    cluster.wait_all()
+    check(one.corosync.running, "the core has ended")
+    check(_served(one), "root is not served after the ring has changed twice")
+    crowd.kill()
+    one.stop_corosync()
+    two.stop_corosync()
 
 
 _CONNECT = """import ctypes, sys
@@ -65,19 +62,15 @@ connect.restype = ctypes.c_void_p
 sys.exit(connect(b"cmap", ctypes.c_size_t(int(sys.argv[1]))) is None)"""
 
 
-def _buffer_limit(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_buffer_limit(lab):
+    """A user other than root gets buffers of 1 MiB, but not of 3 MiB."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     node.host.run(["/usr/sbin/corosync-cmapctl", "-s", f"uidgid.uid.{_NOBODY_ID}", "u8", "1"], ok=True)
     node.host.run([*_NOBODY, "/usr/bin/python3", "-c", _CONNECT, 1 << 20], ok=True)
     node.host.run([*_NOBODY, "/usr/bin/python3", "-c", _CONNECT, 3 << 20])
     wait_for("the refusal", lambda: "asks for buffers of more than" in node.corosync.text(), 10)
     node.stop_corosync()
-
-
-register(
-    "core_buffer_limit", "A user other than root gets buffers of 1 MiB, but not of 3 MiB.", _buffer_limit, OUR_CORE
-)
 
 
 _SQUATTER = """import signal, socket
@@ -87,8 +80,10 @@ print("bound", flush=True)
 signal.pause()"""
 
 
-def _port_taken(lab):
-    """A scenario: see its registration."""
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_port_taken(lab):
+    """A user takes the ring's port while the interface is down: the node returns once that process has ended."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, transport="udpu")
     node = cluster.nodes[1]
     node.host.run(["/usr/sbin/ip", "link", "set", "lan", "down"], ok=True)
@@ -102,16 +97,9 @@ def _port_taken(lab):
     cluster.wait_all()
 
 
-register(
-    "core_port_taken",
-    "A user takes the ring's port while the interface is down: the node returns once that process has ended.",
-    _port_taken,
-    OUR_CORE,
-)
-
-
-def _shm_is_cleaned(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_shm_is_cleaned(lab):
+    """Nothing stays in /dev/shm after clients that were served or refused, or after the core has stopped."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     shared = f"/proc/{node.corosync.pid}/root/dev/shm"
     before = set(os.listdir(shared))  # the lab's watcher
@@ -125,16 +113,10 @@ def _shm_is_cleaned(lab):
     wait_for("an empty /dev/shm", lambda: not node.host.run(["/bin/ls", "/dev/shm"], ok=True).out, 10)
 
 
-register(
-    "core_shm_is_cleaned",
-    "Nothing stays in /dev/shm after clients that were served or refused, or " "after the core has stopped.",
-    _shm_is_cleaned,
-    OUR_CORE,
-)
-
-
-def _guest(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_guest(lab):
+    """An admitted user who is not root, such as Pacemaker's group haclient, can read everything and create keys, but
+    cannot name a file, admit anybody, cast a vote or stop a node."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"})
     node = cluster.nodes[1]
     node.host.run(["/usr/sbin/corosync-cmapctl", "-s", f"uidgid.uid.{_NOBODY_ID}", "u8", "1"], ok=True)
@@ -170,32 +152,22 @@ def _guest(lab):
     cluster.wait_all()
 
 
-register(
-    "core_guest",
-    "An admitted user who is not root, such as Pacemaker's group haclient, can read everything and create keys, but "
-    "cannot name a file, admit anybody, cast a vote or stop a node.",
-    _guest,
-    OUR_CORE,
-)
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_crowd_of_users(lab):
+    """A user without access connects 10,000 times and says nothing: root is served, the ring changes, the log stays
+    short."""
+    _crowd(lab, 10000)
 
 
-register(
-    "core_crowd_of_users",
-    "A user without access connects 10,000 times and says nothing: root is served, the ring changes, "
-    "the log stays short.",
-    _crowd(10000),
-    OUR_CORE,
-)
-register(
-    "core_crowd_of_an_admitted_user",
-    "A user with access connects 1,100 times: there is still room for others.",
-    _crowd(1100, admitted=True),
-    OUR_CORE,
-)
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_crowd_of_an_admitted_user(lab):
+    """A user with access connects 1,100 times: there is still room for others."""
+    _crowd(lab, 1100, admitted=True)
 
 
-def _socket_mode(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_ignores_socket_mode(lab):
+    """qb_ipc_type: socket is ignored, with a warning."""
     node = lab.cluster(nodes=1, start=False, wait=False, device=False, cores={1: "ours"}).nodes[1]
     with open(node.host.path("etc", "corosync.conf"), "a", encoding="ascii") as file:
         file.write("system {\n    qb_ipc_type: socket\n}\n")
@@ -206,11 +178,9 @@ def _socket_mode(lab):
     node.stop_corosync()
 
 
-register("core_ignores_socket_mode", "qb_ipc_type: socket is ignored, with a warning.", _socket_mode, OUR_CORE)
-
-
-def _same_group(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_same_group(lab):
+    """A user who only shares the group of an admitted user cannot replace the files of that user's connections."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     node.host.run(["/usr/sbin/corosync-cmapctl", "-s", "uidgid.uid.1000", "u8", "1"], ok=True)
     connect = "import ctypes, signal; ctypes.CDLL('libcmap.so.4').cmap_initialize(ctypes.byref(ctypes.c_uint64())); signal.pause()"
@@ -232,11 +202,3 @@ def _same_group(lab):
         "another user has moved the client's file",
     )
     client.kill()
-
-
-register(
-    "core_same_group",
-    "A user who only shares the group of an admitted user cannot replace the files of that user's connections.",
-    _same_group,
-    OUR_CORE,
-)

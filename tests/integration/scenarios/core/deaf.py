@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Networks that are half broken: some nodes do not hear others, or only large datagrams are lost (docs/design/ring.md)."""
 
+import pytest
+
 from lab.cpg import Groups
 from lab.wait import check_equal, now_ns, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 _LETTERS = {"o": "ours", "p": "upstream"}
 
@@ -58,84 +60,71 @@ def _finish(cluster, groups):
     groups.check()
 
 
-def _half_deaf(letters, transport, pairs, stay):
-    """A scenario function. `stay`: nodes that must keep their quorum; exactly one node has to go."""
-
-    def run(lab):
-        cluster, groups = _start(lab, letters, transport)
-        start = now_ns()
-        cluster.deafen(*pairs)
-        if "p" in letters:
-            wait_for(
-                "a node to back off",
-                lambda: any("trying less often" in node.corosync.text() for node in cluster.nodes.values()),
-                SETTLE_S,
-            )
-        members = _wait_calm(cluster, groups, stay[0], len(letters) - 1)
-        (gone,) = set(cluster.nodes) - set(members)
-        if "p" not in letters:
-            check_equal(members, stay, "members")
-            for node_id in stay:
-                _wait_said(cluster.nodes[node_id], f"continuing without node {gone}")
-        if letters[gone - 1] == "p":
-            # The upstream core may go on showing its former quorum, among its own kind too (docs/design/ring.md).
-            lab.safety_demanded = False
-        else:
-            cluster.wait_quorate(members, not_quorate=[gone])
-        cluster.undeafen(*pairs)
-        _finish(cluster, groups)
-        cluster.check_quorate_since(stay, start)
-
-    return run
-
-
 _PAIR = ((1, 2), (2, 1))
-for _letters, _transport, _pairs, _stay in (
-    ("ooo", "knet", _PAIR, [1, 3]),
-    ("ooo", "udpu", ((2, 1),), [1, 3]),
-    ("ooooo", "udpu", (*_PAIR, (1, 3), (3, 1), (1, 4)), [2, 3, 4, 5]),
-    ("oop", "knet", _PAIR, [3]),
-    ("poo", "udpu", ((2, 3), (3, 2)), [1]),
-    ("ppo", "knet", _PAIR, [3]),
-    ("ppo", "udpu", ((3, 2),), [1, 2]),  # ours makes way
-    ("opo", "udpu", _PAIR, [3]),
-):
-    register(
-        f"core_half_deaf_{_letters}_{_transport}",
-        f"Cores {_letters} (o is ours, p upstream) over {_transport}: {', '.join(f'{a} does not hear {b}' for a, b in _pairs)}. "
-        "One node goes, the ring of the others lasts and serves its clients, and all merge after the repair.",
-        _half_deaf(_letters, _transport, _pairs, _stay),
-        OUR_CORE,
-    )
 
 
-def _large_lost_briefly(cancel):
-    """A scenario function. Even on a slow machine the token makes this many visits in time."""
-
-    def run(lab):
-        cluster, groups = _start(
-            lab, "ooo", "udpu", totem={"cancel_token_hold_on_retransmit": cancel, "fail_recv_const": 250}
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize(
+    "letters, transport, pairs, stay",
+    [
+        pytest.param("ooo", "knet", _PAIR, [1, 3], id="ooo-knet", marks=pytest.mark.ci),
+        pytest.param("ooo", "udpu", ((2, 1),), [1, 3], id="ooo-udpu"),
+        pytest.param("ooooo", "udpu", ((1, 2), (2, 1), (1, 3), (3, 1), (1, 4)), [2, 3, 4, 5], id="ooooo-udpu"),
+        pytest.param("oop", "knet", _PAIR, [3], id="oop-knet"),
+        pytest.param("poo", "udpu", ((2, 3), (3, 2)), [1], id="poo-udpu"),
+        pytest.param("ppo", "knet", _PAIR, [3], id="ppo-knet"),
+        pytest.param("ppo", "udpu", ((3, 2),), [1, 2], id="ppo-udpu"),  # our core makes way
+        pytest.param("opo", "udpu", _PAIR, [3], id="opo-udpu"),
+    ],
+)
+def test_core_half_deaf(lab, letters, transport, pairs, stay):
+    """In each of `pairs`, the first node does not hear the second. Exactly one node goes, and the nodes in `stay` keep
+    their quorum. Their ring lasts and serves its clients, and all merge after the repair. In `letters`, o is our core
+    and p is upstream's."""
+    cluster, groups = _start(lab, letters, transport)
+    start = now_ns()
+    cluster.deafen(*pairs)
+    if "p" in letters:
+        wait_for(
+            "a node to back off",
+            lambda: any("trying less often" in node.corosync.text() for node in cluster.nodes.values()),
+            SETTLE_S,
         )
-        start = now_ns()
-        lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1000)
-        cluster.hold("all nodes quorate", [1, 2, 3], 5)
-        lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1500)
-        _finish(cluster, groups)
-        check_equal([ring for at_ns, ring in cluster.nodes[1].watch.update().rings if at_ns > start], [], "new rings")
+    members = _wait_calm(cluster, groups, stay[0], len(letters) - 1)
+    (gone,) = set(cluster.nodes) - set(members)
+    if "p" not in letters:
+        check_equal(members, stay, "members")
+        for node_id in stay:
+            _wait_said(cluster.nodes[node_id], f"continuing without node {gone}")
+    if letters[gone - 1] == "p":
+        # The upstream core may go on showing its former quorum, among its own kind too (docs/design/ring.md).
+        lab.safety_demanded = False
+    else:
+        cluster.wait_quorate(members, not_quorate=[gone])
+    cluster.undeafen(*pairs)
+    _finish(cluster, groups)
+    cluster.check_quorate_since(stay, start)
 
-    return run
 
-
-for _cancel in ("yes", "no"):
-    register(
-        f"core_large_lost_briefly_{_cancel}",
-        f"A switch port loses large datagrams for 5 s, with cancel_token_hold_on_retransmit: {_cancel}. The ring survives.",
-        _large_lost_briefly(_cancel),
-        OUR_CORE,
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("cancel", ["yes", "no"])
+def test_core_large_lost_briefly(lab, cancel):
+    """A switch port loses large datagrams for 5 s, with and without cancel_token_hold_on_retransmit. The ring survives.
+    Even on a slow machine the token makes this many visits in time."""
+    cluster, groups = _start(
+        lab, "ooo", "udpu", totem={"cancel_token_hold_on_retransmit": cancel, "fail_recv_const": 250}
     )
+    start = now_ns()
+    lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1000)
+    cluster.hold("all nodes quorate", [1, 2, 3], 5)
+    lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1500)
+    _finish(cluster, groups)
+    check_equal([ring for at_ns, ring in cluster.nodes[1].watch.update().rings if at_ns > start], [], "new rings")
 
 
-def _large_lost_for_good(lab):
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_large_lost_for_good(lab):
+    """A switch port keeps losing large datagrams: its node goes, and the others serve their clients."""
     cluster, groups = _start(lab, "ooo", "udpu")
     start = now_ns()
     lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1000)
@@ -145,11 +134,3 @@ def _large_lost_for_good(lab):
     lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1500)
     _finish(cluster, groups)
     cluster.check_quorate_since([1, 3], start)
-
-
-register(
-    "core_large_lost_for_good",
-    "A switch port keeps losing large datagrams: its node goes, and the others serve their clients.",
-    _large_lost_for_good,
-    OUR_CORE,
-)

@@ -3,10 +3,12 @@
 
 import signal
 
+import pytest
+
 from lab.cpg import Groups
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 _LETTERS = {"o": "ours", "p": "upstream"}
 
@@ -35,80 +37,90 @@ def _check_tool(cluster, groups):
         check_equal(sorted(listed), wanted, f"corosync-cpgtool of node {node.id}")
 
 
-def _come_and_go(letters, transport):
-    """A scenario function."""
+@pytest.mark.busy
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize(
+    "letters, transport",
+    [
+        ("ooo", "udpu"),
+        ("ooo", "knet"),
+        pytest.param("opo", "udpu", marks=pytest.mark.ci),
+        ("opo", "knet"),
+        ("pop", "udpu"),
+        ("pop", "knet"),
+    ],
+)
+def test_core_groups(lab, letters, transport):
+    """All members of a process group receive the same messages, of all sizes, in the same order, while nodes are cut
+    off, killed and stopped. In `letters`, o is our core and p is upstream's."""
+    cluster = _cluster(lab, letters, transport)
+    nodes = cluster.nodes
+    groups = Groups(cluster)
+    for node_id in nodes:
+        groups.add(node_id, "g", _LARGEST, 10000)
+        groups.add(node_id, "h", 1400, 2000)
+    groups.settle()
+    groups.talk(100)
 
-    def run(lab):
-        cluster = _cluster(lab, letters, transport)
-        nodes = cluster.nodes
-        groups = Groups(cluster)
-        for node_id in nodes:
-            groups.add(node_id, "g", _LARGEST, 10000)
-            groups.add(node_id, "h", 1400, 2000)
-        groups.settle()
-        groups.talk(100)
+    cluster.partition([1, 2], [3])
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    groups.talk(50)
+    cluster.heal()
+    cluster.wait_all()
+    groups.talk(50)
 
-        cluster.partition([1, 2], [3])
-        cluster.wait_quorate([1, 2], not_quorate=[3])
-        groups.talk(50)
-        cluster.heal()
-        cluster.wait_all()
-        groups.talk(50)
+    nodes[3].kill_corosync()
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    nodes[3].start_corosync()
+    cluster.wait_all()
+    groups.talk(50)
 
-        nodes[3].kill_corosync()
-        cluster.wait_quorate([1, 2], not_quorate=[3])
-        nodes[3].start_corosync()
-        cluster.wait_all()
-        groups.talk(50)
+    nodes[2].stop_corosync()
+    cluster.wait_quorate([1, 3], not_quorate=[2])
+    nodes[2].start_corosync()
+    cluster.wait_all()
+    groups.talk(50)
 
-        nodes[2].stop_corosync()
-        cluster.wait_quorate([1, 3], not_quorate=[2])
-        nodes[2].start_corosync()
-        cluster.wait_all()
-        groups.talk(50)
-
-        groups.settle()
-        _check_tool(cluster, groups)
-        compared = groups.check()
-        check(compared > 500, f"only {compared} messages compared")
-
-    return run
+    groups.settle()
+    _check_tool(cluster, groups)
+    compared = groups.check()
+    check(compared > 500, f"only {compared} messages compared")
 
 
-def _members_come_and_go(letters, transport):
-    """A scenario function: processes join, send and leave, or are killed, while others send."""
-
-    def run(lab):
-        cluster = _cluster(lab, letters, transport)
-        groups = Groups(cluster)
-        residents = [groups.add(node_id, "g", _LARGEST, 10000) for node_id in cluster.nodes]
-        groups.settle()
-        ends = {}
-        for turn in range(6):
-            guests = [groups.add(node_id, "g", _LARGEST, 5000) for node_id in cluster.nodes]
-            for guest in guests:
-                wait_for(f"{guest.name} to be a member", guest.is_settled, 20)
-            groups.talk(10)
-            for index, guest in enumerate(guests):
-                address = guest.lives()[-1].address
-                if (turn + index) % 2 == 0:
-                    guest.leave()
-                    ends[address] = 2
-                else:
-                    guest.kill()
-                    ends[address] = 5
-        groups.settle()
-        _check_tool(cluster, groups)
-        groups.check()
-        for client in residents:
-            lines = client.lines()
-            for address, reason in ends.items():
-                told = [
-                    line.split()[3] for line in lines if line.startswith("change ") and f"{address}/" in line.split()[3]
-                ]
-                check_equal(told, [f"{address}/{reason}"], f"{client.name}: how {address} ended")
-
-    return run
+@pytest.mark.busy
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("letters, transport", [("oo", "knet"), ("op", "udpu"), ("po", "knet")])
+def test_core_group_members(lab, letters, transport):
+    """On two nodes, processes join a group, send, leave or are killed, in the middle of each other's messages; all
+    receive the same changes and reasons."""
+    cluster = _cluster(lab, letters, transport)
+    groups = Groups(cluster)
+    residents = [groups.add(node_id, "g", _LARGEST, 10000) for node_id in cluster.nodes]
+    groups.settle()
+    ends = {}
+    for turn in range(6):
+        guests = [groups.add(node_id, "g", _LARGEST, 5000) for node_id in cluster.nodes]
+        for guest in guests:
+            wait_for(f"{guest.name} to be a member", guest.is_settled, 20)
+        groups.talk(10)
+        for index, guest in enumerate(guests):
+            address = guest.lives()[-1].address
+            if (turn + index) % 2 == 0:
+                guest.leave()
+                ends[address] = 2
+            else:
+                guest.kill()
+                ends[address] = 5
+    groups.settle()
+    _check_tool(cluster, groups)
+    groups.check()
+    for client in residents:
+        lines = client.lines()
+        for address, reason in ends.items():
+            told = [
+                line.split()[3] for line in lines if line.startswith("change ") and f"{address}/" in line.split()[3]
+            ]
+            check_equal(told, [f"{address}/{reason}"], f"{client.name}: how {address} ended")
 
 
 def _form_anew(cluster):
@@ -124,33 +136,33 @@ def _form_anew(cluster):
     wait_for("a new ring of all", formed, 20)
 
 
-def _pauses(letters, transport):
-    """A scenario function: node 2's core is paused for so long that the others form a ring without it, again and again, while all
-    have more to send than the ring can carry, so that messages in pieces are under way whenever it comes back."""
-
-    def run(lab):
-        lab.safety_demanded = False  # a paused node still believes what it did before
-        cluster = _cluster(lab, letters, transport)
-        core = cluster.nodes[2].corosync
-        groups = Groups(cluster)
-        for node_id in cluster.nodes:
-            groups.add(node_id, "g", _LARGEST, 1000)
-            groups.add(node_id, "h", 1400, 300)
-        groups.settle()
-        for _ in range(5):
-            groups.talk(20)
-            core.signal(signal.SIGSTOP)
-            lab.note("core of node 2 stopped (SIGSTOP)")
-            cluster.wait_belief(1, [1, 3])
-            core.signal(signal.SIGCONT)
-            cluster.wait_belief(1, [1, 2, 3])
-            groups.talk(20)
-            _form_anew(cluster)
-        groups.settle()
-        compared = groups.check()
-        check(compared > 500, f"only {compared} messages compared")
-
-    return run
+@pytest.mark.busy
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("letters, transport", [("opo", "knet"), ("ppo", "udpu")])
+def test_core_group_pauses(lab, letters, transport):
+    """Node 2's core is paused again and again, for so long that the others form a ring without it. All nodes have more
+    to send than the ring can carry, so fragmented messages are under way whenever node 2 comes back. It misses only the
+    messages that began before."""
+    lab.safety_demanded = False  # a paused node still believes what it did before
+    cluster = _cluster(lab, letters, transport)
+    core = cluster.nodes[2].corosync
+    groups = Groups(cluster)
+    for node_id in cluster.nodes:
+        groups.add(node_id, "g", _LARGEST, 1000)
+        groups.add(node_id, "h", 1400, 300)
+    groups.settle()
+    for _ in range(5):
+        groups.talk(20)
+        core.signal(signal.SIGSTOP)
+        lab.note("core of node 2 stopped (SIGSTOP)")
+        cluster.wait_belief(1, [1, 3])
+        core.signal(signal.SIGCONT)
+        cluster.wait_belief(1, [1, 2, 3])
+        groups.talk(20)
+        _form_anew(cluster)
+    groups.settle()
+    compared = groups.check()
+    check(compared > 500, f"only {compared} messages compared")
 
 
 def _members_on(node):
@@ -159,78 +171,39 @@ def _members_on(node):
     return {int(line.split()[1]) for line in lines if line.startswith("\t")}
 
 
-def _outdated_leaves(letters):
-    """A scenario function: node 3, with an older config_version and members of groups, meets the others and leaves them."""
-
-    def run(lab):
-        cores = {i + 1: _LETTERS[letter] for i, letter in enumerate(letters)}
-        cluster = lab.cluster(nodes=3, device=False, cores=cores, start=False)
-        for node in cluster.nodes.values():
-            path = node.host.path("etc", "corosync.conf")
-            text = path.read_text(encoding="ascii")
-            version = 3 if node.id == 3 else 4
-            path.write_text(
-                text.replace("version: 2\n", f"version: 2\n    config_version: {version}\n", 1), encoding="ascii"
-            )
-        cluster.partition([1, 2], [3])
-        for node in cluster.nodes.values():
-            node.start_corosync()
-        cluster.wait_quorate([1, 2], not_quorate=[3])
-        groups = Groups(cluster)
-        for node_id in cluster.nodes:
-            for group in "ghi":
-                groups.add(node_id, group, 1400, 10000)
-        wait_for(
-            "members on both sides",
-            lambda: _members_on(cluster.nodes[1]) == {1, 2} and _members_on(cluster.nodes[3]) == {3},
-            20,
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("letters", ["ppo", "poo"])
+def test_core_groups_outdated(lab, letters):
+    """Node 3 has an older config_version, and has group members when it meets the others and leaves them: none of these
+    members stays behind."""
+    cores = {i + 1: _LETTERS[letter] for i, letter in enumerate(letters)}
+    cluster = lab.cluster(nodes=3, device=False, cores=cores, start=False)
+    for node in cluster.nodes.values():
+        path = node.host.path("etc", "corosync.conf")
+        text = path.read_text(encoding="ascii")
+        version = 3 if node.id == 3 else 4
+        path.write_text(
+            text.replace("version: 2\n", f"version: 2\n    config_version: {version}\n", 1), encoding="ascii"
         )
-
-        cluster.heal()
-        status = cluster.nodes[3].corosync.wait(30)
-        cluster.nodes[3].watch.update().died(now_ns())
-        check_equal(status, 0, "how the outdated node ends")
-        cluster.wait_belief(1, [1, 2])
-        cluster.wait_belief(2, [1, 2])
-        for node_id in (1, 2):
-            check_equal(_members_on(cluster.nodes[node_id]), {1, 2}, f"nodes with members of groups, on node {node_id}")
-
-    return run
-
-
-for _letters in ("ppo", "poo"):
-    register(
-        f"core_groups_outdated_{_letters}",
-        f"A node with an older configuration has group members when it meets the others ({_letters}) and leaves: none of them "
-        "stays behind.",
-        _outdated_leaves(_letters),
-        OUR_CORE,
+    cluster.partition([1, 2], [3])
+    for node in cluster.nodes.values():
+        node.start_corosync()
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    groups = Groups(cluster)
+    for node_id in cluster.nodes:
+        for group in "ghi":
+            groups.add(node_id, group, 1400, 10000)
+    wait_for(
+        "members on both sides",
+        lambda: _members_on(cluster.nodes[1]) == {1, 2} and _members_on(cluster.nodes[3]) == {3},
+        20,
     )
 
-for _letters, _transport in (("oo", "knet"), ("op", "udpu"), ("po", "knet")):
-    register(
-        f"core_group_members_{_letters}_{_transport}",
-        f"Two cores ({_letters}) over {_transport}: processes join a group, send, leave or are killed, in the middle of "
-        "each other's messages; all receive the same changes and reasons.",
-        _members_come_and_go(_letters, _transport),
-        OUR_CORE,
-    )
-
-for _letters in ("ooo", "opo", "pop"):
-    for _transport in ("udpu", "knet"):
-        register(
-            f"core_groups_{_letters}_{_transport}",
-            f"Three cores ({_letters}: o is ours, p upstream) over {_transport}: all members of a process group receive "
-            "the same messages, of all sizes, in the same order, while nodes are cut off, killed and stopped.",
-            _come_and_go(_letters, _transport),
-            OUR_CORE,
-        )
-
-for _letters, _transport in (("opo", "knet"), ("ppo", "udpu")):
-    register(
-        f"core_group_pauses_{_letters}_{_transport}",
-        f"Three cores ({_letters}) over {_transport}: node 2 is paused and comes back in the middle of everybody's messages, and "
-        "misses only those that began before.",
-        _pauses(_letters, _transport),
-        OUR_CORE,
-    )
+    cluster.heal()
+    status = cluster.nodes[3].corosync.wait(30)
+    cluster.nodes[3].watch.update().died(now_ns())
+    check_equal(status, 0, "how the outdated node ends")
+    cluster.wait_belief(1, [1, 2])
+    cluster.wait_belief(2, [1, 2])
+    for node_id in (1, 2):
+        check_equal(_members_on(cluster.nodes[node_id]), {1, 2}, f"nodes with members of groups, on node {node_id}")

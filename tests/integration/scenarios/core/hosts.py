@@ -5,6 +5,8 @@ that look for a process name.
 
 import socket
 
+import pytest
+
 from lab.arbiter import ARBITER_NUMBER
 from lab.programs import program
 from lab.doctor import findings
@@ -12,7 +14,7 @@ from lab.net import Wires
 from lab.our_device import our_cluster, reload
 from lab.wait import check, check_equal, wait_for
 
-from .. import OUR_CORE, register, scenario
+from .. import OUR_CORE
 
 _CONTAINER = ["/usr/bin/unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
 """Shares the host's network and /dev/shm; without the last option, also its /proc."""
@@ -28,48 +30,40 @@ _CLIENTS = {
 """Together they use all five services."""
 
 
-def _pid_namespaces(core):
-    def run(lab):
-        lab.core_flavour = core
-        _, cluster = our_cluster(lab, start=False, heuristics={"mode": "sync", "exec_true": "/bin/true"})
-        one, two = cluster.nodes.values()
-        one.start_corosync()
-        two.corosync = two.host.start([*_CONTAINER, program("corosync-core", core), "-f"], log="corosync")
-        one.device_wrapper, two.device_wrapper = _CONTAINER, _CONTAINER[:-1]
-        for node in (one, two):
-            node.start_device()
-        cluster.wait_all()
-        for node, prefix in ((one, _CONTAINER), (one, _CONTAINER[:-1]), (two, []), (two, _CONTAINER)):
-            for tool, options in _CLIENTS.items():
-                for path in (f"/usr/sbin/{tool}", program(tool, "ours")):
-                    node.host.run([*prefix, path, *options], ok=True)
-            said = node.host.run([*prefix, program("quorate/quorate", "ours")])
-            check("This node counts" in said.out, f"quorate on node {node.id}: {said}")
-        refused = one.host.run(
-            [
-                *_CONTAINER,
-                "/usr/bin/setpriv",
-                "--reuid=65534",
-                "--regid=65534",
-                "--clear-groups",
-                "/usr/sbin/corosync-cmapctl",
-            ]
-        )
-        check("CS_ERR_ACCESS" in refused.err, f"a user without access, in a container: {refused}")
-        cluster.partition([1], [2])
-        cluster.wait_quorate([1], not_quorate=[2])
-
-    return run
-
-
-for _name, _core in (("ours", "ours"), ("upstream", "upstream")):
-    register(
-        f"core_pid_namespaces_{_name}",
-        "Tools of both kinds and our device run in another PID namespace than the core, inside or "
-        "outside of it. Root is served, other users are not, and the device decides a partition.",
-        _pid_namespaces(_core),
-        OUR_CORE,
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("core", ["ours", "upstream"])
+def test_core_pid_namespaces(lab, core):
+    """Tools of both kinds and our device run in another PID namespace than the core, inside or outside of it. Root is
+    served, other users are not, and the device decides a partition."""
+    lab.core_flavour = core
+    _, cluster = our_cluster(lab, start=False, heuristics={"mode": "sync", "exec_true": "/bin/true"})
+    one, two = cluster.nodes.values()
+    one.start_corosync()
+    two.corosync = two.host.start([*_CONTAINER, program("corosync-core", core), "-f"], log="corosync")
+    one.device_wrapper, two.device_wrapper = _CONTAINER, _CONTAINER[:-1]
+    for node in (one, two):
+        node.start_device()
+    cluster.wait_all()
+    for node, prefix in ((one, _CONTAINER), (one, _CONTAINER[:-1]), (two, []), (two, _CONTAINER)):
+        for tool, options in _CLIENTS.items():
+            for path in (f"/usr/sbin/{tool}", program(tool, "ours")):
+                node.host.run([*prefix, path, *options], ok=True)
+        said = node.host.run([*prefix, program("quorate/quorate", "ours")])
+        check("This node counts" in said.out, f"quorate on node {node.id}: {said}")
+    refused = one.host.run(
+        [
+            *_CONTAINER,
+            "/usr/bin/setpriv",
+            "--reuid=65534",
+            "--regid=65534",
+            "--clear-groups",
+            "/usr/sbin/corosync-cmapctl",
+        ]
     )
+    check("CS_ERR_ACCESS" in refused.err, f"a user without access, in a container: {refused}")
+    cluster.partition([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
+
 
 # ---- links that this host cannot set up ----
 
@@ -98,8 +92,8 @@ def _stop(cluster):
         node.stop_corosync()
 
 
-@scenario(OUR_CORE)
-def core_unusable_link(lab):
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_unusable_link(lab):
     """One of two links uses SCTP, which the host may lack, or its port is taken. Like upstream's core, ours runs on the other link, from
     its start and after a reload, and -t agrees. It refuses to start or reload without any link."""
     cluster = lab.cluster(device=False, start=False, cores={1: "ours", 2: "upstream"})
@@ -158,8 +152,8 @@ for address in sys.argv[1:]:
         print(client.connect_ex((address, 5403)) == 0)"""
 
 
-@scenario(OUR_CORE)
-def core_arbiter_addresses(lab):
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_arbiter_addresses(lab):
     """With -4, -6, -l or none of them, our arbiter accepts clients on every address on which upstream's does."""
     arbiter = lab.arbiter(start=False)
     addresses = [Wires.address("arb", ARBITER_NUMBER, family) for family in (4, 6)]
@@ -186,8 +180,9 @@ def core_arbiter_addresses(lab):
 # ---- the name of the process ----
 
 
-@scenario(OUR_CORE)
-def core_process_name(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_process_name(lab):
     """pidof, pgrep and killall find a core that was started as corosync-core under upstream's name."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     for command in (["/usr/bin/pidof"], ["/usr/bin/pgrep", "-x"]):

@@ -3,9 +3,11 @@
 
 import re
 
+import pytest
+
 from lab.wait import check, now_ns, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 from .twins import Follower
 
 SETTLED_S = 20
@@ -38,7 +40,11 @@ def _ring_id(node):
     return next(line for line in out.splitlines() if line.startswith("Ring ID:"))
 
 
-def _keys_take_effect(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_keys_take_effect(lab):
+    """Keys that a client sets take effect at once on our core: timers, version, transport, logging, access, a new ring,
+    and the end of waiting while a tracker is watching."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "upstream"})
     one = cluster.nodes[1]
 
@@ -93,49 +99,29 @@ def _keys_take_effect(lab):
     cluster.wait_all()
 
 
-register(
-    "core_keys_take_effect",
-    "Keys that a client sets take effect at once on our core: timers, version, transport, logging, "
-    "access, a new ring, and the end of waiting while a tracker is watching.",
-    _keys_take_effect,
-    OUR_CORE,
-)
-
-
-def _older_leaves(letters):
-    """A scenario function: node 1 has the older configuration."""
-
-    def run(lab):
-        cores = {i + 1: {"o": "ours", "p": "upstream"}[letter] for i, letter in enumerate(letters)}
-        cluster = lab.cluster(nodes=2, device=False, cores=cores, start=False)
-        for node in cluster.nodes.values():
-            path = node.host.path("etc", "corosync.conf")
-            text = path.read_text(encoding="ascii")
-            path.write_text(
-                text.replace("version: 2\n", f"version: 2\n    config_version: {node.id + 2}\n", 1), encoding="ascii"
-            )
-        one, two = cluster.nodes[1], cluster.nodes[2]
-        two.start_corosync()
-        _wait_value(two, "runtime.members.2.status", "joined")
-        one.start_corosync()
-        status = one.corosync.wait(SETTLED_S)
-        one.watch.update().died(now_ns())
-        check(status == 0, f"it ends with status {status}")
-        check(
-            re.search(r"config.version\D+(3\D+4|4\D+3)\b", one.corosync.text()),
-            one.corosync.text(),
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("letters", ["op", "po", "oo"])
+def test_core_older_configuration(lab, letters):
+    """Node 1 has a lower config_version than the cluster that it joins. It says so and leaves."""
+    cores = {i + 1: {"o": "ours", "p": "upstream"}[letter] for i, letter in enumerate(letters)}
+    cluster = lab.cluster(nodes=2, device=False, cores=cores, start=False)
+    for node in cluster.nodes.values():
+        path = node.host.path("etc", "corosync.conf")
+        text = path.read_text(encoding="ascii")
+        path.write_text(
+            text.replace("version: 2\n", f"version: 2\n    config_version: {node.id + 2}\n", 1), encoding="ascii"
         )
-        _wait_value(two, "runtime.members.1.config_version", "3")
-        _wait_value(two, "runtime.members.1.status", "left")
-        check(two.corosync.running, "the newer one has ended too")
-
-    return run
-
-
-for _letters in ("op", "po", "oo"):
-    register(
-        f"core_older_configuration_{_letters}",
-        "A node whose config_version is lower than that of the cluster it joins says so " f"and leaves ({_letters}).",
-        _older_leaves(_letters),
-        OUR_CORE,
+    one, two = cluster.nodes[1], cluster.nodes[2]
+    two.start_corosync()
+    _wait_value(two, "runtime.members.2.status", "joined")
+    one.start_corosync()
+    status = one.corosync.wait(SETTLED_S)
+    one.watch.update().died(now_ns())
+    check(status == 0, f"it ends with status {status}")
+    check(
+        re.search(r"config.version\D+(3\D+4|4\D+3)\b", one.corosync.text()),
+        one.corosync.text(),
     )
+    _wait_value(two, "runtime.members.1.config_version", "3")
+    _wait_value(two, "runtime.members.1.status", "left")
+    check(two.corosync.running, "the newer one has ended too")

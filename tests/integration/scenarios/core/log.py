@@ -3,10 +3,12 @@
 
 import re
 
+import pytest
+
 from lab.cpg import Groups
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 _COMPLETED = "[MAIN  ] Completed service synchronization, ready to provide service."
 _FAILED = [
@@ -62,81 +64,70 @@ def _check_rate_limit(log, since_ns):
     check(1 <= text.count("are being lost") <= 1 + seconds / 60, f"the explanation:\n{text}")
 
 
-def _phrases(core):
-    def run(lab):
-        lab.core_flavour = core
-        cluster = lab.cluster(nodes=3, device=False, token_ms=1000, wait_for_all=True, transport="udpu", start=False)
-        first, second, third = cluster.nodes.values()
-        log = _Log(first)
-        first.start_corosync()
-        wait_for("the start in the log", lambda: re.search(r"Corosync Cluster Engine .* starting up", log.text()), 20)
-        log.expect(
-            "[QUORUM] Sync members[1]: 1",
-            "[QUORUM] Sync joined[1]: 1",
-            "[QUORUM] Members[1]: 1",
-            _COMPLETED,
-            "[TOTEM ] A new membership (RING) was formed. Members joined: 1",
-            absent=["primary component"],
-        )
-        second.start_corosync()
-        log.expect("[QUORUM] Members[2]: 1 2", _COMPLETED)
-        third.start_corosync()
-        log.expect(
-            "[QUORUM] This node is within the primary component and will provide service.",
-            "[QUORUM] Members[3]: 1 2 3",
-            _COMPLETED,
-        )
-
-        groups = Groups(cluster)
-        groups.add(1, "group", 1000, 10000)
-        groups.settle()
-        lossy_ns = now_ns()
-        third.host.run(
-            "/usr/sbin/iptables -A INPUT -i lan -m length --length 500:1500 -m statistic --mode random --probability 0.7 -j DROP".split(),
-            ok=True,
-        )
-        groups.talk(1)
-        wait_for(
-            "retransmissions in the log", lambda: re.search(r"\[TOTEM \] Retransmit List: [0-9a-f]+", log.text()), 20
-        )
-        if core == "ours":
-            _check_rate_limit(log, lossy_ns)
-        third.host.run(["/usr/sbin/iptables", "-F"], ok=True)
-        groups.settle()
-        log.skip()
-
-        third.stop_corosync()
-        log.expect(
-            "[QUORUM] Sync members[2]: 1 2",
-            "[QUORUM] Sync left[1]: 3",
-            "[QUORUM] Members[2]: 1 2",
-            _COMPLETED,
-            "[TOTEM ] A new membership (RING) was formed. Members left: 3",
-            absent=["ailed", "primary component"],
-        )
-        third.start_corosync()
-        log.expect("[TOTEM ] A new membership (RING) was formed. Members joined: 3", _COMPLETED)
-        second.kill_corosync()
-        third.kill_corosync()
-        log.expect(
-            *_FAILED,
-            "[QUORUM] Sync left[2]: 2 3",
-            "[TOTEM ] A new membership (RING) was formed. Members left: 2 3",
-            "[TOTEM ] Failed to receive the leave message. failed: 2 3",
-            "[QUORUM] Members[1]: 1",
-            _COMPLETED,
-            "[QUORUM] This node is within the non-primary component and will NOT provide any services.",
-        )
-        first.stop_corosync()
-        log.expect("[MAIN  ] Node was shut down by a signal", "[MAIN  ] Corosync Cluster Engine exiting normally")
-
-    return run
-
-
-for _core in ("ours", "upstream"):
-    register(
-        f"core_log_phrases_{_core}",
-        f"A start, packet loss, a clean stop and a crash, as the core ({_core}) logs them.",
-        _phrases(_core),
-        OUR_CORE,
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("core", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
+def test_core_log_phrases(lab, core):
+    """A start, packet loss, a clean stop and a crash, as the core logs them."""
+    lab.core_flavour = core
+    cluster = lab.cluster(nodes=3, device=False, token_ms=1000, wait_for_all=True, transport="udpu", start=False)
+    first, second, third = cluster.nodes.values()
+    log = _Log(first)
+    first.start_corosync()
+    wait_for("the start in the log", lambda: re.search(r"Corosync Cluster Engine .* starting up", log.text()), 20)
+    log.expect(
+        "[QUORUM] Sync members[1]: 1",
+        "[QUORUM] Sync joined[1]: 1",
+        "[QUORUM] Members[1]: 1",
+        _COMPLETED,
+        "[TOTEM ] A new membership (RING) was formed. Members joined: 1",
+        absent=["primary component"],
     )
+    second.start_corosync()
+    log.expect("[QUORUM] Members[2]: 1 2", _COMPLETED)
+    third.start_corosync()
+    log.expect(
+        "[QUORUM] This node is within the primary component and will provide service.",
+        "[QUORUM] Members[3]: 1 2 3",
+        _COMPLETED,
+    )
+
+    groups = Groups(cluster)
+    groups.add(1, "group", 1000, 10000)
+    groups.settle()
+    lossy_ns = now_ns()
+    third.host.run(
+        "/usr/sbin/iptables -A INPUT -i lan -m length --length 500:1500 -m statistic --mode random --probability 0.7 -j DROP".split(),
+        ok=True,
+    )
+    groups.talk(1)
+    wait_for("retransmissions in the log", lambda: re.search(r"\[TOTEM \] Retransmit List: [0-9a-f]+", log.text()), 20)
+    if core == "ours":
+        _check_rate_limit(log, lossy_ns)
+    third.host.run(["/usr/sbin/iptables", "-F"], ok=True)
+    groups.settle()
+    log.skip()
+
+    third.stop_corosync()
+    log.expect(
+        "[QUORUM] Sync members[2]: 1 2",
+        "[QUORUM] Sync left[1]: 3",
+        "[QUORUM] Members[2]: 1 2",
+        _COMPLETED,
+        "[TOTEM ] A new membership (RING) was formed. Members left: 3",
+        absent=["ailed", "primary component"],
+    )
+    third.start_corosync()
+    log.expect("[TOTEM ] A new membership (RING) was formed. Members joined: 3", _COMPLETED)
+    second.kill_corosync()
+    third.kill_corosync()
+    log.expect(
+        *_FAILED,
+        "[QUORUM] Sync left[2]: 2 3",
+        "[TOTEM ] A new membership (RING) was formed. Members left: 2 3",
+        "[TOTEM ] Failed to receive the leave message. failed: 2 3",
+        "[QUORUM] Members[1]: 1",
+        _COMPLETED,
+        "[QUORUM] This node is within the non-primary component and will NOT provide any services.",
+    )
+    first.stop_corosync()
+    log.expect("[MAIN  ] Node was shut down by a signal", "[MAIN  ] Corosync Cluster Engine exiting normally")

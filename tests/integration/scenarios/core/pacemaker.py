@@ -4,11 +4,13 @@ node that dies, and stops it where there is no quorum."""
 
 import re
 
+import pytest
+
 from lab import pacemaker
 from lab.doctor import wait_finding
 from lab.wait import check, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 ADDRESS = "10.29.199.77"
 ONLINE_S = 90  # it waits 20 s for others before it elects
@@ -81,7 +83,10 @@ def _stop(node, daemon):
     )
 
 
-def _pacemaker(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_pacemaker(lab):
+    """Pacemaker elects, runs a service, moves it from a dead node, stops it without quorum."""
     cluster = lab.cluster(
         nodes=3,
         device=False,
@@ -135,11 +140,3 @@ def _pacemaker(lab):
     _stop(nodes[third], daemons[third])
     _wait_running({i: nodes[i] for i in rest}, [last])
     _stop(nodes[last], daemons[last])
-
-
-register(
-    "core_pacemaker",
-    "Pacemaker elects, runs a service, moves it from a dead node, stops it without quorum",
-    _pacemaker,
-    OUR_CORE,
-)

@@ -6,13 +6,15 @@ running ring.
 import os
 import signal
 
+import pytest
+
 from lab.programs import UPSTREAM, program
 from lab.cpg import Groups
 from lab.host import wait_gone
 from lab.names import Names
 from lab.wait import check, check_equal, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 _CONFIG = "/etc/corosync/corosync.conf"
 
@@ -43,8 +45,9 @@ def _pid(host):
     return int(host.run(["/usr/bin/cat", "/run/corosync.pid"], ok=True).out)
 
 
-def _in_background(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_background(lab):
+    """Starting and ending in the background; our core and upstream's keep each other out."""
     node = _cluster(lab, start=False).nodes[1]
     host, ours = node.host, program("corosync-core", "ours")
     check_equal(host.run([ours]).status, 0, "exit status of a start into the background")
@@ -67,16 +70,10 @@ def _in_background(lab):
     upstream.stop()
 
 
-register(
-    "core_background",
-    "Starting and ending in the background; our core and upstream's keep each other out.",
-    _in_background,
-    OUR_CORE,
-)
-
-
-def _faulty_configurations(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_faulty_configuration(lab):
+    """A refused configuration is reported on standard error, with the upstream exit status, in the foreground or not,
+    and by -t."""
     node = _cluster(lab, start=False).nodes[1]
     path = node.host.path("etc", "corosync.conf")
     good = path.read_text(encoding="ascii")
@@ -106,16 +103,9 @@ def _faulty_configurations(lab):
     check_equal(node.host.run([ours, "-t", "-c", "/nowhere"]).status, 8, "-t without a file")
 
 
-register(
-    "core_faulty_configuration",
-    "A refused configuration is reported on standard error, with the upstream exit status, in the foreground or not, and by -t.",
-    _faulty_configurations,
-    OUR_CORE,
-)
-
-
-def _help(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_help_and_version(lab):
+    """Every daemon and every tool accepts --help and --version."""
     host = lab.host("n1", {"lan": 1})
     for name in UPSTREAM:
         for option, words in (("--help", "usage:"), ("--version", "0.")):
@@ -123,11 +113,9 @@ def _help(lab):
             check(result.status == 0 and words in result.out.lower() and not result.err, f"{name} {option}: {result}")
 
 
-register("core_help_and_version", "Every daemon and every tool accepts --help and --version.", _help, OUR_CORE)
-
-
-def _names(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_names_late(lab):
+    """The name service answers late at boot: the daemon waits for it. A name that does not exist ends the start."""
     node = _cluster(lab, start=False).nodes[1]
     ours, address = program("corosync-core", "ours"), lab.wires.address("lan", 1)
     names = Names(node.host, "silent")
@@ -151,16 +139,9 @@ def _names(lab):
     )
 
 
-register(
-    "core_names_late",
-    "The name service answers late at boot: the daemon waits for it. A name that does not exist ends the start.",
-    _names,
-    OUR_CORE,
-)
-
-
-def _loopback(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_loopback_name(lab):
+    """This host's name is 127.0.1.1 in /etc/hosts: -t and the start warn about it."""
     cluster = _cluster(lab, "oo", start=False)
     node = cluster.nodes[1]
     _edit(node, f"ring0_addr: {lab.wires.address('lan', 1)}", "ring0_addr: n1")
@@ -175,16 +156,9 @@ def _loopback(lab):
     node.stop_corosync()
 
 
-register(
-    "core_loopback_name",
-    "This host's name is 127.0.1.1 in /etc/hosts: -t and the start warn about it.",
-    _loopback,
-    OUR_CORE,
-)
-
-
-def _logs(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_logs(lab):
+    """Log files of subsystems, SIGHUP after renaming them, and settings changed in the map."""
     cluster = _cluster(lab, start=False)
     node = cluster.nodes[1]
     _edit(
@@ -218,16 +192,9 @@ def _logs(lab):
     node.stop_corosync()
 
 
-register(
-    "core_logs",
-    "Log files of subsystems, SIGHUP after renaming them, and settings changed in the map.",
-    _logs,
-    OUR_CORE,
-)
-
-
-def _access(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_access(lab):
+    """Who may connect: nobody but root, then a group by a key, then a user by a file and a reload."""
     node = _cluster(lab).nodes[1]
     nobody = ["/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
 
@@ -248,16 +215,9 @@ def _access(lab):
     node.stop_corosync()
 
 
-register(
-    "core_access",
-    "Who may connect: nobody but root, then a group by a key, then a user by a file and a reload.",
-    _access,
-    OUR_CORE,
-)
-
-
-def _ends_of_clients(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_clients_die(lab):
+    """Clients that are killed leave nothing behind."""
     node = _cluster(lab).nodes[1]
     before = len(os.listdir(f"/proc/{node.corosync.pid}/fd"))
     clients = [node.host.start([lab.watcher], log="client") for _ in range(12)]
@@ -276,11 +236,9 @@ def _ends_of_clients(lab):
     node.stop_corosync()
 
 
-register("core_clients_die", "Clients that are killed leave nothing behind.", _ends_of_clients, OUR_CORE)
-
-
-def _stopped_client(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_client_stopped(lab):
+    """A stopped client holds up nobody else, and gets everything it has missed when it continues."""
     cluster = _cluster(lab)
     groups = Groups(cluster)
     talker = groups.add(1, "g", 60000, 100)
@@ -300,16 +258,10 @@ def _stopped_client(lab):
     wait_for("what had waited for the stopped client", lambda: told(stopped) == talker.sent_count(), 10)
 
 
-register(
-    "core_client_stopped",
-    "A stopped client holds up nobody else, and gets everything it has missed when it continues.",
-    _stopped_client,
-    OUR_CORE,
-)
-
-
-def _rolling(lab):
-    """A scenario: see its registration."""
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_rolling_replacement(lab):
+    """Three upstream daemons are replaced by ours one by one, and back: two of three always have quorum."""
     cluster = _cluster(lab, "ppp")
     for flavour in ("ours", "upstream"):
         for i, node in cluster.nodes.items():
@@ -318,11 +270,3 @@ def _rolling(lab):
             cluster.wait_quorate(others)
             node.start_corosync(flavour)
             cluster.wait_all()
-
-
-register(
-    "core_rolling_replacement",
-    "Three upstream daemons are replaced by ours one by one, and back: two of three always have quorum.",
-    _rolling,
-    OUR_CORE,
-)

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """When our core refuses a reload, the command must fail, a key must hold the reason, and nothing may change."""
 
+import pytest
+
 from lab.cpg import Groups
 from lab.names import Names
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 _CFGTOOL = "/usr/sbin/corosync-cfgtool"
 _CMAPCTL = "/usr/sbin/corosync-cmapctl"
@@ -69,8 +71,10 @@ def _refused(cluster, old, new, *words):
     cluster.check_quorate_since(list(cluster.nodes), start)
 
 
-def _libknet(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_reload_refused_by_libknet(lab):
+    """Ping timers and a cipher that libknet refuses, and a log file that cannot be opened: the reload fails with the
+    reason, no key changes, and no node notices."""
     cluster = lab.cluster(nodes=2, device=False, links=2, token_ms=1000, cores={1: "ours", 2: "ours"}, start=False)
     for node in cluster.nodes.values():
         node.host.path("etc", "authkey").write_bytes(b"k" * 256)
@@ -98,17 +102,9 @@ def _libknet(lab):
     check(cluster.nodes[1].host.run([_CFGTOOL, "-n"], ok=True).out.count("nodeid") == 1, "a node is left behind")
 
 
-register(
-    "core_reload_refused_by_libknet",
-    "Ping timers and a cipher that libknet refuses, and a log file that cannot be opened: the reload fails with the "
-    "reason, no key changes, and no node notices.",
-    _libknet,
-    OUR_CORE,
-)
-
-
-def _compression(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_reload_compression(lab):
+    """A reload that removes compression would crash libknet, so the change waits for the next start."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, totem={"knet_compression_model": "zstd"})
     node, groups, start = cluster.nodes[1], Groups(cluster), now_ns()
     _write(cluster, "knet_compression_model: zstd", "")
@@ -120,16 +116,10 @@ def _compression(lab):
     cluster.check_quorate_since([1, 2], start)
 
 
-register(
-    "core_reload_compression",
-    "A reload that removes compression would crash libknet, so the change waits for the next start.",
-    _compression,
-    OUR_CORE,
-)
-
-
-def _two_node(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_reload_two_node_and_device(lab):
+    """A quorum device is added while two_node is still set: refused, with the remedy. With the device, a split has one
+    quorate partition."""
     lab.device_flavour = "ours"
     lab.arbiter("ours").know_all()
     cluster = lab.cluster(nodes=2, cores={1: "ours", 2: "ours"}, start=False)
@@ -163,16 +153,11 @@ def _two_node(lab):
     cluster.wait_quorate([1], not_quorate=[2])
 
 
-register(
-    "core_reload_two_node_and_device",
-    "A quorum device is added while two_node is still set: refused, with the remedy. With the device, a split has one quorate partition.",
-    _two_node,
-    OUR_CORE,
-)
-
-
-def _running_member(lab):
-    """A scenario: see its registration."""
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_reload_running_member(lab):
+    """A file that renumbers or removes node 2, which must refuse it, is refused by node 1 too, until node 2 is
+    stopped."""
     lab.device_flavour = "ours"
     lab.arbiter("ours").know_all()
     cluster = lab.cluster(nodes=2, cores={1: "ours", 2: "ours"})
@@ -189,16 +174,10 @@ def _running_member(lab):
     check_equal(_reload(cluster.nodes[1]), None, "reason once node 2 is stopped")
 
 
-register(
-    "core_reload_running_member",
-    "A file that renumbers or removes node 2, which must refuse it, is refused by node 1 too, until node 2 is stopped.",
-    _running_member,
-    OUR_CORE,
-)
-
-
-def _silent_names(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_reload_silent_names(lab):
+    """The name server is silent: a reload keeps the addresses of known names, refuses new names, and does not hold up
+    the ring."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, totem={"token": 8000}, start=False)
     address = lab.wires.address("lan", 2)
     servers = [Names(node.host, address) for node in cluster.nodes.values()]
@@ -226,12 +205,3 @@ def _silent_names(lab):
         [belief.members for belief in node.watch.update().beliefs if belief.since_ns > start], [], "new memberships"
     )
     cluster.check_quorate_since([1, 2], start)
-
-
-register(
-    "core_reload_silent_names",
-    "The name server is silent: a reload keeps the addresses of known names, refuses new names, and does not "
-    "hold up the ring.",
-    _silent_names,
-    OUR_CORE,
-)

@@ -3,10 +3,12 @@
 
 import re
 
+import pytest
+
 from lab.cpg import Groups
 from lab.wait import check, check_equal, now_ns, poll_pause, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 _LETTERS = {"o": "ours", "p": "upstream"}
 
@@ -56,86 +58,96 @@ def _tools_agree(cluster):
     wait_for("the same output of corosync-quorumtool on all nodes", same, 10)
 
 
-def _life(letters, transport):
-    """A scenario function: three nodes boot one after the other, last first; a partition, a crash, a restart, a clean exit."""
-
-    def run(lab):
-        cluster = _cluster(lab, letters, transport, start=False)
-        nodes = cluster.nodes
-        for i in sorted(nodes, reverse=True):
-            nodes[i].start_corosync()
-        cluster.wait_all()
-        _tools_agree(cluster)
-
-        start = now_ns()
-        cluster.partition([1], [2, 3])
-        cluster.wait_quorate([2, 3], not_quorate=[1])
-        cluster.heal()
-        cluster.wait_all()
-        cluster.check_quorate_since([2, 3], start)
-
-        nodes[3].kill_corosync()
-        cluster.wait_quorate([1, 2], not_quorate=[3])
-        nodes[3].start_corosync()
-        cluster.wait_all()
-
-        nodes[1].stop_corosync()
-        cluster.wait_quorate([2, 3], not_quorate=[1], deadline_s=5)
-        nodes[1].start_corosync()
-        cluster.wait_all()
-        _tools_agree(cluster)
-        # Node 2 was there all the time, whatever its core, so it saw all changes.
-        seen = _members_seen(nodes[2], start)
-        wanted = [frozenset(one) for one in ((2, 3), (1, 2, 3), (1, 2), (1, 2, 3), (2, 3), (1, 2, 3))]
-        if [one for one in seen if one != frozenset((1, 2, 3))] != wanted[::2]:
-            raise AssertionError(f"node 2 saw {[sorted(one) for one in seen]}")
-
-    return run
-
-
-for _letters in ("ooo", "opp", "pop", "ppo", "oop", "poo"):
-    for _transport in _TRANSPORTS:
-        register(
-            f"core_life_{_letters}_{_transport}",
-            f"Three cores, {', '.join(_cores(_letters).values())}, over {_transport}: boot, partition, heal, kill -9, "
-            "restart and a clean stop; every membership is reported once and in order.",
-            _life(_letters, _transport),
-            OUR_CORE,
-        )
-
-
-def _all_at_once(letters, transport):
-    """A scenario function: all boot at the same time, then again."""
-
-    def run(lab):
-        cluster = _cluster(lab, letters, transport)
-        for node in cluster.nodes.values():
-            node.kill_corosync()
-        for node in cluster.nodes.values():
-            node.start_corosync()
-        cluster.wait_all()
-        _tools_agree(cluster)
-
-    return run
-
-
-register(
-    "core_five_ours_knet",
-    "Five of our cores boot at once, die at once and boot again.",
-    _all_at_once("ooooo", "knet"),
-    OUR_CORE,
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize(
+    "letters, transport",
+    [
+        ("ooo", "udpu"),
+        ("ooo", "knet"),
+        ("ooo", "crypto"),
+        pytest.param("opp", "udpu", marks=pytest.mark.check),
+        pytest.param("opp", "knet", marks=pytest.mark.ci),
+        pytest.param("opp", "crypto", marks=pytest.mark.sanitized),
+        ("pop", "udpu"),
+        ("pop", "knet"),
+        ("pop", "crypto"),
+        ("ppo", "udpu"),
+        ("ppo", "knet"),
+        ("ppo", "crypto"),
+        ("oop", "udpu"),
+        ("oop", "knet"),
+        ("oop", "crypto"),
+        ("poo", "udpu"),
+        ("poo", "knet"),
+        ("poo", "crypto"),
+    ],
 )
-register(
-    "core_five_mixed_knet",
-    "Five cores, ours and upstream in turn, boot at once, die at once and boot again.",
-    _all_at_once("opopo", "knet"),
-    OUR_CORE,
-)
-register("core_five_mixed_udpu", "The same over udpu.", _all_at_once("popop", "udpu"), OUR_CORE)
+def test_core_life(lab, letters, transport):
+    """Three cores boot one after the other, last first. Then come a partition, its healing, kill -9, a restart and a
+    clean stop. Every membership is reported once and in order."""
+    cluster = _cluster(lab, letters, transport, start=False)
+    nodes = cluster.nodes
+    for i in sorted(nodes, reverse=True):
+        nodes[i].start_corosync()
+    cluster.wait_all()
+    _tools_agree(cluster)
+
+    start = now_ns()
+    cluster.partition([1], [2, 3])
+    cluster.wait_quorate([2, 3], not_quorate=[1])
+    cluster.heal()
+    cluster.wait_all()
+    cluster.check_quorate_since([2, 3], start)
+
+    nodes[3].kill_corosync()
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    nodes[3].start_corosync()
+    cluster.wait_all()
+
+    nodes[1].stop_corosync()
+    cluster.wait_quorate([2, 3], not_quorate=[1], deadline_s=5)
+    nodes[1].start_corosync()
+    cluster.wait_all()
+    _tools_agree(cluster)
+    # Node 2 was there all the time, whatever its core, so it saw all changes.
+    seen = _members_seen(nodes[2], start)
+    wanted = [frozenset(one) for one in ((2, 3), (1, 2, 3), (1, 2), (1, 2, 3), (2, 3), (1, 2, 3))]
+    if [one for one in seen if one != frozenset((1, 2, 3))] != wanted[::2]:
+        raise AssertionError(f"node 2 saw {[sorted(one) for one in seen]}")
 
 
-def _alone(lab):
-    """A lone core with every tool."""
+def _all_at_once(lab, letters, transport):
+    """All boot at the same time, then again."""
+    cluster = _cluster(lab, letters, transport)
+    for node in cluster.nodes.values():
+        node.kill_corosync()
+    for node in cluster.nodes.values():
+        node.start_corosync()
+    cluster.wait_all()
+    _tools_agree(cluster)
+
+
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_five_ours_knet(lab):
+    """Five of our cores boot at once, die at once and boot again."""
+    _all_at_once(lab, "ooooo", "knet")
+
+
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_five_mixed_knet(lab):
+    """Five cores, ours and upstream in turn, boot at once, die at once and boot again."""
+    _all_at_once(lab, "opopo", "knet")
+
+
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_five_mixed_udpu(lab):
+    """The same over udpu."""
+    _all_at_once(lab, "popop", "udpu")
+
+
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_alone(lab):
+    """A lone core of ours serves every upstream tool and exits cleanly."""
     cluster = _cluster(lab, "o", "knet")
     host = cluster.nodes[1].host
     for command, words in (
@@ -152,11 +164,9 @@ def _alone(lab):
     cluster.nodes[1].stop_corosync()
 
 
-register("core_alone", "A lone core of ours serves every upstream tool and exits cleanly.", _alone, OUR_CORE)
-
-
-def _kill_order(lab):
-    """corosync-cfgtool -k ends a node at once, with a status that says so."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_killed_by_order(lab):
+    """Our node ends when another node tells it to, like upstream's."""
     cluster = _cluster(lab, "op", "knet", quorum={"two_node": 1})
     cluster.nodes[2].host.run(["/usr/sbin/corosync-cfgtool", "-k", "1"], ok=True)
     status = cluster.nodes[1].corosync.wait(10)
@@ -166,11 +176,10 @@ def _kill_order(lab):
     cluster.wait_quorate([2], not_quorate=[1])
 
 
-register("core_killed_by_order", "Our node ends when another node tells it to, like upstream's.", _kill_order, OUR_CORE)
-
-
-def _reload(lab):
-    """A reload adds a node to a mixed ring."""
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_reload_token(lab):
+    """A reload requested on an upstream node reaches ours, and the ring goes on."""
     cluster = _cluster(lab, "op", "knet", token_ms=1000, quorum={"two_node": 1})
     for node in cluster.nodes.values():
         path = node.host.path("etc", "corosync.conf")
@@ -190,11 +199,6 @@ def _reload(lab):
         poll_pause()
 
 
-register(
-    "core_reload_token", "A reload requested on an upstream node reaches ours, and the ring goes on.", _reload, OUR_CORE
-)
-
-
 def _take_out(cluster, gone):
     """Remove these nodes from the node list of all others, which reload it while everybody is running. Returns the tool's result."""
     stay = [node for node in cluster.nodes.values() if node.id not in gone]
@@ -211,8 +215,9 @@ def _expected(node):
     return re.search(r"Expected votes:\s+(\d+)", node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out)[1]
 
 
-def _shrink_by_half(lab):
-    """A reload removes two of four nodes from the list while they are running; then they stop."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_shrink_by_half(lab):
+    """A reload removes two of four running nodes from the node list: the other two stay quorate."""
     cluster = _cluster(lab, "oooo", "knet")
     check_equal(_take_out(cluster, (3, 4)).status, 0, "status of the reload")
     cluster.wait_quorate([1, 2], members=[1, 2], not_quorate=[3, 4])
@@ -222,8 +227,10 @@ def _shrink_by_half(lab):
     check_equal(cluster.quorate(), [1, 2], "quorate nodes")
 
 
-def _shrink_by_more(lab):
-    """A reload removes three of five nodes from the list: they could go on without the others, which wait until told otherwise."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_shrink_by_more(lab):
+    """A reload removes three of five running nodes from the node list: both parts are never quorate. The three could go
+    on without the other two, which wait until told otherwise."""
     cluster = _cluster(lab, "ooooo", "knet")
     _take_out(cluster, (3, 4, 5))
     wait_for(
@@ -242,22 +249,10 @@ def _shrink_by_more(lab):
     cluster.wait_quorate([1, 2])
 
 
-register(
-    "core_shrink_by_half",
-    "A reload removes two of four running nodes from the node list: the other two stay quorate.",
-    _shrink_by_half,
-    OUR_CORE,
-)
-register(
-    "core_shrink_by_more",
-    "A reload removes three of five running nodes from the node list: both parts are never quorate.",
-    _shrink_by_more,
-    OUR_CORE,
-)
-
-
-def _damaged_state(lab):
-    """Eight bytes of garbage in place of the ring's number, and a truncated file."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_damaged_state(lab):
+    """A node with a damaged ringid file says so, replaces the file and joins the ring. The damage is eight bytes of
+    garbage in place of the ring's number, or a truncated file."""
     cluster = _cluster(lab, "ooo", "knet", start=False)
     files = {1: b"\xff" * 8, 2: b"\x05\x00\x00"}
     for node_id, content in files.items():
@@ -275,16 +270,10 @@ def _damaged_state(lab):
         )
 
 
-register(
-    "core_damaged_state",
-    "A node with a damaged ringid file says so, replaces the file and joins the ring.",
-    _damaged_state,
-    OUR_CORE,
-)
-
-
-def _paused_long_token(lab):
-    """The token is repeated only every 71 s here, which is longer than `settle` waits."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_paused_long_token(lab):
+    """A core is paused until its knet links are down. When it resumes, the ring goes on without waiting for
+    token_retransmit. The token is repeated only every 71 s here, which is longer than `settle` waits."""
     pings = {"linknumber": 0, "knet_ping_interval": 200, "knet_ping_timeout": 1000}
     cluster = lab.cluster(
         nodes=3, device=False, cores=_cores("ooo"), token_ms=300000, totem={"hold": 180, "interface": pings}
@@ -300,12 +289,3 @@ def _paused_long_token(lab):
         )
         paused.wake_corosync()
         groups.settle()
-
-
-register(
-    "core_paused_long_token",
-    "A core is paused until its knet links are down. When it resumes, the ring goes on without waiting "
-    "for token_retransmit.",
-    _paused_long_token,
-    OUR_CORE,
-)

@@ -4,9 +4,11 @@
 import os
 import signal
 
+import pytest
+
 from lab.wait import check_equal, now_ns, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 SETTLED_S = 20
 TIMEOUT_MS = 3000
@@ -100,16 +102,11 @@ def _act(cluster, flavour):
     return said
 
 
-def _votes(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_shutdown_votes(lab):
+    """Clients of libcfg object to a shutdown, agree, keep silent or are not asked: our core decides and answers as
+    upstream's, and ends with status 0."""
     cluster = lab.cluster(nodes=1, device=False, start=False)
     upstream = _act(cluster, "upstream")
     check_equal(_act(cluster, "ours"), upstream, "what is said of shutdowns")
-
-
-register(
-    "core_shutdown_votes",
-    "Clients of libcfg object to a shutdown, agree, keep silent or are not asked: our core decides and "
-    "answers as upstream's, and ends with status 0.",
-    _votes,
-    OUR_CORE,
-)

@@ -5,10 +5,12 @@ import os
 import pathlib
 import signal
 
+import pytest
+
 from lab.our_device import processes
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import OUR_CORE, scenario
+from .. import OUR_CORE
 from ..quorate.serve import start as start_serve
 
 _HARMLESS = {signal.SIGCHLD, signal.SIGCONT, signal.SIGURG, signal.SIGWINCH}
@@ -82,8 +84,8 @@ def _check_clean_stops(lab, cluster):
         )
 
 
-@scenario(OUR_CORE)
-def core_signals_upstream(lab):
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_signals_upstream(lab):
     """The table of signals is true and complete for upstream's three daemons."""
     lab.safety_demanded = False
     cluster, daemons = _start(lab, "upstream")
@@ -98,8 +100,9 @@ def core_signals_upstream(lab):
     _check_clean_stops(lab, cluster)
 
 
-@scenario(OUR_CORE)
-def core_signals_ours(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_signals_ours(lab):
     """Our daemons, quorate serve and all their helpers survive those signals, and the cluster keeps its quorum. The core logs its state
     after SIGUSR2, which sos sends. The same signals as upstream's stop the daemons cleanly."""
     cluster, daemons = _start(lab, "ours")

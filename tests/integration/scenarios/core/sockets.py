@@ -5,11 +5,13 @@ import os
 import re
 import shutil
 
+import pytest
+
 from lab.programs import program
 from lab.our_device import our_cluster
 from lab.wait import check, check_equal, wait_for
 
-from .. import OUR_CORE, register, scenario
+from .. import OUR_CORE
 
 _NOBODY_ID = 65534
 _NOBODY = ["/usr/bin/setpriv", f"--reuid={_NOBODY_ID}", f"--regid={_NOBODY_ID}", "--clear-groups"]
@@ -92,8 +94,8 @@ def _check_tools_refuse(node):
         check(done.status == 1 and f"uid {_NOBODY_ID}" in done.err, f"{command} accepts the impostor: {done}")
 
 
-@scenario(OUR_CORE)
-def core_impostor(lab):
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_impostor(lab):
     """An unprivileged user runs a core while root's is down. The device, quorate and the tools refuse it, and
     root's core reports who has its sockets. Once the impostor is gone, everything works."""
     _, cluster = our_cluster(lab, start=False, heuristics=_HEURISTICS)
@@ -113,8 +115,9 @@ def core_impostor(lab):
     node.stop()
 
 
-@scenario(OUR_CORE)
-def core_socket_ipc(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_socket_ipc(lab):
     """The check of the core's uid accepts an upstream core with qb_ipc_type: socket."""
     arbiter, cluster = our_cluster(lab, start=False, cores={1: "upstream"})
     arbiter.know_all()
@@ -126,50 +129,39 @@ def core_socket_ipc(lab):
     _check_clients_work(node)
 
 
-def _filesystem_sockets(core):
-    """A scenario function: see the registrations."""
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("core", ["ours", "upstream"])
+def test_core_filesystem_sockets(lab, core):
+    """With libqb's force-filesystem-sockets, the core, the device, the tools and quorate work, also after SIGKILL has
+    left stale sockets. Another user cannot take the sockets if only root can write to their directory. If everyone can,
+    the check of the core's uid refuses that user's core."""
+    arbiter, cluster = our_cluster(lab, start=False, cores={1: core}, heuristics=_HEURISTICS)
+    arbiter.know_all()
+    node = cluster.nodes[1]
+    node.host.run(["/bin/sh", "-ec", _FORCE_FILESYSTEM_SOCKETS], ok=True)
+    _kill_watcher(node)  # libqb looks for the file only once
+    node.restart_watcher()
+    node.start()
+    cluster.wait_quorate([1])  # node 2 is down, so this needs the device's vote
+    _check_clients_work(node)
+    listeners = node.host.run(["/usr/bin/ss", "-Hxl"], ok=True).out
+    check("@cmap" not in listeners, f"the core still uses abstract sockets: {listeners}")
+    directory = re.search(r" (/\S*)/cmap ", listeners)[1]
 
-    def run(lab):
-        arbiter, cluster = our_cluster(lab, start=False, cores={1: core}, heuristics=_HEURISTICS)
-        arbiter.know_all()
-        node = cluster.nodes[1]
-        node.host.run(["/bin/sh", "-ec", _FORCE_FILESYSTEM_SOCKETS], ok=True)
-        _kill_watcher(node)  # libqb looks for the file only once
-        node.restart_watcher()
-        node.start()
-        cluster.wait_quorate([1])  # node 2 is down, so this needs the device's vote
-        _check_clients_work(node)
-        listeners = node.host.run(["/usr/bin/ss", "-Hxl"], ok=True).out
-        check("@cmap" not in listeners, f"the core still uses abstract sockets: {listeners}")
-        directory = re.search(r" (/\S*)/cmap ", listeners)[1]
+    node.kill()
+    check(node.host.run(["/usr/bin/test", "-S", f"{directory}/cmap"]).status == 0, "no stale socket")
+    node.start()
+    cluster.wait_quorate([1])
+    node.stop()
+    node.host.path("etc", "heuristics-ran").unlink()
 
-        node.kill()
-        check(node.host.run(["/usr/bin/test", "-S", f"{directory}/cmap"]).status == 0, "no stale socket")
-        node.start()
-        cluster.wait_quorate([1])
-        node.stop()
-        node.host.path("etc", "heuristics-ran").unlink()
+    node.host.run(["/usr/bin/chmod", "755", directory], ok=True)
+    check_equal(_start_impostor(node).wait(20), 13, "the impostor's exit status in root's directory")
 
-        node.host.run(["/usr/bin/chmod", "755", directory], ok=True)
-        check_equal(_start_impostor(node).wait(20), 13, "the impostor's exit status in root's directory")
-
-        node.host.run(["/usr/bin/chmod", "1777", directory], ok=True)
-        impostor = _start_impostor(node)
-        _check_device_refuses(node, impostor)
-        _check_tools_refuse(node)
-        impostor.kill()
-        node.start_corosync()
-        cluster.wait_quorate([1])
-
-    return run
-
-
-for _name, _core in (("ours", "ours"), ("upstream", "upstream")):
-    register(
-        f"core_filesystem_sockets_{_name}",
-        """With libqb's force-filesystem-sockets, the core, the device, the tools and quorate work, also
-             after SIGKILL has left stale sockets. Another user cannot take the sockets if only root can write
-             to their directory. If everyone can, the check of the core's uid refuses that user's core.""",
-        _filesystem_sockets(_core),
-        OUR_CORE,
-    )
+    node.host.run(["/usr/bin/chmod", "1777", directory], ok=True)
+    impostor = _start_impostor(node)
+    _check_device_refuses(node, impostor)
+    _check_tools_refuse(node)
+    impostor.kill()
+    node.start_corosync()
+    cluster.wait_quorate([1])

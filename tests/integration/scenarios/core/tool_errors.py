@@ -5,11 +5,13 @@ import os
 import re
 import shutil
 
+import pytest
+
 from lab.programs import UPSTREAM, program
 from lab.our_device import our_cluster
 from lab.wait import check
 
-from .. import OUR_CORE, scenario
+from .. import OUR_CORE
 
 _COMMANDS = {
     "corosync-quorumtool": ["", "-p", "-s", "-l", "-m", "-e 3", "-v 1", "-f"],
@@ -69,8 +71,9 @@ def _differences(host, commands, prefix=()):
     return found
 
 
-@scenario(OUR_CORE)
-def core_tool_errors(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_tool_errors(lab):
     """While the daemons are down, and for a user without access, our tools report the same errors as upstream's and
     exit with the same status. On a terminal, a hint follows the sentence that pcs reads."""
     arbiter, cluster = our_cluster(lab, start=False)

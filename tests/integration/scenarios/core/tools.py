@@ -10,14 +10,18 @@ import re
 import shlex
 import signal
 
+import pytest
+
 from lab.programs import program
 from lab.cpg import Groups
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 from .shutdown import Voter
 from .tool_errors import same_error
 from .twins import Follower
+
+pytestmark = pytest.mark.busy
 
 SETTLED_S = 20
 
@@ -274,59 +278,60 @@ def _shut_down(node, flavour):
     return said
 
 
-def _tools(core):
-    def run(lab):
-        lab.device_flavour = "upstream"  # which holds up the synchronisation for as long as its heuristics run
-        lab.arbiter()
-        cluster = lab.cluster(
-            start=False,
-            sync_timeout_ms=300000,
-            cores={1: core, 2: core},
-            heuristics={
-                "mode": "sync",
-                "timeout": 1000,
-                "sync_timeout": 100000,
-                "exec_hold": "/bin/sh /etc/corosync/hold",
-            },
-        )
-        one, two = cluster.nodes.values()
-        for node in (one, two):
-            node.host.path("etc", "hold").touch()
-        _compare(lab, one, "no core")
-        one.start_corosync()
-        two.start_corosync()
-        cluster.wait_quorate([1, 2])
-        _check_blackbox(one, core)
-        groups = Groups(cluster)
-        for node in cluster.nodes:
-            groups.add(node, "a\\b\tc", 100, 1000)
-        groups.add(1, "d", 100, 1000)
-        groups.settle()
-        _compare(lab, one, "no device")
-        one.start_device()
-        two.start_device()
-        cluster.wait_all()
-        _check_json(one)
-        _check_keys(one)
-        monitors = _follow(one, "quorumtool", "-m")
-        for monitor in monitors:
-            monitor.printed(1, "Membership information")
-        cluster.partition([1], [2])
-        cluster.wait_quorate([1], not_quorate=[2])
-        _check_monitors(monitors)
-        _compare(lab, one, "alone, with the device's vote")
-        _compare(lab, two, "without quorum, without the device's vote")
-        _hold_next_ring(cluster)
-        _compare(lab, one, "synchronising")
-        refusal = one.host.run([f"{_directory('ours')}/corosync-cfgtool", "-R"]).err
-        check("try again" in refusal, f"what to do about a reload that came too early: {refusal}")
-        check(_synchronising(one), "node 1 was synchronising all the time")
-        check_equal(_unregister(one, "ours"), _unregister(two, "upstream"), "the end of a device")
-        for node in (one, two):
-            node.device.kill()
-        check_equal(_shut_down(one, "ours"), _shut_down(two, "upstream"), "the end of a node")
-
-    return run
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("core", ["upstream", "ours"])
+def test_core_tools(lab, core):
+    """Our tools and upstream's say the same: quorate or not, with and without a device's vote, while the core
+    synchronises, and where no core runs."""
+    lab.device_flavour = "upstream"  # which holds up the synchronisation for as long as its heuristics run
+    lab.arbiter()
+    cluster = lab.cluster(
+        start=False,
+        sync_timeout_ms=300000,
+        cores={1: core, 2: core},
+        heuristics={
+            "mode": "sync",
+            "timeout": 1000,
+            "sync_timeout": 100000,
+            "exec_hold": "/bin/sh /etc/corosync/hold",
+        },
+    )
+    one, two = cluster.nodes.values()
+    for node in (one, two):
+        node.host.path("etc", "hold").touch()
+    _compare(lab, one, "no core")
+    one.start_corosync()
+    two.start_corosync()
+    cluster.wait_quorate([1, 2])
+    _check_blackbox(one, core)
+    groups = Groups(cluster)
+    for node in cluster.nodes:
+        groups.add(node, "a\\b\tc", 100, 1000)
+    groups.add(1, "d", 100, 1000)
+    groups.settle()
+    _compare(lab, one, "no device")
+    one.start_device()
+    two.start_device()
+    cluster.wait_all()
+    _check_json(one)
+    _check_keys(one)
+    monitors = _follow(one, "quorumtool", "-m")
+    for monitor in monitors:
+        monitor.printed(1, "Membership information")
+    cluster.partition([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
+    _check_monitors(monitors)
+    _compare(lab, one, "alone, with the device's vote")
+    _compare(lab, two, "without quorum, without the device's vote")
+    _hold_next_ring(cluster)
+    _compare(lab, one, "synchronising")
+    refusal = one.host.run([f"{_directory('ours')}/corosync-cfgtool", "-R"]).err
+    check("try again" in refusal, f"what to do about a reload that came too early: {refusal}")
+    check(_synchronising(one), "node 1 was synchronising all the time")
+    check_equal(_unregister(one, "ours"), _unregister(two, "upstream"), "the end of a device")
+    for node in (one, two):
+        node.device.kill()
+    check_equal(_shut_down(one, "ours"), _shut_down(two, "upstream"), "the end of a node")
 
 
 def _end_nodes(cluster, flavour):
@@ -348,30 +353,12 @@ def _end_nodes(cluster, flavour):
     return (refused.status, refused.out, refused.err), killed, forced
 
 
-def _ending(core):
-    def run(lab):
-        cluster = lab.cluster(start=False, device=False, cores={1: core, 2: core})
-        upstream, ours = (_end_nodes(cluster, flavour) for flavour in ("upstream", "ours"))
-        # The upstream tool ends with 0 although the node keeps running.
-        check(
-            _same("-H", (1, *upstream[0][1:]), ours[0]), f"a refused shutdown: {upstream[0]}, but ours says {ours[0]}"
-        )
-        check_equal(ours[1:], upstream[1:], "a killed node and a forced shutdown")
-
-    return run
-
-
-for _core in ("upstream", "ours"):
-    register(
-        f"core_tools_end_nodes_{_core}",
-        f"corosync-cfgtool -k, -H and -H --force do the same as the upstream tool over the {_core} core.",
-        _ending(_core),
-        OUR_CORE,
-    )
-    register(
-        f"core_tools_{_core}",
-        f"Our tools and upstream's say the same over the {_core} core: quorate or not, with and "
-        "without a device's vote, while it synchronises, and where no core runs.",
-        _tools(_core),
-        OUR_CORE,
-    )
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("core", ["upstream", pytest.param("ours", marks=pytest.mark.ci)])
+def test_core_tools_end_nodes(lab, core):
+    """corosync-cfgtool -k, -H and -H --force do the same as the upstream tool."""
+    cluster = lab.cluster(start=False, device=False, cores={1: core, 2: core})
+    upstream, ours = (_end_nodes(cluster, flavour) for flavour in ("upstream", "ours"))
+    # The upstream tool ends with 0 although the node keeps running.
+    check(_same("-H", (1, *upstream[0][1:]), ours[0]), f"a refused shutdown: {upstream[0]}, but ours says {ours[0]}")
+    check_equal(ours[1:], upstream[1:], "a killed node and a forced shutdown")

@@ -10,10 +10,12 @@ import os
 import re
 import signal
 
+import pytest
+
 from lab.net import Wires
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 # Keys of services and statistics that ours lacks, and of corosync 3.1.9 and 3.1.10 that upstream's may lack. Either
 # core has those of schedmiss when it was not scheduled. Ours shows nobody the key of the ring.
@@ -262,30 +264,22 @@ def _differences(upstream, ours):
     return "\n".join(found)
 
 
-def _twins(transport, links, totem):
-    """A scenario function."""
-
-    def run(lab):
-        cluster = lab.cluster(nodes=2, device=False, token_ms=1000, transport=transport, totem=totem, start=False)
-        for i in cluster.nodes if links > 1 else ():
-            address = f"ring0_addr: {Wires.address('lan', i)}\n"
-            _rewrite(cluster, address, f"{address}ring1_addr: {Wires.address('arb', i)}\n")
-        upstream = _act(cluster, "upstream")
-        ours = _act(cluster, "ours")
-        check_equal(_differences(upstream, ours), "", "the upstream core and ours in the same scenario")
-
-    return run
-
-
-for _name, _kind in (
-    ("knet", ("knet", 1, {})),
-    ("udpu", ("udpu", 1, {})),
-    ("links", ("knet", 2, {"crypto_cipher": "aes256", "crypto_hash": "sha256", "key": "k" * 128})),
-):
-    register(
-        f"core_twins_{_name}",
-        f"The upstream tools say the same about our core and upstream's over {_kind[0]} with "
-        f"{_kind[1]} link(s): every query, a node that dies and returns, votes, reloads, and both ways to end.",
-        _twins(*_kind),
-        OUR_CORE,
-    )
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize(
+    "transport, links, totem",
+    [
+        pytest.param("knet", 1, {}, id="knet", marks=pytest.mark.ci),
+        pytest.param("udpu", 1, {}, id="udpu"),
+        pytest.param("knet", 2, {"crypto_cipher": "aes256", "crypto_hash": "sha256", "key": "k" * 128}, id="links"),
+    ],
+)
+def test_core_twins(lab, transport, links, totem):
+    """The upstream tools say the same about our core and upstream's: every query, a node that dies and returns, votes,
+    reloads, and both ways to end."""
+    cluster = lab.cluster(nodes=2, device=False, token_ms=1000, transport=transport, totem=totem, start=False)
+    for i in cluster.nodes if links > 1 else ():
+        address = f"ring0_addr: {Wires.address('lan', i)}\n"
+        _rewrite(cluster, address, f"{address}ring1_addr: {Wires.address('arb', i)}\n")
+    upstream = _act(cluster, "upstream")
+    ours = _act(cluster, "ours")
+    check_equal(_differences(upstream, ours), "", "the upstream core and ours in the same scenario")

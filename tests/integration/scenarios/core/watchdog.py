@@ -9,11 +9,13 @@ import re
 import signal
 import socket
 
+import pytest
+
 from lab.programs import program
 from lab.our_device import our_cluster, reload
 from lab.wait import check, check_equal, pause_ms, wait_for
 
-from .. import OUR_CORE, scenario
+from .. import OUR_CORE
 
 _HUNG_STORAGE = pathlib.Path(__file__).resolve().parents[2] / "lab" / "hung_storage.py"
 _UNIT_LIMIT_MS = 2000
@@ -61,8 +63,9 @@ def _loop_stopped(process):
     ptrace(_PTRACE_DETACH)
 
 
-@scenario(OUR_CORE)
-def core_watchdog_follows_token(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_watchdog_follows_token(lab):
     """Core and device ask systemd for a limit above token + consensus, also after a reload. The core's own watchdog tolerates a hang
     that the ring tolerates, and ends a longer one."""
     _, cluster = our_cluster(lab, start=False)
@@ -95,8 +98,8 @@ def core_watchdog_follows_token(lab):
         check_equal(node.corosync.wait(30), 15, "exit status of a core that hangs for good")
 
 
-@scenario(OUR_CORE)
-def core_hung_storage(lab):
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_hung_storage(lab):
     """The log's storage hangs during a rotation, so the core cannot finish exiting. Its clients still learn
     that it is no longer quorate, without help from systemd."""
     check(os.path.exists("/dev/fuse"), "this machine has no /dev/fuse")

@@ -5,12 +5,14 @@ import signal
 import socket
 import sys
 
+import pytest
+
 from lab.cpg import Groups
 from lab.net import Wires
 from lab.our_device import watch_for
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import OUR_CORE, register
+from .. import OUR_CORE
 
 _LETTERS = {"o": "ours", "p": "upstream"}
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
@@ -47,23 +49,6 @@ def _was_quiet_since(cluster, since_ns):
 # ---- every kind ----
 
 
-def _kind(letters, transport, **options):
-    """A scenario function: a ring forms, is partitioned, heals, and one of its nodes restarts."""
-
-    def run(lab):
-        cluster = _cluster(lab, letters, transport, **options)
-        cluster.partition([1], [2, 3])
-        cluster.wait_quorate([2, 3], not_quorate=[1])
-        cluster.heal()
-        cluster.wait_all()
-        for i in (1, 2):
-            cluster.nodes[i].kill_corosync()
-            cluster.nodes[i].start_corosync()
-            cluster.wait_all()
-
-    return run
-
-
 _KINDS = {
     "udp": ("udp", {}),
     "broadcast": ("udp", {"totem": {"interface": {"broadcast": "yes"}}}),
@@ -72,123 +57,112 @@ _KINDS = {
     "knet6": ("knet", {"family": 6}),
     "zlib": ("knet", {"totem": {"knet_compression_model": "zlib", "knet_compression_threshold": 1}}),
     "openssl": ("knet", {"totem": {**_CRYPTO, "crypto_model": "openssl"}}),
-    "active": ("knet", {"links": 2, "totem": {"link_mode": "active"}}),
-    "rr": ("knet", {"links": 2, "totem": {"link_mode": "rr", **_CRYPTO}}),
 }
 
-for _name, (_transport, _options) in _KINDS.items():
-    for _letters in ("opo", "pop"):
-        if _options.get("links", 1) == 1:
-            register(
-                f"core_wires_{_name}_{_letters}",
-                f"Our cores and upstream ones ({_letters}) in a ring over {_name}.",
-                _kind(_letters, _transport, **_options),
-                OUR_CORE,
-            )
+
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("letters", ["opo", "pop"])
+@pytest.mark.parametrize("transport, options", _KINDS.values(), ids=list(_KINDS))
+def test_core_wires(lab, letters, transport, options):
+    """Our cores and upstream's form a ring. It is partitioned and heals, and one of its nodes restarts."""
+    cluster = _cluster(lab, letters, transport, **options)
+    cluster.partition([1], [2, 3])
+    cluster.wait_quorate([2, 3], not_quorate=[1])
+    cluster.heal()
+    cluster.wait_all()
+    for i in (1, 2):
+        cluster.nodes[i].kill_corosync()
+        cluster.nodes[i].start_corosync()
+        cluster.wait_all()
 
 
 # ---- links ----
 
 
-def _two_links(letters, **totem):
-    """A scenario function: each link alone carries the ring, which does not notice; without both it breaks up."""
-
-    def run(lab):
-        cluster = _cluster(lab, letters, "knet", links=2, token_ms=2000, totem=totem)
-        names = [node.host.name for node in cluster.nodes.values()]
-        for link, net in enumerate(("lan", "arb")):
-            cluster.wait_link(0)
-            cluster.wait_link(1)
-            start = now_ns()
-            cluster.hold("until libknet trusts its links", list(cluster.nodes), _TRUSTED_S)
-            lab.wires.split(net, [[name] for name in names])
-            lab.note(f"{net} cut")
-            cluster.wait_link(link, is_up=False)
-            cluster.hold("with one link", list(cluster.nodes), 2.5)
-            _was_quiet_since(cluster, start)
-            cluster.heal()
-            cluster.wait_link(link)
-            _was_quiet_since(cluster, start)
-        for net in ("lan", "arb"):
-            lab.wires.split(net, [names[:1], names[1:]])
-        lab.note("both cut")
-        cluster.wait_quorate([2, 3], not_quorate=[1])
+def _two_links(lab, letters, **totem):
+    """Each link alone carries the ring, which does not notice; without both it breaks up."""
+    cluster = _cluster(lab, letters, "knet", links=2, token_ms=2000, totem=totem)
+    names = [node.host.name for node in cluster.nodes.values()]
+    for link, net in enumerate(("lan", "arb")):
+        cluster.wait_link(0)
+        cluster.wait_link(1)
+        start = now_ns()
+        cluster.hold("until libknet trusts its links", list(cluster.nodes), _TRUSTED_S)
+        lab.wires.split(net, [[name] for name in names])
+        lab.note(f"{net} cut")
+        cluster.wait_link(link, is_up=False)
+        cluster.hold("with one link", list(cluster.nodes), 2.5)
+        _was_quiet_since(cluster, start)
         cluster.heal()
-        cluster.wait_all()
-
-    return run
-
-
-for _letters in ("oop", "pop"):
-    register(
-        f"core_links_{_letters}",
-        f"Two encrypted links ({_letters}): one may be cut, then the other, unnoticed by " "the ring.",
-        _two_links(_letters, **_CRYPTO),
-        OUR_CORE,
-    )
-register(
-    "core_links_active",
-    "The same with both links in use at once, unencrypted.",
-    _two_links("opo", link_mode="active"),
-    OUR_CORE,
-)
-register(
-    "core_links_rr", "The same with the links in use in turn.", _two_links("opo", link_mode="rr", **_CRYPTO), OUR_CORE
-)
+        cluster.wait_link(link)
+        _was_quiet_since(cluster, start)
+    for net in ("lan", "arb"):
+        lab.wires.split(net, [names[:1], names[1:]])
+    lab.note("both cut")
+    cluster.wait_quorate([2, 3], not_quorate=[1])
+    cluster.heal()
+    cluster.wait_all()
 
 
-def _interface_goes(transport):
-    """A scenario function: the interface of a node goes down and comes back."""
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("letters", [pytest.param("oop", marks=pytest.mark.ci), "pop"])
+def test_core_links(lab, letters):
+    """Of two encrypted links, one may fail, and then the other, unnoticed by the ring."""
+    _two_links(lab, letters, **_CRYPTO)
 
-    def run(lab):
-        cluster = _cluster(lab, "opo", transport)
-        host = cluster.nodes[1].host
-        for _ in range(2):
-            host.run(["/usr/sbin/ip", "link", "set", "lan", "down"], ok=True)
-            lab.note("interface of node 1 down")
-            cluster.wait_quorate([2, 3], not_quorate=[1])
-            host.run(["/usr/sbin/ip", "link", "set", "lan", "up"], ok=True)
-            lab.note("interface of node 1 up")
-            cluster.wait_all()
-        host.run(["/usr/sbin/ip", "addr", "flush", "dev", "lan"], ok=True)
-        cluster.wait_quorate([2, 3], not_quorate=[1])
-        host.run(["/usr/sbin/ip", "addr", "add", f"{Wires.address('lan', 1)}/24", "dev", "lan"], ok=True)
-        cluster.wait_all()
-        # It may also be down when the core starts.
-        cluster.nodes[1].kill_corosync()
+
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_links_active(lab):
+    """The same with both links in use at once, unencrypted."""
+    _two_links(lab, "opo", link_mode="active")
+
+
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_links_rr(lab):
+    """The same with the links in use in turn."""
+    _two_links(lab, "opo", link_mode="rr", **_CRYPTO)
+
+
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("transport", ["udpu", "udp", "knet"])
+def test_core_interface(lab, transport):
+    """The interface of a node with our core goes down and comes back."""
+    cluster = _cluster(lab, "opo", transport)
+    host = cluster.nodes[1].host
+    for _ in range(2):
         host.run(["/usr/sbin/ip", "link", "set", "lan", "down"], ok=True)
-        cluster.nodes[1].start_corosync()
-        wait_for("node 1 to serve clients alone", lambda: cluster.nodes[1].watch.update().connected, 15)
+        lab.note("interface of node 1 down")
+        cluster.wait_quorate([2, 3], not_quorate=[1])
         host.run(["/usr/sbin/ip", "link", "set", "lan", "up"], ok=True)
+        lab.note("interface of node 1 up")
         cluster.wait_all()
-
-    return run
-
-
-for _transport in ("udpu", "udp", "knet"):
-    register(
-        f"core_interface_{_transport}",
-        f"The interface of a node of ours goes down and comes back, over {_transport}.",
-        _interface_goes(_transport),
-        OUR_CORE,
-    )
+    host.run(["/usr/sbin/ip", "addr", "flush", "dev", "lan"], ok=True)
+    cluster.wait_quorate([2, 3], not_quorate=[1])
+    host.run(["/usr/sbin/ip", "addr", "add", f"{Wires.address('lan', 1)}/24", "dev", "lan"], ok=True)
+    cluster.wait_all()
+    # It may also be down when the core starts.
+    cluster.nodes[1].kill_corosync()
+    host.run(["/usr/sbin/ip", "link", "set", "lan", "down"], ok=True)
+    cluster.nodes[1].start_corosync()
+    wait_for("node 1 to serve clients alone", lambda: cluster.nodes[1].watch.update().connected, 15)
+    host.run(["/usr/sbin/ip", "link", "set", "lan", "up"], ok=True)
+    cluster.wait_all()
 
 
 # ---- messages about links and senders ----
 
 
-def _alone(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_links_alone(lab):
+    """The only node of a cluster shows all its links."""
     node = _cluster(lab, "o", "knet", links=2).nodes[1]
     told = node.host.run(["/usr/sbin/corosync-cfgtool", "-s"], ok=True).out
     check_equal(told.count("LINK ID"), 2, f"links in {told!r}")
 
 
-register("core_links_alone", "The only node of a cluster shows all its links.", _alone, OUR_CORE)
-
-
-def _other_key(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_other_key(lab):
+    """A node with another key, or with none, neither joins the ring nor fills the log."""
     cluster = _cluster(lab, "oooo", "knet", start=False, totem=_CRYPTO)
     one, _, three, four = cluster.nodes.values()
     three.host.path("etc", "authkey").write_bytes(_KEYS[1])
@@ -210,16 +184,10 @@ def _other_key(lab):
         )
 
 
-register(
-    "core_other_key",
-    "A node with another key, or with none, neither joins the ring nor fills the log.",
-    _other_key,
-    OUR_CORE,
-)
-
-
-def _unreadable(lab):
-    """A scenario: see its registration."""
+@pytest.mark.sanitized
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_unreadable(lab):
+    """The ring's datagrams can be read on the network without encryption, but not with it."""
 
     def is_readable(totem):
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as tap:
@@ -239,16 +207,10 @@ def _unreadable(lab):
     check(not is_readable(_CRYPTO), "the tokens of an encrypted ring can be read")
 
 
-register(
-    "core_unreadable",
-    "The ring's datagrams can be read on the network without encryption, but not with it.",
-    _unreadable,
-    OUR_CORE,
-)
-
-
-def _garbage_during_changes(lab):
-    """A scenario: see its registration."""
+@pytest.mark.sanitized
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_garbage_during_changes(lab):
+    """While libknet logs the traffic of a misconfigured host, the core can still add a link and stop."""
     cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
     node = cluster.nodes[1]
     send = (
@@ -266,16 +228,9 @@ def _garbage_during_changes(lab):
     check_equal(node.corosync.wait(12), 0, "exit status")
 
 
-register(
-    "core_garbage_during_changes",
-    "While libknet logs the traffic of a misconfigured host, the core can still add a link and stop.",
-    _garbage_during_changes,
-    OUR_CORE,
-)
-
-
-def _unsendable_node(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_unsendable_node(lab):
+    """The kernel refuses all packets for a lost node with ENOBUFS: the other two keep their quorum."""
     cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
     node, start = cluster.nodes[1], now_ns()
     lab.wires.clog("lan", "n1", "n3")
@@ -289,8 +244,10 @@ def _unsendable_node(lab):
     cluster.check_quorate_since([1, 2], start)
 
 
-def _unsendable_probe(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_unsendable_probe(lab):
+    """The kernel refuses libknet's largest probes with ENOBUFS, as in a container whose MTU is larger than its host's:
+    the core does not hang, and finds the path's MTU."""
     cluster = _cluster(lab, "oo", "knet", start=False)
     lab.wires.set_port_mtu("lan", "n1", 1400)
     cluster.start()
@@ -301,8 +258,9 @@ def _unsendable_probe(lab):
     )
 
 
-def _short_queue(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_short_queue(lab):
+    """The queue of a slow interface is shorter than a datagram: libknet waits for room, and all messages arrive."""
     cluster = _cluster(lab, "oo", "knet", totem={"netmtu": 65000})
     node, groups, start = cluster.nodes[1], Groups(cluster), now_ns()
     node.host.run(["/usr/sbin/tc", *"qdisc add dev lan root tbf rate 10mbit burst 4k limit 8k".split()], ok=True)
@@ -314,29 +272,9 @@ def _short_queue(lab):
     _was_quiet_since(cluster, start)
 
 
-register(
-    "core_short_queue",
-    "The queue of a slow interface is shorter than a datagram: libknet waits for room, and all messages arrive.",
-    _short_queue,
-    OUR_CORE,
-)
-register(
-    "core_unsendable_node",
-    "The kernel refuses all packets for a lost node with ENOBUFS: the other two keep their quorum.",
-    _unsendable_node,
-    OUR_CORE,
-)
-register(
-    "core_unsendable_probe",
-    "The kernel refuses libknet's largest probes with ENOBUFS, as in a container whose MTU is larger than its "
-    "host's: the core does not hang, and finds the path's MTU.",
-    _unsendable_probe,
-    OUR_CORE,
-)
-
-
-def _garbage_named(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_garbage_named(lab):
+    """The log names the sender of a datagram that is not a message of the ring."""
     cluster = _cluster(lab, "oo", "udpu", start=False)
     node = cluster.nodes[1]
     node.start_corosync()
@@ -352,57 +290,40 @@ def _garbage_named(lab):
     )
 
 
-register(
-    "core_garbage_named",
-    "The log names the sender of a datagram that is not a message of the ring.",
-    _garbage_named,
-    OUR_CORE,
-)
-
-
 # ---- reload ----
 
 
-def _key_changes(letters):
-    """A scenario function: a new key, for all at once. Among ours no node notices; an upstream node forgets the old key
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("letters", ["ooo", pytest.param("opo", marks=pytest.mark.ci), "pop"])
+def test_core_key_change(lab, letters):
+    """A running cluster gets a new key, twice. Among our cores no node notices. An upstream node forgets the old key
     before the others are sure to have stopped using it, so a slow node may be lost for a moment."""
-
-    def run(lab):
-        cluster = _cluster(lab, letters, "knet", totem=_CRYPTO)
-        start = now_ns()
-        for turn, key in enumerate((_KEYS[1], _KEYS[0])):
-            for node in cluster.nodes.values():
-                node.host.path("etc", "authkey").write_bytes(key)
-            cluster.nodes[1 + turn].reload()
-            for node in _ours(cluster):
-                wait_for(
-                    f"node {node.id} to forget the former key",
-                    lambda node=node, turn=turn: node.corosync.text().count("previous key and cipher are discarded")
-                    == turn + 1,
-                    20,
-                )
-            cluster.wait_all()
-        if letters == "ooo":
-            _was_quiet_since(cluster, start)
-        cluster.nodes[1].stop_corosync()
-        cluster.wait_quorate([2, 3], not_quorate=[1])
-        cluster.nodes[1].start_corosync()
+    cluster = _cluster(lab, letters, "knet", totem=_CRYPTO)
+    start = now_ns()
+    for turn, key in enumerate((_KEYS[1], _KEYS[0])):
+        for node in cluster.nodes.values():
+            node.host.path("etc", "authkey").write_bytes(key)
+        cluster.nodes[1 + turn].reload()
+        for node in _ours(cluster):
+            wait_for(
+                f"node {node.id} to forget the former key",
+                lambda node=node, turn=turn: node.corosync.text().count("previous key and cipher are discarded")
+                == turn + 1,
+                20,
+            )
         cluster.wait_all()
-
-    return run
-
-
-for _letters in ("ooo", "opo", "pop"):
-    register(
-        f"core_key_{_letters}",
-        f"A new key for a running cluster ({_letters}), twice.",
-        _key_changes(_letters),
-        OUR_CORE,
-    )
+    if letters == "ooo":
+        _was_quiet_since(cluster, start)
+    cluster.nodes[1].stop_corosync()
+    cluster.wait_quorate([2, 3], not_quorate=[1])
+    cluster.nodes[1].start_corosync()
+    cluster.wait_all()
 
 
-def _unused_key(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_key_unused(lab):
+    """A key that one node has loaded but never used is erased when encryption is switched off. A reload names the nodes
+    that it does not reach."""
     cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
     one, two = cluster.nodes.values()
 
@@ -432,17 +353,10 @@ def _unused_key(lab):
     check("node 2 is not in the ring" in result.err and "node 1" not in result.err, f"the reload says {result}")
 
 
-register(
-    "core_key_unused",
-    "A key that one node has loaded but never used is erased when encryption is switched off. A reload names the "
-    "nodes that it does not reach.",
-    _unused_key,
-    OUR_CORE,
-)
-
-
-def _key_taken_back(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_key_taken_back(lab):
+    """One node loads a new key, and then its old one again. In the next change it neither claims to have the new key
+    nor logs that the old one is discarded."""
     cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
     one, two, three = cluster.nodes.values()
     start = now_ns()
@@ -461,17 +375,9 @@ def _key_taken_back(lab):
     check("are used for sending" not in one.corosync.text(), "node 1 reports a change of its key")
 
 
-register(
-    "core_key_taken_back",
-    "One node loads a new key, and then its old one again. In the next change it neither claims to have the new "
-    "key nor logs that the old one is discarded.",
-    _key_taken_back,
-    OUR_CORE,
-)
-
-
-def _key_and_refused_reload(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_key_refused_reload(lab):
+    """The node that has a new key first refuses the reload that brings it to the others: all switch together."""
     cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
     one, two, three = cluster.nodes.values()
     start = now_ns()
@@ -486,67 +392,49 @@ def _key_and_refused_reload(lab):
     _was_quiet_since(cluster, start)
 
 
-register(
-    "core_key_refused_reload",
-    "The node that has a new key first refuses the reload that brings it to the others: all switch together.",
-    _key_and_refused_reload,
-    OUR_CORE,
-)
+@pytest.mark.mixes(*OUR_CORE)
+@pytest.mark.parametrize("transport, letters", [("udpu", "opp"), ("knet", "opp")])
+def test_core_node_added(lab, transport, letters):
+    """Reloads add a third node to a running cluster of two, and remove it again."""
+    cluster = _cluster(lab, letters, transport, start=False)
+    full = cluster.nodes[1].host.path("etc", "corosync.conf").read_text(encoding="ascii")
+    last = full.rindex("    node {")
+    short = full[:last] + full[full.index("    }\n", last) + 6 :]
+    both = (cluster.nodes[1], cluster.nodes[2])
 
-
-def _node_comes_and_goes(transport, letters):
-    """A scenario function: a third node is added to the list of two running ones, and removed again."""
-
-    def run(lab):
-        cluster = _cluster(lab, letters, transport, start=False)
-        full = cluster.nodes[1].host.path("etc", "corosync.conf").read_text(encoding="ascii")
-        last = full.rindex("    node {")
-        short = full[:last] + full[full.index("    }\n", last) + 6 :]
-        both = (cluster.nodes[1], cluster.nodes[2])
-
-        def write(text):
-            for node in both:
-                node.host.path("etc", "corosync.conf").write_text(text, encoding="ascii")
-
-        write(short)
+    def write(text):
         for node in both:
-            node.start_corosync()
-        cluster.wait_quorate([1, 2])
-        start = now_ns()
-        write(full)
-        cluster.nodes[2].reload()
-        cluster.nodes[3].start_corosync()
-        cluster.wait_all()
-        cluster.check_quorate_since([1, 2], start)
-        cluster.nodes[3].stop_corosync()
-        cluster.wait_quorate([1, 2], not_quorate=[3])
-        write(short)
-        cluster.nodes[1].reload()
-        # Its messages are ignored now: the two stay among themselves.
-        cluster.nodes[3].start_corosync()
-        quiet = now_ns()
-        cluster.hold("without the third node", [1, 2], 3)
-        for node in both:
-            told = [belief.members for belief in node.watch.update().beliefs if belief.since_ns > quiet]
-            check(not any(3 in members for members in told), f"node {node.id} has been told of {told}")
+            node.host.path("etc", "corosync.conf").write_text(text, encoding="ascii")
 
-    return run
-
-
-for _transport in ("udpu", "knet"):
-    register(
-        f"core_node_added_{_transport}",
-        f"Reloads add a node to the running cluster and remove it again, over " f"{_transport}.",
-        _node_comes_and_goes(_transport, "opp"),
-        OUR_CORE,
-    )
+    write(short)
+    for node in both:
+        node.start_corosync()
+    cluster.wait_quorate([1, 2])
+    start = now_ns()
+    write(full)
+    cluster.nodes[2].reload()
+    cluster.nodes[3].start_corosync()
+    cluster.wait_all()
+    cluster.check_quorate_since([1, 2], start)
+    cluster.nodes[3].stop_corosync()
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    write(short)
+    cluster.nodes[1].reload()
+    # Its messages are ignored now: the two stay among themselves.
+    cluster.nodes[3].start_corosync()
+    quiet = now_ns()
+    cluster.hold("without the third node", [1, 2], 3)
+    for node in both:
+        told = [belief.members for belief in node.watch.update().beliefs if belief.since_ns > quiet]
+        check(not any(3 in members for members in told), f"node {node.id} has been told of {told}")
 
 
 # ---- encryption ----
 
 
-def _plain_text_taken_back(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_plain_text_taken_back(lab):
+    """One node reads a file without encryption by mistake, and then the right one again: it accepts no plain text."""
     cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
     one, two = cluster.nodes.values()
     for totem, logged in (({}, "a new key or cipher is loaded"), (_CRYPTO, "is cancelled")):
@@ -568,16 +456,10 @@ def _plain_text_taken_back(lab):
     watch_for("node 1 accepts plain text", lambda: pings() != before, 3)
 
 
-register(
-    "core_plain_text_taken_back",
-    "One node reads a file without encryption by mistake, and then the right one again: it accepts no " "plain text.",
-    _plain_text_taken_back,
-    OUR_CORE,
-)
-
-
-def _stuck_in_split(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_stuck_in_split(lab):
+    """Packet loss keeps the losing partition from finishing its synchronisation: it loses its quorum before the other
+    partition gets the vote."""
     lab.arbiter()
     lab.device_flavour = "ours"
     cluster = lab.cluster(nodes=4, transport="udpu", totem={"token_coefficient": 0})
@@ -605,17 +487,9 @@ def _stuck_in_split(lab):
     wait_for("the reason in the log", lambda: "no ring was completed" in cluster.nodes[4].corosync.text(), 10)
 
 
-register(
-    "core_stuck_in_split",
-    "Packet loss keeps the losing partition from finishing its synchronisation: it loses its quorum "
-    "before the other partition gets the vote.",
-    _stuck_in_split,
-    OUR_CORE,
-)
-
-
-def _not_encrypted(lab):
-    """A scenario: see its registration."""
+@pytest.mark.mixes(*OUR_CORE)
+def test_core_not_encrypted(lab):
+    """The core warns at its start if the ring has no key, and only then."""
     cluster = _cluster(lab, "o", "knet")
     node = cluster.nodes[1]
     node.stop_corosync()
@@ -626,8 +500,3 @@ def _not_encrypted(lab):
     cluster.wait_all()
     node.stop_corosync()
     check("not encrypted" not in node.corosync.text(), "the log warns although the ring is encrypted")
-
-
-register(
-    "core_not_encrypted", "The core warns at its start if the ring has no key, and only then.", _not_encrypted, OUR_CORE
-)

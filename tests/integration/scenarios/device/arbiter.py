@@ -5,6 +5,8 @@ exits.
 
 import json
 
+import pytest
+
 from lab.arbiter import ARBITER_NUMBER
 from lab.names import Names
 from lab.our_device import (
@@ -21,7 +23,7 @@ from lab.our_device import (
 )
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ANY_CORE
 
 _NAME = "arbiter4"
 _DEAD = "10.2.0.250"
@@ -29,8 +31,9 @@ _REFUSING = "10.2.0.2"
 """Node 2: no arbiter runs there."""
 
 
-@scenario(ANY_CORE)
-def device_arbiter_restarted(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_arbiter_restarted(lab):
     """The arbiter is killed and comes back, twice, while one node depends on its vote: quorum is never lost."""
     arbiter, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
@@ -46,8 +49,8 @@ def device_arbiter_restarted(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_last_node_rides_out_restart(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_last_node_rides_out_restart(lab):
     """Under lms, two of three nodes lose power in turn. After their grants have ended, the arbiter is killed and
     restarted: the last node keeps quorum."""
     arbiter, cluster = our_cluster(lab, nodes=3, algorithm="lms")
@@ -70,8 +73,8 @@ def device_last_node_rides_out_restart(lab):
     cluster.check_quorate_since([1], start)
 
 
-@scenario(ANY_CORE)
-def device_arbiter_refusing(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_arbiter_refusing(lab):
     """The arbiter is stopped (connections are refused) while one node depends on its vote: the vote ends with the lease, and
     is back soon after the arbiter."""
     arbiter, cluster = our_cluster(lab)
@@ -91,8 +94,8 @@ def device_arbiter_refusing(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_no_route(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_no_route(lab):
     """The holder's host reports "no route" to the arbiter instead of silence: as with silence, the vote moves with the lease."""
     arbiter, cluster = our_cluster(lab)
     split(cluster, 1, 2)
@@ -107,8 +110,8 @@ def device_no_route(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_arbiter_by_two_networks(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_arbiter_by_two_networks(lab):
     """The arbiter's name has an address in each of two networks. One after the other falls silent, twice, while one node depends on
     the arbiter's vote: the device switches to the other address before the lease ends, and quorum is never lost."""
     arbiter, cluster = our_cluster(lab, start=False, host="arbiter-twice")
@@ -138,30 +141,21 @@ def device_arbiter_by_two_networks(lab):
     check_no_overlap(lab)
 
 
-def _arbiter_frozen(arbiter_flavour):
-    def run(lab):
-        arbiter, cluster = our_cluster(lab, arbiter_flavour)
-        split(cluster, 1, 2)
-        start = now_ns()
-        arbiter.freeze()
-        wait_for("the vote to end with the lease", lambda: not cluster.quorate(), 12)
-        lost_ms = lost_after_ms(cluster, 1, start)
-        lab.check_took("life of the vote", lost_ms, DEFAULT_LEASE_MS + HOLD_MS + 500, start)
-        arbiter.thaw()
-        cluster.wait_one_quorate()
-        check_no_overlap(lab)
-
-    return run
-
-
-for _arbiter in ("ours", "upstream"):
-    register(
-        f"device_arbiter_frozen_{_arbiter}",
-        f"SIGSTOP of the {_arbiter} arbiter for more than the lease: nobody has the vote until it continues, after which one "
-        "has. (For less: frozen_arbiter_briefly.)",
-        _arbiter_frozen(_arbiter),
-        ANY_CORE,
-    )
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("arbiter_flavour", ["ours", "upstream"])
+def test_device_arbiter_frozen(lab, arbiter_flavour):
+    """SIGSTOP of the arbiter for more than the lease: nobody has the vote until it continues, after which one node has.
+    (For less: frozen_arbiter_briefly.)"""
+    arbiter, cluster = our_cluster(lab, arbiter_flavour)
+    split(cluster, 1, 2)
+    start = now_ns()
+    arbiter.freeze()
+    wait_for("the vote to end with the lease", lambda: not cluster.quorate(), 12)
+    lost_ms = lost_after_ms(cluster, 1, start)
+    lab.check_took("life of the vote", lost_ms, DEFAULT_LEASE_MS + HOLD_MS + 500, start)
+    arbiter.thaw()
+    cluster.wait_one_quorate()
+    check_no_overlap(lab)
 
 
 def _votequorum_status(node):
@@ -169,134 +163,118 @@ def _votequorum_status(node):
     return node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out
 
 
-def _name_fails(how, words):
-    def run(lab):
-        arbiter, cluster = our_cluster(lab, start=False, host=_NAME)
-        node = cluster.nodes[1]
-        names = Names(node.host, arbiter.address)
-        cluster.start()
-        cluster.wait_all()
-        start = split(cluster, 1, 2)
-        names.say(how)
-        lab.note(f"name server of node 1: {how}")
-        cluster.hold("the name does not resolve", [1], 1)
-        check_equal(names.asked(how), 0, "questions of a device that is connected")
-        # Reconnecting: the last known address is used, and the vote is kept.
-        arbiter.kill()
-        arbiter.start()
-        cluster.wait_votes({1: "ACK", 2: "NACK"})
-        check(names.asked(how), "the name was looked up")
-        check("trying the address that its name" in node.device.text(), "the log says what is done instead")
-        cluster.hold("connected without the name", [1], 1)
-        cluster.check_quorate_since([1], start)
-        # The arbiter is gone too: the vote ends with its lease, NO is polled in time, and the status says why.
-        gone = now_ns()
-        arbiter.stop()
-        wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 20)
-        lost_ms = lost_after_ms(cluster, 1, gone)
-        lab.check_took("life of the vote without an arbiter", lost_ms, DEFAULT_LEASE_MS + HOLD_MS + 500, gone)
-        wait_for(
-            "the reason in the status",
-            lambda: f"No: no arbiter can be reached ({words}" in status(node)["vote"]["why"],
-            20,
-        )
-        asked = now_ns()
-        check(status(node), "the device answers its tool")
-        check(now_ns() - asked < 2e9, "without waiting for the lookup")
-        watch_for(
-            "the device is not heard of",
-            lambda: "A,NV" not in _votequorum_status(node),
-            cluster.config.device_timeout_ms / 1000 + 0.5,
-        )
-        names.say(arbiter.address)
-        lab.note("the name resolves again")
-        arbiter.start()
-        cluster.wait_connected([1], 20)
-        cluster.wait_one_quorate()
-        check_no_overlap(lab)
-
-    return run
-
-
-register(
-    "device_name_server_silent",
-    "The name server for the arbiter's name falls silent: a connected device is not affected; one that reconnects "
-    "uses the last known address and keeps the vote; without the arbiter the vote ends with the lease, votequorum gets NO in "
-    "time, status says why, and all is well when the name resolves again.",
-    _name_fails("silent", "the name service does not answer"),
-    ANY_CORE,
-)
-register(
-    "device_name_unknown",
-    "The same with a name server that says there is no such name.",
-    _name_fails("unknown", "name cannot be resolved"),
-    ANY_CORE,
-)
-
-
-def _second_host(first):
-    def run(lab):
-        arbiter, cluster = our_cluster(lab, host=f"{first}, {_NAME}")
-        check_equal(status(cluster.nodes[1])["arbiter"]["host"], _NAME, "the host in use")
-        start = split(cluster, 1, 2)
-        arbiter.kill()
-        arbiter.start()
-        cluster.wait_votes({1: "ACK", 2: "NACK"})
-        cluster.hold("the second host is back", [1], 1)
-        cluster.check_quorate_since([1], start)
-        check_no_overlap(lab)
-
-    return run
-
-
-for _how, _first in (("silent", _DEAD), ("refusing", _REFUSING), ("unknown", "nobody.invalid")):
-    register(
-        f"device_second_host_{_how}",
-        f"host: a,b where the first is {_how}: the second is used, again after its restart, and the "
-        "node that depends on its vote keeps quorum.",
-        _second_host(_first),
-        ANY_CORE,
+def _name_fails(lab, how, words):
+    arbiter, cluster = our_cluster(lab, start=False, host=_NAME)
+    node = cluster.nodes[1]
+    names = Names(node.host, arbiter.address)
+    cluster.start()
+    cluster.wait_all()
+    start = split(cluster, 1, 2)
+    names.say(how)
+    lab.note(f"name server of node 1: {how}")
+    cluster.hold("the name does not resolve", [1], 1)
+    check_equal(names.asked(how), 0, "questions of a device that is connected")
+    # Reconnecting: the last known address is used, and the vote is kept.
+    arbiter.kill()
+    arbiter.start()
+    cluster.wait_votes({1: "ACK", 2: "NACK"})
+    check(names.asked(how), "the name was looked up")
+    check("trying the address that its name" in node.device.text(), "the log says what is done instead")
+    cluster.hold("connected without the name", [1], 1)
+    cluster.check_quorate_since([1], start)
+    # The arbiter is gone too: the vote ends with its lease, NO is polled in time, and the status says why.
+    gone = now_ns()
+    arbiter.stop()
+    wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 20)
+    lost_ms = lost_after_ms(cluster, 1, gone)
+    lab.check_took("life of the vote without an arbiter", lost_ms, DEFAULT_LEASE_MS + HOLD_MS + 500, gone)
+    wait_for(
+        "the reason in the status",
+        lambda: f"No: no arbiter can be reached ({words}" in status(node)["vote"]["why"],
+        20,
     )
-
-
-def _orderly_stop(arbiter_flavour):
-    def run(lab):
-        arbiter, cluster = our_cluster(lab, arbiter_flavour)
-        arbiter.wait_all_known()
-        split(cluster, 1, 2)
-        start = now_ns()
-        check_equal(cluster.nodes[1].device.stop(), 0, "exit status of the device")
-        lab.note("device of node 1 stopped (SIGTERM)")
-        cluster.wait_quorate([2], not_quorate=[1])
-        took_ms = (now_ns() - start) / 1e6
-        lab.check_took(
-            "the rival's wait for the vote of a device that shut down cleanly",
-            took_ms,
-            1000,
-            start,
-        )
-        check_no_overlap(lab)
-        cluster.nodes[1].start_device()
-        cluster.wait_votes({1: "NACK", 2: "ACK"})
-        cluster.heal()
-        cluster.wait_all()
-        check_no_overlap(lab)
-
-    return run
-
-
-for _arbiter in ("ours", "upstream"):
-    register(
-        f"device_orderly_stop_{_arbiter}",
-        f"{_arbiter} arbiter, two nodes split: the holder's device is stopped cleanly: it casts NO, then shuts down cleanly, "
-        "so the rival has the vote at once.",
-        _orderly_stop(_arbiter),
-        ANY_CORE,
+    asked = now_ns()
+    check(status(node), "the device answers its tool")
+    check(now_ns() - asked < 2e9, "without waiting for the lookup")
+    watch_for(
+        "the device is not heard of",
+        lambda: "A,NV" not in _votequorum_status(node),
+        cluster.config.device_timeout_ms / 1000 + 0.5,
     )
+    names.say(arbiter.address)
+    lab.note("the name resolves again")
+    arbiter.start()
+    cluster.wait_connected([1], 20)
+    cluster.wait_one_quorate()
+    check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_never_reached(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_name_server_silent(lab):
+    """The name server for the arbiter's name falls silent: a connected device is not affected; one that reconnects uses
+    the last known address and keeps the vote; without the arbiter the vote ends with the lease, votequorum gets NO in
+    time, status says why, and all is well when the name resolves again."""
+    _name_fails(lab, "silent", "the name service does not answer")
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_name_unknown(lab):
+    """The same with a name server that says there is no such name."""
+    _name_fails(lab, "unknown", "name cannot be resolved")
+
+
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "first",
+    [
+        pytest.param(_DEAD, id="silent", marks=pytest.mark.ci),
+        pytest.param(_REFUSING, id="refusing"),
+        pytest.param("nobody.invalid", id="unknown"),
+    ],
+)
+def test_device_second_host(lab, first):
+    """With "host: a,b", the first host fails. The second is used, again after its restart, and the node that depends on
+    its vote keeps quorum."""
+    arbiter, cluster = our_cluster(lab, host=f"{first}, {_NAME}")
+    check_equal(status(cluster.nodes[1])["arbiter"]["host"], _NAME, "the host in use")
+    start = split(cluster, 1, 2)
+    arbiter.kill()
+    arbiter.start()
+    cluster.wait_votes({1: "ACK", 2: "NACK"})
+    cluster.hold("the second host is back", [1], 1)
+    cluster.check_quorate_since([1], start)
+    check_no_overlap(lab)
+
+
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("arbiter_flavour", ["ours", "upstream"])
+def test_device_orderly_stop(lab, arbiter_flavour):
+    """Two nodes are split, and the holder's device is stopped. It casts NO and then shuts down cleanly, so the rival
+    has the vote at once."""
+    arbiter, cluster = our_cluster(lab, arbiter_flavour)
+    arbiter.wait_all_known()
+    split(cluster, 1, 2)
+    start = now_ns()
+    check_equal(cluster.nodes[1].device.stop(), 0, "exit status of the device")
+    lab.note("device of node 1 stopped (SIGTERM)")
+    cluster.wait_quorate([2], not_quorate=[1])
+    took_ms = (now_ns() - start) / 1e6
+    lab.check_took(
+        "the rival's wait for the vote of a device that shut down cleanly",
+        took_ms,
+        1000,
+        start,
+    )
+    check_no_overlap(lab)
+    cluster.nodes[1].start_device()
+    cluster.wait_votes({1: "NACK", 2: "ACK"})
+    cluster.heal()
+    cluster.wait_all()
+    check_no_overlap(lab)
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_never_reached(lab):
     """There is no arbiter from the start: nodes become quorate without it if they have enough votes, and the device says why it
     has no vote; when the arbiter appears, it is used within seconds."""
     lab.device_flavour = "ours"
@@ -314,8 +292,8 @@ def device_never_reached(lab):
     cluster.wait_all()
 
 
-@scenario(ANY_CORE)
-def device_upstream_short_sync_timeout(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_upstream_short_sync_timeout(lab):
     """Upstream devices with our arbiter: a node dies, and the other's votequorum gives up waiting for its device before the dead node's
     vote has ended. The arbiter says so in log and status, with the value to set; quorum comes back."""
     lab.device_flavour = "upstream"

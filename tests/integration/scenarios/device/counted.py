@@ -3,12 +3,14 @@
 
 import re
 
+import pytest
+
 from lab.programs import program
 from lab.cpg import Groups
 from lab.our_device import our_cluster, reload, split, wait_cast
 from lab.wait import check, check_equal, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ANY_CORE
 
 _QUORUMTOOL = "/usr/sbin/corosync-quorumtool"
 
@@ -35,31 +37,22 @@ def _restart_in_ring_change(cluster, node, members):
     wait_for("the new ring", lambda: node.watch.update().members == frozenset(members), 20)
 
 
-def _restarted_among_four(algorithm):
-    def run(lab):
-        lab.core_flavour = "upstream"
-        _, cluster = our_cluster(lab, nodes=4, algorithm=algorithm)
-        node = cluster.nodes[2]
-        _restart_in_ring_change(cluster, node, [1, 2, 3])
-        wait_for("the vote to count", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
-        cluster.nodes[3].kill()
-        cluster.wait_quorate([1, 2], not_quorate=[4], deadline_s=20)
-
-    return run
-
-
-for _algorithm in ("ffsplit", "lms"):
-    register(
-        f"device_restarted_in_ring_change_{_algorithm}",
-        "Four nodes with upstream corosync, which delivers the old device's unregistration after the new device's "
-        f"registration. The vote counts again, and the node survives the next failure. Algorithm: {_algorithm}.",
-        _restarted_among_four(_algorithm),
-        ANY_CORE,
-    )
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("algorithm", [pytest.param("ffsplit", marks=pytest.mark.ci), "lms"])
+def test_device_restarted_in_ring_change(lab, algorithm):
+    """Four nodes with upstream corosync, which delivers the old device's unregistration after the new device's
+    registration. The vote counts again, and the node survives the next failure."""
+    lab.core_flavour = "upstream"
+    _, cluster = our_cluster(lab, nodes=4, algorithm=algorithm)
+    node = cluster.nodes[2]
+    _restart_in_ring_change(cluster, node, [1, 2, 3])
+    wait_for("the vote to count", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
+    cluster.nodes[3].kill()
+    cluster.wait_quorate([1, 2], not_quorate=[4], deadline_s=20)
 
 
-@scenario(ANY_CORE)
-def device_restarted_behind_full_queue(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_restarted_behind_full_queue(lab):
     """The old device's last messages wait behind those of a busy application while the new device starts. Upstream corosync would
     never answer a registration that it delivers after them."""
     lab.core_flavour = "upstream"
@@ -87,8 +80,8 @@ def device_restarted_behind_full_queue(lab):
     lab.safety_demanded = False  # upstream's core does not read the device's polls while its queue is full
 
 
-@scenario(ANY_CORE)
-def device_restarted_in_ring_change_alone(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_restarted_in_ring_change_alone(lab):
     """The same on a node that ends up alone, where upstream corosync also forgets the device's name. The device blames no
     other device, and gets the vote when the other node fails."""
     lab.core_flavour = "upstream"
@@ -101,82 +94,59 @@ def device_restarted_in_ring_change_alone(lab):
     check("already registered" not in node.device.text(), "another device is blamed")
 
 
-def _unregistered(core):
-    def run(lab):
-        lab.core_flavour = core
-        _, cluster = our_cluster(lab)
-        node = cluster.nodes[1]
-        split(cluster, 1, 2)
-        node.host.run([_QUORUMTOOL, "-f"])
-        wait_for("a warning", lambda: "the device is no longer registered" in node.device.text(), 10)
-        cluster.wait_quorate([1], not_quorate=[2], deadline_s=10)
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("core", ["ours", "upstream"])
+def test_device_unregistered(lab, core):
+    """The device is unregistered behind its back (corosync-quorumtool -f): it warns and registers again. A device with
+    another name is refused, and told which one is in its way."""
+    lab.core_flavour = core
+    _, cluster = our_cluster(lab)
+    node = cluster.nodes[1]
+    split(cluster, 1, 2)
+    node.host.run([_QUORUMTOOL, "-f"])
+    wait_for("a warning", lambda: "the device is no longer registered" in node.device.text(), 10)
+    cluster.wait_quorate([1], not_quorate=[2], deadline_s=10)
 
-        check_equal(node.device.stop(), 0, "exit status")
-        cluster.heal()
-        cluster.wait_quorate([1, 2])
-        other = node.host.run([program("corosync-qdevice", "ours"), "-f", "-S", "votequorum_device_name=Other"])
-        check(other.status == 1 and 'the quorum device "Qdevice" is already registered' in other.err, f"{other}")
-
-    return run
-
-
-def _without_votes(core):
-    def run(lab):
-        lab.core_flavour = core
-        _, cluster = our_cluster(lab, algorithm="lms")
-        node = cluster.nodes[1]
-        wait_for("the vote", lambda: _vote(node).startswith("Yes"), 10)
-        cluster.config.device = False
-        cluster.config.real_time = True  # the system section cannot change at a reload
-        reload(cluster, 1)
-        wait_for("the tool to say No", lambda: _vote(node).startswith("No"), 10)
-        cluster.config.device = True
-        reload(cluster, 1)
-        wait_for("the vote again", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
-
-    return run
+    check_equal(node.device.stop(), 0, "exit status")
+    cluster.heal()
+    cluster.wait_quorate([1, 2])
+    other = node.host.run([program("corosync-qdevice", "ours"), "-f", "-S", "votequorum_device_name=Other"])
+    check(other.status == 1 and 'the quorum device "Qdevice" is already registered' in other.err, f"{other}")
 
 
-def _unequal_votes(core):
-    def run(lab):
-        lab.core_flavour = core
-        _, cluster = our_cluster(lab)
-        node = cluster.nodes[1]
-        node.host.run([_QUORUMTOOL, "-v", "3", "-n", "2"], ok=True)
-        wait_for("an error after quorumtool -v", lambda: "3 votes for node 2" in node.device.text(), 10)
-        cluster.config.votes = {2: 2}
-        reload(cluster, 1)
-        wait_for("an error after a reload", lambda: "node 2 (n2) has 2 votes" in node.device.text(), 10)
-        check(
-            "keeping the previous one" not in node.device.text(), "the device ignores the rest of the new configuration"
-        )
-        check_equal(node.device.stop(), 0, "exit status of the device that kept running")
-        node.start_device()
-        check_equal(node.device.wait(10), 1, "exit status at the start")
-        check("node 2 (n2) has 2 votes" in node.device.text(), f"the node is named: {node.device.text()[-400:]}")
-
-    return run
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("core", ["ours", "upstream"])
+def test_device_without_votes(lab, core):
+    """A reload removes the device section while the device runs: its tool stops saying that the node has the vote,
+    until the section is back."""
+    lab.core_flavour = core
+    _, cluster = our_cluster(lab, algorithm="lms")
+    node = cluster.nodes[1]
+    wait_for("the vote", lambda: _vote(node).startswith("Yes"), 10)
+    cluster.config.device = False
+    cluster.config.real_time = True  # the system section cannot change at a reload
+    reload(cluster, 1)
+    wait_for("the tool to say No", lambda: _vote(node).startswith("No"), 10)
+    cluster.config.device = True
+    reload(cluster, 1)
+    wait_for("the vote again", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
 
 
-for _core in ("ours", "upstream"):
-    register(
-        f"device_unregistered_{_core}",
-        "The device is unregistered behind its back (corosync-quorumtool -f): it warns and registers again. A device "
-        f"with another name is refused, and told which one is in its way. Core: {_core}.",
-        _unregistered(_core),
-        ANY_CORE,
-    )
-    register(
-        f"device_without_votes_{_core}",
-        "A reload removes the device section while the device runs: its tool stops saying that the node has the vote, "
-        f"until the section is back. Core: {_core}.",
-        _without_votes(_core),
-        ANY_CORE,
-    )
-    register(
-        f"device_unequal_votes_{_core}",
-        "Under ffsplit a node gets more than one vote. A running device logs an error, and one that starts exits; both name "
-        f"the node. Core: {_core}.",
-        _unequal_votes(_core),
-        ANY_CORE,
-    )
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("core", ["ours", "upstream"])
+def test_device_unequal_votes(lab, core):
+    """Under ffsplit a node gets more than one vote. A running device logs an error, and one that starts exits; both
+    name the node."""
+    lab.core_flavour = core
+    _, cluster = our_cluster(lab)
+    node = cluster.nodes[1]
+    node.host.run([_QUORUMTOOL, "-v", "3", "-n", "2"], ok=True)
+    wait_for("an error after quorumtool -v", lambda: "3 votes for node 2" in node.device.text(), 10)
+    cluster.config.votes = {2: 2}
+    reload(cluster, 1)
+    wait_for("an error after a reload", lambda: "node 2 (n2) has 2 votes" in node.device.text(), 10)
+    check("keeping the previous one" not in node.device.text(), "the device ignores the rest of the new configuration")
+    check_equal(node.device.stop(), 0, "exit status of the device that kept running")
+    node.start_device()
+    check_equal(node.device.wait(10), 1, "exit status at the start")
+    check("node 2 (n2) has 2 votes" in node.device.text(), f"the node is named: {node.device.text()[-400:]}")

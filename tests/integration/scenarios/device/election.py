@@ -5,6 +5,8 @@ docs/howto/waiting.md says so, and there must never be split brain."""
 import os
 import signal
 
+import pytest
+
 from lab.doctor import quorate
 from lab.our_device import (
     check_no_overlap,
@@ -19,7 +21,7 @@ from lab.our_device import (
 )
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ANY_CORE
 
 _MIXED = {1: "upstream", 2: "ours"}
 _REFUSED = 3
@@ -94,71 +96,56 @@ def _make_writable(node):
     node.host.run(["/usr/bin/umount", "/var/lib/corosync-qdevice"], ok=True)
 
 
-def _node_leaves(core):
-    def run(lab):
-        arbiter, cluster = _cluster(lab, cores={1: core, 2: core})
-        arbiter.kill()
-        _wait_roles(cluster, "elected", "promised")
-        _survives(cluster, 1, cluster.nodes[2].stop)
-        _bring_back(cluster, 2, "elected", "promised")
-        _survives(cluster, 2, cluster.nodes[1].stop)
-        _bring_back(cluster, 1, "promised", "elected")
-        _survives(cluster, 2, cluster.nodes[1].kill)
-        _bring_back(cluster, 1, "promised", "elected")
-        start = now_ns()
-        arbiter.start()
-        _wait_roles(cluster, "free", "free")
-        cluster.check_quorate_since([1, 2], start)
-        check_no_overlap(lab)
-
-    return run
-
-
-def _partition(core):
-    def run(lab):
-        _, cluster = _cluster(lab, cores={1: core, 2: core}, tie_breaker="highest")
-        loser = cluster.nodes[1]
-        cluster.block_arbiter(1, 2)
-        _wait_roles(cluster, "promised", "elected")
-        check_equal(_confirm_off(loser, 2).status, _REFUSED, "the override for a member of the ring")
-        loser.freeze_device()
-        start = now_ns()
-        cluster.partition([1], [2])
-        cluster.wait_quorate([2], not_quorate=[1])
-        cluster.heal_arbiter(1)
-        loser.thaw_device()
-        loser.kill()
-        loser.start()
-        _wait_says(loser, "quorate confirm-off 2")
-        wait_for("node 1 to reach the arbiter", loser.connected, 20)
-        cluster.hold("only node 1 reaches the arbiter", [2], 2)
-        cluster.check_quorate_since([2], start)
-        cluster.heal()
-        _wait_roles(cluster, "free", "free")
-        check_no_overlap(lab)
-
-    return run
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("core", ["ours", "upstream"])
+def test_device_election_node_leaves(lab, core):
+    """The arbiter is gone. Each node is shut down in turn, then the one that has promised crashes: the other never
+    loses quorum. The election ends when the arbiter is back."""
+    arbiter, cluster = _cluster(lab, cores={1: core, 2: core})
+    arbiter.kill()
+    _wait_roles(cluster, "elected", "promised")
+    _survives(cluster, 1, cluster.nodes[2].stop)
+    _bring_back(cluster, 2, "elected", "promised")
+    _survives(cluster, 2, cluster.nodes[1].stop)
+    _bring_back(cluster, 1, "promised", "elected")
+    _survives(cluster, 2, cluster.nodes[1].kill)
+    _bring_back(cluster, 1, "promised", "elected")
+    start = now_ns()
+    arbiter.start()
+    _wait_roles(cluster, "free", "free")
+    cluster.check_quorate_since([1, 2], start)
+    check_no_overlap(lab)
 
 
-for _core in ("ours", "upstream"):
-    register(
-        f"device_election_node_leaves_{_core}",
-        """The arbiter is gone. Each node is shut down in turn, then the one that has promised crashes: the other never loses quorum.
-             The election ends when the arbiter is back.""",
-        _node_leaves(_core),
-        ANY_CORE,
-    )
-    register(
-        f"device_election_partition_{_core}",
-        """The LAN is partitioned after an election, and only the node that has promised reaches the arbiter. It has no quorum, even
-             while its device is stopped, and after a restart.""",
-        _partition(_core),
-        ANY_CORE,
-    )
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("core", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
+def test_device_election_partition(lab, core):
+    """The LAN is partitioned after an election, and only the node that has promised reaches the arbiter. It has no
+    quorum, even while its device is stopped, and after a restart."""
+    _, cluster = _cluster(lab, cores={1: core, 2: core}, tie_breaker="highest")
+    loser = cluster.nodes[1]
+    cluster.block_arbiter(1, 2)
+    _wait_roles(cluster, "promised", "elected")
+    check_equal(_confirm_off(loser, 2).status, _REFUSED, "the override for a member of the ring")
+    loser.freeze_device()
+    start = now_ns()
+    cluster.partition([1], [2])
+    cluster.wait_quorate([2], not_quorate=[1])
+    cluster.heal_arbiter(1)
+    loser.thaw_device()
+    loser.kill()
+    loser.start()
+    _wait_says(loser, "quorate confirm-off 2")
+    wait_for("node 1 to reach the arbiter", loser.connected, 20)
+    cluster.hold("only node 1 reaches the arbiter", [2], 2)
+    cluster.check_quorate_since([2], start)
+    cluster.heal()
+    _wait_roles(cluster, "free", "free")
+    check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_election_override(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_election_override(lab):
     """The elected node crashes. The other one has no quorum, even with the arbiter, until an administrator confirms that the elected
     node is off. An override that cannot be written to disk is reported as failed."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
@@ -194,8 +181,8 @@ def device_election_override(lab):
     cluster.wait_quorate([2])
 
 
-@scenario(ANY_CORE)
-def device_election_after_extended_lease(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_election_after_extended_lease(lab):
     """Node 2 holds an endless extended lease when node 1 returns, and is elected instead. It is shut down, and the arbiter comes
     back with its record of that lease: node 1 keeps quorum."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
@@ -215,8 +202,8 @@ def device_election_after_extended_lease(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_election_bad_disk(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_election_bad_disk(lab):
     """A promise that cannot be written elects nobody. A damaged file counts as a promise until the other node releases it."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
     node = cluster.nodes[2]
@@ -240,8 +227,8 @@ def device_election_bad_disk(lab):
     _bring_back(cluster, 1, "free", "free")
 
 
-@scenario(ANY_CORE)
-def device_election_setting(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_election_setting(lab):
     """The setting changes by reload, and the helper process and a core are restarted under the running device."""
     arbiter, cluster = _cluster(lab, start=False, cores=_MIXED)
     first, second = cluster.nodes[1], cluster.nodes[2]
@@ -264,8 +251,8 @@ def device_election_setting(lab):
     _wait_roles(cluster, "free", "free")
 
 
-@scenario(ANY_CORE)
-def device_election_beside_upstream_device(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_election_beside_upstream_device(lab):
     """The node that has promised is given upstream's device. The election ends when that casts the arbiter's vote."""
     _, cluster = _cluster(lab)
     cluster.block_arbiter(1)

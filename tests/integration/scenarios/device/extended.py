@@ -4,6 +4,8 @@
 import shutil
 import signal
 
+import pytest
+
 from lab.programs import program
 from lab.group import Group
 from lab.our_device import (
@@ -20,7 +22,7 @@ from lab.our_device import (
 )
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ANY_CORE
 
 _LEASE_S = 30
 """Well above the 19 s startup grace period, which would otherwise hide an arbiter that has forgotten the lease."""
@@ -89,53 +91,42 @@ def _check_rival_waits(cluster, cut_ns):
     check_no_overlap(cluster.lab)
 
 
-def _rival(disk, algorithm):
-    def run(lab):
-        arbiter, cluster = _cluster(lab, _LEASE_S, algorithm=algorithm)
-        wait_extended(_leave_alone(cluster))
-        cut_ns = now_ns()
-        cluster.isolate_host(2)
-        arbiter.power_off()
-        directory = arbiter.host.path("lib", "corosync-qnetd")
-        (record,) = directory.glob("agreement-*")
-        if disk == "lost":
-            shutil.rmtree(directory)
-        elif disk == "damaged":
-            _damage(record)
-            _damage(cluster.nodes[1].host.path("lib", "corosync-qdevice", "state"))
-        arbiter.boot()
-        _check_rival_waits(cluster, cut_ns)
-        if disk == "damaged":
-            check(f"{record.name}: it is damaged" in arbiter.log, "the arbiter's log names the damaged record")
-            check("state: it is damaged" in cluster.nodes[1].device.text(), "the device's log names the damaged file")
-
-    return run
-
-
-_DISKS = {
-    "kept": "with its disk",
-    "lost": "without its disk",
-    "damaged": "with a damaged record (the other node's file is damaged too)",
-}
-
-for _disk, _algorithm in (
-    ("kept", "ffsplit"),
-    ("lost", "ffsplit"),
-    ("damaged", "ffsplit"),
-    ("kept", "lms"),
-    ("lost", "2nodelms"),
-):
-    register(
-        f"device_extended_disk_{_disk}_{_algorithm}",
-        f"{_algorithm}: the survivor is cut off from everything, the arbiter reboots {_DISKS[_disk]}, and the other node boots. The "
-        "survivor keeps quorum until its extended lease ends. The other node gets the vote after that, and not before.",
-        _rival(_disk, _algorithm),
-        ANY_CORE,
-    )
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "disk, algorithm",
+    [
+        pytest.param("kept", "ffsplit", marks=pytest.mark.ci),
+        ("lost", "ffsplit"),
+        ("damaged", "ffsplit"),
+        ("kept", "lms"),
+        ("lost", "2nodelms"),
+    ],
+)
+def test_device_extended_disk(lab, disk, algorithm):
+    """The survivor is cut off from everything. The arbiter reboots with its disk, without it or with a damaged record,
+    and the other node boots. The survivor keeps quorum until its extended lease ends. The other node gets the vote
+    after that, and not before."""
+    arbiter, cluster = _cluster(lab, _LEASE_S, algorithm=algorithm)
+    wait_extended(_leave_alone(cluster))
+    cut_ns = now_ns()
+    cluster.isolate_host(2)
+    arbiter.power_off()
+    directory = arbiter.host.path("lib", "corosync-qnetd")
+    (record,) = directory.glob("agreement-*")
+    if disk == "lost":
+        shutil.rmtree(directory)
+    elif disk == "damaged":
+        _damage(record)
+        _damage(cluster.nodes[1].host.path("lib", "corosync-qdevice", "state"))
+    arbiter.boot()
+    _check_rival_waits(cluster, cut_ns)
+    if disk == "damaged":
+        check(f"{record.name}: it is damaged" in arbiter.log, "the arbiter's log names the damaged record")
+        check("state: it is damaged" in cluster.nodes[1].device.text(), "the device's log names the damaged file")
 
 
-@scenario(ANY_CORE)
-def device_extended_several_arbiters(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_extended_several_arbiters(lab):
     """With arbiters on etcd, the survivor keeps quorum through a takeover, and while all arbiters are away. Then it is cut off and the
     arbiters boot: they know its lease from etcd, and make the other node wait."""
     group = Group(lab, members=1).start()
@@ -158,39 +149,30 @@ def device_extended_several_arbiters(lab):
     _check_rival_waits(cluster, cut_ns)
 
 
-def _paused_beyond_lease(core):
-    def run(lab):
-        lab.core_flavour = core
-        _, cluster = _cluster(lab, 12)
-        survivor = _leave_alone(cluster)
-        wait_extended(survivor)
-        cluster.isolate_host(2)
-        survivor.hang_corosync()
-        survivor.host.signal_all(signal.SIGSTOP)
-        cluster.nodes[1].boot()
-        cluster.wait_quorate([1])
-        told = len(survivor.watch.update().told)
-        survivor.host.signal_all(signal.SIGCONT)
-        wait_for(
-            "node 2 to withdraw its quorum",
-            lambda: any(values.get("quorate") == "0" for _, values in survivor.watch.update().told[told:]),
-            3,
-        )
-        wait_cast(survivor, "no")
-        cluster.hold("the lease ended during the pause", [1], 2)
-        check_no_overlap(lab)
-
-    return run
-
-
-for _core in ("ours", "upstream"):
-    register(
-        f"device_extended_ends_in_pause_{_core}",
-        f"{_core} core: the survivor's VM is paused until its extended lease has ended and the other node has the vote. When it "
-        "resumes, still cut off, it gives up its quorum at once.",
-        _paused_beyond_lease(_core),
-        ANY_CORE,
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("core", ["ours", "upstream"])
+def test_device_extended_ends_in_pause(lab, core):
+    """The survivor's VM is paused until its extended lease has ended and the other node has the vote. When it resumes,
+    still cut off, it gives up its quorum at once."""
+    lab.core_flavour = core
+    _, cluster = _cluster(lab, 12)
+    survivor = _leave_alone(cluster)
+    wait_extended(survivor)
+    cluster.isolate_host(2)
+    survivor.hang_corosync()
+    survivor.host.signal_all(signal.SIGSTOP)
+    cluster.nodes[1].boot()
+    cluster.wait_quorate([1])
+    told = len(survivor.watch.update().told)
+    survivor.host.signal_all(signal.SIGCONT)
+    wait_for(
+        "node 2 to withdraw its quorum",
+        lambda: any(values.get("quorate") == "0" for _, values in survivor.watch.update().told[told:]),
+        3,
     )
+    wait_cast(survivor, "no")
+    cluster.hold("the lease ended during the pause", [1], 2)
+    check_no_overlap(lab)
 
 
 # ---- the administrator's override ----
@@ -201,8 +183,9 @@ def _check_override_refused(arbiter, words, *options):
     check(result.status != 0 and words in result.err, f"--confirm-off must be refused with '{words}': {result}")
 
 
-@scenario(ANY_CORE)
-def device_extended_confirm_off(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_extended_confirm_off(lab):
     """With `always`, the other node waits for a crashed survivor, also across a reboot of the arbiter, until an administrator confirms
     that the survivor is off. That is refused while the node is connected or in the ring, and without --yes or a terminal.
     """
@@ -248,8 +231,8 @@ def _mount_read_only(host, directory):
     host.run(["/usr/bin/mount", "--mkdir", "-t", "tmpfs", "-o", "ro", "tmpfs", directory], ok=True)
 
 
-@scenario(ANY_CORE)
-def device_extended_unwritable(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_extended_unwritable(lab):
     """The arbiter's disk is read-only, and so is a node's. Log and status name each problem, and voting is not affected. Once both are
     repaired, the nodes agree on an extended lease without a restart. If the arbiter's disk fails after that, it offers none.
     """
@@ -286,8 +269,8 @@ def device_extended_unwritable(lab):
     _check_only_ordinary_lease(cluster, node)
 
 
-@scenario(ANY_CORE)
-def device_extended_setting(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_extended_setting(lab):
     """A bad value of without_arbiter is refused with the valid ones, in a reload and at the start. With 0 there is no extended lease."""
     valid = "it must be 0 (off), a number of seconds up to 86400, or always"
     _, cluster = _cluster(lab, 60)
@@ -313,8 +296,8 @@ def device_extended_setting(lab):
     _check_only_ordinary_lease(cluster, _leave_alone(cluster))
 
 
-@scenario(ANY_CORE)
-def device_extended_beside_upstream_device(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_extended_beside_upstream_device(lab):
     """One node's device is replaced by upstream's, which knows of no agreement. Status says so, and the other node gets no extended
     lease when it is left alone."""
     arbiter, cluster = _cluster(lab, 60)
@@ -329,8 +312,8 @@ def device_extended_beside_upstream_device(lab):
     _check_only_ordinary_lease(cluster, _leave_alone(cluster))
 
 
-@scenario(ANY_CORE)
-def device_extended_upstream_arbiter(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_extended_upstream_arbiter(lab):
     """The arbiter is replaced by upstream's. Status says so, and the node that is left alone has only the ordinary lease."""
     arbiter, cluster = _cluster(lab, 60)
     arbiter.stop()
@@ -340,8 +323,8 @@ def device_extended_upstream_arbiter(lab):
     _check_only_ordinary_lease(cluster, _leave_alone(cluster))
 
 
-@scenario(ANY_CORE)
-def device_extended_corosync_dies_slowly(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_extended_corosync_dies_slowly(lab):
     """The holder's corosync stalls, and dies only after its device has left the arbiter. The other node waits seconds."""
     _, cluster = _cluster(lab, 300)
     holder = _leave_alone(cluster)

@@ -4,10 +4,13 @@
 import os
 import signal
 
+import pytest
+
 from lab.our_device import check_no_overlap, helper, our_cluster, processes, running_with, status, wait_cast, zombies
+from lab.programs import ALL_OURS, QUICK_START
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import ALL_OURS, ANY_CORE, QUICK_START, register, scenario
+from .. import ANY_CORE
 
 _TIMES = {"mode": "on", "interval": 1000, "timeout": 1000, "sync_timeout": 1000}
 _WORKER = "qdevice-heur"
@@ -62,47 +65,42 @@ def _none_survive(cluster):
     wait_for("no process left behind", lambda: not _left_behind(), 10)
 
 
-def _misbehaving(command, words):
-    def run(lab):
-        cluster = _begin(lab, {"exec_good": "/usr/bin/true", "exec_bad": command})
-        cluster.start()
-        cluster.wait_all()
-        _wait_result(cluster, "fail")
-        wait_for(f"{words!r} in the log", lambda: words in cluster.nodes[1].device.text(), 10)
-        before_kib = cluster.nodes[1].device.rss_kib()
-        count = cluster.nodes[1].device.text().count("Heuristics failed: exec_bad")
-        wait_for(
-            "three more runs",
-            lambda: cluster.nodes[1].device.text().count("Heuristics failed: exec_bad") >= count + 3,
-            20,
-        )
-        grown_kib = cluster.nodes[1].device.rss_kib() - before_kib
-        check(grown_kib < 1024, f"the device grew by {grown_kib} KiB")
-        check(len(cluster.nodes[1].device.text()) < 200000, "what a command prints does not fill the log")
-        check(len(_left_behind()) < 30, f"left behind while running: {len(_left_behind())}")
-        cluster.hold("heuristics misbehave", [1, 2], 0.5)
-        _none_survive(cluster)
-
-    return run
-
-
-for _name, _command, _words, _what in (
-    ("hang", f"/usr/bin/sleep {_HANG}", "did not finish in time", "hang"),
-    ("fail", "/usr/bin/ls /nonexistent-864210", "cannot access", "fail: what they said is in the log"),
-    ("missing", "/nonexistent/program", "cannot be executed", "do not exist"),
-    ("print", "/usr/bin/yes 864214", "did not finish in time", "print for ever: memory and log stay small"),
-    ("fork", "/etc/corosync/forks", "did not finish in time", "fork grandchildren, in sessions of their own too"),
-):
-    register(
-        f"device_heuristics_{_name}",
-        f"Heuristics that {_what}: each run fails in time, votes are not affected, no process is left.",
-        _misbehaving(_command, _words),
-        ANY_CORE,
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "command, words",
+    [
+        pytest.param(f"/usr/bin/sleep {_HANG}", "did not finish in time", id="hang", marks=pytest.mark.ci),
+        pytest.param("/usr/bin/ls /nonexistent-864210", "cannot access", id="fail"),
+        pytest.param("/nonexistent/program", "cannot be executed", id="missing"),
+        pytest.param("/usr/bin/yes 864214", "did not finish in time", id="print"),
+        pytest.param("/etc/corosync/forks", "did not finish in time", id="fork"),
+    ],
+)
+def test_device_heuristics_misbehave(lab, command, words):
+    """Heuristics hang, fail, do not exist, print for ever, or fork grandchildren in sessions of their own. Each run
+    fails in time and the log says why. Votes are not affected, memory and log stay small, and no process is left."""
+    cluster = _begin(lab, {"exec_good": "/usr/bin/true", "exec_bad": command})
+    cluster.start()
+    cluster.wait_all()
+    _wait_result(cluster, "fail")
+    wait_for(f"{words!r} in the log", lambda: words in cluster.nodes[1].device.text(), 10)
+    before_kib = cluster.nodes[1].device.rss_kib()
+    count = cluster.nodes[1].device.text().count("Heuristics failed: exec_bad")
+    wait_for(
+        "three more runs",
+        lambda: cluster.nodes[1].device.text().count("Heuristics failed: exec_bad") >= count + 3,
+        20,
     )
+    grown_kib = cluster.nodes[1].device.rss_kib() - before_kib
+    check(grown_kib < 1024, f"the device grew by {grown_kib} KiB")
+    check(len(cluster.nodes[1].device.text()) < 200000, "what a command prints does not fill the log")
+    check(len(_left_behind()) < 30, f"left behind while running: {len(_left_behind())}")
+    cluster.hold("heuristics misbehave", [1, 2], 0.5)
+    _none_survive(cluster)
 
 
-@scenario(ANY_CORE)
-def device_heuristics_leave(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_heuristics_leave(lab):
     """A command that passes but leaves daemons behind: they are gone after the run."""
     cluster = _begin(lab, {"exec_brief": "/etc/corosync/brief"})
     cluster.start()
@@ -114,39 +112,28 @@ def device_heuristics_leave(lab):
     _none_survive(cluster)
 
 
-def _slow_split(arbiter):
-    def run(lab):
-        cluster = _begin(lab, {"exec_flag": "/etc/corosync/flag"}, arbiter=arbiter)
-        _script(cluster, "flag", "#!/bin/sh\nexit 0\n")
-        cluster.start()
-        cluster.wait_all()
-        _wait_result(cluster, "pass")
-        cluster.nodes[1].host.path("etc", "flag").write_text(
-            f"#!/bin/sh\nexec /usr/bin/sleep {_HANG}\n", encoding="ascii"
-        )
-        start = now_ns()
-        cluster.partition([1], [2])
-        cluster.wait_quorate([2], not_quorate=[1])
-        took_ms = (now_ns() - start) / 1e6
-        lab.check_took("time to settle", took_ms, cluster.config.ring_change_ms + 6000, start)
-        check_no_overlap(lab)
-        _none_survive(cluster)
-
-    return run
-
-
-for _arbiter in ("ours", "upstream"):
-    register(
-        f"device_heuristics_slow_split_{_arbiter}",
-        f"{_arbiter} arbiter, heuristics hang on the favourite when the LAN is partitioned: they fail after their sync_timeout, the other "
-        "node wins, well within votequorum's own wait.",
-        _slow_split(_arbiter),
-        ANY_CORE,
-    )
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("arbiter", ["ours", "upstream"])
+def test_device_heuristics_slow_split(lab, arbiter):
+    """Heuristics hang on the favourite when the LAN is partitioned: they fail after their sync_timeout, the other node
+    wins, well within votequorum's own wait."""
+    cluster = _begin(lab, {"exec_flag": "/etc/corosync/flag"}, arbiter=arbiter)
+    _script(cluster, "flag", "#!/bin/sh\nexit 0\n")
+    cluster.start()
+    cluster.wait_all()
+    _wait_result(cluster, "pass")
+    cluster.nodes[1].host.path("etc", "flag").write_text(f"#!/bin/sh\nexec /usr/bin/sleep {_HANG}\n", encoding="ascii")
+    start = now_ns()
+    cluster.partition([1], [2])
+    cluster.wait_quorate([2], not_quorate=[1])
+    took_ms = (now_ns() - start) / 1e6
+    lab.check_took("time to settle", took_ms, cluster.config.ring_change_ms + 6000, start)
+    check_no_overlap(lab)
+    _none_survive(cluster)
 
 
-@scenario((ALL_OURS, QUICK_START))  # upstream's two cores spin at real-time priority while they wait
-def device_heuristics_slow_winner(lab):
+@pytest.mark.mixes(ALL_OURS, QUICK_START)  # upstream's two cores spin at real-time priority while they wait
+def test_device_heuristics_slow_winner(lab):
     """A split at default timeouts. The favourite's heuristic fails at once, and the other node's passes after 10 s."""
     _, cluster = our_cluster(lab, start=False, heuristics={"mode": "sync", "exec_flag": "/etc/corosync/flag"})
     _script(cluster, "flag", "#!/bin/sh\nexit 0\n")
@@ -162,8 +149,8 @@ def device_heuristics_slow_winner(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_heuristics_worker(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_heuristics_worker(lab):
     """The worker is killed, then stopped for good (SIGSTOP): another takes over, the device keeps running, results keep coming.
     (A run in progress fails, which may cost the node the vote in a split: not shown here.)"""
     cluster = _begin(lab, {"exec_good": "/usr/bin/test -e /etc/corosync/corosync.conf"})
@@ -188,8 +175,8 @@ def device_heuristics_worker(lab):
     )
 
 
-@scenario(ANY_CORE)
-def device_heuristics_device_killed(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_heuristics_device_killed(lab):
     """The device is killed while commands hang: worker and commands die with it."""
     cluster = _begin(lab, {"exec_bad": "/etc/corosync/forks"})
     cluster.start()

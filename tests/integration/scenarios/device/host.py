@@ -4,14 +4,16 @@
 import os
 import signal
 
+import pytest
+
 from lab.our_device import helper, leases_ended, our_cluster, wait_cast
 from lab.wait import check, check_equal, pause_ms
 
-from .. import ANY_CORE, scenario
+from .. import ANY_CORE
 
 
-@scenario(ANY_CORE)
-def device_stays_in_its_cgroup(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_stays_in_its_cgroup(lab):
     """Real-time scheduling is refused. The device says so and stays in its control group."""
     _, cluster = our_cluster(lab, start=False)
     node = cluster.nodes[1]
@@ -26,8 +28,9 @@ def device_stays_in_its_cgroup(lab):
     )
 
 
-@scenario(ANY_CORE)
-def device_rides_out_stalls(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_rides_out_stalls(lab):
     """The core or the voter gets no processor for 400 ms, again and again. The device neither complains nor starts another voter."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]

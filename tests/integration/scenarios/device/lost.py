@@ -1,43 +1,36 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Whole nodes lost with our device: killed without a clean shutdown, partitions cut off, our device beside upstream's."""
 
+import pytest
+
 from lab.our_device import check_no_overlap, lost_after_ms, our_cluster, wait_cast
 from lab.wait import now_ns, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ANY_CORE
 
 _SLACK_MS = 1500
 
 
-def _node_killed(arbiter):
-    def run(lab):
-        the_arbiter, cluster = our_cluster(lab, arbiter)
-        the_arbiter.wait_all_known()
-        start = now_ns()
-        cluster.nodes[1].kill()
-        cluster.wait_quorate([2])
-        took_ms = (now_ns() - start) / 1e6
-        limit_ms = cluster.config.ring_change_ms + _SLACK_MS
-        lab.check_took("time until the survivor was settled", took_ms, limit_ms, start)
-        cluster.nodes[1].start()
-        cluster.wait_all()
-        check_no_overlap(lab)
-
-    return run
-
-
-for _arbiter in ("ours", "upstream"):
-    register(
-        f"device_node_killed_{_arbiter}",
-        f"{_arbiter} arbiter, default times: device and core of the favourite are killed, no clean shutdown; the survivor is "
-        "settled in seconds.",
-        _node_killed(_arbiter),
-        ANY_CORE,
-    )
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("arbiter", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
+def test_device_node_killed(lab, arbiter):
+    """Default times: device and core of the favourite are killed, no clean shutdown; the survivor is settled in
+    seconds."""
+    the_arbiter, cluster = our_cluster(lab, arbiter)
+    the_arbiter.wait_all_known()
+    start = now_ns()
+    cluster.nodes[1].kill()
+    cluster.wait_quorate([2])
+    took_ms = (now_ns() - start) / 1e6
+    limit_ms = cluster.config.ring_change_ms + _SLACK_MS
+    lab.check_took("time until the survivor was settled", took_ms, limit_ms, start)
+    cluster.nodes[1].start()
+    cluster.wait_all()
+    check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_two_of_four_isolated(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_two_of_four_isolated(lab):
     """Four nodes, default times: the favourite partition loses the other partition and the arbiter; the other partition takes over in
     seconds, and the two never both believe in quorum."""
     arbiter, cluster = our_cluster(lab, nodes=4)
@@ -54,8 +47,8 @@ def device_two_of_four_isolated(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_killed_before_partition(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_killed_before_partition(lab):
     """The favourite's device is killed right before the LAN is partitioned: its voter, which outlives it, answers for the new ring
     at once, whereas the upstream device leaves the node frozen and quorate for sync_timeout."""
     _, cluster = our_cluster(lab)
@@ -70,41 +63,32 @@ def device_killed_before_partition(lab):
     check_no_overlap(lab)
 
 
-def _mixed(arbiter):
-    def run(lab):
-        lab.arbiter(arbiter)
-        cluster = lab.cluster(start=False)
-        for node in cluster.nodes.values():
-            node.start_corosync()
-        for i, flavour in ((1, "ours"), (2, "upstream")):
-            lab.device_flavour = flavour
-            cluster.nodes[i].start_device()
-        cluster.wait_all()
-        cluster.partition([1], [2])
-        cluster.wait_quorate([1], not_quorate=[2])
-        cluster.heal()
-        cluster.wait_all()
-        cluster.isolate_host(1)
-        cluster.wait_quorate([2], not_quorate=[1])
-        cluster.heal()
-        cluster.wait_all()
-        check_no_overlap(lab)
-
-    return run
-
-
-for _arbiter in ("ours", "upstream"):
-    register(
-        f"device_mixed_{_arbiter}",
-        f"{_arbiter} arbiter, our device on the favourite, upstream's on the other: a LAN partition, then the favourite "
-        "loses everything; the two are never both quorate.",
-        _mixed(_arbiter),
-        ANY_CORE,
-    )
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("arbiter", ["ours", pytest.param("upstream", marks=pytest.mark.ci)])
+def test_device_mixed(lab, arbiter):
+    """Our device on the favourite, upstream's on the other: a LAN partition, then the favourite loses everything; the
+    two are never both quorate."""
+    lab.arbiter(arbiter)
+    cluster = lab.cluster(start=False)
+    for node in cluster.nodes.values():
+        node.start_corosync()
+    for i, flavour in ((1, "ours"), (2, "upstream")):
+        lab.device_flavour = flavour
+        cluster.nodes[i].start_device()
+    cluster.wait_all()
+    cluster.partition([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
+    cluster.heal()
+    cluster.wait_all()
+    cluster.isolate_host(1)
+    cluster.wait_quorate([2], not_quorate=[1])
+    cluster.heal()
+    cluster.wait_all()
+    check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_corosync_crashes_default_token(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_corosync_crashes_default_token(lab):
     """Four nodes, default times, also for the token, split two and two; in the partition that holds the vote one corosync crashes.
     The node left behind goes on until its ring has re-formed, which takes longer than our device's lease: the other partition
     waits for it."""

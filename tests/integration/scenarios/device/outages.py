@@ -5,12 +5,16 @@
 The soak also repeats the short cases under "stale_node: wait".
 """
 
+import pytest
+
 from lab.outages import ROWS
+from lab.programs import ALL_OURS, QUICK_START
 from lab.wait import check, now_ns
 
-from .. import ANY_CORE, register
+from .. import ANY_CORE, mark_some
 
 _SLACK_MS = 1000
+_ROWS = {row.name: row for row in ROWS}
 
 _SHORT_CASES = {
     "blip": (3,),
@@ -36,27 +40,53 @@ _SHORT_CASES = {
 """For `make check-all`. The split's outage is a second shorter than in the benchmark, which leaves room for a busy machine."""
 
 
-def _register(name, row, case, mixes=ANY_CORE, soak=False, **net):
-    def run(lab):
-        lab.device_flavour = row.device or "ours"
-        lab.net_options = net
-        start = now_ns()
-        result = row.run(lab, *case)
-        check(not result.happened, row.mishap)
-        if row.wanted_s:
-            lab.check_took(row.title, result.seconds * 1000, row.wanted_s * 1000 + _SLACK_MS, start)
-        else:
-            check(not result.seconds, f"seconds without quorum, or of split brain: {result.seconds}")
-
-    register(f"device_outage_{name}", f"{row.title}; case {', '.join(map(str, case))}.", run, mixes, soak=soak)
+def _check_outage(lab, row, case, **net):
+    lab.device_flavour = row.device or "ours"
+    lab.net_options = net
+    start = now_ns()
+    result = row.run(lab, *case)
+    check(not result.happened, row.mishap)
+    if row.wanted_s:
+        lab.check_took(row.title, result.seconds * 1000, row.wanted_s * 1000 + _SLACK_MS, start)
+    else:
+        check(not result.seconds, f"seconds without quorum, or of split brain: {result.seconds}")
 
 
-for _row in ROWS:
-    if _row.name in _SHORT_CASES:
-        _register(_row.name, _row, _SHORT_CASES[_row.name])
-        _register(f"soak_wait_{_row.name}", _row, _SHORT_CASES[_row.name], soak=True, stale_node="wait")
-    if _row.name == "pause":  # for longer than quorum.device.timeout, after which our core distrusts the device's polls
-        for _mix in ANY_CORE:
-            _register(f"pause_{_mix.core}_core", _row, (12,), (_mix,))
-    for _case in _row.cases:
-        _register("_".join(map(str, ("soak", _row.name, *_case))), _row, _case, soak=True)
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "name", mark_some(_SHORT_CASES, pytest.mark.ci, "reboot", "failover", "rejoin_split", "winners_part", "hand_over")
+)
+def test_device_outage(lab, name):
+    """A short case of an outage costs no more than its row allows."""
+    _check_outage(lab, _ROWS[name], _SHORT_CASES[name])
+
+
+@pytest.mark.mixes(QUICK_START)
+def test_device_outage_pause_upstream_core(lab):
+    """The pause is longer than quorum.device.timeout."""
+    _check_outage(lab, _ROWS["pause"], (12,))
+
+
+@pytest.mark.mixes(ALL_OURS)
+def test_device_outage_pause_our_core(lab):
+    """The pause is longer than quorum.device.timeout, after which our core distrusts the device's polls."""
+    _check_outage(lab, _ROWS["pause"], (12,))
+
+
+@pytest.mark.soak
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("name", _SHORT_CASES)
+def test_device_outage_soak_wait(lab, name):
+    """The short cases cost no more under "stale_node: wait"."""
+    _check_outage(lab, _ROWS[name], _SHORT_CASES[name], stale_node="wait")
+
+
+@pytest.mark.soak
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "row, case",
+    [pytest.param(row, case, id="-".join(map(str, (row.name, *case)))) for row in ROWS for case in row.cases],
+)
+def test_device_outage_soak(lab, row, case):
+    """No case of the benchmark costs more than its row allows."""
+    _check_outage(lab, row, case)

@@ -6,6 +6,8 @@ import os
 import re
 import signal
 
+import pytest
+
 from lab.our_device import (
     always_quorate,
     check_no_overlap,
@@ -22,8 +24,7 @@ from lab.our_device import (
 )
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import ANY_CORE, register, scenario
-
+from .. import ANY_CORE
 
 _VOTER = "qdevice-voter"
 _WORKER = "qdevice-heur"
@@ -41,45 +42,36 @@ _BUSY_BESIDE = f"""
 """
 
 
-def _device_killed(arbiter):
-    def run(lab):
-        _, cluster = our_cluster(lab, arbiter)
-        split(cluster, 1, 2)
-        start = now_ns()
-        cluster.nodes[1].kill_device()
-        wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 10)
-        lost_ms = lost_after_ms(cluster, 1, start)
-        lab.check_took("the vote outlived the device", lost_ms, 1000, start)
-        if arbiter == "ours":
-            # Back before the arbiter could give the vote away, since the lease binds it: the node has the vote again.
-            cluster.nodes[1].start_device()
-            cluster.wait_quorate([1], not_quorate=[2])
-            cluster.check_not_quorate_since([2], start)
-        else:
-            cluster.wait_quorate([2], not_quorate=[1])
-            cluster.nodes[1].start_device()
-            cluster.wait_votes({1: "NACK", 2: "ACK"})
-        check_no_overlap(lab)
-        cluster.heal()
-        cluster.wait_all()
-        check_no_overlap(lab)
-
-    return run
-
-
-for _arbiter in ("ours", "upstream"):
-    register(
-        f"device_killed_{_arbiter}",
-        f"{_arbiter} arbiter, two nodes split: the holder's device is killed (SIGKILL); its voter withdraws the vote "
-        "within a second, whereas the upstream device's vote lasts for quorum.device.timeout. Restarted, it "
-        + ("gets the vote back." if _arbiter == "ours" else "finds that the other has it."),
-        _device_killed(_arbiter),
-        ANY_CORE,
-    )
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("arbiter", ["ours", pytest.param("upstream", marks=pytest.mark.ci)])
+def test_device_killed(lab, arbiter):
+    """Two nodes are split, and the holder's device is killed (SIGKILL). Its voter withdraws the vote within a second,
+    whereas the upstream device's vote lasts for quorum.device.timeout. Restarted, the device gets the vote back from
+    our arbiter; upstream's has given it to the other node."""
+    _, cluster = our_cluster(lab, arbiter)
+    split(cluster, 1, 2)
+    start = now_ns()
+    cluster.nodes[1].kill_device()
+    wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 10)
+    lost_ms = lost_after_ms(cluster, 1, start)
+    lab.check_took("the vote outlived the device", lost_ms, 1000, start)
+    if arbiter == "ours":
+        # Back before the arbiter could give the vote away, since the lease binds it: the node has the vote again.
+        cluster.nodes[1].start_device()
+        cluster.wait_quorate([1], not_quorate=[2])
+        cluster.check_not_quorate_since([2], start)
+    else:
+        cluster.wait_quorate([2], not_quorate=[1])
+        cluster.nodes[1].start_device()
+        cluster.wait_votes({1: "NACK", 2: "ACK"})
+    check_no_overlap(lab)
+    cluster.heal()
+    cluster.wait_all()
+    check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_voter_killed(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_voter_killed(lab):
     """The holder's voter is killed: the device starts another, and the vote is kept."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
@@ -103,8 +95,8 @@ def device_voter_killed(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_and_voter_killed(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_and_voter_killed(lab):
     """Agent and voter are killed at once, which takes two SIGKILLs by pid: votequorum drops the vote after its timeout, and
     the other node gets it. (Here the vote outlives the device, docs/design/safety.md; not checked for overlap.)"""
     _, cluster = our_cluster(lab)
@@ -127,69 +119,53 @@ def device_and_voter_killed(lab):
     cluster.wait_quorate([2], not_quorate=[1])
 
 
-def _core_restarted(arbiter):
-    def run(lab):
-        _, cluster = our_cluster(lab, arbiter)
-        node = cluster.nodes[1]
-        for _ in range(2):
-            pid, start = node.device.pid, now_ns()
-            node.corosync.kill()
-            node.watch.update().died(now_ns())
-            lab.note("corosync of node 1 killed")
-            cluster.wait_quorate([2])
-            check("Lost the connection to corosync" in node.device.text(), "the log says so")
-            node.start_corosync()
-            cluster.wait_all()
-            cluster.check_quorate_since([2], start)
-            wait_cast(node, "yes")
-            check(node.device.running and node.device.pid == pid, "the device lived through it")
-        check_no_overlap(lab)
-        check_equal(status(node)["members"], [1, 2], "members as the device sees them")
-
-    return run
-
-
-for _arbiter in ("ours", "upstream"):
-    register(
-        f"device_core_restarted_{_arbiter}",
-        f"{_arbiter} arbiter: corosync is killed and restarted under the device, twice: the same process attaches again and "
-        "votes, while the other node depends on the arbiter's vote.",
-        _core_restarted(_arbiter),
-        ANY_CORE,
-    )
-
-
-def _core_hangs(algorithm, nodes):
-    def run(lab):
-        _, cluster = our_cluster(lab, algorithm=algorithm, nodes=nodes)
-        node, others, start = cluster.nodes[1], [i for i in cluster.nodes if i != 1], now_ns()
-        node.hang_corosync()
-        cluster.wait_quorate(others)
-        cluster.wait_listed(others)
-        check("corosync does not answer" in node.device.text(), "the log says so")
-        cluster.hold("a core hangs", others, 3)
-        cluster.check_quorate_since(others, start)
-        cluster.wait_listed(others)
-        node.wake_corosync()
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("arbiter", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
+def test_device_core_restarted(lab, arbiter):
+    """corosync is killed and restarted under the device, twice: the same process attaches again and votes, while the
+    other node depends on the arbiter's vote."""
+    _, cluster = our_cluster(lab, arbiter)
+    node = cluster.nodes[1]
+    for _ in range(2):
+        pid, start = node.device.pid, now_ns()
+        node.corosync.kill()
+        node.watch.update().died(now_ns())
+        lab.note("corosync of node 1 killed")
+        cluster.wait_quorate([2])
+        check("Lost the connection to corosync" in node.device.text(), "the log says so")
+        node.start_corosync()
         cluster.wait_all()
-        check("corosync answers again" in node.device.text(), "the log says so")
-        check_no_overlap(lab)
-
-    return run
-
-
-for _algorithm, _nodes in (("ffsplit", 2), ("lms", 2), ("lms", 3)):
-    register(
-        f"device_core_hung_{_algorithm}_{_nodes}",
-        f"{_algorithm}, {_nodes} nodes, default times: the favourite's core hangs (SIGSTOP); its device leaves the arbiter and "
-        "stays away until the core continues; the others keep their quorum.",
-        _core_hangs(_algorithm, _nodes),
-        ANY_CORE,
-    )
+        cluster.check_quorate_since([2], start)
+        wait_cast(node, "yes")
+        check(node.device.running and node.device.pid == pid, "the device lived through it")
+    check_no_overlap(lab)
+    check_equal(status(node)["members"], [1, 2], "members as the device sees them")
 
 
-@scenario(ANY_CORE)
-def device_ends_beside_hung_core(lab):
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "algorithm, nodes", [pytest.param("ffsplit", 2, marks=pytest.mark.check), ("lms", 2), ("lms", 3)]
+)
+def test_device_core_hung(lab, algorithm, nodes):
+    """At default timeouts, the favourite's core hangs (SIGSTOP). Its device leaves the arbiter and stays away until the
+    core continues; the others keep their quorum."""
+    _, cluster = our_cluster(lab, algorithm=algorithm, nodes=nodes)
+    node, others, start = cluster.nodes[1], [i for i in cluster.nodes if i != 1], now_ns()
+    node.hang_corosync()
+    cluster.wait_quorate(others)
+    cluster.wait_listed(others)
+    check("corosync does not answer" in node.device.text(), "the log says so")
+    cluster.hold("a core hangs", others, 3)
+    cluster.check_quorate_since(others, start)
+    cluster.wait_listed(others)
+    node.wake_corosync()
+    cluster.wait_all()
+    check("corosync answers again" in node.device.text(), "the log says so")
+    check_no_overlap(lab)
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_ends_beside_hung_core(lab):
     """The core hangs: its device can still be stopped cleanly."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
@@ -199,8 +175,8 @@ def device_ends_beside_hung_core(lab):
     cluster.wait_quorate([2])
 
 
-@scenario(ANY_CORE)
-def device_core_ended(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_core_ended(lab):
     """The favourite's corosync is killed, its device keeps running: there is no vote left to wait for, and the arbiter knows it."""
     arbiter, cluster = our_cluster(lab)
     node = cluster.nodes[1]
@@ -215,8 +191,8 @@ def device_core_ended(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_before_core(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_before_core(lab):
     """The device is started before corosync: it waits for it, answers its tool meanwhile, and then votes."""
     lab.device_flavour = "ours"
     lab.arbiter("ours")
@@ -231,8 +207,8 @@ def device_before_core(lab):
     wait_cast(cluster.nodes[1], "yes")
 
 
-@scenario(ANY_CORE)
-def device_second_instance(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_second_instance(lab):
     """A second device on the same node says so, ends with status 1, and does not affect the first one's vote."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
@@ -249,8 +225,9 @@ def _policy(pid):
     return os.sched_getscheduler(pid) & ~os.SCHED_RESET_ON_FORK
 
 
-@scenario(ANY_CORE)
-def device_starved(lab):
+@pytest.mark.busy
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_starved(lab):
     """Fifty processes keep the processors busy beside the device of a node that depends on the arbiter's vote: the vote is
     kept, because device and voter run in real time. `make soak NAME=starved` does it for ten minutes."""
     _, cluster = our_cluster(lab, start=False)

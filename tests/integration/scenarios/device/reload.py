@@ -4,10 +4,12 @@ cost the vote; invalid ones are refused and the former configuration stays."""
 
 import re
 
+import pytest
+
 from lab.our_device import check_no_overlap, our_cluster, reload, split, status, wait_cast
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ANY_CORE
 
 _CHANGING = {"timeout_ms": 5000}
 """For scenarios that change the timeout. The heartbeat interval is 0.8 of it, up to 4000 ms."""
@@ -19,8 +21,8 @@ def _session(lab, cluster, node_id):
     return lab.the_arbiter.client_addresses(cluster.config.name).get(node_id)
 
 
-@scenario(ANY_CORE)
-def device_reload_unchanged(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_reload_unchanged(lab):
     """Reloads that change nothing, ten in a row, and ten that only raise config_version: same connection, same vote, and
     the arbiter knows the newest version."""
     _, cluster = our_cluster(lab)
@@ -42,8 +44,9 @@ def device_reload_unchanged(lab):
     check("keeping the previous one" not in cluster.nodes[1].device.text(), "nothing was refused")
 
 
-@scenario(ANY_CORE)
-def device_reload_tie_breaker(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_reload_tie_breaker(lab):
     """The tie-breaker changes while the nodes are split: devices introduce themselves again, the holder keeps its vote
     (keep-active-partition); healed and partitioned again, the new one decides."""
     _, cluster = our_cluster(lab)
@@ -60,8 +63,8 @@ def device_reload_tie_breaker(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_reload_tie_breaker_one_side(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_reload_tie_breaker_one_side(lab):
     """The tie-breaker changes on the holder only, as when an administrator has forgotten a node: the holder keeps its vote
     at least until its lease ends, the nodes never both have it, and the same change on the other node resolves it."""
     _, cluster = our_cluster(lab)
@@ -78,8 +81,9 @@ def device_reload_tie_breaker_one_side(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_reload_heuristics(lab):
+@pytest.mark.sanitized
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_reload_heuristics(lab):
     """Heuristics are switched on, changed and switched off again by reloads: the connection stays, no vote is lost, and the
     arbiter learns every result, "undefined" too. (Undefined ranks below pass: on the node where they are on first and off last,
     the vote stays.)"""
@@ -112,8 +116,8 @@ def device_reload_heuristics(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_reload_invalid(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_reload_invalid(lab):
     """Values out of range or unknown words in a reload are refused with a sentence; the device keeps running with the former
     configuration and its vote. (The upstream device ends, on every node at once.)"""
     _, cluster = our_cluster(lab)
@@ -145,8 +149,8 @@ def device_reload_invalid(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_reload_timeout(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_reload_timeout(lab):
     """Reloads make quorum.device.timeout shorter and longer: the lease follows as far as the token allows, and the vote is kept."""
     _, cluster = our_cluster(lab, **_CHANGING)
     start = split(cluster, 1, 2)
@@ -165,8 +169,8 @@ def device_reload_timeout(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_reload_timeout_appears(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_reload_timeout_appears(lab):
     """quorum.device.timeout, not set before (10 s), becomes 2500: the heartbeat interval stays the same, so the device need not introduce
     itself again, but votequorum now drops a vote that is not repeated for 2.5 s. The voter repeats it in time from the start.
     """
@@ -182,8 +186,8 @@ def device_reload_timeout_appears(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_reload_host(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_reload_host(lab):
     """The host changes from an address to a name while the nodes are split: another host may be another arbiter, so the
     vote is withdrawn before the device introduces itself there; then one node gets it again."""
     _, cluster = our_cluster(lab)
@@ -202,47 +206,44 @@ def device_reload_host(lab):
     check_no_overlap(lab)
 
 
-def _under_load(arbiter, groups, changes, config):
-    """Reload five times a second, with these changes of the configuration in turn, while the LAN is partitioned and healed."""
+def _under_load(lab, arbiter, groups, changes, config):
+    """Reload five times a second, with these changes of the configuration in turn, while the LAN is partitioned and
+    healed."""
+    _, cluster = our_cluster(lab, arbiter, nodes=sum(map(len, groups)), **config)
+    favourites, others = groups
+    start, reloads = now_ns(), []
+    losers = [cluster.nodes[node_id] for node_id in others]
+    for node in losers:
+        if node.core_flavour == "upstream":
+            node.watch.relapse_within_ms = 1000  # it may come anywhere in the backlog of reloads
 
-    def run(lab):
-        _, cluster = our_cluster(lab, arbiter, nodes=sum(map(len, groups)), **config)
-        favourites, others = groups
-        start, reloads = now_ns(), []
-        losers = [cluster.nodes[node_id] for node_id in others]
+    def reload_without_waiting():
+        reloads.extend(one.host.start(["/usr/sbin/corosync-cfgtool", "-R"]) for one in cluster.nodes.values())
+
+    for change in changes:
+        change(cluster.config)
+        for one in cluster.nodes.values():
+            cluster.write_config(one)
+        reload_without_waiting()
+        cluster.partition(*groups)
+        while set(others) & set(cluster.quorate()):
+            reload_without_waiting()
+            pause_ms(200)
+        cluster.wait_quorate(favourites, not_quorate=others)
         for node in losers:
-            if node.core_flavour == "upstream":
-                node.watch.relapse_within_ms = 1000  # it may come anywhere in the backlog of reloads
-
-        def reload_without_waiting():
-            reloads.extend(one.host.start(["/usr/sbin/corosync-cfgtool", "-R"]) for one in cluster.nodes.values())
-
-        for change in changes:
-            change(cluster.config)
-            for one in cluster.nodes.values():
-                cluster.write_config(one)
-            reload_without_waiting()
-            cluster.partition(*groups)
-            while set(others) & set(cluster.quorate()):
-                reload_without_waiting()
-                pause_ms(200)
-            cluster.wait_quorate(favourites, not_quorate=others)
-            for node in losers:
-                verdicts = re.findall(rf"(N?ACK) for ring {re.escape(node.watch.ring)}\b", node.device.text())
-                check_equal(set(verdicts), {"NACK"}, f"the verdicts of node {node.id}")
-            cluster.heal()
-            reload_without_waiting()
-            cluster.wait_all()
-        for one in reloads:
-            one.wait(20)
-        reload(cluster)
-        cluster.check_quorate_since(favourites, start)
-        for node in cluster.nodes.values():
-            check("keeping the previous one" not in node.device.text(), "nothing was refused")
-        check_no_overlap(lab)
-        return cluster
-
-    return run
+            verdicts = re.findall(rf"(N?ACK) for ring {re.escape(node.watch.ring)}\b", node.device.text())
+            check_equal(set(verdicts), {"NACK"}, f"the verdicts of node {node.id}")
+        cluster.heal()
+        reload_without_waiting()
+        cluster.wait_all()
+    for one in reloads:
+        one.wait(20)
+    reload(cluster)
+    cluster.check_quorate_since(favourites, start)
+    for node in cluster.nodes.values():
+        check("keeping the previous one" not in node.device.text(), "nothing was refused")
+    check_no_overlap(lab)
+    return cluster
 
 
 def _timeout(timeout_ms):
@@ -253,22 +254,18 @@ def _version(version):
     return lambda config: config.totem.update(config_version=version)
 
 
-def _last_timing(lab):
-    cluster = _under_load("ours", ([1], [2]), [_timeout(3000), _timeout(6000)], _CHANGING)(lab)
+@pytest.mark.busy
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_reload_under_load(lab):
+    """Reloads while the LAN is partitioned and healed: rings form, synchronise and ask for votes meanwhile. The
+    favourite never loses quorum, nobody is refused, and the device never delays a ring."""
+    cluster = _under_load(lab, "ours", ([1], [2]), [_timeout(3000), _timeout(6000)], _CHANGING)
     wait_for("the last timing", lambda: status(cluster.nodes[1])["timing"]["device_timeout_ms"] == 6000, 10)
 
 
-register(
-    "device_reload_under_load",
-    "Reloads while the LAN is partitioned and healed: rings form, synchronise and ask for votes meanwhile. The favourite never loses "
-    "quorum, nobody is refused, and the device never delays a ring.",
-    _last_timing,
-    ANY_CORE,
-)
 # With a new timeout the device introduces itself again, which costs the vote with an upstream arbiter.
-register(
-    "device_reload_under_load_four",
-    "The same with four nodes, two and two, the upstream arbiter, and reloads that raise config_version.",
-    _under_load("upstream", ([1, 2], [3, 4]), [_version(1), _version(2)], {}),
-    ANY_CORE,
-)
+@pytest.mark.busy
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_reload_under_load_four(lab):
+    """The same with four nodes, two and two, the upstream arbiter, and reloads that raise config_version."""
+    _under_load(lab, "upstream", ([1, 2], [3, 4]), [_version(1), _version(2)], {})

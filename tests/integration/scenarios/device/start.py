@@ -4,13 +4,15 @@
 import re
 import signal
 
+import pytest
+
 from lab import certs
 from lab.programs import program
 from lab.doctor import wait_first
 from lab.our_device import our_cluster, reload, status, wait_attached
 from lab.wait import check, check_equal, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ANY_CORE
 
 _RUN = "/run/corosync-qdevice"
 
@@ -19,8 +21,8 @@ def _run_files(node):
     return node.host.run(["/usr/bin/ls", "-A", _RUN]).out.split()
 
 
-@scenario(ANY_CORE)
-def device_stopped_early(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_stopped_early(lab):
     """SIGTERM while there is no core yet, and while the device waits for the first heuristics: exit status 0, no file is left."""
     lab.device_flavour = "ours"
     lab.arbiter("ours")
@@ -40,8 +42,8 @@ def device_stopped_early(lab):
     check_equal(_run_files(node), [], "files left")
 
 
-@scenario(ANY_CORE)
-def device_bad_configuration(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_bad_configuration(lab):
     """An invalid configuration at the start: status 1 and a sentence, in the foreground and for the caller that starts it
     as a daemon; the device does not stay registered on the node."""
     lab.device_flavour = "ours"
@@ -59,54 +61,45 @@ def device_bad_configuration(lab):
     check("Qdevice" not in quorum.split("Membership information")[0], f"no device registered: {quorum}")
 
 
-def _first_device(core):
-    def run(lab):
-        lab.device_flavour = "ours"
-        lab.arbiter("ours").know_all()
-        cluster = lab.cluster(start=False, quorum={"two_node": 1}, cores={1: core, 2: core})
-        cluster.config.device = False
-        node = cluster.nodes[1]
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("core", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
+def test_device_first(lab, core):
+    """A cluster of two nodes gets its first device: started before corosync has read the section, or while two_node is
+    1, it ends at once and says what to do; after that, it gets the vote."""
+    lab.device_flavour = "ours"
+    lab.arbiter("ours").know_all()
+    cluster = lab.cluster(start=False, quorum={"two_node": 1}, cores={1: core, 2: core})
+    cluster.config.device = False
+    node = cluster.nodes[1]
 
-        def refused(*words):
-            node.start_device()
-            check_equal(node.device.wait(10), 1, "exit status")
-            for word in words:
-                check(word in node.device.text(), f"{word} is named: {node.device.text()[-400:]}")
-            check("Corosync is not running" not in node.device.text(), "a core that runs is not called missing")
+    def refused(*words):
+        node.start_device()
+        check_equal(node.device.wait(10), 1, "exit status")
+        for word in words:
+            check(word in node.device.text(), f"{word} is named: {node.device.text()[-400:]}")
+        check("Corosync is not running" not in node.device.text(), "a core that runs is not called missing")
 
-        for each in cluster.nodes.values():
-            cluster.write_config(each)
-            each.start_corosync()
-        cluster.wait_quorate([1, 2])
-        lab.note("two_node is 1, and there is no device yet")
-        refused("the running corosync has no quorum.device section", "corosync-cfgtool -R")
-        if core == "upstream":  # ours does not accept such a configuration
-            cluster.config.device = True
-            reload(cluster, 1)
-            lab.note("both")
-            refused("corosync does not accept a quorum device while quorum.two_node is set", "corosync-cfgtool -R")
+    for each in cluster.nodes.values():
+        cluster.write_config(each)
+        each.start_corosync()
+    cluster.wait_quorate([1, 2])
+    lab.note("two_node is 1, and there is no device yet")
+    refused("the running corosync has no quorum.device section", "corosync-cfgtool -R")
+    if core == "upstream":  # ours does not accept such a configuration
         cluster.config.device = True
-        cluster.config.quorum = {}
         reload(cluster, 1)
-        for each in cluster.nodes.values():
-            each.start_device()
-        cluster.wait_all()
-
-    return run
-
-
-for _core in ("ours", "upstream"):
-    register(
-        f"device_first_{_core}",
-        "A cluster of two nodes gets its first device: started before corosync has read the section, or while two_node is 1, it ends "
-        f"at once and says what to do; after that, it gets the vote. Core: {_core}.",
-        _first_device(_core),
-        ANY_CORE,
-    )
+        lab.note("both")
+        refused("corosync does not accept a quorum device while quorum.two_node is set", "corosync-cfgtool -R")
+    cluster.config.device = True
+    cluster.config.quorum = {}
+    reload(cluster, 1)
+    for each in cluster.nodes.values():
+        each.start_device()
+    cluster.wait_all()
 
 
-@scenario(ANY_CORE)
-def device_log_messages(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_log_messages(lab):
     """The log says correctly what is wrong with a connection: refused, or a certificate of another cluster."""
     lab.device_flavour = "ours"
     arbiter = lab.arbiter("ours", start=False)
@@ -143,8 +136,8 @@ def device_log_messages(lab):
     check(node.device.running, "the device goes on trying")
 
 
-@scenario(ANY_CORE)
-def device_daemonised(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_daemonised(lab):
     """Without -f the parent returns 0 once the device is ready, and the caller's pipes are closed; SIGHUP reloads,
     SIGTERM ends it, its files vanish."""
     _, cluster = our_cluster(lab)

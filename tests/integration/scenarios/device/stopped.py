@@ -8,10 +8,12 @@ block the other nodes nor cause split brain.
 import os
 import signal
 
+import pytest
+
 from lab.our_device import check_no_overlap, helper, lost_after_ms, our_cluster, split, status, wait_cast
 from lab.wait import check, now_ns, pause_ms, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ANY_CORE
 
 _VOTER = "qdevice-voter"
 
@@ -34,8 +36,8 @@ def _stop_agent(lab, cluster):
     lab.note("device of node 1 stopped (SIGSTOP)")
 
 
-@scenario(ANY_CORE)
-def device_stopped_before_partition(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_stopped_before_partition(lab):
     """The favourite's device is stopped, then the LAN is partitioned: its voter, which knows when the lease ends and sees the new
     ring itself, answers votequorum; the other node wins."""
     _, cluster = our_cluster(lab)
@@ -46,8 +48,8 @@ def device_stopped_before_partition(lab):
     _goes_on(lab, cluster)
 
 
-@scenario(ANY_CORE)
-def device_stopped_after_partition(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_stopped_after_partition(lab):
     """The same, with the device stopped between the partition and the new ring."""
     _, cluster = our_cluster(lab)
     wait_cast(cluster.nodes[1], "yes")
@@ -76,8 +78,8 @@ def _with_heuristics(lab):
     return cluster, flags
 
 
-@scenario(ANY_CORE)
-def device_stopped_in_sync(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_stopped_in_sync(lab):
     """The favourite's device is stopped while it waits for its verdict on the new ring (its heuristics are slow): it had
     told its voter to cast nothing yet, and even that expires."""
     cluster, flags = _with_heuristics(lab)
@@ -89,47 +91,43 @@ def device_stopped_in_sync(lab):
     check_no_overlap(lab)
 
 
-def _voter_stopped(partition_first):
-    def run(lab):
-        _, cluster = our_cluster(lab)
-        node = cluster.nodes[1]
-        split(cluster, 1, 2)
-        voter, start = helper(node, _VOTER), now_ns()
-        if partition_first:
-            cluster.block_arbiter(1)
-        os.kill(voter, signal.SIGSTOP)
-        lab.note("voter of node 1 stopped (SIGSTOP)")
-        wait_for("another voter", lambda: helper(node, _VOTER) not in (None, voter), 3)
-        check("The voter has not answered" in node.device.text(), "the log says so")
-        if not partition_first:
-            wait_cast(node, "yes")
-            cluster.hold("the voter was stopped", [1], 1)
-            cluster.check_quorate_since([1], start)
-            cluster.block_arbiter(1)
-        cluster.wait_quorate([2], not_quorate=[1])
-        check(status(node)["vote"]["cast"] == "no", "status tells what was carried out")
-        check_no_overlap(lab)
-
-    return run
+def _voter_stopped(lab, partition_first):
+    _, cluster = our_cluster(lab)
+    node = cluster.nodes[1]
+    split(cluster, 1, 2)
+    voter, start = helper(node, _VOTER), now_ns()
+    if partition_first:
+        cluster.block_arbiter(1)
+    os.kill(voter, signal.SIGSTOP)
+    lab.note("voter of node 1 stopped (SIGSTOP)")
+    wait_for("another voter", lambda: helper(node, _VOTER) not in (None, voter), 3)
+    check("The voter has not answered" in node.device.text(), "the log says so")
+    if not partition_first:
+        wait_cast(node, "yes")
+        cluster.hold("the voter was stopped", [1], 1)
+        cluster.check_quorate_since([1], start)
+        cluster.block_arbiter(1)
+    cluster.wait_quorate([2], not_quorate=[1])
+    check(status(node)["vote"]["cast"] == "no", "status tells what was carried out")
+    check_no_overlap(lab)
 
 
-register(
-    "device_voter_stopped",
-    "The holder's voter is stopped (SIGSTOP): it is replaced in time, the vote is kept; then the "
-    "path to the arbiter goes silent, and the vote ends with the lease.",
-    _voter_stopped(False),
-    ANY_CORE,
-)
-register(
-    "device_voter_stopped_in_silence",
-    "The same, but the path goes silent first: the vote ends with the lease.",
-    _voter_stopped(True),
-    ANY_CORE,
-)
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_voter_stopped(lab):
+    """The holder's voter is stopped (SIGSTOP): it is replaced in time, the vote is kept; then the path to the arbiter
+    goes silent, and the vote ends with the lease."""
+    _voter_stopped(lab, False)
 
 
-@scenario(ANY_CORE)
-def device_voter_stopped_as_lease_ends(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_voter_stopped_in_silence(lab):
+    """The same, but the path goes silent first: the vote ends with the lease."""
+    _voter_stopped(lab, True)
+
+
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_voter_stopped_as_lease_ends(lab):
     """The holder loses the arbiter, and its voter is stopped just before the lease ends. The voter is replaced as soon as a NO
     is due, not only when its silence has lasted long."""
     _, cluster = our_cluster(lab)
@@ -144,8 +142,8 @@ def device_voter_stopped_as_lease_ends(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_voter_stopped_before_partition(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_voter_stopped_before_partition(lab):
     """The favourite's voter is stopped in a healthy cluster, and the LAN is partitioned at once: the favourite still keeps quorum,
     and the other never has it."""
     _, cluster = our_cluster(lab)
@@ -159,8 +157,8 @@ def device_voter_stopped_before_partition(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_voter_stopped_in_sync(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_voter_stopped_in_sync(lab):
     """The favourite's voter is stopped while votequorum waits for its device: another voter gets the verdict in time."""
     cluster, flags = _with_heuristics(lab)
     node, start = cluster.nodes[1], now_ns()
@@ -176,8 +174,8 @@ def device_voter_stopped_in_sync(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_voter_without_successor(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_voter_without_successor(lab):
     """The holder's /dev/shm is full, so its core accepts no new clients, and then the core pauses for longer than the voter may be silent.
     The voter must not be killed: nobody else could cast NO when the node is cut off."""
     _, cluster = our_cluster(lab)
@@ -195,8 +193,9 @@ def device_voter_without_successor(lab):
     check(helper(node, _VOTER) == voter, "the voter was replaced")
 
 
-@scenario(ANY_CORE)
-def device_late_no_wakes_the_ring(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_late_no_wakes_the_ring(lab):
     """A device that already casts NO answers a new ring only after the ring has become idle, as it may on a busy machine.
     The node loses quorum at once, and not when corosync has held the token for totem.hold (561 ms)."""
     _, cluster = our_cluster(lab)

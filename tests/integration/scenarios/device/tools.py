@@ -4,12 +4,14 @@
 import json
 import re
 
+import pytest
+
 from lab import tooltext
 from lab.programs import program
 from lab.our_device import our_cluster
 from lab.wait import check, check_equal, wait_for
 
-from .. import ANY_CORE, scenario
+from .. import ANY_CORE
 
 _QUERIES = (("-s",), ("-s", "-v"), ("-sv",))
 _OURS_ONLY = ("Echo interval", "Vote lease", "Vote lease left", "Without arbiter", "Arbiter address", "Vote")
@@ -39,8 +41,8 @@ def _wait_settled(node):
     wait_for("a device that casts a vote and has had an echo answered", settled, 10)
 
 
-@scenario(ANY_CORE)
-def device_tools_crossed(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_tools_crossed(lab):
     """Both tools with both devices: each device gives both tools the same answer, and ours answers with all lines of
     upstream's, in its order and with its words; verbose text has additional lines."""
     lab.arbiter("upstream", ["-s", "req"])
@@ -82,8 +84,9 @@ def device_tools_crossed(lab):
         check_equal(fields.get(name), value, name)
 
 
-@scenario(ANY_CORE)
-def device_tool_json(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_tool_json(lab):
     """The JSON status says what the text says, and more: timing, lease, and in one sentence why there is, or is not, a
     vote, on both sides of a split and without an arbiter."""
     arbiter, cluster = our_cluster(lab, tie_breaker="highest")
@@ -114,8 +117,8 @@ def device_tool_json(lab):
     wait_for("no arbiter", lambda: "no arbiter can be reached" in _tool(cluster.nodes[2], "ours", "-s", "-v").out, 15)
 
 
-@scenario(ANY_CORE)
-def device_tool_exits(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_tool_exits(lab):
     """No device, a dead device's socket, usage errors: our tool has the upstream tool's exit status and cause; each
     tool shuts down the other flavour's device."""
     lab.arbiter("ours")

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Our device, default times, with a distant arbiter: a round trip of 50 ms, and a line that loses frames. The nodes share a LAN."""
 
+import pytest
+
 from lab.our_device import check_no_overlap, leases_ended, reconnections, split, wan
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ANY_CORE
 
 FAILOVER_MS = 8500
 BLACKOUT_MS = 1500
@@ -27,29 +29,20 @@ def _isolated(cluster):
     cluster.lab.check_took("time to settle", took_ms, FAILOVER_MS, start)
 
 
-def _wan(flavour):
-    def run(lab):
-        arbiter, cluster, _ = wan(lab, flavour)
-        _check_round_trip(cluster)
-        start = split(cluster, 1, 2)
-        cluster.heal()
-        cluster.wait_all()
-        cluster.check_quorate_since([1], start)
-        arbiter.wait_all_known()
-        _isolated(cluster)
-        check_no_overlap(lab)
-
-    return run
-
-
-for _flavour in ("ours", "upstream"):
-    register(
-        f"device_wan_{_flavour}",
-        f"Our device, default times, {_flavour} arbiter 50 ms away: a LAN partition leaves the favourite quorate without a gap; "
-        "when it loses LAN and arbiter, the other takes over within 8.5 s, and the two never both believe in quorum.",
-        _wan(_flavour),
-        ANY_CORE,
-    )
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize("flavour", [pytest.param("ours", marks=pytest.mark.ci), "upstream"])
+def test_device_wan(lab, flavour):
+    """At default timeouts, with the arbiter 50 ms away, a LAN partition leaves the favourite quorate without a gap.
+    When it loses LAN and arbiter, the other node takes over within 8.5 s, and the two never both believe in quorum."""
+    arbiter, cluster, _ = wan(lab, flavour)
+    _check_round_trip(cluster)
+    start = split(cluster, 1, 2)
+    cluster.heal()
+    cluster.wait_all()
+    cluster.check_quorate_since([1], start)
+    arbiter.wait_all_known()
+    _isolated(cluster)
+    check_no_overlap(lab)
 
 
 def _after_next_echo(line, delay_ms):
@@ -78,8 +71,8 @@ def _check_no_alarm(cluster, start_ns):
         check_equal(reconnections(node), 0, f"reconnections of node {node.id}")
 
 
-@scenario(ANY_CORE)
-def device_lossy(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_lossy(lab):
     """Our device, default times, arbiter 50 ms away. 2 % of the frames are lost in each direction while node 1 depends on the
     arbiter's vote: no false alarm. Then node 1 loses the arbiter for good: the other takes over, over the same line."""
     # With these seeds three of the first 60 frames of each node are lost, in both directions.
@@ -99,8 +92,8 @@ def device_lossy(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def device_blackout(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_blackout(lab):
     """Our device, default times, arbiter 50 ms away. The line of a node that depends on the arbiter's vote is dead for 1.5 s,
     twice: from just before an echo leaves, and from just before its answer does. The vote stays. (By default TCP would
     wait for 1 s after four lost attempts, and be too late for the lease.)"""

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What pcs, crm and corosync's tools write to a running corosync, while our device and `quorate serve` listen."""
 
+import pytest
+
 from lab.our_device import our_cluster, reload, status, wait_cast
 from lab.wait import check, wait_for
 
-from .. import ANY_CORE, scenario
+from .. import ANY_CORE
 from ..quorate.serve import Serve
 
 _UNBLOCK = "cmapctl -s quorum.cancel_wait_for_all u8 1"  # pcs quorum unblock
@@ -65,8 +67,9 @@ def _wait_timeout(node, timeout_ms):
     )
 
 
-@scenario(ANY_CORE)
-def device_beside_every_write(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_device_beside_every_write(lab):
     """A lone node is unblocked as by pcs. Corosync survives that and all other writes, and the device still follows
     its settings, whether they are written to cmap, or added and removed by a reload."""
     _, cluster = our_cluster(lab, start=False, wait_for_all=True)

@@ -11,12 +11,14 @@ import struct
 import threading
 import time
 
+import pytest
+
 from lab import isolate
 from lab.programs import program
 from lab.flood import FloodTarget
 from lab.wait import check, check_equal, wait_for
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 _ANSWERED_S = 2.0
 
@@ -42,8 +44,8 @@ def _tool_answers(target, when):
     check(took_s < max(_ANSWERED_S, 10 * target.warm_s), f"{when}: the tool waited {took_s:.1f} s")
 
 
-@scenario()
-def hostile_control_socket(lab):
+@pytest.mark.sanitized
+def test_hostile_control_socket(lab):
     """Local clients that are silent (more than ipc_max_clients), oversized, binary, cut off, half-closed, or do not read
     the answer: the tool still gets its answers, and so do clients."""
     target = FloodTarget(lab)
@@ -117,8 +119,8 @@ def _answer_for_ever(listener):
             client.sendall(b"OK\n" + json.dumps(answer).encode())
 
 
-@scenario()
-def hostile_arbiter_beside_quorate(lab):
+@pytest.mark.ci
+def test_hostile_arbiter_beside_quorate(lab):
     """Whoever has taken over the arbiter's user answers root's quorate without end, and with control characters: it ends, and shows none."""
     host = lab.host("arbiter", {"arb": 254})
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as listener:
@@ -154,8 +156,8 @@ def _false_arbiter(host, answer):
     path.unlink()
 
 
-@scenario()
-def hostile_arbiter_answers_too_much(lab):
+@pytest.mark.sanitized
+def test_hostile_arbiter_answers_too_much(lab):
     """A false arbiter's answer is huge, becomes huge when decoded, or has pages without end: the tools give up."""
     host = lab.host("arbiter", {"arb": 254})
     for answer in (
@@ -173,8 +175,8 @@ def hostile_arbiter_answers_too_much(lab):
     check("100000" in shown, f"quorate takes any number of clusters: {shown[:300]}")
 
 
-@scenario()
-def hostile_arbiter_steers_no_terminal(lab):
+@pytest.mark.sanitized
+def test_hostile_arbiter_steers_no_terminal(lab):
     """Control characters in a false arbiter's decisions, keys and errors do not reach root's terminal."""
     host = lab.host("arbiter", {"arb": 254})
     tool, text = program("corosync-qnetd-tool", "ours"), "\033]0;x\a\u009b2J the-end"
@@ -195,8 +197,8 @@ def hostile_arbiter_steers_no_terminal(lab):
         check(not set(process.text()) & set("\033\a\u009b"), f"{command} steers the terminal: {process.text()!r}")
 
 
-@scenario()
-def hostile_helpers_beside_quorate(lab):
+@pytest.mark.ci
+def test_hostile_helpers_beside_quorate(lab):
     """Root runs a copy of quorate below a directory that anybody can write. It runs nothing that was planted there."""
     host, top = lab.host("n1", {"arb": 1}), lab.scratch / "public"
     host.path("etc", "corosync.conf").touch()

@@ -11,6 +11,8 @@ import resource
 import socket
 import time
 
+import pytest
+
 from lab import qnet
 from lab.programs import program
 from lab.our_device import watch_for
@@ -18,7 +20,7 @@ from lab.qnet import Error, Option, Type
 from lab.flood import FloodTarget, sanitized
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 _CROWD = 3200
 _DEAF = 16
@@ -28,8 +30,8 @@ _VOTERS = 10
 _PROVOKING = (Type.PREINIT_REPLY, Type.STARTTLS, Type.INIT, Type.ECHO_REQUEST, Type.NODE_LIST, 18, 0xFFFF)
 
 
-@scenario()
-def hostile_silent_crowd(lab):
+@pytest.mark.ci
+def test_hostile_silent_crowd(lab):
     """3200 connections that say nothing, half of a header, or half of a message, all at once, twice."""
     target = FloodTarget(lab)
     begins = (
@@ -57,8 +59,8 @@ def hostile_silent_crowd(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_socket_memory(lab):
+@pytest.mark.ci
+def test_hostile_socket_memory(lab):
     """An unauthenticated client sends requests and never reads the answers: its socket holds little of the arbiter's kernel memory."""
     target = FloodTarget(lab)
     with socket.socket() as unauthenticated:
@@ -76,8 +78,7 @@ def hostile_socket_memory(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_members_crowd(lab):
+def test_hostile_members_crowd(lab):
     """A member completes handshake after handshake, and never sends INIT: the arbiter keeps as many of these connections as a cluster
     may have nodes. Another cluster's node, which has waited longer than all of them, still joins."""
     target = FloodTarget(lab)
@@ -90,8 +91,7 @@ def hostile_members_crowd(lab):
     target.served("after the crowd")
 
 
-@scenario()
-def hostile_member_comes_and_goes(lab):
+def test_hostile_member_comes_and_goes(lab):
     """A cluster that ends and begins again with each connection does not get a new budget for the log each time."""
     target = FloodTarget(lab)
     for _ in range(2000):
@@ -101,8 +101,8 @@ def hostile_member_comes_and_goes(lab):
     check(False, f"{target.arbiter.log.count('beta')} lines about one cluster")
 
 
-@scenario()
-def hostile_init_overtakes_hangup(lab):
+@pytest.mark.ci
+def test_hostile_init_overtakes_hangup(lab):
     """A busy arbiter finds a node's new INIT before the hang-up of its previous connection: the node is not a duplicate."""
     target = FloodTarget(lab)
     for _ in range(10):
@@ -116,8 +116,7 @@ def hostile_init_overtakes_hangup(lab):
             check_equal(node.expect(Type.INIT_REPLY).error, Error.NONE, "error in INIT_REPLY")
 
 
-@scenario()
-def hostile_member_resets(lab):
+def test_hostile_member_resets(lab):
     """A line about a connection counts towards the log's budget even if that connection has just been lost."""
     start, target = time.monotonic(), FloodTarget(lab)
     for _ in range(400):
@@ -129,8 +128,7 @@ def hostile_member_resets(lab):
     check(0 < lines <= 101 + 10 * (time.monotonic() - start), f"{lines} lines about refused INITs")
 
 
-@scenario()
-def hostile_slow_crowd(lab):
+def test_hostile_slow_crowd(lab):
     """3200 connections that send one byte per second each, of messages and of a ClientHello."""
     target = FloodTarget(lab)
     with target.probe("alpha") as probe:
@@ -154,8 +152,7 @@ def hostile_slow_crowd(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_slow_crowd_runs_out_of_time(lab):
+def test_hostile_slow_crowd_runs_out_of_time(lab):
     """Peers that do not introduce themselves in time are closed, however many bytes they trickle: init_timeout ends them all."""
     target = FloodTarget(lab, "-s", "req", "-S", "init_timeout=3000")
     text = qnet.preinit("alpha") + qnet.preinit("alpha") * 100
@@ -190,8 +187,7 @@ def _ask_and_never_read(peer, count, padding):
         return
 
 
-@scenario()
-def hostile_deaf_members(lab):
+def test_hostile_deaf_members(lab):
     """Members that ask for megabytes of echoes and never read: only they are disconnected, each at a bounded cost; another member of
     the same cluster is served meanwhile."""
     target = FloodTarget(lab)
@@ -222,8 +218,7 @@ def hostile_deaf_members(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_clients_that_never_read(lab):
+def test_hostile_clients_that_never_read(lab):
     """Peers without INIT that provoke tens of thousands of error replies and never read them."""
     target = FloodTarget(lab)
 
@@ -243,8 +238,8 @@ def hostile_clients_that_never_read(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_half_closed_and_reset(lab):
+@pytest.mark.sanitized
+def test_hostile_half_closed_and_reset(lab):
     """Thousands of connections that are half-closed or reset at every stage, including those of members."""
     target = FloodTarget(lab)
     stages = (
@@ -295,8 +290,8 @@ def _ended(peer):
     return False
 
 
-@scenario()
-def hostile_cluster_names(lab):
+@pytest.mark.sanitized
+def test_hostile_cluster_names(lab):
     """Arbiter -s on: plain-text clients try to create thousands of clusters, with names of any bytes; each address gets only so
     many. Members of other clusters do not notice, and everything is forgotten when its time is over."""
     target = FloodTarget(lab, "-s", "on", "-S", "lease_margin=0")
@@ -365,8 +360,7 @@ def _start_crowded(lab):
     ]
 
 
-@scenario()
-def hostile_rush_seen(lab):
+def test_hostile_rush_seen(lab):
     """`quorate` on an arbiter with 500 clusters, or 9000 in `make soak NAME=rush`, needs less than a second of CPU time, including the
     arbiter's. The time on the clock is only reported, because it depends on what else runs here."""
 
@@ -387,8 +381,7 @@ def hostile_rush_seen(lab):
     crowd.kill()
 
 
-@scenario()
-def hostile_rush(lab):
+def test_hostile_rush(lab):
     """All clients except ten clusters lose their connections and return at once: 1000, or 18,000 in `make soak NAME=rush`. The ten clusters
     keep voting: no vote waits for more than a few of the crowd, nor for a second. Then the crowd returns from a single address: neither
     votes nor new connections from elsewhere wait for its handshakes."""
@@ -417,8 +410,8 @@ def hostile_rush(lab):
     )
 
 
-@scenario()
-def hostile_no_descriptors_for_new_connections(lab):
+@pytest.mark.ci
+def test_hostile_no_descriptors_for_new_connections(lab):
     """The arbiter serves only members and has no descriptor left when another client comes: it sleeps until there is something to do,
     and admits the client as soon as a member has left."""
     target = FloodTarget(lab, "-s", "req")
@@ -441,8 +434,7 @@ def hostile_no_descriptors_for_new_connections(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_no_descriptors_left(lab):
+def test_hostile_no_descriptors_left(lab):
     """More connections than the arbiter may have descriptors: unauthenticated clients are closed, members stay, a good client gets in."""
     target = FloodTarget(lab, "-s", "req")
     target.arbiter.stop()

@@ -5,12 +5,14 @@ import resource
 import socket
 import struct
 
+import pytest
+
 from lab import qnet
 from lab.qnet import Type
 from lab.flood import FloodTarget
 from lab.wait import check
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 _SO_TIMESTAMPNS = 35
 
@@ -38,8 +40,8 @@ def _check_overtakes(target, crowd, request):
         check(ahead < 0.9 * len(crowd), f"the member waited for {ahead} of {len(crowd)} others")
 
 
-@scenario()
-def hostile_fairness_new_connections(lab):
+@pytest.mark.ci
+def test_hostile_fairness_new_connections(lab):
     """A member does not wait behind thousands of connections that have not joined a cluster."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     target = FloodTarget(lab)
@@ -47,8 +49,8 @@ def hostile_fairness_new_connections(lab):
         _check_overtakes(target, crowd, qnet.message(Type.ECHO_REQUEST, qnet.tlv(1000, b"") * 1000))
 
 
-@scenario()
-def hostile_fairness_queue(lab):
+@pytest.mark.ci
+def test_hostile_fairness_queue(lab):
     """Queued handshakes do not wait behind the plain-text messages of thousands of unauthenticated clients."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     target = FloodTarget(lab)

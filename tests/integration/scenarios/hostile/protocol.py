@@ -5,18 +5,20 @@ itself; a good client is served all the while, and afterwards the arbiter is as 
 import random
 import struct
 
+import pytest
+
 from lab import qnet
 from lab.qnet import Error, Option, Type
 from lab.flood import FloodTarget, sanitized
 from lab.wait import check, check_equal
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 _MIB = 1 << 20
 
 
-@scenario()
-def hostile_plain_text_where_tls_is_required(lab):
+@pytest.mark.sanitized
+def test_hostile_plain_text_where_tls_is_required(lab):
     """Arbiter -s req: every message type in plain text, before and after PREINIT, is refused with TLS_REQUIRED (or an
     error that comes first); the connection stays open and may still start TLS."""
     target = FloodTarget(lab)
@@ -46,8 +48,8 @@ def hostile_plain_text_where_tls_is_required(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_second_introduction(lab):
+@pytest.mark.sanitized
+def test_hostile_second_introduction(lab):
     """PREINIT, STARTTLS or INIT a second time, at any point, changes nothing for the sender or for others (P2, P3)."""
     target = FloodTarget(lab)
     with target.member(2) as other, target.member(1) as member:
@@ -86,8 +88,8 @@ def hostile_second_introduction(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_duplicate_node_ids(lab):
+@pytest.mark.sanitized
+def test_hostile_duplicate_node_ids(lab):
     """Hundreds of connections that claim the id of a live node: refused, the first one keeps its vote."""
     target = FloodTarget(lab)
     with target.member(1) as member:
@@ -107,8 +109,9 @@ def hostile_duplicate_node_ids(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_truncated_messages(lab):
+@pytest.mark.check
+@pytest.mark.sanitized
+def test_hostile_truncated_messages(lab):
     """Every message type truncated after every byte, then closed: in plain text before anything else and after PREINIT,
     and inside TLS by a member."""
     target = FloodTarget(lab)
@@ -126,8 +129,8 @@ def hostile_truncated_messages(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_shortened_bodies(lab):
+@pytest.mark.sanitized
+def test_hostile_shortened_bodies(lab):
     """Every message type from a member with the body truncated at every byte and the length adjusted: an answer or
     an error to each, in order, and the connection stays open."""
     target = FloodTarget(lab)
@@ -141,8 +144,8 @@ def hostile_shortened_bodies(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_corrupted_bytes(lab):
+@pytest.mark.sanitized
+def test_hostile_corrupted_bytes(lab):
     """Each byte of each message set to other values, sent by a member and followed by an echo; if the length is
     damaged, the connection is just closed."""
     target = FloodTarget(lab)
@@ -165,8 +168,8 @@ def hostile_corrupted_bytes(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_lengths_and_unknown_types(lab):
+@pytest.mark.sanitized
+def test_hostile_lengths_and_unknown_types(lab):
     """Announced lengths of up to 4 GiB, for known and unknown types, and up to megabytes of such bodies: nothing is
     kept, and the message after a skipped one is answered."""
     target = FloodTarget(lab)
@@ -225,8 +228,8 @@ _BAD_TLVS = (
 )
 
 
-@scenario()
-def hostile_malformed_tlvs(lab):
+@pytest.mark.sanitized
+def test_hostile_malformed_tlvs(lab):
     """Members whose TLVs are malformed, nested wrongly, missing or too many: an error for each message, and no vote is lost."""
     target = FloodTarget(lab)
     with target.member(1) as member, target.member(2) as other:
@@ -252,8 +255,8 @@ def hostile_malformed_tlvs(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_node_lists(lab):
+@pytest.mark.sanitized
+def test_hostile_node_lists(lab):
     """Huge, empty and absurd node lists, and thousands of node ids in one cluster: lists and cluster have a limit, and
     neither affects the other members or another cluster."""
     target = FloodTarget(lab)
@@ -297,8 +300,7 @@ def _overfill(target):
         peer.close()
 
 
-@scenario()
-def hostile_expensive_decisions(lab):
+def test_hostile_expensive_decisions(lab):
     """A whole cluster of members whose lists have nothing in common, each as long as allowed, and keep changing:
     the arbiter decides on every change, and nobody else waits for it."""
     target = FloodTarget(lab, growth_kib=4096)  # the reports of 128 nodes
@@ -330,8 +332,8 @@ def hostile_expensive_decisions(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_incomplete_sessions(lab):
+@pytest.mark.sanitized
+def test_hostile_incomplete_sessions(lab):
     """Clients that have not reported yet, or that repeat INIT, do not disturb the arbiter."""
     target = FloodTarget(lab)
     for tie_breaker in ((1, 0), (2, 0), (3, 1)):

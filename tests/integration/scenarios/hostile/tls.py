@@ -11,12 +11,14 @@ import tempfile
 import threading
 import time
 
+import pytest
+
 from lab import attackers, costly, libssl, qnet
 from lab.qnet import Error, Option, Type
 from lab.flood import GOOD_NUMBER, FloodTarget
 from lab.wait import Failure, check, check_equal, wait_for
 
-from .. import scenario
+pytestmark = pytest.mark.busy
 
 _HANDSHAKES = 2000
 _HANDSHAKES_KEPT = 510
@@ -38,8 +40,8 @@ def _refused(target, who, cluster, version):
         probe.expect_closed(f"certificate {who or 'none'} for cluster {cluster}")
 
 
-@scenario()
-def hostile_certificates(lab):
+@pytest.mark.sanitized
+def test_hostile_certificates(lab):
     """No certificate, one from a foreign CA of the same name, expired, for another cluster; with TLS 1.2 and 1.3; 1.1 and
     below are not supported. One that is not yet valid is accepted, with a warning about the clock."""
     target = FloodTarget(lab)
@@ -75,8 +77,8 @@ def hostile_certificates(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_costly_certificates(lab):
+@pytest.mark.ci
+def test_hostile_costly_certificates(lab):
     """Certificates outside the limits are refused: with TLS 1.2, with 1.3, and at enrolment."""
     target = FloodTarget(lab)
     for words, certificates in (
@@ -114,8 +116,8 @@ def hostile_costly_certificates(lab):
     target.served("after costly certificates")
 
 
-@scenario()
-def hostile_costly_hellos(lab):
+@pytest.mark.ci
+def test_hostile_costly_hellos(lab):
     """A ClientHello outside the limits gets an alert; one of the size that post-quantum keys need gets an answer."""
     target = FloodTarget(lab)
     x25519, ffdhe8192, unknown = (29, b"\x09" + bytes(31)), (260, bytes(1023) + b"\4"), (0x7778, b"x")
@@ -138,8 +140,8 @@ def hostile_costly_hellos(lab):
     target.served("after costly hellos")
 
 
-@scenario()
-def hostile_bytes_behind_starttls(lab):
+@pytest.mark.sanitized
+def test_hostile_bytes_behind_starttls(lab):
     """Plain messages after STARTTLS, in the same segment or later, alone or around a ClientHello, end the connection
     unanswered; a ClientHello in the same segment works, and so does one that comes byte by byte."""
     target = FloodTarget(lab)
@@ -207,8 +209,8 @@ _NOT_HELLOS = (
 )
 
 
-@scenario()
-def hostile_not_a_handshake(lab):
+@pytest.mark.sanitized
+def test_hostile_not_a_handshake(lab):
     """STARTTLS is followed by anything but a ClientHello: text, alerts, thousands of empty and tiny records, hellos of
     16 MiB, hellos truncated or damaged in any byte."""
     target = FloodTarget(lab)
@@ -237,8 +239,8 @@ def hostile_not_a_handshake(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_damaged_records(lab):
+@pytest.mark.sanitized
+def test_hostile_damaged_records(lab):
     """A member whose TLS records are damaged on the way, truncated, or repeated: only its own connection ends."""
     target = FloodTarget(lab)
     with target.member(1) as other:
@@ -259,8 +261,7 @@ def hostile_damaged_records(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_handshake_flood(lab):
+def test_hostile_handshake_flood(lab):
     """Thousands of ClientHellos, and then silence: a good client is served all the while, during the flood and
     afterwards, and the arbiter keeps only some of the handshakes."""
     target = FloodTarget(lab)
@@ -336,8 +337,7 @@ def _gets_in(target, timeout_s):
     return False
 
 
-@scenario()
-def hostile_neighbour(lab):
+def test_hostile_neighbour(lab):
     """Handshakes from a node's own address, always more than are served within the node's timeout: the node still gets in."""
     target = FloodTarget(lab, "-s", "req", "-S", "max_handshakes=60")
     with _Neighbours(target, 400):
@@ -348,8 +348,8 @@ def hostile_neighbour(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_line(lab):
+@pytest.mark.ci
+def test_hostile_line(lab):
     """More than half of the room for handshakes is always taken by silent ones from elsewhere, and a client from a crowded address has been
     queued since before they came: it is served as soon as one of them has stalled."""
     target = FloodTarget(lab, "-s", "req", "-S", "max_handshakes=20")
@@ -364,8 +364,8 @@ def hostile_line(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_key_updates(lab):
+@pytest.mark.ci
+def test_hostile_key_updates(lab):
     """Members that update their keys for ever, with and without asking for an answer, or want to renegotiate: they are
     disconnected or refused, and nobody else waits."""
     target = FloodTarget(lab)
@@ -397,8 +397,7 @@ def hostile_key_updates(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_key_updates_at_once(lab):
+def test_hostile_key_updates_at_once(lab):
     """Members who have prepared tens of thousands of key updates, with a byte of a message now and then, send them as fast as they
     can: another cluster is served."""
     target = FloodTarget(
@@ -425,8 +424,8 @@ def hostile_key_updates_at_once(lab):
     target.unharmed()
 
 
-@scenario()
-def hostile_other_cluster(lab):
+@pytest.mark.sanitized
+def test_hostile_other_cluster(lab):
     """The holder of alpha's certificate tries every trick to act in cluster beta; beta's members do not notice (P3)."""
     target = FloodTarget(lab)
     context = target.context("alpha")

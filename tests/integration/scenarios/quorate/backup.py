@@ -3,12 +3,14 @@
 
 import pathlib
 
+import pytest
+
 from lab import isolate
 from lab.certs_by_hand import run
 from lab.programs import program
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import ANY_NODES, scenario
+from .. import ANY_NODES
 
 _BACKUP = "/var/log/arbiter.backup"
 
@@ -33,8 +35,9 @@ def _reinstall(arbiter):
     run(arbiter.host, program("corosync-qnetd-certutil", "ours"), "-i")
 
 
-@scenario(ANY_NODES)
-def backup_and_restore(lab):
+@pytest.mark.check
+@pytest.mark.mixes(*ANY_NODES)
+def test_backup_and_restore(lab):
     """Nodes return untouched to an arbiter that was restored from a backup, which has no record of any grant."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(tls="required")
@@ -60,8 +63,7 @@ def backup_and_restore(lab):
     cluster.check_quorate_since([1, 2], since_ns)
 
 
-@scenario()
-def restore_under_running_cluster(lab):
+def test_restore_under_running_cluster(lab):
     """A restore restarts the unit of an arbiter whose cluster is healthy. With --yes alone, it neither cuts off a
     cluster nor takes the vote from a node that depends on it."""
     arbiter = lab.arbiter()

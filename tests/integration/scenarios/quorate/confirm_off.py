@@ -5,11 +5,13 @@ import json
 import re
 import shutil
 
+import pytest
+
 from lab.doctor import command_in, quorate, wait_finding, wait_first
 from lab.our_device import check_no_overlap, our_cluster, split, wait_agreed, wait_cast, wait_extended
 from lab.wait import check, now_ns, wait_for
 
-from .. import ANY_CORE, scenario
+from .. import ANY_CORE
 
 
 def _says(where, status, words, *command):
@@ -18,8 +20,8 @@ def _says(where, status, words, *command):
     return result
 
 
-@scenario()
-def remedy_confirm_off(lab):
+@pytest.mark.ci
+def test_remedy_confirm_off(lab):
     """The last node crashes with an extended lease, the arbiter loses its disk, and the other node starts. Node and arbiter show
     the cause and the end of the wait, and the doctor's command ends it."""
     arbiter, cluster = our_cluster(lab)
@@ -45,8 +47,7 @@ def remedy_confirm_off(lab):
     _says(arbiter, 1, "/var/lib/corosync-qnetd must survive reboots", "doctor")
 
 
-@scenario()
-def confirm_off_site(lab):
+def test_confirm_off_site(lab):
     """Two of four nodes hold extended leases, which outlast the arbiter and a reload. Both crash, and the other two start.
     They wait until each holder is confirmed off."""
     arbiter, cluster = our_cluster(lab, nodes=4)
@@ -74,8 +75,8 @@ def confirm_off_site(lab):
     cluster.wait_quorate([1, 2])
 
 
-@scenario(ANY_CORE)
-def confirm_off_refusals(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_confirm_off_refusals(lab):
     """It is refused for a node that this one or the arbiter knows to be running, even with --force."""
     _, cluster = our_cluster(lab)
     loser = cluster.nodes[2]
@@ -86,8 +87,9 @@ def confirm_off_refusals(lab):
     cluster.hold("nothing was changed", [1], 1)
 
 
-@scenario(ANY_CORE)
-def confirm_off_without_arbiter(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_confirm_off_without_arbiter(lab):
     """The holder of a lease and the arbiter are dead. A second confirmation forces quorum, which shows as a problem, and ends with the
     device or a larger ring. When the arbiter returns with its record of the lease, quorum stays."""
     arbiter, cluster = our_cluster(lab)
@@ -137,8 +139,8 @@ def confirm_off_without_arbiter(lab):
     check_no_overlap(lab)
 
 
-@scenario(ANY_CORE)
-def confirm_off_by_hand(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_confirm_off_by_hand(lab):
     """One node of four is left, which the arbiter's vote cannot help. The printed steps give quorum, and take it back."""
     _, cluster = our_cluster(lab, nodes=4)
     last, *others = cluster.nodes.values()

@@ -10,13 +10,13 @@ import subprocess
 import urllib.error
 import urllib.request
 
+import pytest
+
 from lab import attackers, qnet
 from lab.arbiter import ARBITER_NUMBER, Arbiter
 from lab.inbox import Inbox
 from lab.programs import program
 from lab.wait import Failure, check, check_equal, wait_for
-
-from .. import register, scenario
 
 _USER = 5403
 """It is in no /etc/passwd."""
@@ -257,8 +257,8 @@ def _back_up_and_restore(arbiter, cluster):
     _join(cluster.nodes[1], arbiter, code)
 
 
-@scenario()
-def data_dir_arbiter(lab):
+@pytest.mark.ci
+def test_data_dir_arbiter(lab):
     """An ordinary user runs an arbiter in one directory. It enrols two nodes and decides a split; quorate and its page show it; it
     distrusts its records after a reboot, and is backed up and restored."""
     lab.device_flavour = "ours"
@@ -281,8 +281,7 @@ def data_dir_arbiter(lab):
         check_equal(arbiter.host.run(["/usr/bin/find", path, "-mindepth", "1"]).out, "", f"files in {path}")
 
 
-@scenario()
-def data_dir_lost_certificates(lab):
+def test_data_dir_lost_certificates(lab):
     """An arbiter that has lost its certificates makes no new CA. Root's backup brings them back, also into a new directory."""
     arbiter = _OrdinaryArbiter(lab)
     arbiter.start()
@@ -349,7 +348,11 @@ def _check_footprint(lab, arbiter):
             node.close()
 
 
-def _static(architecture, lab):
+@pytest.mark.soak
+@pytest.mark.parametrize("architecture", _ARCHITECTURES)
+def test_static_executable(lab, architecture):
+    """The static executable, in an otherwise empty root and as an ordinary user, enrols two nodes with upstream's
+    device, decides a split, serves its page, stays small with ten clusters, and is backed up and restored."""
     arbiter = _StaticArbiter(lab, architecture)
     check(
         re.fullmatch(r"quorate \S+ \(commit \w+, static\)\n", arbiter.quorate("--version")),
@@ -361,13 +364,3 @@ def _static(architecture, lab):
     _check_footprint(lab, arbiter)
     _back_up_and_restore(arbiter, cluster)
     check_equal(sorted(os.listdir(arbiter.root)), ["data", "etc", "proc", "quorate"], "the root directory")
-
-
-for _architecture in _ARCHITECTURES:
-    register(
-        f"static_{_architecture}",
-        "The static executable, in an otherwise empty root and as an ordinary user, enrols two nodes with "
-        "upstream's device, decides a split, serves its page, stays small with ten clusters, and is backed up and restored.",
-        lambda lab, architecture=_architecture: _static(architecture, lab),
-        soak=True,
-    )

@@ -4,18 +4,21 @@
 import re
 import time
 
+import pytest
+
 from lab import runner
 from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, follow, healthy_cluster, quorate, wait_first, wait_gone, wait_names
 from lab.wait import check
 
-from .. import ANY_MIX, scenario
+from .. import ANY_MIX
 
 _DAY_S = 86400
 
 
-@scenario(ANY_MIX)
-def doctor_two_nodes(lab):
+@pytest.mark.check
+@pytest.mark.mixes(*ANY_MIX)
+def test_doctor_two_nodes(lab):
     """Two nodes and an arbiter: healthy; then a link, files, a device, the arbiter, a node and a core fail, one after the other."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
@@ -79,8 +82,8 @@ def _files(lab, node):
     )
 
 
-@scenario(ANY_MIX)
-def doctor_three_nodes(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_doctor_three_nodes(lab):
     """Three nodes under ffsplit on one plain network: what is found; then one is cut off, and one takes itself for 127.0.1.1."""
     lab.arbiter()
     cluster = lab.cluster(nodes=3)
@@ -101,8 +104,7 @@ def doctor_three_nodes(lab):
     wait_first(three, "loopback_address", "In /etc/hosts, give n3 the address")
 
 
-@scenario()
-def doctor_without_device(lab):
+def test_doctor_without_device(lab):
     """Three nodes without an arbiter: one is off after a start with wait_for_all; then votes of nodes that
     are gone are expected. The remedies that it names bring quorum back."""
     cluster = lab.cluster(nodes=3, device=False, wait_for_all=True, start=False)
@@ -121,8 +123,8 @@ def doctor_without_device(lab):
     cluster.wait_quorate([1, 2], not_quorate=[3])
 
 
-@scenario(ANY_MIX)
-def doctor_two_node_left(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_doctor_two_node_left(lab):
     """An arbiter was added to one node's corosync.conf; the other still has two_node. On the arbiter's host: the cluster that lacks a node."""
     lab.arbiter()
     cluster = lab.cluster(start=False, wait=False)

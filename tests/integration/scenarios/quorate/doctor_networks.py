@@ -5,12 +5,14 @@ import ctypes
 import re
 import signal
 
+import pytest
+
 from lab import pacemaker
 from lab.cpg import Groups
 from lab.doctor import findings, follow, healthy_cluster, own_etc, wait_first, wait_gone, wait_names
 from lab.wait import check, check_equal, pause_ms, wait_for
 
-from .. import ANY_MIX, scenario
+from .. import ANY_MIX
 
 _LAN, _ARBITER_NET, _OTHER = "10.1.0.", "10.2.0.", "10.9.0."
 _KEPT_S = 30
@@ -41,8 +43,8 @@ def _set_token(cluster, finding):
     wait_gone(cluster.nodes[1], finding["name"])
 
 
-@scenario(ANY_MIX)
-def doctor_slow_network(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_doctor_slow_network(lab):
     """Nodes 120 ms apart, for whom the token timeout is short."""
     lab.arbiter()
     cluster = lab.cluster(start=False, token_ms=1000)
@@ -52,8 +54,9 @@ def doctor_slow_network(lab):
     _set_token(cluster, wait_first(cluster.nodes[1], "latency", "set token: "))
 
 
-@scenario(ANY_MIX)
-def doctor_lossy_network(lab):
+@pytest.mark.busy
+@pytest.mark.mixes(*ANY_MIX)
+def test_doctor_lossy_network(lab):
     """A network that loses every tenth packet."""
     lab.arbiter()
     # With the default timeout, two lost pings in a row take the link down, and the doctor then names that first.
@@ -76,8 +79,8 @@ def doctor_lossy_network(lab):
     )
 
 
-@scenario(ANY_MIX)
-def doctor_unstable_link(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_doctor_unstable_link(lab):
     """A link that keeps going down, then works in one direction only."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
@@ -96,8 +99,9 @@ def doctor_unstable_link(lab):
     wait_gone(one, "link_unstable")
 
 
-@scenario(ANY_MIX)
-def doctor_shared_networks(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_MIX)
+def test_doctor_shared_networks(lab):
     """Both links use one interface."""
     lab.arbiter()
     cluster = lab.cluster(start=False, links=2)
@@ -109,8 +113,8 @@ def doctor_shared_networks(lab):
     wait_first(cluster.nodes[1], "shared_interface", "the same interface, lan")
 
 
-@scenario(ANY_MIX)
-def doctor_large_packets(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_doctor_large_packets(lab):
     """The nodes' interfaces take larger packets than the network between them."""
     lab.arbiter()
     cluster = lab.cluster(start=False)
@@ -120,8 +124,8 @@ def doctor_large_packets(lab):
     wait_first(cluster.nodes[1], "packet_size", "lan is set up for packets of 9000 bytes")
 
 
-@scenario(ANY_MIX)
-def doctor_arbiter_network(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_doctor_arbiter_network(lab):
     """The only network between the nodes leads to the arbiter, too."""
     lab.arbiter()
     cluster = lab.cluster(start=False)
@@ -131,8 +135,8 @@ def doctor_arbiter_network(lab):
     wait_first(cluster.nodes[1], "arbiter_network", "the cluster's only network, arb")
 
 
-@scenario(ANY_MIX)
-def doctor_machines(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_doctor_machines(lab):
     """Files that differ, a machine that pauses, SBD with a short watchdog, a device that is not started at boot, a clock that runs free."""
     lab.arbiter()
     cluster = healthy_cluster(lab, totem={"config_version": 3})
@@ -184,8 +188,7 @@ def doctor_machines(lab):
     )
 
 
-@scenario()
-def doctor_no_arbiter(lab):
+def test_doctor_no_arbiter(lab):
     """Two nodes without an arbiter."""
     cluster = lab.cluster(device=False, quorum={"two_node": 1})
     wait_first(cluster.nodes[1], "even_without_device", "Only fencing then prevents")

@@ -5,12 +5,12 @@ import json
 import os
 import re
 
+import pytest
+
 from lab.certs_by_hand import run
 from lab.enrolment import CODE, Enrolment, quorate
 from lab.programs import program
 from lab.wait import check, check_equal, wait_for
-
-from .. import scenario
 
 _TAKEN = 'a cluster named "alpha" already uses this arbiter'
 _ENCRYPTED = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
@@ -54,8 +54,7 @@ def _twin(lab):
     return lab.cluster(first_host=10, device=False, real_time=True).nodes[1].host
 
 
-@scenario()
-def enrol_code_of_another_node(lab):
+def test_enrol_code_of_another_node(lab):
     """n1 refuses the code of n2, however n2 is spelled, and the code then works on n2."""
     enrolment = Enrolment(lab)
     cluster = lab.cluster(first_host=10, device=False, real_time=True)
@@ -67,8 +66,7 @@ def enrol_code_of_another_node(lab):
     _join_is_refused(first, enrolment.arbiter, enrolment.invite("beta", ["n1"])[0], 'for cluster "beta"')
 
 
-@scenario()
-def enrol_before_corosync_runs(lab):
+def test_enrol_before_corosync_runs(lab):
     """The node finds itself in corosync.conf by its address, also if the names there are swapped or missing."""
     enrolment = Enrolment(lab)
     first, second = enrolment.nodes
@@ -90,8 +88,8 @@ def enrol_before_corosync_runs(lab):
     only_second_is("n2")
 
 
-@scenario()
-def enrol_second_cluster_of_one_name(lab):
+@pytest.mark.ci
+def test_enrol_second_cluster_of_one_name(lab):
     """It is refused while the first cluster runs, and while that is off. Revoking the first one frees the name."""
     enrolment, arbiter, cluster = _enrolled(lab)
     twin = _twin(lab)
@@ -113,8 +111,7 @@ def enrol_second_cluster_of_one_name(lab):
     enrolment.join(twin, _code(arbiter, "n1"))  # nor is the revoked one
 
 
-@scenario()
-def enrol_beside_upstream_certificates(lab):
+def test_enrol_beside_upstream_certificates(lab):
     """The first cluster has a certificate from upstream's procedure. A second one is refused, but its own nodes enrol."""
     arbiter = lab.arbiter()
     cluster, twin = lab.cluster(), _twin(lab)
@@ -130,8 +127,7 @@ def enrol_beside_upstream_certificates(lab):
         quorate(node.host, "enrol", arbiter.address, code=_code(arbiter, f"n{node.id}"))
 
 
-@scenario()
-def enrol_replacement_and_twin_with_same_addresses(lab):
+def test_enrol_replacement_and_twin_with_same_addresses(lab):
     """Only the ring's key tells a replaced node from that of a twin. --identity overrules the arbiter, and so does revoke."""
     enrolment = Enrolment(lab, totem=_ENCRYPTED)
     first, key = enrolment.nodes[0], os.urandom(256)
@@ -156,8 +152,7 @@ def _printed_command_works(enrolment, *options):
     quorate(enrolment.nodes[0], "enrol", *words, code=CODE.search(printed)[0])
 
 
-@scenario()
-def invite_follows_the_arbiter(lab):
+def test_invite_follows_the_arbiter(lab):
     """The printed command has the arbiter's address and port. If no command would work, there is none."""
     enrolment = Enrolment(lab, start=False)
     arbiter = enrolment.arbiter
@@ -184,8 +179,7 @@ def invite_follows_the_arbiter(lab):
     _fails(arbiter.host, "add --force", "revoke", "alpha", "--yes")
 
 
-@scenario()
-def invite_with_a_data_directory(lab):
+def test_invite_with_a_data_directory(lab):
     """The same for `quorate arbiter`; the other commands find that arbiter too."""
     enrolment = Enrolment(lab, start=False)
     host, data = enrolment.arbiter.host, "--data=/var/lib/arbiter"
@@ -201,8 +195,8 @@ def invite_with_a_data_directory(lab):
     _fails(host, "quorate arbiter --data /var/lib/arbiter", data, "invite", "alpha", "n1")
 
 
-@scenario()
-def revoke_forget_and_log_take_names(lab):
+@pytest.mark.ci
+def test_revoke_forget_and_log_take_names(lab):
     """They use the names in corosync.conf, however the nodes were invited, and take no vote away without --force."""
     enrolment, arbiter, cluster = _enrolled(lab, ["N1.example.org", lab.wires.address("lan", 2)])
     host = arbiter.host

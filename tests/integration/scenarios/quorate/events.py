@@ -5,11 +5,13 @@ import itertools
 import json
 import signal
 
+import pytest
+
 from lab.programs import program
 from lab.doctor import add_hook, findings, own_etc, quorate
 from lab.wait import check, check_equal, wait_for
 
-from .. import ANY_MIX, scenario
+from .. import ANY_MIX
 from .serve import Serve
 
 _NOTICED_S = 20
@@ -34,8 +36,9 @@ def _found(node, name):
     return next((one for one in findings(node, [name]) if one["name"] == name), None)
 
 
-@scenario(ANY_MIX)
-def events_brief_losses(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_MIX)
+def test_events_brief_losses(lab):
     """The last node's device is restarted four times, which costs quorum for a moment, while quorate serve is stopped (SIGSTOP)."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -89,8 +92,8 @@ def events_brief_losses(lab):
         )
 
 
-@scenario(ANY_MIX)
-def events_without_serve(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_events_without_serve(lab):
     """Nothing of quorate runs while a node loses a partition. With our device the doctor knows of it afterwards; with upstream's it says
     that it does not."""
     lab.arbiter()
@@ -122,8 +125,8 @@ def events_without_serve(lab):
     check(("tie-breaker" if lab.arbiter_flavour == "ours" else "decided against") in evidence, evidence)
 
 
-@scenario()
-def events_survive_fencing(lab):
+@pytest.mark.ci
+def test_events_survive_fencing(lab):
     """The loser of a partition is fenced. Afterwards it says why, with names, even before corosync has started."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -146,8 +149,7 @@ def events_survive_fencing(lab):
     check("lost quorum once" in _found(two, "quorum_losses")["what"], "the loss is counted once")
 
 
-@scenario()
-def events_planned_work(lab):
+def test_events_planned_work(lab):
     """Restarts and a reboot, with and without quorate serve, are no failures. A daemon that is killed is one."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Changes after which plain `quorate` once said "healthy". They come from soak_careless.py, which tries many more."""
 
+import pytest
+
 from careless import rounds
 from careless.site import Site, copy_programs
 from lab import doctor
 from lab.wait import check, pause_ms, wait_for
 
-from .. import OUR_CORE, register, scenario
+from .. import OUR_CORE, mark_some
 
 _CASES = {
     # kind: where it is made, whether it is applied, who finds what, and who must not be stopped
@@ -42,28 +44,25 @@ _CASES = {
 }
 
 
-def _case(kind, where, is_applied, finders, finding, needed):
-    def run(lab):
-        copy_programs(lab.scratch / "programs")
-        site = Site(lab, lab.scratch / "programs")
-        change = rounds.Change(kind, tuple(where.split()), is_applied)
-        rounds.make(site, change)
-        for machine in site.machines:
-            if machine.name in finders.split():
-                site.wait_finding(machine, finding)
-        for machine in site.nodes:
-            check(not needed or machine.quorate("can-stop", needed).status in (1, 2), f"{needed} cannot be stopped")
-        rounds.undo(site, [change])
-
-    return run
-
-
-for _kind, _row in _CASES.items():
-    register(f"unhealthy_{_kind}", f"quorate finds {_row[3]} until the change is undone.", _case(_kind, *_row))
+@pytest.mark.parametrize(
+    "kind", mark_some(_CASES, pytest.mark.ci, "arbiter_moved_old_one_on", "without_arbiter_misspelt", "ca_deleted")
+)
+def test_unhealthy(lab, kind):
+    """quorate reports the finding until the change is undone."""
+    where, is_applied, finders, finding, needed = _CASES[kind]
+    copy_programs(lab.scratch / "programs")
+    site = Site(lab, lab.scratch / "programs")
+    change = rounds.Change(kind, tuple(where.split()), is_applied)
+    rounds.make(site, change)
+    for machine in site.machines:
+        if machine.name in finders.split():
+            site.wait_finding(machine, finding)
+    for machine in site.nodes:
+        check(not needed or machine.quorate("can-stop", needed).status in (1, 2), f"{needed} cannot be stopped")
+    rounds.undo(site, [change])
 
 
-@scenario()
-def healthy_with_variations(lab):
+def test_healthy_with_variations(lab):
     """One arbiter at two addresses, options with quotes and comments, a drop-in and a new user are all healthy."""
     copy_programs(lab.scratch / "programs")
     site = Site(lab, lab.scratch / "programs")
@@ -82,8 +81,7 @@ def healthy_with_variations(lab):
     site.wait_healthy("with these variations")
 
 
-@scenario()
-def condition_of_a_silent_arbiter(lab):
+def test_condition_of_a_silent_arbiter(lab):
     """The device logs the beginning and the end, not each attempt. The doctor quotes it."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -99,8 +97,7 @@ def condition_of_a_silent_arbiter(lab):
     wait_for("the end in the log", lambda: "Resolved after" in node.device.text()[before:], 30)
 
 
-@scenario()
-def condition_of_a_refusing_arbiter(lab):
+def test_condition_of_a_refusing_arbiter(lab):
     """The arbiter shows why it refuses a node, and neither side logs each attempt."""
     copy_programs(lab.scratch / "programs")
     site = Site(lab, lab.scratch / "programs")
@@ -121,8 +118,8 @@ def condition_of_a_refusing_arbiter(lab):
         rounds.undo(site, [change])
 
 
-@scenario(OUR_CORE)
-def condition_of_the_core(lab):
+@pytest.mark.mixes(*OUR_CORE)
+def test_condition_of_the_core(lab):
     """A condition of our core reaches the doctor, and ends."""
     node = lab.cluster(device=False).nodes[1]
     path = node.host.path("etc", "corosync.conf")

@@ -8,12 +8,14 @@ import re
 import tarfile
 import time
 
+import pytest
+
 from lab.arbiter import ARBITER_NUMBER
 from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, own_etc, quorate, wait_finding, wait_names
 from lab.wait import check, check_equal, wait_for
 
-from .. import ANY_MIX, OUR_CORE, scenario
+from .. import ANY_MIX, OUR_CORE
 from .serve import Serve, start
 
 _MONITORING = pathlib.Path(__file__).resolve().parents[4] / "docs/monitoring"
@@ -130,8 +132,9 @@ def _our_dashboard():
     return [target["expr"].replace("$instance", ".*") for panel in panels for target in panel["targets"]]
 
 
-@scenario(ANY_MIX)
-def metrics_and_alerts(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_MIX)
+def test_metrics_and_alerts(lab):
     """promtool accepts the metrics; the dashboards of ha_cluster_exporter find theirs; our alert rules fire for a dead link, a lost
     quorum and a dead service, late for a clean shutdown, and not for what is silenced."""
     lab.arbiter()
@@ -196,8 +199,8 @@ scrape_configs: [{{job_name: alpha, static_configs: [{{targets: {targets}}}]}}]
 """
 
 
-@scenario(ANY_MIX)
-def prometheus_scrapes(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_prometheus_scrapes(lab):
     """Debian's Prometheus, with our alert rules, scrapes a node and an arbiter."""
     lab.arbiter()
     one = lab.cluster().nodes[1]
@@ -226,8 +229,8 @@ def prometheus_scrapes(lab):
     check_equal(answer("up == 0"), "", "hosts that Prometheus does not reach")
 
 
-@scenario(ANY_MIX)
-def hooks_in_order(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_hooks_in_order(lab):
     """Each hook is run once for each event, in order, whatever another one does that never ends."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
@@ -286,8 +289,9 @@ def _lay_links(host, target):
         host.path("log", f"quorate-report-{name}-{when}.tar.gz").symlink_to(target)
 
 
-@scenario(ANY_MIX)
-def report_without_secrets(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_MIX)
+def test_report_without_secrets(lab):
     """The archive of quorate report has the state of node and arbiter, and no key, password or code; links in its place lead it nowhere.
     What the arbiter saw can be played against the logic that votes, and the same is decided."""
     lab.arbiter()
@@ -351,8 +355,8 @@ def _report_of(node):
     return files
 
 
-@scenario(OUR_CORE)
-def report_of_untidy_files(lab):
+@pytest.mark.mixes(*OUR_CORE)
+def test_report_of_untidy_files(lab):
     """Secrets stay out of the archive if they are dotted keys, if either device has logged them, and if the file is
     broken and upstream's core quotes it."""
     lab.arbiter()

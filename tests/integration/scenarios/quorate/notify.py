@@ -7,12 +7,14 @@ import pathlib
 import signal
 import types
 
+import pytest
+
 from lab.admin import FAILED, command, quorate, root
 from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, leave_alone, own_etc, wait_finding, wait_gone
 from lab.inbox import Inbox
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import ANY_NODES, scenario
+from .. import ANY_NODES
 from .serve import CrowdedArbiter
 
 _GUEST = 99
@@ -50,8 +52,7 @@ def _within_limit(lab, inbox, accident, words):
     return message
 
 
-@scenario()
-def notify_last_node(lab):
+def test_notify_last_node(lab):
     """The last node loses the arbiter. Later it is reset, and boots without quorum."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     one, two = healthy_cluster(lab, links=1).nodes.values()
@@ -64,8 +65,8 @@ def notify_last_node(lab):
     check("lost power" in message.body, message.body)
 
 
-@scenario()
-def notify_both_nodes_die(lab):
+@pytest.mark.ci
+def test_notify_both_nodes_die(lab):
     """Only the arbiter can tell."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     nodes = lab.cluster().nodes.values()
@@ -73,8 +74,7 @@ def notify_both_nodes_die(lab):
     _within_limit(lab, inbox, lambda: [node.power_off() for node in nodes], "[arbiter] Cluster alpha has vanished")
 
 
-@scenario()
-def notify_planned_reboots(lab):
+def test_notify_planned_reboots(lab):
     """A node reboots, and then the arbiter: two quiet messages from each other machine, and none from itself."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     machines = [*healthy_cluster(lab, links=1).nodes.values(), arbiter]
@@ -101,8 +101,7 @@ def notify_planned_reboots(lab):
         check_equal(sorted(told), sorted((other, "low") for other in 2 * others), "who has sent messages")
 
 
-@scenario()
-def notify_several_clusters(lab):
+def test_notify_several_clusters(lab):
     """While one cluster stays away, the title of a message names the cluster that has changed."""
     machine = types.SimpleNamespace(host=lab.host("arbiter", {"arb": 254}))
     arbiter, inbox = CrowdedArbiter(machine.host, 2), _inbox(lab)
@@ -114,8 +113,7 @@ def notify_several_clusters(lab):
     check("cluster-0000 has vanished" in body, body)
 
 
-@scenario()
-def notify_after_restart(lab):
+def test_notify_after_restart(lab):
     """The sender is killed while two messages wait. The next one delivers both, once, and survives its children."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     sender = _start_sender(arbiter, inbox)
@@ -140,8 +138,7 @@ def notify_after_restart(lab):
     check_equal(titles, ["was shut down", "is back", "is not running"], "the messages")
 
 
-@scenario()
-def notify_loses_no_alarm(lab):
+def test_notify_loses_no_alarm(lab):
     """A hook's receiver is away: its messages are retried in order, and its events are run once, without a delay.
     A webhook refuses one message for good, and gets the next at once."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
@@ -173,8 +170,7 @@ def notify_loses_no_alarm(lab):
     wait_for("an empty outbox", lambda: not os.listdir(root(arbiter, "/var/lib/quorate/outbox")), 30)
 
 
-@scenario()
-def notify_retries_slow_down(lab):
+def test_notify_retries_slow_down(lab):
     """A hook delivers and then fails, and a webhook never answers. Both are reported before a fourth attempt."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     _start_sender(arbiter, inbox)
@@ -189,8 +185,8 @@ def notify_retries_slow_down(lab):
     assert sum("is not running" in one.title for one in inbox.messages) < 4
 
 
-@scenario(ANY_NODES)
-def notify_node_kept_off(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_notify_node_kept_off(lab):
     """The silence of a node that was shut down holds, also after the other node has restarted; not after a crash."""
     lab.arbiter()
     cluster = healthy_cluster(lab, links=1)
@@ -208,8 +204,8 @@ def notify_node_kept_off(lab):
     wait_for("the problem", lambda: "PROBLEM  n2 is missing" in one.host.run(command("doctor")).out, 90)
 
 
-@scenario(ANY_NODES)
-def notify_shutdown_or_crash(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_notify_shutdown_or_crash(lab):
     """Of four nodes, one is shut down. Then corosync crashes on another, whose device still disconnects cleanly."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     nodes = healthy_cluster(lab, links=1, nodes=4).nodes
@@ -225,8 +221,8 @@ def notify_shutdown_or_crash(lab):
         check_equal(inbox.wait(words).json["urgency"], "high", words)
 
 
-@scenario()
-def notify_test_message(lab):
+@pytest.mark.ci
+def test_notify_test_message(lab):
     """It comes from the sender, whatever proxy the shell has. Discord and Gotify get the members that they need."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     _start_sender(arbiter, inbox)
@@ -242,8 +238,7 @@ def notify_test_message(lab):
     check_equal(len(os.listdir(root(arbiter, "/etc/quorate/notify.d"))), 3, "saved URLs")
 
 
-@scenario()
-def notify_read_only_page(lab):
+def test_notify_read_only_page(lab):
     """As with Compose: a page that starts first, and cannot write the sender's files, leaves the sending to that."""
     arbiter, inbox = lab.arbiter(), _inbox(lab)
     _start_sender(arbiter, inbox).stop()
@@ -260,8 +255,7 @@ def notify_read_only_page(lab):
     check_equal(sum("is not running" in one.title for one in inbox.messages), 1, "alarms")
 
 
-@scenario()
-def notify_targets(lab):
+def test_notify_targets(lab):
     """ntfy over TLS, mail and a hook. What fails or is ignored is a finding, and no output has the URL."""
     arbiter, inbox = lab.arbiter(), _inbox(lab, lab.scratch)
     url = "ntfy+" + inbox.url.replace("//", "//me:secret@")

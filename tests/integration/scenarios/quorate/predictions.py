@@ -11,11 +11,12 @@ import dataclasses
 import fnmatch
 import json
 
+import pytest
+
 from lab.doctor import quorate
 from lab.our_device import reload, status, wait_agreed, wait_extended
 from lab.wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import register
 
 _OURS, _UP = "ours", "upstream"
 _VOTES_MOVE_MS = {_OURS: 8000, _UP: 20000}
@@ -472,39 +473,32 @@ def _try(cluster, row, failure):
     return listed, bool(known)
 
 
-def _scenario(row):
-    def run(lab):
-        lab.core_flavour, *others = row.mix
-        # Many rows are unsafe on purpose, and say so. The safety page vouches only for our device with our arbiter.
-        lab.safety_demanded = others == [_OURS, _OURS] and row.state is not _two_node_left
-        if others:
-            lab.device_flavour = others[0]
-            lab.arbiter(others[1], quiet=True)
-        cluster = lab.cluster(start=False, device=bool(others), **row.config)
-        for node in cluster.nodes.values():
-            node.device_options = row.options
-        row.members = row.members or tuple(cluster.nodes)
-        if row.voters is None:
-            row.voters = row.members if others else ()
-        waiting, done, has_changed = {f"{kind} n{i}" for kind in ("crash", "stop") for i in row.members}, set(), True
-        while waiting:
-            if has_changed:
-                _start(cluster, row)
-            failure = min(waiting)
-            listed, has_changed = _try(cluster, row, failure)
-            done.add(failure)
-            waiting = (waiting | listed) - done
-        check(
-            ("arbiter" in done or not others) and any(one.startswith("cut") for one in done) == (len(row.members) > 1),
-            f"the failures that quorate lists: {sorted(done)}",
-        )
-
-    return run
-
-
-for _row in ROWS:
-    register(
-        f"predict_{_row.name}",
-        f"What quorate predicts comes true: {'/'.join(_row.mix)}, {_row.name.replace('_', ' ')}.",
-        _scenario(_row),
+@pytest.mark.parametrize(
+    "row", [pytest.param(row, id=row.name, marks=pytest.mark.ci if row.name == "quick_start" else ()) for row in ROWS]
+)
+def test_predictions(lab, row):
+    """What quorate predicts comes true."""
+    lab.core_flavour, *others = row.mix
+    # Many rows are unsafe on purpose, and say so. The safety page vouches only for our device with our arbiter.
+    lab.safety_demanded = others == [_OURS, _OURS] and row.state is not _two_node_left
+    if others:
+        lab.device_flavour = others[0]
+        lab.arbiter(others[1], quiet=True)
+    cluster = lab.cluster(start=False, device=bool(others), **row.config)
+    for node in cluster.nodes.values():
+        node.device_options = row.options
+    row.members = row.members or tuple(cluster.nodes)
+    if row.voters is None:
+        row.voters = row.members if others else ()
+    waiting, done, has_changed = {f"{kind} n{i}" for kind in ("crash", "stop") for i in row.members}, set(), True
+    while waiting:
+        if has_changed:
+            _start(cluster, row)
+        failure = min(waiting)
+        listed, has_changed = _try(cluster, row, failure)
+        done.add(failure)
+        waiting = (waiting | listed) - done
+    check(
+        ("arbiter" in done or not others) and any(one.startswith("cut") for one in done) == (len(row.members) > 1),
+        f"the failures that quorate lists: {sorted(done)}",
     )

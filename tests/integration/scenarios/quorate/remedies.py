@@ -6,12 +6,14 @@ import re
 import shutil
 import time
 
+import pytest
+
 from lab import certs
 from lab.doctor import findings, follow, own_etc, quorate, shifted, wait_finding, wait_first, wait_gone
 from lab.enrolment import Enrolment
 from lab.wait import check, check_equal, wait_for
 
-from .. import ANY_MIX, ANY_NODES, scenario
+from .. import ANY_MIX, ANY_NODES
 from .serve import Serve
 
 _YEAR_S = 365 * 86400
@@ -37,8 +39,9 @@ def _valid_s(node):
     )
 
 
-@scenario(ANY_MIX)
-def remedy_tls_off(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_MIX)
+def test_remedy_tls_off(lab):
     """TLS is off on the nodes but required by the arbiter; then the other way round; then the arbiter is stopped."""
     arbiter = lab.arbiter(options=["-s", "req"])
     cluster = lab.cluster(tls="off", wait=False)
@@ -71,8 +74,8 @@ def remedy_tls_off(lab):
     wait_gone(one, name)
 
 
-@scenario(ANY_NODES)
-def remedy_no_certificate(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_remedy_no_certificate(lab):
     """A node has lost its certificate."""
     enrolment = Enrolment(lab)
     for node, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
@@ -95,8 +98,8 @@ def remedy_no_certificate(lab):
     wait_gone(one, "arbiter")
 
 
-@scenario(ANY_NODES)
-def remedy_certificate_expires(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_remedy_certificate_expires(lab):
     """The command that renews a certificate finds the arbiter in corosync.conf, but does not choose among several."""
     enrolment = Enrolment(lab)
     for node, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
@@ -120,8 +123,8 @@ def remedy_certificate_expires(lab):
         check(result.status != 0 and error in result.err, str(result))
 
 
-@scenario(ANY_NODES)
-def remedy_wrong_clock(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_remedy_wrong_clock(lab):
     """A clock that is years ahead or behind, on a node or on the arbiter, is not answered with a new certificate."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -143,8 +146,8 @@ def remedy_wrong_clock(lab):
     check("invite" not in found["remedy"], str(found))
 
 
-@scenario(ANY_MIX)
-def remedy_device_runs(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_remedy_device_runs(lab):
     """A device that runs is not said to be stopped, whether it hangs or its socket is gone."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -162,8 +165,8 @@ def remedy_device_runs(lab):
     wait_gone(one, "neighbour_device")
 
 
-@scenario(ANY_MIX)
-def remedy_reload(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_remedy_reload(lab):
     """A changed file, a reload that is refused, a setting that no reload changes, and a node that is removed."""
     lab.arbiter()
     cluster = lab.cluster(nodes=3)
@@ -210,8 +213,8 @@ def remedy_reload(lab):
         check("lms" not in quorate(host, "doctor").out, "lms is advised because a removed node is running")
 
 
-@scenario(ANY_MIX)
-def silenced_checks(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_silenced_checks(lab):
     """Advice does not count, a silenced warning does not either, and a problem always does: in the exit status, /health and metrics."""
     lab.arbiter()
     cluster = lab.cluster()

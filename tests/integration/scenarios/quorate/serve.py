@@ -17,6 +17,8 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+import pytest
+
 from lab.browser import Browser
 from lab.programs import program
 from lab.doctor import healthy_cluster, leave_alone, own_etc, quorate
@@ -25,8 +27,6 @@ from lab.our_device import our_cluster
 from lab.pacemaker import Pacemaker
 from lab.services import wait_says, wait_weights
 from lab.wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
-
-from .. import scenario
 
 _PORT = 5480
 _STARTED_S = 10
@@ -100,8 +100,8 @@ def _isolated(pid):
     )
 
 
-@scenario()
-def serve_node(lab):
+@pytest.mark.ci
+def test_serve_node(lab):
     """Metrics, JSON and health of a node while its corosync hangs and ends; the HTTP process can reach nothing."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -155,8 +155,9 @@ def _refused(host):
         check(words in process.text() and process.text().count("\n") == 1, f"{options}: {process.text()}")
 
 
-@scenario()
-def hostile_http(lab):
+@pytest.mark.sanitized
+@pytest.mark.busy
+def test_hostile_http(lab):
     """Silent, slow and deaf clients by the hundred, nonsense, paths that lead elsewhere: the next client gets its answer, and
     nothing is left behind."""
     cluster = lab.cluster(nodes=2, device=False)
@@ -296,8 +297,7 @@ class CrowdedArbiter:
                 client.sendall(b"OK\n" + json.dumps(answer).encode())
 
 
-@scenario()
-def serve_on_demand(lab):
+def test_serve_on_demand(lab):
     """Without clients it does not look. The next client gets the present state, or an error, but never an old one."""
     host = lab.host("arbiter", {"arb": 254})
     arbiter = CrowdedArbiter(host, 1)
@@ -318,8 +318,7 @@ def serve_on_demand(lab):
     wait_for("answers again", lambda: serve.ask("metrics")[0] == 200, _NOTICED_S)
 
 
-@scenario()
-def serve_what_nobody_watched(lab):
+def test_serve_what_nobody_watched(lab):
     """A node crashes and returns, and the other is shut down, before the arbiter's page runs. The page has all that."""
     arbiter, cluster = our_cluster(lab)
     one, two = cluster.nodes.values()
@@ -357,8 +356,8 @@ def _keep_screenshot(browser, name):
         browser.screenshot(pathlib.Path(directory, name))
 
 
-@scenario()
-def page_node(lab):
+@pytest.mark.busy
+def test_page_node(lab):
     """The page of a host that is both node and arbiter, in Chromium: nothing from elsewhere, no errors, by keyboard, no colours
     without updates, and a cut link, even after a slow answer."""
     lab.arbiter()
@@ -489,8 +488,8 @@ def _check_said_once(lab, *machines):
             check_equal(text.count(sentence), 1, f"how often {sentence!r} is in {screen}")
 
 
-@scenario()
-def page_countdown(lab):
+@pytest.mark.busy
+def test_page_countdown(lab):
     """The last node loses the arbiter: a red countdown, and commands to copy. Then it dies, and the other node has to wait."""
     arbiter = lab.arbiter()
     cluster = healthy_cluster(lab, links=1)
@@ -540,8 +539,8 @@ def page_countdown(lab):
         browser.check_clean()
 
 
-@scenario()
-def page_states(lab):
+@pytest.mark.busy
+def test_page_states(lab):
     """What the pages of nodes and arbiter show, on a desktop and a phone: healthy, split, one node off, arbiter gone, cluster shut down."""
     lab.device_flavour = "ours"
     arbiter = lab.arbiter()
@@ -647,8 +646,8 @@ def page_states(lab):
         browser.check_clean()
 
 
-@scenario()
-def page_services(lab):
+@pytest.mark.busy
+def test_page_services(lab):
     """The README's picture: the vote goes to the node that runs the service, although its ID is higher."""
     lab.arbiter()
     cluster = healthy_cluster(lab, links=1)
@@ -700,8 +699,7 @@ def _terminal_page(text):
     )
 
 
-@scenario()
-def watch_terminal(lab):
+def test_watch_terminal(lab):
     """quorate watch on a terminal: events stay above a screen that is kept current."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
@@ -737,8 +735,8 @@ def crowded_page(lab):
         yield arbiter, browser
 
 
-@scenario()
-def page_arbiter(lab):
+@pytest.mark.busy
+def test_page_arbiter(lab):
     """The page of an arbiter with 9,000 clusters in Chromium: typing finds a cluster, and a change appears
     without a reload."""
     with crowded_page(lab) as (arbiter, browser):

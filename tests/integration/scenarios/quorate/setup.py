@@ -6,6 +6,8 @@ import shlex
 import signal
 import types
 
+import pytest
+
 from lab import admin, doctor, tooltext
 from lab.admin import FAILED, WAITING, Site, conf, in_turn, quorate, systemctl, wait_idle, wait_votes
 from lab.certs_by_hand import run
@@ -15,15 +17,17 @@ from lab.programs import program
 from lab.proxmox import version
 from lab.wait import check, check_equal, wait_for
 
-from .. import ANY_CORE, ANY_NODES, register, scenario
+from .. import ANY_CORE, ANY_NODES
 
 
 def _findings(node):
     return [found["name"] for found in doctor.findings(node)]
 
 
-@scenario(ANY_NODES)
-def setup_two_nodes(lab):
+@pytest.mark.check
+@pytest.mark.sanitized
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_two_nodes(lab):
     """One command on the arbiter and one on each node give a two_node cluster its third vote. Repeating them changes
     nothing. Leaving brings the old state back. Quorum is never lost."""
     site = Site(lab)
@@ -52,8 +56,9 @@ def setup_two_nodes(lab):
 # ---- the check ----
 
 
-@scenario(ANY_NODES)
-def setup_refusals(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_refusals(lab):
     """Without confirmation, with a wrong code, or with a file that is in doubt, nothing changes."""
     site = Site(lab)
     first, _ = site.nodes
@@ -76,8 +81,8 @@ def setup_refusals(lab):
     check_equal(site.states(), before, "the state")
 
 
-@scenario(ANY_NODES)
-def setup_leave_says_the_price(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_leave_says_the_price(lab):
     """With or without two_node, two nodes are worse off without their arbiter. `leave` says how, and offers two_node."""
     site = Site(lab).join()
     first, second = site.nodes
@@ -94,8 +99,8 @@ def setup_leave_says_the_price(lab):
     check("two_node: 1" in conf(first), "two_node is set")
 
 
-@scenario(ANY_NODES)
-def setup_three_nodes(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_three_nodes(lab):
     """`join` advises against an arbiter for three nodes. With --force they get lms, and keep quorum."""
     site = Site(lab, nodes=3)
     warning = ["only while the arbiter is up", "odd number of nodes is better off without an arbiter", "--force"]
@@ -107,8 +112,8 @@ def setup_three_nodes(lab):
     site.check_kept_quorum()
 
 
-@scenario(ANY_NODES)
-def setup_with_sbd(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_with_sbd(lab):
     """SBD's usual watchdog timeout stops `join`, until the file has the sync_timeout of docs/howto/sbd.md."""
     site = Site(lab)
     first, _ = site.nodes
@@ -122,8 +127,8 @@ def setup_with_sbd(lab):
     check("sync_timeout: 4000" in conf(first), "the setting is kept")
 
 
-@scenario(ANY_NODES)
-def setup_corosync_disabled(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_corosync_disabled(lab):
     """An enabled device would start corosync at boot. So it stays disabled where corosync is, and the doctor agrees."""
     site = Site(lab)
     systemctl(site.nodes[0], "disable", "corosync")
@@ -136,8 +141,8 @@ def setup_corosync_disabled(lab):
 # ---- waiting ----
 
 
-@scenario(ANY_NODES)
-def setup_waiting(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_waiting(lab):
     """A command that waits shows in the status. It ends by `cancel`, by a signal, or by a newer command."""
     site = Site(lab)
     first, second = site.nodes
@@ -163,8 +168,8 @@ def setup_waiting(lab):
     check_equal(site.states(), before, "the state")
 
 
-@scenario(ANY_NODES)
-def setup_name_and_address(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_name_and_address(lab):
     """One node joins by address and one by name. Both say so, and the corrected command needs no new code."""
     site = Site(lab)
     first, second = site.nodes
@@ -181,8 +186,8 @@ def setup_name_and_address(lab):
 # ---- settings and nodes ----
 
 
-@scenario(ANY_NODES)
-def setup_set(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_set(lab):
     """`set` takes a node's name, and the new tie-breaker decides. A later `join` keeps all settings, lms included."""
     site = Site(lab).join()
     first, _ = site.nodes
@@ -204,8 +209,8 @@ def setup_set(lab):
     site.cluster.wait_quorate([2], not_quorate=[1])
 
 
-@scenario(ANY_NODES)
-def setup_add_and_remove_nodes(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_add_and_remove_nodes(lab):
     """A cluster grows from two nodes to four and shrinks again, as in docs/howto/nodes.md. The first two nodes never
     lose quorum."""
     site = Site(lab, nodes=4, listed=2).join()
@@ -229,7 +234,12 @@ def setup_add_and_remove_nodes(lab):
 # ---- with a dead node ----
 
 
-def _leave_after_removal(lab, proxmox):
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "proxmox", [pytest.param(False, id="plain"), pytest.param(True, id="proxmox", marks=pytest.mark.ci)]
+)
+def test_setup_leave_after_removal(lab, proxmox):
+    """n2 is dead. Once it is removed from the node list, n1 leaves without losing quorum even for a moment."""
     site = Site(lab, proxmox=proxmox).join()
     first, _ = site.nodes
     site.lose(2)
@@ -240,17 +250,8 @@ def _leave_after_removal(lab, proxmox):
     site.check_kept_quorum()
 
 
-for _name, _proxmox in (("plain", False), ("proxmox", True)):
-    register(
-        f"setup_leave_after_removal_{_name}",
-        "n2 is dead. Once it is removed from the node list, n1 leaves without losing quorum even for a moment.",
-        lambda lab, proxmox=_proxmox: _leave_after_removal(lab, proxmox),
-        ANY_CORE,
-    )
-
-
-@scenario(ANY_CORE)
-def setup_leave_with_dead_node(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_setup_leave_with_dead_node(lab):
     """n2 is dead but still listed. n1 changes a setting, and then leaves with two_node. It keeps quorum."""
     site = Site(lab).join()
     first, _ = site.nodes
@@ -262,8 +263,8 @@ def setup_leave_with_dead_node(lab):
     site.check_kept_quorum([first])
 
 
-@scenario(ANY_NODES)
-def setup_leave_two_of_three(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_leave_two_of_three(lab):
     """With lms, two of three nodes depend on the arbiter's votes. They leave, and keep quorum."""
     site = Site(lab, nodes=3).join(5, "--force")
     site.lose(3)
@@ -271,8 +272,8 @@ def setup_leave_two_of_three(lab):
     site.check_kept_quorum(site.nodes[:2])
 
 
-@scenario(ANY_CORE)
-def setup_node_back_behind_broken_link(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_setup_node_back_behind_broken_link(lab):
     """n2 was fenced, and starts again while the link is still down. n1's verdict is older, but it must not leave."""
     site = Site(lab).join()
     first, second = site.nodes
@@ -285,8 +286,8 @@ def setup_node_back_behind_broken_link(lab):
     quorate(first, "leave", "--two-node", "--force", status=FAILED, says=["could cause split brain"])
 
 
-@scenario(ANY_CORE)
-def setup_in_partition(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_setup_in_partition(lab):
     """In a network partition, not even --force lets one side change how votes are counted, until the other is off."""
     site = Site(lab).join()
     before = site.states()
@@ -321,8 +322,8 @@ def _second_arbiter(lab):
     return types.SimpleNamespace(host=host, address=Wires.address("arb", 50), listing=lambda: host.run(asking).out)
 
 
-@scenario(ANY_NODES)
-def setup_move_to_other_arbiter(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_move_to_other_arbiter(lab):
     """The old certificate stays in use while n1 waits for n2, and comes back when the move has to be undone."""
     site = Site(lab).join()
     first, second = site.nodes
@@ -346,8 +347,8 @@ def setup_move_to_other_arbiter(lab):
     site.check_kept_quorum()
 
 
-@scenario(ANY_CORE)
-def setup_move_with_dead_node(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_setup_move_with_dead_node(lab):
     """n2 is dead, and then the arbiter too. n1 moves to another one while its extended lease lasts, and keeps quorum."""
     site = Site(lab, proxmox=True).join()
     first, _ = site.nodes
@@ -362,8 +363,8 @@ def setup_move_with_dead_node(lab):
     site.check_kept_quorum([first])
 
 
-@scenario(ANY_NODES)
-def setup_move_interrupts_quorum(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_move_interrupts_quorum(lab):
     """Without an extended lease, `join --replace` says first that quorum will be interrupted. On Proxmox, it writes the
     file while it still can."""
     site = Site(lab, proxmox=True).join()
@@ -377,8 +378,8 @@ def setup_move_interrupts_quorum(lab):
     site.cluster.wait_quorate([1])
 
 
-@scenario(ANY_NODES)
-def setup_replace_lost_arbiter(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_replace_lost_arbiter(lab):
     """Without a backup, nodes move to a new arbiter at the same address with --replace."""
     site = Site(lab).join()
     first, second = site.nodes
@@ -393,8 +394,8 @@ def setup_replace_lost_arbiter(lab):
     site.check_kept_quorum()
 
 
-@scenario(ANY_CORE)
-def setup_replace_while_node_is_off(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_setup_replace_while_node_is_off(lab):
     """The arbiter is lost without a backup while n2 is off. n1 moves to a new one at the same address, and has quorum
     once n2 is confirmed to be off. n2 follows when it is back."""
     site = Site(lab).join()
@@ -418,8 +419,8 @@ def setup_replace_while_node_is_off(lab):
 # ---- Proxmox ----
 
 
-@scenario(ANY_NODES)
-def setup_proxmox(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_proxmox(lab):
     """The shared file is edited once, under Proxmox's lock, and only when every node is ready. The commands cope with
     Proxmox's way of writing it, and never set two_node."""
     site = Site(lab, proxmox=True)
@@ -444,8 +445,8 @@ def setup_proxmox(lab):
     site.check_kept_quorum()
 
 
-@scenario(ANY_NODES)
-def setup_proxmox_refusals(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_proxmox_refusals(lab):
     """Nothing is changed while /etc/pve is empty, or if Proxmox would not copy the file. An edit that is made while a
     command waits is not overwritten."""
     site = Site(lab, proxmox=True)

@@ -7,12 +7,14 @@ import re
 import shutil
 import signal
 
+import pytest
+
 from lab import admin
 from lab.admin import FAILED, WAITING, Site, conf, quorate, start_command, wait_idle, wait_votes
 from lab.certs_by_hand import run
 from lab.wait import check, check_equal, wait_for
 
-from .. import ANY_CORE, ANY_NODES, register, scenario
+from .. import ANY_CORE, ANY_NODES
 
 _LEAVE = ["leave", "--two-node", "--force"]
 _DIES_AT_WRITE = ["/usr/bin/strace", "-o/dev/null", "-P/etc/corosync", "--inject=/^renameat:signal=KILL"]
@@ -90,7 +92,16 @@ def _with_fault(site, victim, words, fault, old):
         _finish([start_command(victim, *words) if status == -signal.SIGKILL else hit, other], what)
 
 
-def _at_every_step(lab, kind, victim_id, proxmox):
+@pytest.mark.busy
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "proxmox", [pytest.param(False, id="plain"), pytest.param(True, id="proxmox", marks=pytest.mark.soak)]
+)
+@pytest.mark.parametrize("victim_id", [1, 2], ids=["n1", "n2"])
+@pytest.mark.parametrize("kind", ["killed", "failing"])
+def test_setup_fault(lab, kind, victim_id, proxmox):
+    """A fault at every step of join and leave: the old state holds, or one repeated command finishes the change. Quorum
+    is never lost, and no other file changes."""
     site = Site(lab, proxmox=proxmox)
     victim = site.cluster.nodes[victim_id]
     store = victim.host.path("etc", "qdevice", "net")
@@ -122,17 +133,6 @@ def _at_every_step(lab, kind, victim_id, proxmox):
     site.check_kept_quorum()
 
 
-for _kind, _id, _proxmox in itertools.product(("killed", "failing"), (1, 2), (False, True)):
-    register(
-        f"setup_{_kind}_n{_id}{'_proxmox' if _proxmox else ''}",
-        "A fault at every step of join and leave: the old state holds, or one repeated command finishes the change. "
-        "Quorum is never lost, and no other file changes.",
-        lambda lab, case=(_kind, _id, _proxmox): _at_every_step(lab, *case),
-        ANY_CORE,
-        soak=_proxmox,
-    )
-
-
 @contextlib.contextmanager
 def _read_only(node, path):
     run(node.host, "/usr/bin/mount", "--bind", "-o", "ro", path, path)
@@ -140,8 +140,9 @@ def _read_only(node, path):
     run(node.host, "/usr/bin/umount", path)
 
 
-@scenario(ANY_NODES)
-def setup_read_only(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_read_only(lab):
     """n1 cannot write. Whichever node begins, nothing changes, no device is even restarted, and both say why."""
     site = Site(lab).join()
     first, second = site.nodes
@@ -162,8 +163,8 @@ def setup_read_only(lab):
     check_equal(observed(), before, "the state")
 
 
-@scenario(ANY_NODES)
-def setup_reload_refused(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_reload_refused(lab):
     """n2's file has a mistake that nobody has reloaded yet. An unknown user is found beforehand. A change of the link's
     protocol shows only in the reload, if cmap has it too. Upstream's corosync then drops the old keys anyway, so that
     there is no way back. Quorum is kept, and the command succeeds when the mistake is fixed."""
@@ -190,8 +191,8 @@ def setup_reload_refused(lab):
     site.check_kept_quorum()
 
 
-@scenario(ANY_NODES)
-def setup_device_does_not_connect(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_device_does_not_connect(lab):
     """n1 loses the arbiter while it waits for n2. The change fails its verification, and two_node works again."""
     site = Site(lab)
     first, second = site.nodes
@@ -218,8 +219,8 @@ def _try_other_ways_out(site, words):
     site.cluster.wait_all()
 
 
-@scenario(ANY_NODES)
-def setup_ctrl_c(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_ctrl_c(lab):
     """Ctrl-C, or a lost terminal, signals the whole process group. During the commit, the command finishes anyway."""
     site = Site(lab)
     first, second = site.nodes
@@ -231,8 +232,8 @@ def setup_ctrl_c(lab):
         wait_votes(site.nodes, votes)
 
 
-@scenario(ANY_CORE)
-def setup_survivor_of_unfinished_change(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_setup_survivor_of_unfinished_change(lab):
     """On Proxmox, n1 dies when the devices are stopped and it is about to write. n2 then has no quorum, and cannot write.
     The doctor's remedy gets it back."""
     site = Site(lab, proxmox=True).join()
@@ -246,8 +247,8 @@ def setup_survivor_of_unfinished_change(lab):
     site.cluster.wait_quorate([2])
 
 
-@scenario(ANY_NODES)
-def setup_reboot_half_way(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_reboot_half_way(lab):
     """The commands die when only n1 has the new file, and both nodes reboot. No device starts beside two_node or
     another arbiter, both nodes report the problem, and repeating the command finishes the change."""
     site = Site(lab)
@@ -273,8 +274,8 @@ def setup_reboot_half_way(lab):
         check_equal(admin.state(first), admin.state(second), "the two nodes")
 
 
-@scenario(ANY_NODES)
-def setup_node_dies_before_commit(lab):
+@pytest.mark.mixes(*ANY_NODES)
+def test_setup_node_dies_before_commit(lab):
     """The command on n2 dies while the devices are being stopped, and then n2 itself. n1 has its device back by then."""
     site = Site(lab).join()
     first, second = site.nodes

@@ -1,18 +1,21 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`quorate join`, `leave` and `set` reload corosync on all nodes. That must apply nothing that they have not shown."""
 
+import pytest
+
 from lab import admin
 from lab.admin import FAILED, WAITING, Site, conf, quorate, wait_idle
 from lab.wait import check_equal
 
-from .. import ANY_CORE, scenario
+from .. import ANY_CORE
 
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
 _SET = ["set", "tie_breaker", "n2"]
 
 
-@scenario(ANY_CORE)
-def setup_pending_edits(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_setup_pending_edits(lab):
     """n2's file has an edit that nobody has loaded. n2 refuses until it is undone, and n1 waits."""
     site = Site(lab, totem=_CRYPTO).join()
     first, second = site.nodes
@@ -39,8 +42,9 @@ def setup_pending_edits(lab):
     site.check_kept_quorum()
 
 
-@scenario(ANY_CORE)
-def setup_pending_key(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_setup_pending_key(lab):
     """A node has a new key for the ring: before the command, while it waits, or when no daemon can tell since when."""
     site = Site(lab, totem=_CRYPTO)
     first, second = site.nodes

@@ -3,11 +3,11 @@
 
 import re
 
+import pytest
+
 from lab.programs import program
 from lab.doctor import quorate
 from lab.wait import check, check_equal, wait_for
-
-from .. import scenario
 
 
 def _in_terminal(command, columns, setting):
@@ -27,8 +27,8 @@ def _watch(node, setting, words):
     return watching.text()
 
 
-@scenario()
-def quorate_in_a_terminal(lab):
+@pytest.mark.ci
+def test_quorate_in_a_terminal(lab):
     """Colours only where they are wanted, and lines as wide as the terminal. The commands status, help and can-stop, and wrong usage."""
     cluster = lab.cluster(device=False)
     one = cluster.nodes[1]

@@ -3,12 +3,14 @@
 
 import json
 
+import pytest
+
 from lab.doctor import own_etc, quorate
 from lab.group import Group
 from lab.our_device import our_cluster, wait_agreed, wait_extended
 from lab.wait import Failure, check, check_equal, wait_for
 
-from .. import ANY_MIX, ANY_NODES, scenario
+from .. import ANY_MIX, ANY_NODES
 
 _NOTICED_S = 15
 _REFUSED = 3
@@ -55,8 +57,8 @@ def _wait_written(arbiter, what, condition):
     wait_for(f"the arbiter's disk to {what}", written, _NOTICED_S)
 
 
-@scenario(ANY_MIX)
-def arbiter_sees_split(lab):
+@pytest.mark.mixes(*ANY_MIX)
+def test_arbiter_sees_split(lab):
     """The arbiter's host says that a cluster is split, and who has the vote; by name, if device and arbiter are ours."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -86,8 +88,9 @@ def arbiter_sees_split(lab):
     check_equal(quorate(arbiter).status, 1, "exit status")
 
 
-@scenario(ANY_NODES)
-def arbiter_misses_cluster(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_NODES)
+def test_arbiter_misses_cluster(lab):
     """A cluster that has vanished is reported, also after a reboot of the arbiter, until it is forgotten."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -127,8 +130,7 @@ def arbiter_misses_cluster(lab):
     check_equal(_served(arbiter), [], "clusters after quorate forget and a restart")
 
 
-@scenario()
-def arbiter_accepts_shutdown(lab):
+def test_arbiter_accepts_shutdown(lab):
     """A clean shutdown of all nodes is still one after a reboot of the arbiter. Its silence covers no crash."""
     arbiter, cluster = our_cluster(lab)
     one, two = cluster.nodes.values()
@@ -149,8 +151,7 @@ def arbiter_accepts_shutdown(lab):
     assert quorate(arbiter).status == 2
 
 
-@scenario()
-def arbiter_forget_keeps_lease(lab):
+def test_arbiter_forget_keeps_lease(lab):
     """Forgetting a cluster does not end the extended lease of a node that is cut off, not even after a reboot of the arbiter."""
     arbiter, cluster = our_cluster(lab, net={"without_arbiter": 3600})
     wait_agreed(cluster)
@@ -166,8 +167,7 @@ def arbiter_forget_keeps_lease(lab):
     check_equal([(node["node_id"], node["extended_lease"]) for node in listed["nodes"]], [(2, 3600)], "extended leases")
 
 
-@scenario()
-def several_moved_cluster(lab):
+def test_several_moved_cluster(lab):
     """A cluster that moved to another arbiter of the group has not vanished. When it does vanish, the arbiter that served it last says so."""
     group = Group(lab, members=1).start()
     cluster = group.cluster()

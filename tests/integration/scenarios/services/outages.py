@@ -3,13 +3,13 @@
 
 import json
 
+import pytest
+
 from lab import admin, doctor, pacemaker
 from lab.pacemaker import FENCE_DEVICE, PLAIN, PROMOTABLE, Pacemaker
 from lab.programs import program
 from lab.services import WAIT_S, wait_says
 from lab.wait import check, check_equal, wait_for
-
-from .. import scenario
 
 _PROBE = "/usr/libexec/quorate-services"
 
@@ -31,8 +31,7 @@ def _with_operation(attributes):
     return PLAIN.replace("/>", f'><operations><op id="op" {attributes}/></operations></primitive>')
 
 
-@scenario()
-def outage_after_failures(lab):
+def test_outage_after_failures(lab):
     """db fails on n2, and later on n1. The remedy brings it back."""
     _, manager, one, two = _start(lab, _with_operation('name="monitor" interval="1s"'))
     _run(one, "crm_resource -r db --meta -p migration-threshold -v 1")
@@ -45,8 +44,7 @@ def outage_after_failures(lab):
     doctor.wait_gone(one, "service_down")
 
 
-@scenario()
-def outage_with_endless_retries(lab):
+def test_outage_with_endless_retries(lab):
     """Pacemaker is never idle, and db is always "starting"."""
     _, _, one, _ = _start(lab, PLAIN, {"start-failure-is-fatal": "false"})
     _run(one, "crm_resource -r db -p op_sleep -v 1")
@@ -55,8 +53,7 @@ def outage_with_endless_retries(lab):
     wait_for("the outage", lambda: "db keeps failing on" in doctor.quorate(one, "status").out, 3 * WAIT_S)
 
 
-@scenario()
-def outage_without_manager(lab):
+def test_outage_without_manager(lab):
     """Pacemaker is stopped on one node, and then on the other."""
     _, manager, one, two = _start(lab)
     manager.daemons[1].stop()
@@ -67,8 +64,7 @@ def outage_without_manager(lab):
     wait_for("the outage", lambda: "Pacemaker is down." in doctor.quorate(one, "status").out, 3 * WAIT_S)
 
 
-@scenario()
-def forecast_hangs(lab):
+def test_forecast_hangs(lab):
     """A forecast that does not finish in the background is reported."""
     _, _, one, _ = _start(lab)
     admin.root(one, "/run/hanging").write_text("#!/bin/sh\nexec sleep infinity\n")
@@ -78,8 +74,7 @@ def forecast_hangs(lab):
     wait_for("the problem", lambda: "does not finish" in one.host.run([_PROBE], ok=True).out, 4 * WAIT_S)
 
 
-@scenario()
-def outage_after_failed_stop(lab):
+def test_outage_after_failed_stop(lab):
     """Without fencing, Pacemaker blocks db. In maintenance mode, that is no outage."""
     _, _, one, _ = _start(lab, _with_operation('name="stop" interval="0" timeout="1s"'))
     _run(one, "crm_resource -r db -p op_sleep -v 5")
@@ -89,8 +84,7 @@ def outage_after_failed_stop(lab):
     doctor.wait_gone(one, "service_down")
 
 
-@scenario()
-def outage_without_fencing(lab):
+def test_outage_without_fencing(lab):
     """The fence device has a wrong password, and then the active node loses power."""
     cluster, manager, one, two = _start(lab, PLAIN + FENCE_DEVICE, {"stonith-enabled": "true"})
     _run(one, "crm_resource -r fence -p password -v wrong")
@@ -107,8 +101,8 @@ def outage_without_fencing(lab):
     doctor.wait_gone(one, "cannot_fence")
 
 
-@scenario()
-def outage_without_primary(lab):
+@pytest.mark.ci
+def test_outage_without_primary(lab):
     """The replica may not be promoted."""
     _, _, one, two = _start(lab, PROMOTABLE)
     wait_says(two, "Yes.", "Another node can take db (promoted).", command="can-stop")
@@ -121,8 +115,7 @@ def outage_without_primary(lab):
     doctor.wait_gone(one, "node_unavailable")
 
 
-@scenario()
-def no_outage_while_moving(lab):
+def test_no_outage_while_moving(lab):
     """A group moves back and forth. Its last member is stopped meanwhile, even if Pacemaker records no pending actions."""
     others = "".join(PLAIN.replace("db", name) for name in ("ip", "fs"))
     _, manager, one, _ = _start(lab, f'<group id="g">{others}{PLAIN}</group>')
@@ -140,8 +133,7 @@ def no_outage_while_moving(lab):
         _run(one, "crm_resource -r fs -p op_sleep -v 1")
 
 
-@scenario()
-def forecast_changes_nothing(lab):
+def test_forecast_changes_nothing(lab):
     """A command that keeps running asks in the background. Only the doctor has a fence agent run."""
     _, manager, one, _ = _start(lab, PLAIN + FENCE_DEVICE, {"stonith-enabled": "true"})
     _run(one, "crm_resource -r fence -N n1 --ban")

@@ -4,6 +4,8 @@
 import os
 import pathlib
 
+import pytest
+
 from lab import admin, doctor, pacemaker
 from lab.browser import Browser
 from lab.our_device import split
@@ -11,7 +13,7 @@ from lab.pacemaker import PLAIN, PROMOTABLE, Pacemaker, dummy, location, tool
 from lab.services import FOLLOWS, PRIMARY, WAIT_S, wait_says, wait_weight, wait_weights
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import ANY_CORE, scenario
+from .. import ANY_CORE
 from ..quorate.serve import Serve
 
 
@@ -28,8 +30,9 @@ def _check_db_survives(cluster, manager):
     check_equal(manager.interruptions(2), before, "interruptions of db")
 
 
-@scenario(ANY_CORE)
-def services_pacemaker(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_services_pacemaker(lab):
     """The link fails, and db keeps running on the node with the higher ID."""
     cluster, manager, one, two = _start(lab)
     wait_weights(cluster, 1, 1001)
@@ -39,8 +42,7 @@ def services_pacemaker(lab):
     wait_says(one, "The arbiter voted for n2, because it runs the services.", "The services here are stopped.")
 
 
-@scenario()
-def services_promoted(lab):
+def test_services_promoted(lab):
     """The promoted instance outweighs plain resources. With no-quorum-policy=freeze, the loser says that they go on."""
     cluster, manager, one, _ = _start(lab, PROMOTABLE, {"no-quorum-policy": "freeze"})
     small = f'<group id="g">{dummy("a")}{dummy("b")}{dummy("c")}</group>'
@@ -51,8 +53,7 @@ def services_promoted(lab):
     wait_says(one, "The services here keep running")
 
 
-@scenario()
-def services_nowhere_to_run(lab):
+def test_services_nowhere_to_run(lab):
     """Whatever keeps n1 from taking db, can-stop says no, the doctor warns, and a partition leaves db running."""
     cluster, manager, one, two = _start(lab)
     for why, check_name, harm in (
@@ -84,8 +85,8 @@ def services_nowhere_to_run(lab):
     _check_db_survives(cluster, manager)
 
 
-@scenario()
-def page_shows_services(lab):
+@pytest.mark.busy
+def test_page_shows_services(lab):
     """The page says what runs on each node, and follows a change."""
     _, _, one, _ = _start(lab)
     with Browser(lab.host("viewer", {"arb": 100}), Serve(lab, one.host, "arb", 1).url) as browser:
@@ -106,8 +107,8 @@ def _cpu_s(node, *names):
     return sum(int(ticks) for stat in stats for ticks in stat[13:17]) / os.sysconf("SC_CLK_TCK")
 
 
-@scenario()
-def services_probe_cost(lab):
+@pytest.mark.busy
+def test_services_probe_cost(lab):
     """With 100 resources, the probe and the daemon that answers it use less than 1 % of a processor."""
     _, _, _, two = _start(lab, PLAIN + "".join(PLAIN.replace("db", f"r{i}") for i in range(99)))
     wait_weight(two, 50001)
@@ -122,8 +123,7 @@ def services_probe_cost(lab):
     check(used_s < passed_s / 100, f"{used_s:.2f} s in {passed_s:.0f} s")
 
 
-@scenario()
-def services_failed(lab):
+def test_services_failed(lab):
     """A resource that has failed and is left alone has no weight, but nobody says that it has stopped."""
     monitor = '><operations><op id="m" name="monitor" interval="1s" on-fail="block"/></operations></primitive>'
     cluster, _, _, two = _start(lab, PLAIN.replace("/>", monitor))
@@ -134,8 +134,7 @@ def services_failed(lab):
     wait_says(two, "should stop its services, but still runs db (failed).")
 
 
-@scenario()
-def services_left_running(lab):
+def test_services_left_running(lab):
     """A stopped Pacemaker may have left unmanaged services running."""
     lab.arbiter()
     two = lab.cluster().nodes[2]
@@ -149,8 +148,7 @@ def services_left_running(lab):
     wait_weight(two, None)
 
 
-@scenario()
-def services_sbd(lab):
+def test_services_sbd(lab):
     """The remedies name SBD's file and the option that counts. Only diskless SBD resets a node without quorum."""
     lab.arbiter()
     cluster = lab.cluster()
@@ -173,8 +171,7 @@ def services_sbd(lab):
     check("SBD resets" not in wait_says(two, "no quorum"), "with a disk, SBD tolerates the loss")
 
 
-@scenario()
-def pacemaker_not_enabled(lab):
+def test_pacemaker_not_enabled(lab):
     """It is a warning if systemd would start corosync at boot, but not Pacemaker."""
     site = admin.Site(lab)
     one = site.nodes[0]

@@ -4,13 +4,15 @@
 import os
 import re
 
+import pytest
+
 from lab import admin, doctor
 from lab.our_device import split
 from lab.proxmox import Proxmox
 from lab.services import PRIMARY, PRIORITY, wait_says, wait_weight, wait_weights
 from lab.wait import check, check_equal, pause_ms
 
-from .. import ANY_CORE, scenario
+from .. import ANY_CORE
 
 HA = PRIORITY + PRIMARY  # the node would be reset, and has an HA guest
 _MIGRATE = {"datacenter.cfg": "ha: shutdown_policy=migrate\n"}
@@ -25,8 +27,9 @@ def _start(lab):
     return cluster, Proxmox(cluster), *cluster.nodes.values()
 
 
-@scenario(ANY_CORE)
-def proxmox_ha_guest_wins(lab):
+@pytest.mark.ci
+@pytest.mark.mixes(*ANY_CORE)
+def test_proxmox_ha_guest_wins(lab):
     """A node that HA would reset wins against HA's master, which has more guests, and says that they keep running."""
     cluster, proxmox, one, two = _start(lab)
     proxmox.arm_watchdog(one)
@@ -42,8 +45,7 @@ def proxmox_ha_guest_wins(lab):
     wait_says(two, "after about three minutes")
 
 
-@scenario()
-def proxmox_master_in_maintenance(lab):
+def test_proxmox_master_in_maintenance(lab):
     """In maintenance mode, HA's master would be reset only while it has an HA guest."""
     cluster, proxmox, one, two = _start(lab)
     proxmox.arm_watchdog(one)
@@ -57,8 +59,7 @@ def proxmox_master_in_maintenance(lab):
     wait_says(one, "The services here keep running")
 
 
-@scenario()
-def proxmox_live_migration(lab):
+def test_proxmox_live_migration(lab):
     """The link fails during a migration. The guest's owner wins, although the target is armed and has more guests."""
     cluster, proxmox, one, two = _start(lab)
     proxmox.start_guest(two, "vm:102", ha=True)
@@ -69,8 +70,7 @@ def proxmox_live_migration(lab):
     split(cluster, 2, 1)
 
 
-@scenario()
-def proxmox_stopped_container(lab):
+def test_proxmox_stopped_container(lab):
     """A container's empty cgroup does not count, nor does its socket, which any user can create."""
     _, proxmox, one, _ = _start(lab)
     one.host.start(["/usr/bin/python3", "-c", _BIND], log="user")
@@ -80,8 +80,7 @@ def proxmox_stopped_container(lab):
     wait_weight(one, 1)
 
 
-@scenario()
-def proxmox_watchdog_counts_down(lab):
+def test_proxmox_watchdog_counts_down(lab):
     """The node with fewer guests loses the partition, and says when it will be reset."""
     cluster, proxmox, one, two = _start(lab)
     for node, name in ((one, "vm:100"), (two, "ct:101"), (two, "vm:102")):
@@ -92,8 +91,7 @@ def proxmox_watchdog_counts_down(lab):
     check(int(re.search(r"in about (\d+) s", text)[1]) <= 54, f"the time in which the ring formed counts: {text}")
 
 
-@scenario()
-def proxmox_after_reset(lab):
+def test_proxmox_after_reset(lab):
     """HA still has the guest as started on a node that has come back without quorum, but it does not run there."""
     cluster, proxmox, _, two = _start(lab)
     split(cluster, 1, 2)
@@ -106,8 +104,7 @@ def proxmox_after_reset(lab):
     doctor.wait_finding(two, "service_pending", "vm:100 is not running yet")
 
 
-@scenario()
-def proxmox_ha_never_ran(lab):
+def test_proxmox_ha_never_ran(lab):
     """A guest that runs and is in HA's resources is a warning on every node, until HA has taken it up."""
     _, proxmox, one, two = _start(lab)
     proxmox.start_guest(one, "vm:100")
@@ -122,8 +119,7 @@ def proxmox_ha_never_ran(lab):
     doctor.wait_gone(one, "no_takeover")
 
 
-@scenario()
-def proxmox_can_stop(lab):
+def test_proxmox_can_stop(lab):
     """Only HA guests fail over, and only to a node whose HA works."""
     _, proxmox, one, two = _start(lab)
     proxmox.start_guest(two, "vm:100", ha=True)
@@ -174,8 +170,8 @@ def _check_guest(proxmox, node, cases):
     return guest
 
 
-@scenario()
-def proxmox_bound_guests(lab):
+@pytest.mark.ci
+def test_proxmox_bound_guests(lab):
     """Rules, disks and devices tie a guest to its node. HA's state says whether it is down."""
     _, proxmox, one, two = _start(lab)
     cases = (
@@ -212,8 +208,7 @@ def proxmox_bound_guests(lab):
         check_equal(found, [finding] if finding else [], f"{state}, and should be {wanted}")
 
 
-@scenario()
-def proxmox_bound_guests_of_four(lab):
+def test_proxmox_bound_guests_of_four(lab):
     """HA may choose a node that has no replica, unless a rule leads it there."""
     lab.arbiter()
     cluster = lab.cluster(nodes=4, totem={"config_version": 7})
@@ -229,8 +224,7 @@ def _mac(host):
     return host.run(["/usr/bin/ip", "-brief", "link", "show", "arb"], ok=True).out.split()[2].upper()
 
 
-@scenario()
-def proxmox_arbiter_in_guest(lab):
+def test_proxmox_arbiter_in_guest(lab):
     """The status warns of it, and so does a join to a host that this node has never talked to."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(totem={"config_version": 7})
@@ -245,8 +239,7 @@ def proxmox_arbiter_in_guest(lab):
     admin.quorate(one, "join", "10.2.0.106", "--replace", "--dry-run", says=["The arbiter runs in ct:106"])
 
 
-@scenario()
-def proxmox_timeouts(lab):
+def test_proxmox_timeouts(lab):
     """After a long pause, the doctor does not advise a token timeout that HA cannot survive, and objects to one."""
     cluster, proxmox, one, two = _start(lab)
     proxmox.start_guest(two, "vm:100", ha=True)
@@ -264,8 +257,7 @@ def proxmox_timeouts(lab):
     doctor.wait_gone(one, "ha_watchdog")
 
 
-@scenario()
-def proxmox_pitfalls(lab):
+def test_proxmox_pitfalls(lab):
     """An edit of the wrong file, a value with a space, an old lock, upstream's unit, and a node that missed a change."""
     _, proxmox, one, two = _start(lab)
     admin.write_conf([one], admin.conf(one).replace("totem {", "totem {\ntoken: 5000"))

@@ -5,13 +5,13 @@ import json
 import re
 import time
 
+import pytest
+
 from lab import admin, doctor, pacemaker
 from lab.group import Group
 from lab.our_device import split, status, wait_extended
 from lab.services import WAIT_S, set_probe, wait_says, wait_weight
 from lab.wait import check, now_ns, wait_for
-
-from .. import register, scenario
 
 WAIT = {"stale_node": "wait"}
 HANDBACK_S = 10
@@ -44,8 +44,8 @@ def _stop_in_turn(cluster):
     return early, late
 
 
-@scenario()
-def stale_standby_is_not_promoted(lab):
+@pytest.mark.ci
+def test_stale_standby_is_not_promoted(lab):
     """join protects a promotable resource. The standby stops first and starts alone: it waits until n2 is confirmed off."""
     site = admin.Site(lab)
     one, two = site.nodes
@@ -71,8 +71,7 @@ def stale_standby_is_not_promoted(lab):
     manager.wait_settled(1, [1])
 
 
-@scenario()
-def stale_unless_all_stop(lab):
+def test_stale_unless_all_stop(lab):
     """n1 is shut down right after n2. That makes n2 stale only if n1 has been promoted, even just before."""
     lab.arbiter()
     cluster = lab.cluster(net=WAIT)
@@ -96,8 +95,7 @@ def stale_unless_all_stop(lab):
     wait_says(two, "n1 had quorum last")
 
 
-@scenario()
-def stale_setting(lab):
+def test_stale_setting(lab):
     """The option of join overrides its choice, and set changes the rule in both directions without a loss of quorum."""
     site = admin.Site(lab)
     one = site.nodes[0]
@@ -115,8 +113,7 @@ def stale_setting(lab):
     site.check_kept_quorum()
 
 
-@scenario()
-def stale_rival_gets_nothing(lab):
+def test_stale_rival_gets_nothing(lab):
     """The winner of a split keeps quorum while its line to the arbiter is silent."""
     lab.arbiter()
     cluster = lab.cluster(net=WAIT)
@@ -131,8 +128,7 @@ def stale_rival_gets_nothing(lab):
     cluster.check_not_quorate_since([2], start)
 
 
-@scenario()
-def stale_but_forced(lab):
+def test_stale_but_forced(lab):
     """Forced quorum on a stale node survives the arbiter's return, and makes the other node stale."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(net=WAIT)
@@ -151,8 +147,7 @@ def stale_but_forced(lab):
     wait_says(two, "n1 had quorum last")
 
 
-@scenario()
-def stale_on_read_only_disk(lab):
+def test_stale_on_read_only_disk(lab):
     """An arbiter that cannot write its record refuses nobody, and both sides say that the rule is not in force."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(net=WAIT)
@@ -166,8 +161,7 @@ def stale_on_read_only_disk(lab):
         wait_says(where, "stale_node: wait is not in force", command="doctor")
 
 
-@scenario()
-def stale_site_with_etcd(lab):
+def test_stale_site_with_etcd(lab):
     """A group of arbiters keeps a stale half of four nodes waiting, until one current node joins it."""
     group = Group(lab, members=1).start()
     cluster = group.cluster(host=group.host_list, nodes=4, net=WAIT)
@@ -222,7 +216,16 @@ def _check_stale(cluster, restart_arbiter):
     check("stale" not in wait_says(early[0], "has quorum", "MISSING"), "the nodes have met since")
 
 
-def _stale(lab, **config):
+@pytest.mark.parametrize(
+    "config",
+    [
+        pytest.param({}, id="2"),
+        pytest.param({"nodes": 4}, id="4"),
+        pytest.param({"algorithm": "lms", "net": {"without_arbiter": 0}}, id="no_lease"),
+    ],
+)
+def test_services_stale(lab, config):
+    """Nodes that run alone after others have are stale until they meet, also after reboots of the arbiter."""
     arbiter = lab.arbiter()
     cluster = lab.cluster(**config)
     records = arbiter.host.path("lib", "corosync-qnetd")
@@ -240,20 +243,7 @@ def _stale(lab, **config):
     _check_stale(cluster, reboot)
 
 
-for _name, _config in (
-    ("2", {}),
-    ("4", {"nodes": 4}),
-    ("no_lease", {"algorithm": "lms", "net": {"without_arbiter": 0}}),
-):
-    register(
-        f"services_stale_{_name}",
-        "Nodes that run alone after others have are stale until they meet, also after reboots of the arbiter",
-        lambda lab, config=_config: _stale(lab, **config),
-    )
-
-
-@scenario()
-def services_stale_after_takeover(lab):
+def test_services_stale_after_takeover(lab):
     """The same with a group of arbiters."""
     group = Group(lab, members=1).start()
     cluster = group.cluster(host=group.host_list)

@@ -6,6 +6,8 @@ import re
 import signal
 import textwrap
 
+import pytest
+
 from build_info import SRC
 from lab import admin, doctor
 from lab.group import Group
@@ -14,7 +16,7 @@ from lab.our_device import split, status
 from lab.services import FOLLOWS, set_probe, set_weight, wait_says, wait_weight, wait_weights
 from lab.wait import check, now_ns, wait_for
 
-from .. import ANY_CORE, register, scenario
+from .. import ANY_CORE
 
 
 def _weigh(cluster, *weights):
@@ -25,7 +27,19 @@ def _weigh(cluster, *weights):
     return cluster
 
 
-def _heavier_side(lab, algorithm, weights):
+@pytest.mark.mixes(*ANY_CORE)
+@pytest.mark.parametrize(
+    "algorithm, weights",
+    [
+        pytest.param("ffsplit", (1, 1001), id="ffsplit-2", marks=pytest.mark.ci),
+        pytest.param("lms", (1, 1001), id="lms-2"),
+        pytest.param("2nodelms", (1, 1001), id="2nodelms-2"),
+        pytest.param("ffsplit", (1, 1, 0, 1001), id="ffsplit-4"),
+        pytest.param("lms", (1, 1, 0, 1001), id="lms-4"),
+    ],
+)
+def test_services_win(lab, algorithm, weights):
+    """After a restart of the arbiter, the side with the services wins a partition, as the outlook has said."""
     arbiter = lab.arbiter()
     cluster = _weigh(lab.cluster(nodes=len(weights), algorithm=algorithm), *weights)
     losers, winners = ([1], [2]) if len(weights) == 2 else ([1, 2], [3, 4])
@@ -43,20 +57,7 @@ def _heavier_side(lab, algorithm, weights):
     )
 
 
-for _algorithm, _weights in (
-    *((name, (1, 1001)) for name in ("ffsplit", "lms", "2nodelms")),
-    *((name, (1, 1, 0, 1001)) for name in ("ffsplit", "lms")),
-):
-    register(
-        f"services_win_{_algorithm}_{len(_weights)}",
-        "After a restart of the arbiter, the side with the services wins a partition, as the outlook has said",
-        lambda lab, algorithm=_algorithm, weights=_weights: _heavier_side(lab, algorithm, weights),
-        ANY_CORE,
-    )
-
-
-@scenario()
-def services_win_after_takeover(lab):
+def test_services_win_after_takeover(lab):
     """Another arbiter of the group takes over just as the network splits."""
     group = Group(lab, members=1).start()
     cluster = _weigh(group.cluster(host=group.host_list), 1, 1001)
@@ -64,8 +65,7 @@ def services_win_after_takeover(lab):
     split(cluster, 2, 1)
 
 
-@scenario()
-def services_manager_never_started(lab):
+def test_services_manager_never_started(lab):
     """A new node is not healthy before Pacemaker has run there, unless no node uses it."""
     lab.arbiter()
     one, two = lab.cluster().nodes.values()
@@ -77,8 +77,7 @@ def services_manager_never_started(lab):
     wait_says(two, "has never run on this one", "systemctl start pacemaker")
 
 
-@scenario()
-def services_series_of_changes(lab):
+def test_services_series_of_changes(lab):
     """A probe that is expensive enough for a minute's pause is repeated sooner while its answer changes."""
     lab.arbiter()
     node = lab.cluster().nodes[1]
@@ -88,8 +87,8 @@ def services_series_of_changes(lab):
     wait_weight(node, 3)
 
 
-@scenario(ANY_CORE)
-def services_later_change(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_services_later_change(lab):
     """Even without keep_active_partition, new weights and restarts do not move the vote during a partition."""
     arbiter = lab.arbiter()
     cluster = _weigh(lab.cluster(keep_active_partition=False), 1, 1001)
@@ -111,8 +110,7 @@ def services_later_change(lab):
     cluster.check_quorate_since([2], start)
 
 
-@scenario()
-def services_yield_to_named_node(lab):
+def test_services_yield_to_named_node(lab):
     """A node ID as tie_breaker fixes the side."""
     lab.arbiter()
     cluster = _weigh(lab.cluster(tie_breaker="1"), 1, 1001)
@@ -120,8 +118,7 @@ def services_yield_to_named_node(lab):
     split(cluster, 1, 2)
 
 
-@scenario()
-def services_beside_upstream_device(lab):
+def test_services_beside_upstream_device(lab):
     """One upstream device brings the tie-breaker back, and both nodes say so."""
     lab.arbiter()
     cluster = _weigh(lab.cluster(), 1, 1001)
@@ -135,8 +132,7 @@ def services_beside_upstream_device(lab):
     split(cluster, 1, 2)
 
 
-@scenario()
-def services_broken_probe(lab):
+def test_services_broken_probe(lab):
     """A probe that crashes, prints garbage or hangs costs only the preference, is reported, and leaves nothing behind."""
     lab.arbiter()
     cluster = _weigh(lab.cluster(), 1, 1001)
@@ -163,8 +159,7 @@ def services_broken_probe(lab):
     wait_says(two, "prints too much", command="doctor")
 
 
-@scenario()
-def services_prober_dies(lab):
+def test_services_prober_dies(lab):
     """The weight is unknown while the device's helper is stopped, and comes back after the helper was killed."""
     lab.arbiter()
     two = _weigh(lab.cluster(), 1, 1001).nodes[2]
@@ -177,8 +172,8 @@ def services_prober_dies(lab):
     wait_weight(two, 7)
 
 
-@scenario(ANY_CORE)
-def services_can_stop_arbiter(lab):
+@pytest.mark.mixes(*ANY_CORE)
+def test_services_can_stop_arbiter(lab):
     """The arbiter may be stopped while the cluster is whole, but not while a node depends on it."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
@@ -194,7 +189,10 @@ def services_can_stop_arbiter(lab):
     arbiter.thaw()
 
 
-def _unreachable(lab, idle, active):
+@pytest.mark.parametrize("idle, active", [([1], [2]), ([1, 2], [3, 4])], ids=["2", "4"])
+def test_services_unreachable(lab, idle, active):
+    """With the guide's heuristic, the active side loses if only the other one reaches the clients, and wins if neither
+    does."""
     guide = (SRC / "docs/howto/failover.md").read_text()
     script, section = map(textwrap.dedent, re.findall(r"```\n(.*?) *```", guide, re.S))
     lab.arbiter()
@@ -218,11 +216,3 @@ def _unreachable(lab, idle, active):
     lab.wires.unplug("lan", "router")
     cluster.partition(idle, active)
     cluster.wait_quorate(active, not_quorate=idle)
-
-
-for _sides in (([1], [2]), ([1, 2], [3, 4])):
-    register(
-        f"services_unreachable_{2 * len(_sides[0])}",
-        "With the guide's heuristic, the active side loses if only the other one reaches the clients, and wins if neither does",
-        lambda lab, sides=_sides: _unreachable(lab, *sides),
-    )
