@@ -42,13 +42,15 @@ def logs_of_failures(tmp_path, monkeypatch):
 def test_planted_faults_fail():
     """Each of them once, for its own reason, and with its timeline."""
     status, output = _pytest("-n", "2", _PLANTED)
-    assert status == pytest.ExitCode.TESTS_FAILED and " 4 failed in " in output, output
+    assert status == pytest.ExitCode.TESTS_FAILED and " 5 failed in " in output, output
     for words in (
         "unsafe: nodes 1 and 2 both quorate apart",
         "the whole machine stood still for 5000 ms",
         "node 2 QUORATE {2}",
         "corosync-qdevice: killed by SIGSEGV",
         "ERROR: AddressSanitizer: planted",
+        "assert 'planted' in '1,2,3,",
+        ",499,500,501,",
         "Could not run: planted",
     ):
         assert words in output

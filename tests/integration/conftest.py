@@ -74,15 +74,17 @@ def lab(request, scratch, mix):
     return runner.make_lab(scratch, directory, mix)
 
 
-def _run_in_lab(test, arguments, limit_s):
+def _run_in_lab(item, arguments, limit_s):
     def out_of_time(*_):
         raise TimeoutError(f"took longer than {limit_s} s")
 
+    # A failure may be hard to reproduce, so assert must show its values in full. This affects only the forked process.
+    item.config.option.verbose = 2
     signal.signal(signal.SIGALRM, out_of_time)
     signal.alarm(limit_s)
     with arguments["lab"] as lab:
         try:
-            test(**arguments)
+            item.obj(**arguments)
         finally:
             print(lab.report() + lab.measured())
             lab.verdict()  # also after a failure, which a crash or a split brain would explain
@@ -97,7 +99,7 @@ def pytest_pyfunc_call(pyfuncitem):
     limit_s = pyfuncitem.config.getoption("time_limit") or _FOREVER_S
     logs = arguments["lab"].scratch
     try:
-        isolate.call(lambda: _run_in_lab(pyfuncitem.obj, arguments, limit_s), limit_s + 60)
+        isolate.call(lambda: _run_in_lab(pyfuncitem, arguments, limit_s), limit_s + 60)
     except Failure as failure:
         raise pytest.fail.Exception(f"{failure}\nThe logs are in {logs}", pytrace=False) from None
     shutil.rmtree(logs)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests that must fail, although their own checks pass. tests/test_harness.py runs them."""
+"""Tests that must fail, most of them although their own checks pass. tests/test_harness.py runs them."""
 
 import signal
 
@@ -30,6 +30,11 @@ def test_crash(lab):
 
 def test_sanitizer_report_of_a_command(lab):
     lab.host("n1", {}).run(["/bin/sh", "-c", "echo ERROR: AddressSanitizer: planted >&2; exit 1"])
+
+
+def test_false_assertion(lab):
+    """The number 500 is only in the middle of a long value, which pytest would normally abbreviate."""
+    assert "planted" in lab.host("n1", {}).run(["/usr/bin/seq", "-s", ",", "1000"]).out
 
 
 def test_skip():

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Assertions for scenarios, and waiting for a condition instead of a fixed time."""
+"""Checks for code that also runs without pytest, and waiting for a condition instead of a fixed time."""
 
 import time
 

@@ -5,7 +5,7 @@ import pytest
 
 from lab.cluster import TOLERANCE_MS
 from lab.programs import OUR_ARBITER, UPSTREAM_DEVICE
-from lab.wait import check, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 from lab.watch import quorate_ms
 
 from .. import ANY_MIX, ANY_NODES
@@ -305,7 +305,7 @@ def test_upstream_timing_on_request(lab):
     took_ms = (now_ns() - start) / 1e6
     limit_ms = 1.5 * cluster.config.heartbeat_ms + 1000
     lab.check_took("node 2's wait", took_ms, limit_ms, start)
-    check("vote_lease=upstream" in arbiter.log, "the log says which timing is in force")
+    assert "vote_lease=upstream" in arbiter.log, "the log says which timing is in force"
 
 
 @pytest.mark.mixes(*ANY_NODES)

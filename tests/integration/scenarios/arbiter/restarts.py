@@ -5,7 +5,7 @@ import pytest
 
 from lab.cluster import TOLERANCE_MS
 from lab.programs import OUR_ARBITER, QUICK_START
-from lab.wait import check, now_ns, pause_ms
+from lab.wait import now_ns, pause_ms
 
 from .. import ANY_MIX, ANY_NODES
 
@@ -218,7 +218,7 @@ def test_relapse_repaired(lab):
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.hold("the loser keeps quiet", [1], 3)
     for lasted in cluster.relapses_ms([2]):
-        check(lasted <= TOLERANCE_MS, f"votequorum relapsed for {lasted:.0f} ms")
+        assert lasted <= TOLERANCE_MS, f"votequorum relapsed for {lasted:.0f} ms"
 
 
 @pytest.mark.mixes(*ANY_MIX)

@@ -13,7 +13,7 @@ import pytest
 from lab import doctor, qnet
 from lab.group import Group
 from lab.our_device import check_no_overlap, split
-from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
+from lab.wait import now_ns, pause_ms, wait_for
 from lab.watch import overlaps
 
 _CHAOS_S = int(os.environ.get("Q_CHAOS_S", "1"))
@@ -40,7 +40,7 @@ def test_several_failover(lab):
     group = Group(lab).start()
     cluster = group.cluster(host=group.host_list)
     names = [one["name"] for one in doctor.findings(cluster.nodes[1])]
-    check("second_arbiter" not in names, "the doctor takes a group for one arbiter")
+    assert "second_arbiter" not in names, "the doctor takes a group for one arbiter"
     start = split(cluster, 1, 2)
     lost = now_ns()
     votes = {1: "ACK", 2: "NACK"}
@@ -80,9 +80,9 @@ def test_several_rivals(lab):
     cluster.wait_quorate([2], not_quorate=[1])
     wait_for("the problem in its status", lambda: "cannot write to etcd" in first.tool("-s").out, 10)
     doctor.wait_first(first, "arbiter_etcd", group.members[0].url)
-    check(
-        "arbiter_group" in [one["name"] for one in doctor.findings(second)], "the doctor finds an arbiter that is alone"
-    )
+    assert "arbiter_group" in [
+        one["name"] for one in doctor.findings(second)
+    ], "the doctor finds an arbiter that is alone"
     check_no_overlap(lab)
 
 
@@ -102,9 +102,10 @@ def test_several_etcd_problems(lab):
     greedy.expect_closed("33 echoes without etcd")
     _probe(lab, arbiter).expect_closed("a new connection without etcd")
     member.process.signal(signal.SIGCONT)
-    check_equal(
-        [modest.expect(qnet.Type.ECHO_REPLY).number(qnet.Option.SEQ) for _ in range(2)], [1, 2], "answers that waited"
-    )
+    assert [modest.expect(qnet.Type.ECHO_REPLY).number(qnet.Option.SEQ) for _ in range(2)] == [
+        1,
+        2,
+    ], "answers that waited"
 
     member.ctl("put", "/quorate/clusters/beta", "written by a later version of the arbiter")
     beta = _probe(lab, arbiter, "beta")
@@ -112,25 +113,23 @@ def test_several_etcd_problems(lab):
     beta.send(qnet.init(1))
     wait_for("the key to be named", lambda: "unknown format: beta" in (arbiter.view()["problem"] or ""), 10)
     modest.echo()
-    check("before this start are not known" not in arbiter.tool("-s", "-v").out, "a cluster on record is trusted")
+    assert "before this start are not known" not in arbiter.tool("-s", "-v").out, "a cluster on record is trusted"
 
     member.ctl("del", "--prefix", "/quorate/")
     modest.expect_closed("after etcd lost its data")
     beta.expect_closed("after etcd lost its data")
     group.wait_complete()
     with _probe(lab, arbiter).join("alpha", 1):
-        check(
-            "before this start are not known" in arbiter.tool("-s", "-v").out,
-            "a cluster without a record is distrusted",
-        )
+        assert (
+            "before this start are not known" in arbiter.tool("-s", "-v").out
+        ), "a cluster without a record is distrusted"
 
     arbiter.stop()
     wait_for("its key to be deleted", lambda: not member.ctl("get", "--prefix", "/quorate/arbiters/").out, 10)
     arbiter.start(options=[])
-    check(
-        "are not known for certain" in arbiter.log,
-        "a single arbiter distrusts the state directory that one of several left",
-    )
+    assert (
+        "are not known for certain" in arbiter.log
+    ), "a single arbiter distrusts the state directory that one of several left"
 
 
 def test_several_secured(lab):
@@ -237,7 +236,7 @@ def test_several_spellings(lab):
             probe.expect_closed(f"INIT for {name} with alpha's certificate")
     with _probe(lab, group.arbiters[0]).join("alpha", 1):
         keys = group.members[0].ctl("get", "--prefix", "--keys-only", "/quorate/clusters/").out.split()
-    check_equal(keys, ["/quorate/clusters/alpha"], "the clusters in etcd")
+    assert keys == ["/quorate/clusters/alpha"], "the clusters in etcd"
 
 
 def test_several_priority(lab):
@@ -258,7 +257,7 @@ def test_several_priority(lab):
         arbiter.thaw()
         wait_for("all to be answered", lambda: all(select.select([probe.socket], [], [], 0)[0] for probe in probes), 30)
         place = [fd for fd, _ in answers.poll(0)].index(urgent.socket.fileno())
-    check(place < len(probes) // 2, f"{place} nodes were answered before the one that depends on the vote")
+    assert place < len(probes) // 2, f"{place} nodes were answered before the one that depends on the vote"
 
 
 class _Chaos:
@@ -325,7 +324,7 @@ class _Chaos:
         one = self.random.choice(self.group.arbiters * 2 + self.group.members)
         for broken in [broken for broken in self.active if broken is one or self.random.random() < 0.4]:
             self.repair(broken)
-        check(one.process.running, f"{one.process.name} has ended by itself")
+        assert one.process.running, f"{one.process.name} has ended by itself"
         fault = self.random.choice((self.kill, self.stop, self.pause, self.block_etcd))
         self.lab.note(f"{fault.__name__}: {one.host.name}")
         self.active[one] = contextlib.ExitStack()
@@ -360,7 +359,7 @@ def test_several_chaos(lab):
         for cluster in (ours, upstream):
             cluster.wait_all()
         worst_ms = max((one.ms for one in overlaps(ours.watches(), now_ns())), default=0)
-        check(worst_ms <= ours.tolerance_ms, f"with our devices, split brain lasted {worst_ms:.0f} ms")
+        assert worst_ms <= ours.tolerance_ms, f"with our devices, split brain lasted {worst_ms:.0f} ms"
         lab.verdict()
     changes = sum(len(watch.beliefs) for cluster in lab.clusters for watch in cluster.watches())
     print(

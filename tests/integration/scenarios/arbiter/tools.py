@@ -8,7 +8,7 @@ import pytest
 from lab import tooltext
 from lab.admin import quorate
 from lab.programs import program
-from lab.wait import Failure, check, check_equal, wait_for
+from lab.wait import Failure, wait_for
 
 from .. import ANY_MIX, ANY_NODES
 
@@ -50,7 +50,7 @@ def _answers(arbiter, tool):
 
 def _compare(wanted, got, what):
     for key, value in wanted.items():
-        check_equal(got[key], value, f"{what}, {key}")
+        assert got[key] == value, f"{what}, {key}"
 
 
 def _without_additions(wanted, got):
@@ -65,7 +65,7 @@ def _compare_daemons(wanted, got, what):
         got_status, got_out = got[key]
         if "-v" in key:
             got_out = _without_additions(out, got_out)
-        check_equal((got_status, got_out), (status, out), f"{what}, {key}")
+        assert (got_status, got_out) == (status, out), f"{what}, {key}"
 
 
 def _in_split(cluster):
@@ -97,7 +97,7 @@ def test_tools_crossed(lab):
     for tool in ("upstream", "ours"):
         _compare_daemons(whole, _answers(arbiter, tool), f"{tool} tool, our daemon, whole")
     parsed = tooltext.clusters(arbiter.tool("-l", "-v", flavour="upstream").out)
-    check_equal(sorted(parsed["alpha"]["nodes"]), [1, 2], "nodes as pcs would read them")
+    assert sorted(parsed["alpha"]["nodes"]) == [1, 2], "nodes as pcs would read them"
 
 
 def test_tool_without_daemon(lab):
@@ -109,14 +109,14 @@ def test_tool_without_daemon(lab):
         for case in cases:
             wanted = arbiter.tool(*case, flavour="upstream")
             got = arbiter.tool(*case, flavour="ours")
-            check_equal(got.status, wanted.status, f"exit status of {case} {when}")
+            assert got.status == wanted.status, f"exit status of {case} {when}"
             if wanted.status != 1:
-                check_equal((got.out, got.err), (wanted.out, wanted.err), f"words of {case} {when}")
+                assert (got.out, got.err) == (wanted.out, wanted.err), f"words of {case} {when}"
 
     compare("without a daemon")
-    check_equal(arbiter.tool("-s", flavour="ours").status, 3, "exit status without a daemon")
+    assert arbiter.tool("-s", flavour="ours").status == 3, "exit status without a daemon"
     told = arbiter.tool("--help", flavour="ours")
-    check(told.status == 0 and "--format" in told.out and not told.err, f"--help: {told}")
+    assert told.status == 0 and "--format" in told.out and not told.err, f"--help: {told}"
     arbiter.start()
     arbiter.kill()
     compare("after a crash")
@@ -133,16 +133,16 @@ def test_socket_requests(lab):
 
     wanted = answers()
     too_long = b"x" * 4096 + b"\n"
-    check_equal(arbiter.ask(too_long), b"", "upstream daemon's answer to a request that is too long")
+    assert arbiter.ask(too_long) == b"", "upstream daemon's answer to a request that is too long"
     arbiter.stop()
     arbiter.start("ours")
     cluster.wait_all()
     for request, answer in answers().items():
         if b"verbose" in request:
             answer = _without_additions(wanted[request], answer)
-        check_equal(answer, wanted[request], f"our daemon, {request}")
-    check_equal(arbiter.ask(too_long), b"", "our daemon's answer to a request that is too long")
-    check_equal(arbiter.tool("-s").status, 0, "status afterwards")
+        assert answer == wanted[request], f"our daemon, {request}"
+    assert arbiter.ask(too_long) == b"", "our daemon's answer to a request that is too long"
+    assert arbiter.tool("-s").status == 0, "status afterwards"
 
 
 def test_crossed_shutdown(lab):
@@ -153,8 +153,8 @@ def test_crossed_shutdown(lab):
             arbiter.start(daemon)
         arbiter.shut_down(tool)
         result = arbiter.tool("-s", flavour=tool)
-        check_equal(result.status, 3, "status of a daemon that is down")
-        check("No such file or directory" in result.err, f"socket gone: {result.err}")
+        assert result.status == 3, "status of a daemon that is down"
+        assert "No such file or directory" in result.err, f"socket gone: {result.err}"
 
 
 @pytest.mark.ci
@@ -168,14 +168,14 @@ def test_json_and_decisions(lab):
     cluster.wait_votes({1: "NACK", 2: "ACK"})
     reason = "ffsplit: 1 against 1, tie-breaker highest=2: node 2 gets the vote, node 1 does not"
     listed = json.loads(arbiter.tool("-l", "--format=json").out)
-    check_equal(listed["schema"], 1, "schema")
+    assert listed["schema"] == 1, "schema"
     alpha = listed["clusters"][0]
-    check_equal((alpha["name"], alpha["reason"], alpha["winner"]), ("alpha", reason, [2]), "name, reason, winner")
-    check_equal([node["effective_vote"] for node in alpha["nodes"]], ["NACK", "ACK"], "votes")
-    check_equal([(part["nodes"], part["winner"]) for part in alpha["partitions"]], [([1], False), ([2], True)], "parts")
+    assert (alpha["name"], alpha["reason"], alpha["winner"]) == ("alpha", reason, [2]), "name, reason, winner"
+    assert [node["effective_vote"] for node in alpha["nodes"]] == ["NACK", "ACK"], "votes"
+    assert [(part["nodes"], part["winner"]) for part in alpha["partitions"]] == [([1], False), ([2], True)], "parts"
     status = json.loads(arbiter.tool("-s", "--format=json").out)
-    check_equal((status["clients"], status["clusters"], status["tls"]["mode"]), (2, 1, "required"), "status")
-    check(status["tls"]["certificate"]["days_left"] > 30000, "expiry of the certificate")
+    assert (status["clients"], status["clusters"], status["tls"]["mode"]) == (2, 1, "required"), "status"
+    assert status["tls"]["certificate"]["days_left"] > 30000, "expiry of the certificate"
     quorate(arbiter, "log", says=["because it has the highest node ID"])
 
 
@@ -192,7 +192,7 @@ def test_device_tool_against_arbiter(lab):
         "Tie-breaker": "Node with highest node ID",
         "TLS active": "Yes (client certificate sent)",
     }.items():
-        check_equal(fields.get(name), value, name)
+        assert fields.get(name) == value, name
     if "Echo reply received" not in fields:
         wait_for("an echo reply", lambda: "Echo reply received" in cluster.nodes[1].device_tool("-s", "-v").out, 10)
 
@@ -204,7 +204,7 @@ def test_tools_on_a_full_disk(lab):
     for host, tool in ((arbiter.host, "corosync-qnetd-tool"), (node.host, "corosync-qdevice-tool")):
         for form in ("text", "json"):
             result = host.run(["sh", "-c", '"$@" >/dev/full', "sh", program(tool, "ours"), "-s", f"--format={form}"])
-            check(result.status == 2 and "Cannot write" in result.err, f"{tool}, {form}: {result}")
+            assert result.status == 2 and "Cannot write" in result.err, f"{tool}, {form}: {result}"
 
 
 @pytest.mark.mixes(*ANY_MIX)

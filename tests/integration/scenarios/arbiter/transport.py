@@ -7,7 +7,7 @@ import re
 import pytest
 
 from lab import certs
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import ANY_MIX, ANY_NODES
 
@@ -24,7 +24,7 @@ def _tls_connects(lab, server, device, active):
     arbiter = lab.arbiter(options=["-s", server])
     cluster = lab.cluster(tls=device)
     shown = {node["TLS active"] for node in arbiter.listing("alpha", "-v").values()}
-    check_equal(shown, {active}, "TLS active")
+    assert shown == {active}, "TLS active"
     _split_once(cluster)
 
 
@@ -48,7 +48,7 @@ def _device_refuses(lab, node):
     """Check that the device finds that its TLS mode does not match the arbiter's. Ours says so and tries again, since the arbiter's
     mode may change; upstream's ends."""
     if lab.device_flavour == "upstream":
-        check_equal(node.device.wait(_ENDS_AT_ONCE_S), 1, f"exit status of the device of node {node.id}")
+        assert node.device.wait(_ENDS_AT_ONCE_S) == 1, f"exit status of the device of node {node.id}"
         return
     wait_for("the reason", lambda: re.search("quorum.device.net.tls(?: is|: off)", node.device.text()), _ENDS_AT_ONCE_S)
 
@@ -92,8 +92,8 @@ def test_tls_no_client_certificates(lab):
     """Arbiter -s req -c off: TLS without asking for certificates."""
     arbiter = lab.arbiter(options=["-s", "req", "-c", "off"])
     cluster = lab.cluster()
-    check_equal({node["TLS active"] for node in arbiter.listing("alpha", "-v").values()}, {"Yes"}, "TLS active")
-    check_equal(arbiter.status()["TLS"], "Required", "TLS in status")
+    assert {node["TLS active"] for node in arbiter.listing("alpha", "-v").values()} == {"Yes"}, "TLS active"
+    assert arbiter.status()["TLS"] == "Required", "TLS in status"
     _split_once(cluster)
 
 
@@ -102,7 +102,7 @@ def _served_at(lab, options, address, **config):
     cluster = lab.cluster(**config)
     clients = {node["Client address"].rsplit(":", 1)[0] for node in arbiter.listing("alpha").values()}
     prefix = {"4": "10.2.0.", "6": "fd02::", "m": "::ffff:10.2.0."}[address]
-    check(all(client.startswith(prefix) for client in clients), f"clients connect from {clients}")
+    assert all(client.startswith(prefix) for client in clients), f"clients connect from {clients}"
     _split_once(cluster)
 
 
@@ -152,8 +152,8 @@ def test_max_clients(lab):
     wait_for("one client", lambda: len(arbiter.nodes_connected("alpha")) == 1, 10)
     first = arbiter.nodes_connected("alpha")
     cluster.hold("one client too many", [1, 2], 2)
-    check_equal(arbiter.nodes_connected("alpha"), first, "the client that is served")
-    check_equal(arbiter.status("-v")["Maximum allowed clients"], "1", "status")
+    assert arbiter.nodes_connected("alpha") == first, "the client that is served"
+    assert arbiter.status("-v")["Maximum allowed clients"] == "1", "status"
     cluster.nodes[first[0]].kill_device()
     wait_for("the other one in", lambda: arbiter.nodes_connected("alpha") == [3 - first[0]], 10)
 
@@ -164,10 +164,10 @@ def test_pid_lock(lab):
     arbiter = lab.arbiter()
     cluster = lab.cluster()
     second = arbiter.start_another(["-p", "6000"])
-    check_equal(second.wait(_ENDS_AT_ONCE_S), 1, "exit status of the second arbiter")
-    check("runs already" in second.text(), f"it says why: {second.text()}")
+    assert second.wait(_ENDS_AT_ONCE_S) == 1, "exit status of the second arbiter"
+    assert "runs already" in second.text(), f"it says why: {second.text()}"
     pid = arbiter.host.run(["/usr/bin/cat", "/run/corosync-qnetd/corosync-qnetd.pid"], ok=True).out
-    check_equal(pid, f"{arbiter.process.pid}\n", "PID file")
+    assert pid == f"{arbiter.process.pid}\n", "PID file"
     _split_once(cluster)
 
 
@@ -189,7 +189,7 @@ def test_unprivileged_user(lab):
     ]
     arbiter.start()
     status = pathlib.Path(f"/proc/{arbiter.process.pid}/status").read_text()
-    check("\nUid:\t0\t" not in status, "it runs as root")
+    assert "\nUid:\t0\t" not in status, "it runs as root"
     cluster = lab.cluster()
     _split_once(cluster)
 
@@ -215,7 +215,7 @@ def test_certificates_reloaded(lab):
     wait_for("the new certificate", lambda: _server_certificate(arbiter) != old, 10)
     cluster.hold("certificates were renewed", [1], 2.5)
     cluster.check_quorate_since([1], start)
-    check_equal(arbiter.client_addresses("alpha"), clients, "connections")
+    assert arbiter.client_addresses("alpha") == clients, "connections"
     cluster.heal()
     cluster.wait_all()
 
@@ -232,7 +232,7 @@ def test_unreadable_certificates_refused(lab):
     before = len(arbiter.log)
     arbiter.reload()
     wait_for("a word about it in the log", lambda: " err" in arbiter.log[before:], 10)
-    check_equal(_server_certificate(arbiter), old, "certificate")
+    assert _server_certificate(arbiter) == old, "certificate"
     _split_once(cluster)
     cluster.check_quorate_since([1], start)
 
@@ -247,11 +247,9 @@ def test_pem_credentials(lab):
     certs.install_arbiter(arbiter.host, lab.certificates, "qnetd-pem")
     arbiter.start()
     cluster = lab.cluster()
-    check_equal(
-        {node["TLS active"] for node in arbiter.listing("alpha", "-v").values()},
-        {"Yes (client certificate verified)"},
-        "TLS active",
-    )
+    assert {node["TLS active"] for node in arbiter.listing("alpha", "-v").values()} == {
+        "Yes (client certificate verified)"
+    }, "TLS active"
     _split_once(cluster)
 
 
@@ -277,7 +275,7 @@ def test_password_protected_database(lab):
     arbiter = lab.arbiter(options=["-s", "req", "-S", settings], start=False)
     certs.install_arbiter(arbiter.host, lab.certificates, "qnetd-password")
     without = arbiter.start_another([])
-    check_equal(without.wait(_ENDS_AT_ONCE_S), 1, "exit status without the password")
-    check("password" in without.text(), f"it says why: {without.text()}")
+    assert without.wait(_ENDS_AT_ONCE_S) == 1, "exit status without the password"
+    assert "password" in without.text(), f"it says why: {without.text()}"
     arbiter.start()
     _split_once(lab.cluster())

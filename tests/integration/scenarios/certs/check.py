@@ -14,7 +14,7 @@ from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
 from lab.doctor import follow, shifted, wait_certificates_fine, wait_finding, wait_gone
 from lab.enrolment import Enrolment, quorate
 from lab.programs import program
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 pytestmark = pytest.mark.busy
 
@@ -53,7 +53,7 @@ def test_certs_check(lab):
     hands.qnetd("ours", "--renew", "--days", "9")
     wait_finding(node, "arbiter_expiry", "certificate expires in 8 days")
     follow(arbiter, wait_finding(arbiter, "arbiter_expiry", "8 days"), "corosync-qnetd-certutil")
-    check_equal(arbiter.client_addresses(hands.name), before, "the cluster's connections")
+    assert arbiter.client_addresses(hands.name) == before, "the cluster's connections"
 
     arbiter.stop()
     arbiter.start(flavour="upstream")
@@ -112,12 +112,12 @@ def test_certs_check_of_the_arbiter(lab):
             f"mount --bind /etc/corosync/passwd /etc/passwd && exec '{program('corosync-qnetd-certutil', 'ours')}' -i",
         ]
     )
-    check(
-        result.status == 1 and "run systemd-sysusers" in result.err, f"-i before the daemon's user is there: {result}"
-    )
-    check(not seen_from_outside(arbiter, ARBITER_DB).exists(), "nothing was made")
+    assert (
+        result.status == 1 and "run systemd-sysusers" in result.err
+    ), f"-i before the daemon's user is there: {result}"
+    assert not seen_from_outside(arbiter, ARBITER_DB).exists(), "nothing was made"
     evidence = wait_finding(machine, "arbiter_store", "quorate restore")["evidence"]
-    check(evidence == "There is no CA.", evidence)
+    assert evidence == "There is no CA."
 
 
 @pytest.mark.ci
@@ -144,7 +144,7 @@ def test_certs_check_of_a_new_node(lab):
         lambda: "5999/tcp must be open in the arbiter's firewall" in unreached.text(),
         60,
     )
-    check(unreached.running, f"enrol has given up: {unreached.text()}")
+    assert unreached.running, f"enrol has given up: {unreached.text()}"
     unreached.stop()
 
     enrolment.join(node, enrolment.invite(nodes=["n1"])[0])
@@ -152,7 +152,7 @@ def test_certs_check_of_a_new_node(lab):
     wait_certificates_fine(machine)
     as_user = ["/usr/bin/setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]
     said = run(node, *as_user, program("quorate/quorate", "ours"), "doctor", status=2).out
-    check("certificate" not in said, f"a store that only root can read is not blamed: {said}")
+    assert "certificate" not in said, f"a store that only root can read is not blamed: {said}"
 
     for hosts, words in ((f"{address}, 127.0.0.1", "127.0.0.1, port 5403"), ("no-such-host.invalid", "has no address")):
         _edit(machine, "host: .*", f"host: {hosts}")
@@ -194,4 +194,4 @@ def test_certs_check_impossible_time(lab):
         wait_finding(node, "clock_offset", "days ahead of the arbiter's")
         for liar.time_ms in (-(2**63), 2**63 - 1):
             found = doctor.findings(node)
-            check("clock_offset" not in [one["name"] for one in found], f"at {liar.time_ms}: {found}")
+            assert "clock_offset" not in [one["name"] for one in found], f"at {liar.time_ms}: {found}"

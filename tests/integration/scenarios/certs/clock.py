@@ -6,7 +6,7 @@ import pytest
 from lab import doctor, runner
 from lab.enrolment import Enrolment, quorate
 from lab.our_device import wait_cast
-from lab.wait import check, wait_for
+from lab.wait import wait_for
 
 pytestmark = pytest.mark.busy
 
@@ -29,13 +29,13 @@ def _node_behind(lab, *options):
     cluster, address = enrolment.hands.cluster, enrolment.arbiter.address
     node = cluster.nodes[1]
     joined = quorate(node.host, "enrol", address, *options, code=enrolment.invite()[0], wrapper=_with_clock_behind(lab))
-    check(_WARNING in joined.err, f"enrol names the clock: {joined}")
+    assert _WARNING in joined.err, f"enrol names the clock: {joined}"
     enrolment.join(enrolment.nodes[1], enrolment.invite()[0], *options)
     node.device_wrapper = _with_clock_behind(lab)
     enrolment.start_cluster()
     wait_cast(node, "yes")
-    check(_WARNING in node.device.text(), "the device names the clock")
-    check(_WARNING not in cluster.nodes[2].device.text() + enrolment.arbiter.log, "a correct clock is blamed")
+    assert _WARNING in node.device.text(), "the device names the clock"
+    assert _WARNING not in cluster.nodes[2].device.text() + enrolment.arbiter.log, "a correct clock is blamed"
 
     enrolment.hands.device_at(node.host, _BEHIND_S, "--renew", "--host", address)
     wait_for("the device to take the renewed certificate", lambda: "Reload: new connections" in node.device.text(), 10)
@@ -51,11 +51,8 @@ def _arbiter_behind(lab, *options, device):
     for host in enrolment.nodes:
         enrolment.join(host, enrolment.invite()[0], *options)
     enrolment.start_cluster()
-    check(
-        _WARNING in arbiter.log and "renew it" not in arbiter.log,
-        "the log names the clock, and asks for no renewal",
-    )
-    check(_WARNING in arbiter.tool("-s", "--format=json").out, "the status names the clock")
+    assert _WARNING in arbiter.log and "renew it" not in arbiter.log, "the log names the clock, and asks for no renewal"
+    assert _WARNING in arbiter.tool("-s", "--format=json").out, "the status names the clock"
     arbiter.reload()
     wait_for("the reload", lambda: "Reload: new connections" in arbiter.log, 10)
     enrolment.hands.device(enrolment.nodes[0], "ours", "--renew", "--host", arbiter.address)

@@ -12,17 +12,17 @@ import pytest
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
 from lab.enrolment import quorate
 from lab.programs import program
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 pytestmark = pytest.mark.busy
 
 
 def _refused(result, status, *words):
     """Check that it ended with that status, printed no path, and said these words on standard error."""
-    check_equal(result.status, status, f"status of {result}")
-    check(" stored in " not in result.out, f"no path in {result}")
+    assert result.status == status, f"status of {result}"
+    assert " stored in " not in result.out, f"no path in {result}"
     for word in words:
-        check(word in result.err, f"{word!r} in {result.err!r}")
+        assert word in result.err, f"{word!r} in {result.err!r}"
 
 
 def test_certs_in_a_container(lab):
@@ -39,7 +39,7 @@ def test_certs_in_a_container(lab):
         "mount -t tmpfs -o ro none /var/lib",
     ):
         run(host, "/usr/bin/sh", "-ec", f"rm -r /etc/corosync/qnetd; {state}")
-        check_equal(run(host, *tool, "-i").err, "", f"complaints after {state}")
+        assert run(host, *tool, "-i").err == "", f"complaints after {state}"
     hands.carry(host, f"{ARBITER_DB}/qnetd-cacert.crt", node, ca)
     hands.device(node, "ours", "-i", "-c", ca)
     hands.carry(node, stored(hands.device(node, "ours", "-r", "-n", hands.name)), host, "/etc/corosync/request")
@@ -79,19 +79,19 @@ def test_certs_command_lines(lab):
             else hands.device(node, flavour, *words, status=None)
             for flavour in ("ours", "upstream")
         )
-        check_equal(ours.status, upstream.status, f"{tool} {words}: status")
-        check(upstream.err and f" {named}" in ours.err, f"{tool} {words}: {named!r} in {ours.err!r}")
+        assert ours.status == upstream.status, f"{tool} {words}: status"
+        assert upstream.err and f" {named}" in ours.err, f"{tool} {words}: {named!r} in {ours.err!r}"
     for result in (
         hands.qnetd("ours"),
         hands.qnetd("ours", "-h"),
         hands.device(node, "ours"),
         hands.device(node, "ours", "--help"),
     ):
-        check("Usage:" in result.out, f"usage: {result}")
+        assert "Usage:" in result.out, f"usage: {result}"
     # An invocation without an operation.
     hands.qnetd("ours", "-c", "/etc/passwd", status=1)
     hands.device(node, "ours", "-n", "a", status=1)
-    check("-s" not in re.findall(r"\s(-\w)\b", hands.device(node, "ours").out), "an option that is not there")
+    assert "-s" not in re.findall(r"\s(-\w)\b", hands.device(node, "ours").out), "an option that is not there"
 
 
 @pytest.mark.sanitized
@@ -139,15 +139,15 @@ def test_certs_requests_refused(lab):
     )
     signed = stored(hands.qnetd("ours", "-s", "-c", evil, "-n", "alpha"))
     text = run(arbiter, "/usr/bin/openssl", "x509", "-inform", "DER", "-in", signed, "-noout", "-text").out
-    check(re.search("Subject: CN ?= ?alpha\n", text) and "CA:TRUE" not in text and "Alternative Name" not in text, text)
-    check("TLS Web Client Authentication" in text and "Server Authentication" not in text, text)
+    assert re.search("Subject: CN ?= ?alpha\n", text) and "CA:TRUE" not in text and "Alternative Name" not in text, text
+    assert "TLS Web Client Authentication" in text and "Server Authentication" not in text, text
     before = seen_from_outside(arbiter, signed).read_bytes()
     weak = request("weak", "-newkey", "rsa:1024", "-subj", "/CN=alpha")
     _refused(hands.qnetd("ours", "-s", "-c", weak, "-n", "alpha", status=None), 3, "1024 bits")
     for name in ("Qnetd Server", "QNet CA", "../x", "a*", " a", "ALPHA"):
         result = hands.qnetd("ours", "-s", "-c", evil, "-n", name, status=None)
         _refused(result, 1 if name == "ALPHA" else 2, "cluster")
-    check_equal(seen_from_outside(arbiter, signed).read_bytes(), before, "the certificate there was")
+    assert seen_from_outside(arbiter, signed).read_bytes() == before, "the certificate there was"
     # Codes, too: the node would learn of it when it is too late.
     _refused(
         quorate(hands.arbiter.host, "invite", "--force", "ALPHA", status=None),
@@ -168,7 +168,7 @@ def test_certs_requests_refused(lab):
     for path in (ca, signed):
         hands.carry(arbiter, path, node, f"/etc/corosync/{path.rsplit('/', 1)[1]}")
     _refused(hands.device(node, "ours", "-i", "-c", "/etc/passwd", status=None), 255, "does not contain a certificate")
-    check(not seen_from_outside(node, f"{NODE_DB}/cert9.db").exists(), "a database without CA")
+    assert not seen_from_outside(node, f"{NODE_DB}/cert9.db").exists(), "a database without CA"
     _refused(
         hands.device(node, "ours", "-i", "-c", "/etc/corosync/cluster-alpha.crt", status=None), 1, "basicConstraints"
     )
@@ -206,14 +206,11 @@ def test_certs_identity_lost(lab):
         "give it in full",
     )
     said = quorate(hands.arbiter.host, "invite", "--force", "alpha", "--identity", identity)
-    check(
-        "accepts it because you gave it in full" in said.err
-        and f"quorate revoke alpha --identity {identity}" in said.err,
-        f"the note: {said}",
-    )
+    assert "accepts it because you gave it in full" in said.err, f"the note: {said}"
+    assert f"quorate revoke alpha --identity {identity}" in said.err, f"the note: {said}"
     said = quorate(hands.arbiter.host, "invite", "--force", "alpha", "--identity", identity[:8])
-    check("in full" not in said.err, f"known afterwards: {said}")
-    check_equal(identities(), {identity}, "identities of alpha")
+    assert "in full" not in said.err, f"known afterwards: {said}"
+    assert identities() == {identity}, "identities of alpha"
     _refused(
         quorate(hands.arbiter.host, "invite", "--force", "beta", "--identity", identity, status=None),
         3,
@@ -226,14 +223,11 @@ def test_certs_identity_lost(lab):
     )
     lost = "5" * 8 + identity[8:]
     said = quorate(hands.arbiter.host, "revoke", "--force", "alpha", "--identity", lost)
-    check(
-        f'knows no cluster "alpha" with the identity {lost}' in said.err
-        and "with 0 certificates on record" in said.out,
-        f"what it cannot know: {said}",
-    )
-    check(
-        lost in hands.arbiter.host.path("etc", "qnetd", "nssdb", "revoked").read_text(), "the list of what is revoked"
-    )
+    assert f'knows no cluster "alpha" with the identity {lost}' in said.err, f"what it cannot know: {said}"
+    assert "with 0 certificates on record" in said.out, f"what it cannot know: {said}"
+    assert (
+        lost in hands.arbiter.host.path("etc", "qnetd", "nssdb", "revoked").read_text()
+    ), "the list of what is revoked"
 
 
 def test_certs_names(lab):
@@ -260,9 +254,9 @@ def test_certs_names(lab):
             "/etc/corosync/packed",
         )
         said = hands.device(second, "ours", "-m", "-c", "/etc/corosync/packed")
-        check_equal("is not for the cluster" in said.err, name != hands.name, f"whether -m warns about {name}")
+        assert ("is not for the cluster" in said.err) == (name != hands.name), f"whether -m warns about {name}"
         listed = json.loads(hands.device(second, "ours", "--list", "--format=json").out)
-        check_equal([one["name"] for one in listed], ["QNet CA", name], "names on the other node")
+        assert [one["name"] for one in listed] == ["QNet CA", name], "names on the other node"
 
 
 def test_certs_lifetimes_and_list(lab):
@@ -289,21 +283,19 @@ def test_certs_lifetimes_and_list(lab):
     for name, days in (("alpha", "30"), ("beta", "20000")):
         hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", name, "--days", days)
     listed = json.loads(hands.qnetd("ours", "--list", "--format=json").out)
-    check_equal(
-        [(one["role"], one["name"]) for one in listed],
-        [("authority", "QNet CA"), ("arbiter", "Qnetd Server"), ("cluster", "alpha"), ("cluster", "beta")],
-        "the list",
-    )
+    assert [(one["role"], one["name"]) for one in listed] == [
+        ("authority", "QNet CA"),
+        ("arbiter", "Qnetd Server"),
+        ("cluster", "alpha"),
+        ("cluster", "beta"),
+    ], "the list"
     serials = [one["serial"] for one in listed]
-    check_equal(sorted(set(serials), key=int), serials, "serial numbers grow with time")
+    assert sorted(set(serials), key=int) == serials, "serial numbers grow with time"
     for one, days in zip(listed, (400, 400, 30, 400), strict=True):
-        check(days - 1 <= one["days_left"] <= days, f"nothing outlives its issuer: {one}")
-    check(
-        re.search(
-            rf"^{serials[2]} +cluster +alpha .*expires 20\d\d-\d\d-\d\d", hands.qnetd("ours", "--list").out, re.M
-        ),
-        "the list as text",
-    )
+        assert days - 1 <= one["days_left"] <= days, f"nothing outlives its issuer: {one}"
+    assert re.search(
+        rf"^{serials[2]} +cluster +alpha .*expires 20\d\d-\d\d-\d\d", hands.qnetd("ours", "--list").out, re.M
+    ), "the list as text"
     # Another key for the same name, as from a second cluster of that name: the tool says so, and the former certificate stays on record,
     # although the upstream script would not have kept a copy.
     seen_from_outside(arbiter, f"{ARBITER_DB}/issued/{serials[2]}.crt").unlink()
@@ -323,17 +315,16 @@ def test_certs_lifetimes_and_list(lab):
         "/etc/corosync/another",
     )
     said = [hands.qnetd("ours", "-s", "-c", "/etc/corosync/another", "-n", "alpha").err for _ in range(2)]
-    check_equal(
-        ["already has a certificate for another key" in words for words in said],
-        [True, False],
-        "whether there was another key",
-    )
+    assert ["already has a certificate for another key" in words for words in said] == [
+        True,
+        False,
+    ], "whether there was another key"
     recorded = [
         one["serial"]
         for one in json.loads(hands.qnetd("ours", "--list", "--format=json").out)
         if one["name"] == "alpha"
     ]
-    check(len(recorded) == 3 and recorded[0] == serials[2], f"certificates of alpha on record: {recorded}")
+    assert len(recorded) == 3 and recorded[0] == serials[2], f"certificates of alpha on record: {recorded}"
     _refused(hands.qnetd("ours", "-i", "--days", "0", status=None), 1, "not a number of days")
     # In the arbiter's own protocol TLS comes only after other messages; here an OpenSSL server shows the certificate.
     run(arbiter, program("corosync-qnetd-certutil", "ours"), "--convert", "pem")
@@ -370,8 +361,8 @@ def test_certs_lifetimes_and_list(lab):
         )
 
     wait_for("a verified handshake", lambda: verified("-verify_hostname", "arbiter4"), 10)
-    check(verified("-verify_ip", hands.arbiter.address), "verified by address")
-    check(not verified("-verify_hostname", "elsewhere"), "another name is refused")
+    assert verified("-verify_ip", hands.arbiter.address), "verified by address"
+    assert not verified("-verify_hostname", "elsewhere"), "another name is refused"
     server.kill()
 
 
@@ -399,8 +390,8 @@ def test_certs_links(lab):
         found = [
             (path.name, stat.S_IMODE(path.stat().st_mode), path.stat().st_uid) for path in (victim, *victim.iterdir())
         ]
-        check_equal(found, [("victim", 0o711, 0), ("file", 0o600, 0)], f"what the link of {what} leads to")
-        check_equal((victim / "file").read_text(), "precious", f"the file after {what}")
+        assert found == [("victim", 0o711, 0), ("file", 0o600, 0)], f"what the link of {what} leads to"
+        assert (victim / "file").read_text() == "precious", f"the file after {what}"
 
     def own():
         for path in (parent, *parent.rglob("*")):
@@ -480,7 +471,7 @@ def test_certs_links_for_reading(lab):
             ]
         ).err
         opened = re.findall(r"= \d+<(/etc/corosync/victim.*)>", calls)
-        check("openat" in calls and not opened, f"{name} {options} has opened {opened}")
+        assert "openat" in calls and not opened, f"{name} {options} has opened {opened}"
 
     check_unopened("corosync-qnetd-certutil", "--list")
     run(arbiter, "/bin/sh", "-c", "cd /etc/corosync/qnetd && rm -r pem && ln -s ../victim pem")
@@ -518,16 +509,15 @@ def test_certs_database_of_another_user(lab):
         )
         done = host.run(["/usr/bin/script", "-qec", command, "/dev/null"])
         good = 'of="arbiter"' in done.out if options.endswith("metrics") else done.status == 0
-        check(good, f"{layout}, {options}: {done}")
+        assert good, f"{layout}, {options}: {done}"
         calls = seen_from_outside(host, trace).read_text()
         readers = list(re.finditer(r"^(\d+) +openat\(.*libsoftokn", calls, re.M))
-        check(readers, f"{layout}, {options}: no process loads NSS")
+        assert readers, f"{layout}, {options}: no process loads NSS"
         for reader in readers:
             for call in (r"setuid\([1-9]", r"ioctl\(\d+, TIOCNOTTY"):
-                check(
-                    re.search(rf"^{reader[1]} +{call}", calls[: reader.start()], re.M),
-                    f"{layout}, {options}: NSS is loaded without {call}",
-                )
+                assert re.search(
+                    rf"^{reader[1]} +{call}", calls[: reader.start()], re.M
+                ), f"{layout}, {options}: NSS is loaded without {call}"
 
     def prepare(layout):
         run(host, "/bin/sh", "-c", "rm -rf /etc/corosync/qnetd")

@@ -13,7 +13,7 @@ from lab import doctor
 from lab.admin import Site
 from lab.certs_by_hand import ARBITER_DB, AS_PCS, NODE_DB, Hands, make_bare_ca, run, seen_from_outside, stored
 from lab.programs import program
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 pytestmark = pytest.mark.busy
 
@@ -31,11 +31,11 @@ def test_certs_ours_for_upstream_daemons(lab):
     and trust are upstream's."""
     hands = Hands(lab, arbiter="upstream", device="upstream")
     hands.upstream_flow("ours", "ours")
-    check_equal(hands.nicknames(hands.arbiter.host, ARBITER_DB), ARBITER_NICKNAMES, "the arbiter's database")
+    assert hands.nicknames(hands.arbiter.host, ARBITER_DB) == ARBITER_NICKNAMES, "the arbiter's database"
     for node in hands.nodes:
-        check_equal(hands.nicknames(node, NODE_DB), NODE_NICKNAMES, "a node's database")
+        assert hands.nicknames(node, NODE_DB) == NODE_NICKNAMES, "a node's database"
     hands.start()
-    check("client certificate verified" in hands.arbiter.tool("-l", "-v").out, "certificates of clients are verified")
+    assert "client certificate verified" in hands.arbiter.tool("-l", "-v").out, "certificates of clients are verified"
 
 
 def test_certs_upstream_tools_on_nodes(lab):
@@ -54,7 +54,7 @@ def test_certs_upstream_tool_on_arbiter(lab):
     before = int(serial.read_text())
     for flavour, number in (("ours", before), ("upstream", before + 1), ("ours", before + 1)):
         hands.qnetd(flavour, "-s", "-c", "/etc/corosync/answer", "-n", hands.name)
-        check_equal(int(serial.read_text()), number, f"the upstream script's last serial number after {flavour}")
+        assert int(serial.read_text()) == number, f"the upstream script's last serial number after {flavour}"
     hands.start()
 
 
@@ -87,10 +87,10 @@ def test_certs_renewal_replaces_rsa(lab):
     def certificate():
         return run(hands.arbiter.host, "/usr/bin/certutil", "-L", "-d", ARBITER_DB, "-n", "QNetd Cert").out
 
-    check("RSA Public Key" in certificate(), "the upstream tool should make an RSA key")
+    assert "RSA Public Key" in certificate(), "the upstream tool should make an RSA key"
     hands.qnetd("ours", "--renew")
     renewed = certificate()
-    check("prime256v1" in renewed and "RSA Public Key" not in renewed, f"the renewed certificate: {renewed}")
+    assert "prime256v1" in renewed and "RSA Public Key" not in renewed, f"the renewed certificate: {renewed}"
     hands.start()
 
 
@@ -101,7 +101,7 @@ def test_certs_pcs_calls(lab):
     hands = Hands(lab, nodes=3, device="upstream")
     arbiter, first = hands.arbiter.host, hands.nodes[0]
     hands.qnetd("ours", "-i")
-    check_equal(_mode(arbiter, f"{ARBITER_DB}/key4.db"), 0o640, "mode of the arbiter's keys")
+    assert _mode(arbiter, f"{ARBITER_DB}/key4.db") == 0o640, "mode of the arbiter's keys"
     ca = seen_from_outside(arbiter, f"{ARBITER_DB}/qnetd-cacert.crt").read_bytes()
 
     def client_setup(node):
@@ -109,7 +109,7 @@ def test_certs_pcs_calls(lab):
         run(node, "/bin/mkdir", "-m", "700", NODE_DB)
         seen_from_outside(node, f"{NODE_DB}/qnetd-cacert.crt").write_bytes(ca)
         hands.device(node, "ours", "-i", "-c", f"{NODE_DB}/qnetd-cacert.crt")
-        check_equal(_mode(node, NODE_DB), 0o700, "mode of the directory, as pcs made it")
+        assert _mode(node, NODE_DB) == 0o700, "mode of the directory, as pcs made it"
 
     def certificate_for(nodes):
         request = stored(hands.device(first, "ours", "-r", "-n", hands.name))
@@ -129,17 +129,15 @@ def test_certs_pcs_calls(lab):
     client_setup(hands.nodes[2])
     certificate_for([first, hands.nodes[2]])
     for node in hands.nodes:
-        check_equal(hands.nicknames(node, NODE_DB), NODE_NICKNAMES, "nicknames")
-        check_equal(hands.keys(node, NODE_DB), 1, "number of keys")
+        assert hands.nicknames(node, NODE_DB) == NODE_NICKNAMES, "nicknames"
+        assert hands.keys(node, NODE_DB) == 1, "number of keys"
         shown = run(node, "/usr/bin/certutil", "-d", NODE_DB, "-L", "-n", "Cluster Cert").out
-        check(f'Subject: "CN={hands.name}"' in shown, shown)
+        assert f'Subject: "CN={hands.name}"' in shown
         exported = run(node, "/usr/bin/certutil", "-d", NODE_DB, "-L", "-n", "QNet CA", "-a").out
         pem = re.compile(r"-----BEGIN CERTIFICATE-----\s+(.*?)\s+-----END CERTIFICATE-----", re.S)
-        check_equal(
-            pem.search(exported)[1],
-            pem.search(ca.decode().replace("\r", ""))[1],
-            "CA as certutil exports it, and in the file",
-        )
+        assert (
+            pem.search(exported)[1] == pem.search(ca.decode().replace("\r", ""))[1]
+        ), "CA as certutil exports it, and in the file"
     hands.start()
 
 
@@ -193,10 +191,10 @@ def test_certs_quick_start(lab):
         "/usr/bin/corosync-qnetd-certutil",
     )
     failed = quick(broken="corosync-qnetd-certutil' '-s'", status=1)
-    check("Signing the request on arbiter failed" in failed.err, f"which step failed: {failed}")
+    assert "Signing the request on arbiter failed" in failed.err, f"which step failed: {failed}"
     quick()
     again = quick(status=1)
-    check("already" in again.err, f"a second quick start: {again}")
+    assert "already" in again.err, f"a second quick start: {again}"
     hands.start()
 
 
@@ -215,13 +213,13 @@ def test_certs_pem_flow(lab):
         run(node, "/usr/bin/openssl", "pkey", "-in", "/etc/corosync/qdevice/net/pem/node.pem", "-pubout").out
         for node in hands.nodes
     }
-    check_equal(len(keys), 2, "number of different keys")
+    assert len(keys) == 2, "number of different keys"
     for host, path in (
         (arbiter, "/etc/corosync/qnetd/pem/server.pem"),
         (arbiter, "/etc/corosync/qnetd/pem/ca.key"),
         (second, "/etc/corosync/qdevice/net/pem/node.pem"),
     ):
-        check_equal(_mode(host, path), 0o640, f"mode of {path}")
+        assert _mode(host, path) == 0o640, f"mode of {path}"
     hands.start()
 
 
@@ -248,10 +246,10 @@ def test_certs_converted(lab):
     hands.cluster.heal()
     hands.cluster.wait_all()
     serial = seen_from_outside(hands.arbiter.host, f"{ARBITER_DB}/serial.txt").read_text()
-    check_equal(serial, "103\n", "last serial number")
+    assert serial == "103\n", "last serial number"
     lab.device_flavour = "upstream"
     for node in hands.cluster.nodes.values():
-        check_equal(node.device.stop(), 0, "exit status of our device")
+        assert node.device.stop() == 0, "exit status of our device"
         node.start_device_alone()
     hands.arbiter.stop()
     hands.arbiter.start()
@@ -355,8 +353,8 @@ def test_certs_issuing_ca_stays_trusted(lab):
     hands.device(node, "ours", "-i", "-c", f"{directory}/issuing.crt")
     hands.device(node, "ours", "-m", "-c", f"{directory}/node.p12")
     listed = run(node, "/usr/bin/certutil", "-L", "-d", NODE_DB).out
-    check("CT," in listed, f"no CA is trusted: {listed}")
-    check("Cluster Cert" in listed, f"the node has no certificate: {listed}")
+    assert "CT," in listed, f"no CA is trusted: {listed}"
+    assert "Cluster Cert" in listed, f"the node has no certificate: {listed}"
 
 
 def test_certs_of_a_company(lab):
@@ -387,11 +385,11 @@ def test_certs_of_a_company(lab):
         (files("arbiter", ca="node-alone.crt"), "basicConstraints"),
     ):
         refused = hands.qnetd("ours", *arguments, status=None)
-        check(refused.status != 0 and field in refused.err, f"{field} in {refused}")
-        check(not seen_from_outside(arbiter, f"{ARBITER_DB}/cert9.db").exists(), "no database of what was refused")
+        assert refused.status != 0 and field in refused.err, f"{field} in {refused}"
+        assert not seen_from_outside(arbiter, f"{ARBITER_DB}/cert9.db").exists(), "no database of what was refused"
     hands.qnetd("ours", *files("arbiter"))
     wrong = hands.device(hands.nodes[0], "ours", *files("node"), "-n", "another", status=3)
-    check("field subject" in wrong.err, f"a cluster of another name: {wrong}")
+    assert "field subject" in wrong.err, f"a cluster of another name: {wrong}"
     for node in hands.nodes:
         hands.device(node, "ours", *files("node"), "-n", hands.name)
     hands.start()
@@ -421,7 +419,7 @@ def _switch_fips_on(lab):
     config.write_text(_FIPS_CONFIG.format(installed=installed))
     for environment in (os.environ, AS_PCS):
         environment.update(NSS_FIPS="1", OPENSSL_CONF=str(config), OPENSSL_MODULES=modules)
-    check(subprocess.run(["openssl", "md5", config], capture_output=True, check=False).returncode, "MD5 still works")
+    assert subprocess.run(["openssl", "md5", config], capture_output=True, check=False).returncode, "MD5 still works"
 
 
 @pytest.mark.soak

@@ -8,7 +8,7 @@ import pytest
 
 from lab.certs_by_hand import NODE_DB, run
 from lab.enrolment import Enrolment, quorate
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 pytestmark = pytest.mark.busy
 
@@ -22,7 +22,7 @@ def _identity(host):
         f"certutil -L -d {NODE_DB} -n 'Cluster Cert' -a | openssl x509 -noout -ext subjectAltName",
     ).out
     found = re.findall(r"URI:quorate-cluster:([0-9a-f-]{36})[,\s]", der)
-    check_equal(len(found), 1, f"identities in the certificate of {host.name}: {der}")
+    assert len(found) == 1, f"identities in the certificate of {host.name}: {der}"
     return found[0]
 
 
@@ -32,7 +32,7 @@ def test_certs_identity_upstream(lab):
     enrolment = Enrolment(lab, device="upstream")
     for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
         enrolment.join(host, code)
-    check_equal(_identity(enrolment.nodes[0]), _identity(enrolment.nodes[1]), "one cluster, one identity")
+    assert _identity(enrolment.nodes[0]) == _identity(enrolment.nodes[1]), "one cluster, one identity"
     enrolment.arbiter.stop()
     enrolment.arbiter.start("upstream")
     enrolment.start_cluster()
@@ -49,13 +49,12 @@ def test_certs_identity_two_of_one_name(lab):
     enrolment.join(hosts[1], enrolment.invite(nodes=["n2"], options=["--another"])[0])
     cluster.write_config(cluster.nodes[2])
     identities = [_identity(host) for host in hosts]
-    check(identities[0] != identities[1], f"two identities: {identities}")
+    assert identities[0] != identities[1], f"two identities: {identities}"
     ambiguous = quorate(enrolment.arbiter.host, "invite", enrolment.name, status=3)
-    check(all(identity in ambiguous.err for identity in identities), f"which there are: {ambiguous}")
-    check(
-        "--identity" in quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, status=3).err,
-        "nobody is thrown out by a guess",
-    )
+    assert all(identity in ambiguous.err for identity in identities), f"which there are: {ambiguous}"
+    assert (
+        "--identity" in quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, status=3).err
+    ), "nobody is thrown out by a guess"
 
     cluster.start()
     wait_for("one of them to be served", lambda: len(enrolment.arbiter.nodes_connected(enrolment.name)) == 1, 60)
@@ -68,25 +67,25 @@ def test_certs_identity_two_of_one_name(lab):
         30,
     )
     shown = json.loads(enrolment.arbiter.tool("-l", "--format=json").out)["clusters"][0]
-    check_equal(shown["identity"], identities[served], "the identity that is served")
+    assert shown["identity"] == identities[served], "the identity that is served"
 
     before = identities[served]
     code = enrolment.invite(options=["--identity", before[:8]])[0]
     enrolment.join(hosts[1 - served], code, "--replace")
     cluster.wait_all()
     enrolment.hands.device(hosts[served], "ours", "--renew", "--host", enrolment.arbiter.address)
-    check_equal([_identity(host) for host in hosts], [before, before], "identities in the end")
+    assert [_identity(host) for host in hosts] == [before, before], "identities in the end"
     other = identities[1 - served]
     said = quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, "--identity", other[:6]).out
-    check("with 1 certificate on record" in said, f"the other cluster's only certificate: {said}")
+    assert "with 1 certificate on record" in said, f"the other cluster's only certificate: {said}"
     listed = [
         (one["role"], one.get("node"), one["state"], one["identity"])
         for one in json.loads(enrolment.hands.qnetd("ours", "--list", "--format=json").out)
     ]
     for row in (("cluster", f"n{2 - served}", "revoked", other), ("cluster", f"n{served + 1}", "valid", before)):
-        check(row in listed, f"{row} in the list: {listed}")
-    check_equal(
-        sorted(one[2] for one in listed if one[0] == "invitation"), ["used"] * 3, f"what became of the codes: {listed}"
-    )
+        assert row in listed, f"{row} in the list: {listed}"
+    assert (
+        sorted(one[2] for one in listed if one[0] == "invitation") == ["used"] * 3
+    ), f"what became of the codes: {listed}"
     wait_for("the list in force", lambda: "revocations in force" in enrolment.arbiter.log, 10)
-    check_equal(enrolment.arbiter.nodes_connected(enrolment.name), [1, 2], "nodes of the cluster that was not revoked")
+    assert enrolment.arbiter.nodes_connected(enrolment.name) == [1, 2], "nodes of the cluster that was not revoked"

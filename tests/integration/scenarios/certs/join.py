@@ -17,7 +17,7 @@ from lab.enrolment import Enrolment, quorate
 from lab.our_device import leases_ended, processes
 from lab.qnet import PORT
 from lab.attackers import Flood, Middle, Relay, attach, forge, guess, say
-from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
+from lab.wait import now_ns, pause_ms, wait_for
 
 pytestmark = pytest.mark.busy
 
@@ -41,16 +41,12 @@ def test_certs_join_from_nothing(lab):
     for host, code in zip(enrolment.nodes, codes):
         enrolment.join(host, code)
     keys = {enrolment.fingerprint(host) for host in enrolment.nodes}
-    check(len(keys) == 2, f"each node has a key of its own: {keys}")
+    assert len(keys) == 2, f"each node has a key of its own: {keys}"
     # These tell pcs and Red Hat's role that a node has its certificate.
     for host in enrolment.nodes:
-        check_equal(
-            enrolment.hands.nicknames(host, NODE_DB),
-            {"QNet CA": "CT", "Cluster Cert": "u"},
-            "nicknames and trust",
-        )
+        assert enrolment.hands.nicknames(host, NODE_DB) == {"QNet CA": "CT", "Cluster Cert": "u"}, "nicknames and trust"
         shown = run(host, "/usr/bin/certutil", "-d", NODE_DB, "-L", "-n", "Cluster Cert").out
-        check(f'Subject: "CN={enrolment.name}"' in shown, f"the subject is the cluster alone: {shown}")
+        assert f'Subject: "CN={enrolment.name}"' in shown, f"the subject is the cluster alone: {shown}"
     enrolment.start_cluster()
 
 
@@ -79,18 +75,17 @@ def test_certs_join_as_upstream_user(lab):
         for path in arbiter.host.path("etc", "qnetd", "nssdb").rglob("*")
         if path.is_file() and path.stat().st_mtime_ns != database.get(path)
     ]
-    check_equal(changed, [], "files of the database that invite has changed")
+    assert changed == [], "files of the database that invite has changed"
     enrolment.join(host, code)
     enrolment.hands.device(host, "ours", "--renew", "--host", arbiter.address)
     owners = {path.stat().st_uid for path in _invitations(enrolment)}
-    check_equal(owners, {int(user)}, "owners of invitations")
-    check_equal({path.stat().st_mode & 0o777 for path in _invitations(enrolment)}, {0o600}, "modes of invitations")
+    assert owners == {int(user)}, "owners of invitations"
+    assert {path.stat().st_mode & 0o777 for path in _invitations(enrolment)} == {0o600}, "modes of invitations"
     quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, "n1")
     wait_for("the list in force", lambda: "revocations in force: 1" in arbiter.log, 10)
-    check(
-        "is revoked" in enrolment.hands.device(host, "ours", "--renew", "--host", arbiter.address, status=None).err,
-        "no renewal",
-    )
+    assert (
+        "is revoked" in enrolment.hands.device(host, "ours", "--renew", "--host", arbiter.address, status=None).err
+    ), "no renewal"
     enrolment.join(other, second)
 
 
@@ -112,13 +107,13 @@ def test_certs_join_refused(lab):
     enrolment.refused(first, other, f'the code is for cluster "elsewhere", the node is in cluster "{enrolment.name}"')
     pause_ms(1000 * (made + 1.1 - time.monotonic()))
     enrolment.refused(first, short, "the code expired")
-    check_equal(list(seen_from_outside(first, "/etc/corosync/qdevice/net").iterdir()), [], "what a refused node keeps")
+    assert list(seen_from_outside(first, "/etc/corosync/qdevice/net").iterdir()) == [], "what a refused node keeps"
 
     enrolment.join(first, used)
     enrolment.refused(second, used, "the code was used")
     enrolment.refused(first, used, "the code was used")
-    check(not seen_from_outside(second, NODE_DB).exists(), "a refused node has no database")
-    check_equal(len(_invitations(enrolment)), 3, "invitations left: used, other, expired")
+    assert not seen_from_outside(second, NODE_DB).exists(), "a refused node has no database"
+    assert len(_invitations(enrolment)) == 3, "invitations left: used, other, expired"
 
 
 def test_certs_join_interrupted(lab):
@@ -129,17 +124,15 @@ def test_certs_join_interrupted(lab):
     code = enrolment.invite()[0]
     in_the_way = seen_from_outside(first, NODE_DB)
     in_the_way.write_text("in the way")
-    check(enrolment.try_join(first, code).status != 0, "it cannot be installed")
+    assert enrolment.try_join(first, code).status != 0, "it cannot be installed"
     wait_for("the grant in the arbiter's log", lambda: "was issued a certificate" in enrolment.arbiter.log, 10)
     in_the_way.unlink()
     enrolment.refused(second, code, "the code was used")
     enrolment.join(first, code)
-    check_equal(list(seen_from_outside(first, "/etc/corosync/qdevice/net").glob("*.key")), [], "keys left behind")
+    assert list(seen_from_outside(first, "/etc/corosync/qdevice/net").glob("*.key")) == [], "keys left behind"
     enrolment.invite()
     listed = json.loads(enrolment.hands.qnetd("ours", "--list", "--format=json").out)
-    check_equal(
-        [one["node"] for one in listed if one["role"] == "cluster"], ["n1"], "the only certificate, in the record"
-    )
+    assert [one["node"] for one in listed if one["role"] == "cluster"] == ["n1"], "the only certificate, in the record"
 
 
 def test_certs_join_without_code(lab):
@@ -154,10 +147,8 @@ def test_certs_join_without_code(lab):
         ("no invitation has this code", guess(enrolment.arbiter.address, "0123456789abcdef", codes[0])),
         ("TLS failed", guess(enrolment.arbiter.address, _invitation(enrolment, codes[0]).name.split(".")[0], codes[1])),
     ):
-        check(
-            "BEGIN CERTIFICATE-----\nMII" not in answer.split("Server certificate")[0] and "granted" not in answer,
-            f"a guess: {answer}",
-        )
+        assert "BEGIN CERTIFICATE-----\nMII" not in answer.split("Server certificate")[0], f"a guess: {answer}"
+        assert "granted" not in answer, f"a guess: {answer}"
         wait_for(f"{words!r} in the log", lambda words=words: words in enrolment.arbiter.log, 10)
     request = run(
         enrolment.nodes[0],
@@ -183,12 +174,11 @@ def test_certs_join_without_code(lab):
         230,
     ):
         answer = say(enrolment.arbiter.address, data, attach(lab, number), certificate)
-        check(
-            re.match(r"\d+ refused ", answer) and words in answer and "BEGIN" not in answer,
-            f"answer to {data[:20]!r}: {answer!r}",
-        )
-    check_equal(say(enrolment.arbiter.address, b"x" * 100000, here), "", "answer to a message without end")
-    check_equal([path.read_bytes() for path in _invitations(enrolment)], files, "invitations after all this")
+        assert (
+            re.match(r"\d+ refused ", answer) and words in answer and "BEGIN" not in answer
+        ), f"answer to {data[:20]!r}: {answer!r}"
+    assert say(enrolment.arbiter.address, b"x" * 100000, here) == "", "answer to a message without end"
+    assert [path.read_bytes() for path in _invitations(enrolment)] == files, "invitations after all this"
     for host, code in zip(enrolment.nodes, codes):
         enrolment.join(host, code)
     enrolment.arbiter.stop()
@@ -201,7 +191,7 @@ def test_certs_join_member_asks_without_end(lab):
     start, answered = time.monotonic(), 0
     while time.monotonic() < start + (10 if answered else 60):
         answered += say(arbiter.address, b"", here, lab.certificates / "probe" / "alpha.pem") != ""
-    check(0 < answered <= 105 + 2 * (time.monotonic() - start), f"{answered} questions were answered")
+    assert 0 < answered <= 105 + 2 * (time.monotonic() - start), f"{answered} questions were answered"
 
 
 def test_certs_join_after_flood(lab):
@@ -212,7 +202,7 @@ def test_certs_join_after_flood(lab):
     attackers_there = [socket.create_connection((arbiter, PORT), 10, (here, 0)) for _ in range(2)]
     for one in attackers_there:
         one.sendall(b"\x16")
-    check_equal(say(arbiter, b"", here), "", "answer while both places are taken")
+    assert say(arbiter, b"", here) == "", "answer while both places are taken"
     for one in attackers_there:
         one.close()
     wait_for("the arbiter to notice", lambda: enrolment.arbiter.log.count("the peer closed the connection") == 2, 20)
@@ -223,7 +213,7 @@ def test_certs_join_after_flood(lab):
         20,
     )
     pause_ms(4000)  # longer than the penalty
-    check("neither a code nor a certificate" in say(arbiter, b"", here), "an answer after the penalty")
+    assert "neither a code nor a certificate" in say(arbiter, b"", here), "an answer after the penalty"
 
 
 def test_certs_join_man_in_the_middle(lab):
@@ -235,16 +225,16 @@ def test_certs_join_man_in_the_middle(lab):
     with Middle(lab, enrolment.arbiter.address, forge(lab.scratch)) as middle:
         enrolment.refused(first, code, "does not know the code", where=middle.address, logged="")
         enrolment.refused(first, code, "Nothing was sent", where=middle.address, logged="")
-        check_equal((middle.handshakes, middle.heard), (0, b""), "what the man in the middle got")
+        assert (middle.handshakes, middle.heard) == (0, b""), "what the man in the middle got"
     with Relay(lab, enrolment.arbiter.address) as relay:
         enrolment.join(first, code, where=relay.address)
-        check(len(relay.noted) > 1000, "the relay has noted the bytes")
+        assert len(relay.noted) > 1000, "the relay has noted the bytes"
         before = [path.read_bytes() for path in _invitations(enrolment)]
         for _ in range(3):
             back = attackers.replay(enrolment.arbiter.address, relay.noted)
-            check(back[:1] in (b"", b"\x16", b"\x15"), f"what comes back of a replay: {back[:40]!r}")
-        check_equal([path.read_bytes() for path in _invitations(enrolment)], before, "invitations after the replay")
-    check("refused: TLS failed" in enrolment.arbiter.log, "the replay is logged")
+            assert back[:1] in (b"", b"\x16", b"\x15"), f"what comes back of a replay: {back[:40]!r}"
+        assert [path.read_bytes() for path in _invitations(enrolment)] == before, "invitations after the replay"
+    assert "refused: TLS failed" in enrolment.arbiter.log, "the replay is logged"
     enrolment.join(second, another)
 
 
@@ -266,34 +256,34 @@ def test_certs_join_renewed_and_revoked(lab):
 
     before = enrolment.fingerprint(first)
     renew(0)
-    check(enrolment.fingerprint(first) != before, "another certificate")
-    check_equal(
-        enrolment.hands.qnetd("ours", "--list").out.split("\nCodes\n")[0].count("n1"), 2, "certificates of n1 on record"
-    )
-    check_equal(connected(), [1, 2], "nodes that stay connected")
-    check_equal(leases_ended(enrolment.hands.cluster.nodes[1]), 0, "leases of n1 that ended during its renewal")
+    assert enrolment.fingerprint(first) != before, "another certificate"
+    assert (
+        enrolment.hands.qnetd("ours", "--list").out.split("\nCodes\n")[0].count("n1") == 2
+    ), "certificates of n1 on record"
+    assert connected() == [1, 2], "nodes that stay connected"
+    assert leases_ended(enrolment.hands.cluster.nodes[1]) == 0, "leases of n1 that ended during its renewal"
 
     older, elsewhere = enrolment.invite()[0], enrolment.invite("elsewhere")[0]
     revoked = time.monotonic()
     said = quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, "n1")
-    check("were withdrawn (1)" in said.err, f"what became of the older code: {said}")
+    assert "were withdrawn (1)" in said.err, f"what became of the older code: {said}"
     wait_for("n1 to be gone", lambda: connected() == [2], 1 + time.monotonic() - revoked)
     wait_for("the reason in the log", lambda: enrolment.arbiter.log.count("its certificate has been revoked") >= 2, 20)
-    check("is revoked" in renew(None).err, "a revoked node does not renew")
+    assert "is revoked" in renew(None).err, "a revoked node does not renew"
     enrolment.refused(first, older, "does not know the code", logged="no invitation has this code")
-    check(_invitation(enrolment, elsewhere), "another cluster's code is still there")
+    assert _invitation(enrolment, elsewhere), "another cluster's code is still there"
     enrolment.join(first, enrolment.invite(nodes=["n1"])[0])
     wait_for("n1 to be back", lambda: connected() == [1, 2], 20)
     enrolment.hands.cluster.check_quorate_since([1, 2], start)
-    check_equal(leases_ended(enrolment.hands.cluster.nodes[2]), 0, "leases of n2 that ended meanwhile")
+    assert leases_ended(enrolment.hands.cluster.nodes[2]) == 0, "leases of n2 that ended meanwhile"
 
     quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name)
     wait_for("both to be gone", lambda: connected() == [], 10)
     listed = seen_from_outside(enrolment.arbiter.host, f"{ARBITER_DB}/revoked").read_text().splitlines()[1:-1]
-    check(len(listed) == 1 and listed[0].startswith("until "), f"one entry for all: {listed}")
+    assert len(listed) == 1 and listed[0].startswith("until "), f"one entry for all: {listed}"
     enrolment.arbiter.stop()
     enrolment.arbiter.start()
-    check_equal(connected(), [], "nodes that come back after a restart")
+    assert connected() == [], "nodes that come back after a restart"
 
 
 def test_certs_renewal_with_explicit_curve(lab):
@@ -316,9 +306,9 @@ def test_certs_renewal_with_explicit_curve(lab):
         "/etc/corosync/qdevice/net/enrol-renewal.key",
     )
     result = enrolment.hands.device(host, "ours", "--renew", "--host", enrolment.arbiter.address, status=None)
-    check(
-        result.status != 0 and "The arbiter refuses" in result.err and "named curve" in result.err, f"--renew: {result}"
-    )
+    assert result.status != 0, f"--renew: {result}"
+    assert "The arbiter refuses" in result.err, f"--renew: {result}"
+    assert "named curve" in result.err, f"--renew: {result}"
     enrolment.hands.device(host, "ours", "--renew", "--host", enrolment.arbiter.address)
 
 
@@ -334,8 +324,8 @@ def test_certs_costly_ca(lab):
     ):
         host.path("etc", "costly.crt").write_text(ssl.DER_cert_to_PEM_cert(certificate), encoding="ascii")
         result = host.run([program("corosync-qdevice-net-certutil", "ours"), "-i", "-c", "/etc/corosync/costly.crt"])
-        check(result.status != 0 and words in result.err, f"{words}: {result}")
-        check(not seen_from_outside(host, NODE_DB).exists(), "a database was made")
+        assert result.status != 0 and words in result.err, f"{words}: {result}"
+        assert not seen_from_outside(host, NODE_DB).exists(), "a database was made"
 
     # The upstream tools do not refuse it, so the daemons do.
     arbiter = enrolment.arbiter
@@ -377,16 +367,16 @@ def test_certs_arbiter_made_anew(lab):
         lambda: "new connections use the credentials just loaded" in enrolment.arbiter.log[before:],
         20,
     )
-    check_equal(len(_invitations(enrolment)), 1, "codes of the former CA, but for the used one")
+    assert len(_invitations(enrolment)) == 1, "codes of the former CA, but for the used one"
     for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
         enrolment.join(host, code, "--replace")
     enrolment.start_cluster()
     listed = json.loads(enrolment.hands.qnetd("ours", "--list", "--format=json").out)
-    check_equal(
-        sorted((one["role"], one["node"]) for one in listed if one["role"] in ("cluster", "dropped")),
-        [("cluster", "n1"), ("cluster", "n2"), ("dropped", "n1")],
-        "certificates on record",
-    )
+    assert sorted((one["role"], one["node"]) for one in listed if one["role"] in ("cluster", "dropped")) == [
+        ("cluster", "n1"),
+        ("cluster", "n2"),
+        ("dropped", "n1"),
+    ], "certificates on record"
     quorate(enrolment.arbiter.host, "revoke", "--force", enrolment.name, "n1")
     wait_for("the node to be gone", lambda: enrolment.arbiter.nodes_connected(enrolment.name) == [2], 10)
 
@@ -420,7 +410,7 @@ def test_certs_join_flood(lab):
         wait_for("the flood to be refused", lambda: "connections refused: too many" in enrolment.arbiter.log, 20)
         enrolment.join(guest, code)
     cluster.check_quorate_since([1], start)
-    check_equal([leases_ended(node) for node in cluster.nodes.values()], [0, 0], "leases that ended in the flood")
+    assert [leases_ended(node) for node in cluster.nodes.values()] == [0, 0], "leases that ended in the flood"
     wait_for(
         "descriptors to be given back", lambda: len(os.listdir(f"/proc/{enrolment.arbiter.process.pid}/fd")) < 40, 15
     )

@@ -5,7 +5,6 @@ import pytest
 
 from lab import doctor
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
-from lab.wait import check, check_equal
 
 pytestmark = pytest.mark.busy
 
@@ -69,7 +68,7 @@ class _Pvecm:
         for node in self.hands.nodes:
             run(node, "/usr/bin/rm", "-rf", "/etc/corosync/qdevice")
         for node in self.cluster.nodes.values():
-            check_equal(node.device.stop(), 0, "exit status of the device")
+            assert node.device.stop() == 0, "exit status of the device"
         self.cluster.nodes[1].reload()
 
 
@@ -97,8 +96,8 @@ def test_certs_pvecm(lab):
     cluster.wait_all()
     pvecm.remove()
     cluster.wait_quorate([1, 2])
-    check_equal(hands.arbiter.nodes_connected(hands.name), [], "nodes at the arbiter after the removal")
+    assert hands.arbiter.nodes_connected(hands.name) == [], "nodes at the arbiter after the removal"
     quorum = run(hands.nodes[0], "/usr/sbin/corosync-quorumtool", "-s").out
-    check("Qdevice" not in quorum.split("Membership information")[0], f"no device: {quorum}")
+    assert "Qdevice" not in quorum.split("Membership information")[0], f"no device: {quorum}"
     pvecm.setup()
     cluster.wait_all()

@@ -11,7 +11,7 @@ from lab import doctor
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
 from lab.enrolment import Enrolment
 from lab.our_device import leases_ended
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 pytestmark = pytest.mark.busy
 
@@ -36,8 +36,8 @@ class _Arbiter:
 
     def refused(self, *options, words=(), not_words=()):
         result = self.hands.qnetd("ours", *options, status=1)
-        check(all(word in result.err for word in words), f"{words} in {result}")
-        check(not any(word in result.err for word in not_words), f"none of {not_words} in {result}")
+        assert all(word in result.err for word in words), f"{words} in {result}"
+        assert not any(word in result.err for word in not_words), f"none of {not_words} in {result}"
 
     def trust_by_hand(self, host):
         """The steps in docs/howto/certificates.md for nodes with upstream tools."""
@@ -97,17 +97,19 @@ def test_certs_roll_over(lab):
     enrolment.join(second, unused)  # an older code is as good as --renew
     arbiter.trust_by_hand(guest)
     arbiter.refused("--roll-over", "finish", words=["g1"], not_words=["n1", "n2"])
-    check_equal(
-        _issuers(enrolment.hands),
-        {"n1": ["former", "authority"], "n2": ["former", "authority"], "g1": ["former"]},
-        "who has signed the nodes' certificates",
-    )
+    assert _issuers(enrolment.hands) == {
+        "n1": ["former", "authority"],
+        "n2": ["former", "authority"],
+        "g1": ["former"],
+    }, "who has signed the nodes' certificates"
     arbiter.done("--roll-over", "finish", "--force")
-    check_equal(
-        _issuers(enrolment.hands), {"n1": [None, "authority"], "n2": [None, "authority"], "g1": [None]}, "in the end"
-    )
+    assert _issuers(enrolment.hands) == {
+        "n1": [None, "authority"],
+        "n2": [None, "authority"],
+        "g1": [None],
+    }, "in the end"
     cluster.check_quorate_since([1, 2], start)
-    check_equal([leases_ended(node) for node in cluster.nodes.values()], [0, 0], "leases that ended meanwhile")
+    assert [leases_ended(node) for node in cluster.nodes.values()] == [0, 0], "leases that ended meanwhile"
 
     conf = first.path("etc", "corosync.conf").read_text()
     guest.path("etc", "corosync.conf").write_text(conf.replace(enrolment.name, "guests"))

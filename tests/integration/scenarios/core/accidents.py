@@ -4,7 +4,7 @@
 import pytest
 
 from lab.cpg import Groups
-from lab.wait import check, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 
@@ -51,6 +51,6 @@ def test_core_long_pause(lab):
     tool = paused.host.start(["/usr/sbin/corosync-quorumtool", "-s"])
     paused.wake_corosync()
     wait_for("quorumtool to get an answer", lambda: not tool.running, 20)
-    check("Quorate:          No" in tool.text(), f"the first answer after the pause: {tool.text()}")
+    assert "Quorate:          No" in tool.text(), f"the first answer after the pause: {tool.text()}"
     cluster.heal()
     cluster.wait_all()

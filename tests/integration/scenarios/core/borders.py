@@ -7,7 +7,7 @@ import pathlib
 import pytest
 
 from lab.programs import program
-from lab.wait import check, pause_ms, wait_for
+from lab.wait import pause_ms, wait_for
 
 from .. import OUR_CORE
 
@@ -35,22 +35,22 @@ def _crowd(lab, count, admitted=False):
         one.host.run(["/usr/sbin/corosync-cmapctl", "-s", f"uidgid.uid.{_NOBODY_ID}", "u8", "1"], ok=True)
     crowd = one.host.start([*_NOBODY, "/usr/bin/python3", _KNOCK, count], log="crowd")
     wait_for("the crowd", lambda: "held" in crowd.text() or not crowd.running, 60)
-    check(crowd.running, crowd.text())
-    check(_served(one), "root is not served beside the crowd")
-    check(_open_files(one) < _DESCRIPTORS // 2, f"{_open_files(one)} descriptors are in use")
+    assert crowd.running, crowd.text()
+    assert _served(one), "root is not served beside the crowd"
+    assert _open_files(one) < _DESCRIPTORS // 2, f"{_open_files(one)} descriptors are in use"
 
     logged, used_s = len(one.corosync.text()), one.corosync.cpu_s()
     pause_ms(2000)
     used_s, logged = one.corosync.cpu_s() - used_s, len(one.corosync.text()) - logged
-    check(used_s < 1, f"the core has used {used_s} s of 2 s")
-    check(logged < 10000, f"the core has logged {logged} bytes in 2 s")
+    assert used_s < 1, f"the core has used {used_s} s of 2 s"
+    assert logged < 10000, f"the core has logged {logged} bytes in 2 s"
 
     two.stop_corosync()
     wait_for("node 1 to be alone", lambda: one.watch.update().members == frozenset([1]), 20)
     two.start_corosync()
     cluster.wait_all()
-    check(one.corosync.running, "the core has ended")
-    check(_served(one), "root is not served after the ring has changed twice")
+    assert one.corosync.running, "the core has ended"
+    assert _served(one), "root is not served after the ring has changed twice"
     crowd.kill()
     one.stop_corosync()
     two.stop_corosync()
@@ -104,7 +104,7 @@ def test_core_shm_is_cleaned(lab):
     shared = f"/proc/{node.corosync.pid}/root/dev/shm"
     before = set(os.listdir(shared))  # the lab's watcher
     refused = node.host.run([*_NOBODY, "/usr/sbin/corosync-cmapctl"])
-    check("CS_ERR_ACCESS" in refused.err, f"a user without access is not told why: {refused}")
+    assert "CS_ERR_ACCESS" in refused.err, f"a user without access is not told why: {refused}"
     wait_for("the log to say why", lambda: "not allowed by uidgid" in node.corosync.text(), 10)
     for name in ("corosync-cmapctl", "corosync-quorumtool", "quorate/quorate"):
         node.host.run([program(name, "ours")])
@@ -128,7 +128,7 @@ def test_core_guest(lab):
     guest("cmapctl", "-s", "logging.logfile", "str", "/etc/corosync/written-by-root")
     guest("cmapctl", "-s", "logging.to_logfile", "str", "yes")
     guest("cmapctl", "-s", "logging.debug", "str", "on")
-    check(not target.exists(), f"the core writes where a guest wants it: {target}")
+    assert not target.exists(), f"the core writes where a guest wants it: {target}"
     for key in (
         "uidgid.uid.1",
         "quorum.device.heuristics.exec_x",
@@ -136,19 +136,19 @@ def test_core_guest(lab):
         "runtime.votequorum.this_node_id",
         "totem.token",
     ):
-        check("CS_ERR_ACCESS" in guest("cmapctl", "-s", key, "str", "/bin/true").err, f"a guest may set {key}")
-    check("CS_ERR_ACCESS" in guest("cmapctl", "-d", "quorum.provider").err, "a guest may delete keys")
+        assert "CS_ERR_ACCESS" in guest("cmapctl", "-s", key, "str", "/bin/true").err, f"a guest may set {key}"
+    assert "CS_ERR_ACCESS" in guest("cmapctl", "-d", "quorum.provider").err, "a guest may delete keys"
     for tool in (("quorumtool", "-e", "3"), ("quorumtool", "-v", "3"), ("cfgtool", "-k", "2"), ("cfgtool", "-R")):
         refused = guest(*tool)
-        check(
-            refused.status != 0 or "CS_ERR_ACCESS" in refused.err, f"a guest may call corosync-{tool}"
-        )  # cfgtool 3.1.9 ends with 0
+        assert (
+            refused.status != 0 or "CS_ERR_ACCESS" in refused.err
+        ), f"a guest may call corosync-{tool}"  # cfgtool 3.1.9 ends with 0
     guest("cfgtool", "-H")  # the tool's status does not show whether it worked
 
-    check(guest("cmapctl", "-s", "mine.colour", "str", "red").status == 0, "a guest may not have keys of its own")
-    check(guest("cmapctl", "-g", "totem.version").status == 0, "a guest may not read")
-    check(guest("cfgtool", "-s").status == 0, "a guest may not see the links")
-    check("Quorate:          Yes" in guest("quorumtool", "-s").out, "a guest may not see the quorum")
+    assert guest("cmapctl", "-s", "mine.colour", "str", "red").status == 0, "a guest may not have keys of its own"
+    assert guest("cmapctl", "-g", "totem.version").status == 0, "a guest may not read"
+    assert guest("cfgtool", "-s").status == 0, "a guest may not see the links"
+    assert "Quorate:          Yes" in guest("quorumtool", "-s").out, "a guest may not see the quorum"
     cluster.wait_all()
 
 
@@ -173,8 +173,8 @@ def test_core_ignores_socket_mode(lab):
         file.write("system {\n    qb_ipc_type: socket\n}\n")
     node.start_corosync()
     wait_for("the watcher to connect", lambda: node.watch.update().connected, 20)
-    check(node.host.run(["/usr/bin/find", "/dev/shm", "-name", "qb-request-*-data"]).out, "no shared memory")
-    check("shared memory is used instead" in node.corosync.text(), "the log has no warning")
+    assert node.host.run(["/usr/bin/find", "/dev/shm", "-name", "qb-request-*-data"]).out, "no shared memory"
+    assert "shared memory is used instead" in node.corosync.text(), "the log has no warning"
     node.stop_corosync()
 
 
@@ -197,8 +197,7 @@ def test_core_same_group(lab):
     )
     find = ["/usr/bin/find", "/dev/shm", "-uid", "1000", "-name", "qb-event-cmap-header"]
     file = wait_for("the client to connect", lambda: node.host.run(find).out.strip(), 30)
-    check(
-        node.host.run([*_NOBODY, "/usr/bin/mv", file, file + ".old"]).status != 0,
-        "another user has moved the client's file",
-    )
+    assert (
+        node.host.run([*_NOBODY, "/usr/bin/mv", file, file + ".old"]).status != 0
+    ), "another user has moved the client's file"
     client.kill()

@@ -4,7 +4,7 @@
 import pytest
 
 from lab.cpg import Groups
-from lab.wait import check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 
@@ -93,7 +93,7 @@ def test_core_half_deaf(lab, letters, transport, pairs, stay):
     members = _wait_calm(cluster, groups, stay[0], len(letters) - 1)
     (gone,) = set(cluster.nodes) - set(members)
     if "p" not in letters:
-        check_equal(members, stay, "members")
+        assert members == stay, "members"
         for node_id in stay:
             _wait_said(cluster.nodes[node_id], f"continuing without node {gone}")
     if letters[gone - 1] == "p":
@@ -119,7 +119,7 @@ def test_core_large_lost_briefly(lab, cancel):
     cluster.hold("all nodes quorate", [1, 2, 3], 5)
     lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1500)
     _finish(cluster, groups)
-    check_equal([ring for at_ns, ring in cluster.nodes[1].watch.update().rings if at_ns > start], [], "new rings")
+    assert [ring for at_ns, ring in cluster.nodes[1].watch.update().rings if at_ns > start] == [], "new rings"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -128,7 +128,7 @@ def test_core_large_lost_for_good(lab):
     cluster, groups = _start(lab, "ooo", "udpu")
     start = now_ns()
     lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1000)
-    check_equal(_wait_calm(cluster, groups, 1, 2), [1, 3], "members")
+    assert _wait_calm(cluster, groups, 1, 2) == [1, 3], "members"
     _wait_calm(cluster, groups, 2, 1)
     _wait_said(cluster.nodes[1], "large datagrams from node 2: continuing without node 2")
     lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1500)

@@ -6,7 +6,7 @@ import signal
 import pytest
 
 from lab.cpg import Groups
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 
@@ -34,7 +34,7 @@ def _check_tool(cluster, groups):
                 name = fields[0]
             elif fields:
                 listed.append((name, fields[1], fields[0]))
-        check_equal(sorted(listed), wanted, f"corosync-cpgtool of node {node.id}")
+        assert sorted(listed) == wanted, f"corosync-cpgtool of node {node.id}"
 
 
 @pytest.mark.busy
@@ -84,7 +84,7 @@ def test_core_groups(lab, letters, transport):
     groups.settle()
     _check_tool(cluster, groups)
     compared = groups.check()
-    check(compared > 500, f"only {compared} messages compared")
+    assert compared > 500, f"only {compared} messages compared"
 
 
 @pytest.mark.busy
@@ -120,7 +120,7 @@ def test_core_group_members(lab, letters, transport):
             told = [
                 line.split()[3] for line in lines if line.startswith("change ") and f"{address}/" in line.split()[3]
             ]
-            check_equal(told, [f"{address}/{reason}"], f"{client.name}: how {address} ended")
+            assert told == [f"{address}/{reason}"], f"{client.name}: how {address} ended"
 
 
 def _form_anew(cluster):
@@ -162,7 +162,7 @@ def test_core_group_pauses(lab, letters, transport):
         _form_anew(cluster)
     groups.settle()
     compared = groups.check()
-    check(compared > 500, f"only {compared} messages compared")
+    assert compared > 500, f"only {compared} messages compared"
 
 
 def _members_on(node):
@@ -202,8 +202,8 @@ def test_core_groups_outdated(lab, letters):
     cluster.heal()
     status = cluster.nodes[3].corosync.wait(30)
     cluster.nodes[3].watch.update().died(now_ns())
-    check_equal(status, 0, "how the outdated node ends")
+    assert status == 0, "how the outdated node ends"
     cluster.wait_belief(1, [1, 2])
     cluster.wait_belief(2, [1, 2])
     for node_id in (1, 2):
-        check_equal(_members_on(cluster.nodes[node_id]), {1, 2}, f"nodes with members of groups, on node {node_id}")
+        assert _members_on(cluster.nodes[node_id]) == {1, 2}, f"nodes with members of groups, on node {node_id}"

@@ -12,7 +12,7 @@ from lab.programs import program
 from lab.doctor import findings
 from lab.net import Wires
 from lab.our_device import our_cluster, reload
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import OUR_CORE
 
@@ -49,7 +49,7 @@ def test_core_pid_namespaces(lab, core):
             for path in (f"/usr/sbin/{tool}", program(tool, "ours")):
                 node.host.run([*prefix, path, *options], ok=True)
         said = node.host.run([*prefix, program("quorate/quorate", "ours")])
-        check("This node counts" in said.out, f"quorate on node {node.id}: {said}")
+        assert "This node counts" in said.out, f"quorate on node {node.id}: {said}"
     refused = one.host.run(
         [
             *_CONTAINER,
@@ -60,7 +60,7 @@ def test_core_pid_namespaces(lab, core):
             "/usr/sbin/corosync-cmapctl",
         ]
     )
-    check("CS_ERR_ACCESS" in refused.err, f"a user without access, in a container: {refused}")
+    assert "CS_ERR_ACCESS" in refused.err, f"a user without access, in a container: {refused}"
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
 
@@ -105,11 +105,11 @@ def test_core_unusable_link(lab):
         cluster.wait_all(15)
         reload(cluster, 1)
         if not _has_sctp():
-            check(f"Link {sctp_link} to node 2 is not used" in ours.corosync.text(), "the log does not name the link")
+            assert f"Link {sctp_link} to node 2 is not used" in ours.corosync.text(), "the log does not name the link"
         if not _has_sctp() and sctp_link == 0:
             cluster.config.links = 1
             cluster.write_config(ours)
-            check(ours.reload(ok=False).err, "a reload has removed the only link that works")
+            assert ours.reload(ok=False).err, "a reload has removed the only link that works"
         _stop(cluster)
 
     _configure(cluster, 1)
@@ -129,19 +129,16 @@ def test_core_unusable_link(lab):
     cluster.start()
     cluster.wait_all(15)
     ours.reload("ours")
-    check(
-        any(one["name"] == "link_down" and "cannot open UDP port" in one["evidence"] for one in findings(ours)),
-        "quorate doctor misses the link that is left out, or its cause",
-    )
+    assert any(
+        one["name"] == "link_down" and "cannot open UDP port" in one["evidence"] for one in findings(ours)
+    ), "quorate doctor misses the link that is left out, or its cause"
     _stop(cluster)
 
     if not _has_sctp():
         _configure(cluster, 1, 0)
         ours.start_corosync()
-        check(
-            ours.corosync.wait(10) != 0 and "none of the links" in ours.corosync.text(),
-            "the core starts without any link",
-        )
+        assert ours.corosync.wait(10) != 0, "the core starts without any link"
+        assert "none of the links" in ours.corosync.text(), "the core starts without any link"
 
 
 # ---- the arbiter's addresses ----
@@ -174,7 +171,7 @@ def test_core_arbiter_addresses(lab):
             upstream, ours = served("upstream", options), served("ours", options)
             if not upstream <= ours:
                 different.append(f"{options}: upstream {upstream}, ours {ours}")
-    check(not different, "\n".join(different))
+    assert not different, "\n".join(different)
 
 
 # ---- the name of the process ----
@@ -186,8 +183,6 @@ def test_core_process_name(lab):
     """pidof, pgrep and killall find a core that was started as corosync-core under upstream's name."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     for command in (["/usr/bin/pidof"], ["/usr/bin/pgrep", "-x"]):
-        check_equal(
-            node.host.run([*command, "corosync"]).out.split(), [str(node.corosync.pid)], f"what {command[0]} finds"
-        )
+        assert node.host.run([*command, "corosync"]).out.split() == [str(node.corosync.pid)], f"what {command[0]} finds"
     node.host.run(["/usr/bin/killall", "corosync"], ok=True)  # the scenario has its own PID namespace
-    check_equal(node.corosync.wait(20), 0, "exit status after killall")
+    assert node.corosync.wait(20) == 0, "exit status after killall"

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from lab.wait import check, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 from .twins import Follower
@@ -20,7 +20,7 @@ def _cmapctl(node, *options):
 
 def _set(node, key, kind, value):
     result = _cmapctl(node, "-s", key, kind, value)
-    check(result.status == 0, f"set {key}: {result}")
+    assert result.status == 0, f"set {key}: {result}"
 
 
 def _wait_value(node, key, value):
@@ -62,7 +62,7 @@ def test_core_keys_take_effect(lab):
     _set(one, "totem.knet_mtu", "u32", "1200")
     _wait_logged(one, "MTU manually set to: 1200")
 
-    check(" debug " not in one.corosync.text(), "debug messages though nobody wants them")
+    assert " debug " not in one.corosync.text(), "debug messages though nobody wants them"
     _set(one, "logging.debug", "str", "on")
     _set(one, "totem.knet_mtu", "u32", "0")
     _wait_logged(one, " debug   [KNET  ] ")
@@ -78,10 +78,10 @@ def test_core_keys_take_effect(lab):
         "-g",
         "totem.version",
     ]
-    check(one.host.run(ask).status != 0, "an unauthorised user is let in")
+    assert one.host.run(ask).status != 0, "an unauthorised user is let in"
     _set(one, f"uidgid.uid.{NOBODY}", "u8", "1")
     result = one.host.run(ask)
-    check(result.status == 0, f"an admitted user is refused: {result}")
+    assert result.status == 0, f"an admitted user is refused: {result}"
 
     before = _ring_id(one)
     _set(one, "runtime.force_gather", "str", "yes")
@@ -117,11 +117,8 @@ def test_core_older_configuration(lab, letters):
     one.start_corosync()
     status = one.corosync.wait(SETTLED_S)
     one.watch.update().died(now_ns())
-    check(status == 0, f"it ends with status {status}")
-    check(
-        re.search(r"config.version\D+(3\D+4|4\D+3)\b", one.corosync.text()),
-        one.corosync.text(),
-    )
+    assert status == 0, f"it ends with status {status}"
+    assert re.search(r"config.version\D+(3\D+4|4\D+3)\b", one.corosync.text()), one.corosync.text()
     _wait_value(two, "runtime.members.1.config_version", "3")
     _wait_value(two, "runtime.members.1.status", "left")
-    check(two.corosync.running, "the newer one has ended too")
+    assert two.corosync.running, "the newer one has ended too"

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from lab.cpg import Groups
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 
@@ -39,9 +39,9 @@ class _Log:
         try:
             wait_for("lines in the log", lambda: not missing(), 20)
         finally:
-            check_equal(missing(), [], f"lines missing from\n{self.text()}")
+            assert missing() == [], f"lines missing from\n{self.text()}"
         for phrase in absent:
-            check(phrase not in self.text(), f"{phrase!r} is in\n{self.text()}")
+            assert phrase not in self.text(), f"{phrase!r} is in\n{self.text()}"
         self.skip()
 
     def skip(self):
@@ -60,8 +60,8 @@ def _check_rate_limit(log, since_ns):
 
     wait_for("many retransmissions", lambda: retransmitted() > 200, 20)
     text, seconds = log.text(), (now_ns() - since_ns) / 1e9
-    check(text.count("Retransmit List") <= 11 + seconds / 5, f"too many lines:\n{text}")
-    check(1 <= text.count("are being lost") <= 1 + seconds / 60, f"the explanation:\n{text}")
+    assert text.count("Retransmit List") <= 11 + seconds / 5, f"too many lines:\n{text}"
+    assert 1 <= text.count("are being lost") <= 1 + seconds / 60, f"the explanation:\n{text}"
 
 
 @pytest.mark.mixes(*OUR_CORE)

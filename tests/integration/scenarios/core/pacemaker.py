@@ -8,7 +8,7 @@ import pytest
 
 from lab import pacemaker
 from lab.doctor import wait_finding
-from lab.wait import check, wait_for
+from lab.wait import wait_for
 
 from .. import OUR_CORE
 
@@ -77,10 +77,8 @@ def _stop(node, daemon):
         r"(?:warning:|error:|crit:|State transition|Result of) [^|\n]*",
         log.read_bytes()[offset:].decode(errors="replace"),
     )
-    check(
-        not _holders({node.id: node}),
-        f"Pacemaker on n{node.id} ended with status {status} and left the address: {lines}",
-    )
+    holders = _holders({node.id: node})
+    assert not holders, f"Pacemaker on n{node.id} ended with status {status} and left the address: {lines}"
 
 
 @pytest.mark.ci

@@ -12,7 +12,7 @@ from lab.programs import UPSTREAM, program
 from lab.cpg import Groups
 from lab.host import wait_gone
 from lab.names import Names
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import OUR_CORE
 
@@ -33,7 +33,7 @@ def _cluster(lab, letters="o", start=True, **options):
 def _edit(node, old, new):
     path = node.host.path("etc", "corosync.conf")
     text = path.read_text(encoding="ascii")
-    check(old in text, f"{old!r} is not in the configuration")
+    assert old in text, f"{old!r} is not in the configuration"
     path.write_text(text.replace(old, new), encoding="ascii")
 
 
@@ -50,23 +50,23 @@ def test_core_background(lab):
     """Starting and ending in the background; our core and upstream's keep each other out."""
     node = _cluster(lab, start=False).nodes[1]
     host, ours = node.host, program("corosync-core", "ours")
-    check_equal(host.run([ours]).status, 0, "exit status of a start into the background")
+    assert host.run([ours]).status == 0, "exit status of a start into the background"
     wait_for("the daemon in the background to serve", lambda: _quorate(host), 10)
     pid = _pid(host)
 
     # One lock for both flavours.
     for second in (ours, UPSTREAM["corosync-core"]):
-        check_equal(host.run([second, "-f"]).status, 18, f"exit status of a second daemon, {second}")
-    check_equal(_pid(host), pid, "process id after attempts to start another")
+        assert host.run([second, "-f"]).status == 18, f"exit status of a second daemon, {second}"
+    assert _pid(host) == pid, "process id after attempts to start another"
 
-    check_equal(host.run(["/usr/sbin/corosync-cfgtool", "-H"]).status, 0, "corosync-cfgtool -H")
+    assert host.run(["/usr/sbin/corosync-cfgtool", "-H"]).status == 0, "corosync-cfgtool -H"
     wait_gone(pid, 10)
-    check(host.run(["/usr/bin/test", "-e", "/run/corosync.pid"]).status != 0, "the lock file is left behind")
+    assert host.run(["/usr/bin/test", "-e", "/run/corosync.pid"]).status != 0, "the lock file is left behind"
 
     # And the other way around.
     upstream = host.start([UPSTREAM["corosync-core"], "-f"])
     wait_for("the upstream daemon to serve", lambda: _quorate(host), 10)
-    check_equal(host.run([ours, "-f"]).status, 18, "exit status beside the upstream daemon")
+    assert host.run([ours, "-f"]).status == 18, "exit status beside the upstream daemon"
     upstream.stop()
 
 
@@ -92,15 +92,15 @@ def test_core_faulty_configuration(lab):
         ("quorum {", "quorum", 8, "corosync.conf:"),
     )
     for old, new, status, words in cases:
-        check(old in good, f"{old!r} is not in the configuration")
+        assert old in good, f"{old!r} is not in the configuration"
         path.write_text(good.replace(old, new, 1), encoding="ascii")
         for options in ([], ["-f"], ["-t"]):
             result = node.host.run([ours, *options])
-            check_equal(result.status, status, f"exit status {' '.join(options)} with {new!r}: {result.err}")
-            check(words in result.err, f"{words!r} is not in {result.err!r}")
+            assert result.status == status, f"exit status {' '.join(options)} with {new!r}: {result.err}"
+            assert words in result.err, f"{words!r} is not in {result.err!r}"
     path.write_text(good, encoding="ascii")
-    check_equal(node.host.run([ours, "-t"]).status, 0, "-t with a good configuration")
-    check_equal(node.host.run([ours, "-t", "-c", "/nowhere"]).status, 8, "-t without a file")
+    assert node.host.run([ours, "-t"]).status == 0, "-t with a good configuration"
+    assert node.host.run([ours, "-t", "-c", "/nowhere"]).status == 8, "-t without a file"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -110,7 +110,7 @@ def test_core_help_and_version(lab):
     for name in UPSTREAM:
         for option, words in (("--help", "usage:"), ("--version", "0.")):
             result = host.run([program(name, "ours"), option])
-            check(result.status == 0 and words in result.out.lower() and not result.err, f"{name} {option}: {result}")
+            assert result.status == 0 and words in result.out.lower() and not result.err, f"{name} {option}: {result}"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -125,18 +125,15 @@ def test_core_names_late(lab):
     node.start_corosync()
     wait_for("the daemon to wait", lambda: "Waiting for the name service" in node.corosync.text(), 30)
     result = node.host.run([ours, "-t"])
-    check(result.status == 8 and "the name service did not answer" in result.err, f"-t while nobody answers: {result}")
-    check(node.corosync.running, "it has given up")
+    assert result.status == 8 and "the name service did not answer" in result.err, f"-t while nobody answers: {result}"
+    assert node.corosync.running, "it has given up"
     names.say(address)
     wait_for("the daemon to serve", lambda: _quorate(node.host), 30)
     node.stop_corosync()
 
     names.say("unknown")
     result = node.host.run([ours, "-f"])
-    check(
-        result.status == 8 and "gives no address" in result.err,
-        f"a start with a name that does not exist: {result}",
-    )
+    assert result.status == 8 and "gives no address" in result.err, f"a start with a name that does not exist: {result}"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -152,7 +149,7 @@ def test_core_loopback_name(lab):
             wait_for("the daemon to serve", lambda: node.watch.update().connected, 10)
             text = node.corosync.text()
         for word in ("corosync.conf:", "ring0_addr n1 of node 1 is 127.0.1.1", "/etc/hosts"):
-            check(word in text, f"{word!r} is not in {text!r}")
+            assert word in text, f"{word!r} is not in {text!r}"
     node.stop_corosync()
 
 
@@ -170,14 +167,14 @@ def test_core_logs(lab):
     cluster.start()
     cluster.wait_all()
     log, cfg = node.host.path("log", "corosync", "core.log"), node.host.path("log", "corosync", "cfg.log")
-    check("[MAIN  ] Completed service synchronization, ready to provide service." in log.read_text(), log.read_text())
+    assert "[MAIN  ] Completed service synchronization, ready to provide service." in log.read_text()
 
     log.rename(log.with_suffix(".old"))
     node.corosync.signal(signal.SIGHUP)
     wait_for("a new log file", log.exists, 10)
     node.reload()
     wait_for("the reload in the log of CFG", lambda: "[CFG   ] Node 1 asks for a reload" in cfg.read_text(), 10)
-    check("[CFG " not in log.read_text(), "lines of CFG are in the other file")
+    assert "[CFG " not in log.read_text(), "lines of CFG are in the other file"
 
     # A key of the map takes effect at once, and wrong ones are ignored.
     def cmap(key, value):
@@ -201,11 +198,11 @@ def test_core_access(lab):
     def connects():
         return node.host.run([*nobody, "/usr/sbin/corosync-cmapctl", "totem.version"]).status == 0
 
-    check(not connects(), "an unauthorised user is served")
+    assert not connects(), "an unauthorised user is served"
     node.host.run(["/usr/sbin/corosync-cmapctl", "-s", "uidgid.gid.65534", "u8", "1"], ok=True)
-    check(connects(), "a group that was let in is not served")
+    assert connects(), "a group that was let in is not served"
     node.host.run(["/usr/sbin/corosync-cmapctl", "-d", "uidgid.gid.65534"], ok=True)
-    check(not connects(), "a group that was taken out again is served")
+    assert not connects(), "a group that was taken out again is served"
 
     directory = node.host.path("etc", "uidgid.d")
     directory.mkdir()
@@ -232,7 +229,7 @@ def test_core_clients_die(lab):
     wait_for("the daemon to notice", lambda: connected() == 1, 10)
     wait_for("descriptors to be given back", lambda: len(os.listdir(f"/proc/{node.corosync.pid}/fd")) <= before + 1, 10)
     left = node.host.run(["/bin/sh", "-c", "ls /dev/shm | grep -c ^qb-"]).out.split()[0]
-    check(int(left) <= 1, f"{left} rings of clients are left in /dev/shm")
+    assert int(left) <= 1, f"{left} rings of clients are left in /dev/shm"
     node.stop_corosync()
 
 

@@ -5,7 +5,7 @@ import pytest
 
 from lab.cpg import Groups
 from lab.names import Names
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 
@@ -37,7 +37,7 @@ def _write(cluster, old, new):
     for node in cluster.nodes.values():
         path = node.host.path("etc", "corosync.conf")
         text = before[path] = path.read_text(encoding="ascii")
-        check(old in text, f"{old!r} is not in the configuration")
+        assert old in text, f"{old!r} is not in the configuration"
         path.write_text(text.replace(old, new, 1), encoding="ascii")
     return before
 
@@ -46,11 +46,10 @@ def _reload(node):
     """Returns the reason why the reload was refused, None if it was not. (From corosync 3.1.9 on the tool's status does not show it.)"""
     result = node.reload(ok=False)
     reason = _key(node, _REASON)
-    check_equal(_key(node, "config.reload_status"), "1" if reason is None else "7", "config.reload_status")
-    check(
-        reason is None or result.status != 0 or reason in result.out + result.err,
-        f"refused, but the tool says {result}",
-    )
+    assert _key(node, "config.reload_status") == ("1" if reason is None else "7"), "config.reload_status"
+    assert (
+        reason is None or result.status != 0 or reason in result.out + result.err
+    ), f"refused, but the tool says {result}"
     return reason
 
 
@@ -61,13 +60,13 @@ def _refused(cluster, old, new, *words):
     before = _write(cluster, old, new)
     reason = _reload(node)
     cluster.lab.note(f"{new!r}: {reason}")
-    check(reason is not None, f"{new!r} is not refused")
+    assert reason is not None, f"{new!r} is not refused"
     for word in words:
-        check(word in reason, f"{word!r} is not in {reason!r}")
-    check_equal(_keys(node), keys, f"keys after {new!r} was refused")
+        assert word in reason, f"{word!r} is not in {reason!r}"
+    assert _keys(node) == keys, f"keys after {new!r} was refused"
     for path, text in before.items():
         path.write_text(text, encoding="ascii")
-    check_equal(_reload(node), None, "reason after a good reload")
+    assert _reload(node) == None, "reason after a good reload"
     cluster.check_quorate_since(list(cluster.nodes), start)
 
 
@@ -99,7 +98,7 @@ def test_core_reload_refused_by_libknet(lab):
         f"token: 1200\n    {crypto}\n}}\nnodelist {{\n{third}",
         "openssl",
     )
-    check(cluster.nodes[1].host.run([_CFGTOOL, "-n"], ok=True).out.count("nodeid") == 1, "a node is left behind")
+    assert cluster.nodes[1].host.run([_CFGTOOL, "-n"], ok=True).out.count("nodeid") == 1, "a node is left behind"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -108,10 +107,10 @@ def test_core_reload_compression(lab):
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, totem={"knet_compression_model": "zstd"})
     node, groups, start = cluster.nodes[1], Groups(cluster), now_ns()
     _write(cluster, "knet_compression_model: zstd", "")
-    check_equal(_reload(node), None, "reason")
+    assert _reload(node) == None, "reason"
     groups.add(1, "group", 100, 50000)  # its announcement is long enough to be compressed
     groups.settle()
-    check_equal(_key(node, "runtime.config.totem.knet_compression_model"), "zstd", "the model in effect")
+    assert _key(node, "runtime.config.totem.knet_compression_model") == "zstd", "the model in effect"
     wait_for("the warning", lambda: "knet_compression_model keeps its previous value" in node.corosync.text(), 10)
     cluster.check_quorate_since([1, 2], start)
 
@@ -135,7 +134,7 @@ def test_core_reload_two_node_and_device(lab):
 
     _refused(cluster, "two_node: 1", "two_node: 1\n" + device, "two_node", "remove two_node")
     _write(cluster, "    two_node: 1\n", device)
-    check_equal(_reload(cluster.nodes[1]), None, "reason after two_node was removed")
+    assert _reload(cluster.nodes[1]) == None, "reason after two_node was removed"
     for node in cluster.nodes.values():
         node.start_device()
     cluster.wait_all()
@@ -166,12 +165,12 @@ def test_core_reload_running_member(lab):
     )
     _refused(cluster, "nodeid: 2", "nodeid: 4", "n2", "from 2 to 4")
     _refused(cluster, entry, "", "n2", "still running")
-    check_equal([node.watch.update().members for node in cluster.nodes.values()], [{1, 2}] * 2, "members")
+    assert [node.watch.update().members for node in cluster.nodes.values()] == [{1, 2}] * 2, "members"
 
     cluster.nodes[2].stop()
     cluster.wait_quorate([1])
     _write(cluster, "nodeid: 2", "nodeid: 4")
-    check_equal(_reload(cluster.nodes[1]), None, "reason once node 2 is stopped")
+    assert _reload(cluster.nodes[1]) == None, "reason once node 2 is stopped"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -185,15 +184,15 @@ def test_core_reload_silent_names(lab):
     cluster.start()
     cluster.wait_all()
     node, start = cluster.nodes[1], now_ns()
-    check_equal(_reload(node), None, "reason while the name server answers")
+    assert _reload(node) == None, "reason while the name server answers"
 
     for server in servers:
         server.say("silent")
     silent_ns = now_ns()
     for reload in [node.host.start([_CFGTOOL, "-R"], log=f"reload{i}") for i in range(8)]:
-        check_equal(reload.wait(60), 0, "status of a reload")
-    check(now_ns() - silent_ns < 10e9, "eight reloads took over 10 s, although only the first should wait its 2 s")
-    check_equal(_reload(node), None, "reason for names that have an address already")
+        assert reload.wait(60) == 0, "status of a reload"
+    assert now_ns() - silent_ns < 10e9, "eight reloads took over 10 s, although only the first should wait its 2 s"
+    assert _reload(node) == None, "reason for names that have an address already"
     _refused(
         cluster,
         "nodelist {",
@@ -201,7 +200,7 @@ def test_core_reload_silent_names(lab):
         "third.test",
         "a reload waits only",
     )
-    check_equal(
-        [belief.members for belief in node.watch.update().beliefs if belief.since_ns > start], [], "new memberships"
-    )
+    assert [
+        belief.members for belief in node.watch.update().beliefs if belief.since_ns > start
+    ] == [], "new memberships"
     cluster.check_quorate_since([1, 2], start)

@@ -6,7 +6,7 @@ import re
 import pytest
 
 from lab.cpg import Groups
-from lab.wait import check, check_equal, now_ns, poll_pause, wait_for
+from lab.wait import now_ns, poll_pause, wait_for
 
 from .. import OUR_CORE
 
@@ -219,12 +219,12 @@ def _expected(node):
 def test_core_shrink_by_half(lab):
     """A reload removes two of four running nodes from the node list: the other two stay quorate."""
     cluster = _cluster(lab, "oooo", "knet")
-    check_equal(_take_out(cluster, (3, 4)).status, 0, "status of the reload")
+    assert _take_out(cluster, (3, 4)).status == 0, "status of the reload"
     cluster.wait_quorate([1, 2], members=[1, 2], not_quorate=[3, 4])
     for node_id in (3, 4):
         cluster.nodes[node_id].stop_corosync()
-    check_equal([_expected(cluster.nodes[node_id]) for node_id in (1, 2)], ["2", "2"], "expected votes")
-    check_equal(cluster.quorate(), [1, 2], "quorate nodes")
+    assert [_expected(cluster.nodes[node_id]) for node_id in (1, 2)] == ["2", "2"], "expected votes"
+    assert cluster.quorate() == [1, 2], "quorate nodes"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -240,11 +240,11 @@ def test_core_shrink_by_more(lab):
     )
     cluster.partition([1, 2], [3, 4, 5])
     cluster.wait_quorate([3, 4, 5], members=[3, 4, 5], not_quorate=[1, 2])
-    check_equal(_take_out(cluster, (3, 4, 5)).status, 0, "status of the reload in a partition")
+    assert _take_out(cluster, (3, 4, 5)).status == 0, "status of the reload in a partition"
     wait_for("node 1 to say what to do", lambda: "run corosync-quorumtool -e 2" in cluster.nodes[1].corosync.text(), 10)
     for node_id in (3, 4, 5):
         cluster.nodes[node_id].stop_corosync()
-    check_equal(cluster.quorate(), [], "quorate nodes")
+    assert cluster.quorate() == [], "quorate nodes"
     cluster.nodes[1].host.run(["/usr/sbin/corosync-quorumtool", "-e", "2"], ok=True)
     cluster.wait_quorate([1, 2])
 
@@ -261,13 +261,12 @@ def test_core_damaged_state(lab):
     cluster.wait_all()
     for node_id in files:
         said = cluster.nodes[node_id].corosync.text()
-        check(f"ringid_{node_id} in the state directory is damaged" in said, said)
+        assert f"ringid_{node_id} in the state directory is damaged" in said
         stored = cluster.nodes[node_id].host.path("lib", "corosync", f"ringid_{node_id}").read_bytes()
-        check_equal(
-            (len(stored), int.from_bytes(stored, "little") < 1000),
-            (8, True),
-            f"what node {node_id} keeps now: {stored}",
-        )
+        assert (len(stored), int.from_bytes(stored, "little") < 1000) == (
+            8,
+            True,
+        ), f"what node {node_id} keeps now: {stored}"
 
 
 @pytest.mark.mixes(*OUR_CORE)

@@ -6,7 +6,7 @@ import signal
 
 import pytest
 
-from lab.wait import check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 
@@ -80,7 +80,7 @@ def _act(cluster, flavour):
     said = {}
     for replies in (("yes", "no"), ("no", "no"), ("yes", "silent"), ("silent",)):
         said[f"{replies}"] = _round(node, replies)
-        check_equal(said[f"{replies}"][0], (BUSY, "silent" in replies), f"{flavour}: a shutdown with {replies}")
+        assert said[f"{replies}"][0] == (BUSY, "silent" in replies), f"{flavour}: a shutdown with {replies}"
     for replies, flags in (
         (("yes", "yes"), REQUEST),
         (("no", "yes"), REGARDLESS),
@@ -89,7 +89,7 @@ def _act(cluster, flavour):
     ):
         voters = [Voter(node, reply) for reply in replies]
         answer = _ask(node, flags)
-        check_equal(answer, (OK, "silent" in replies), f"{flavour}: a shutdown with {replies}, flags {flags}")
+        assert answer == (OK, "silent" in replies), f"{flavour}: a shutdown with {replies}, flags {flags}"
         said[f"{replies} {flags}"] = answer, node.corosync.wait(SETTLED_S)
         for voter in voters:
             voter.wait("ended 2")
@@ -109,4 +109,4 @@ def test_core_shutdown_votes(lab):
     upstream's, and ends with status 0."""
     cluster = lab.cluster(nodes=1, device=False, start=False)
     upstream = _act(cluster, "upstream")
-    check_equal(_act(cluster, "ours"), upstream, "what is said of shutdowns")
+    assert _act(cluster, "ours") == upstream, "what is said of shutdowns"

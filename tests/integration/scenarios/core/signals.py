@@ -8,7 +8,7 @@ import signal
 import pytest
 
 from lab.our_device import processes
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 from ..quorate.serve import start as start_serve
@@ -43,7 +43,7 @@ def _send(pid, number):
     wait_for(
         f"{name} to take {number.name}", lambda: state() == "Z" or state() == "S" and not _signals(pid, "ShdPnd"), 10
     )
-    check(state() != "Z", f"{number.name} has ended {name}")
+    assert state() != "Z", f"{number.name} has ended {name}"
 
 
 def _start(lab, flavour):
@@ -63,7 +63,7 @@ def _check_clean_stops(lab, cluster):
     def stop(name, process, number):
         process.wait_asleep()
         process.signal(number)
-        check_equal(process.wait(20), 0, f"exit status of the {name} after {number.name}")
+        assert process.wait(20) == 0, f"exit status of the {name} after {number.name}"
 
     for number in _TABLE["arbiter"][1]:
         stop("arbiter", arbiter.process, number)
@@ -90,11 +90,9 @@ def test_core_signals_upstream(lab):
     lab.safety_demanded = False
     cluster, daemons = _start(lab, "upstream")
     for name, process in daemons.items():
-        check_equal(
-            _signals(process.pid, "SigCgt", "SigIgn") - _SURVIVED,
-            _TABLE[name][1] | _TABLE[name][2],
-            f"what else the {name} handles",
-        )
+        assert (
+            _signals(process.pid, "SigCgt", "SigIgn") - _SURVIVED == _TABLE[name][1] | _TABLE[name][2]
+        ), f"what else the {name} handles"
         for number in _HARMLESS | _TABLE[name][0]:
             _send(process.pid, number)
     _check_clean_stops(lab, cluster)
@@ -113,18 +111,16 @@ def test_core_signals_ours(lab):
     helpers = [
         pid for pid, (name, _, parent) in processes().items() if parent in parents and name != "quorate"
     ]  # not its queries
-    check(len(helpers) >= 3, f"the voter, the heuristics worker and the HTTP server are not among {helpers}")
+    assert len(helpers) >= 3, f"the voter, the heuristics worker and the HTTP server are not among {helpers}"
     start = now_ns()
     for number in _SURVIVED:
         for pid in parents + helpers:
             _send(pid, number)
     wait_for("the core's state in its log", lambda: "members: 1,2; quorate: yes" in node.corosync.text(), 10)
     cluster.wait_all()
-    check_equal(
-        [pid for pid in parents + helpers if processes().get(pid, (None, "Z"))[1] == "Z"],
-        [],
-        "processes that have ended",
-    )
+    assert [
+        pid for pid in parents + helpers if processes().get(pid, (None, "Z"))[1] == "Z"
+    ] == [], "processes that have ended"
     cluster.check_quorate_since([1, 2], start)
     serve.kill()
     _check_clean_stops(lab, cluster)

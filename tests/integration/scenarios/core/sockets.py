@@ -9,7 +9,7 @@ import pytest
 
 from lab.programs import program
 from lab.our_device import our_cluster
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import OUR_CORE
 
@@ -59,9 +59,9 @@ def _kill_watcher(node):
 def _check_clients_work(node):
     for command in _TOOLS:
         done = _run(node, command)
-        check(done.status == 0, f"{command} fails: {done}")
+        assert done.status == 0, f"{command} fails: {done}"
     done = _run(node, "quorate/quorate")
-    check("This node counts" in done.out, f"quorate does not see the core: {done}")
+    assert "This node counts" in done.out, f"quorate does not see the core: {done}"
 
 
 def _start_impostor(node):
@@ -83,15 +83,15 @@ def _check_device_refuses(node, impostor):
     wait_for("the impostor to start", lambda: "ready to provide service" in impostor.text(), 20)
     node.start_device_alone()
     wait_for("the device to report the impostor", lambda: f"uid {_NOBODY_ID}" in node.device.text(), 10)
-    check(not node.host.path("etc", "heuristics-ran").exists(), "the device ran the impostor's heuristics")
+    assert not node.host.path("etc", "heuristics-ran").exists(), "the device ran the impostor's heuristics"
     done = _run(node, "quorate/quorate")
-    check("corosync is not running" in done.out.lower(), f"quorate believes the impostor: {done}")
+    assert "corosync is not running" in done.out.lower(), f"quorate believes the impostor: {done}"
 
 
 def _check_tools_refuse(node):
     for command in (*_TOOLS, "corosync-blackbox"):
         done = _run(node, command)
-        check(done.status == 1 and f"uid {_NOBODY_ID}" in done.err, f"{command} accepts the impostor: {done}")
+        assert done.status == 1 and f"uid {_NOBODY_ID}" in done.err, f"{command} accepts the impostor: {done}"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -104,10 +104,10 @@ def test_core_impostor(lab):
     impostor = _start_impostor(node)
     _check_device_refuses(node, impostor)
     closed = node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", "stats.ipcs.global.closed"])
-    check_equal(closed.out.split()[-1], "0", "libqb connections that the device and quorate made")
+    assert closed.out.split()[-1] == "0", "libqb connections that the device and quorate made"
     _check_tools_refuse(node)
     done = _run(node, "corosync-core -f")
-    check(done.status == 13 and f"uid {_NOBODY_ID}" in done.err, f"the impostor is not reported: {done}")
+    assert done.status == 13 and f"uid {_NOBODY_ID}" in done.err, f"the impostor is not reported: {done}"
 
     impostor.kill()
     node.start_corosync()
@@ -145,18 +145,18 @@ def test_core_filesystem_sockets(lab, core):
     cluster.wait_quorate([1])  # node 2 is down, so this needs the device's vote
     _check_clients_work(node)
     listeners = node.host.run(["/usr/bin/ss", "-Hxl"], ok=True).out
-    check("@cmap" not in listeners, f"the core still uses abstract sockets: {listeners}")
+    assert "@cmap" not in listeners, f"the core still uses abstract sockets: {listeners}"
     directory = re.search(r" (/\S*)/cmap ", listeners)[1]
 
     node.kill()
-    check(node.host.run(["/usr/bin/test", "-S", f"{directory}/cmap"]).status == 0, "no stale socket")
+    assert node.host.run(["/usr/bin/test", "-S", f"{directory}/cmap"]).status == 0, "no stale socket"
     node.start()
     cluster.wait_quorate([1])
     node.stop()
     node.host.path("etc", "heuristics-ran").unlink()
 
     node.host.run(["/usr/bin/chmod", "755", directory], ok=True)
-    check_equal(_start_impostor(node).wait(20), 13, "the impostor's exit status in root's directory")
+    assert _start_impostor(node).wait(20) == 13, "the impostor's exit status in root's directory"
 
     node.host.run(["/usr/bin/chmod", "1777", directory], ok=True)
     impostor = _start_impostor(node)

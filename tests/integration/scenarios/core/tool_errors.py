@@ -9,7 +9,6 @@ import pytest
 
 from lab.programs import UPSTREAM, program
 from lab.our_device import our_cluster
-from lab.wait import check
 
 from .. import OUR_CORE
 
@@ -87,10 +86,7 @@ def test_core_tool_errors(lab):
     found += _differences(host, _COMMANDS, _NOBODY)
     found += _differences(arbiter.host, {"corosync-qnetd-tool": _COMMANDS["corosync-qnetd-tool"]}, _NOBODY)
     found += _differences(arbiter.host, {"corosync-qnetd-tool": ["-l -c unknown"]})
-    check(not found, "\n".join(found))
-    check(
-        len(on_terminal) == 2
-        and on_terminal[0] == "Cannot initialize CMAP service"
-        and "corosync is not running" in on_terminal[1],
-        f"on a terminal: {on_terminal}",
-    )
+    assert not found, "\n".join(found)
+    assert len(on_terminal) == 2, f"on a terminal: {on_terminal}"
+    assert on_terminal[0] == "Cannot initialize CMAP service", f"on a terminal: {on_terminal}"
+    assert "corosync is not running" in on_terminal[1], f"on a terminal: {on_terminal}"

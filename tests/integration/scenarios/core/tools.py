@@ -14,7 +14,7 @@ import pytest
 
 from lab.programs import program
 from lab.cpg import Groups
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 from .shutdown import Voter
@@ -127,7 +127,7 @@ def _run(node, flavour):
             "cat /run/err; printf '\\036'"
         )
     parts = node.host.run(["/bin/sh", "-c", "\n".join(script)]).out.split("\036")
-    check_equal(len(parts), 3 * len(lines) + 1, "answers to the lines")
+    assert len(parts) == 3 * len(lines) + 1, "answers to the lines"
     return {line: (int(parts[3 * i]), _even(parts[3 * i + 1]), parts[3 * i + 2]) for i, line in enumerate(lines)}
 
 
@@ -162,7 +162,7 @@ def _compare(lab, node, state):
         for line in upstream
         if not _same(line, upstream[line], ours[line])
     ]
-    check(not different, f"{state}, node {node.id}:\n" + "\n".join(different))
+    assert not different, f"{state}, node {node.id}:\n" + "\n".join(different)
 
 
 def _follow(node, *command):
@@ -182,9 +182,8 @@ def _check_keys(node):
         node.host.run(["/usr/sbin/corosync-cmapctl", *words], ok=True)
     for follower in followers:
         follower.printed(1, "delete> own.c")
-    check_equal(
-        *(follower.end() for follower in followers), "changes of keys, as told by the upstream tool and by ours"
-    )
+    by_upstream, by_ours = (follower.end() for follower in followers)
+    assert by_upstream == by_ours, "changes of keys, as told by the upstream tool and by ours"
 
 
 def _check_monitors(monitors):
@@ -197,10 +196,8 @@ def _check_monitors(monitors):
             ),
             SETTLED_S,
         )
-    check_equal(
-        *(monitor.end().split("Quorum information")[-1] for monitor in monitors),
-        "status, as told by the upstream tool and by ours",
-    )
+    by_upstream, by_ours = (monitor.end().split("Quorum information")[-1] for monitor in monitors)
+    assert by_upstream == by_ours, "status, as told by the upstream tool and by ours"
 
 
 def _check_json(node):
@@ -212,27 +209,20 @@ def _check_json(node):
         )
 
     quorum = ask("quorumtool")
-    check_equal(
-        (quorum["quorate"], quorum["expected_votes"], [member["local"] for member in quorum["nodes"]]),
-        (True, 3, [True, False]),
-        "quorum",
-    )
-    check_equal(
-        [peer["links"][0]["connected"] for peer in ask("cfgtool", "-n")["nodes"] if not peer["local"]], [True], "links"
-    )
-    check_equal(
-        ask("cmapctl", "-g", "totem.version")["keys"], [{"key": "totem.version", "type": "u32", "value": 2}], "keys"
-    )
-    check_equal(
-        [
-            member["node_id"]
-            for group in ask("cpgtool")["groups"]
-            if group["name"] == "d"
-            for member in group["members"]
-        ],
-        [1],
-        "group d",
-    )
+    assert (quorum["quorate"], quorum["expected_votes"], [member["local"] for member in quorum["nodes"]]) == (
+        True,
+        3,
+        [True, False],
+    ), "quorum"
+    assert [peer["links"][0]["connected"] for peer in ask("cfgtool", "-n")["nodes"] if not peer["local"]] == [
+        True
+    ], "links"
+    assert ask("cmapctl", "-g", "totem.version")["keys"] == [
+        {"key": "totem.version", "type": "u32", "value": 2}
+    ], "keys"
+    assert [
+        member["node_id"] for group in ask("cpgtool")["groups"] if group["name"] == "d" for member in group["members"]
+    ] == [1], "group d"
 
 
 def _check_blackbox(node, core):
@@ -240,12 +230,11 @@ def _check_blackbox(node, core):
     for flavour, directory in (("upstream", "/usr/bin"), ("ours", _directory("ours"))):
         said = node.host.run([f"{directory}/corosync-blackbox"], env={"PATH": "/usr/sbin:/usr/bin:/bin"})
         if core == "upstream":
-            check(
-                said.status == 0 and "Corosync Cluster Engine" in said.out,
-                f"the black box, by the {flavour} tool: {said}",
-            )
+            assert (
+                said.status == 0 and "Corosync Cluster Engine" in said.out
+            ), f"the black box, by the {flavour} tool: {said}"
         elif flavour == "ours":
-            check(said.status == 1 and "There is no black box" in said.err, f"no black box: {said}")
+            assert said.status == 1 and "There is no black box" in said.err, f"no black box: {said}"
 
 
 def _synchronising(node):
@@ -326,12 +315,12 @@ def test_core_tools(lab, core):
     _hold_next_ring(cluster)
     _compare(lab, one, "synchronising")
     refusal = one.host.run([f"{_directory('ours')}/corosync-cfgtool", "-R"]).err
-    check("try again" in refusal, f"what to do about a reload that came too early: {refusal}")
-    check(_synchronising(one), "node 1 was synchronising all the time")
-    check_equal(_unregister(one, "ours"), _unregister(two, "upstream"), "the end of a device")
+    assert "try again" in refusal, f"what to do about a reload that came too early: {refusal}"
+    assert _synchronising(one), "node 1 was synchronising all the time"
+    assert _unregister(one, "ours") == _unregister(two, "upstream"), "the end of a device"
     for node in (one, two):
         node.device.kill()
-    check_equal(_shut_down(one, "ours"), _shut_down(two, "upstream"), "the end of a node")
+    assert _shut_down(one, "ours") == _shut_down(two, "upstream"), "the end of a node"
 
 
 def _end_nodes(cluster, flavour):
@@ -360,5 +349,5 @@ def test_core_tools_end_nodes(lab, core):
     cluster = lab.cluster(start=False, device=False, cores={1: core, 2: core})
     upstream, ours = (_end_nodes(cluster, flavour) for flavour in ("upstream", "ours"))
     # The upstream tool ends with 0 although the node keeps running.
-    check(_same("-H", (1, *upstream[0][1:]), ours[0]), f"a refused shutdown: {upstream[0]}, but ours says {ours[0]}")
-    check_equal(ours[1:], upstream[1:], "a killed node and a forced shutdown")
+    assert _same("-H", (1, *upstream[0][1:]), ours[0]), f"a refused shutdown: {upstream[0]}, but ours says {ours[0]}"
+    assert ours[1:] == upstream[1:], "a killed node and a forced shutdown"

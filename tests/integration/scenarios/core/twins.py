@@ -13,7 +13,7 @@ import signal
 import pytest
 
 from lab.net import Wires
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 
@@ -174,7 +174,7 @@ def _rewrite(cluster, old, new):
     for node in cluster.nodes.values():
         path = node.host.path("etc", "corosync.conf")
         text = path.read_text(encoding="ascii")
-        check(old in text, f"{old} in {path}")
+        assert old in text, f"{old} in {path}"
         path.write_text(text.replace(old, new), encoding="ascii")
 
 
@@ -282,4 +282,4 @@ def test_core_twins(lab, transport, links, totem):
         _rewrite(cluster, address, f"{address}ring1_addr: {Wires.address('arb', i)}\n")
     upstream = _act(cluster, "upstream")
     ours = _act(cluster, "ours")
-    check_equal(_differences(upstream, ours), "", "the upstream core and ours in the same scenario")
+    assert _differences(upstream, ours) == "", "the upstream core and ours in the same scenario"

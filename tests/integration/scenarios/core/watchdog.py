@@ -13,7 +13,7 @@ import pytest
 
 from lab.programs import program
 from lab.our_device import our_cluster, reload
-from lab.wait import check, check_equal, pause_ms, wait_for
+from lab.wait import pause_ms, wait_for
 
 from .. import OUR_CORE
 
@@ -57,7 +57,7 @@ def _loop_stopped(process):
     def ptrace(request):
         return ctypes.CDLL(None).ptrace(request, process.pid, None, None)
 
-    check(ptrace(_PTRACE_SEIZE) == 0 and ptrace(_PTRACE_INTERRUPT) == 0, "cannot stop the core's main thread")
+    assert ptrace(_PTRACE_SEIZE) == 0 and ptrace(_PTRACE_INTERRUPT) == 0, "cannot stop the core's main thread"
     os.waitid(os.P_PID, process.pid, os.WSTOPPED)
     yield
     ptrace(_PTRACE_DETACH)
@@ -90,19 +90,18 @@ def test_core_watchdog_follows_token(lab):
     lab.safety_demanded = False  # the clients of a core that hangs keep its last answer
     with _loop_stopped(node.corosync):
         pause_ms(2 * _UNIT_LIMIT_MS)
-    check(
-        node.host.run(["/usr/sbin/corosync-quorumtool", "-l"]).status == 0,
-        "the core did not survive a hang that the ring tolerates",
-    )
+    assert (
+        node.host.run(["/usr/sbin/corosync-quorumtool", "-l"]).status == 0
+    ), "the core did not survive a hang that the ring tolerates"
     with _loop_stopped(node.corosync):
-        check_equal(node.corosync.wait(30), 15, "exit status of a core that hangs for good")
+        assert node.corosync.wait(30) == 15, "exit status of a core that hangs for good"
 
 
 @pytest.mark.mixes(*OUR_CORE)
 def test_core_hung_storage(lab):
     """The log's storage hangs during a rotation, so the core cannot finish exiting. Its clients still learn
     that it is no longer quorate, without help from systemd."""
-    check(os.path.exists("/dev/fuse"), "this machine has no /dev/fuse")
+    assert os.path.exists("/dev/fuse"), "this machine has no /dev/fuse"
     cluster = lab.cluster(nodes=1, device=False, cores={1: "ours"}, start=False)
     node = cluster.nodes[1]
     node.corosync = node.host.start(
@@ -119,7 +118,7 @@ def test_core_hung_storage(lab):
         node.corosync.signal(signal.SIGHUP)
         wait_for("the core to hang", lambda: "waiting" in storage.text(), 30)
         cluster.wait_quorate([], not_quorate=[1], deadline_s=30)
-        check(node.corosync.running, "the core could exit, so the storage did not hang")
+        assert node.corosync.running, "the core could exit, so the storage did not hang"
     finally:
         storage.kill()
-    check_equal(node.corosync.wait(30), 15, "exit status of the core")
+    assert node.corosync.wait(30) == 15, "exit status of the core"

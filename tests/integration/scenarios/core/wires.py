@@ -10,7 +10,7 @@ import pytest
 from lab.cpg import Groups
 from lab.net import Wires
 from lab.our_device import watch_for
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import OUR_CORE
 
@@ -43,7 +43,7 @@ def _was_quiet_since(cluster, since_ns):
     """No client has been told of a new membership since then."""
     for node in cluster.nodes.values():
         told = [sorted(belief.members) for belief in node.watch.update().beliefs if belief.since_ns > since_ns]
-        check(not told, f"node {node.id} has been told of the memberships {told}")
+        assert not told, f"node {node.id} has been told of the memberships {told}"
 
 
 # ---- every kind ----
@@ -157,7 +157,7 @@ def test_core_links_alone(lab):
     """The only node of a cluster shows all its links."""
     node = _cluster(lab, "o", "knet", links=2).nodes[1]
     told = node.host.run(["/usr/sbin/corosync-cfgtool", "-s"], ok=True).out
-    check_equal(told.count("LINK ID"), 2, f"links in {told!r}")
+    assert told.count("LINK ID") == 2, f"links in {told!r}"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -178,10 +178,9 @@ def test_core_other_key(lab):
     watch_for("the log fills with refusals", lambda: refused(3) > 2, 8)
     for node in cluster.nodes.values():
         allowed = {1, 2} if node.id <= 2 else {node.id}
-        check(
-            all(seen <= allowed for _, seen in node.watch.update().rings),
-            f"node {node.id} was in a ring with another key",
-        )
+        assert all(
+            seen <= allowed for _, seen in node.watch.update().rings
+        ), f"node {node.id} was in a ring with another key"
 
 
 @pytest.mark.sanitized
@@ -201,10 +200,10 @@ def test_core_unreadable(lab):
             return any(_TOKEN_HEADER in tap.recv(65536) for _ in range(50))
 
     cluster = _cluster(lab, "oo", "knet", start=False)
-    check(is_readable({}), "the test does not find the tokens of an unencrypted ring")
+    assert is_readable({}), "the test does not find the tokens of an unencrypted ring"
     for node in cluster.nodes.values():
         node.kill_corosync()
-    check(not is_readable(_CRYPTO), "the tokens of an encrypted ring can be read")
+    assert not is_readable(_CRYPTO), "the tokens of an encrypted ring can be read"
 
 
 @pytest.mark.sanitized
@@ -225,7 +224,7 @@ def test_core_garbage_during_changes(lab):
     node.reload()
     cluster.wait_link(1)
     node.corosync.signal(signal.SIGTERM)
-    check_equal(node.corosync.wait(12), 0, "exit status")
+    assert node.corosync.wait(12) == 0, "exit status"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -350,7 +349,7 @@ def test_core_key_unused(lab):
     two.start_corosync()
     wait_for("node 1 to refuse the key", lambda: "Unable to decrypt" in one.corosync.text()[before:], 20)
     result = one.reload("ours")
-    check("node 2 is not in the ring" in result.err and "node 1" not in result.err, f"the reload says {result}")
+    assert "node 2 is not in the ring" in result.err and "node 1" not in result.err, f"the reload says {result}"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -372,7 +371,7 @@ def test_core_key_taken_back(lab):
     _was_quiet_since(cluster, start)
     cluster.partition([2, 3], [1])
     wait_for("the others to finish the change", lambda: "are discarded" in two.corosync.text(), 30)
-    check("are used for sending" not in one.corosync.text(), "node 1 reports a change of its key")
+    assert "are used for sending" not in one.corosync.text(), "node 1 reports a change of its key"
 
 
 @pytest.mark.mixes(*OUR_CORE)
@@ -426,7 +425,7 @@ def test_core_node_added(lab, transport, letters):
     cluster.hold("without the third node", [1, 2], 3)
     for node in both:
         told = [belief.members for belief in node.watch.update().beliefs if belief.since_ns > quiet]
-        check(not any(3 in members for members in told), f"node {node.id} has been told of {told}")
+        assert not any(3 in members for members in told), f"node {node.id} has been told of {told}"
 
 
 # ---- encryption ----
@@ -493,10 +492,10 @@ def test_core_not_encrypted(lab):
     cluster = _cluster(lab, "o", "knet")
     node = cluster.nodes[1]
     node.stop_corosync()
-    check("The ring is not encrypted" in node.corosync.text(), "the log has no warning")
+    assert "The ring is not encrypted" in node.corosync.text(), "the log has no warning"
     cluster.config.totem.update(_CRYPTO)
     cluster.write_config(node)
     node.start_corosync()
     cluster.wait_all()
     node.stop_corosync()
-    check("not encrypted" not in node.corosync.text(), "the log warns although the ring is encrypted")
+    assert "not encrypted" not in node.corosync.text(), "the log warns although the ring is encrypted"

@@ -21,7 +21,7 @@ from lab.our_device import (
     wait_attached,
     watch_for,
 )
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import ANY_CORE
 
@@ -85,7 +85,7 @@ def test_device_arbiter_refusing(lab):
     lost_ms = lost_after_ms(cluster, 1, start)
     lab.check_took("life of the vote without an arbiter", lost_ms, DEFAULT_LEASE_MS + HOLD_MS + 500, start)
     why = status(cluster.nodes[1])["vote"]["why"]
-    check("no arbiter can be reached" in why, f"the device says why it does not have the vote: {why}")
+    assert "no arbiter can be reached" in why, f"the device says why it does not have the vote: {why}"
     arbiter.start()
     cluster.wait_one_quorate()
     check_no_overlap(lab)
@@ -137,7 +137,7 @@ def test_device_arbiter_by_two_networks(lab):
             cluster.hold(f"the vote is kept over {used}", [1], DEFAULT_LEASE_MS / 1000)
             lab.wires.heal(silent, *names)
     cluster.check_quorate_since([1], start)
-    check_equal(leases_ended(cluster.nodes[1]), 0, "leases that have ended")
+    assert leases_ended(cluster.nodes[1]) == 0, "leases that have ended"
     check_no_overlap(lab)
 
 
@@ -173,13 +173,13 @@ def _name_fails(lab, how, words):
     names.say(how)
     lab.note(f"name server of node 1: {how}")
     cluster.hold("the name does not resolve", [1], 1)
-    check_equal(names.asked(how), 0, "questions of a device that is connected")
+    assert names.asked(how) == 0, "questions of a device that is connected"
     # Reconnecting: the last known address is used, and the vote is kept.
     arbiter.kill()
     arbiter.start()
     cluster.wait_votes({1: "ACK", 2: "NACK"})
-    check(names.asked(how), "the name was looked up")
-    check("trying the address that its name" in node.device.text(), "the log says what is done instead")
+    assert names.asked(how), "the name was looked up"
+    assert "trying the address that its name" in node.device.text(), "the log says what is done instead"
     cluster.hold("connected without the name", [1], 1)
     cluster.check_quorate_since([1], start)
     # The arbiter is gone too: the vote ends with its lease, NO is polled in time, and the status says why.
@@ -194,8 +194,8 @@ def _name_fails(lab, how, words):
         20,
     )
     asked = now_ns()
-    check(status(node), "the device answers its tool")
-    check(now_ns() - asked < 2e9, "without waiting for the lookup")
+    assert status(node), "the device answers its tool"
+    assert now_ns() - asked < 2e9, "without waiting for the lookup"
     watch_for(
         "the device is not heard of",
         lambda: "A,NV" not in _votequorum_status(node),
@@ -236,7 +236,7 @@ def test_device_second_host(lab, first):
     """With "host: a,b", the first host fails. The second is used, again after its restart, and the node that depends on
     its vote keeps quorum."""
     arbiter, cluster = our_cluster(lab, host=f"{first}, {_NAME}")
-    check_equal(status(cluster.nodes[1])["arbiter"]["host"], _NAME, "the host in use")
+    assert status(cluster.nodes[1])["arbiter"]["host"] == _NAME, "the host in use"
     start = split(cluster, 1, 2)
     arbiter.kill()
     arbiter.start()
@@ -255,7 +255,7 @@ def test_device_orderly_stop(lab, arbiter_flavour):
     arbiter.wait_all_known()
     split(cluster, 1, 2)
     start = now_ns()
-    check_equal(cluster.nodes[1].device.stop(), 0, "exit status of the device")
+    assert cluster.nodes[1].device.stop() == 0, "exit status of the device"
     lab.note("device of node 1 stopped (SIGTERM)")
     cluster.wait_quorate([2], not_quorate=[1])
     took_ms = (now_ns() - start) / 1e6
@@ -305,4 +305,4 @@ def test_device_upstream_short_sync_timeout(lab):
     advice = "quorum.device.sync_timeout to 10000 or more"
     wait_for("advice in the log", lambda: "node 2 lost quorum" in arbiter.log and advice in arbiter.log, 10)
     cluster.wait_quorate([2], not_quorate=[1])
-    check(advice in arbiter.tool("-l", "-v").out, "the status says so afterwards")
+    assert advice in arbiter.tool("-l", "-v").out, "the status says so afterwards"

@@ -8,7 +8,7 @@ import pytest
 from lab.programs import program
 from lab.cpg import Groups
 from lab.our_device import our_cluster, reload, split, wait_cast
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import ANY_CORE
 
@@ -31,7 +31,7 @@ def _restart_in_ring_change(cluster, node, members):
     wait_cast(node, "yes")
     cluster.partition(members, [cluster.config.nodes])
     cluster.hold("the partition is not detected yet", cluster.config.node_ids, 0.5)
-    check_equal(node.device.stop(), 0, "exit status")
+    assert node.device.stop() == 0, "exit status"
     node.start_device_alone()
     cluster.lab.note(f"device of node {node.id} restarted")
     wait_for("the new ring", lambda: node.watch.update().members == frozenset(members), 20)
@@ -72,7 +72,7 @@ def test_device_restarted_behind_full_queue(lab):
         10,
     )
     client.be_quiet()
-    check_equal(node.device.stop(), 0, "exit status")
+    assert node.device.stop() == 0, "exit status"
     wait_for("the new ring", lambda: node.watch.update().members == {1, 2, 3}, 20)
     node.start_device_alone()
     wait_for("the device to register", lambda: "Connected to corosync" in node.device.text(), 20)
@@ -91,7 +91,7 @@ def test_device_restarted_in_ring_change_alone(lab):
     _restart_in_ring_change(cluster, node, [1])
     cluster.nodes[2].kill()
     cluster.wait_quorate([1], deadline_s=20)
-    check("already registered" not in node.device.text(), "another device is blamed")
+    assert "already registered" not in node.device.text(), "another device is blamed"
 
 
 @pytest.mark.mixes(*ANY_CORE)
@@ -107,11 +107,11 @@ def test_device_unregistered(lab, core):
     wait_for("a warning", lambda: "the device is no longer registered" in node.device.text(), 10)
     cluster.wait_quorate([1], not_quorate=[2], deadline_s=10)
 
-    check_equal(node.device.stop(), 0, "exit status")
+    assert node.device.stop() == 0, "exit status"
     cluster.heal()
     cluster.wait_quorate([1, 2])
     other = node.host.run([program("corosync-qdevice", "ours"), "-f", "-S", "votequorum_device_name=Other"])
-    check(other.status == 1 and 'the quorum device "Qdevice" is already registered' in other.err, f"{other}")
+    assert other.status == 1 and 'the quorum device "Qdevice" is already registered' in other.err, f"{other}"
 
 
 @pytest.mark.mixes(*ANY_CORE)
@@ -145,8 +145,8 @@ def test_device_unequal_votes(lab, core):
     cluster.config.votes = {2: 2}
     reload(cluster, 1)
     wait_for("an error after a reload", lambda: "node 2 (n2) has 2 votes" in node.device.text(), 10)
-    check("keeping the previous one" not in node.device.text(), "the device ignores the rest of the new configuration")
-    check_equal(node.device.stop(), 0, "exit status of the device that kept running")
+    assert "keeping the previous one" not in node.device.text(), "the device ignores the rest of the new configuration"
+    assert node.device.stop() == 0, "exit status of the device that kept running"
     node.start_device()
-    check_equal(node.device.wait(10), 1, "exit status at the start")
-    check("node 2 (n2) has 2 votes" in node.device.text(), f"the node is named: {node.device.text()[-400:]}")
+    assert node.device.wait(10) == 1, "exit status at the start"
+    assert "node 2 (n2) has 2 votes" in node.device.text(), f"the node is named: {node.device.text()[-400:]}"

@@ -19,7 +19,7 @@ from lab.our_device import (
     wait_extended,
     zombies,
 )
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import ANY_CORE
 
@@ -126,7 +126,7 @@ def test_device_election_partition(lab, core):
     loser = cluster.nodes[1]
     cluster.block_arbiter(1, 2)
     _wait_roles(cluster, "promised", "elected")
-    check_equal(_confirm_off(loser, 2).status, _REFUSED, "the override for a member of the ring")
+    assert _confirm_off(loser, 2).status == _REFUSED, "the override for a member of the ring"
     loser.freeze_device()
     start = now_ns()
     cluster.partition([1], [2])
@@ -150,18 +150,15 @@ def test_device_election_override(lab):
     node is off. An override that cannot be written to disk is reported as failed."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
     survivor = cluster.nodes[2]
-    check_equal(_confirm_off(survivor, 1).status, _REFUSED, "the override without a promise")
+    assert _confirm_off(survivor, 1).status == _REFUSED, "the override without a promise"
     arbiter.kill()
     _wait_roles(cluster, "elected", "promised")
     cluster.nodes[1].kill()
     cluster.wait_quorate([], not_quorate=[2])
     _make_read_only(survivor)
     result = _confirm_off(survivor, 1)
-    check(
-        result.status == _REFUSED and "cannot be written" in result.err,
-        f"{result}",
-    )
-    check_equal(survivor.device.stop(), 0, "the device's exit status")
+    assert result.status == _REFUSED and "cannot be written" in result.err, f"{result}"
+    assert survivor.device.stop() == 0, "the device's exit status"
     _make_writable(survivor)
     survivor.start_device()
     arbiter.start()
@@ -170,14 +167,13 @@ def test_device_election_override(lab):
     wait_for("the arbiter to show the wait", lambda: "n2 has promised the vote" in quorate(arbiter).out, 20)
     for where in (survivor, arbiter):
         shown = " ".join(quorate(where).out.split())
-        check("does not end by itself" in shown and "quorate confirm-off" in shown, shown)
-    check_equal(_confirm_off(survivor, 3).status, _REFUSED, "the override for an unknown node")
+        assert "does not end by itself" in shown and "quorate confirm-off" in shown, shown
+    assert _confirm_off(survivor, 3).status == _REFUSED, "the override for an unknown node"
     cluster.hold("the promise stands", [], 1)
-    check_equal(_confirm_off(survivor, 1).status, 0, "the override")
-    check(
-        "promise 0000000000000000" in _state_file(survivor).read_text(encoding="ascii"), "the promise is still on disk"
-    )
-    check("an administrator has confirmed that node 1 is off" in survivor.device.text(), "the override is not logged")
+    assert _confirm_off(survivor, 1).status == 0, "the override"
+    stored = _state_file(survivor).read_text(encoding="ascii")
+    assert "promise 0000000000000000" in stored, "the promise is still on disk"
+    assert "an administrator has confirmed that node 1 is off" in survivor.device.text(), "the override is not logged"
     cluster.wait_quorate([2])
 
 
@@ -222,7 +218,7 @@ def test_device_election_bad_disk(lab):
     node.start()
     wait_for("node 2 to reach the arbiter", node.connected, 20)
     _wait_says(node, "quorate confirm-off 1")
-    check("it is damaged" in node.device.text(), "the damage is not logged")
+    assert "it is damaged" in node.device.text(), "the damage is not logged"
     cluster.heal()
     _bring_back(cluster, 1, "free", "free")
 
@@ -245,7 +241,7 @@ def test_device_election_setting(lab):
     first.crash_corosync()
     first.start_corosync()
     wait_for("a second election", lambda: first.device.text().count("this node is elected") == 2, 30)
-    check_equal(zombies(first) + zombies(second), [], "zombies")
+    assert zombies(first) + zombies(second) == [], "zombies"
     cluster.config.net["without_arbiter"] = 300
     reload(cluster, 1)
     _wait_roles(cluster, "free", "free")
@@ -258,7 +254,7 @@ def test_device_election_beside_upstream_device(lab):
     cluster.block_arbiter(1)
     wait_cast(cluster.nodes[1], "no")
     cluster.nodes[2].device.stop()
-    check_equal(_role(cluster.nodes[1]), "elected", "node 1 after the hand-over")
+    assert _role(cluster.nodes[1]) == "elected", "node 1 after the hand-over"
     cluster.nodes[2].device_options = []
     lab.device_flavour = "upstream"
     cluster.nodes[2].start_device()

@@ -20,7 +20,7 @@ from lab.our_device import (
     wait_extended,
     without_arbiter,
 )
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import ANY_CORE
 
@@ -62,7 +62,7 @@ def _wait_lists(arbiter, words):
 def _check_only_ordinary_lease(cluster, node):
     """The node depends on the arbiter's vote, and must lose quorum soon after it has lost the arbiter."""
     cluster.hold("voting works", [node.id], 2)
-    check_equal(without_arbiter(node)["extended_lease"], 0, "the extended lease")
+    assert without_arbiter(node)["extended_lease"] == 0, "the extended lease"
     cluster.block_arbiter(node.id)
     cluster.wait_quorate([], not_quorate=[node.id], deadline_s=_ORDINARY_S + 5)
 
@@ -121,8 +121,8 @@ def test_device_extended_disk(lab, disk, algorithm):
     arbiter.boot()
     _check_rival_waits(cluster, cut_ns)
     if disk == "damaged":
-        check(f"{record.name}: it is damaged" in arbiter.log, "the arbiter's log names the damaged record")
-        check("state: it is damaged" in cluster.nodes[1].device.text(), "the device's log names the damaged file")
+        assert f"{record.name}: it is damaged" in arbiter.log, "the arbiter's log names the damaged record"
+        assert "state: it is damaged" in cluster.nodes[1].device.text(), "the device's log names the damaged file"
 
 
 @pytest.mark.mixes(*ANY_CORE)
@@ -180,7 +180,7 @@ def test_device_extended_ends_in_pause(lab, core):
 
 def _check_override_refused(arbiter, words, *options):
     result = arbiter.tool("-c", "alpha", "--confirm-off", "2", *options)
-    check(result.status != 0 and words in result.err, f"--confirm-off must be refused with '{words}': {result}")
+    assert result.status != 0 and words in result.err, f"--confirm-off must be refused with '{words}': {result}"
 
 
 @pytest.mark.ci
@@ -208,17 +208,14 @@ def test_device_extended_confirm_off(lab):
     arbiter.boot()
     cluster.wait_listed([1])
     _wait_refused(other, 2)
-    check(
-        "quorate confirm-off 2" in status(other)["vote"]["why"],
-        "the waiting node shows the command",
-    )
+    assert "quorate confirm-off 2" in status(other)["vote"]["why"], "the waiting node shows the command"
     _check_override_refused(arbiter, "--yes")
     cluster.hold("nobody has confirmed anything", [], 2 * _ORDINARY_S)
     cluster.check_not_quorate_since([1], start)
 
-    check_equal(arbiter.tool("-c", "alpha", "--confirm-off", "2", "--yes").status, 0, "exit status of --confirm-off")
+    assert arbiter.tool("-c", "alpha", "--confirm-off", "2", "--yes").status == 0, "exit status of --confirm-off"
     cluster.wait_quorate([1])
-    check("an administrator has confirmed that node 2 is off" in arbiter.log, "the override is logged")
+    assert "an administrator has confirmed that node 2 is off" in arbiter.log, "the override is logged"
     survivor.boot()
     cluster.wait_all()
     check_no_overlap(lab)
@@ -243,19 +240,17 @@ def test_device_extended_unwritable(lab):
     cluster.start()
     cluster.wait_all()
     _wait_lists(arbiter, "the arbiter cannot write to its disk")
-    check("/var/lib/corosync-qnetd: Read-only file system" in arbiter.log, "the arbiter's log names the directory")
-    check(
-        "Cannot write to /var/lib/corosync-qnetd" in arbiter.tool("-s", "-v").out,
-        "the arbiter's status names the directory",
-    )
+    assert "/var/lib/corosync-qnetd: Read-only file system" in arbiter.log, "the arbiter's log names the directory"
+    assert (
+        "Cannot write to /var/lib/corosync-qnetd" in arbiter.tool("-s", "-v").out
+    ), "the arbiter's status names the directory"
 
     arbiter.host.run(["/usr/bin/umount", "/var/lib/corosync-qnetd"], ok=True)
     _wait_says(node, "this node cannot write to its disk")
-    check(
-        "/var/lib/corosync-qdevice/state: Read-only file system" in node.device.text(),
-        "the device's log names the file",
-    )
-    check(not any(without_arbiter(one)["available"] for one in cluster.nodes.values()), "there is no agreement")
+    assert (
+        "/var/lib/corosync-qdevice/state: Read-only file system" in node.device.text()
+    ), "the device's log names the file"
+    assert not any(without_arbiter(one)["available"] for one in cluster.nodes.values()), "there is no agreement"
     split(cluster, 1, 2)
     cluster.heal()
     cluster.wait_all()
@@ -283,10 +278,10 @@ def test_device_extended_setting(lab):
             lambda value=value: f'without_arbiter is "{value}": {valid}' in node.device.text(),
             10,
         )
-        check_equal(without_arbiter(node)["setting"], 60, "the setting in force")
-    check_equal(node.device.stop(), 0, "exit status")
+        assert without_arbiter(node)["setting"] == 60, "the setting in force"
+    assert node.device.stop() == 0, "exit status"
     result = node.host.run([program("corosync-qdevice", "ours"), "-f"])
-    check(result.status == 1 and valid in result.err, f"a start with a bad value: {result}")
+    assert result.status == 1 and valid in result.err, f"a start with a bad value: {result}"
 
     cluster.config.net["without_arbiter"] = 0
     reload(cluster, 2)
@@ -301,7 +296,7 @@ def test_device_extended_beside_upstream_device(lab):
     """One node's device is replaced by upstream's, which knows of no agreement. Status says so, and the other node gets no extended
     lease when it is left alone."""
     arbiter, cluster = _cluster(lab, 60)
-    check_equal(cluster.nodes[1].device.stop(), 0, "exit status")
+    assert cluster.nodes[1].device.stop() == 0, "exit status"
     lab.device_flavour = "upstream"
     cluster.nodes[1].start_device()
     lab.device_flavour = "ours"

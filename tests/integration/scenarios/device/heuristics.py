@@ -8,7 +8,7 @@ import pytest
 
 from lab.our_device import check_no_overlap, helper, our_cluster, processes, running_with, status, wait_cast, zombies
 from lab.programs import ALL_OURS, QUICK_START
-from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
+from lab.wait import now_ns, pause_ms, wait_for
 
 from .. import ANY_CORE
 
@@ -61,7 +61,7 @@ def _wait_result(cluster, result):
 def _none_survive(cluster):
     """The devices exit cleanly; no process that they started is left."""
     for node in cluster.nodes.values():
-        check_equal(node.device.stop(), 0, "exit status of the device")
+        assert node.device.stop() == 0, "exit status of the device"
     wait_for("no process left behind", lambda: not _left_behind(), 10)
 
 
@@ -92,9 +92,9 @@ def test_device_heuristics_misbehave(lab, command, words):
         20,
     )
     grown_kib = cluster.nodes[1].device.rss_kib() - before_kib
-    check(grown_kib < 1024, f"the device grew by {grown_kib} KiB")
-    check(len(cluster.nodes[1].device.text()) < 200000, "what a command prints does not fill the log")
-    check(len(_left_behind()) < 30, f"left behind while running: {len(_left_behind())}")
+    assert grown_kib < 1024, f"the device grew by {grown_kib} KiB"
+    assert len(cluster.nodes[1].device.text()) < 200000, "what a command prints does not fill the log"
+    assert len(_left_behind()) < 30, f"left behind while running: {len(_left_behind())}"
     cluster.hold("heuristics misbehave", [1, 2], 0.5)
     _none_survive(cluster)
 
@@ -108,7 +108,7 @@ def test_device_heuristics_leave(lab):
     _wait_result(cluster, "pass")
     pause_ms(4000)
     most = len(_left_behind())
-    check(most <= 8, f"{most} processes left behind")
+    assert most <= 8, f"{most} processes left behind"
     _none_survive(cluster)
 
 
@@ -170,9 +170,9 @@ def test_device_heuristics_worker(lab):
         wait_for("all processes to be reaped", lambda: zombies(node) == [], 10)
     wait_cast(node, "yes")
     cluster.check_quorate_since([1, 2], start)
-    check(
-        sum(name == _WORKER for name, _, parent in processes().values() if parent == node.device.pid) == 1, "one worker"
-    )
+    assert (
+        sum(name == _WORKER for name, _, parent in processes().values() if parent == node.device.pid) == 1
+    ), "one worker"
 
 
 @pytest.mark.mixes(*ANY_CORE)

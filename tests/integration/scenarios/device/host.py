@@ -7,7 +7,7 @@ import signal
 import pytest
 
 from lab.our_device import helper, leases_ended, our_cluster, wait_cast
-from lab.wait import check, check_equal, pause_ms
+from lab.wait import pause_ms
 
 from .. import ANY_CORE
 
@@ -22,10 +22,10 @@ def test_device_stays_in_its_cgroup(lab):
     node.device_wrapper = ["/usr/bin/prlimit", "--rtprio=0", "/usr/bin/setpriv", "--bounding-set=-sys_nice"]
     node.start_device_alone()
     node.wait_device_answers()
-    check("(SCHED_RR) was denied" in node.device.text(), f"a warning: {node.device.text()}")
-    check_equal(
-        node.host.run(["/usr/bin/cat", "/sys/fs/cgroup/cgroup.procs"], ok=True).out, "", "moves into the root group"
-    )
+    assert "(SCHED_RR) was denied" in node.device.text(), f"a warning: {node.device.text()}"
+    assert (
+        node.host.run(["/usr/bin/cat", "/sys/fs/cgroup/cgroup.procs"], ok=True).out == ""
+    ), "moves into the root group"
 
 
 @pytest.mark.ci
@@ -40,7 +40,7 @@ def test_device_rides_out_stalls(lab):
         os.kill(pid, signal.SIGSTOP)
         pause_ms(400)
         os.kill(pid, signal.SIGCONT)
-        check("The voter" not in node.device.text()[before:], f"a complaint: {node.device.text()[before:]}")
+        assert "The voter" not in node.device.text()[before:], f"a complaint: {node.device.text()[before:]}"
         pause_ms(100)
-    check_equal(helper(node, "qdevice-voter"), voter, "the voter")
-    check_equal(leases_ended(node), 0, "leases that ended")
+    assert helper(node, "qdevice-voter") == voter, "the voter"
+    assert leases_ended(node) == 0, "leases that ended"

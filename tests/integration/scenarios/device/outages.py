@@ -9,7 +9,7 @@ import pytest
 
 from lab.outages import ROWS
 from lab.programs import ALL_OURS, QUICK_START
-from lab.wait import check, now_ns
+from lab.wait import now_ns
 
 from .. import ANY_CORE, mark_some
 
@@ -45,11 +45,11 @@ def _check_outage(lab, row, case, **net):
     lab.net_options = net
     start = now_ns()
     result = row.run(lab, *case)
-    check(not result.happened, row.mishap)
+    assert not result.happened, row.mishap
     if row.wanted_s:
         lab.check_took(row.title, result.seconds * 1000, row.wanted_s * 1000 + _SLACK_MS, start)
     else:
-        check(not result.seconds, f"seconds without quorum, or of split brain: {result.seconds}")
+        assert not result.seconds, f"seconds without quorum, or of split brain: {result.seconds}"
 
 
 @pytest.mark.mixes(*ANY_CORE)

@@ -22,7 +22,7 @@ from lab.our_device import (
     watch_for,
     zombies,
 )
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import ANY_CORE
 
@@ -86,7 +86,7 @@ def test_device_voter_killed(lab):
         wait_cast(node, "yes")
         cluster.hold("the voter was killed", [1], 1)
         wait_for("all processes to be reaped", lambda: zombies(node) == [], 10)
-    check("The voter has died" in node.device.text(), "the log says so")
+    assert "The voter has died" in node.device.text(), "the log says so"
     # The new voter can do everything the old one did.
     start = now_ns()
     node.kill_device()
@@ -111,10 +111,9 @@ def test_device_and_voter_killed(lab):
     wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 20)
     lost_ms = lost_after_ms(cluster, 1, start)
     # The newest poll was up to half a timeout earlier.
-    check(
-        cluster.config.device_timeout_ms / 2 - 100 < lost_ms,
-        f"the vote lived for {lost_ms:.0f} ms only: somebody withdrew it",
-    )
+    assert (
+        cluster.config.device_timeout_ms / 2 - 100 < lost_ms
+    ), f"the vote lived for {lost_ms:.0f} ms only: somebody withdrew it"
     lab.check_took("votequorum dropped the vote", lost_ms, cluster.config.device_timeout_ms + 500, start)
     cluster.wait_quorate([2], not_quorate=[1])
 
@@ -132,14 +131,14 @@ def test_device_core_restarted(lab, arbiter):
         node.watch.update().died(now_ns())
         lab.note("corosync of node 1 killed")
         cluster.wait_quorate([2])
-        check("Lost the connection to corosync" in node.device.text(), "the log says so")
+        assert "Lost the connection to corosync" in node.device.text(), "the log says so"
         node.start_corosync()
         cluster.wait_all()
         cluster.check_quorate_since([2], start)
         wait_cast(node, "yes")
-        check(node.device.running and node.device.pid == pid, "the device lived through it")
+        assert node.device.running and node.device.pid == pid, "the device lived through it"
     check_no_overlap(lab)
-    check_equal(status(node)["members"], [1, 2], "members as the device sees them")
+    assert status(node)["members"] == [1, 2], "members as the device sees them"
 
 
 @pytest.mark.mixes(*ANY_CORE)
@@ -154,13 +153,13 @@ def test_device_core_hung(lab, algorithm, nodes):
     node.hang_corosync()
     cluster.wait_quorate(others)
     cluster.wait_listed(others)
-    check("corosync does not answer" in node.device.text(), "the log says so")
+    assert "corosync does not answer" in node.device.text(), "the log says so"
     cluster.hold("a core hangs", others, 3)
     cluster.check_quorate_since(others, start)
     cluster.wait_listed(others)
     node.wake_corosync()
     cluster.wait_all()
-    check("corosync answers again" in node.device.text(), "the log says so")
+    assert "corosync answers again" in node.device.text(), "the log says so"
     check_no_overlap(lab)
 
 
@@ -171,7 +170,7 @@ def test_device_ends_beside_hung_core(lab):
     node = cluster.nodes[1]
     node.hang_corosync()
     wait_for("the device to notice", lambda: "corosync does not answer" in node.device.text(), 20)
-    check_equal(node.device.stop(), 0, "exit status of the device")
+    assert node.device.stop() == 0, "exit status of the device"
     cluster.wait_quorate([2])
 
 
@@ -184,10 +183,10 @@ def test_device_core_ended(lab):
     node.watch.update().died(now_ns())
     lab.note("corosync of node 1 killed")
     cluster.wait_quorate([2])
-    check(
-        re.search(r" node 1\b.*: disconnected with a clean shutdown", arbiter.log), "the device has shut down cleanly"
-    )
-    check("waiting for node 1 (disconnected" not in arbiter.log, "nobody waits for its lease")
+    assert re.search(
+        r" node 1\b.*: disconnected with a clean shutdown", arbiter.log
+    ), "the device has shut down cleanly"
+    assert "waiting for node 1 (disconnected" not in arbiter.log, "nobody waits for its lease"
     check_no_overlap(lab)
 
 
@@ -215,10 +214,10 @@ def test_device_second_instance(lab):
     split(cluster, 1, 2)
     start, first = now_ns(), node.device
     second = node.start_second_device()
-    check_equal(second.wait(10), 1, "exit status of the second device")
+    assert second.wait(10) == 1, "exit status of the second device"
     cluster.hold("a second device was started", [1], 1)
     cluster.check_quorate_since([1], start)
-    check(first.running and helper(node, _VOTER), "the first device and its voter live")
+    assert first.running and helper(node, _VOTER), "the first device and its voter live"
 
 
 def _policy(pid):
@@ -241,15 +240,13 @@ def test_device_starved(lab):
     wait_for("the load", lambda: len(running_with(_BUSY)) >= _BUSY_PROCESSES, 60)
     lab.note(f"{_BUSY_PROCESSES} busy processes")
     cluster.hold("device and voter get their time", [1], _STARVED_S)
-    check_equal(leases_ended(node), 0, "leases that have ended")
-    check_equal(_policy(node.device.pid), os.SCHED_RR, "scheduling policy of the device")
-    check_equal(_policy(helper(node, _VOTER)), os.SCHED_RR, "scheduling policy of the voter")
+    assert leases_ended(node) == 0, "leases that have ended"
+    assert _policy(node.device.pid) == os.SCHED_RR, "scheduling policy of the device"
+    assert _policy(helper(node, _VOTER)) == os.SCHED_RR, "scheduling policy of the voter"
     worker = helper(node, _WORKER)
     os.kill(worker, signal.SIGKILL)
     wait_for("another heuristics worker", lambda: helper(node, _WORKER) not in (None, worker), 60)
-    check_equal(
-        _policy(helper(node, _WORKER)),
-        os.SCHED_OTHER,
-        "scheduling policy of a heuristics worker that the device has started",
-    )
+    assert (
+        _policy(helper(node, _WORKER)) == os.SCHED_OTHER
+    ), "scheduling policy of a heuristics worker that the device has started"
     check_no_overlap(lab)

@@ -7,7 +7,7 @@ import re
 import pytest
 
 from lab.our_device import check_no_overlap, our_cluster, reload, split, status, wait_cast
-from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
+from lab.wait import now_ns, pause_ms, wait_for
 
 from .. import ANY_CORE
 
@@ -40,8 +40,8 @@ def test_device_reload_unchanged(lab):
     )
     cluster.hold("twenty reloads", [1], 1)
     cluster.check_quorate_since([1], start)
-    check_equal(_session(lab, cluster, 1), session, "the connection of node 1")
-    check("keeping the previous one" not in cluster.nodes[1].device.text(), "nothing was refused")
+    assert _session(lab, cluster, 1) == session, "the connection of node 1"
+    assert "keeping the previous one" not in cluster.nodes[1].device.text(), "nothing was refused"
 
 
 @pytest.mark.ci
@@ -110,9 +110,9 @@ def test_device_reload_heuristics(lab):
     for node in (2, 1):
         reload(cluster, node)
         wait_shown(node, "Undefined")
-    check_equal(status(cluster.nodes[1])["heuristics"]["mode"], "off", "mode")
+    assert status(cluster.nodes[1])["heuristics"]["mode"] == "off", "mode"
     cluster.check_quorate_since([1], start)
-    check_equal(_session(lab, cluster, 1), session, "the connection of node 1")
+    assert _session(lab, cluster, 1) == session, "the connection of node 1"
     check_no_overlap(lab)
 
 
@@ -140,11 +140,11 @@ def test_device_reload_invalid(lab):
         )  # pylint: disable=cell-var-from-loop
         for name, value in former.items():
             setattr(good, name, value)
-        check(node.device.running, f"the device lives after {change}")
+        assert node.device.running, f"the device lives after {change}"
     reload(cluster)
     cluster.hold("invalid configurations were refused", [1], 1)
     cluster.check_quorate_since([1], start)
-    check_equal(status(node)["algorithm"], "ffsplit", "the algorithm in force")
+    assert status(node)["algorithm"] == "ffsplit", "the algorithm in force"
     wait_cast(node, "yes")
     check_no_overlap(lab)
 
@@ -162,8 +162,8 @@ def test_device_reload_timeout(lab):
         )  # pylint: disable=cell-var-from-loop
         cluster.wait_votes({1: "ACK", 2: "NACK"})
         timing = status(cluster.nodes[1])["timing"]
-        check_equal(timing["lease_ms"], lease_ms, "lease")
-        check_equal(timing["poll_ms"], 1000, "interval of polls")
+        assert timing["lease_ms"] == lease_ms, "lease"
+        assert timing["poll_ms"] == 1000, "interval of polls"
         cluster.hold(f"the timeout is {timeout_ms} ms", [1], 2)
     cluster.check_quorate_since([1], start)
     check_no_overlap(lab)
@@ -182,7 +182,7 @@ def test_device_reload_timeout_appears(lab):
     wait_for("the new timing", lambda: status(cluster.nodes[1])["timing"]["device_timeout_ms"] == 2500, 10)
     cluster.hold("the timeout is 2500 ms", [1], 8)
     cluster.check_quorate_since([1], start)
-    check_equal(_session(lab, cluster, 1), session, "the connection of node 1")
+    assert _session(lab, cluster, 1) == session, "the connection of node 1"
     check_no_overlap(lab)
 
 
@@ -232,7 +232,7 @@ def _under_load(lab, arbiter, groups, changes, config):
         cluster.wait_quorate(favourites, not_quorate=others)
         for node in losers:
             verdicts = re.findall(rf"(N?ACK) for ring {re.escape(node.watch.ring)}\b", node.device.text())
-            check_equal(set(verdicts), {"NACK"}, f"the verdicts of node {node.id}")
+            assert set(verdicts) == {"NACK"}, f"the verdicts of node {node.id}"
         cluster.heal()
         reload_without_waiting()
         cluster.wait_all()
@@ -241,7 +241,7 @@ def _under_load(lab, arbiter, groups, changes, config):
     reload(cluster)
     cluster.check_quorate_since(favourites, start)
     for node in cluster.nodes.values():
-        check("keeping the previous one" not in node.device.text(), "nothing was refused")
+        assert "keeping the previous one" not in node.device.text(), "nothing was refused"
     check_no_overlap(lab)
     return cluster
 

@@ -10,7 +10,7 @@ from lab import certs
 from lab.programs import program
 from lab.doctor import wait_first
 from lab.our_device import our_cluster, reload, status, wait_attached
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import ANY_CORE
 
@@ -33,13 +33,13 @@ def test_device_stopped_early(lab):
     node = cluster.nodes[1]
     node.start_device_alone()
     node.wait_device_answers()
-    check_equal(node.device.stop(), 0, "exit status without a core")
-    check_equal(_run_files(node), [], "files left")
+    assert node.device.stop() == 0, "exit status without a core"
+    assert _run_files(node) == [], "files left"
     node.start_corosync()
     node.start_device()
     wait_for("a device that knows its configuration", lambda: status(node), 10)
-    check_equal(node.device.stop(), 0, "exit status while heuristics run")
-    check_equal(_run_files(node), [], "files left")
+    assert node.device.stop() == 0, "exit status while heuristics run"
+    assert _run_files(node) == [], "files left"
 
 
 @pytest.mark.mixes(*ANY_CORE)
@@ -52,13 +52,13 @@ def test_device_bad_configuration(lab):
     node = cluster.nodes[1]
     node.start_corosync()
     node.start_device()
-    check_equal(node.device.wait(10), 1, "exit status")
-    check("quorum.device.net.algorithm" in node.device.text(), f"a sentence: {node.device.text()[-300:]}")
+    assert node.device.wait(10) == 1, "exit status"
+    assert "quorum.device.net.algorithm" in node.device.text(), f"a sentence: {node.device.text()[-300:]}"
     result = node.host.run([program("corosync-qdevice", "ours")])
-    check(result.status != 0, "exit status of a daemonising start")
-    check("quorum.device.net.algorithm" in result.err, f"a sentence for whoever starts it: {result.err}")
+    assert result.status != 0, "exit status of a daemonising start"
+    assert "quorum.device.net.algorithm" in result.err, f"a sentence for whoever starts it: {result.err}"
     quorum = node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out
-    check("Qdevice" not in quorum.split("Membership information")[0], f"no device registered: {quorum}")
+    assert "Qdevice" not in quorum.split("Membership information")[0], f"no device registered: {quorum}"
 
 
 @pytest.mark.mixes(*ANY_CORE)
@@ -74,10 +74,10 @@ def test_device_first(lab, core):
 
     def refused(*words):
         node.start_device()
-        check_equal(node.device.wait(10), 1, "exit status")
+        assert node.device.wait(10) == 1, "exit status"
         for word in words:
-            check(word in node.device.text(), f"{word} is named: {node.device.text()[-400:]}")
-        check("Corosync is not running" not in node.device.text(), "a core that runs is not called missing")
+            assert word in node.device.text(), f"{word} is named: {node.device.text()[-400:]}"
+        assert "Corosync is not running" not in node.device.text(), "a core that runs is not called missing"
 
     for each in cluster.nodes.values():
         cluster.write_config(each)
@@ -106,10 +106,10 @@ def test_device_log_messages(lab):
     cluster = lab.cluster(wait=False)
     node = cluster.nodes[1]
     wait_for("refused in the log", lambda: "Connection refused" in node.device.text(), 10)
-    check("in use" not in node.device.text(), "and nothing about an address in use")
+    assert "in use" not in node.device.text(), "and nothing about an address in use"
     arbiter.start()
     cluster.wait_all()
-    check_equal(node.device.stop(), 0, "exit status")
+    assert node.device.stop() == 0, "exit status"
     certs.install_device(node.host, lab.certificates, "beta")
     node.start_device()
     wait_for(
@@ -133,7 +133,7 @@ def test_device_log_messages(lab):
     )
     wait_first(node, "arbiter", "quorate invite alpha")
     cluster.hold("one device is refused", [1, 2], 1)
-    check(node.device.running, "the device goes on trying")
+    assert node.device.running, "the device goes on trying"
 
 
 @pytest.mark.mixes(*ANY_CORE)
@@ -142,7 +142,7 @@ def test_device_daemonised(lab):
     SIGTERM ends it, its files vanish."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
-    check_equal(node.device.stop(), 0, "exit status")
+    assert node.device.stop() == 0, "exit status"
     node.host.run([program("corosync-qdevice", "ours")], ok=True)
     wait_attached(node)
     pid = int(node.host.run(["/usr/bin/cat", f"{_RUN}/corosync-qdevice.pid"], ok=True).out)

@@ -11,7 +11,7 @@ import signal
 import pytest
 
 from lab.our_device import check_no_overlap, helper, lost_after_ms, our_cluster, split, status, wait_cast
-from lab.wait import check, now_ns, pause_ms, wait_for
+from lab.wait import now_ns, pause_ms, wait_for
 
 from .. import ANY_CORE
 
@@ -101,14 +101,14 @@ def _voter_stopped(lab, partition_first):
     os.kill(voter, signal.SIGSTOP)
     lab.note("voter of node 1 stopped (SIGSTOP)")
     wait_for("another voter", lambda: helper(node, _VOTER) not in (None, voter), 3)
-    check("The voter has not answered" in node.device.text(), "the log says so")
+    assert "The voter has not answered" in node.device.text(), "the log says so"
     if not partition_first:
         wait_cast(node, "yes")
         cluster.hold("the voter was stopped", [1], 1)
         cluster.check_quorate_since([1], start)
         cluster.block_arbiter(1)
     cluster.wait_quorate([2], not_quorate=[1])
-    check(status(node)["vote"]["cast"] == "no", "status tells what was carried out")
+    assert status(node)["vote"]["cast"] == "no", "status tells what was carried out"
     check_no_overlap(lab)
 
 
@@ -170,7 +170,7 @@ def test_device_voter_stopped_in_sync(lab):
     lab.note("voter of node 1 stopped (SIGSTOP)")
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.check_quorate_since([1], start)
-    check(helper(node, _VOTER) not in (None, voter), "another voter")
+    assert helper(node, _VOTER) not in (None, voter), "another voter"
     check_no_overlap(lab)
 
 
@@ -190,7 +190,7 @@ def test_device_voter_without_successor(lab):
     cluster.block_arbiter(1)
     cluster.wait_quorate([2], not_quorate=[1])
     check_no_overlap(lab)
-    check(helper(node, _VOTER) == voter, "the voter was replaced")
+    assert helper(node, _VOTER) == voter, "the voter was replaced"
 
 
 @pytest.mark.ci

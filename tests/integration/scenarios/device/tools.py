@@ -9,7 +9,7 @@ import pytest
 from lab import tooltext
 from lab.programs import program
 from lab.our_device import our_cluster
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import ANY_CORE
 
@@ -53,23 +53,25 @@ def test_device_tools_crossed(lab):
     wanted = {query: _tool(node, "upstream", *query) for query in _QUERIES}
     for query, answer in wanted.items():
         ours = _tool(node, "ours", *query)
-        check_equal(
-            (ours.status, _shape(ours.out)), (answer.status, _shape(answer.out)), f"our tool, upstream device, {query}"
-        )
-    check_equal(_tool(node, "ours", "-s", "--format=json").status, 4, "JSON asked of the upstream device")
+        assert (ours.status, _shape(ours.out)) == (
+            answer.status,
+            _shape(answer.out),
+        ), f"our tool, upstream device, {query}"
+    assert _tool(node, "ours", "-s", "--format=json").status == 4, "JSON asked of the upstream device"
     lab.device_flavour = "ours"
     for each in cluster.nodes.values():
-        check_equal(each.device.stop(), 0, "exit status of the upstream device")
+        assert each.device.stop() == 0, "exit status of the upstream device"
         each.start_device()
     cluster.wait_all()
     _wait_settled(node)
     for query, answer in wanted.items():
         upstream, ours = _tool(node, "upstream", *query), _tool(node, "ours", *query)
-        check_equal(
-            (ours.status, _shape(ours.out)), (upstream.status, _shape(upstream.out)), f"our device, both tools, {query}"
-        )
+        assert (ours.status, _shape(ours.out)) == (
+            upstream.status,
+            _shape(upstream.out),
+        ), f"our device, both tools, {query}"
         lines = [line for line in _shape(upstream.out).splitlines() if line.split(":")[0] not in _OURS_ONLY]
-        check_equal("\n".join(lines), _shape(answer.out).rstrip("\n"), f"our device's text, {query}")
+        assert "\n".join(lines) == _shape(answer.out).rstrip("\n"), f"our device's text, {query}"
     fields = tooltext.fields(_tool(node, "upstream", "-s", "-v").out)
     for name, value in {
         "Model": "Net",
@@ -81,7 +83,7 @@ def test_device_tools_crossed(lab):
         "TLS": "Supported",
         "TLS active": "Yes (client certificate sent)",
     }.items():
-        check_equal(fields.get(name), value, name)
+        assert fields.get(name) == value, name
 
 
 @pytest.mark.ci
@@ -96,18 +98,18 @@ def test_device_tool_json(lab):
     found = {i: json.loads(_tool(cluster.nodes[i], "ours", "-s", "--format=json").out) for i in (1, 2)}
     for i, (cast, verdict) in {1: ("no", "NACK"), 2: ("yes", "ACK")}.items():
         one = found[i]
-        check_equal((one["node_id"], one["cluster"], one["algorithm"]), (i, "alpha", "ffsplit"), "who it is")
-        check_equal((one["vote"]["cast"], one["vote"]["verdict"]), (cast, verdict), f"vote of node {i}")
-        check("ffsplit: 1 against 1" in one["vote"]["why"], f"the arbiter's reason: {one['vote']['why']}")
-        check_equal((one["members"], one["quorate"]), ([i], i == 2), f"members and quorum of node {i}")
-        check_equal([entry["node_id"] for entry in one["configured_nodes"]], [1, 2], "configured nodes")
-        check_equal(
-            (one["arbiter"]["state"], one["arbiter"]["tls_active"], one["arbiter"]["honours_leases"]),
-            ("connected", True, True),
-            "arbiter",
-        )
-        check_equal((one["timing"]["heartbeat_ms"], one["timing"]["lease_ms"]), (4000, 5500), "timing")
-    check(0 < found[2]["vote"]["lease_left_ms"] <= 5500, "what is left of the lease")
+        assert (one["node_id"], one["cluster"], one["algorithm"]) == (i, "alpha", "ffsplit"), "who it is"
+        assert (one["vote"]["cast"], one["vote"]["verdict"]) == (cast, verdict), f"vote of node {i}"
+        assert "ffsplit: 1 against 1" in one["vote"]["why"], f"the arbiter's reason: {one['vote']['why']}"
+        assert (one["members"], one["quorate"]) == ([i], i == 2), f"members and quorum of node {i}"
+        assert [entry["node_id"] for entry in one["configured_nodes"]] == [1, 2], "configured nodes"
+        assert (one["arbiter"]["state"], one["arbiter"]["tls_active"], one["arbiter"]["honours_leases"]) == (
+            "connected",
+            True,
+            True,
+        ), "arbiter"
+        assert (one["timing"]["heartbeat_ms"], one["timing"]["lease_ms"]) == (4000, 5500), "timing"
+    assert 0 < found[2]["vote"]["lease_left_ms"] <= 5500, "what is left of the lease"
     arbiter.kill()
     wait_for(
         "the grant that still holds",
@@ -128,21 +130,21 @@ def test_device_tool_exits(lab):
     def compare(when):
         for case in (("-s",), ("-H",), (), ("-h",), ("-Z",), ("-p",), ("-s", "-p", ""), ("-s", "-p", "/" + "x" * 120)):
             wanted, got = _tool(node, "upstream", *case), _tool(node, "ours", *case)
-            check_equal(got.status, wanted.status, f"exit status of {case} {when}")
+            assert got.status == wanted.status, f"exit status of {case} {when}"
             if wanted.status != 1:
-                check_equal(got.out, wanted.out, f"output of {case} {when}")
-                check_equal(got.err.split(": ")[-1], wanted.err.split(": ")[-1], f"cause of {case} {when}")
+                assert got.out == wanted.out, f"output of {case} {when}"
+                assert got.err.split(": ")[-1] == wanted.err.split(": ")[-1], f"cause of {case} {when}"
 
     node.kill_device()
     compare("after a crash")
-    check_equal(_tool(node, "ours", "-s").status, 3, "exit status without a device")
+    assert _tool(node, "ours", "-s").status == 3, "exit status without a device"
     told = _tool(node, "ours", "--help")
-    check(told.status == 0 and "--format" in told.out and not told.err, f"--help: {told}")
+    assert told.status == 0 and "--format" in told.out and not told.err, f"--help: {told}"
     for device, tool in (("ours", "upstream"), ("upstream", "ours"), ("ours", "ours")):
         lab.device_flavour = device
         node.start_device()
         cluster.wait_all()
         options = ["--format=json"] if tool == "ours" else []
-        check_equal(_tool(node, tool, "-H", *options).status, 0, f"the {tool} tool shuts the {device} device down")
-        check_equal(node.device.wait(10), 0, f"exit status of the {device} device")
+        assert _tool(node, tool, "-H", *options).status == 0, f"the {tool} tool shuts the {device} device down"
+        assert node.device.wait(10) == 0, f"exit status of the {device} device"
     compare("without a device")

@@ -4,7 +4,7 @@
 import pytest
 
 from lab.our_device import check_no_overlap, leases_ended, reconnections, split, wan
-from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
+from lab.wait import now_ns, pause_ms, wait_for
 
 from .. import ANY_CORE
 
@@ -16,7 +16,7 @@ def _check_round_trip(cluster):
     """Check that TCP itself has measured 50 ms."""
     for node in cluster.nodes.values():
         fastest_ms = min(node.round_trips_ms())
-        check(fastest_ms >= 50, f"the fastest round trip of node {node.id} was {fastest_ms} ms")
+        assert fastest_ms >= 50, f"the fastest round trip of node {node.id} was {fastest_ms} ms"
 
 
 def _isolated(cluster):
@@ -67,8 +67,8 @@ def _check_no_alarm(cluster, start_ns):
     """Check that since then node 1 was always quorate, and no device lost its arbiter or its lease."""
     cluster.check_quorate_since([1], start_ns)
     for node in cluster.nodes.values():
-        check_equal(leases_ended(node), 0, f"false alarms of node {node.id}")
-        check_equal(reconnections(node), 0, f"reconnections of node {node.id}")
+        assert leases_ended(node) == 0, f"false alarms of node {node.id}"
+        assert reconnections(node) == 0, f"reconnections of node {node.id}"
 
 
 @pytest.mark.mixes(*ANY_CORE)

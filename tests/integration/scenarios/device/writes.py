@@ -4,7 +4,7 @@
 import pytest
 
 from lab.our_device import our_cluster, reload, status, wait_cast
-from lab.wait import check, wait_for
+from lab.wait import wait_for
 
 from .. import ANY_CORE
 from ..quorate.serve import Serve
@@ -56,7 +56,7 @@ def _write(node, command):
     """Corosync may refuse the command, but has to live through it."""
     result = node.host.run(f"/usr/sbin/corosync-{command}".split())
     node.lab.note(f"{command}: status {result.status}")
-    check(node.corosync.running and "CS_ERR_LIBRARY" not in result.err, f"corosync died of {command}: {result}")
+    assert node.corosync.running and "CS_ERR_LIBRARY" not in result.err, f"corosync died of {command}: {result}"
 
 
 def _wait_timeout(node, timeout_ms):
@@ -105,4 +105,4 @@ def test_device_beside_every_write(lab):
     _write(node, "cfgtool -k 2")
     cluster.nodes[2].corosync.wait(20)
     cluster.wait_quorate([1])
-    check(serve.ask("metrics")[0] == 200, "quorate serve still answers")
+    assert serve.ask("metrics")[0] == 200, "quorate serve still answers"

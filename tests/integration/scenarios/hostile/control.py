@@ -16,7 +16,7 @@ import pytest
 from lab import isolate
 from lab.programs import program
 from lab.flood import FloodTarget
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 pytestmark = pytest.mark.busy
 
@@ -39,9 +39,9 @@ def _send(control, data):
 
 def _tool_answers(target, when):
     start = time.monotonic()
-    check_equal(target.arbiter.tool("-s").status, 0, f"exit status of the tool {when}")
+    assert target.arbiter.tool("-s").status == 0, f"exit status of the tool {when}"
     took_s = time.monotonic() - start
-    check(took_s < max(_ANSWERED_S, 10 * target.warm_s), f"{when}: the tool waited {took_s:.1f} s")
+    assert took_s < max(_ANSWERED_S, 10 * target.warm_s), f"{when}: the tool waited {took_s:.1f} s"
 
 
 @pytest.mark.sanitized
@@ -129,8 +129,8 @@ def test_hostile_arbiter_beside_quorate(lab):
         threading.Thread(target=_answer_for_ever, args=(listener,), daemon=True).start()
         for command in ("", "doctor", "metrics"):
             done = host.run([program("quorate/quorate", "ours"), *command.split()], timeout_s=30)
-            check(done.out != "", f"quorate {command} says nothing: {done}")
-            check(not set(done.out) & set("\033\a\u009b"), f"quorate {command} steers the terminal: {done.out!r}")
+            assert done.out != "", f"quorate {command} says nothing: {done}"
+            assert not set(done.out) & set("\033\a\u009b"), f"quorate {command} steers the terminal: {done.out!r}"
 
 
 @contextlib.contextmanager
@@ -167,12 +167,12 @@ def test_hostile_arbiter_answers_too_much(lab):
     ):
         with _false_arbiter(host, b"OK\n" + answer):
             done = host.run([program("corosync-qnetd-tool", "ours"), "-l", "--format=json"], timeout_s=60)
-        check(
-            done.status == 3 and "too large" in done.err, f"the tool accepts {answer[:30]}: {done.status}, {done.err}"
-        )
+        assert (
+            done.status == 3 and "too large" in done.err
+        ), f"the tool accepts {answer[:30]}: {done.status}, {done.err}"
     with _false_arbiter(host, b"OK\n" + b'Cluster "x":\n' * 123456):
         shown = host.run([program("quorate/quorate", "ours")], timeout_s=60).out
-    check("100000" in shown, f"quorate takes any number of clusters: {shown[:300]}")
+    assert "100000" in shown, f"quorate takes any number of clusters: {shown[:300]}"
 
 
 @pytest.mark.sanitized
@@ -194,7 +194,7 @@ def test_hostile_arbiter_steers_no_terminal(lab):
             process = host.start(command, log=f"tool-{number}")
             wait_for(f"the output of {command}", lambda process=process: "the-end" in process.text(), 30)
             process.kill()
-        check(not set(process.text()) & set("\033\a\u009b"), f"{command} steers the terminal: {process.text()!r}")
+        assert not set(process.text()) & set("\033\a\u009b"), f"{command} steers the terminal: {process.text()!r}"
 
 
 @pytest.mark.ci
@@ -211,5 +211,5 @@ def test_hostile_helpers_beside_quorate(lab):
     copy = shutil.copy(program("quorate/quorate", "ours"), top / "quorate")
     for words in ("status", "report", "serve --user=no-such-user", "arbiter --data=/var/lib/data -- -v"):
         host.run(["/bin/sh", "-c", f"cd /var/log && exec {copy} {words}"], timeout_s=60)
-    check_equal(sorted(set(ran.read_text().split())), [], "the planted programs that have run")
-    check(list(host.path("log").glob("quorate-report-*")), "the installed helper has written a report")
+    assert sorted(set(ran.read_text().split())) == [], "the planted programs that have run"
+    assert list(host.path("log").glob("quorate-report-*")), "the installed helper has written a report"

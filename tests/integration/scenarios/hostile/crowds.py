@@ -18,7 +18,7 @@ from lab.programs import program
 from lab.our_device import watch_for
 from lab.qnet import Error, Option, Type
 from lab.flood import FloodTarget, sanitized
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 pytestmark = pytest.mark.busy
 
@@ -74,7 +74,7 @@ def test_hostile_socket_memory(lab):
         most = max(
             int(received) + int(unsent) for received, unsent in re.findall(r"skmem:\(r(\d+),.*?,w(\d+),", sockets)
         )
-        check(most < 100000, f"a socket holds {most} bytes")
+        assert most < 100000, f"a socket holds {most} bytes"
     target.unharmed()
 
 
@@ -87,7 +87,7 @@ def test_hostile_members_crowd(lab):
         for _ in range(300):
             crowd.enter_context(target.probe("alpha")).secure("alpha")
         wait_for("at most 128 of them", lambda: target.open_files() <= target.files + 1 + 128, 10)
-        check_equal(other.init(1).error, qnet.Error.NONE, "error in the other cluster's INIT_REPLY")
+        assert other.init(1).error == qnet.Error.NONE, "error in the other cluster's INIT_REPLY"
     target.served("after the crowd")
 
 
@@ -98,7 +98,7 @@ def test_hostile_member_comes_and_goes(lab):
         target.member(1, "beta").close()
         if "lines were suppressed" in target.arbiter.log:
             return
-    check(False, f"{target.arbiter.log.count('beta')} lines about one cluster")
+    assert False, f"{target.arbiter.log.count('beta')} lines about one cluster"
 
 
 @pytest.mark.ci
@@ -113,7 +113,7 @@ def test_hostile_init_overtakes_hangup(lab):
             node.send(qnet.init(1))
             previous.close()
             target.arbiter.thaw()
-            check_equal(node.expect(Type.INIT_REPLY).error, Error.NONE, "error in INIT_REPLY")
+            assert node.expect(Type.INIT_REPLY).error == Error.NONE, "error in INIT_REPLY"
 
 
 def test_hostile_member_resets(lab):
@@ -125,7 +125,7 @@ def test_hostile_member_resets(lab):
         probe.send(qnet.message(Type.INIT, qnet.u32(Option.SEQ, 1)) * 40)
         probe.reset()
     lines = target.arbiter.log.count("INIT of")
-    check(0 < lines <= 101 + 10 * (time.monotonic() - start), f"{lines} lines about refused INITs")
+    assert 0 < lines <= 101 + 10 * (time.monotonic() - start), f"{lines} lines about refused INITs"
 
 
 def test_hostile_slow_crowd(lab):
@@ -170,7 +170,7 @@ def test_hostile_slow_crowd_runs_out_of_time(lab):
             return target.open_files() <= target.files
 
         wait_for("all of them to be closed", ended, 3 + target.warm_s + 7)
-        check(time.monotonic() - start > 2.5, "they were closed too early")
+        assert time.monotonic() - start > 2.5, "they were closed too early"
     target.unharmed()
 
 
@@ -207,10 +207,9 @@ def test_hostile_deaf_members(lab):
             target.idle()
             target.served("with deaf members")
             resident_kib = target.arbiter.process.rss_kib()
-            check(
-                resident_kib < target.rss_kib + _DEAF * 1200 + 300000 * sanitized(),
-                f"{_DEAF} deaf members cost {resident_kib - target.rss_kib} KiB",
-            )
+            assert (
+                resident_kib < target.rss_kib + _DEAF * 1200 + 300000 * sanitized()
+            ), f"{_DEAF} deaf members cost {resident_kib - target.rss_kib} KiB"
             for peer in peers:
                 peer.close()
 
@@ -376,8 +375,8 @@ def test_hostile_rush_seen(lab):
         seen = arbiter.host.run([program("quorate/quorate", "ours"), "--timeout=60", *words], timeout_s=120)
         took_ms, cpu_ms = (now_ns() - start_ns) / 1e6, (used_s() - before_s) * 1000
         lab.note(f"quorate {' '.join(words)} took {took_ms:.0f} ms, and {cpu_ms:.0f} ms of CPU time")
-        check(str(_RUSH // 2) in seen.out, f"{_RUSH // 2} clusters in {seen}")
-        check(sanitized() or cpu_ms < 1000, f"quorate needs less than a second of CPU time, not {cpu_ms:.0f} ms")
+        assert str(_RUSH // 2) in seen.out, f"{_RUSH // 2} clusters in {seen}"
+        assert sanitized() or cpu_ms < 1000, f"quorate needs less than a second of CPU time, not {cpu_ms:.0f} ms"
     crowd.kill()
 
 
@@ -389,25 +388,21 @@ def test_hostile_rush(lab):
     done = arbiter.host.run([*command, "connect", f"rush={_VOTERS}", f"flood={_VOTERS}"], timeout_s=1800, ok=True)
     lab.note(done.out + done.err)
     first, *results = map(json.loads, done.out.splitlines())
-    check_equal(first["ready"], _RUSH, "clients connected")
+    assert first["ready"] == _RUSH, "clients connected"
     for crowd, voters in (results[:2], results[2:]):
-        check_equal(crowd["ready"], _RUSH, f"clients that got their vote: {crowd}")
-        check_equal(
-            (voters["decided"], voters["wrong"], voters["early"]), (2 * voters["tried"], 0, 0), f"votes: {voters}"
-        )
+        assert crowd["ready"] == _RUSH, f"clients that got their vote: {crowd}"
+        assert (voters["decided"], voters["wrong"], voters["early"]) == (2 * voters["tried"], 0, 0), f"votes: {voters}"
         # The arbiter's own time: how long a vote takes on the clock depends on what else runs here.
         limit_ms = min(1000, 150 * crowd["cpu_s"])
         for what in ("vote", "return"):
-            check(
-                voters[f"{what}_cpu_max_ms"] <= limit_ms,
-                f"{what}: the arbiter worked at most {limit_ms:.0f} ms before it: {voters}",
-            )
-    check_equal(voters["returned"], voters["tried"], "new connections served during the flood")
+            assert (
+                voters[f"{what}_cpu_max_ms"] <= limit_ms
+            ), f"{what}: the arbiter worked at most {limit_ms:.0f} ms before it: {voters}"
+    assert voters["returned"] == voters["tried"], "new connections served during the flood"
     # The first one arrives behind the whole crowd. Handshakes are most of the crowd's cost, and it must not wait for those.
-    check(
-        voters["first_return_cpu_max_ms"] <= 1000 * crowd["cpu_s"] / 3,
-        f"the first new connection waited for {crowd}: {voters}",
-    )
+    assert (
+        voters["first_return_cpu_max_ms"] <= 1000 * crowd["cpu_s"] / 3
+    ), f"the first new connection waited for {crowd}: {voters}"
 
 
 @pytest.mark.ci
@@ -448,8 +443,8 @@ def test_hostile_no_descriptors_left(lab):
             target.served("with more unauthenticated clients than descriptors")
             member.echo()
             target.idle()
-            check_equal(target.arbiter.votes("alpha"), {1: "ACK"}, "votes")
+            assert target.arbiter.votes("alpha") == {1: "ACK"}, "votes"
             with target.probe("alpha") as probe:
                 probe.secure("alpha")
-                check_equal(probe.init(1).error, Error.DUPLICATE_NODE_ID, "the member is still there")
+                assert probe.init(1).error == Error.DUPLICATE_NODE_ID, "the member is still there"
     target.unharmed()

@@ -10,7 +10,6 @@ import pytest
 from lab import qnet
 from lab.qnet import Type
 from lab.flood import FloodTarget
-from lab.wait import check
 
 pytestmark = pytest.mark.busy
 
@@ -37,7 +36,7 @@ def _check_overtakes(target, crowd, request):
         target.arbiter.thaw()
         answered = _answered_at(victim)
         ahead = sum(_answered_at(probe) < answered for probe in crowd)
-        check(ahead < 0.9 * len(crowd), f"the member waited for {ahead} of {len(crowd)} others")
+        assert ahead < 0.9 * len(crowd), f"the member waited for {ahead} of {len(crowd)} others"
 
 
 @pytest.mark.ci
@@ -71,6 +70,6 @@ def test_hostile_fairness_queue(lab):
         target.arbiter.thaw()
         answered = max(map(_answered_at, queued))
         ahead = sum(_answered_at(probe) < answered for probe in crowd)
-        check(ahead < 0.9 * len(crowd), f"the queue waited for {ahead} of {len(crowd)} others")
+        assert ahead < 0.9 * len(crowd), f"the queue waited for {ahead} of {len(crowd)} others"
         for probe in queued:
             probe.close()

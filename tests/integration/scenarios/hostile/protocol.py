@@ -10,7 +10,6 @@ import pytest
 from lab import qnet
 from lab.qnet import Error, Option, Type
 from lab.flood import FloodTarget, sanitized
-from lab.wait import check, check_equal
 
 pytestmark = pytest.mark.busy
 
@@ -39,12 +38,12 @@ def test_hostile_plain_text_where_tls_is_required(lab):
                 probe.expect_closed("STARTTLS and then plain text")
                 continue
             for _ in range(3):
-                check_equal(probe.receive().type, Type.SERVER_ERROR, f"answer to {kind.name}")
+                assert probe.receive().type == Type.SERVER_ERROR, f"answer to {kind.name}"
     with target.probe("alpha") as probe:
         probe.send(qnet.init(1))
         probe.expect_error(Error.TLS_REQUIRED)
         probe.join("alpha", 1).echo()
-    check_equal(target.arbiter.nodes_connected("alpha"), [], "nodes after the attack")
+    assert target.arbiter.nodes_connected("alpha") == [], "nodes after the attack"
     target.unharmed()
 
 
@@ -63,16 +62,16 @@ def test_hostile_second_introduction(lab):
             (qnet.starttls(), Error.UNEXPECTED),
         ):
             member.send(data)
-            check_equal(member.receive_until(Type.SERVER_ERROR).error, error, "error")
+            assert member.receive_until(Type.SERVER_ERROR).error == error, "error"
         for options in ({"algorithm": 3}, {"algorithm": 0}, {"tie_breaker": (2, 0)}, {"heartbeat_ms": 1000}, {}):
             for node_id in (1, 2, 77):
                 member.send(qnet.init(node_id, ring=(9, 9), **options))
-                check_equal(member.receive_until(Type.INIT_REPLY).error, Error.DUPLICATE_NODE_ID, "error of INIT")
+                assert member.receive_until(Type.INIT_REPLY).error == Error.DUPLICATE_NODE_ID, "error of INIT"
         member.send(qnet.node_list(qnet.MEMBERSHIP, [1, 2], 40))
-        check_equal(member.receive_until(Type.NODE_LIST_REPLY).number(Option.SEQ), 40, "list after that")
+        assert member.receive_until(Type.NODE_LIST_REPLY).number(Option.SEQ) == 40, "list after that"
         member.echo()
         other.echo()
-        check_equal(target.arbiter.listing("alpha", "-v"), before, "what the arbiter knows")
+        assert target.arbiter.listing("alpha", "-v") == before, "what the arbiter knows"
         target.served("with such a member")
     for stage in ("introduced", "secured"):
         with target.probe("alpha") as probe:
@@ -82,9 +81,9 @@ def test_hostile_second_introduction(lab):
             if stage == "secured":
                 probe.send(qnet.starttls())
                 probe.expect_error(Error.UNEXPECTED)
-                check_equal(probe.init(5).error, Error.NONE, "INIT after the refused ones")
-                check_equal(target.arbiter.nodes_connected("alpha"), [5], "nodes of the cluster of the first PREINIT")
-                check_equal(target.arbiter.nodes_connected("beta"), [], "nodes of the cluster of the second PREINIT")
+                assert probe.init(5).error == Error.NONE, "INIT after the refused ones"
+                assert target.arbiter.nodes_connected("alpha") == [5], "nodes of the cluster of the first PREINIT"
+                assert target.arbiter.nodes_connected("beta") == [], "nodes of the cluster of the second PREINIT"
     target.unharmed()
 
 
@@ -99,13 +98,13 @@ def test_hostile_duplicate_node_ids(lab):
         for i in range(200):
             with target.probe("alpha") as probe:
                 probe.secure("alpha")
-                check_equal(probe.init(1).error, Error.DUPLICATE_NODE_ID, "INIT of a duplicate")
+                assert probe.init(1).error == Error.DUPLICATE_NODE_ID, "INIT of a duplicate"
                 probe.send(qnet.lists([1]))
                 probe.expect_error(Error.INIT_REQUIRED)
                 if i == 100:
                     target.served("with duplicates")
         member.echo()
-        check_equal(target.arbiter.listing("alpha"), before, "what the arbiter knows")
+        assert target.arbiter.listing("alpha") == before, "what the arbiter knows"
     target.unharmed()
 
 
@@ -125,7 +124,7 @@ def test_hostile_truncated_messages(lab):
             with target.probe("alpha") as probe:
                 probe.join("alpha", 1 if kind != Type.INIT else 3)
                 probe.send(data[:size])
-    check_equal(target.arbiter.nodes_connected("alpha"), [], "nodes after the attack")
+    assert target.arbiter.nodes_connected("alpha") == [], "nodes after the attack"
     target.unharmed()
 
 
@@ -197,7 +196,7 @@ def test_hostile_lengths_and_unknown_types(lab):
     with target.member(1) as member:
         for kind in (18, 99, 0xFFFF):
             member.send(struct.pack(">HI", kind, _MIB) + bytes(_MIB))
-            check_equal(member.receive_until(Type.SERVER_ERROR).error, Error.UNSUPPORTED_MESSAGE, "error")
+            assert member.receive_until(Type.SERVER_ERROR).error == Error.UNSUPPORTED_MESSAGE, "error"
         member.send(struct.pack(">HI", Type.ECHO_REQUEST, 0xFFFFFFFF) + bytes(_MIB))
         target.served("while a member sends an endless message")
     target.unharmed()
@@ -241,16 +240,14 @@ def test_hostile_malformed_tlvs(lab):
         for kind in requests:
             for bad in _BAD_TLVS:
                 member.send(qnet.message(kind, bad))
-                check_equal(
-                    member.receive_until(Type.SERVER_ERROR).error, Error.DECODING, f"{kind.name} with {bad.hex()}"
-                )
+                assert member.receive_until(Type.SERVER_ERROR).error == Error.DECODING, f"{kind.name} with {bad.hex()}"
             for lacking in (qnet.u32(1000, 1), qnet.u32(Option.NODE_ID, 1)):
                 member.send(qnet.message(kind, lacking))
             member.send(qnet.message(kind, *[qnet.tlv(2000 + i, b"") for i in range(2000)]))
             member.send(qnet.message(kind, qnet.u32(Option.SEQ, 1) * 3000))
             member.echo()
         other.echo()
-        check_equal(target.arbiter.votes("alpha"), before, "votes")
+        assert target.arbiter.votes("alpha") == before, "votes"
         target.served("after malformed TLVs")
     target.unharmed()
 
@@ -290,11 +287,11 @@ def _overfill(target):
         peer.secure("alpha")
         peer.send(qnet.init(node_id))
         try:
-            check_equal(peer.receive().error, Error.NONE, "INIT")
+            assert peer.receive().error == Error.NONE, "INIT"
             peer.send(qnet.lists(range(1, 129)))
         except qnet.Closed:
             refused += 1
-    check_equal(refused, 8, "nodes beyond max_nodes_per_cluster")
+    assert refused == 8, "nodes beyond max_nodes_per_cluster"
     target.served("with a cluster that is full")
     for peer in peers:
         peer.close()
@@ -320,12 +317,11 @@ def test_hostile_expensive_decisions(lab):
     before_s = target.arbiter.process.cpu_s()
     victim.echo()
     worked_s = target.arbiter.process.cpu_s() - before_s
-    check(
-        worked_s < (2.5 if sanitized() else 0.5),
-        f"the arbiter worked for {worked_s:.2f} s before it answered a member of another cluster",
-    )
+    assert worked_s < (
+        2.5 if sanitized() else 0.5
+    ), f"the arbiter worked for {worked_s:.2f} s before it answered a member of another cluster"
     log_size = len(target.arbiter.log)
-    check(log_size < 1000000, f"{log_size} bytes of log")
+    assert log_size < 1000000, f"{log_size} bytes of log"
     for member in [victim, *members]:
         member.close()
     target.idle()
@@ -348,7 +344,7 @@ def test_hostile_incomplete_sessions(lab):
     for first in range(4):
         for second in range(4):
             with target.member(1, algorithm=first) as member:
-                check_equal(member.init(1, algorithm=second).error, Error.DUPLICATE_NODE_ID, "second INIT")
+                assert member.init(1, algorithm=second).error == Error.DUPLICATE_NODE_ID, "second INIT"
                 member.send(qnet.lists([1, 2]))
                 member.send(
                     qnet.message(Type.HEURISTICS_CHANGE, qnet.u32(Option.SEQ, 9), qnet.u8(Option.HEURISTICS, 1))

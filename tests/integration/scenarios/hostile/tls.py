@@ -16,7 +16,7 @@ import pytest
 from lab import attackers, costly, libssl, qnet
 from lab.qnet import Error, Option, Type
 from lab.flood import GOOD_NUMBER, FloodTarget
-from lab.wait import Failure, check, check_equal, wait_for
+from lab.wait import Failure, wait_for
 
 pytestmark = pytest.mark.busy
 
@@ -70,10 +70,10 @@ def test_hostile_certificates(lab):
             else:
                 raise Failure("TLS 1.1 was accepted")
         for words in ("certificate has expired", "clock is behind", "peer did not return a certificate"):
-            check(words in target.arbiter.log, f"the log says: {words}")
+            assert words in target.arbiter.log, f"the log says: {words}"
         member.echo()
         listing = target.arbiter.listing("alpha")
-        check_equal({key: listing.get(key) for key in before}, before, "what the arbiter knows of the member")
+        assert {key: listing.get(key) for key in before} == before, "what the arbiter knows of the member"
     target.unharmed()
 
 
@@ -108,11 +108,9 @@ def test_hostile_costly_certificates(lab):
         )
         target.contexts["costly", None] = attackers.trusting_context(chain.name)
         _refused(target, "costly", "alpha", None)
-        check(
-            "granted" in attackers.say(target.address, b"", certificate=good),
-            "enrolment does not accept the good certificate",
-        )
-        check_equal(attackers.say(target.address, b"", certificate=chain.name), "", "the answer of enrolment")
+        answer = attackers.say(target.address, b"", certificate=good)
+        assert "granted" in answer, "enrolment does not accept the good certificate"
+        assert attackers.say(target.address, b"", certificate=chain.name) == "", "the answer of enrolment"
     target.served("after costly certificates")
 
 
@@ -131,11 +129,9 @@ def test_hostile_costly_hellos(lab):
         with target.probe() as probe:
             probe.introduce("alpha")
             probe.send_raw(qnet.starttls() + hello)
-            check_equal(
-                probe.socket.recv(1),
-                b"\x15" if words else b"\x16",
-                f"the type of the answer ({words or 'a good hello'})",
-            )
+            assert probe.socket.recv(1) == (
+                b"\x15" if words else b"\x16"
+            ), f"the type of the answer ({words or 'a good hello'})"
         wait_for(f"the log to say: {words}", lambda words=words: words in target.arbiter.log, 10)
     target.served("after costly hellos")
 
@@ -168,7 +164,7 @@ def test_hostile_bytes_behind_starttls(lab):
     with target.probe("alpha") as probe:
         probe.send_raw(qnet.preinit("alpha") + qnet.starttls() + probe.client_hello())
         size = len(qnet.message(Type.PREINIT_REPLY, qnet.u32(0, 1), qnet.u8(2, 2), qnet.u8(3, 1)))
-        check_equal(probe.socket.recv(size, socket.MSG_WAITALL)[1], Type.PREINIT_REPLY, "answer in plain text")
+        assert probe.socket.recv(size, socket.MSG_WAITALL)[1] == Type.PREINIT_REPLY, "answer in plain text"
         probe.handshake()
         probe.send(qnet.init(1), qnet.lists([1]))
         probe.wait_vote(qnet.ACK)
@@ -177,7 +173,7 @@ def test_hostile_bytes_behind_starttls(lab):
         for byte in qnet.starttls() + probe.client_hello():
             probe.send_raw(bytes([byte]))
         probe.handshake()
-        check_equal(probe.init(1).error, Error.NONE, "INIT after a handshake in single bytes")
+        assert probe.init(1).error == Error.NONE, "INIT after a handshake in single bytes"
         for byte in probe.seal(qnet.lists([1]) + qnet.echo()):
             probe.send_raw(bytes([byte]))
         probe.receive_until(Type.ECHO_REPLY)
@@ -342,9 +338,9 @@ def test_hostile_neighbour(lab):
     target = FloodTarget(lab, "-s", "req", "-S", "max_handshakes=60")
     with _Neighbours(target, 400):
         target.served("while the flood comes from another address")
-        check(
-            any(_gets_in(target, timeout_s=3) for _ in range(5)), "a node that shares the flood's address is not served"
-        )
+        assert any(
+            _gets_in(target, timeout_s=3) for _ in range(5)
+        ), "a node that shares the flood's address is not served"
     target.unharmed()
 
 
@@ -360,7 +356,7 @@ def test_hostile_line(lab):
             time.sleep(0.5)
             waiting.send_raw(waiting.client_hello())
             waiting.handshake()
-            check_equal(waiting.init(1).error, Error.NONE, "INIT after waiting in the queue")
+            assert waiting.init(1).error == Error.NONE, "INIT after waiting in the queue"
     target.unharmed()
 
 
@@ -376,7 +372,7 @@ def test_hostile_key_updates(lab):
             probe.introduce("alpha")
             probe.send(qnet.starttls())
             peer = libssl.Peer(probe.socket, certificate, renegotiates)
-            check(peer.write(qnet.init(1) + qnet.lists([1])), "INIT over libssl")
+            assert peer.write(qnet.init(1) + qnet.lists([1])), "INIT over libssl"
             done = 0
             while done < _KEY_UPDATES and act(peer):
                 done += 1
@@ -387,9 +383,9 @@ def test_hostile_key_updates(lab):
     def attack():
         for answer in (False, True):
             done = repeat(False, lambda peer, answer=answer: peer.update_keys(answer))
-            check(done < _KEY_UPDATES, f"{_KEY_UPDATES} key updates in a row were taken")
+            assert done < _KEY_UPDATES, f"{_KEY_UPDATES} key updates in a row were taken"
         for _ in range(20):
-            check_equal(repeat(True, lambda peer: peer.renegotiate()), 0, "renegotiations")
+            assert repeat(True, lambda peer: peer.renegotiate()) == 0, "renegotiations"
         # With messages between them they are legal, and must cost no more than messages.
         repeat(False, lambda peer: peer.update_keys(False) and peer.write(qnet.echo()) and False)
 
@@ -410,7 +406,7 @@ def test_hostile_key_updates_at_once(lab):
         peer = libssl.Peer(probe.socket, lab.certificates / "probe" / "alpha.pem")
         peer.hold_back()
         for number in range(_KEY_UPDATES_AT_ONCE):
-            check((number % 30 > 0 or peer.write(b"\xff")) and peer.update_keys(), "libssl does not update its keys")
+            assert (number % 30 > 0 or peer.write(b"\xff")) and peer.update_keys(), "libssl does not update its keys"
         return peer.held_back()
 
     with target.crowd(10, lambda probe: None) as probes:
@@ -467,14 +463,14 @@ def test_hostile_other_cluster(lab):
             probe.expect_error(Error.UNEXPECTED)
             init = qnet.init(1)
             probe.send(qnet.message(Type.INIT, init[qnet.HEADER_SIZE :], qnet.tlv(Option.CLUSTER_NAME, b"beta")))
-            check_equal(probe.expect(Type.INIT_REPLY).error, Error.NONE, "INIT into alpha")
+            assert probe.expect(Type.INIT_REPLY).error == Error.NONE, "INIT into alpha"
             probe.send(qnet.preinit("beta"))
             probe.expect_error(Error.UNEXPECTED)
             probe.send(qnet.lists([1, 2], ring=(1, 99)))
             for seq in range(1, 20):
                 probe.send(qnet.message(Type.VOTE_INFO_REPLY, qnet.u32(Option.SEQ, seq)))
             probe.echo()
-            check_equal(target.arbiter.nodes_connected("alpha"), [1], "nodes of alpha")
+            assert target.arbiter.nodes_connected("alpha") == [1], "nodes of alpha"
         # A TLS session of alpha's, resumed for beta.
         for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
             context = target.context("alpha", version)
@@ -491,5 +487,5 @@ def test_hostile_other_cluster(lab):
                 probe.expect_closed("a session of alpha's used for beta")
         for member in (victim, second):
             member.echo()
-        check_equal(target.arbiter.listing("beta"), before, "what the arbiter knows of beta")
+        assert target.arbiter.listing("beta") == before, "what the arbiter knows of beta"
     target.unharmed()

@@ -8,7 +8,7 @@ import pytest
 from lab import isolate
 from lab.certs_by_hand import run
 from lab.programs import program
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import ANY_NODES
 
@@ -18,7 +18,7 @@ _BACKUP = "/var/log/arbiter.backup"
 def _quorate(host, *words, status=0):
     """Returns all of its output, as one line."""
     result = host.run([program("quorate/quorate", "ours"), *words], timeout_s=180)
-    check_equal(result.status, status, f"status of quorate {' '.join(words)}: {result}")
+    assert result.status == status, f"status of quorate {' '.join(words)}: {result}"
     return " ".join((result.out + result.err).split())
 
 
@@ -45,20 +45,20 @@ def test_backup_and_restore(lab):
     if lab.device_flavour == "ours":
         wait_for("the agreement", lambda: list(host.path("lib", "corosync-qnetd").glob("agreement-*")), 30)
     _quorate(host, "backup", _BACKUP)
-    check_equal(host.path("log", "arbiter.backup").stat().st_mode & 0o777, 0o600, "mode of the backup")
-    check("exists" in _quorate(host, "backup", _BACKUP, status=3), "a backup is not overwritten")
+    assert host.path("log", "arbiter.backup").stat().st_mode & 0o777 == 0o600, "mode of the backup"
+    assert "exists" in _quorate(host, "backup", _BACKUP, status=3), "a backup is not overwritten"
 
     _reinstall(arbiter)
     arbiter.start()
     run(host, "/usr/bin/mount", "--bind", "/usr/bin/false", "/usr/bin/systemctl")
-    check("--replace" in _quorate(host, "restore", _BACKUP, status=3), "nothing is overwritten silently")
+    assert "--replace" in _quorate(host, "restore", _BACKUP, status=3), "nothing is overwritten silently"
     restore = ("restore", _BACKUP, "--replace", "--yes")
-    check("is running" in _quorate(host, *restore, status=3), "an arbiter without a unit is left alone")
+    assert "is running" in _quorate(host, *restore, status=3), "an arbiter without a unit is left alone"
     arbiter.stop()
     _quorate(host, *restore)
-    check_equal(list(host.path("lib").glob("*/agreement-*")), [], "agreements")
+    assert list(host.path("lib").glob("*/agreement-*")) == [], "agreements"
     arbiter.start()
-    check("not known for certain" in arbiter.log, f"the restored arbiter is careful: {arbiter.log}")
+    assert "not known for certain" in arbiter.log, f"the restored arbiter is careful: {arbiter.log}"
     cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)
     cluster.check_quorate_since([1, 2], since_ns)
 
@@ -79,17 +79,17 @@ def test_restore_under_running_cluster(lab):
     )
     _quorate(host, "backup", _BACKUP)
     for verb in ("be started", "be restarted"):
-        check(verb in _quorate(host, "restore", _BACKUP, "--replace", "--yes"), f"the arbiter will {verb}")
+        assert verb in _quorate(host, "restore", _BACKUP, "--replace", "--yes"), f"the arbiter will {verb}"
         cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)
 
     host.run([program("corosync-qnetd-certutil", "ours"), "-i"], env={"QUORATE_DATA": "/var/lib/other"}, ok=True)
     _quorate(host, "--data=/var/lib/other", "backup", "/var/log/other")
     refusal = _quorate(host, "restore", "/var/log/other", "--replace", "--yes", status=3)
-    check("alpha is connected, and will be cut off" in refusal, refusal)
+    assert "alpha is connected, and will be cut off" in refusal
 
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.wait_votes({1: "ACK", 2: "NACK"})
     refusal = _quorate(host, "restore", _BACKUP, "--replace", "--yes", status=3)
-    check("can lose quorum" in refusal and "--force" in refusal, refusal)
+    assert "can lose quorum" in refusal and "--force" in refusal, refusal
     cluster.check_quorate_since([1], since_ns)

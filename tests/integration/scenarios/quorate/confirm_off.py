@@ -9,14 +9,14 @@ import pytest
 
 from lab.doctor import command_in, quorate, wait_finding, wait_first
 from lab.our_device import check_no_overlap, our_cluster, split, wait_agreed, wait_cast, wait_extended
-from lab.wait import check, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import ANY_CORE
 
 
 def _says(where, status, words, *command):
     result = quorate(where, *command)
-    check(result.status == status and words in " ".join((result.out + result.err).split()), f"'{words}': {result}")
+    assert result.status == status and words in " ".join((result.out + result.err).split()), f"'{words}': {result}"
     return result
 
 
@@ -37,13 +37,13 @@ def test_remedy_confirm_off(lab):
     finding = wait_first(two, "no_quorum", "extended lease")
     for where in (two, arbiter):
         shown = " ".join(quorate(where).out.split())
-        check("has lost its records" in shown and "The wait ends in" in shown, shown)
-    check("quorate confirm-off" in shown, shown)
+        assert "has lost its records" in shown and "The wait ends in" in shown, shown
+    assert "quorate confirm-off" in shown
     command = command_in(finding, "quorate confirm-off")[1:]
     _says(two, 3, "confirm with --yes", *command)
     _says(two, 0, "This node has quorum", *command, "--yes")
     for log in (arbiter.log, two.device.text()):
-        check("an administrator has confirmed that node 1 is off" in log, "the confirmation is not logged")
+        assert "an administrator has confirmed that node 1 is off" in log, "the confirmation is not logged"
     _says(arbiter, 1, "/var/lib/corosync-qnetd must survive reboots", "doctor")
 
 
@@ -123,7 +123,7 @@ def test_confirm_off_without_arbiter(lab):
     arbiter.boot()
     wait_extended(two)
     cluster.check_quorate_since([2], start)
-    check("forced" not in quorate(two).out, "the vote is still shown as forced")
+    assert "forced" not in quorate(two).out, "the vote is still shown as forced"
 
     arbiter.power_off()
     wait_for("node 2 to miss the arbiter", lambda: not two.connected(), 20)
@@ -133,9 +133,8 @@ def test_confirm_off_without_arbiter(lab):
     cluster.partition([1], [2])
     cluster.wait_quorate([], not_quorate=[1, 2])
     events = [event["name"] for event in json.loads(quorate(two, "--format=json").out)["events"]]
-    check(
-        [name for name in events if "vote" in name][-1] == "vote_forced", f"the arbiter seems to have voted: {events}"
-    )
+    vote_events = [name for name in events if "vote" in name]
+    assert vote_events[-1] == "vote_forced", f"the arbiter seems to have voted: {events}"
     check_no_overlap(lab)
 
 
@@ -161,4 +160,4 @@ def test_confirm_off_by_hand(lab):
         last.host.run(f"/usr/sbin/{step}".split(), ok=True)
     cluster.hold("three nodes are back", [1, 2, 3], 2)
     cluster.check_quorate_since([1], start)
-    check(re.search(r"Expected votes: +5\n", last.host.run(["/usr/sbin/corosync-quorumtool"]).out), "expected votes")
+    assert re.search(r"Expected votes: +5\n", last.host.run(["/usr/sbin/corosync-quorumtool"]).out), "expected votes"

@@ -16,7 +16,7 @@ from lab import attackers, qnet
 from lab.arbiter import ARBITER_NUMBER, Arbiter
 from lab.inbox import Inbox
 from lab.programs import program
-from lab.wait import Failure, check, check_equal, wait_for
+from lab.wait import Failure, wait_for
 
 _USER = 5403
 """It is in no /etc/passwd."""
@@ -51,7 +51,7 @@ class _DataArbiter(Arbiter):
         result = self.host.run(
             self.command(f"--data={self.data}", "--timeout=30", *words, user=user), stdin=stdin, timeout_s=_START_S
         )
-        check(status is None or result.status == status, f"quorate {' '.join(words)} must exit with {status}: {result}")
+        assert status is None or result.status == status, f"quorate {' '.join(words)} must exit with {status}: {result}"
         return result.out + result.err
 
 
@@ -119,7 +119,7 @@ class _StaticArbiter(_DataArbiter):
         )
         mounted = self.host.start([*enter, "/usr/bin/unshare", "--mount", "/bin/sh", "-c", script], log="binfmt")
         wait_for("binfmt_misc", lambda: "ready" in mounted.text() or not mounted.running, 10)
-        check(mounted.running, f"emulation needs qemu-user-static and Linux 6.7: {mounted.text()}")
+        assert mounted.running, f"emulation needs qemu-user-static and Linux 6.7: {mounted.text()}"
         return enter
 
     def command(self, *words, user=_USER):
@@ -140,10 +140,9 @@ class _StaticArbiter(_DataArbiter):
 def _enrol_two_nodes(lab, arbiter):
     """Returns the running cluster."""
     arbiter.start()
-    check(
-        re.search(rf"quorate --data {arbiter.data} invite CLUSTER .* --port={_PORT}$", arbiter.log, re.M),
-        f"how to invite: {arbiter.log}",
-    )
+    assert re.search(
+        rf"quorate --data {arbiter.data} invite CLUSTER .* --port={_PORT}$", arbiter.log, re.M
+    ), f"how to invite: {arbiter.log}"
     cluster = lab.cluster(start=False, tls="required", net={"port": _PORT})
     # As root, which must leave files that the arbiter's user can use.
     codes = re.findall(
@@ -154,7 +153,7 @@ def _enrol_two_nodes(lab, arbiter):
         _join(node, arbiter, code)
     cluster.start()
     cluster.wait_all()
-    check_equal({path.lstat().st_uid for path in arbiter.outside.rglob("*.pem")}, {_USER}, "owners of the files")
+    assert {path.lstat().st_uid for path in arbiter.outside.rglob("*.pem")} == {_USER}, "owners of the files"
     return cluster
 
 
@@ -172,7 +171,7 @@ def _ask_for_messages(arbiter):
     lab, is_static = arbiter.lab, isinstance(arbiter, _StaticArbiter)
     inbox = Inbox(lab.wires.address("arb", _GUEST), lab.scratch if is_static else None, lab.note)
     if is_static:
-        check("no CA certificates" in arbiter.quorate("notify", inbox.url, status=3), "TLS without a CA")
+        assert "no CA certificates" in arbiter.quorate("notify", inbox.url, status=3), "TLS without a CA"
         bundle = arbiter.root / "etc/pki/tls/certs/ca-bundle.crt"
         bundle.parent.mkdir(parents=True)
         bundle.write_bytes(inbox.ca.read_bytes())
@@ -187,8 +186,8 @@ def _decide_a_split(arbiter, cluster):
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.wait_votes({1: "ACK", 2: "NACK"})
     shown = arbiter.quorate("status", status=None)
-    check("alpha" in shown and "split" in shown, f"quorate shows the split: {shown}")
-    check("split" in arbiter.quorate("doctor", status=None), "quorate doctor finds the split")
+    assert "alpha" in shown and "split" in shown, f"quorate shows the split: {shown}"
+    assert "split" in arbiter.quorate("doctor", status=None), "quorate doctor finds the split"
     cluster.heal()
     cluster.wait_all()
 
@@ -199,7 +198,7 @@ def _serve_the_page(arbiter):
     )
 
     def fetch(path):
-        check(serve.running, f"quorate serve has ended: {serve.text()}")
+        assert serve.running, f"quorate serve has ended: {serve.text()}"
         try:
             with urllib.request.urlopen(f"http://{arbiter.address}:5480/{path}", timeout=60) as answer:
                 return answer.read().decode()
@@ -207,14 +206,12 @@ def _serve_the_page(arbiter):
             return ""
 
     wait_for("the cluster on the page", lambda: '"alpha"' in fetch("status.json"), 60)
-    check("<html" in fetch(""), "the page")
+    assert "<html" in fetch(""), "the page"
     http = pathlib.Path(f"/proc/{serve.pid}/task/{serve.pid}/children").read_text().split()[0]
     sees_keys = os.path.exists(f"/proc/{http}/root{arbiter.data}/certificates")
-    check_equal(
-        "cannot be isolated" in serve.text(),
-        sees_keys,
-        "a warning if, and only if, the HTTP process can reach the keys",
-    )
+    assert (
+        "cannot be isolated" in serve.text()
+    ) == sees_keys, "a warning if, and only if, the HTTP process can reach the keys"
     serve.stop()
 
 
@@ -222,7 +219,7 @@ def _through_the_package(lab, backup):
     """Restores it into an NSS database on another host, and returns a backup of that."""
     host, quorate = lab.host("package", {"arb": _GUEST - 1}), program("quorate/quorate", "ours")
     host.run([quorate, "restore", "-", "--yes"], stdin=backup, timeout_s=_START_S, ok=True)
-    check(host.path("etc", "qnetd", "nssdb", "cert9.db").exists(), "the package has an NSS database")
+    assert host.path("etc", "qnetd", "nssdb", "cert9.db").exists(), "the package has an NSS database"
     return host.run([quorate, "backup", "-"], ok=True).out
 
 
@@ -231,28 +228,24 @@ def _back_up_and_restore(arbiter, cluster):
     (code,) = re.findall(r"code (\S+)$", arbiter.quorate("invite", "alpha", "n1", f"--host={arbiter.address}"), re.M)
     backup = arbiter.host.run(arbiter.command(f"--data={arbiter.data}", "backup", "-"), ok=True).out
     backup = _through_the_package(arbiter.lab, backup)
-    check(
-        "is running" in arbiter.quorate("restore", "-", "--replace", stdin=backup, status=3),
-        "a running arbiter is left alone",
-    )
+    refusal = arbiter.quorate("restore", "-", "--replace", stdin=backup, status=3)
+    assert "is running" in refusal, "a running arbiter is left alone"
     arbiter.stop()
-    check("--replace" in arbiter.quorate("restore", "-", stdin=backup, status=3), "nothing is overwritten silently")
-    check(
-        "not a backup" in arbiter.quorate("restore", "-", "--replace", stdin=backup[:-9], status=3),
-        "a truncated backup is refused",
-    )
-    check(list(arbiter.outside.glob("run/state/*")), "the stopped arbiter has records")
+    assert "--replace" in arbiter.quorate("restore", "-", stdin=backup, status=3), "nothing is overwritten silently"
+    refusal = arbiter.quorate("restore", "-", "--replace", stdin=backup[:-9], status=3)
+    assert "not a backup" in refusal, "a truncated backup is refused"
+    assert list(arbiter.outside.glob("run/state/*")), "the stopped arbiter has records"
     shown = arbiter.quorate("restore", "-", "--replace", "--yes", stdin=backup)
-    check(f"-- -p {_PORT} -d" in " ".join(shown.split()), f"the options of the backup: {shown}")
-    check_equal(
-        [*arbiter.outside.glob("run/state/*"), *arbiter.outside.glob("lib/agreement-*")], [], "records after a restore"
-    )
-    check_equal(len(list(arbiter.outside.glob("before-restore-*"))), 1, "copies of the previous state")
+    assert f"-- -p {_PORT} -d" in " ".join(shown.split()), f"the options of the backup: {shown}"
+    assert [
+        *arbiter.outside.glob("run/state/*"),
+        *arbiter.outside.glob("lib/agreement-*"),
+    ] == [], "records after a restore"
+    assert len(list(arbiter.outside.glob("before-restore-*"))) == 1, "copies of the previous state"
     arbiter.start()
-    check(
-        "not known for certain" in arbiter.log and "new CA" not in arbiter.log,
-        f"the restored arbiter is careful: {arbiter.log}",
-    )
+    assert (
+        "not known for certain" in arbiter.log and "new CA" not in arbiter.log
+    ), f"the restored arbiter is careful: {arbiter.log}"
     cluster.wait_all()
     _join(cluster.nodes[1], arbiter, code)
 
@@ -263,7 +256,7 @@ def test_data_dir_arbiter(lab):
     distrusts its records after a reboot, and is backed up and restored."""
     lab.device_flavour = "ours"
     arbiter = _OrdinaryArbiter(lab)
-    check("no arbiter in" in arbiter.quorate("status", status=3), "only `arbiter` and `restore` create the directory")
+    assert "no arbiter in" in arbiter.quorate("status", status=3), "only `arbiter` and `restore` create the directory"
     cluster = _enrol_two_nodes(lab, arbiter)
     wait_for("the agreement", lambda: list(arbiter.outside.glob("lib/agreement-*")), 60)
     _decide_a_split(arbiter, cluster)
@@ -273,12 +266,12 @@ def test_data_dir_arbiter(lab):
     marker = arbiter.outside / "run/state/marker"
     marker.write_text(re.sub(r"(?m)^boot .*", "boot " + "0" * 36, marker.read_text()))
     arbiter.start()
-    check("the machine was rebooted" in arbiter.log, f"records of another boot are not trusted: {arbiter.log}")
+    assert "the machine was rebooted" in arbiter.log, f"records of another boot are not trusted: {arbiter.log}"
     cluster.wait_all()
 
     _back_up_and_restore(arbiter, cluster)
     for path in ("/run/corosync-qnetd", "/var/lib/corosync-qnetd", "/etc/corosync/qnetd"):
-        check_equal(arbiter.host.run(["/usr/bin/find", path, "-mindepth", "1"]).out, "", f"files in {path}")
+        assert arbiter.host.run(["/usr/bin/find", path, "-mindepth", "1"]).out == "", f"files in {path}"
 
 
 def test_data_dir_lost_certificates(lab):
@@ -286,17 +279,17 @@ def test_data_dir_lost_certificates(lab):
     arbiter = _OrdinaryArbiter(lab)
     arbiter.start()
     ca = (arbiter.outside / "certificates/pem/ca.key").read_bytes()
-    check("runs already" in arbiter.quorate("arbiter", status=1), "one arbiter for each directory")
+    assert "runs already" in arbiter.quorate("arbiter", status=1), "one arbiter for each directory"
     arbiter.quorate("backup", "/var/log/backup", user=0)
-    check_equal(arbiter.host.path("log", "backup").stat().st_mode & 0o777, 0o600, "mode of the backup")
-    check("exists" in arbiter.quorate("backup", "/var/log/backup", user=0, status=3), "a backup is not overwritten")
+    assert arbiter.host.path("log", "backup").stat().st_mode & 0o777 == 0o600, "mode of the backup"
+    assert "exists" in arbiter.quorate("backup", "/var/log/backup", user=0, status=3), "a backup is not overwritten"
     arbiter.stop()
 
     shutil.rmtree(arbiter.outside / "certificates")
     doctor = arbiter.quorate("doctor", status=2)
-    check("Start quorate arbiter" in " ".join(doctor.split()), f"the remedy for a stopped arbiter: {doctor}")
-    check("are missing" in arbiter.quorate("arbiter", status=3), "it refuses to start")
-    check(not (arbiter.outside / "certificates/pem").exists(), "it has made no CA")
+    assert "Start quorate arbiter" in " ".join(doctor.split()), f"the remedy for a stopped arbiter: {doctor}"
+    assert "are missing" in arbiter.quorate("arbiter", status=3), "it refuses to start"
+    assert not (arbiter.outside / "certificates/pem").exists(), "it has made no CA"
     arbiter.quorate("restore", "/var/log/backup", "--yes", user=0)
     arbiter.start()
     arbiter.stop()
@@ -304,7 +297,7 @@ def test_data_dir_lost_certificates(lab):
     shutil.rmtree(arbiter.outside)
     arbiter.quorate("restore", "-", "--yes", stdin=arbiter.host.path("log", "backup").read_text())
     arbiter.start()
-    check_equal((arbiter.outside / "certificates/pem/ca.key").read_bytes(), ca, "the CA")
+    assert (arbiter.outside / "certificates/pem/ca.key").read_bytes() == ca, "the CA"
 
 
 def _connect_cluster(arbiter, name, key):
@@ -314,7 +307,7 @@ def _connect_cluster(arbiter, name, key):
         check=True,
     )
     signed = arbiter.tool("-s", "-c", "/data/request", "-n", name, name="corosync-qnetd-certutil")
-    check_equal(signed.status, 0, f"signing: {signed}")
+    assert signed.status == 0, f"signing: {signed}"
     context = attackers.trusting_context()
     context.load_cert_chain(arbiter.outside / f"certificates/pem/cluster-{name}.pem", key)
     nodes = [
@@ -333,7 +326,7 @@ def _check_footprint(lab, arbiter):
     subprocess.run(["/usr/bin/openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)
     connections = [_connect_cluster(arbiter, f"c{number}", key) for number in range(9)]
     status = arbiter.status()
-    check_equal((status["Connected clusters"], status["Connected clients"]), ("10", "20"), "clusters and nodes")
+    assert (status["Connected clusters"], status["Connected clients"]) == ("10", "20"), "clusters and nodes"
     size, resident = (arbiter.root / "quorate").stat().st_size, arbiter.process.rss_kib() * 1024
     lab.note(
         f"{size / 1e6:.1f} MB on disk"
@@ -354,13 +347,11 @@ def test_static_executable(lab, architecture):
     """The static executable, in an otherwise empty root and as an ordinary user, enrols two nodes with upstream's
     device, decides a split, serves its page, stays small with ten clusters, and is backed up and restored."""
     arbiter = _StaticArbiter(lab, architecture)
-    check(
-        re.fullmatch(r"quorate \S+ \(commit \w+, static\)\n", arbiter.quorate("--version")),
-        "the version names the build",
-    )
+    version = arbiter.quorate("--version")
+    assert re.fullmatch(r"quorate \S+ \(commit \w+, static\)\n", version), "the version names the build"
     cluster = _enrol_two_nodes(lab, arbiter)
     _decide_a_split(arbiter, cluster)
     _serve_the_page(arbiter)
     _check_footprint(lab, arbiter)
     _back_up_and_restore(arbiter, cluster)
-    check_equal(sorted(os.listdir(arbiter.root)), ["data", "etc", "proc", "quorate"], "the root directory")
+    assert sorted(os.listdir(arbiter.root)) == ["data", "etc", "proc", "quorate"], "the root directory"

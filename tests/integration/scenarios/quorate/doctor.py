@@ -9,7 +9,6 @@ import pytest
 from lab import runner
 from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, follow, healthy_cluster, quorate, wait_first, wait_gone, wait_names
-from lab.wait import check
 
 from .. import ANY_MIX
 
@@ -26,11 +25,8 @@ def test_doctor_two_nodes(lab):
     for node in (one, two):
         wait_names(node, [])
     text = quorate(one).out
-    check(
-        "This node counts 3 of 3 votes, and needs 2." in " ".join(text.split()),
-        text,
-    )
-    check(any(words in " ".join(text.split()) for words in ("is healthy.", *OF_THE_MACHINE.values())), text)
+    assert "This node counts 3 of 3 votes, and needs 2." in " ".join(text.split()), text
+    assert any(words in " ".join(text.split()) for words in ("is healthy.", *OF_THE_MACHINE.values())), text
 
     lab.wires.unplug("lan", "n2")
     wait_first(one, "link_down", "Link 0 to n2 (10.1.0.2) is down")
@@ -51,11 +47,11 @@ def test_doctor_two_nodes(lab):
     wait_first(one, "arbiter", "does not answer")
     lab.wires.unplug("lan", "n2")
     wait_first(one, "no_quorum", "cannot reach any other host")
-    check("n1 has no quorum." in quorate(one).out, "the first screen without quorum")
+    assert "n1 has no quorum." in quorate(one).out, "the first screen without quorum"
 
     one.hang_corosync()
     result = one.host.run([program("quorate/quorate", "ours")])
-    check("does not answer" in result.out and result.status == 2, f"a core that hangs: {result}")
+    assert "does not answer" in result.out and result.status == 2, f"a core that hangs: {result}"
     one.wake_corosync()
 
 

@@ -10,7 +10,7 @@ import pytest
 from lab import pacemaker
 from lab.cpg import Groups
 from lab.doctor import findings, follow, healthy_cluster, own_etc, wait_first, wait_gone, wait_names
-from lab.wait import check, check_equal, pause_ms, wait_for
+from lab.wait import pause_ms, wait_for
 
 from .. import ANY_MIX
 
@@ -169,7 +169,7 @@ def test_doctor_machines(lab):
         cib.write_text(pacemaker.cib([1, 2], options={"stonith-watchdog-timeout": value}), encoding="ascii")
         wait_first(two, "sbd_fence_wait", "It waits 62 s for that reset, and should wait 68 s.")
     cib.write_text(pacemaker.cib([1, 2], options={"stonith-watchdog-timeout": 68}), encoding="ascii")
-    check("sbd_fence_wait" not in [found["name"] for found in findings(two)], "the advised value is accepted")
+    assert "sbd_fence_wait" not in [found["name"] for found in findings(two)], "the advised value is accepted"
 
     # After SBD, whose values depend on the token timeout: a busy machine makes the pause, and so that timeout, longer.
     one.corosync.signal(signal.SIGSTOP)
@@ -183,9 +183,9 @@ def test_doctor_machines(lab):
         ["/usr/bin/install", "-D", "/dev/null", "/etc/systemd/system/multi-user.target.wants/corosync.service"], ok=True
     )
     wait_first(one, "device_boot", "systemctl enable corosync-qdevice")
-    check_equal(
-        "clock" in [found["name"] for found in findings(one)], _clock_is_free(), "whether the doctor warns of the clock"
-    )
+    assert (
+        "clock" in [found["name"] for found in findings(one)]
+    ) == _clock_is_free(), "whether the doctor warns of the clock"
 
 
 def test_doctor_no_arbiter(lab):

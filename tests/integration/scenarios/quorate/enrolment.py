@@ -10,7 +10,7 @@ import pytest
 from lab.certs_by_hand import run
 from lab.enrolment import CODE, Enrolment, quorate
 from lab.programs import program
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 _TAKEN = 'a cluster named "alpha" already uses this arbiter'
 _ENCRYPTED = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
@@ -18,7 +18,7 @@ _ENCRYPTED = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
 
 def _fails(host, words, *command, code=None):
     result = quorate(host, *command, code=code, status=3)
-    check(words in result.out + result.err, f"quorate {command} says {words!r}: {result}")
+    assert words in result.out + result.err, f"quorate {command} says {words!r}: {result}"
     return result
 
 
@@ -38,7 +38,7 @@ def _files(host):
 def _join_is_refused(host, arbiter, code, words):
     before = _files(host)
     _fails(host, words, "join", arbiter.address, "--yes", code=code)
-    check_equal(_files(host), before, "the files of a refused node")
+    assert _files(host) == before, "the files of a refused node"
 
 
 def _enrolled(lab, names=("n1", "n2")):
@@ -94,7 +94,7 @@ def test_enrol_second_cluster_of_one_name(lab):
     enrolment, arbiter, cluster = _enrolled(lab)
     twin = _twin(lab)
     invited = quorate(arbiter.host, "invite", "alpha", "n1")
-    check("already knows a cluster" in invited.err, str(invited))
+    assert "already knows a cluster" in invited.err, str(invited)
     code, another = CODE.search(invited.out)[0], _code(arbiter, "n1", "--another")
     _join_is_refused(twin, arbiter, code, _TAKEN)
     _join_is_refused(twin, arbiter, another, _TAKEN)
@@ -148,7 +148,7 @@ def test_enrol_replacement_and_twin_with_same_addresses(lab):
 def _printed_command_works(enrolment, *options):
     printed = quorate(enrolment.arbiter.host, *options, "invite", "alpha", "n1").out
     words = re.search(r"quorate join (.*?) +code", printed)[1].split()
-    check_equal(words, [enrolment.arbiter.address, "--port=5999"], "the printed command")
+    assert words == [enrolment.arbiter.address, "--port=5999"], "the printed command"
     quorate(enrolment.nodes[0], "enrol", *words, code=CODE.search(printed)[0])
 
 
@@ -161,7 +161,7 @@ def test_invite_follows_the_arbiter(lab):
     arbiter.start()
     _printed_command_works(enrolment)
     for names in (["n1,n2"], ["n1,", "n2"], ["n1", "n2 n3"], ["n1;n2"], ["n[1-2]"], ["root@n1"]):
-        check_equal(_fails(arbiter.host, "of one node", "invite", "alpha", *names).out, "", "codes")
+        assert _fails(arbiter.host, "of one node", "invite", "alpha", *names).out == "", "codes"
     _fails(arbiter.host, "looks like a list", "invite", "n1,n2")
     _fails(arbiter.host, "of one node", "enrol", arbiter.address, "--node=n1,n2")
     arbiter.stop()
@@ -173,9 +173,9 @@ def test_invite_follows_the_arbiter(lab):
     ):
         arbiter.options = [*usual, *options]
         arbiter.start(flavour)
-        check_equal(_fails(arbiter.host, words, "invite", "alpha", "n1").out, "", "codes")
+        assert _fails(arbiter.host, words, "invite", "alpha", "n1").out == "", "codes"
         arbiter.stop()
-    check_equal(_fails(arbiter.host, "is not running", "invite", "alpha", "n1").out, "", "codes")
+    assert _fails(arbiter.host, "is not running", "invite", "alpha", "n1").out == "", "codes"
     _fails(arbiter.host, "add --force", "revoke", "alpha", "--yes")
 
 
@@ -189,7 +189,7 @@ def test_invite_with_a_data_directory(lab):
     )
     wait_for("the arbiter", lambda: quorate(host, data, "log", status=None).status == 0, 60)
     _printed_command_works(enrolment, data)
-    check("1 certificate " in quorate(host, data, "revoke", "alpha", "n1", "--yes").out, "n1 is revoked")
+    assert "1 certificate " in quorate(host, data, "revoke", "alpha", "n1", "--yes").out, "n1 is revoked"
     _fails(host, "does not remember", data, "forget", "alpha")
     daemon.stop()
     _fails(host, "quorate arbiter --data /var/lib/arbiter", data, "invite", "alpha", "n1")
@@ -201,11 +201,11 @@ def test_revoke_forget_and_log_take_names(lab):
     enrolment, arbiter, cluster = _enrolled(lab, ["N1.example.org", lab.wires.address("lan", 2)])
     host = arbiter.host
     on_node = quorate(cluster.nodes[1].host, "log", status=3).err
-    check("This host is a node." in on_node, on_node)
+    assert "This host is a node." in on_node
     log = quorate(host, "log").out
-    check("voted for n1 and n2" in log, log)
+    assert "voted for n1 and n2" in log
     lines = quorate(host, "log", "alpha", "--format=json").out.splitlines()
-    check(any("voted for n1 and n2" in json.loads(line)["text"] for line in lines), str(lines))
+    assert any("voted for n1 and n2" in json.loads(line)["text"] for line in lines), str(lines)
     for words, *command in (
         ('no cluster "beta"', "log", "beta"),
         ('no cluster "beta"', "revoke", "beta", "--force"),
@@ -218,7 +218,7 @@ def test_revoke_forget_and_log_take_names(lab):
         _fails(host, words, *command)
     _fails(enrolment.nodes[0], "add --force", "enrol", "192.0.2.1", "--replace")
     quorate(host, "revoke", "alpha", "--dry-run", "--force")
-    check(not list(host.path("etc").rglob("revoked")), "nothing is revoked yet")
+    assert not list(host.path("etc").rglob("revoked")), "nothing is revoked yet"
 
     (unused,) = enrolment.invite(nodes=["n3"])
     quorate(host, "revoke", "alpha", "n3", "--yes")
@@ -227,6 +227,6 @@ def test_revoke_forget_and_log_take_names(lab):
     cluster.wait_listed([1])
     cluster.nodes[1].stop()
     cluster.wait_listed([])
-    check("n1 is not connected" in quorate(host, "revoke", "alpha", "n1", "--yes").out, "what revoke says")
+    assert "n1 is not connected" in quorate(host, "revoke", "alpha", "n1", "--yes").out, "what revoke says"
     quorate(host, "forget", "alpha")
     _fails(host, "does not remember", "forget", "alpha")

@@ -9,7 +9,7 @@ import pytest
 
 from lab.programs import program
 from lab.doctor import add_hook, findings, own_etc, quorate
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import ANY_MIX
 from .serve import Serve
@@ -69,7 +69,7 @@ def test_events_brief_losses(lab):
         cluster.wait_quorate([1])
     serve.process.signal(signal.SIGCONT)
     seen = _changes(one)[before:]
-    check(seen.count("quorum_lost") >= _LOSSES, f"the lab saw {seen}")
+    assert seen.count("quorum_lost") >= _LOSSES, f"the lab saw {seen}"
 
     for who, names in (
         ("the hook", lambda: [line.split()[0] for line in hooked.read_text(encoding="utf-8").splitlines()]),
@@ -78,18 +78,13 @@ def test_events_brief_losses(lab):
     ):
         wait_for(f"{who} to have {seen}", lambda names=names: _of_quorum(names())[-len(seen) :] == seen, _NOTICED_S)
     found = _found(one, "quorum_losses")
-    check(
-        found["severity"] == "warning"
-        and "times in the last hour" in found["what"]
-        and "n2 was missing." in found["evidence"],
-        str(found),
-    )
+    assert found["severity"] == "warning", str(found)
+    assert "times in the last hour" in found["what"], str(found)
+    assert "n2 was missing." in found["evidence"], str(found)
     if lab.device_flavour == "ours":
-        check("corosync-qdevice was stopped" in found["evidence"], f"the cause in {found}")
-        check(
-            "quorum_lost n2 was missing. corosync-qdevice was stopped" in hooked.read_text(encoding="utf-8"),
-            "the cause for hooks",
-        )
+        assert "corosync-qdevice was stopped" in found["evidence"], f"the cause in {found}"
+        hook_log = hooked.read_text(encoding="utf-8")
+        assert "quorum_lost n2 was missing. corosync-qdevice was stopped" in hook_log, "the cause for hooks"
 
 
 @pytest.mark.mixes(*ANY_MIX)
@@ -105,11 +100,10 @@ def test_events_without_serve(lab):
     cluster.heal()
     cluster.wait_all()
     if lab.device_flavour == "upstream":
-        check_equal(_status(two)["events_since"], None, "since when events are known")
-        check(
-            "Recent losses of quorum are unknown" in quorate(two, "doctor").out,
-            "the doctor admits what it does not know",
-        )
+        assert _status(two)["events_since"] == None, "since when events are known"
+        assert (
+            "Recent losses of quorum are unknown" in quorate(two, "doctor").out
+        ), "the doctor admits what it does not know"
         return
     wait_for(
         "the events",
@@ -117,12 +111,12 @@ def test_events_without_serve(lab):
         == ["quorum_lost", "quorum_regained"],
         _NOTICED_S,
     )
-    check(_status(two)["events_since"], "since when events are known")
+    assert _status(two)["events_since"], "since when events are known"
     lab.note(quorate(two, "doctor").out)
     evidence = _found(two, "quorum_losses")["evidence"]
-    check("n2 lost quorum. n1 was missing." in evidence and "regained quorum after" in evidence, evidence)
+    assert "n2 lost quorum. n1 was missing." in evidence and "regained quorum after" in evidence, evidence
     evidence = _found(two, "vote_losses")["evidence"]
-    check(("tie-breaker" if lab.arbiter_flavour == "ours" else "decided against") in evidence, evidence)
+    assert ("tie-breaker" if lab.arbiter_flavour == "ours" else "decided against") in evidence
 
 
 @pytest.mark.ci
@@ -137,16 +131,13 @@ def test_events_survive_fencing(lab):
     wait_for("the disk", lambda: "quorum 0" in saved.read_text().rpartition("quorum 1")[2], _NOTICED_S)
     two.power_off()
     found = _found(two, "reset")
-    check(
-        "n2 started after it was fenced" in found["what"]
-        and "n1 was missing. The cluster was split" in found["evidence"],
-        str(found),
-    )
+    assert "n2 started after it was fenced" in found["what"], str(found)
+    assert "n1 was missing. The cluster was split" in found["evidence"], str(found)
     cluster.heal()
     two.boot()
     cluster.wait_all()
-    check_equal(_found(two, "reset")["evidence"], found["evidence"], "the cause after corosync's start")
-    check("lost quorum once" in _found(two, "quorum_losses")["what"], "the loss is counted once")
+    assert _found(two, "reset")["evidence"] == found["evidence"], "the cause after corosync's start"
+    assert "lost quorum once" in _found(two, "quorum_losses")["what"], "the loss is counted once"
 
 
 def test_events_planned_work(lab):
@@ -177,10 +168,10 @@ def test_events_planned_work(lab):
     wait_for("the cause", lambda: _status(two)["events"][-1]["cause"] == "The arbiter was stopped.", _NOTICED_S)
     restart(arbiter.start)
     past = {"quorum_losses", "vote_losses", "reset"}
-    check_equal([one for one in findings(two, past) if one["name"] in past], [], "failures")
-    check("node_rebooted" in [event["name"] for event in _status(two)["events"]], "the reboot is an event")
+    assert [one for one in findings(two, past) if one["name"] in past] == [], "failures"
+    assert "node_rebooted" in [event["name"] for event in _status(two)["events"]], "the reboot is an event"
     two.kill_device()
     wait_for("the failure", lambda: _found(two, "vote_losses"), _NOTICED_S)
-    check_equal(_found(cluster.nodes[1], "vote_losses"), None, "failures on n1")
+    assert _found(cluster.nodes[1], "vote_losses") == None, "failures on n1"
     arbiter.kill()
     wait_for("the failure on n1", lambda: _found(cluster.nodes[1], "vote_losses"), _NOTICED_S)

@@ -6,7 +6,7 @@ import pytest
 from careless import rounds
 from careless.site import Site, copy_programs
 from lab import doctor
-from lab.wait import check, pause_ms, wait_for
+from lab.wait import pause_ms, wait_for
 
 from .. import OUR_CORE, mark_some
 
@@ -58,7 +58,7 @@ def test_unhealthy(lab, kind):
         if machine.name in finders.split():
             site.wait_finding(machine, finding)
     for machine in site.nodes:
-        check(not needed or machine.quorate("can-stop", needed).status in (1, 2), f"{needed} cannot be stopped")
+        assert not needed or machine.quorate("can-stop", needed).status in (1, 2), f"{needed} cannot be stopped"
     rounds.undo(site, [change])
 
 
@@ -91,7 +91,7 @@ def test_condition_of_a_silent_arbiter(lab):
     before = len(node.device.text())
     pause_ms(10000)
     lines = [line for line in node.device.text()[before:].splitlines() if " debug " not in line]
-    check(len(lines) <= 2, f"a quiet log: {lines}")
+    assert len(lines) <= 2, f"a quiet log: {lines}"
     doctor.wait_finding(node, "arbiter", "corosync-qdevice reports")
     cluster.heal_arbiter(1)
     wait_for("the end in the log", lambda: "Resolved after" in node.device.text()[before:], 30)
@@ -113,7 +113,7 @@ def test_condition_of_a_refusing_arbiter(lab):
         pause_ms(20000)
         for machine, daemon in logs:
             lines = machine.run(f"cat /var/log/units/corosync-{daemon}.log").out.splitlines()
-            check(1 <= len(lines) <= 12, f"a quiet log: {lines}")
+            assert 1 <= len(lines) <= 12, f"a quiet log: {lines}"
         site.wait_finding(site.arbiter, finding)
         rounds.undo(site, [change])
 

@@ -13,7 +13,7 @@ import pytest
 from lab.arbiter import ARBITER_NUMBER
 from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, own_etc, quorate, wait_finding, wait_names
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import ANY_MIX, OUR_CORE
 from .serve import Serve, start
@@ -53,7 +53,7 @@ def _metrics(node):
     """{series: value}, after promtool has had no complaint."""
     text = quorate(node, "metrics").out
     checked = node.host.run([_PROMTOOL, "check", "metrics"], stdin=text)
-    check(checked.status == 0 and not checked.out + checked.err, f"promtool check metrics: {checked} about {text}")
+    assert checked.status == 0 and not checked.out + checked.err, f"promtool check metrics: {checked} about {text}"
     return dict(line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#"))
 
 
@@ -151,9 +151,9 @@ def test_metrics_and_alerts(lab):
     answered = {
         name: float(value) for name, value in metrics.items() if name.startswith("quorate_link_pings_answered_total")
     }
-    check(len(answered) == 2 and all(answered.values()), f"answered pings on both links in {metrics}")
+    assert len(answered) == 2 and all(answered.values()), f"answered pings on both links in {metrics}"
     if lab.device_flavour == "ours":
-        check(float(metrics["quorate_device_lease_left_seconds"]) > 0, f"a lease in {metrics}")
+        assert float(metrics["quorate_device_lease_left_seconds"]) > 0, f"a lease in {metrics}"
 
     lab.wires.unplug("lan", "n2")
     wait_names(one, ["link_down"])
@@ -181,14 +181,14 @@ def test_metrics_and_alerts(lab):
     )
 
     served = _metrics(lab.the_arbiter)
-    check_equal(served["quorate_arbiter_up"], "1", "quorate_arbiter_up")
-    check(
-        'quorate_certificate_expiry_timestamp_seconds{of="arbiter"}' in served, f"the arbiter's certificate in {served}"
-    )
+    assert served["quorate_arbiter_up"] == "1", "quorate_arbiter_up"
+    assert (
+        'quorate_certificate_expiry_timestamp_seconds{of="arbiter"}' in served
+    ), f"the arbiter's certificate in {served}"
     one.hang_corosync()
     metrics = _metrics(one)
-    check_equal(metrics["quorate_corosync_up"], "0", "quorate_corosync_up of a core that hangs")
-    check(not [name for name in metrics if name.startswith("ha_cluster")], f"nothing stale in {metrics}")
+    assert metrics["quorate_corosync_up"] == "0", "quorate_corosync_up of a core that hangs"
+    assert not [name for name in metrics if name.startswith("ha_cluster")], f"nothing stale in {metrics}"
     one.wake_corosync()
 
 
@@ -226,7 +226,7 @@ def test_prometheus_scrapes(lab):
         targets, ("ha_cluster_corosync_quorate == 1", "quorate_arbiter_clusters{state='whole'} == 1")
     ):
         wait_for(f"{query} from {target}", lambda target=target, query=query: target in answer(query), _SCRAPED_S)
-    check_equal(answer("up == 0"), "", "hosts that Prometheus does not reach")
+    assert answer("up == 0") == "", "hosts that Prometheus does not reach"
 
 
 @pytest.mark.mixes(*ANY_MIX)
@@ -260,13 +260,12 @@ def test_hooks_in_order(lab):
         wait_for("link_up", lambda: told("link")[-1:] == ["link_up"], _NOTICED_S)
     cluster.nodes[2].kill()
     wait_for("node_left", lambda: told("node")[-1:] == ["node_left"], _NOTICED_S)
-    check_equal(told("link")[:4], ["link_down", "link_up"] * 2, "what happened to the link")
-    check_equal(
-        one.host.path("log", "hung").read_text(encoding="ascii").split()[0],
-        events.read_text(encoding="utf-8").split()[0],
-        "what the hook that hangs was told",
-    )
-    check(not one.host.path("log", "wrong").exists(), "a file that is not a hook was run")
+    assert told("link")[:4] == ["link_down", "link_up"] * 2, "what happened to the link"
+    assert (
+        one.host.path("log", "hung").read_text(encoding="ascii").split()[0]
+        == events.read_text(encoding="utf-8").split()[0]
+    ), "what the hook that hangs was told"
+    assert not one.host.path("log", "wrong").exists(), "a file that is not a hook was run"
 
 
 def _secrets(host):
@@ -275,8 +274,8 @@ def _secrets(host):
         if not path.is_file() or path.name in ("corosync.conf", "cert9.db", "pkcs11.txt") or path.suffix == ".crt":
             continue
         content = path.read_bytes()
-        for start in range(0, len(content) - 31, max(32, len(content) // 64)):
-            piece = content[start : start + 32]
+        for offset in range(0, len(content) - 31, max(32, len(content) // 64)):
+            piece = content[offset : offset + 32]
             if len(set(piece)) > 8:
                 yield path.name, piece
 
@@ -301,7 +300,7 @@ def test_report_without_secrets(lab):
         file.write("# key: Open-Sesame-7\n  #exec_former: /usr/bin/true --password Open-Sesame-8\n")
     invited = quorate(lab.the_arbiter, "invite", "--force", "beta", "x")
     codes = re.findall(r"\b[A-Za-z0-9]{4,}(?:-[A-Za-z0-9]{4,})+\b", invited.out)
-    check(codes, f"a code in {invited}")
+    assert codes, f"a code in {invited}"
     cluster.partition([1], [2])
     cluster.wait_one_quorate()
     cluster.heal()
@@ -315,10 +314,10 @@ def test_report_without_secrets(lab):
             env=env,
             ok=True,
         )
-        check(not node.host.path("log", "elsewhere").exists(), "the archive was written through a link")
+        assert not node.host.path("log", "elsewhere").exists(), "the archive was written through a link"
         archives = [path for path in node.host.path("log").glob("quorate-report-*.tar.gz") if not path.is_symlink()]
-        check_equal(len(archives), 1, f"archives after {done}")
-        check_equal(archives[0].stat().st_mode & 0o77, 0, "rights of others")
+        assert len(archives) == 1, f"archives after {done}"
+        assert archives[0].stat().st_mode & 0o77 == 0, "rights of others"
         with tarfile.open(archives[0]) as archive:
             files = {
                 pathlib.Path(member.name).name: archive.extractfile(member).read()
@@ -329,16 +328,15 @@ def test_report_without_secrets(lab):
             [("code", code.encode()) for code in codes] + [("password", b"Open-Sesame")] + list(_secrets(node.host))
         ):
             for name, content in files.items():
-                check(piece not in content, f"{name} has a piece of {secret}: {piece}")
-        check({"quorate.txt", "doctor.txt", "metrics.txt", "network.txt"} <= set(files), f"files {sorted(files)}")
+                assert piece not in content, f"{name} has a piece of {secret}: {piece}"
+        assert {"quorate.txt", "doctor.txt", "metrics.txt", "network.txt"} <= set(files), f"files {sorted(files)}"
     if lab.arbiter_flavour == "ours":
         trace = lab.scratch / "arbiter.trace"
         trace.write_bytes(files["arbiter.trace"])
         replayed = lab.the_arbiter.host.run([program("tests/trace/run_trace", "ours"), trace])
-        check(
-            replayed.status == 0 and "decided ffsplit: 1 against 1" in trace.read_text(encoding="utf-8"),
-            f"{replayed} of {trace.read_text(encoding='utf-8')}",
-        )
+        assert replayed.status == 0 and "decided ffsplit: 1 against 1" in trace.read_text(
+            encoding="utf-8"
+        ), f"{replayed} of {trace.read_text(encoding='utf-8')}"
 
 
 def _report_of(node):
@@ -351,7 +349,7 @@ def _report_of(node):
             for member in archive
             if member.isfile()
         }
-    check_equal([name for name, text in files.items() if "Sesame" in text], [], "files that have the password")
+    assert [name for name, text in files.items() if "Sesame" in text] == [], "files that have the password"
     return files
 
 
@@ -375,12 +373,12 @@ def test_report_of_untidy_files(lab):
 
     conf.write_text(text + "totem.key: Sesame\nquorum.device.heuristics.exec_b: /bin/b Sesame\n", encoding="ascii")
     files = _report_of(nodes[0])
-    check("cluster_name: alpha" in files["corosync.conf"], files["corosync.conf"])
-    check("exec_a exited with status 2" in files["corosync.log"], files["corosync.log"])
-    check("quorate" in files["packages.txt"], files["packages.txt"])
+    assert "cluster_name: alpha" in files["corosync.conf"]
+    assert "exec_a exited with status 2" in files["corosync.log"]
+    assert "quorate" in files["packages.txt"]
 
     conf.write_text(text + "exec_b /bin/b Sesame:1\n", encoding="ascii")
     nodes[0].reload(ok=False)
     wait_for("the password in the core's log", lambda: "Sesame" in nodes[0].corosync.text(), 10)
     log.write_text(nodes[0].corosync.text(), encoding="utf-8")
-    check("Left out, because of an error" in _report_of(nodes[0])["corosync.conf"], "the broken file is left out")
+    assert "Left out, because of an error" in _report_of(nodes[0])["corosync.conf"], "the broken file is left out"

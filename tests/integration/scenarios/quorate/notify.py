@@ -12,7 +12,7 @@ import pytest
 from lab.admin import FAILED, command, quorate, root
 from lab.doctor import OF_THE_MACHINE, add_hook, healthy_cluster, leave_alone, own_etc, wait_finding, wait_gone
 from lab.inbox import Inbox
-from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
+from lab.wait import now_ns, pause_ms, wait_for
 
 from .. import ANY_NODES
 from .serve import CrowdedArbiter
@@ -58,11 +58,11 @@ def test_notify_last_node(lab):
     one, two = healthy_cluster(lab, links=1).nodes.values()
     _start_sender(one, inbox)
     leave_alone(one, two)
-    check_equal(inbox.wait("[n1] n2 was shut down").json["urgency"], "low", "the priority")
+    assert inbox.wait("[n1] n2 was shut down").json["urgency"] == "low", "the priority"
     _within_limit(lab, inbox, arbiter.power_off, "[n1] n1 has lost the arbiter, and quorum is about to end")
     one.power_off()
     message = _within_limit(lab, inbox, lambda: (one.boot(), _start_sender(one, inbox)), "[n1] n1 has no quorum")
-    check("lost power" in message.body, message.body)
+    assert "lost power" in message.body
 
 
 @pytest.mark.ci
@@ -98,7 +98,7 @@ def test_notify_planned_reboots(lab):
         )
         pause_ms(_QUIET_MS)
         told = [(one.title.split()[0], one.json["urgency"]) for one in inbox.messages if "Test" not in one.title]
-        check_equal(sorted(told), sorted((other, "low") for other in 2 * others), "who has sent messages")
+        assert sorted(told) == sorted((other, "low") for other in 2 * others), "who has sent messages"
 
 
 def test_notify_several_clusters(lab):
@@ -110,7 +110,7 @@ def test_notify_several_clusters(lab):
     inbox.wait("Cluster cluster-0000 has vanished")
     arbiter.lose_node(1)
     body = inbox.wait("has lost n2.site1 of cluster-0001").body
-    check("cluster-0000 has vanished" in body, body)
+    assert "cluster-0000 has vanished" in body
 
 
 def test_notify_after_restart(lab):
@@ -135,7 +135,7 @@ def test_notify_after_restart(lab):
     arbiter.kill()
     inbox.wait("is not running")
     titles = [one.title.removeprefix("[arbiter] The arbiter ") for one in inbox.messages if "Test" not in one.title]
-    check_equal(titles, ["was shut down", "is back", "is not running"], "the messages")
+    assert titles == ["was shut down", "is back", "is not running"], "the messages"
 
 
 def test_notify_loses_no_alarm(lab):
@@ -159,14 +159,11 @@ def test_notify_loses_no_alarm(lab):
     wait_for("the next event", lambda: "arbiter_started" in runs.read_text(), 30)
     inbox.wait("is back")
     wait_for("both messages", lambda: len(got.read_text().splitlines()) > 1, 90)
-    check_equal(
-        got.read_text().splitlines(), ["The arbiter was shut down", "The arbiter is back"], "the hook's messages"
-    )
-    check_equal(
-        [name for name in runs.read_text().split() if "arbiter" in name],
-        ["arbiter_stopped", "arbiter_started"],
-        "events",
-    )
+    assert got.read_text().splitlines() == ["The arbiter was shut down", "The arbiter is back"], "the hook's messages"
+    assert [name for name in runs.read_text().split() if "arbiter" in name] == [
+        "arbiter_stopped",
+        "arbiter_started",
+    ], "events"
     wait_for("an empty outbox", lambda: not os.listdir(root(arbiter, "/var/lib/quorate/outbox")), 30)
 
 
@@ -212,13 +209,13 @@ def test_notify_shutdown_or_crash(lab):
     for machine in (arbiter, nodes[1]):
         _start_sender(machine, inbox)
     nodes[4].stop()
-    check_equal(inbox.wait("[n1] n4 was shut down").json["urgency"], "low", "a shutdown")
+    assert inbox.wait("[n1] n4 was shut down").json["urgency"] == "low", "a shutdown"
     inbox.wait(
         "[arbiter] n4 of alpha was shut down" if lab.device_flavour == "ours" else "[arbiter] The arbiter has lost"
     )
     nodes[3].kill_corosync()
     for words in ("[n1] n3 has crashed", "[arbiter] The arbiter has lost"):
-        check_equal(inbox.wait(words).json["urgency"], "high", words)
+        assert inbox.wait(words).json["urgency"] == "high", words
 
 
 @pytest.mark.ci
@@ -228,14 +225,14 @@ def test_notify_test_message(lab):
     _start_sender(arbiter, inbox)
     base = inbox.url.removesuffix("/secret")
     result = arbiter.host.run(command("notify", "http://127.0.0.1:1/"), env={"http_proxy": base})
-    check(result.status == FAILED and "not saved" in result.err, f"a URL that only the shell can reach: {result}")
+    assert result.status == FAILED and "not saved" in result.err, f"a URL that only the shell can reach: {result}"
     quorate(arbiter, "notify", f"{base}/api/webhooks/1/secret", says=["Discord"])
     quorate(arbiter, "notify", f"{base}/message?token=secret", says=["Gotify"])
     plain, discord, gotify = (one.json for one in inbox.messages)
-    check("Test message" in discord["content"] and gotify["priority"] == 5 and "priority" not in plain, inbox.messages)
+    assert "Test message" in discord["content"] and gotify["priority"] == 5 and "priority" not in plain, inbox.messages
     inbox.status = 400
     quorate(arbiter, "notify", f"{base}/other", status=FAILED, says=["400: No room for /*****.", "Apprise"])
-    check_equal(len(os.listdir(root(arbiter, "/etc/quorate/notify.d"))), 3, "saved URLs")
+    assert len(os.listdir(root(arbiter, "/etc/quorate/notify.d"))) == 3, "saved URLs"
 
 
 def test_notify_read_only_page(lab):
@@ -252,7 +249,7 @@ def test_notify_read_only_page(lab):
     inbox.wait("is not running")
     arbiter.start()
     inbox.wait("is back")
-    check_equal(sum("is not running" in one.title for one in inbox.messages), 1, "alarms")
+    assert sum("is not running" in one.title for one in inbox.messages) == 1, "alarms"
 
 
 def test_notify_targets(lab):
@@ -269,8 +266,8 @@ def test_notify_targets(lab):
     wait_finding(arbiter, "notify_sender", "not running")
     sender = _run_sender(arbiter)
     shown += [quorate(arbiter, "notify", "-", stdin=url), quorate(arbiter, "notify", url, says=["already"])]
-    check_equal([one.headers["Authorization"] for one in inbox.messages], ["Basic bWU6c2VjcmV0"], "the test message")
-    check_equal([path.stat().st_mode & 0o77 for path in hooks.parent.glob("notify.d/*")], [0], "others' access")
+    assert [one.headers["Authorization"] for one in inbox.messages] == ["Basic bWU6c2VjcmV0"], "the test message"
+    assert [path.stat().st_mode & 0o77 for path in hooks.parent.glob("notify.d/*")] == [0], "others' access"
 
     arbiter.host.run(["/usr/bin/mount", "-t", "tmpfs", "none", "/usr/sbin"], ok=True)
     quorate(arbiter, "notify", "mailto:root", status=FAILED, says=["sendmail", "not installed"])
@@ -288,9 +285,9 @@ def test_notify_targets(lab):
         quorate(arbiter, "notify", says=["ntfy at"]),
     ]
     inbox.status = 200
-    check_equal(inbox.wait("is not running").headers["Priority"], "4", "the priority of the retried message")
+    assert inbox.wait("is not running").headers["Priority"] == "4", "the priority of the retried message"
     wait_gone(arbiter, "notify_failing")
     inbox.breaks_off = True  # the status has said that the message arrived
     shown += [quorate(arbiter, "notify", "--test"), quorate(arbiter, "notify", "--remove", url), sender.text()]
     shown += [quorate(arbiter, "notify", "--remove", url, status=FAILED)]
-    check("secret" not in str(shown), f"the URL in {shown}")
+    assert "secret" not in str(shown), f"the URL in {shown}"

@@ -15,7 +15,7 @@ import pytest
 
 from lab.doctor import quorate
 from lab.our_device import reload, status, wait_agreed, wait_extended
-from lab.wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
+from lab.wait import Failure, now_ns, pause_ms, wait_for
 
 
 _OURS, _UP = "ours", "upstream"
@@ -125,10 +125,9 @@ def _removed_and_on(cluster):
             lambda: all("node 3 does not" in cluster.nodes[i].device_tool("-s").out for i in (1, 2)),
             10,
         )
-        check(
-            "removed_node" in [one["name"] for one in _ask(cluster.nodes[1])["findings"]],
-            "the doctor does not name the removed node",
-        )
+        assert "removed_node" in [
+            one["name"] for one in _ask(cluster.nodes[1])["findings"]
+        ], "the doctor does not name the removed node"
 
 
 def _two_node_left(cluster):
@@ -317,12 +316,12 @@ def _can_stop(node, target):
     """As a prediction. A node asks about itself in text, and about others in JSON, by name or by ID."""
     if target == node.id:
         result = quorate(node, "can-stop")
-        check_equal(result.out.count("\n"), 1, f"lines of {result}")
+        assert result.out.count("\n") == 1, f"lines of {result}"
         answer = {"answer": result.out.split(".")[0].lower(), "text": result.out.strip()}
     else:
         result = quorate(node, "can-stop", "--format=json", f"n{target}" if target < node.id else str(target))
         answer = json.loads(result.out)
-    check_equal(result.status, _ANSWERS[answer["answer"]], f"exit status of {result}")
+    assert result.status == _ANSWERS[answer["answer"]], f"exit status of {result}"
     return {**answer, "outcome": answer["answer"]}
 
 
@@ -446,10 +445,10 @@ def _compare(cluster, sides, known, caused_ns):
 
 
 def _check_stops_later(cluster, node_id, after_s, caused_ns):
-    check(after_s in (_LEASE_S - 1, _LEASE_S), f"the predicted length of the lease: {after_s} s")
+    assert after_s in (_LEASE_S - 1, _LEASE_S), f"the predicted length of the lease: {after_s} s"
     wait_for("the end of the lease", lambda: not cluster.quorate(), _LEASE_S + 5)
     lasted_s = (cluster.nodes[node_id].watch.beliefs[-1].since_ns - caused_ns) / 1e9
-    check(lasted_s > after_s - 2, f"quorum lasted for {lasted_s:.1f} s, not {after_s} s")
+    assert lasted_s > after_s - 2, f"quorum lasted for {lasted_s:.1f} s, not {after_s} s"
 
 
 def _try(cluster, row, failure):
@@ -462,9 +461,9 @@ def _try(cluster, row, failure):
         asked = f"n{node_id}: {failure}"
         cluster.lab.note(f"{asked}: {one['text']}")
         may_be_unknown = any(fnmatch.fnmatch(asked, pattern) for pattern in row.unknown)
-        check_equal(_is_unknown(one), may_be_unknown, f"whether it is unknown ({asked}: {one['text']})")
+        assert _is_unknown(one) == may_be_unknown, f"whether it is unknown ({asked}: {one['text']})"
         if may_be_unknown:
-            check(f"To find out, run {one.get('command', '')}" in one["text"], f"{asked} names no command: {one}")
+            assert f"To find out, run {one.get('command', '')}" in one["text"], f"{asked} names no command: {one}"
         if one["outcome"] != "unknown":
             known[asked] = one
     if known:
@@ -498,7 +497,6 @@ def test_predictions(lab, row):
         listed, has_changed = _try(cluster, row, failure)
         done.add(failure)
         waiting = (waiting | listed) - done
-    check(
-        ("arbiter" in done or not others) and any(one.startswith("cut") for one in done) == (len(row.members) > 1),
-        f"the failures that quorate lists: {sorted(done)}",
-    )
+    assert ("arbiter" in done or not others) and any(one.startswith("cut") for one in done) == (
+        len(row.members) > 1
+    ), f"the failures that quorate lists: {sorted(done)}"

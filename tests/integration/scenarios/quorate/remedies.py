@@ -11,7 +11,7 @@ import pytest
 from lab import certs
 from lab.doctor import findings, follow, own_etc, quorate, shifted, wait_finding, wait_first, wait_gone
 from lab.enrolment import Enrolment
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import ANY_MIX, ANY_NODES
 from .serve import Serve
@@ -24,7 +24,7 @@ def _edit(nodes, old, new):
     for node in nodes:
         conf = node.host.path("etc", "corosync.conf")
         text, count = re.subn(old, new, conf.read_text(encoding="ascii"))
-        check(count > 0, f"no {old} in corosync.conf")
+        assert count > 0, f"no {old} in corosync.conf"
         conf.write_text(text, encoding="ascii")
 
 
@@ -50,8 +50,8 @@ def test_remedy_tls_off(lab):
     # Upstream's device exits over such a mismatch.
     name = "arbiter" if lab.device_flavour == "ours" else "device"
     found = wait_first(one, name, "TLS is off on this node")
-    check("neighbour_device" not in _names(one), "what merely follows is left out")
-    check("Set tls: on" in found["remedy"], str(found))
+    assert "neighbour_device" not in _names(one), "what merely follows is left out"
+    assert "Set tls: on" in found["remedy"], str(found)
     for node in cluster.nodes.values():
         certs.install_device(node.host, lab.certificates, cluster.config.name)
     _edit(cluster.nodes.values(), "tls: off", "tls: required")
@@ -65,7 +65,7 @@ def test_remedy_tls_off(lab):
     arbiter.options = ["-s", "off"]
     follow(one, wait_first(one, "arbiter", "onnection refused"), "systemctl", where=arbiter)
     found = wait_first(one, name, "TLS is off on the arbiter")
-    check("Remove -s off" in found["remedy"], str(found))
+    assert "Remove -s off" in found["remedy"], str(found)
     arbiter.options = []
     follow(one, found, "systemctl restart", where=arbiter)
     if name == "device":
@@ -93,7 +93,7 @@ def test_remedy_no_certificate(lab):
             _NOTICED_S,
         )
     printed = follow(one, found, "quorate invite", where=enrolment.arbiter)
-    check(f"run quorate enrol {enrolment.arbiter.address} on this node" in found["remedy"], str(found))
+    assert f"run quorate enrol {enrolment.arbiter.address} on this node" in found["remedy"], str(found)
     enrolment.join(one.host, printed.out.split()[-1])
     wait_gone(one, "arbiter")
 
@@ -109,7 +109,7 @@ def test_remedy_certificate_expires(lab):
     before = enrolment.fingerprint(one.host)
     found = wait_finding(one, "certificate_ends", env=shifted(lab, _valid_s(one) - 9 * 86400))
     follow(one, found, "corosync-qdevice-net-certutil")
-    check(enrolment.fingerprint(one.host) != before, "the node has a new certificate")
+    assert enrolment.fingerprint(one.host) != before, "the node has a new certificate"
 
     for host, port, error in (
         (enrolment.arbiter.address, "5499", "port 5499"),
@@ -120,7 +120,7 @@ def test_remedy_certificate_expires(lab):
             f"quorum {{\ndevice {{\nnet {{\nhost: {host}\nport: {port}\n}}\n}}\n}}\n"
         )
         result = enrolment.hands.device(one.host, "ours", "--renew", status=None)
-        check(result.status != 0 and error in result.err, str(result))
+        assert result.status != 0 and error in result.err, str(result)
 
 
 @pytest.mark.mixes(*ANY_NODES)
@@ -132,10 +132,8 @@ def test_remedy_wrong_clock(lab):
     cluster.block_arbiter(2)
     for shift_s, name in ((120 * _YEAR_S, "certificate_ended"), (-2 * _YEAR_S, "clock_behind")):
         found = wait_finding(one, name, env=shifted(lab, shift_s))
-        check(
-            "clock" in found["what"] and re.match("(If that date is wrong, s|S)et the clock", found["remedy"]),
-            str(found),
-        )
+        assert "clock" in found["what"], str(found)
+        assert re.match("(If that date is wrong, s|S)et the clock", found["remedy"]), str(found)
     wait_finding(one, "neighbour_device", "does not count on n2, although corosync-qdevice runs there")
 
     valid_s = _valid_s(one)
@@ -143,7 +141,7 @@ def test_remedy_wrong_clock(lab):
     arbiter.wrapper = ["/usr/bin/env", *(f"{key}={value}" for key, value in shifted(lab, valid_s + 86400).items())]
     arbiter.start()
     found = wait_finding(one, "arbiter", "One of the two clocks is wrong")
-    check("invite" not in found["remedy"], str(found))
+    assert "invite" not in found["remedy"], str(found)
 
 
 @pytest.mark.mixes(*ANY_MIX)
@@ -156,10 +154,9 @@ def test_remedy_device_runs(lab):
     wait_first(two, "device", "corosync still counts the arbiter's vote")
     two.freeze_device()
     found = wait_first(two, "device", "runs on this node but does not answer")
-    check(
-        "is not running" not in wait_finding(one, "neighbour_device")["what"],
-        "n1 says that a device that hangs is not running",
-    )
+    assert (
+        "is not running" not in wait_finding(one, "neighbour_device")["what"]
+    ), "n1 says that a device that hangs is not running"
     follow(two, found, "systemctl")
     wait_gone(two, "device")
     wait_gone(one, "neighbour_device")
@@ -174,18 +171,17 @@ def test_remedy_reload(lab):
     _edit([one, two, three], "version: 2", "version: 2\n    config_version: 7")
     _edit([one], "10.1.0.2", "10.1.0.22")
     wait_finding(one, "file_not_read", "config_version is 7 in the file")
-    check(one.reload(ok=False).status != 0, "the reload with another address is refused")
+    assert one.reload(ok=False).status != 0, "the reload with another address is refused"
     found = wait_finding(one, "file_not_read", "refused to reload")
-    check(found["remedy"].startswith("Correct the file"), str(found))
+    assert found["remedy"].startswith("Correct the file"), str(found)
     _edit([one], "10.1.0.22", "10.1.0.2")
     follow(one, found, "corosync-cfgtool")
     wait_gone(one, "file_not_read")
 
     _edit([one], "cluster_name: alpha", "cluster_name: beta")
-    check(
-        "cfgtool" not in wait_finding(one, "file_not_read", "cluster_name")["remedy"],
-        "a reload is advised although it cannot help",
-    )
+    assert (
+        "cfgtool" not in wait_finding(one, "file_not_read", "cluster_name")["remedy"]
+    ), "a reload is advised although it cannot help"
     _edit([one], "cluster_name: beta", "cluster_name: alpha")
 
     three.stop()
@@ -193,11 +189,10 @@ def test_remedy_reload(lab):
     _edit([one, two], r"    node \{\n[^}]*name: n3\n    \}\n", "")
     one.reload()
     wait_gone(one, "node_missing")
-    check_equal(
-        [node["name"] for node in json.loads(quorate(one, "--format=json").out)["cluster"]["nodes"]],
-        ["n1", "n2"],
-        "the nodes shown",
-    )
+    assert [node["name"] for node in json.loads(quorate(one, "--format=json").out)["cluster"]["nodes"]] == [
+        "n1",
+        "n2",
+    ], "the nodes shown"
 
     wait_for(
         "both nodes to have told the arbiter",
@@ -208,9 +203,9 @@ def test_remedy_reload(lab):
     three.start()
     wait_finding(three, "no_quorum")
     cluster.wait_listed([1, 2, 3])
-    check("Use lms" not in lab.the_arbiter.log[logged:], "the arbiter advises lms because a removed node is running")
+    assert "Use lms" not in lab.the_arbiter.log[logged:], "the arbiter advises lms because a removed node is running"
     for host in (one, three, lab.the_arbiter):
-        check("lms" not in quorate(host, "doctor").out, "lms is advised because a removed node is running")
+        assert "lms" not in quorate(host, "doctor").out, "lms is advised because a removed node is running"
 
 
 @pytest.mark.mixes(*ANY_MIX)
@@ -221,7 +216,7 @@ def test_silenced_checks(lab):
     one, two = cluster.nodes.values()
     own_etc(one)
     serve = Serve(lab, one.host, "lan", 1)
-    check_equal(quorate(one, "silence", "pauses").status, 0, "silencing what a busy machine causes")
+    assert quorate(one, "silence", "pauses").status == 0, "silencing what a busy machine causes"
 
     def expect(status, health):
         wait_for(
@@ -229,15 +224,15 @@ def test_silenced_checks(lab):
         )
         wait_for(f"health {health}", lambda: serve.ask("health")[0] == health, _NOTICED_S)
 
-    check_equal(wait_finding(one, "one_link")["severity"], "advice", "what one network is")
+    assert wait_finding(one, "one_link")["severity"] == "advice", "what one network is"
     for name in ("quorum_losses", "vote_losses", "link_unstable"):
         quorate(one, "silence", name)
     expect(0, 200)
     _edit([one], "version: 2", "version: 2\n    config_version: 7")
     expect(1, 200)
-    check_equal(quorate(one, "silence", "file_not_read").status, 0, "exit status of quorate silence")
+    assert quorate(one, "silence", "file_not_read").status == 0, "exit status of quorate silence"
     expect(0, 200)
-    check("file_not_read" in quorate(one, "doctor").out, "the doctor lists what is silenced")
+    assert "file_not_read" in quorate(one, "doctor").out, "the doctor lists what is silenced"
     wait_for(
         "the metric",
         lambda: 'quorate_finding{name="file_not_read",severity="warning",silenced="true"}' in serve.metrics(),
@@ -246,7 +241,7 @@ def test_silenced_checks(lab):
 
     for name in ("one_lnk", "no_quorum", "../x"):
         result = quorate(one, "silence", name)
-        check(result.status == 3 and "be silenced" in result.err, f"silencing {name}: {result}")
+        assert result.status == 3 and "be silenced" in result.err, f"silencing {name}: {result}"
     one.host.run(["/usr/bin/touch", "/etc/quorate/silenced/one_lnk"], ok=True)
     follow(one, wait_first(one, "silenced_unknown", "one_lnk"), "quorate")
     expect(0, 200)
@@ -255,6 +250,6 @@ def test_silenced_checks(lab):
     two.kill()
     expect(2, 503)
     two.start()
-    check_equal(quorate(one, "unsilence", "file_not_read").status, 0, "exit status of quorate unsilence")
+    assert quorate(one, "unsilence", "file_not_read").status == 0, "exit status of quorate unsilence"
     _edit([one], "\n    config_version: 7", "\n    config_version: 8")
     expect(1, 200)

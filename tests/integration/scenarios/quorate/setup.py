@@ -15,7 +15,7 @@ from lab.net import Wires
 from lab.our_device import wait_agreed, wait_extended
 from lab.programs import program
 from lab.proxmox import version
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import ANY_CORE, ANY_NODES
 
@@ -34,18 +34,15 @@ def test_setup_two_nodes(lab):
     first, second = site.nodes
     before, old_file = site.states(), conf(first)
     site.join()
-    check(
-        "3 of 3 votes.\nTo hear of problems, run quorate notify" in admin.background_log(first),
-        admin.background_log(first),
-    )
+    assert "3 of 3 votes.\nTo hear of problems, run quorate notify" in admin.background_log(first)
     for node in site.nodes:
-        check(systemctl(node, "is-enabled"), "the device starts at boot")
-        check("#" not in conf(node), "nothing is kept in comments, which pcs and Proxmox drop")
+        assert systemctl(node, "is-enabled"), "the device starts at boot"
+        assert "#" not in conf(node), "nothing is kept in comments, which pcs and Proxmox drop"
         backups = node.host.path("etc").glob("corosync.conf.*")
-        check_equal([path.read_text() for path in backups], [old_file], "one backup")
+        assert [path.read_text() for path in backups] == [old_file], "one backup"
         quorate(node, *site.joining, says=["needs no change", "The cluster has 3 of 3 votes."])
     in_turn(site.nodes, "leave", "--two-node", "--force", votes=2)
-    check_equal(site.states(), before, "the state after leaving")
+    assert site.states() == before, "the state after leaving"
     if lab.device_flavour == "ours":
         wait_for("the arbiter not to miss the cluster", lambda: "alpha" not in doctor.quorate(site.arbiter).out, 30)
     second.kill_corosync()
@@ -78,7 +75,7 @@ def test_setup_refusals(lab):
         admin.write_conf([first], edited)
         quorate(first, *site.joining, "--force", stdin=code, status=FAILED, says=reasons)
     admin.write_conf([first], text)
-    check_equal(site.states(), before, "the state")
+    assert site.states() == before, "the state"
 
 
 @pytest.mark.mixes(*ANY_NODES)
@@ -90,13 +87,13 @@ def test_setup_leave_says_the_price(lab):
     warning = ["more fragile", "If n1 or n2 fails, the cluster loses quorum", "add --two-node", "add --force"]
     quorate(first, "leave", "--yes", status=FAILED, says=warning)
     quorate(first, "leave", "--two-node", "--yes", status=FAILED, says=["both sides keep quorum", "add --force"])
-    check_equal(site.states(), before, "the state")
+    assert site.states() == before, "the state"
     terminal = ["/usr/bin/script", "--quiet", "--return", "--command", shlex.join(admin.command("leave")), "/dev/null"]
     asked = first.host.run(terminal, stdin="y\ny\n")
-    check(asked.status == WAITING and re.search(r"Set two_node\?.*Afterwards.*Continue\?", asked.out, re.S), asked)
+    assert asked.status == WAITING and re.search(r"Set two_node\?.*Afterwards.*Continue\?", asked.out, re.S), asked
     quorate(second, "leave", "--force", status=FAILED, says=['on n1 was "quorate leave --two-node"'])
     quorate(second, "leave", "--two-node", "--force")
-    check("two_node: 1" in conf(first), "two_node is set")
+    assert "two_node: 1" in conf(first), "two_node is set"
 
 
 @pytest.mark.mixes(*ANY_NODES)
@@ -106,7 +103,7 @@ def test_setup_three_nodes(lab):
     warning = ["only while the arbiter is up", "odd number of nodes is better off without an arbiter", "--force"]
     quorate(site.nodes[0], *site.joining, "--yes", status=FAILED, says=warning)
     site.join(5, "--force")
-    check("algorithm: lms" in conf(site.nodes[0]), "lms")
+    assert "algorithm: lms" in conf(site.nodes[0]), "lms"
     in_turn(site.nodes, "leave", "--force", votes=3)
     wait_votes(site.nodes, 3)
     site.check_kept_quorum()
@@ -124,7 +121,7 @@ def test_setup_with_sbd(lab):
     section = "two_node: 1\n    device {\n        sync_timeout: 4000\n    }"
     admin.write_conf(site.nodes, conf(first).replace("two_node: 1", section))
     site.join()
-    check("sync_timeout: 4000" in conf(first), "the setting is kept")
+    assert "sync_timeout: 4000" in conf(first), "the setting is kept"
 
 
 @pytest.mark.mixes(*ANY_NODES)
@@ -133,9 +130,9 @@ def test_setup_corosync_disabled(lab):
     site = Site(lab)
     systemctl(site.nodes[0], "disable", "corosync")
     site.join()
-    check_equal([systemctl(node, "is-enabled") for node in site.nodes], [False, True], "which devices are enabled")
-    check("does not start at boot" in admin.background_log(site.nodes[0]), "join says so")
-    check("device_boot" not in _findings(site.nodes[0]), "the doctor does not ask to enable it")
+    assert [systemctl(node, "is-enabled") for node in site.nodes] == [False, True], "which devices are enabled"
+    assert "does not start at boot" in admin.background_log(site.nodes[0]), "join says so"
+    assert "device_boot" not in _findings(site.nodes[0]), "the doctor does not ask to enable it"
 
 
 # ---- waiting ----
@@ -159,13 +156,13 @@ def test_setup_waiting(lab):
     ):
         waiting = admin.start_waiting(first, *site.joining, "--yes")
         stop()
-        check(waiting.wait(60) == FAILED and "was cancelled" in waiting.text(), waiting.text())
-        check("change" not in _findings(first), "the status no longer shows it")
+        assert waiting.wait(60) == FAILED and "was cancelled" in waiting.text(), waiting.text()
+        assert "change" not in _findings(first), "the status no longer shows it"
     both = f"{shlex.join(admin.command(*site.joining, '--yes'))}; {shlex.join(admin.command('leave'))}"
     first.host.run(["/usr/bin/sh", "-c", both], ok=True)  # the first has only just moved to the background
     wait_idle([first])
     quorate(second, *site.joining, "--yes", stdin=codes[1], status=WAITING, says=["Waiting for n1"])
-    check_equal(site.states(), before, "the state")
+    assert site.states() == before, "the state"
 
 
 @pytest.mark.mixes(*ANY_NODES)
@@ -198,12 +195,12 @@ def test_setup_set(lab):
         in_turn(site.nodes, "set", *words, "--yes", votes=3)
     if lab.device_flavour == "ours":
         in_turn(site.nodes, "set", "without_arbiter", "600", "--yes", votes=3)
-        check("without_arbiter (str) = 600" in admin.state(first)[1], "corosync has the setting")
+        assert "without_arbiter (str) = 600" in admin.state(first)[1], "corosync has the setting"
     else:
         quorate(first, "set", "without_arbiter", "600", "--yes", status=FAILED, says=["ignores without_arbiter"])
     site.cluster.wait_votes({1: "ACK", 2: "ACK"})
     quorate(first, *site.joining, "--yes", says=["needs no change"])
-    check("LMS" in str(tooltext.clusters(site.arbiter.tool("-l").out)["alpha"]), "the algorithm is still lms")
+    assert "LMS" in str(tooltext.clusters(site.arbiter.tool("-l").out)["alpha"]), "the algorithm is still lms"
     site.check_kept_quorum()
     site.cluster.partition([1], [2])
     site.cluster.wait_quorate([2], not_quorate=[1])
@@ -246,7 +243,7 @@ def test_setup_leave_after_removal(lab, proxmox):
     quorate(first, "leave", "--force", status=FAILED, says=["would cost the cluster its quorum", "remove them"])
     site.list_nodes(1)
     quorate(first, "leave", "--yes", says=["must stay off", "The cluster has 1 of 1 votes."])
-    check("device" not in conf(first) and not systemctl(first, "is-active"), "the device is gone")
+    assert "device" not in conf(first) and not systemctl(first, "is-active"), "the device is gone"
     site.check_kept_quorum()
 
 
@@ -259,7 +256,7 @@ def test_setup_leave_with_dead_node(lab):
     for words in (["set", "tie_breaker", "n2"], ["leave", "--two-node"]):
         quorate(first, *words, "--yes", status=FAILED, says=["will not reach n2"])
         quorate(first, *words, "--force")
-    check(not systemctl(first, "is-active"), "the device is stopped")
+    assert not systemctl(first, "is-active"), "the device is stopped"
     site.check_kept_quorum([first])
 
 
@@ -296,7 +293,7 @@ def test_setup_in_partition(lab):
     for node in site.nodes:
         for words in (["leave", "--two-node"], ["join", "arbiter4", "--replace"]):
             quorate(node, *words, "--force", status=FAILED, says=["could cause split brain"])
-    check_equal(site.states(), before, "the state")
+    assert site.states() == before, "the state"
     site.list_nodes(1)
     quorate(site.nodes[0], "leave", "--force", status=FAILED, says=["Node 2 is not in the node list"])
     site.cluster.nodes[2].power_off()
@@ -338,12 +335,12 @@ def test_setup_move_to_other_arbiter(lab):
     run(second.host, "/usr/bin/mount", "--bind", *["/etc/corosync/corosync.conf"] * 2)
     quorate(second, *words, stdin=codes[1], status=FAILED, says=["Undoing"])
     wait_idle(site.nodes)
-    check_equal(site.states(), before, "the state after the undo")
+    assert site.states() == before, "the state after the undo"
     site.cluster.wait_votes({1: "ACK", 2: "ACK"})
 
     run(second.host, "/usr/bin/umount", "/etc/corosync/corosync.conf")
     in_turn(site.nodes, *words, votes=3)
-    check_equal(sorted(tooltext.clusters(new.listing())["alpha"]["nodes"]), [1, 2], "the nodes at the new arbiter")
+    assert sorted(tooltext.clusters(new.listing())["alpha"]["nodes"]) == [1, 2], "the nodes at the new arbiter"
     site.check_kept_quorum()
 
 
@@ -432,16 +429,16 @@ def test_setup_proxmox(lab):
     proxmox.lock.mkdir()
     waiting.signal(signal.SIGCONT)
     wait_for("n1 to wait for the lock", lambda: "has locked" in waiting.text(), 30)
-    check_equal(version(proxmox.text(first)), 7, "the version while the file is locked")
+    assert version(proxmox.text(first)) == 7, "the version while the file is locked"
     proxmox.lock_expiry_s = 0.5
-    check_equal((waiting.wait(60), other.wait(60)), (0, 0), f"the statuses: {waiting.text()}")
-    check(version(conf(second)) == 8 and not proxmox.lock.exists(), "the version is raised once, and the lock is free")
+    assert (waiting.wait(60), other.wait(60)) == (0, 0), f"the statuses: {waiting.text()}"
+    assert version(conf(second)) == 8 and not proxmox.lock.exists(), "the version is raised once, and the lock is free"
 
     proxmox.rewrite(second)
     quorate(first, "leave", "--two-node", "--force", status=FAILED, says=["Proxmox"])
-    check("two_node" not in quorate(first, "leave", "--dry-run").out, "two_node is not offered")
+    assert "two_node" not in quorate(first, "leave", "--dry-run").out, "two_node is not offered"
     in_turn(site.nodes, "leave", "--force", votes=2)
-    check(version(conf(second)) == 10 and "device" not in conf(second), f"after leaving: {conf(second)}")
+    assert version(conf(second)) == 10 and "device" not in conf(second), f"after leaving: {conf(second)}"
     site.check_kept_quorum()
 
 
@@ -463,4 +460,4 @@ def test_setup_proxmox_refusals(lab):
     before = site.states()
     quorate(second, *words, stdin=codes[1], status=FAILED, says=["failed on n1", "was edited after"])
     wait_idle(site.nodes)
-    check_equal(site.states(), before, "the state")
+    assert site.states() == before, "the state"

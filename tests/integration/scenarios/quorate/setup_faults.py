@@ -12,7 +12,7 @@ import pytest
 from lab import admin
 from lab.admin import FAILED, WAITING, Site, conf, quorate, start_command, wait_idle, wait_votes
 from lab.certs_by_hand import run
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 from .. import ANY_CORE, ANY_NODES
 
@@ -68,7 +68,7 @@ def _foreign_files(site):
 
 def _finish(commands, what):
     for command in commands:
-        check_equal(command.wait(180), 0, f"{what}: {command.name}: {command.text()}")
+        assert command.wait(180) == 0, f"{what}: {command.name}: {command.text()}"
 
 
 def _run_everywhere(site, words, what):
@@ -84,9 +84,9 @@ def _with_fault(site, victim, words, fault, old):
     status = hit.wait(180)
     site.cluster.lab.note(f"{what}: status {status}")
     if status == FAILED and fault.name.startswith("failing"):
-        check(other.wait(180) == FAILED and f"failed on n{victim.id}" in other.text(), f"{what}: {other.text()}")
+        assert other.wait(180) == FAILED and f"failed on n{victim.id}" in other.text(), f"{what}: {other.text()}"
         wait_idle(site.nodes)
-        check_equal(site.states(), old, f"{what}: the state after the undo")
+        assert site.states() == old, f"{what}: the state after the undo"
         _run_everywhere(site, words, what)
     else:
         _finish([start_command(victim, *words) if status == -signal.SIGKILL else hit, other], what)
@@ -124,12 +124,12 @@ def test_setup_fault(lab, kind, victim_id, proxmox):
                 fault = _Fault(lab, kind, call, number)
                 _with_fault(site, victim, words, fault, old)
                 has_hit = has_hit or fault.has_hit
-                check_equal(site.states(), new, f"{words[0]} {fault.name}: the new state")
+                assert site.states() == new, f"{words[0]} {fault.name}: the new state"
                 wait_votes(site.nodes, votes)
             if not has_hit:
                 break
-        check(number > 3, f"only {number - 1} faults were injected at {call}")
-    check_equal(_foreign_files(site), foreign, "the files that are not ours")
+        assert number > 3, f"only {number - 1} faults were injected at {call}"
+    assert _foreign_files(site) == foreign, "the files that are not ours"
     site.check_kept_quorum()
 
 
@@ -160,7 +160,7 @@ def test_setup_read_only(lab):
         quorate(first, *_LEAVE, status=FAILED, says=[reason])
         wait_idle(site.nodes)
     quorate(second, "doctor", status=1, says=[f"failed on n1: {reason}"])
-    check_equal(observed(), before, "the state")
+    assert observed() == before, "the state"
 
 
 @pytest.mark.mixes(*ANY_NODES)
@@ -184,7 +184,7 @@ def test_setup_reload_refused(lab):
         quorate(first, *_LEAVE, status=WAITING)
         quorate(second, *_LEAVE, status=FAILED, says=phrases)
         wait_idle(site.nodes)
-        check_equal([conf(node) for node in site.nodes], before, "the files")
+        assert [conf(node) for node in site.nodes] == before, "the files"
     admin.write_conf([second], text)
     run(second.host, "/usr/sbin/corosync-cmapctl", "-d", key)
     admin.in_turn(site.nodes, *_LEAVE, votes=2)
@@ -201,7 +201,7 @@ def test_setup_device_does_not_connect(lab):
     site.cluster.block_arbiter(1)
     quorate(second, *site.joining, "--yes", stdin=codes[1], status=FAILED, says=["failed on n1", "has not connected"])
     wait_idle(site.nodes)
-    check_equal(site.states(), before, "the state")
+    assert site.states() == before, "the state"
     site.check_kept_quorum()
     site.lose(1)
 
@@ -228,7 +228,7 @@ def test_setup_ctrl_c(lab):
     for kind, words, votes in (("INT", [*site.joining, "--yes"], 3), ("HUP", _LEAVE, 2)):
         fault = _Fault(lab, kind, "systemctl", 1)
         _finish([start_command(first, *words), start_command(second, *words, wrapper=fault.wrapper)], kind)
-        check(fault.has_hit, "the signal was sent")
+        assert fault.has_hit, "the signal was sent"
         wait_votes(site.nodes, votes)
 
 
@@ -239,7 +239,7 @@ def test_setup_survivor_of_unfinished_change(lab):
     site = Site(lab, proxmox=True).join()
     first, second = site.nodes
     start_command(second, "leave", "--force")
-    check_equal(start_command(first, "leave", "--force", wrapper=_DIES_AT_WRITE).wait(60), -signal.SIGKILL, "status")
+    assert start_command(first, "leave", "--force", wrapper=_DIES_AT_WRITE).wait(60) == -signal.SIGKILL, "status"
     first.power_off()
     site.cluster.wait_quorate([], not_quorate=[2])
     quorate(second, "doctor", status=2, says=[f"quorate join {site.arbiter.address}"])
@@ -256,8 +256,8 @@ def test_setup_reboot_half_way(lab):
     site.stage_certificates()
     for words, votes in (([*site.joining, "--yes"], 3), (["join", "arbiter4", "--replace", "--yes"], 3), (_LEAVE, 2)):
         other, victim = start_command(first, *words), start_command(second, *words, wrapper=_DIES_AT_WRITE)
-        check_equal(victim.wait(60), -signal.SIGKILL, f"status on n2: {victim.text()}")
-        check(conf(first) != conf(second), "the files differ")
+        assert victim.wait(60) == -signal.SIGKILL, f"status on n2: {victim.text()}"
+        assert conf(first) != conf(second), "the files differ"
         quorate(first, "cancel", status=FAILED, says=["too late"])
         other.kill()
         for step in (admin.shut_down, admin.boot):
@@ -265,13 +265,13 @@ def test_setup_reboot_half_way(lab):
                 step(node)
         site.cluster.wait_all()
         for node in site.nodes:
-            check(not admin.systemctl(node, "is-active"), "no device runs")
+            assert not admin.systemctl(node, "is-active"), "no device runs"
             quorate(node, "doctor", status=2, says=["is unfinished", f"quorate {words[0]} {words[1]}"])
         if "--replace" in words:
             _try_other_ways_out(site, words)
         admin.in_turn(site.nodes, *words, votes=votes)
         wait_votes(site.nodes, votes)
-        check_equal(admin.state(first), admin.state(second), "the two nodes")
+        assert admin.state(first) == admin.state(second), "the two nodes"
 
 
 @pytest.mark.mixes(*ANY_NODES)
@@ -289,5 +289,5 @@ def test_setup_node_dies_before_commit(lab):
     victim.kill()
     record = first.host.path("lib", "quorate", "change")
     wait_for("n1 to wait again", lambda: record.read_text().startswith("waiting"), 60)
-    check_equal(admin.state(first), before, f"the state of n1: {other.text()}")
+    assert admin.state(first) == before, f"the state of n1: {other.text()}"
     site.lose(2)

@@ -5,7 +5,6 @@ import pytest
 
 from lab import admin
 from lab.admin import FAILED, WAITING, Site, conf, quorate, wait_idle
-from lab.wait import check_equal
 
 from .. import ANY_CORE
 
@@ -33,12 +32,12 @@ def test_setup_pending_edits(lab):
     admin.write_conf([second], text.replace("tls:", "without_arbiter: 0\ntls:"))
     quorate(second, *_SET, "--yes", status=FAILED, says=["quorum.device.net.without_arbiter: 0", "--force"])
     admin.write_conf([second], text)
-    check_equal(site.states(), before, "the state")
+    assert site.states() == before, "the state"
     admin.write_conf([second], text.replace("logging {", "logging {\nlogger_subsys {\ndebug: on\nsubsys: CFG\n}"))
     quorate(second, *_SET, "--dry-run", says=["+ logging.logger_subsys.CFG.debug: on"])
     second.reload()
     shown = quorate(second, *_SET, "--yes").out
-    check_equal(shown.count("also applies"), 0, f"lists of other edits in {shown}")
+    assert shown.count("also applies") == 0, f"lists of other edits in {shown}"
     site.check_kept_quorum()
 
 
@@ -54,7 +53,7 @@ def test_setup_pending_key(lab):
     admin.write_key(second, "second")
     quorate(second, *words, status=FAILED, says=["key has changed"])
     admin.write_key(first, "third")
-    check_equal(waiting.wait(60), FAILED, f"the status on n1: {waiting.text()}")
+    assert waiting.wait(60) == FAILED, f"the status on n1: {waiting.text()}"
     quorate(first, "cancel")  # it stays to tell n2 why
     wait_idle(site.nodes)
 
@@ -64,7 +63,7 @@ def test_setup_pending_key(lab):
     quorate(first, *words, status=WAITING)
     admin.write_key(second, "second")
     quorate(second, *words, status=FAILED, says=["key for the ring"])
-    check_equal(site.states(), before, "the state")
+    assert site.states() == before, "the state"
     admin.write_key(second, "first")
     quorate(second, *words)
     site.check_kept_quorum()

@@ -7,7 +7,7 @@ import pytest
 
 from lab.programs import program
 from lab.doctor import quorate
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 
 def _in_terminal(command, columns, setting):
@@ -33,16 +33,16 @@ def test_quorate_in_a_terminal(lab):
     cluster = lab.cluster(device=False)
     one = cluster.nodes[1]
     for command in ("", "doctor"):
-        check("\033[" in one.host.run(_in_terminal(command, 80, "")).out, f"no colour in quorate {command}")
+        assert "\033[" in one.host.run(_in_terminal(command, 80, "")).out, f"no colour in quorate {command}"
         for setting, least, columns in (("NO_COLOR=1", 40, 50), ("TERM=dumb", 81, 110)):
             text = one.host.run(_in_terminal(command, columns, setting)).out
-            check("\033" not in text and least <= _widest(text) <= columns, f"{setting}, {columns} columns: {text}")
+            assert "\033" not in text and least <= _widest(text) <= columns, f"{setting}, {columns} columns: {text}"
     # The words are whole only if the lines were wrapped, not cut.
     text = _watch(one, "NO_COLOR=1", "If n1 or n2 fails, the cluster loses quorum and services stop.")
-    check(not re.search(r"\033\[[0-9;]*m", text), f"colour in watch: {text!r}")
+    assert not re.search(r"\033\[[0-9;]*m", text), f"colour in watch: {text!r}"
 
-    check_equal(quorate(one, "status").out.splitlines()[0], quorate(one).out.splitlines()[0], "quorate status")
-    check_equal(vars(quorate(one, "help")), vars(quorate(one, "--help")), "quorate help")
+    assert quorate(one, "status").out.splitlines()[0] == quorate(one).out.splitlines()[0], "quorate status"
+    assert vars(quorate(one, "help")) == vars(quorate(one, "--help")), "quorate help"
     for words in (
         ["can-stop", "n7"],
         ["can-stop", "7"],
@@ -52,7 +52,7 @@ def test_quorate_in_a_terminal(lab):
         ["nonsense"],
     ):
         result = quorate(one, *words)
-        check(result.status == 3 and not result.out and f'"{words[-1]}"' in result.err, f"quorate {words}: {result}")
+        assert result.status == 3 and not result.out and f'"{words[-1]}"' in result.err, f"quorate {words}: {result}"
     cluster.nodes[2].stop_corosync()
     cluster.wait_quorate([], not_quorate=[1])
     for node, status, start in (
@@ -60,4 +60,4 @@ def test_quorate_in_a_terminal(lab):
         (cluster.nodes[2], 2, "Unknown. corosync is not running"),
     ):
         result = quorate(node, "can-stop")
-        check(result.status == status and result.out.startswith(start), f"can-stop on n{node.id}: {result}")
+        assert result.status == status and result.out.startswith(start), f"can-stop on n{node.id}: {result}"

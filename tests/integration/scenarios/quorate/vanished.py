@@ -8,7 +8,7 @@ import pytest
 from lab.doctor import own_etc, quorate
 from lab.group import Group
 from lab.our_device import our_cluster, wait_agreed, wait_extended
-from lab.wait import Failure, check, check_equal, wait_for
+from lab.wait import Failure, wait_for
 
 from .. import ANY_MIX, ANY_NODES
 
@@ -64,15 +64,12 @@ def test_arbiter_sees_split(lab):
     cluster = lab.cluster()
     one, two = ("n1", "n2") if lab.arbiter_flavour == lab.device_flavour == "ours" else ("node 1", "node 2")
     nodes = _wait_state(arbiter, "healthy")["nodes"]
-    check_equal([node["name"] for node in nodes], [one, two], "names")
-    check(
-        all(
-            cluster.nodes[node["node_id"]].host.run(["/usr/sbin/ip", "-o", "address"]).out.count(f" {node['address']}/")
-            == 1
-            for node in nodes
-        ),
-        f"addresses: {nodes}",
-    )
+    assert [node["name"] for node in nodes] == [one, two], "names"
+    assert all(
+        cluster.nodes[node["node_id"]].host.run(["/usr/sbin/ip", "-o", "address"]).out.count(f" {node['address']}/")
+        == 1
+        for node in nodes
+    ), f"addresses: {nodes}"
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     wait_for(
@@ -80,12 +77,11 @@ def test_arbiter_sees_split(lab):
         lambda: f"alpha is split: {one} has the arbiter's vote, and {two} does not." in _words(arbiter),
         _NOTICED_S,
     )
-    check_equal(
-        [(node["partition"], node["vote"]) for node in _wait_state(arbiter, "split")["nodes"]],
-        [(1, True), (2, False)],
-        "the two sides",
-    )
-    check_equal(quorate(arbiter).status, 1, "exit status")
+    assert [(node["partition"], node["vote"]) for node in _wait_state(arbiter, "split")["nodes"]] == [
+        (1, True),
+        (2, False),
+    ], "the two sides"
+    assert quorate(arbiter).status == 1, "exit status"
 
 
 @pytest.mark.ci
@@ -95,22 +91,22 @@ def test_arbiter_misses_cluster(lab):
     arbiter = lab.arbiter()
     cluster = lab.cluster()
     refusal = _forget(arbiter)
-    check(
-        refusal.status == _REFUSED and "are connected" in refusal.err, f"forgetting a cluster that is there: {refusal}"
-    )
+    assert (
+        refusal.status == _REFUSED and "are connected" in refusal.err
+    ), f"forgetting a cluster that is there: {refusal}"
     for node in cluster.nodes.values():
         node.kill()
     vanished = _wait_state(arbiter, "vanished")
-    check(all(node["certificate_expires"] and node["address"] for node in vanished["nodes"]), f"{vanished}")
+    assert all(node["certificate_expires"] and node["address"] for node in vanished["nodes"]), f"{vanished}"
     _wait_written(arbiter, "know that all have left", lambda text: text.count('"connected":false') == 2)
 
     arbiter.power_off()
     arbiter.boot()
-    check_equal(_wait_state(arbiter, "vanished")["last_seen"], vanished["last_seen"], "last seen, after a reboot")
-    check(f"{vanished['last_seen'][11:16]}." in _words(arbiter).split("alpha: last seen ")[1][:18], _words(arbiter))
-    check_equal(quorate(arbiter).status, 2, "exit status")
-    check('quorate_arbiter_clusters{state="vanished"} 1\n' in quorate(arbiter, "metrics").out, "the metric")
-    check("alpha, last seen" in arbiter.tool("-s", "-v").out, "the arbiter's own status")
+    assert _wait_state(arbiter, "vanished")["last_seen"] == vanished["last_seen"], "last seen, after a reboot"
+    assert f"{vanished['last_seen'][11:16]}." in _words(arbiter).split("alpha: last seen ")[1][:18], _words(arbiter)
+    assert quorate(arbiter).status == 2, "exit status"
+    assert 'quorate_arbiter_clusters{state="vanished"} 1\n' in quorate(arbiter, "metrics").out, "the metric"
+    assert "alpha, last seen" in arbiter.tool("-s", "-v").out, "the arbiter's own status"
 
     for node in cluster.nodes.values():
         node.start()
@@ -120,14 +116,14 @@ def test_arbiter_misses_cluster(lab):
     arbiter.kill()
     cluster.block_arbiter(1, 2)
     arbiter.start()
-    check("alpha: last seen before the arbiter restarted" in _words(arbiter), _words(arbiter))
+    assert "alpha: last seen before the arbiter restarted" in _words(arbiter)
 
-    check_equal(_forget(arbiter).status, 0, "exit status of quorate forget")
-    check_equal(_served(arbiter), [], "clusters after quorate forget")
-    check_equal(_forget(arbiter).status, _REFUSED, "forgetting it twice")
+    assert _forget(arbiter).status == 0, "exit status of quorate forget"
+    assert _served(arbiter) == [], "clusters after quorate forget"
+    assert _forget(arbiter).status == _REFUSED, "forgetting it twice"
     arbiter.stop()
     arbiter.start()
-    check_equal(_served(arbiter), [], "clusters after quorate forget and a restart")
+    assert _served(arbiter) == [], "clusters after quorate forget and a restart"
 
 
 def test_arbiter_accepts_shutdown(lab):
@@ -159,12 +155,12 @@ def test_arbiter_forget_keeps_lease(lab):
     wait_extended(cluster.nodes[2])
     cluster.block_arbiter(2)
     _wait_state(arbiter, "vanished")
-    check("stays in force" in _forget(arbiter).out, "what quorate forget says about the lease")
+    assert "stays in force" in _forget(arbiter).out, "what quorate forget says about the lease"
     _wait_written(arbiter, "forget the cluster", lambda text: not text)
     arbiter.power_off()
     arbiter.boot()
     (listed,) = json.loads(arbiter.tool("-l", "--format=json").out)["clusters"]
-    check_equal([(node["node_id"], node["extended_lease"]) for node in listed["nodes"]], [(2, 3600)], "extended leases")
+    assert [(node["node_id"], node["extended_lease"]) for node in listed["nodes"]] == [(2, 3600)], "extended leases"
 
 
 def test_several_moved_cluster(lab):
@@ -178,9 +174,9 @@ def test_several_moved_cluster(lab):
     first.stop()
     _wait_state(second, "healthy")
     first.start()
-    check_equal(_served(first), [], "clusters of the first arbiter, before it has asked etcd")
+    assert _served(first) == [], "clusters of the first arbiter, before it has asked etcd"
     _wait_written(first, "forget the cluster", lambda text: not text)
-    check_equal(_served(first), [], "clusters of the first arbiter")
+    assert _served(first) == [], "clusters of the first arbiter"
     for node in cluster.nodes.values():
         node.kill()
     _wait_state(second, "vanished")

@@ -9,7 +9,7 @@ from lab import admin, doctor, pacemaker
 from lab.pacemaker import FENCE_DEVICE, PLAIN, PROMOTABLE, Pacemaker
 from lab.programs import program
 from lab.services import WAIT_S, wait_says
-from lab.wait import check, check_equal, wait_for
+from lab.wait import wait_for
 
 _PROBE = "/usr/libexec/quorate-services"
 
@@ -122,7 +122,7 @@ def test_no_outage_while_moving(lab):
 
     def has_arrived(on):
         issues = json.loads(one.host.run([_PROBE], ok=True).out)["issues"]
-        check_equal([issue for issue in issues if issue["cause"] != "starting"], [], "outages")
+        assert [issue for issue in issues if issue["cause"] != "starting"] == [], "outages"
         return manager.runs_on(on) and manager.is_idle([1, 2])
 
     for records in ("true", "false"):
@@ -152,6 +152,6 @@ def test_forecast_changes_nothing(lab):
     before = _run(one, "cibadmin --query")
     for command in ("status", "metrics", "can-stop"):
         doctor.quorate(one, command)
-    check("action=list" not in admin.root(one, "/run/fence_lab.log").read_text(), "no agent was asked")
+    assert "action=list" not in admin.root(one, "/run/fence_lab.log").read_text(), "no agent was asked"
     doctor.wait_finding(one, "cannot_fence", "No fence device can fence n2")
-    check_equal(_run(one, "cibadmin --query"), before, "the CIB")
+    assert _run(one, "cibadmin --query") == before, "the CIB"

@@ -11,7 +11,7 @@ from lab.browser import Browser
 from lab.our_device import split
 from lab.pacemaker import PLAIN, PROMOTABLE, Pacemaker, dummy, location, tool
 from lab.services import FOLLOWS, PRIMARY, WAIT_S, wait_says, wait_weight, wait_weights
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import ANY_CORE
 from ..quorate.serve import Serve
@@ -27,7 +27,7 @@ def _check_db_survives(cluster, manager):
     before = manager.interruptions(2)
     split(cluster, 2, 1)
     manager.wait_settled(2, [2])
-    check_equal(manager.interruptions(2), before, "interruptions of db")
+    assert manager.interruptions(2) == before, "interruptions of db"
 
 
 @pytest.mark.ci
@@ -102,7 +102,7 @@ def _cpu_s(node, *names):
     pids = node.host.run(
         ["/usr/bin/pgrep", "--ns", node.host.pid, "--nslist", "net", "-x", "|".join(names)]
     ).out.split()
-    check_equal(len(pids), len(names), f"processes {names}")
+    assert len(pids) == len(names), f"processes {names}"
     stats = [pathlib.Path(f"/proc/{pid}/stat").read_text().split() for pid in pids]
     return sum(int(ticks) for stat in stats for ticks in stat[13:17]) / os.sysconf("SC_CLK_TCK")
 
@@ -120,7 +120,7 @@ def test_services_probe_cost(lab):
     # The first runs after a change come sooner.
     used_s, passed_s = (last - first for first, last in zip(samples[4], samples[-1]))
     lab.note(f"the probe uses {used_s / passed_s:.2%}, and runs every {passed_s / 3:.0f} s")
-    check(used_s < passed_s / 100, f"{used_s:.2f} s in {passed_s:.0f} s")
+    assert used_s < passed_s / 100, f"{used_s:.2f} s in {passed_s:.0f} s"
 
 
 def test_services_failed(lab):
@@ -168,7 +168,7 @@ def test_services_sbd(lab):
     settings.write_text("SBD_DEVICE=/dev/sdb\nSBD_WATCHDOG_TIMEOUT=5\n")
     doctor.wait_gone(two, "sbd_watchdog")  # its remedy is for diskless SBD only
     doctor.wait_finding(two, "sbd_disk", "shorter sync_timeout")
-    check("SBD resets" not in wait_says(two, "no quorum"), "with a disk, SBD tolerates the loss")
+    assert "SBD resets" not in wait_says(two, "no quorum"), "with a disk, SBD tolerates the loss"
 
 
 def test_pacemaker_not_enabled(lab):

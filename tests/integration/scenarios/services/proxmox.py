@@ -10,7 +10,7 @@ from lab import admin, doctor
 from lab.our_device import split
 from lab.proxmox import Proxmox
 from lab.services import PRIMARY, PRIORITY, wait_says, wait_weight, wait_weights
-from lab.wait import check, check_equal, pause_ms
+from lab.wait import pause_ms
 
 from .. import ANY_CORE
 
@@ -88,7 +88,7 @@ def test_proxmox_watchdog_counts_down(lab):
     wait_weights(cluster, HA + 1001, HA + 2001)
     split(cluster, 2, 1)
     text = wait_says(one, "The watchdog resets this node in about")
-    check(int(re.search(r"in about (\d+) s", text)[1]) <= 54, f"the time in which the ring formed counts: {text}")
+    assert int(re.search(r"in about (\d+) s", text)[1]) <= 54, f"the time in which the ring formed counts: {text}"
 
 
 def test_proxmox_after_reset(lab):
@@ -205,7 +205,7 @@ def test_proxmox_bound_guests(lab):
         status = {"service_status": {"vm:101": {"node": "n1", "state": state, "running": 1}}}
         proxmox.write({"ha/manager_status": status, "ha/resources.cfg": f"vm: 101\n\tstate {wanted}\n"})
         found = re.findall(r"(service_\w+) vm:101", doctor.quorate(two, "doctor").out)
-        check_equal(found, [finding] if finding else [], f"{state}, and should be {wanted}")
+        assert found == ([finding] if finding else []), f"{state}, and should be {wanted}"
 
 
 def test_proxmox_bound_guests_of_four(lab):

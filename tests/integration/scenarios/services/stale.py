@@ -11,7 +11,7 @@ from lab import admin, doctor, pacemaker
 from lab.group import Group
 from lab.our_device import split, status, wait_extended
 from lab.services import WAIT_S, set_probe, wait_says, wait_weight
-from lab.wait import check, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 WAIT = {"stale_node": "wait"}
 HANDBACK_S = 10
@@ -63,10 +63,10 @@ def test_stale_standby_is_not_promoted(lab):
     pacemaker.start(one)
     for where in (one, site.arbiter):
         since = re.search(r"from (\S+ \S+) UTC", wait_says(where, "n2 had quorum last"))[1]
-        check(before[:5] <= time.strptime(since, "%Y-%m-%d %H:%M")[:5] <= time.gmtime()[:5], f"since {since}")
+        assert before[:5] <= time.strptime(since, "%Y-%m-%d %H:%M")[:5] <= time.gmtime()[:5], f"since {since}"
     site.cluster.hold("a stale node", [], 6)
-    check(not manager.runs_on(1), "the standby was promoted")
-    check(site.arbiter.tool("-c", "alpha", "--confirm-off", "2", "--yes").status != 0, "the arbiter's tool refuses")
+    assert not manager.runs_on(1), "the standby was promoted"
+    assert site.arbiter.tool("-c", "alpha", "--confirm-off", "2", "--yes").status != 0, "the arbiter's tool refuses"
     admin.quorate(one, "confirm-off", "n2", "--yes", says=["may be lost", "This node has quorum"])
     manager.wait_settled(1, [1])
 
@@ -107,7 +107,7 @@ def test_stale_setting(lab):
     admin.quorate(one, *site.joining, "--stale-node=wait", status=admin.FAILED, says=["quorate set stale_node wait"])
     admin.in_turn(site.nodes, "set", "stale_node", "wait", "--yes", votes=3)
     _wait_presence(one, "stale_node=wait")
-    check("wait (current: 1,2)" in site.arbiter.tool("-l", "-v").out, "the arbiter shows the rule")
+    assert "wait (current: 1,2)" in site.arbiter.tool("-l", "-v").out, "the arbiter shows the rule"
     admin.in_turn(site.nodes, "set", "stale_node", "vote", "--yes", votes=3)
     wait_for("the end of the rule", lambda: "Stale nodes" not in site.arbiter.tool("-l", "-v").out, WAIT_S)
     site.check_kept_quorum()
@@ -198,7 +198,7 @@ def _check_stale(cluster, restart_arbiter):
 
     stop(early)
     _wait_current(late)
-    check("stale" not in wait_says(late[0], "has quorum", "MISSING"), "the survivor is not stale")
+    assert "stale" not in wait_says(late[0], "has quorum", "MISSING"), "the survivor is not stale"
     cluster.hold("the remaining nodes", [node.id for node in late], HANDBACK_S)
     stop(late)
     restart_arbiter()
@@ -213,7 +213,7 @@ def _check_stale(cluster, restart_arbiter):
     cluster.wait_all()
     wait_says(early[0], f"counts {len(nodes) + 1} of")
     stop(late)
-    check("stale" not in wait_says(early[0], "has quorum", "MISSING"), "the nodes have met since")
+    assert "stale" not in wait_says(early[0], "has quorum", "MISSING"), "the nodes have met since"
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from lab.group import Group
 from lab.host import wait_gone
 from lab.our_device import split, status
 from lab.services import FOLLOWS, set_probe, set_weight, wait_says, wait_weight, wait_weights
-from lab.wait import check, now_ns, wait_for
+from lab.wait import now_ns, wait_for
 
 from .. import ANY_CORE
 
@@ -152,7 +152,7 @@ def test_services_broken_probe(lab):
     admin.quorate(two, "--timeout=3", "can-stop", status=2)
     cluster.check_quorate_since([1, 2], start)
     split(cluster, 1, 2)
-    check(two.device.stop() == 0, "the device stops while its probe hangs")
+    assert two.device.stop() == 0, "the device stops while its probe hangs"
     for pid in admin.root(two, "/run/children").read_text().split():
         wait_gone(int(pid), 10)
     set_probe(two, "exec yes")
