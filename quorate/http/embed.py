@@ -26,7 +26,8 @@ def main():
     with open(sys.argv[1], encoding="utf-8") as file:
         page = file.read()
     policy = (
-        "default-src 'none'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+        "default-src 'none'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; "
+        "frame-ancestors 'none'; "
         "script-src %s; style-src %s" % (source(page, "script"), source(page, "style"))
     )
     print('#include "quorate/http/page.h"\n\nconst char page_policy[] = %s;\nconst char page_html[] =' % quoted(policy))

@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What accidents cost a real PostgreSQL, with upstream's daemons and ours. Needs root and Q_BUILD.
 
-Prints a Markdown table of acknowledged rows lost and seconds without service, and fails if ours cost more than promised.
-Corosync is upstream's, and the timeouts are the defaults. Ours have "stale_node: wait", as after `quorate join`.
+Prints a Markdown table of acknowledged rows lost and seconds without service, and fails if ours cost more than
+promised. Corosync is upstream's, and the timeouts are the defaults. Ours have "stale_node: wait", as after `quorate
+join`.
 """
 
 import argparse
@@ -19,13 +20,12 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration"))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-from lab import admin, isolate, runner  # noqa: E402
-from lab.postgres import CLIENT_ADDRESS, CLIENT_NET, Database  # noqa: E402
-from lab.programs import QUICK_START  # noqa: E402
-from lab.services import wait_says  # noqa: E402
-from lab.wait import Failure, check  # noqa: E402
-from recovery import MIXES, measure  # noqa: E402
+from lab import admin, isolate, runner
+from lab.postgres import CLIENT_ADDRESS, CLIENT_NET, Database
+from lab.programs import QUICK_START
+from lab.services import wait_says
+from lab.wait import Failure, check
+from recovery import MIXES, measure
 
 AFTERMATH_S = 30
 HEARTBEAT_S = 8

@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""How fast a two-node cluster fails over, and for how long split brain lasts: our arbiter and device compared with the
-upstream pair, on the same corosync, in the same run. Needs root. Prints a Markdown table.
+"""How fast a two-node cluster fails over, and for how long split brain lasts.
 
-Each case is measured on a fresh cluster in separate namespaces (tests/integration/lab), at default timeouts, token 1000 ms,
-two nodes, knet, ffsplit, TLS. The pairs take turns, so that other load on the machine affects both alike.
+Our arbiter and device are compared with the upstream pair, on the same corosync, in the same run.
+Needs root. Prints a Markdown table.
+
+Each case is measured on a fresh cluster in separate namespaces (tests/integration/lab), at default timeouts, token 1000
+ms, two nodes, knet, ffsplit, TLS. The pairs take turns, so that other load on the machine affects both alike.
 """
 
 import argparse
@@ -18,13 +20,12 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-import side_by_side  # noqa: E402
-from lab import isolate, runner  # noqa: E402
-from lab.cluster import Lab  # noqa: E402
-from lab.programs import Mix  # noqa: E402
-from lab.wait import now_ns, pause_ms, wait_for  # noqa: E402
-from lab.watch import quorate_ms  # noqa: E402
+import side_by_side
+from lab import isolate, runner
+from lab.cluster import Lab
+from lab.programs import Mix
+from lab.wait import now_ns, pause_ms, wait_for
+from lab.watch import quorate_ms
 
 RUN_TIMEOUT_S = 150
 SETTLE_S = 60
@@ -127,7 +128,9 @@ CASES = {
     "agent and core of the favourite killed with -9: the survivor settled": favourite_killed,
     "LAN partition: winner settled, beyond the core's own detection": lan_partition,
     "the same with totem.hold 30 ms instead of 180": lan_partition_short_hold,
-    "arbiter killed and back at once, one node depends on its vote: time without quorum": arbiter_restarted_under_last_node,
+    "arbiter killed and back at once, one node depends on its vote: time without quorum": (
+        arbiter_restarted_under_last_node
+    ),
     "arbiter killed and restarted 2 s later: votes back, from its return": arbiter_restarted,
     "arbiter's host vanished for 20 s and back: votes back": arbiter_vanished,
 }

@@ -16,12 +16,11 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-from lab import isolate, runner  # noqa: E402
-from lab.cluster import Lab  # noqa: E402
-from lab.our_device import leases_ended, leases_left_ms, reconnections, split, wan, watch_lease  # noqa: E402
-from lab.wait import now_ns, pause_ms  # noqa: E402
-from lab.watch import quorate_ms  # noqa: E402
+from lab import isolate, runner
+from lab.cluster import Lab
+from lab.our_device import leases_ended, leases_left_ms, reconnections, split, wan, watch_lease
+from lab.wait import now_ns, pause_ms
+from lab.watch import quorate_ms
 
 LEFT_MS = (1900, 1500, 1000, 500)
 """Thresholds for the rest of the lease: the table shows the share of samples below each."""

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Our core and upstream's in a half-deaf network. Needs root. Prints a Markdown table.
 
-Three nodes, knet, token 1000 ms. Nodes 1 and 2 do not hear each other for a minute, while a client on each node sends every
-100 ms. All figures are those of node 3, which hears both.
+Three nodes, knet, token 1000 ms. Nodes 1 and 2 do not hear each other for a minute, while a client on each node sends
+every 100 ms. All figures are those of node 3, which hears both.
 """
 
 import argparse
@@ -15,13 +15,12 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "integration"))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-import ring  # noqa: E402
-import side_by_side  # noqa: E402
-from lab import isolate, runner  # noqa: E402
-from lab.cluster import Lab  # noqa: E402
-from lab.programs import ALL_OURS  # noqa: E402
-from lab.wait import now_ns, pause_ms, wait_for  # noqa: E402
+import ring
+import side_by_side
+from lab import isolate, runner
+from lab.cluster import Lab
+from lab.programs import ALL_OURS
+from lab.wait import now_ns, pause_ms, wait_for
 
 PAIR = ((1, 2), (2, 1))
 PERIOD_S = 20

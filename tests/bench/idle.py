@@ -16,13 +16,12 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "integration"))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-import side_by_side  # noqa: E402
-from lab import isolate, runner  # noqa: E402
-from lab.admin import command  # noqa: E402
-from lab.cluster import Lab  # noqa: E402
-from lab.doctor import add_hook, healthy_cluster, own_etc, wait_gone  # noqa: E402
-from lab.pacemaker import Pacemaker  # noqa: E402
+import side_by_side
+from lab import isolate, runner
+from lab.admin import command
+from lab.cluster import Lab
+from lab.doctor import add_hook, healthy_cluster, own_etc, wait_gone
+from lab.pacemaker import Pacemaker
 
 PR_SET_CHILD_SUBREAPER = 36
 SETTLE_S = 10

@@ -70,8 +70,9 @@ def measure(server, clusters):
         echo = json.loads(load.stdout.readline())
         load.wait()
     print(
-        f"{clusters} clusters: {memory / 1024:.0f} MB of memory, {files / 2**20:.1f} MB of files, {100 * echo['cpu_s'] / echo['wall_s']:.2f} % of a "
-        f"CPU; {connect['cpu_s']:.1f} s of it when all connect at once"
+        f"{clusters} clusters: {memory / 1024:.0f} MB of memory, {files / 2**20:.1f} MB of files, "
+        f"{100 * echo['cpu_s'] / echo['wall_s']:.2f} % of a CPU; {connect['cpu_s']:.1f} s of it when all connect at "
+        "once"
     )
 
 

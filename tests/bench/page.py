@@ -10,11 +10,10 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "integration"))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-import side_by_side  # noqa: E402
-from lab import isolate, runner  # noqa: E402
-from lab.cluster import Lab  # noqa: E402
-from scenarios.quorate.serve import crowded_page  # noqa: E402
+import side_by_side
+from lab import isolate, runner
+from lab.cluster import Lab
+from scenarios.quorate.serve import crowded_page
 
 TARGET_MS = 100
 TIMEOUT_S = 120

@@ -22,10 +22,9 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-from lab import isolate, pacemaker, runner  # noqa: E402
-from lab.programs import ALL_UPSTREAM, QUICK_START  # noqa: E402
-from lab.wait import Failure, now_ns, pause_ms, wait_for  # noqa: E402
+from lab import isolate, pacemaker, runner
+from lab.programs import ALL_UPSTREAM, QUICK_START
+from lab.wait import Failure, now_ns, pause_ms, wait_for
 
 MIXES = (ALL_UPSTREAM, QUICK_START)
 PHASES = 4

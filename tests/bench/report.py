@@ -11,7 +11,7 @@ import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 
-from build_info import UPSTREAM as UNPACKED  # noqa: E402 pylint: disable=wrong-import-position
+from build_info import UPSTREAM as UNPACKED
 
 BARE, OURS, UPSTREAM = "openssl", "quorate", "upstream"
 SERVERS = (BARE, OURS, UPSTREAM)

@@ -1,11 +1,12 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our core and upstream's in the same run: CPG throughput and latency, new memberships, and an idle node. Needs
-root. Prints a Markdown table.
+"""Our core and upstream's in the same run: CPG throughput and latency, new memberships, and an idle node.
+Needs root. Prints a Markdown table.
 
 Each case is measured on a fresh cluster in separate namespaces (tests/integration/lab), token 1000 ms, without a quorum
-device, with Debian's libcpg in the clients (cpg_load.c). The cores take turns, so that other load on the machine affects both alike;
-both run at real-time priority, their default, and the clients at the lowest one, so that other programs do not count.
+device, with Debian's libcpg in the clients (cpg_load.c). The cores take turns, so that other load on the machine
+affects both alike; both run at real-time priority, their default, and the clients at the lowest one, so that other
+programs do not count.
 
 To compare versions, name further builds of our core with --build. They take turns with the other two in the same run.
 """
@@ -22,12 +23,11 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-import side_by_side  # noqa: E402
-from lab import isolate, runner  # noqa: E402
-from lab.cluster import Lab  # noqa: E402
-from lab.programs import ALL_OURS  # noqa: E402
-from lab.wait import now_ns, pause_ms, wait_for  # noqa: E402
+import side_by_side
+from lab import isolate, runner
+from lab.cluster import Lab
+from lab.programs import ALL_OURS
+from lab.wait import now_ns, pause_ms, wait_for
 
 RUN_TIMEOUT_S = 120
 SETTLE_S = 30

@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The figures of docs/design/performance.md: our arbiter, upstream's and bare OpenSSL, in one run on this machine.
 
-Makes certificates in a temporary directory, starts each server on loopback with its own files, lets bench-load simulate the
-clusters, and prints Markdown. Progress goes to stderr. Everything is limited in time: about ten minutes, --quick under one.
+Makes certificates in a temporary directory, starts each server on loopback with its own files, lets bench-load simulate
+the clusters, and prints Markdown. Progress goes to stderr. Everything is limited in time: about ten minutes, --quick
+under one.
 """
 
 import argparse

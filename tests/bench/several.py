@@ -1,9 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a fault of one of several arbiters, or of etcd, costs a node that depends on the arbiter's vote. Needs root. Prints Markdown tables.
+"""What a fault of one of several arbiters, or of etcd, costs a node that depends on the arbiter's vote. Needs root.
+Prints Markdown tables.
 
-Two nodes that have lost each other, two arbiters and three members of etcd, each in its own namespaces (tests/integration/lab), at
-default timeouts. Upstream devices have one address, which moves as soon as the arbiter has failed for good.
+Two nodes that have lost each other, two arbiters and three members of etcd, each in its own namespaces
+(tests/integration/lab), at default timeouts. Upstream devices have one address, which moves as soon as the arbiter has
+failed for good.
 """
 
 import argparse
@@ -20,14 +22,13 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-import side_by_side  # noqa: E402
-from lab import isolate, runner  # noqa: E402
-from lab.cluster import Lab  # noqa: E402
-from lab.programs import ALL_OURS, program  # noqa: E402
-from lab.group import Group  # noqa: E402
-from lab.wait import check, now_ns, pause_ms, wait_for  # noqa: E402
-from lab.watch import quorate_ms  # noqa: E402
+import side_by_side
+from lab import isolate, runner
+from lab.cluster import Lab
+from lab.programs import ALL_OURS, program
+from lab.group import Group
+from lab.wait import check, now_ns, pause_ms, wait_for
+from lab.watch import quorate_ms
 
 RUN_TIMEOUT_S = 900
 NOTICED_MS = {"ours": 3500, "upstream": 18000}

@@ -15,8 +15,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 
-# pylint: disable=wrong-import-position
-from lab import isolate, runner  # noqa: E402
+from lab import isolate, runner
 
 FLAVOURS = ("ours", "upstream")
 
@@ -42,9 +41,9 @@ def _prepare(scratch):
 
 def run(cases, arguments, measure_one, flavours=FLAVOURS):
     """
-    Each of the cases whose name contains `arguments.only`, `arguments.runs` times, for each flavour (or `arguments.flavour`):
-    `measure_one(index, flavour, scratch, run)` returns its numbers or None. Returns {(index, flavour): [numbers]}; None if the
-    machine lacks something, with an explanation on stderr.
+    Each of the cases whose name contains `arguments.only`, `arguments.runs` times, for each flavour (or
+    `arguments.flavour`): `measure_one(index, flavour, scratch, run)` returns its numbers or None. Returns {(index,
+    flavour): [numbers]}; None if the machine lacks something, with an explanation on stderr.
     """
     lacking = runner.missing() or ("" if "Q_BUILD" in os.environ else "Q_BUILD, the directory of our build")
     if lacking:

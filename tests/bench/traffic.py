@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Measures the traffic between two idle nodes and their arbiter, with upstream's daemons and ours.
 
-It counts the Ethernet frames on the arbiter's cable, in both directions. Needs root and Q_BUILD, and takes five minutes.
+It counts the Ethernet frames on the arbiter's cable, in both directions. Needs root and Q_BUILD, and takes five
+minutes.
 """
 
 import functools

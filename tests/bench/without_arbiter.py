@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What outages of the arbiter cost a cluster, with upstream's daemons and ours. Needs root and Q_BUILD.
 
-Prints a Markdown table. The rows are in tests/integration/lab/outages.py. Each case of each row runs on a fresh cluster in its
-own sandbox. Many run at the same time, because the daemons mostly sleep; the whole table takes about fifteen minutes.
+Prints a Markdown table. The rows are in tests/integration/lab/outages.py. Each case of each row runs on a fresh cluster
+in its own sandbox. Many run at the same time, because the daemons mostly sleep; the whole table takes about fifteen
+minutes.
 """
 
 import argparse
@@ -19,11 +20,10 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-from lab import isolate, runner  # noqa: E402
-from lab.outages import FOR_GOOD, ROWS  # noqa: E402
-from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START, Mix  # noqa: E402
-from lab.wait import Failure  # noqa: E402
+from lab import isolate, runner
+from lab.outages import FOR_GOOD, ROWS
+from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START, Mix
+from lab.wait import Failure
 
 MIXES = {"upstream": ALL_UPSTREAM, "ours": QUICK_START, "ours with our core": ALL_OURS}
 LONGEST = ("for_good", "long_silence", "site_silence", "after_ups", "election", "pause")

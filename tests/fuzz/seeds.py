@@ -274,7 +274,8 @@ def heuristics():
 
 
 def totem_wire():
-    """The datagrams that the unit tests have (tests/unit/core/support/totem_vectors.h), and an MCAST with several items."""
+    """The datagrams that the unit tests have (tests/unit/core/support/totem_vectors.h), and an MCAST with several
+    items."""
     header = os.path.join(
         os.path.dirname(os.path.abspath(__file__)), "..", "unit", "core", "support", "totem_vectors.h"
     )

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Configurations, good and bad, that test_core_config.py gives to the upstream daemon and to ours.
 
-CASES: group -> {name: text}. Long because it is a table. `@DIR@` stands for a directory with files key0, key127, key128,
-key4096 and key5000 of that many bytes. The host is called n1 and has 10.4.0.1, 192.168.7.1, fd04::1, 10.5.0.1, fd05::1.
+CASES: group -> {name: text}. Long because it is a table. `@DIR@` stands for a directory with files key0, key127,
+key128, key4096 and key5000 of that many bytes. The host is called n1 and has 10.4.0.1, 192.168.7.1, fd04::1, 10.5.0.1,
+fd05::1.
 """
 
 TRANSPORTS = ("knet", "udpu", "udp")

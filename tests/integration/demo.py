@@ -21,14 +21,13 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE))
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-import demo_arbiter  # noqa: E402
-import demo_timeline  # noqa: E402
-from lab import admin, doctor, isolate, runner  # noqa: E402
-from lab.pacemaker import Pacemaker  # noqa: E402
-from lab.programs import QUICK_START, Mix  # noqa: E402
-from lab.services import wait_says  # noqa: E402
-from lab.wait import Failure, check, pause_ms  # noqa: E402
+import demo_arbiter
+import demo_timeline
+from lab import admin, doctor, isolate, runner
+from lab.pacemaker import Pacemaker
+from lab.programs import QUICK_START, Mix
+from lab.services import wait_says
+from lab.wait import Failure, check, pause_ms
 
 _COMPLAINT = re.compile(r"\b(?:crit|err|error|fatal|denied)\b", re.IGNORECASE)
 _LINES_PER_LOG = 4

@@ -76,8 +76,8 @@ class LogReader:
 
 
 class Narrator:
-    """Reports what happens while it happens: our own actions, the arbiter's decisions, the devices' problems, the nodes'
-    beliefs."""
+    """Reports what happens while it happens: our own actions, the arbiter's decisions, the devices' problems, the
+    nodes' beliefs."""
 
     def __init__(self, lab, screen):
         self.lab = lab
@@ -184,7 +184,8 @@ class Demo:
             self.screen.line(f"    {line}")
 
     def ask_devices(self, *ids):
-        """Ask these nodes' devices whether they have the vote; ours say why in a sentence, Debian's only whether they cast one."""
+        """Ask these nodes' devices whether they have the vote; ours say why in a sentence, Debian's only whether they
+        cast one."""
         wanted = "Vote" if self.lab.device_flavour == "ours" else "Last poll call"
         for i in ids:
             status = self.cluster.nodes[i].device_tool("-s", "-v").out.splitlines()

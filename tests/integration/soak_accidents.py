@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs seeded random accidents on real daemons, upstream's and ours, and compares them. Needs root and Q_BUILD.
 
-Each round starts a fresh cluster with default timeouts and a CPG application on every node, causes a few accidents, repairs them,
-and waits for the cluster to heal. All mixes run the same seed at the same time, each in its own sandbox. README.md explains the table.
+Each round starts a fresh cluster with default timeouts and a CPG application on every node, causes a few accidents,
+repairs them, and waits for the cluster to heal. All mixes run the same seed at the same time, each in its own sandbox.
+README.md explains the table.
 """
 
 import argparse
@@ -18,11 +19,10 @@ import time
 
 sys.dont_write_bytecode = True
 
-# pylint: disable=wrong-import-position
-from lab import isolate, runner  # noqa: E402
-from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START, UPSTREAM_DEVICE  # noqa: E402
-from lab.wait import Failure  # noqa: E402
-from soak import accounting, plan, rounds  # noqa: E402
+from lab import isolate, runner
+from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START, UPSTREAM_DEVICE
+from lab.wait import Failure
+from soak import accounting, plan, rounds
 
 MIXES = {mix.name: mix for mix in (ALL_UPSTREAM, QUICK_START, ALL_OURS, UPSTREAM_DEVICE)}
 _ROUND_S = 600
@@ -109,8 +109,8 @@ def run_all(seeds, mix_names, scratch, arguments):
 
 
 def report(one, row, owed, arguments):
-    """Add a round to its mix's `row` and `owed` ({seed: seconds}) and print a line; for a failed round also its timeline.
-    Returns whether it has passed."""
+    """Add a round to its mix's `row` and `owed` ({seed: seconds}) and print a line; for a failed round also its
+    timeline. Returns whether it has passed."""
     record, problem, found = None, "", accounting.Row()
     try:
         record = one.job.result()
@@ -170,7 +170,8 @@ def print_table(rows):
 
 
 def compare_with_upstream(owed):
-    """Check that no mix with our device owes more quorum than upstream. Prints a line for each, and returns the outcomes."""
+    """Check that no mix with our device owes more quorum than upstream. Prints a line for each, and returns the
+    outcomes."""
     outcomes = []
     for name in [name for name in owed if MIXES[name].device == "ours" and owed.get(ALL_UPSTREAM.name)]:
         good, seeds = accounting.compare_owed(owed[name], owed[ALL_UPSTREAM.name])

@@ -19,12 +19,11 @@ import time
 sys.dont_write_bytecode = True
 sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
-# pylint: disable=wrong-import-position
-from careless import rounds, site, truth  # noqa: E402
-from careless.kinds import KINDS  # noqa: E402
-from lab import isolate, runner  # noqa: E402
-from lab.cluster import Lab  # noqa: E402
-from lab.wait import Failure  # noqa: E402
+from careless import rounds, site, truth
+from careless.kinds import KINDS
+from lab import isolate, runner
+from lab.cluster import Lab
+from lab.wait import Failure
 
 _ROUND_S = 1500
 _STAGGER_S = 2

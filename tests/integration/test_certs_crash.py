@@ -98,7 +98,8 @@ class Step:
     """Contents of a complete database; empty: PEM."""
     before: pathlib.Path = None
     former: frozenset = frozenset()
-    """Contents of the arbiter's database before a step in the CA rollover; every certificate in it has its key, before and after."""
+    """Contents of the arbiter's database before a step in the CA rollover; every certificate in it has its key, before
+    and after."""
     calls: dict = None
     asks: bool = False
     """Whether the command needs a running arbiter."""
@@ -160,7 +161,7 @@ class Arbiter:
 
     def __enter__(self):
         files = ",".join(f"{name}={self.directory}/{name}" for name in ("lock_file", "local_socket_file"))
-        log = open(self.directory / "arbiter.log", "wb")  # pylint: disable=consider-using-with
+        log = open(self.directory / "arbiter.log", "wb")
         with log:
             self.process = subprocess.Popen(
                 [DAEMON, "-f", "-S", f"enrol_program={ENROL},{files}"],

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The core's configuration compared with the upstream daemon's: what each says about many files, and the keys it creates.
+"""The core's configuration compared with the upstream daemon's: what each says about many files, and the keys it
+creates.
 
 For every file of core_config_cases.py the upstream `corosync -t` and ours must exit with the same status, and
 their first errors must be about the same line or key. For some good files the upstream daemon is started and its keys

@@ -41,7 +41,8 @@ def _change(members, left, joined):
 
 
 def _log(node_id, rings):
-    """A client's log of (ring, members, what it received there). In the first ring all join, in the order of their ids."""
+    """A client's log of (ring, members, what it received there). In the first ring all join, in the order of their
+    ids."""
     (ring, members, words), *others = rings
     joins = [_change(members[: k + 1], [], [f"{i}:9/1"]) for k, i in enumerate(members)][members.index(node_id) :]
     lines = [f"up {node_id}:9", joins[0], f"ring {ring} {','.join(map(str, members))}", *joins[1:], *_said(words)]
@@ -58,7 +59,8 @@ def _log(node_id, rings):
 
 
 def _verdict(cores, told_1, told_2, told_3):
-    """Nodes 1 and 2 were without 3, which comes back in ring 1.9; all go on to 1.13. The arguments are what each received there."""
+    """Nodes 1 and 2 were without 3, which comes back in ring 1.9; all go on to 1.13. The arguments are what each
+    received there."""
     both, every = [1, 2], [1, 2, 3]
     clients = [
         Client(

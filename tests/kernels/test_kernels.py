@@ -34,7 +34,7 @@ def run_cases(site, connection):
             site.note(f"case {name}")
             passed, report = True, case(site)
             site.arbiter.check_health()
-        except Exception as error:  # pylint: disable=broad-except
+        except Exception as error:
             passed, report = False, f"{error}\nsee {LOG}\n\n{traceback.format_exc()}"
             site.note(f"failed: {error}\nThe arbiter's log:\n{site.arbiter.log}")
         installed = setup if passed else None

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Bash completion offers exactly the commands of quorate, and the long options that each program's manual page describes.
-(test_options.py checks that those are the ones that the program accepts.)"""
+"""Bash completion offers exactly the commands of quorate, and the long options that each program's manual page
+describes. (test_options.py checks that those are the ones that the program accepts.)"""
 import os
 import re
 import shutil
@@ -20,7 +20,8 @@ PROGRAMS = {
     "corosync-qdevice-tool": "corosync-qdevice-tool",
 }
 PRESS_TAB = r'''source "$1"; shift; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
-    complete -p "${1##*/}" >/dev/null && _quorate "$1" "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"; echo "${COMPREPLY[@]}"'''
+    complete -p "${1##*/}" >/dev/null && _quorate "$1" "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"
+    echo "${COMPREPLY[@]}"'''
 
 
 def offered(name, *words):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Documents: their links, and the make targets, tests, messages and metrics that they name, exist. Prose is wrapped, and
-uses no retired word."""
+"""Documents: their links, and the make targets, tests, messages and metrics that they name, exist. Prose is wrapped,
+and uses no retired word."""
 import fnmatch
 import glob
 import os
@@ -152,7 +152,8 @@ def scenario_names():
 
 
 def check_scenarios(path, text, names):
-    """Names in code in a table of faults or promises, and names device_... and hostile_... in docs/, with or without wildcards."""
+    """Names in code in a table of faults or promises, and names device_... and hostile_... in docs/, with or without
+    wildcards."""
     table = "".join(re.findall(r"\| (?:fault|promise) \|.*?(?:\n\n|\Z)", text, re.DOTALL))
     named = re.findall(r"`([a-z0-9_]*[*a-z0-9_]*_[*a-z0-9_]*)`", table)
     if path.startswith("docs/") and path != "docs/reference/checks.md":  # device_boot is a check

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Manual pages: mandoc has no warnings, `man` shows them as text and not as a column of words, and every program has one."""
+"""Manual pages: mandoc has no warnings, `man` shows them as text and not as a column of words, and every program has
+one."""
 import os
 import re
 import shutil
@@ -66,7 +67,7 @@ def programs():
     """The programs that the fragments install, and the pages."""
     text = "\n".join(tree.read(path) for path in tree.files("local.mk")).replace("\\\n", " ")
     text = re.sub(r"^#.*$", "", text, flags=re.M)
-    words = lambda name: " ".join(re.findall(r"^%s \+= (.*)$" % name, text, re.M)).split()  # noqa: E731
+    words = lambda name: " ".join(re.findall(r"^%s \+= (.*)$" % name, text, re.M)).split()
     names = words("bin_PROGRAMS") + words("sbin_PROGRAMS") + words("CORE_TOOLS")
     return [os.path.basename(name) for name in names], words("man_MANS") + words("CORE_TOOL_MANS")
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Options: what a program accepts (its tables in the source), what --help shows and what its manual page describes are the same.
-Every setting of -S is in the page."""
+"""Options: what a program accepts (its tables in the source), what --help shows and what its manual page describes are
+the same. Every setting of -S is in the page."""
 import re
 import subprocess
 

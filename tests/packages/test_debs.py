@@ -71,7 +71,8 @@ def test_program_runs(command, ours_installed):
 
 def test_resource_agent_starts_sees_and_stops_the_arbiter(configured):
     in_own_network(
-        """export OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_TYPE=corosync-qnetd OCF_RESOURCE_INSTANCE=arbiter OCF_CHECK_LEVEL=10
+        """export OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_TYPE=corosync-qnetd OCF_RESOURCE_INSTANCE=arbiter
+        export OCF_CHECK_LEVEL=10
         agent=$OCF_ROOT/resource.d/heartbeat/corosync-qnetd
         $agent start
         $agent monitor

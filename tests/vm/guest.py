@@ -159,7 +159,8 @@ class Journal:
         )
 
     def text(self, unit=None, options=""):
-        """By the unit's own name, because journalctl knows no aliases; in the root control group the core's lines have none."""
+        """By the unit's own name, because journalctl knows no aliases; in the root control group the core's lines have
+        none."""
         run("journalctl --sync")
         name = own(unit) if unit else ""
         chosen = f"_SYSTEMD_UNIT={name} + UNIT={name} _PID=1" if unit else ""
@@ -238,7 +239,8 @@ def quiet(unit, journal):
 
 
 def stays_down(name):
-    """The core has failed, until the administrator starts it. A unit that systemd is about to restart is "activating" instead."""
+    """The core has failed, until the administrator starts it. A unit that systemd is about to restart is "activating"
+    instead."""
     holds(name, lambda: active("corosync") == "failed")
     does("systemctl start corosync")
 
@@ -593,7 +595,7 @@ def main():
     note(output("systemctl is-system-running; systemctl --failed --no-legend --no-pager"))
     try:
         {"fresh": fresh, "beside": beside}[sys.argv[1]]()
-    except Exception:  # pylint: disable=broad-except  (whatever it is, it is told)
+    except Exception:
         check(False, "the scenario runs to its end", traceback.format_exc())
     print("end")
 

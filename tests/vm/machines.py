@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Three machines with a booted systemd, an arbiter and two nodes, joined by a bridge in a network namespace of their own."""
+"""Three machines with a booted systemd, an arbiter and two nodes, joined by a bridge in a network namespace of their
+own."""
 import contextlib
 import ctypes
 import os
@@ -54,7 +55,8 @@ NETWORK = "[Match]\nName=host0\n[Network]\nAddress=%s/24\n"
 
 
 def debian_trees():
-    """{host: tree}. The nodes have Debian's corosync and Pacemaker; apt can install Debian's device and arbiter without a network."""
+    """{host: tree}. The nodes have Debian's corosync and Pacemaker; apt can install Debian's device and arbiter without
+    a network."""
     common = BOOT + SSH + ["ca-certificates", "curl", "python3-apt"] + ours_depend()
     node = base(
         "node",
@@ -85,7 +87,8 @@ def matches(text, patterns):
 
 
 class Machine:
-    """A container with its own tree, an overlay on `tree`. A node gets `config` as its corosync.conf, unless that is None."""
+    """A container with its own tree, an overlay on `tree`. A node gets `config` as its corosync.conf, unless that is
+    None."""
 
     def __init__(self, scenario, name, tree, config=CONFIG):
         self.name = name
@@ -176,7 +179,8 @@ class Machine:
         return ""
 
     def command(self, text):
-        """The command line that runs these shell commands, up to the first one that fails, on the machine; None: it is not up yet."""
+        """The command line that runs these shell commands, up to the first one that fails, on the machine; None: it is
+        not up yet."""
         init = self._init()
         return init and [
             "nsenter",
@@ -324,9 +328,9 @@ def wait_three_votes(nodes, when):
     for node in nodes:
         holds(
             f"{node.name} counts three votes {when}",
-            lambda: three_votes(node),  # pylint: disable=cell-var-from-loop
+            lambda: three_votes(node),
             lambda: node.run("corosync-quorumtool -s; corosync-qdevice-tool -s; journalctl --no-pager -n 30 -o cat")[1],
-        )  # pylint: disable=cell-var-from-loop
+        )
 
 
 def reboot(machines):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What the scenarios of pcs, crm and pvecm share: machines that have our packages, and never had Debian's core, device or arbiter."""
+"""What the scenarios of pcs, crm and pvecm share: machines that have our packages, and never had Debian's core, device
+or arbiter."""
 from vm.machines import (
     BOOT,
     HOSTS,
@@ -21,7 +22,8 @@ def tree():
 
 
 def install(make_machines, on_nodes="", pcsd=False):
-    """Boots the machines and installs our packages, on the nodes with these of Debian; there is no cluster yet. Returns the arbiter and the nodes."""
+    """Boots the machines and installs our packages, on the nodes with these of Debian; there is no cluster yet. Returns
+    the arbiter and the nodes."""
     machines = make_machines(dict.fromkeys(HOSTS, tree()), config=None)
     if not pcsd:
         for machine in machines.values():

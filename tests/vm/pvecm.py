@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The commands that Proxmox's `pvecm qdevice setup` and `remove` run (pve-cluster 8 and 9) over ssh.
 
-Debian has neither pvecm nor pmxcfs, the file system that all nodes share as /etc/pve: share() and configure() do the work of pmxcfs.
+Debian has neither pvecm nor pmxcfs, the file system that all nodes share as /etc/pve: share() and configure() do the
+work of pmxcfs.
 """
 import re
 import shutil

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Debian's crm (crmsh) adds, shows and removes the device of a cluster with our installed packages, and creates a cluster."""
+"""Debian's crm (crmsh) adds, shows and removes the device of a cluster with our installed packages, and creates a
+cluster."""
 from vm.machines import CONFIG, HOSTS, allow_ssh
 from vm.managers import check_device, check_no_device, install
 from vm.trees import blocks
 
-# crm distributes corosync.conf with csync2. `crm cluster join` would set that up, but on Debian 12 it uses the wrong paths.
+# crm distributes corosync.conf with csync2. `crm cluster join` would set that up, but on Debian 12 it uses the wrong
+# paths.
 CSYNC2 = "nossl * *;\ngroup ha_group { key /etc/csync2.key; host n1; host n2; include /etc/corosync/corosync.conf; }\n"
 
 

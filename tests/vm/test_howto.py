@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The commands of docs/howto/nodes.md and docs/howto/replace-arbiter.md, taken from their text. pcs manages the nodes, which have
-Debian's corosync and Pacemaker. The arbiter runs no pcsd."""
+"""The commands of docs/howto/nodes.md and docs/howto/replace-arbiter.md, taken from their text. pcs manages the nodes,
+which have Debian's corosync and Pacemaker. The arbiter runs no pcsd."""
 import re
 import shutil
 

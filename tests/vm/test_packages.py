@@ -36,7 +36,8 @@ def quorum_throughout(nodes, what):
     unit = f"watch{next(_WATCHES)}"  # systemd may keep a stopped unit loaded
     for node in nodes:
         node.must(
-            f"rm -f /srv/watch; systemd-run -q --unit={unit} -p StandardOutput=file:/srv/watch stdbuf -oL corosync-quorumtool -m"
+            f"rm -f /srv/watch; systemd-run -q --unit={unit} -p StandardOutput=file:/srv/watch stdbuf -oL "
+            "corosync-quorumtool -m"
         )
         node.wait_says("cat /srv/watch", "^Quorate:")
     yield
@@ -64,9 +65,9 @@ def settle(nodes, when):
     for node in nodes:
         holds(
             f"{node.name}: Pacemaker runs its resource {when}",
-            lambda: runs_all(node),  # pylint: disable=cell-var-from-loop
+            lambda: runs_all(node),
             lambda: node.run("crm_mon -1; systemctl status --no-pager pacemaker corosync")[1],
-        )  # pylint: disable=cell-var-from-loop
+        )
 
 
 def services(machine):
@@ -79,7 +80,8 @@ def check_stopped(machine, when):
 
 
 def install_ours(machine):
-    """As the migration guide says. On n1 the administrator does not stop the services first; elsewhere they were stopped a moment ago."""
+    """As the migration guide says. On n1 the administrator does not stop the services first; elsewhere they were
+    stopped a moment ago."""
     if machine.name != "n1":
         machine.must("systemctl stop " + " ".join(services(machine)))
     machine.says("apt-get install -y ./packages/*.deb", "is not running. Start it", "purging Debian's package")
@@ -111,9 +113,9 @@ def first_cluster(machines):
     for node in nodes:
         holds(
             f"{node.name} is in a cluster of two, without a device",
-            lambda: quorate(node),  # pylint: disable=cell-var-from-loop
+            lambda: quorate(node),
             lambda: node.run("journalctl --no-pager -n 30 -o cat")[1],
-        )  # pylint: disable=cell-var-from-loop
+        )
     allow_ssh(machines.values())
     pvecm.set_up(nodes)
     nodes[1].must("systemctl disable corosync-qdevice")
@@ -176,11 +178,9 @@ def test_packages(make_machines):
                 machine.must("systemctl restart corosync")
             holds(
                 f"{name} has restarted " + ", ".join(before),
-                lambda: all(
-                    daemons(machine).get(unit, pid) != pid for unit, pid in before.items()
-                ),  # pylint: disable=cell-var-from-loop
+                lambda: all(daemons(machine).get(unit, pid) != pid for unit, pid in before.items()),
                 lambda: (before, daemons(machine)),
-            )  # pylint: disable=cell-var-from-loop
+            )
             wait_three_votes(nodes[:1], f"after {name} is upgraded")
     check(
         nodes[1].run("systemctl is-active corosync-qdevice")[1].strip() == "inactive",

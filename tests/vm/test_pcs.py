@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Debian's pcs and pcsd create, show, change and destroy an arbiter, a cluster and its device, all from our installed packages."""
+"""Debian's pcs and pcsd create, show, change and destroy an arbiter, a cluster and its device, all from our installed
+packages."""
 from vm.machines import wait_three_votes
 from vm.managers import check_device, check_no_device, install
 

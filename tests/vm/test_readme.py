@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The commands of the README, the tutorial and some how-to guides, taken from their text, on three machines with a booted systemd:
-two nodes with Debian's corosync and Pacemaker, and an arbiter.
+"""The commands of the README, the tutorial and some how-to guides, taken from their text, on three machines with a
+booted systemd: two nodes with Debian's corosync and Pacemaker, and an arbiter.
 
 A code block that begins with ```sh NAME is found by that name.
 """
@@ -61,7 +61,8 @@ def start_service(nodes):
     nodes[0].must(
         "crm_attribute -n stonith-enabled -v false && cibadmin -C -o resources -X "
         """'<primitive id="service" class="ocf" provider="pacemaker" type="Dummy"><instance_attributes id="a">"""
-        """<nvpair id="b" name="state" value="/run/resource-agents/Dummy-service.state"/></instance_attributes></primitive>'"""
+        """<nvpair id="b" name="state" value="/run/resource-agents/Dummy-service.state"/>"""
+        "</instance_attributes></primitive>'"
     )
     holds(
         "a resource runs",
@@ -200,9 +201,9 @@ def test_readme(make_machines):
     for name in NODES:
         holds(
             f"{name} is in a cluster of two, without a device",
-            lambda: quorate(machines[name]),  # pylint: disable=cell-var-from-loop
+            lambda: quorate(machines[name]),
             lambda: machines[name].run("journalctl --no-pager -n 30 -o cat")[1],
-        )  # pylint: disable=cell-var-from-loop
+        )
     install(readme, machines)
     look(readme, machines)
     replace_core(readme, [machines[name] for name in NODES])

@@ -155,7 +155,9 @@ def test_ansible(machines, tmp_path):
         "ANSIBLE_ROLES_PATH": str(SRC / "packaging/ansible"),
         "ANSIBLE_PIPELINING": "1",
         "ANSIBLE_TIMEOUT": "60",
-        "ANSIBLE_SSH_ARGS": f"-F none -i {node.tree}/root/.ssh/id_rsa -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null",
+        "ANSIBLE_SSH_ARGS": (
+            f"-F none -i {node.tree}/root/.ssh/id_rsa -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null"
+        ),
     }
 
     def play(text):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The five commands of docs/howto/several-arbiters.md, taken from its text: each of the three machines gets a member of etcd and an arbiter."""
+"""The five commands of docs/howto/several-arbiters.md, taken from its text: each of the three machines gets a member of
+etcd and an arbiter."""
 import concurrent.futures
 import shutil
 

@@ -65,7 +65,8 @@ def ours_depend():
 
 
 def base(name, packages, also_as_files=()):
-    """A tree with these Debian packages but none of our programs. With `also_as_files`, apt can install these again without a network."""
+    """A tree with these Debian packages but none of our programs. With `also_as_files`, apt can install these again
+    without a network."""
     tree = DIRECTORY / f"base-{RELEASE}-{name}"
     made_of = tree.with_suffix(".packages")
     wanted = [*packages, *also_as_files]

@@ -147,8 +147,8 @@ class Arbiter:
         return self.host.run([program("corosync-qnetd-tool", flavour or self.flavour), *options], env={"LC_ALL": "C"})
 
     def know_all(self):
-        """Make it an arbiter that has been running for long: it knows that no votes from before its start are outstanding, and
-        need not wait for their end (19 s). Only before any cluster has been served."""
+        """Make it an arbiter that has been running for long: it knows that no votes from before its start are
+        outstanding, and need not wait for their end (19 s). Only before any cluster has been served."""
         if self.flavour != "ours":
             return
         self.kill()
@@ -159,7 +159,8 @@ class Arbiter:
         self.start()
 
     def wait_all_known(self):
-        """Wait until every vote is known: an arbiter that starts without records waits longer for votes than later on."""
+        """Wait until every vote is known: an arbiter that starts without records waits longer for votes than later
+        on."""
 
         def known():
             return json.loads(self.tool("-s", "--format=json").out)["quarantine_until"] is None

@@ -2,10 +2,10 @@
 """Attacks on enrolment: guessing, replay, and a man in the middle. Each attacker has its own address in the sandbox.
 
     attach(lab, 240)                                an address for them
-        say(arbiter, data)                              sends these bytes under TLS, without a code; returns the arbiter's answer
-        guess(arbiter, id, code)                        a handshake with that code; returns OpenSSL's verdict
+    say(arbiter, data)                              sends these bytes under TLS, without a code; returns the answer
+    guess(arbiter, id, code)                        a handshake with that code; returns OpenSSL's verdict
     with Middle(lab, arbiter, context) as middle    listens at middle.address and ends TLS itself
-        with Relay(lab, arbiter) as relay               listens too, and records the bytes that pass in both directions
+    with Relay(lab, arbiter) as relay               listens too, and records the bytes that pass in both directions
 """
 
 import contextlib
@@ -226,8 +226,8 @@ def forge(directory):
 
 
 class Flood:
-    """Connections that begin an enrolment and then say nothing, from several addresses, as fast as one thread can make them; `count` is
-    how many there were."""
+    """Connections that begin an enrolment and then say nothing, from several addresses, as fast as one thread can make
+    them; `count` is how many there were."""
 
     def __init__(self, lab, arbiter, numbers=range(200, 208), held=400):
         self.sources = [attach(lab, number) for number in numbers]

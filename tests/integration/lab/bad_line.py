@@ -7,12 +7,13 @@
     line.delay(1000)                                     from now on a second each way
     line.lost, line.carried                              frames so far
 
-The cable is cut in two, and a process carries real Ethernet frames between the ends, so both TCPs behave as on a real line:
-they retransmit, back off, probe. The seed determines which frames are lost: of the frames that a direction carries while it
-loses some, the n-th has the same fate in every run. ARP is neither lost nor delayed: on a real line the next router answers it.
+The cable is cut in two, and a process carries real Ethernet frames between the ends, so both TCPs behave as on a real
+line: they retransmit, back off, probe. The seed determines which frames are lost: of the frames that a direction
+carries while it loses some, the n-th has the same fate in every run. ARP is neither lost nor delayed: on a real line
+the next router answers it.
 
-A frame is at most an MTU long, as on a wire (the ends do not merge segments), except that its checksum may not be filled in
-yet; the header that says so (PACKET_VNET_HDR) travels with the frame.
+A frame is at most an MTU long, as on a wire (the ends do not merge segments), except that its checksum may not be
+filled in yet; the header that says so (PACKET_VNET_HDR) travels with the frame.
 """
 
 import collections
@@ -115,7 +116,7 @@ class BadLine:
                 isolate.die_with_parent()
                 signal.signal(signal.SIGTERM, signal.SIG_DFL)
                 _carry(near, far, seed, self._board)
-            except BaseException as error:  # pylint: disable=broad-except
+            except BaseException as error:
                 os.write(sys.stderr.fileno(), f"bad line: {error}\n".encode())
             finally:
                 os._exit(1)

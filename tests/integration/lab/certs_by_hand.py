@@ -2,8 +2,8 @@
 """Certificates made during a scenario, on hosts that have none, as an administrator or a front end would make them.
 
     hands = Hands(lab)                             an arbiter and two nodes without certificates, nothing started
-        hands.upstream_flow("ours", "upstream")        flavour of the tool on the arbiter, and on the nodes
-        hands.start()                                  until the cluster is quorate and every node connected to the arbiter
+    hands.upstream_flow("ours", "upstream")        flavour of the tool on the arbiter, and on the nodes
+    hands.start()                                  until the cluster is quorate and every node connected to the arbiter
 
 Files are carried between hosts by the test: there is no network between the tools.
 """
@@ -54,7 +54,8 @@ class Hands:
         return run(host, program("corosync-qdevice-net-certutil", flavour), *options, status=status)
 
     def device_at(self, host, shift_s, *options, status=0):
-        """Run our corosync-qdevice-net-certutil with the node's clock wrong by so many seconds; returns the `Result`."""
+        """Run our corosync-qdevice-net-certutil with the node's clock wrong by so many seconds; returns the
+        `Result`."""
         library = runner.clock_shift_path(self.lab.scratch.parent)
         # Sanitizers must be loaded before anything else, unless told otherwise.
         return run(

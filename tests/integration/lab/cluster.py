@@ -73,8 +73,8 @@ class Node:
         self.lab.note(f"core of node {self.id} killed (SIGKILL)")
 
     def hang_corosync(self):
-        """SIGSTOP the core; the device keeps running. What its clients were last told no longer counts as a belief: nobody can
-        withdraw it, or act on it through the ring. From SIGCONT on, beliefs count again."""
+        """SIGSTOP the core; the device keeps running. What its clients were last told no longer counts as a belief:
+        nobody can withdraw it, or act on it through the ring. From SIGCONT on, beliefs count again."""
         self.corosync.signal(signal.SIGSTOP)
         self.watch.update().died(now_ns())
         self.lab.note(f"core of node {self.id} hangs (SIGSTOP)")
@@ -92,8 +92,8 @@ class Node:
         check(status == 0, f"core of node {self.id} ends with status {status}")
 
     def reload(self, flavour="upstream", ok=True):
-        """Run `corosync-cfgtool -R` of this flavour, and return the `Result`. Both cores answer CS_ERR_TRY_AGAIN while a ring forms,
-        which can happen at any time on a busy machine; the request is then repeated."""
+        """Run `corosync-cfgtool -R` of this flavour, and return the `Result`. Both cores answer CS_ERR_TRY_AGAIN while
+        a ring forms, which can happen at any time on a busy machine; the request is then repeated."""
         tool = program("corosync-cfgtool", "ours") if flavour == "ours" else "/usr/sbin/corosync-cfgtool"
 
         def answered():
@@ -105,7 +105,8 @@ class Node:
         return result
 
     def rings_formed(self):
-        """How many rings its core has logged. Clients do not learn of those that break before the services have synchronised."""
+        """How many rings its core has logged. Clients do not learn of those that break before the services have
+        synchronised."""
         return self.corosync.text().count("A new membership")
 
     def start_device(self):
@@ -161,7 +162,8 @@ class Node:
         self.lab.note(f"node {self.id} killed (SIGKILL)")
 
     def crash_corosync(self):
-        """SIGKILL corosync; the device notices, disconnects cleanly from the arbiter and exits (ours waits for corosync to return)."""
+        """SIGKILL corosync; the device notices, disconnects cleanly from the arbiter and exits (ours waits for corosync
+        to return)."""
         self.corosync.kill()
         self.watch.update().died(now_ns())
         self.lab.note(f"corosync of node {self.id} killed (SIGKILL)")
@@ -331,8 +333,8 @@ class Cluster:
             self.wait_connected(list(self.nodes), deadline_s)
 
     def wait_link(self, link, is_up=True):
-        """Wait until every node sees this knet link up, or down, to all the others. `wait_all` does not imply that, because
-        one link is enough for a membership."""
+        """Wait until every node sees this knet link up, or down, to all the others. `wait_all` does not imply that,
+        because one link is enough for a membership."""
         for node in self.nodes.values():
             wanted = [i for i in self.nodes if i != node.id] if is_up else []
             wait_for(
@@ -386,10 +388,11 @@ class Cluster:
 
     @property
     def tolerance_ms(self):
-        """How long settled beliefs may contradict each other. Without a device, neither an arbiter nor Totem holds the winners
-        back: a node that is cut off keeps its old membership until it has missed the token for a token timeout and has waited for
-        consensus, both counted from its last token before the partition. The others may finish as soon as they have counted from
-        theirs, up to one rotation of the token earlier, which may take nearly a token timeout on a busy machine."""
+        """How long settled beliefs may contradict each other. Without a device, neither an arbiter nor Totem holds the
+        winners back: a node that is cut off keeps its old membership until it has missed the token for a token timeout
+        and has waited for consensus, both counted from its last token before the partition. The others may finish as
+        soon as they have counted from theirs, up to one rotation of the token earlier, which may take nearly a token
+        timeout on a busy machine."""
         return TOLERANCE_MS + (0 if self.config.device else self.config.ring_change_ms)
 
     @property
@@ -447,8 +450,8 @@ class Lab:
         self.frozen_allowed_ms = 0
         """How long a frozen belief (watch.py) may contradict the other side. Set by scenarios in which no arbiter can
         prevent it: the winner has a majority of its own, or the loser's device had already lost the arbiter and
-        repeats its NACK for the new ring only when its timer fires (`Cluster.disconnected_frozen_ms`). Ignored where all
-        nodes run our device."""
+        repeats its NACK for the new ring only when its timer fires (`Cluster.disconnected_frozen_ms`). Ignored where
+        all nodes run our device."""
 
     def __enter__(self):
         self.scratch.mkdir(parents=True, exist_ok=True)
@@ -505,7 +508,8 @@ class Lab:
         return self.the_arbiter
 
     def cluster(self, wait=True, start=True, **options):
-        """A cluster with `ClusterConfig(**options)`, started; waits until all are quorate and connected to the arbiter."""
+        """A cluster with `ClusterConfig(**options)`, started; waits until all are quorate and connected to the
+        arbiter."""
         options["net"] = self.net_options | options.get("net", {})
         cluster = Cluster(self, ClusterConfig(**options))
         self.clusters.append(cluster)
@@ -525,9 +529,9 @@ class Lab:
         return [overlap for cluster in self.clusters for overlap in overlaps(cluster.watches(), end, **which)]
 
     def verdict(self):
-        """The safety assertion. No two nodes of a cluster may contradict each other for longer than its `tolerance_ms` or,
-        where a scenario allows frozen beliefs, its `frozen_allowed_ms`. A relapse of votequorum, which is not
-        the arbiter's fault, must end with the device's next poll. And no program of ours may have crashed."""
+        """The safety assertion. No two nodes of a cluster may contradict each other for longer than its `tolerance_ms`
+        or, where a scenario allows frozen beliefs, its `frozen_allowed_ms`. A relapse of votequorum, which is not the
+        arbiter's fault, must end with the device's next poll. And no program of ours may have crashed."""
         if self.the_arbiter and self.the_arbiter.process:
             self.the_arbiter.check_health()
         for host in self.hosts:
@@ -555,7 +559,8 @@ class Lab:
         return max((overlap.ms for overlap in self.contradictions(frozen=frozen, relapses=False)), default=0.0)
 
     def check_took(self, what, took_ms, limit_ms, start_ns):
-        """Check that what began at `start_ns` took at most `limit_ms`, not counting the time in which the programs had no processor."""
+        """Check that what began at `start_ns` took at most `limit_ms`, not counting the time in which the programs had
+        no processor."""
         late_ms = stalls.late_ms(stalls.read(self.scratch / STALLS), start_ns)
         check(
             took_ms < limit_ms + late_ms,

@@ -9,7 +9,7 @@ from .net import Wires
 
 
 @dataclasses.dataclass
-class ClusterConfig:  # pylint: disable=too-many-instance-attributes
+class ClusterConfig:
     """What a scenario may vary. Times are in milliseconds. A timeout of 0 is left out of the file, so that the programs
     use their default."""
 
@@ -34,8 +34,8 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
     device: bool = True
     """False: no quorum device, and no arbiter."""
     real_time: bool | None = None
-    """Run the cores at real-time priority, their default; None: only with a device. When clients flood a ring, such cores starve all
-    scenarios that run beside them."""
+    """Run the cores at real-time priority, their default; None: only with a device. When clients flood a ring, such
+    cores starve all scenarios that run beside them."""
     quorum: dict = dataclasses.field(default_factory=dict)
     """More options of the quorum section."""
     votes: dict = dataclasses.field(default_factory=dict)

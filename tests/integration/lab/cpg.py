@@ -7,9 +7,9 @@ A client's log is cut into views: what it received between two rings. Of two cli
   - that entered a ring as members: they see the same members of the group there.
 And of each one: no sender's message twice or out of order, nothing damaged, and its own messages complete.
 
-There are two exceptions. A message whose beginning was sent in one ring is not delivered to nodes that were not in that ring.
-And upstream nodes that join upstream senders may miss what follows it, too (docs/spec/observed.md): in the ring that they join, the
-first messages of all processes of that node, but none after the first one received.
+There are two exceptions. A message whose beginning was sent in one ring is not delivered to nodes that were not in that
+ring. And upstream nodes that join upstream senders may miss what follows it, too (docs/spec/observed.md): in the ring
+that they join, the first messages of all processes of that node, but none after the first one received.
 """
 
 import signal
@@ -131,7 +131,8 @@ class Groups:
 
 
 class View:
-    """What was received in one ring: `items` are messages and changes by processes, `members` those of the group at its start."""
+    """What was received in one ring: `items` are messages and changes by processes, `members` those of the group at its
+    start."""
 
     def __init__(self, ring, members, first):
         self.ring = ring
@@ -227,9 +228,9 @@ def _since(items, first, name):
 
 
 def _without_torn(items, others, unheard):
-    """The items without messages whose beginning the other member did not see, because it joined the ring or the group after it.
-    Per sender only the first message can be affected: one cut by libcpg, or by a ring that changes between two frames. From the
-    nodes `unheard`, it can be several, up to the first one received."""
+    """The items without messages whose beginning the other member did not see, because it joined the ring or the group
+    after it. Per sender only the first message can be affected: one cut by libcpg, or by a ring that changes between
+    two frames. From the nodes `unheard`, it can be several, up to the first one received."""
     known = set(others)
     begun = set()
     told = set()

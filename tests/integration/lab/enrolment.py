@@ -56,7 +56,8 @@ class Enrolment:
         return result
 
     def refused(self, host, code, words, *options, logged=None, where=None):
-        """Run quorate enrol, which must fail with these words; `logged` must then be in the arbiter's log (default: the words)."""
+        """Run quorate enrol, which must fail with these words; `logged` must then be in the arbiter's log (default: the
+        words)."""
         before = len(self.arbiter.log)
         result = self.try_join(host, code, *options, where=where)
         check(result.status != 0 and words in result.err, f"quorate enrol on {host.name} says {words!r}: {result}")

@@ -97,8 +97,8 @@ class FloodTarget:
     # ---- what must be true ----
 
     def rounds(self, attack, count=3):
-        """The same attack several times. The first one may leave something behind (buffers that are kept, nodes that may still
-        hold a vote), but the others must not add to it."""
+        """The same attack several times. The first one may leave something behind (buffers that are kept, nodes that
+        may still hold a vote), but the others must not add to it."""
         attack()
         if not sanitized():
             time.sleep(TIDIED_S)
@@ -110,7 +110,8 @@ class FloodTarget:
         return kept_waiting_s(self.arbiter.process.pid) + kept_waiting_s("self")
 
     def _serve(self):
-        """Act as a good client once; returns the seconds it took, without those in which the arbiter or this process had no processor."""
+        """Act as a good client once; returns the seconds it took, without those in which the arbiter or this process
+        had no processor."""
         start = time.monotonic() - self._kept_waiting_s()
         self._next_node += 1
         source = self.lab.wires.address("arb", GOOD_NUMBER)
@@ -134,8 +135,8 @@ class FloodTarget:
         return self.arbiter.process.rss_kib() - self.rss_kib
 
     def settle(self):
-        """Take the present state as the one that must be restored after the attack; call it when the arbiter has allocated everything
-        that an attack needs once and the arbiter keeps."""
+        """Take the present state as the one that must be restored after the attack; call it when the arbiter has
+        allocated everything that an attack needs once and the arbiter keeps."""
         self.idle()
         self.files = self.open_files()
         self.rss_kib = self.arbiter.process.rss_kib()

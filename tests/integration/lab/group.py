@@ -21,8 +21,8 @@ _READY_S = 20
 _SETTINGS = ["--heartbeat-interval=25", "--election-timeout=500", "--auto-compaction-retention=5m", "--pre-vote"]
 """As in docs/howto/several-arbiters.md."""
 _PROMPT = ["/bin/sh", "-c", '(echo -10 >/proc/self/autogroup) 2>/dev/null; exec nice -n -10 "$@"', "sh"]
-"""In real life these programs do not share two processors with eight other scenarios. Where the kernel schedules by session,
-only the session's priority counts."""
+"""In real life these programs do not share two processors with eight other scenarios. Where the kernel schedules by
+session, only the session's priority counts."""
 
 
 class Member:
@@ -131,7 +131,8 @@ class Group:
         return wait_for("etcd's leader", lambda: next(filter(Member.is_leader, self.members), None), _READY_S)
 
     def know(self, name):
-        """Leave the record of a cluster that was served before: it is spared the 19 s startup grace period for a new one."""
+        """Leave the record of a cluster that was served before: it is spared the 19 s startup grace period for a new
+        one."""
         record = f"quorate-grants 1\ncluster {name.encode().hex()}\nactive -\nconfig -\n"
         self.members[0].ctl(
             "put", f"/quorate/clusters/{name}", f"owner {0:016x}\n{record}end {zlib.crc32(record.encode()):08x}\n"

@@ -28,7 +28,8 @@ _CRASHES = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.
 
 
 def _crash(argv, status, output):
-    """Describes the crash of a program of ours, or the complaint of a sanitizer or an assertion. None if all is well."""
+    """Describes the crash of a program of ours, or the complaint of a sanitizer or an assertion. None if all is
+    well."""
     if complaint := _COMPLAINT.search(output):
         return complaint[0]
     if status and -status in _CRASHES and is_ours(argv):
@@ -63,8 +64,8 @@ class Process:
             self.popen.send_signal(number)
 
     def wait_asleep(self):
-        """Wait until it is idle. The upstream daemons do work in their signal handlers: if a signal interrupts a call that holds a
-        lock, they deadlock."""
+        """Wait until it is idle. The upstream daemons do work in their signal handlers: if a signal interrupts a call
+        that holds a lock, they deadlock."""
         stat = pathlib.Path(f"/proc/{self.pid}/stat")
         wait_for(
             f"{self.name} to have nothing to do",
@@ -141,7 +142,8 @@ class Host:
         self._crashes = []
 
     def path(self, *parts):
-        """A file of the host, as seen from outside: path("etc", ...) is /etc/corosync, "lib" /var/lib, "log" /var/log."""
+        """A file of the host, as seen from outside: path("etc", ...) is /etc/corosync, "lib" /var/lib, "log"
+        /var/log."""
         return self.scratch.joinpath(*parts)
 
     def _hold(self):
@@ -165,7 +167,7 @@ class Host:
                 os.write(writer, b"k")
                 os.close(writer)
                 os.execv("/usr/bin/sleep", ["sleep", "infinity"])
-            except BaseException as error:  # pylint: disable=broad-except
+            except BaseException as error:
                 os.write(2, f"host {self.name}: {error}\n".encode())
             finally:
                 os._exit(1)
@@ -255,8 +257,9 @@ class Host:
                     os.kill(pid, number)
 
     def lose_power(self, interfaces):
-        """Kill every program and replace the namespaces: /run, /dev/shm and all sockets are lost, the disk stays. The `interfaces`
-        move to the new namespace, without their addresses. Use `Wires.cut_power`, which makes sure that no peer notices.
+        """Kill every program and replace the namespaces: /run, /dev/shm and all sockets are lost, the disk stays. The
+        `interfaces` move to the new namespace, without their addresses. Use `Wires.cut_power`, which makes sure that no
+        peer notices.
         """
         self.signal_all(signal.SIGKILL)
         successor = self._hold()

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Puts the calling process into its own namespaces.
 
-`enter()` returns in a new process that has its own process ids, network, mounts, host name and IPC. Everything it starts,
-daemons included, dies with it, and it dies with the process that called `enter()`: however a test ends, the kernel cleans
-up. The caller itself stays outside and only passes on the exit status.
+`enter()` returns in a new process that has its own process ids, network, mounts, host name and IPC. Everything it
+starts, daemons included, dies with it, and it dies with the process that called `enter()`: however a test ends, the
+kernel cleans up. The caller itself stays outside and only passes on the exit status.
 
 Inside, process 1 only reaps children, so that daemons that detach do not remain as zombies.
 
@@ -280,7 +280,7 @@ def _call_inside(function, outcome):
             die_with_parent()
             enter()
             answer = pickle.dumps((function(), None))
-        except BaseException as error:  # pylint: disable=broad-except
+        except BaseException as error:
             answer = pickle.dumps(
                 (None, f"{error}\n\n{''.join(traceback.format_tb(error.__traceback__))}{type(error).__name__}")
             )

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""name_server.py FILE: a name server on 127.0.0.1 that gives the same answer for every name, read from FILE each time: an IPv4
-address, "unknown" (there is no such name), or "silent" (no answer). Prints a line for each question."""
+"""name_server.py FILE: a name server on 127.0.0.1 that gives the same answer for every name, read from FILE each time:
+an IPv4 address, "unknown" (there is no such name), or "silent" (no answer). Prints a line for each question."""
 
 import pathlib
 import socket

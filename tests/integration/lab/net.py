@@ -13,7 +13,8 @@ carrier loss), takes effect at once, and paths are cut independently:
     wires.narrow("lan", ["n1"], ["n2"])      large packets between n1 and n2 are lost, though all interfaces take them
     wires.loose_ends("arb", "n1")            cuts a cable in two, for a process that carries the frames (bad_line.py)
 
-Addresses: lan 10.1.0.<number> / fd01::<number>, arb 10.2.0.<number> / fd02::<number>, arb2 10.3.0.<number> / fd03::<number>.
+Addresses: lan 10.1.0.<number> / fd01::<number>, arb 10.2.0.<number> / fd02::<number>, arb2 10.3.0.<number> /
+fd03::<number>.
 """
 
 import subprocess
@@ -92,8 +93,8 @@ class Wires:
         )
 
     def cut_power(self, name):
-        """The host loses power without sending a FIN or a reset. It is left unplugged and empty, ready to boot; `deafen` no longer
-        applies to what it sends."""
+        """The host loses power without sending a FIN or a reset. It is left unplugged and empty, ready to boot;
+        `deafen` no longer applies to what it sends."""
         self.pull_out(name)
         self.hosts[name].lose_power(self._nets_of(name))
         for net in self._nets_of(name):
@@ -140,7 +141,8 @@ class Wires:
         _ip(*[f"link set {self.plugs[net][name]} master {bridge}" for name in (names or self.plugs[net])])
 
     def narrow(self, net, here, there):
-        """Two switches, to which all interfaces send packets of up to 9000 bytes, with a cable for 1500 bytes between them."""
+        """Two switches, to which all interfaces send packets of up to 9000 bytes, with a cable for 1500 bytes between
+        them."""
         self.split(net, [here, there])
         _ip(
             "link add qr-narrow0 type veth peer name qr-narrow1",
@@ -151,16 +153,19 @@ class Wires:
             self.hosts[name].run(["/usr/sbin/ip", "link", "set", net, "mtu", "9000"], ok=True)
 
     def set_port_mtu(self, net, name, mtu):
-        """The switch port of this host loses larger packets in both directions. Only a sender with IP_RECVERR notices, by ENOBUFS."""
+        """The switch port of this host loses larger packets in both directions. Only a sender with IP_RECVERR notices,
+        by ENOBUFS."""
         _ip(f"link set {self.plugs[net][name]} mtu {mtu}")
 
     def clog(self, net, name, other):
-        """What this host sends to the other over IPv4 fails with ENOBUFS, as it does when the neighbour table is full."""
+        """What this host sends to the other over IPv4 fails with ENOBUFS, as it does when the neighbour table is
+        full."""
         self.hosts[name].run(
             ["/usr/sbin/ip", "-batch", "-"],
             stdin="\n".join(
                 [
-                    "link add clog type veth peer name clog-end mtu 68",  # the far end refuses all but the smallest packets
+                    # the far end refuses all but the smallest packets
+                    "link add clog type veth peer name clog-end mtu 68",
                     "link set clog arp off up",
                     "link set clog-end up",
                     f"route add {self.address(net, self.numbers[other])} dev clog",
@@ -175,7 +180,8 @@ class Wires:
         self.hosts[name].run(["/usr/sbin/ip", "link", "del", "clog"], ok=True)
 
     def deafen(self, net, name, *speakers):
-        """This host no longer hears these others over IPv4, while everybody else does: they send to an address that nobody has."""
+        """This host no longer hears these others over IPv4, while everybody else does: they send to an address that
+        nobody has."""
         for speaker in speakers:
             self._neighbour(net, speaker, name, "replace {} lladdr 02:00:00:00:00:01 dev {} nud permanent")
 
@@ -189,8 +195,8 @@ class Wires:
         self.hosts[speaker].run(["/usr/sbin/ip", "neigh", *line.format(address, net).split()], ok=True)
 
     def loose_ends(self, net, name):
-        """Cut a host's cable in two. Returns both ends, (host's, net's), between which nothing passes unless it is carried; from
-        now on `split`, `unplug` and `heal` move the net's part. Neither end merges segments."""
+        """Cut a host's cable in two. Returns both ends, (host's, net's), between which nothing passes unless it is
+        carried; from now on `split`, `unplug` and `heal` move the net's part. Neither end merges segments."""
         near = self.plugs[net][name]
         plug, far = f"qr-{len(self.unplug_cables)}-plug", f"qr-{len(self.unplug_cables)}-end"
         self.unplug_cables.append(near)

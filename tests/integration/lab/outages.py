@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Outages of a cluster and its arbiter, at default timeouts and with certificates.
 
-Each `Row` of `ROWS` causes one kind of outage in a fresh lab and measures what it costs. tests/bench/without_arbiter.py prints
-the results for upstream's daemons and ours; scenarios/device/outages.py checks ours. So the rows must work with any daemons,
-including builds of ours that have no extended lease.
+Each `Row` of `ROWS` causes one kind of outage in a fresh lab and measures what it costs. tests/bench/without_arbiter.py
+prints the results for upstream's daemons and ours; scenarios/device/outages.py checks ours. So the rows must work with
+any daemons, including builds of ours that have no extended lease.
 
-Unless a row says otherwise, there are two nodes, and the one that remains is node 2, which the tie-breaker does not favour.
+Unless a row says otherwise, there are two nodes, and the one that remains is node 2, which the tie-breaker does not
+favour.
 """
 
 import dataclasses
@@ -39,8 +40,8 @@ class Result:
 
 @dataclasses.dataclass(frozen=True)
 class Row:
-    """`run(lab, *case)` returns a `Result` for each of `cases`. Ours must stay within `wanted_s`, and avoid the `mishap`.
-    `device` is the flavour of the devices, if the row determines it."""
+    """`run(lab, *case)` returns a `Result` for each of `cases`. Ours must stay within `wanted_s`, and avoid the
+    `mishap`. `device` is the flavour of the devices, if the row determines it."""
 
     name: str
     title: str
@@ -94,7 +95,8 @@ def _comes_true(condition):
 
 
 def _lost_s(cluster, ids, start_ns):
-    """Watch the aftermath. Returns for how long since `start_ns` none of these nodes, which are not in one ring, was quorate."""
+    """Watch the aftermath. Returns for how long since `start_ns` none of these nodes, which are not in one ring, was
+    quorate."""
     watches = [cluster.nodes[i].watch for i in ids]
     pause_ms(_AFTERMATH_S * 1000)
     if not _comes_true(
@@ -196,7 +198,8 @@ def _reset(lab, seconds):
 
 
 def _switch(lab, late_ms):
-    """`late_ms` shifts the outage against the daemons' timers. There is no figure: nobody can be quorate during the outage."""
+    """`late_ms` shifts the outage against the daemons' timers. There is no figure: nobody can be quorate during the
+    outage."""
     cluster = _healthy(lab)
     pause_ms(late_ms)
     start_ns = _unplug(lab, 8, "n1", "n2", "arbiter")
@@ -244,7 +247,8 @@ def _node_then_arbiter(lab, seconds):
 
 
 def _failover(lab, how, late_ms=0):
-    """Counts from the survivor's new ring. Totem's detection before that takes 6.6 s, give or take the token's phase."""
+    """Counts from the survivor's new ring. Totem's detection before that takes 6.6 s, give or take the token's
+    phase."""
     cluster = _healthy(lab)
     survivor = cluster.nodes[2]
     pause_ms(late_ms)

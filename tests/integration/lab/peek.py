@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""peek.py ADDRESS CLUSTER: print the SHA-256 fingerprint of the certificate that an arbiter shows a new connection. Runs on a lab host."""
+"""peek.py ADDRESS CLUSTER: print the SHA-256 fingerprint of the certificate that an arbiter shows a new connection.
+Runs on a lab host."""
 
 import hashlib
 import pathlib
@@ -10,7 +11,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 sys.dont_write_bytecode = True
 
-from lab import qnet  # noqa: E402  pylint: disable=wrong-import-position
+from lab import qnet
 
 
 def main():

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """PostgreSQL on two nodes under Pacemaker and PAF, with asynchronous replication, fencing, and a client that writes.
 
-The client has a network of its own. Fencing is a real power cycle, which the lab carries out only during `Database.wait`.
+The client has a network of its own. Fencing is a real power cycle, which the lab carries out only during
+`Database.wait`.
 """
 
 import glob
@@ -218,7 +219,8 @@ class Database:
         assert has_row, f"n{i} does not follow the primary"
 
     def damage(self):
-        """How many acknowledged rows the primary lacks, and the seconds without service; None if it has not returned."""
+        """How many acknowledged rows the primary lacks, and the seconds without service; None if it has not
+        returned."""
         has_returned = self.wait(45, self.serves)
         acknowledged = self._acknowledged()
         query = ["-h", _HOME, "-Atc", "SELECT id FROM written WHERE NOT pg_is_in_recovery()"]

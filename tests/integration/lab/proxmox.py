@@ -9,8 +9,8 @@
   Only the writer has corosync reload, a second later.
 - Writers lock the file with a directory. An old lock is removed when somebody sets its times to 0.
 - Proxmox's own tools sort the keys and drop all comments (`rewrite`).
-- .members, .vmlist, .rrd and HA's status files have the formats of pve-cluster 9.1.6 and pve-ha-manager 5.2.0. HA itself
-  is not imitated: no guest is moved, and no node is reset.
+- .members, .vmlist, .rrd and HA's status files have the formats of pve-cluster 9.1.6 and pve-ha-manager 5.2.0. HA
+  itself is not imitated: no guest is moved, and no node is reset.
 
 A thread does the work, so all of this happens a few milliseconds late.
 """

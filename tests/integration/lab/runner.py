@@ -37,7 +37,8 @@ PATHS = {"prefix": "/usr", "sysconfdir": "/etc", "localstatedir": "/var", "runst
 
 
 def foreign_paths(build):
-    """Why the programs in the directory `build` cannot be used: with other paths they would change the machine's own files. Empty if they can."""
+    """Why the programs in the directory `build` cannot be used: with other paths they would change the machine's own
+    files. Empty if they can."""
     try:
         lines = (pathlib.Path(build) / "Makefile").read_text(encoding="utf-8").splitlines()
     except OSError as error:
@@ -68,7 +69,10 @@ def missing(also_unpacked=()):
     if packages:
         return "Debian packages: apt-get install " + " ".join(packages)
     if not all((UPSTREAM / path).exists() for path in (*NEEDS_UNPACKED, *also_unpacked)):
-        return f"upstream's daemons in {UPSTREAM}: run `.ci/packages test pacemaker`, which unpacks them without installing them"
+        return (
+            f"upstream's daemons in {UPSTREAM}: run `.ci/packages test pacemaker`, "
+            "which unpacks them without installing them"
+        )
     try:
         isolate.call(_try_network, _PROBE_TIMEOUT_S)
     except Failure as error:

@@ -2,12 +2,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Replaces systemctl on a lab's host, where no systemd runs: mount it over /usr/bin/systemctl.
 
-Supports what pcs uses, with the machine's own unit files and those in /run/systemd/system: start, stop, restart, kill, enable, disable, is-active,
-is-enabled, cat, list-unit-files. In a unit it evaluates ExecStart, ExecStop, EnvironmentFile, Type=notify (start returns when the daemon says
-that it is ready), User, StateDirectory, RuntimeDirectory and Requires, the last both ways. Enabled and running units are recorded under /run/units.
+Supports what pcs uses, with the machine's own unit files and those in /run/systemd/system: start, stop, restart, kill,
+enable, disable, is-active, is-enabled, cat, list-unit-files. In a unit it evaluates ExecStart, ExecStop,
+EnvironmentFile, Type=notify (start returns when the daemon says that it is ready), User, StateDirectory,
+RuntimeDirectory and Requires, the last both ways. Enabled and running units are recorded under /run/units.
 
-A host that has mounted its own /etc/systemd/system gets the links of enabled units there, and can have drop-ins and masks. One that
-has /var/log/units keeps the logs there.
+A host that has mounted its own /etc/systemd/system gets the links of enabled units there, and can have drop-ins and
+masks. One that has /var/log/units keeps the logs there.
 """
 
 import os

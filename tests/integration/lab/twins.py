@@ -1,27 +1,28 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Two clusters side by side with the same configuration, one of upstream cores and one of ours. The same things happen to both,
-and after each of them the upstream tools and clients must say the same about both.
+"""Two clusters side by side with the same configuration, one of upstream cores and one of ours. The same things happen
+to both, and after each of them the upstream tools and clients must say the same about both.
 
     twins = Twins(lab, nodes=2, quorum={"two_node": 1})
     twins.run((("boot 1", "1: no 2 1 1"), ("boot 2", "1,2: yes 2 2 1"), ("partition 1 | 2", "1,2: yes 2 1 1")))
 
 A step is an event, and what `corosync-quorumtool -s` must then say about the live nodes: quorate, expected votes, total
-votes, quorum, and perhaps the state of their quorum device (the column "Qdevice" of its own line). The test waits until both clusters
-say so and all rings are what the network allows; then all of the following must become the same, on all live nodes. (None:
-the state is temporary, so the next step comes at once, and is compared.)
+votes, quorum, and perhaps the state of their quorum device (the column "Qdevice" of its own line). The test waits until
+both clusters say so and all rings are what the network allows; then all of the following must become the same, on all
+live nodes. (None: the state is temporary, so the next step comes at once, and is compared.)
 
-    * `corosync-quorumtool` -s and -l, -s for the next node, with exit statuses; except for the date and the ring's sequence number;
+  * `corosync-quorumtool` -s and -l, -s for the next node, with exit statuses; except for the date and the ring's
+    sequence number;
   * the keys under runtime.votequorum.;
-    * what clients of votequorum were told since the previous step, on all nodes: rings and quorum in their order, expected votes.
-      Of a node that has just started, only the last of each kind: what comes before depends on when the client was admitted. The same
-      applies to all nodes when several start in one step: whether they join together or one after the other, and in which order,
-      depends on which boots faster.
+  * what clients of votequorum were told since the previous step, on all nodes: rings and quorum in their order,
+    expected votes. Of a node that has just started, only the last of each kind: what comes before depends on when the
+    client was admitted. The same applies to all nodes when several start in one step: whether they join together or one
+    after the other, and in which order, depends on which boots faster.
 
-Of expected votes, only which were reported counts, and which last: an upstream node believes its own message from before its expected
-votes rose, when that comes back to it, and then they rise once more; and where several nodes reload their configuration, each announces
-what it finds, in any order. They have no fixed place among the rings either: a new node's first message is sent at its
-start, and arrives before the ring if the ring is quick, else after it. A ring that re-forms with the same members because the
-machine was busy does not count as an event.
+Of expected votes, only which were reported counts, and which last: an upstream node believes its own message from
+before its expected votes rose, when that comes back to it, and then they rise once more; and where several nodes reload
+their configuration, each announces what it finds, in any order. They have no fixed place among the rings either: a new
+node's first message is sent at its start, and arrives before the ring if the ring is quick, else after it. A ring that
+re-forms with the same members because the machine was busy does not count as an event.
 
 What can happen:
 
@@ -59,7 +60,8 @@ def _ids(text):
 
 
 def _wanted(text):
-    """{node id: (quorate, expected votes, total votes, quorum[, device])} of e.g. "1,2: yes 3 2 2; 3: no 3 1 2 NA,NV,NMW"."""
+    """{node id: (quorate, expected votes, total votes, quorum[, device])} of e.g. "1,2: yes 3 2 2; 3: no 3 1 2
+    NA,NV,NMW"."""
     wanted = {}
     for part in filter(None, text.split(";")):
         ids, words = part.split(":")

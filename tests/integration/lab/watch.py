@@ -7,14 +7,14 @@ change is complete (the device has voted for the new ring) clients still see the
 Two nodes contradict each other while both are quorate and at least one of them has dropped the other from its members.
 That is the state no arbiter may ever cause: two partitions of a cluster both running services.
 
-A belief is frozen from the moment a node has formed another ring until that change is complete. During that time votequorum
-gives every client the old answer, whatever the votes are. It counts as quorate, since services go on; only where
-the other side has a majority of its own, which needs no arbiter, can no arbiter limit the frozen time.
+A belief is frozen from the moment a node has formed another ring until that change is complete. During that time
+votequorum gives every client the old answer, whatever the votes are. It counts as quorate, since services go on; only
+where the other side has a majority of its own, which needs no arbiter, can no arbiter limit the frozen time.
 
-A relapse is a defect of votequorum (docs/spec/observed.md) that no arbiter causes: a node whose device has cast NACK for the
-new ring completes the change, says "not quorate", and in the same millisecond says "quorate" again, with unchanged ring
-and members. The device's next NACK ends it: when its timer fires, half of quorum.device.timeout later, or at once if the
-arbiter repeats itself.
+A relapse is a defect of votequorum (docs/spec/observed.md) that no arbiter causes: a node whose device has cast NACK
+for the new ring completes the change, says "not quorate", and in the same millisecond says "quorate" again, with
+unchanged ring and members. The device's next NACK ends it: when its timer fires, half of quorum.device.timeout later,
+or at once if the arbiter repeats itself.
 """
 
 import dataclasses

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Turns the record of a round into seconds of split brain and of owed quorum. Pure functions; test_accounting.py has examples.
+"""Turns the record of a round into seconds of split brain and of owed quorum. Pure functions; test_accounting.py has
+examples.
 
-Split brain: two nodes tell their clients "quorate" although one has dropped the other (lab/watch.py). A node whose core is paused
-serves nobody and does not count, but its old answer counts again from the moment it wakes. Each instant of split brain is either
-within the detection time (`_is_detecting`), or belongs to a case that docs/design/safety.md names (`NAMED_CASES`), or is unexplained.
+Split brain: two nodes tell their clients "quorate" although one has dropped the other (lab/watch.py). A node whose core
+is paused serves nobody and does not count, but its old answer counts again from the moment it wakes. Each instant of
+split brain is either within the detection time (`_is_detecting`), or belongs to a case that docs/design/safety.md names
+(`NAMED_CASES`), or is unexplained.
 
 Owed quorum: a partition has had the votes for token + consensus + 3 s, and one of its nodes is not quorate (`owed`).
 Waiting for the extended lease of a crashed survivor is the stated price of that lease, and is counted separately.
@@ -28,7 +30,8 @@ UNEXPLAINED = "unexplained"
 LEASE_WAIT = "waiting for an extended lease"
 
 _DETECTION_MARGIN = SECOND
-"""Two nodes start their token timeouts up to one token rotation apart, and an idle ring holds the token for up to 0.8 s."""
+"""Two nodes start their token timeouts up to one token rotation apart, and an idle ring holds the token for up to 0.8
+s."""
 _OWED_MARGIN = 3 * SECOND
 _DEVICE_TIMEOUT = 10 * SECOND
 _SYNC_TIMEOUT = 30 * SECOND
@@ -59,7 +62,7 @@ class Outage:
 
 
 @dataclasses.dataclass
-class Record:  # pylint: disable=too-many-instance-attributes
+class Record:
     """What happened in a round. `core` and `device` are the lab's flavours."""
 
     config: object
@@ -174,9 +177,9 @@ def _within(record, node, since_ns, limit_ns, at_ns):
 def _is_detecting(record, node, began_ns, at_ns):
     """Whether Totem cannot yet have told the node that its ring is broken.
 
-    That takes token + consensus from the accident that broke the ring, and ends early if the node forms its next ring. An accident
-    after the split brain began (`began_ns`) does not extend it. A core that wakes from a long pause gets no time, because its
-    clock tells it at once."""
+    That takes token + consensus from the accident that broke the ring, and ends early if the node forms its next ring.
+    An accident after the split brain began (`began_ns`) does not extend it. A core that wakes from a long pause gets no
+    time, because its clock tells it at once."""
     return not _long_pauses(record, node, at_ns) and any(
         _within(record, node, break_ns, record.ring_change_ns, at_ns)
         for break_ns in _ring_breaks(record, node, at_ns)
@@ -202,9 +205,9 @@ def _is_frozen(record, node, at_ns):
 
 
 def _kept_gathering(record, node, began_ns, at_ns):
-    """The node has not replaced its broken ring, because it hears only some members, or because the LAN or its members changed again
-    within the last token + consensus. Our core must give up its quorum once the ring is overdue.
-    After a long pause it must do so at once, and our device must give up its vote.
+    """The node has not replaced its broken ring, because it hears only some members, or because the LAN or its members
+    changed again within the last token + consensus. Our core must give up its quorum once the ring is overdue. After a
+    long pause it must do so at once, and our device must give up its vote.
     """
     breaks = _ring_breaks(record, node, at_ns)
     if not breaks:
@@ -235,8 +238,9 @@ def _upstream_core_half_deaf(record, node, _, at_ns):
 
 
 def _upstream_core_woke(record, node, _, at_ns):
-    """Upstream's core shows its old quorum when it wakes from a long pause. It may first wait for the token, and then gathers for one
-    consensus timeout, or two if a node is missing. That is no excuse for our device, whose lease has run out."""
+    """Upstream's core shows its old quorum when it wakes from a long pause. It may first wait for the token, and then
+    gathers for one consensus timeout, or two if a node is missing. That is no excuse for our device, whose lease has
+    run out."""
     if record.core == "ours" or record.casts_vote(node, at_ns):
         return False
     limit_ns = record.ring_change_ns + record.config.consensus_ms * MS
@@ -244,7 +248,8 @@ def _upstream_core_woke(record, node, _, at_ns):
 
 
 def _upstream_device_killed(record, node, _, at_ns):
-    """Upstream's device was killed within its timeout before the ring changed and is still dead, so votequorum waits for its poll."""
+    """Upstream's device was killed within its timeout before the ring changed and is still dead, so votequorum waits
+    for its poll."""
     formed_ns = record.ring(node, at_ns)[0]
     return (
         record.device != "ours"
@@ -294,7 +299,8 @@ NAMED_CASES = {
 
 
 def split_brain(record):
-    """The periods of split brain beyond the detection time, each with its case. Those within the error of measurement are left out."""
+    """The periods of split brain beyond the detection time, each with its case. Those within the error of measurement
+    are left out."""
     periods = []
     for overlap in overlaps(record.watches, record.end_ns):
         pair = (overlap.a, overlap.b)
@@ -308,9 +314,9 @@ def split_brain(record):
 
 
 def _outdated(record, pair, at_ns):
-    """Which of two contradicting nodes has the outdated answer: one that a member of its ring has since dropped, one that still counts
-    the other as a member, one in a relapse, or else the one whose answer is older. Only this node's circumstances can explain the
-    split brain."""
+    """Which of two contradicting nodes has the outdated answer: one that a member of its ring has since dropped, one
+    that still counts the other as a member, one in a relapse, or else the one whose answer is older. Only this node's
+    circumstances can explain the split brain."""
 
     def rank(node):
         belief, (formed_ns, members) = record.belief(node, at_ns), record.ring(node, at_ns)
@@ -330,8 +336,8 @@ def _case(record, pair, began_ns, at_ns):
 
 
 def only_lan_failed(record, until_ns):
-    """Whether all daemons ran and all devices reached the arbiter until then. In that case upstream's device has its verdict at once,
-    so a split brain cannot be blamed on it."""
+    """Whether all daemons ran and all devices reached the arbiter until then. In that case upstream's device has its
+    verdict at once, so a split brain cannot be blamed on it."""
     return all(
         outage.kind == "loss" and ARBITER not in outage.subject
         for outage in record.outages
@@ -340,8 +346,8 @@ def only_lan_failed(record, until_ns):
 
 
 def _partitions_with_votes(record, at_ns):
-    """{partition: whether it needs the arbiter's vote}. A partition is a set of running cores that all hear each other, and neither
-    hear nor are heard by any other. So a half-deaf network has none, and is owed nothing."""
+    """{partition: whether it needs the arbiter's vote}. A partition is a set of running cores that all hear each other,
+    and neither hear nor are heard by any other. So a half-deaf network has none, and is owed nothing."""
     config = record.config
     failed = {outage.subject for outage in record.outages if outage.covers(at_ns)}
     running = [node for node in config.node_ids if (node, "core") not in failed]
@@ -382,8 +388,8 @@ def _is_clean_departure(outage):
 
 
 def _waits_for_extended_lease(record, node, at_ns):
-    """Whether the other node of two may hold an extended lease: it was the lone survivor when it lost contact with the arbiter, it
-    did not shut down cleanly, it has not been back since, and the lease has not run out."""
+    """Whether the other node of two may hold an extended lease: it was the lone survivor when it lost contact with the
+    arbiter, it did not shut down cleanly, it has not been back since, and the lease has not run out."""
     if record.device != "ours" or record.config.nodes != 2:
         return False
     other = 3 - node
@@ -400,8 +406,8 @@ def _waits_for_extended_lease(record, node, at_ns):
 
 
 def owed(record):
-    """The periods of owed quorum, and those of the case LEASE_WAIT. The arbiter has only one vote, so it owes none while a node
-    outside the partition is quorate."""
+    """The periods of owed quorum, and those of the case LEASE_WAIT. The arbiter has only one vote, so it owes none
+    while a node outside the partition is quorate."""
     since = {}
 
     def creditor(at_ns):
@@ -469,8 +475,8 @@ class Row:
 
 
 def passes(record):
-    """With our device: no unexplained split brain, no exit, and the cluster heals. Our core with upstream's device answers only for
-    what that device cannot have caused. Nothing is demanded of upstream alone."""
+    """With our device: no unexplained split brain, no exit, and the cluster heals. Our core with upstream's device
+    answers only for what that device cannot have caused. Nothing is demanded of upstream alone."""
     unexplained = [period for period in split_brain(record) if period.case == UNEXPLAINED]
     if record.device == "ours":
         return not (unexplained or record.exits or record.not_healed)
@@ -481,8 +487,8 @@ def passes(record):
 
 
 def compare_owed(ours, upstream):
-    """Both are {seed: seconds of owed quorum}; only the seeds that both have run count. Returns whether ours owes no more in
-    total, and the seeds in which it owes more."""
+    """Both are {seed: seconds of owed quorum}; only the seeds that both have run count. Returns whether ours owes no
+    more in total, and the seeds in which it owes more."""
     excess = {seed: ours[seed] - upstream[seed] for seed in sorted(ours.keys() & upstream.keys())}
     return sum(excess.values()) <= _COMPARISON_MARGIN_S, [
         seed for seed, more_s in excess.items() if more_s > _COMPARISON_MARGIN_S

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Draws a round from a seed: the cluster, its accidents, and their timing. Nothing else influences the plan.
 
-Any change here gives every seed another meaning. Choose the seeds in .ci/run again afterwards (`soak_accidents.py --plan`).
+Any change here gives every seed another meaning. Choose the seeds in .ci/run again afterwards (`soak_accidents.py
+--plan`).
 """
 
 import dataclasses
@@ -103,7 +104,8 @@ def draw(seed):
 
 
 def _next_start_s(rng, previous, ring_change_s):
-    """At nearly the same time as the previous accident, during its ring change, once that has settled, or during the recovery."""
+    """At nearly the same time as the previous accident, during its ring change, once that has settled, or during the
+    recovery."""
     return rng.choice(
         (
             previous.at_s + rng.uniform(0, 1),
@@ -145,7 +147,8 @@ def _network_target(rng, kind, nodes, host):
 
 
 def _collide(accident, earlier):
-    """A host's programs have one accident at a time, as docs/design/safety.md assumes. Network accidents combine with anything."""
+    """A host's programs have one accident at a time, as docs/design/safety.md assumes. Network accidents combine with
+    anything."""
     return (
         not accident.on_network
         and not earlier.on_network

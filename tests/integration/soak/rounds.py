@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs a plan in a lab and records what was really done, and when.
 
-Accidents overlap, so nothing here may block for long. Each accident is a generator that yields whenever it has to wait, and
-`_Round.step` resumes them all in turn. The same step does the work of systemd: it starts each daemon that should be running.
+Accidents overlap, so nothing here may block for long. Each accident is a generator that yields whenever it has to wait,
+and `_Round.step` resumes them all in turn. The same step does the work of systemd: it starts each daemon that should be
+running.
 """
 
 import itertools
@@ -302,8 +303,8 @@ class _Round:
     # ---- health ----
 
     def wait_healthy(self):
-        """Wait until all nodes are quorate together, each counts its device's vote, and each application hears all others.
-        Returns what is still wrong after HEAL_S; empty if nothing."""
+        """Wait until all nodes are quorate together, each counts its device's vote, and each application hears all
+        others. Returns what is still wrong after HEAL_S; empty if nothing."""
         read = {i: len(application.lines()) for i, application in self.applications.items()}
         start_ns = now_ns()
         while problem := self._problem(read):

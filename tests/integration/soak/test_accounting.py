@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The soak's accounting on made-up rounds: each column can be non-zero, and each excuse has its limits. Times are in seconds."""
+"""The soak's accounting on made-up rounds: each column can be non-zero, and each excuse has its limits. Times are in
+seconds."""
 
 import math
 import tempfile
@@ -43,7 +44,8 @@ def alone(node, at, quorate, answer_at=None):
 
 
 def record(outages, *logs, core="ours", device="ours", **more):
-    """100 s of a two-node cluster that starts healthy; token + consensus is 6.6 s. `logs` are those of the nodes' watchers."""
+    """100 s of a two-node cluster that starts healthy; token + consensus is 6.6 s. `logs` are those of the nodes'
+    watchers."""
     watches = []
     for node, lines in enumerate(logs, 1):
         with tempfile.NamedTemporaryFile("w") as log:
@@ -187,7 +189,8 @@ def examples():
     )
 
     def survivor_lost(kind, at, daemon="device", first="off", **more):
-        """Node 2 goes down at 10 and is back at 40. Node 1 is alone from 16.6 until its own outage. Node 2 gets the vote at 70."""
+        """Node 2 goes down at 10 and is back at 40. Node 1 is alone from 16.6 until its own outage. Node 2 gets the
+        vote at 70."""
         outages = outage(first, (2, "core"), 10, 40) + outage(kind, (1, daemon), at) + apart(1, 2, 10)
         return record(
             outages,

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Faults in an order drawn from a seed: partitions, kills, restarts, pauses, some at the same time.
 
-Two nodes must never be quorate apart; once everything is repaired, all must be quorate together. The seed alone determines
-the faults, but their effect also depends on the timing of real processes: a failure is replayed by its seed
+Two nodes must never be quorate apart; once everything is repaired, all must be quorate together. The seed alone
+determines the faults, but their effect also depends on the timing of real processes: a failure is replayed by its seed
 but may need several runs. More seeds: QUORATE_CHAOS_SEEDS="1 2 3" pytest -k chaos.
 """
 

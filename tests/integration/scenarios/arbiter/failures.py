@@ -137,7 +137,8 @@ def test_favourite_isolated(lab, algorithm):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_favourite_partition_isolated(lab):
-    """Four nodes: the favourite partition is cut off from the other partition and from the arbiter; the other partition takes over."""
+    """Four nodes: the favourite partition is cut off from the other partition and from the arbiter; the other partition
+    takes over."""
     lab.arbiter()
     cluster = lab.cluster(nodes=4)
     cluster.block_arbiter(1, 2)
@@ -149,8 +150,8 @@ def test_favourite_partition_isolated(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_one_of_four_isolated(lab):
-    """Four nodes: one is cut off from everything. The majority goes on without the arbiter; the single node gives up when its
-    device notices, at most two heartbeat intervals later."""
+    """Four nodes: one is cut off from everything. The majority goes on without the arbiter; the single node gives up
+    when its device notices, at most two heartbeat intervals later."""
     lab.arbiter()
     cluster = lab.cluster(nodes=4)
     lab.frozen_allowed_ms = 2 * cluster.config.heartbeat_ms + TOLERANCE_MS
@@ -178,7 +179,8 @@ def test_device_killed_in_split(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_device_frozen_briefly_in_split(lab):
-    """Two nodes split, SIGSTOP of the holder's device for less than its lease, or its heartbeat interval: nobody notices."""
+    """Two nodes split, SIGSTOP of the holder's device for less than its lease, or its heartbeat interval: nobody
+    notices."""
     lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
@@ -195,9 +197,9 @@ def test_device_frozen_briefly_in_split(lab):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
 def test_device_frozen_in_split(lab):
-    """Two nodes split, SIGSTOP of the holder's device for more than its lease: the vote ends although the device cannot end
-    it, moves, and does not come back with SIGCONT. (The upstream device's vote ends quorum.device.timeout after its last poll;
-    with ours, the voter casts NO when the lease has ended.)"""
+    """Two nodes split, SIGSTOP of the holder's device for more than its lease: the vote ends although the device cannot
+    end it, moves, and does not come back with SIGCONT. (The upstream device's vote ends quorum.device.timeout after its
+    last poll; with ours, the voter casts NO when the lease has ended.)"""
     lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
@@ -230,7 +232,8 @@ def test_device_killed_outside_split(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_arbiter_unreachable_from_favourite(lab):
-    """The favourite loses the arbiter silently: both stay quorate while the LAN holds; after a partition, the other wins."""
+    """The favourite loses the arbiter silently: both stay quorate while the LAN holds; after a partition, the other
+    wins."""
     lab.arbiter()
     cluster = lab.cluster()
     lab.frozen_allowed_ms = cluster.disconnected_frozen_ms
@@ -294,8 +297,8 @@ def test_short_arbiter_outage_in_split(lab):
 @pytest.mark.ci
 @pytest.mark.mixes(OUR_ARBITER, UPSTREAM_DEVICE)
 def test_upstream_timing_on_request(lab):
-    """With -S vote_lease=upstream, for clusters with fencing, the other node need not wait until the vote of a silent node
-    must have ended. (Not checked for safety, which this setting gives up.)"""
+    """With -S vote_lease=upstream, for clusters with fencing, the other node need not wait until the vote of a silent
+    node must have ended. (Not checked for safety, which this setting gives up.)"""
     lab.safety_demanded = False
     arbiter = lab.arbiter(options=["-S", "vote_lease=upstream"])
     cluster = lab.cluster()
@@ -310,9 +313,10 @@ def test_upstream_timing_on_request(lab):
 
 @pytest.mark.mixes(*ANY_NODES)
 def test_corosync_crashes_beside_holder(lab):
-    """Four nodes split two and two; in the partition that holds the vote one corosync crashes. Its device shuts down cleanly, and the
-    vote moves to the other partition. The node left behind casts NACK at once, but its votequorum learns of that only when
-    the ring, which has just lost a member, has re-formed: until then it goes on, and the other partition has to wait.
+    """Four nodes split two and two; in the partition that holds the vote one corosync crashes. Its device shuts down
+    cleanly, and the vote moves to the other partition. The node left behind casts NACK at once, but its votequorum
+    learns of that only when the ring, which has just lost a member, has re-formed: until then it goes on, and the other
+    partition has to wait.
     """
     lab.arbiter()
     cluster = lab.cluster(nodes=4)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A core hangs (SIGSTOP) while its device keeps running: the healthy nodes go on, or take over, whatever the core and device."""
+"""A core hangs (SIGSTOP) while its device keeps running: the healthy nodes go on, or take over, whatever the core and
+device."""
 
 import pytest
 
@@ -29,7 +30,8 @@ def test_hung_core(lab, algorithm, nodes, hung):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
 def test_hung_core_of_holder(lab):
-    """Two nodes split, the holder's core hangs: the other takes over. When it continues, the former holder no longer has the vote."""
+    """Two nodes split, the holder's core hangs: the other takes over. When it continues, the former holder no longer
+    has the vote."""
     lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
@@ -45,7 +47,8 @@ def test_hung_core_of_holder(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_hung_core_in_losing_partition(lab):
-    """Four nodes split two and two; a core in the partition without the vote hangs: the other partition does not notice."""
+    """Four nodes split two and two; a core in the partition without the vote hangs: the other partition does not
+    notice."""
     lab.arbiter()
     cluster = lab.cluster(nodes=4)
     cluster.partition([1, 2], [3, 4])

@@ -2,7 +2,8 @@
 """Kills the arbiter at every point of a decision: before the nth message or file that it writes after a partition.
 
 strace attaches to the idle arbiter, and delivers SIGKILL on entry to that system call. The token timeout is short
-and the devices are upstream's, whose echoes are too rare to interfere. Together the scenarios cover one decision, from its first reply to its last vote.
+and the devices are upstream's, whose echoes are too rare to interfere. Together the scenarios cover one decision, from
+its first reply to its last vote.
 """
 
 import pytest

@@ -154,8 +154,8 @@ def test_four_ffsplit_one_three(lab):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
 def test_keep_active_partition(lab):
-    """With keep-active-partition, a partition that won by score keeps the vote when scores are equal again, even against
-    the tie-breaker."""
+    """With keep-active-partition, a partition that won by score keeps the vote when scores are equal again, even
+    against the tie-breaker."""
     lab.arbiter()
     cluster = lab.cluster(nodes=2, tie_breaker="lowest")
     lab.frozen_allowed_ms = cluster.disconnected_frozen_ms

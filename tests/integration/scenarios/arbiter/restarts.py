@@ -116,7 +116,8 @@ def test_restart_with_the_holder_gone(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_frozen_arbiter_briefly(lab):
-    """The arbiter is stopped (SIGSTOP) during a split for less than the lease, or the device's timeout: nobody notices."""
+    """The arbiter is stopped (SIGSTOP) during a split for less than the lease, or the device's timeout: nobody
+    notices."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
@@ -133,8 +134,8 @@ def test_frozen_arbiter_briefly(lab):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_NODES)
 def test_frozen_arbiter(lab):
-    """During a split the arbiter is stopped (SIGSTOP) for longer than every lease, then continues: whatever it does then,
-    there is no split brain, and the split is decided again."""
+    """During a split the arbiter is stopped (SIGSTOP) for longer than every lease, then continues: whatever it does
+    then, there is no split brain, and the split is decided again."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
@@ -147,7 +148,8 @@ def test_frozen_arbiter(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_swapped_outside_split(lab):
-    """Upstream arbiter, ours, upstream again, with a running cluster: nobody loses quorum, and each decides a split alike."""
+    """Upstream arbiter, ours, upstream again, with a running cluster: nobody loses quorum, and each decides a split
+    alike."""
     arbiter = lab.arbiter("upstream")
     cluster = lab.cluster()
     for flavour in (lab.arbiter_flavour, "upstream"):
@@ -204,9 +206,9 @@ def test_killed_again_and_again(lab):
 @pytest.mark.ci
 @pytest.mark.mixes(OUR_ARBITER, QUICK_START)
 def test_relapse_repaired(lab):
-    """The devices cast ACK after the LAN was partitioned but before the nodes notice: the loser's votequorum then turns its
-    withdrawn vote on again (docs/spec/observed.md). The arbiter sees this and repeats its NACK: the relapse ends at once, not
-    at the device's next poll."""
+    """The devices cast ACK after the LAN was partitioned but before the nodes notice: the loser's votequorum then turns
+    its withdrawn vote on again (docs/spec/observed.md). The arbiter sees this and repeats its NACK: the relapse ends at
+    once, not at the device's next poll."""
     arbiter = lab.arbiter()
     # The devices have to be back before the new rings form, which takes 13 s. Upstream's first sleeps for up to 4.5 s.
     cluster = lab.cluster(token_ms=6000)
@@ -223,8 +225,8 @@ def test_relapse_repaired(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_two_clusters_apart(lab):
-    """Two clusters with different algorithms and tie-breakers use one arbiter: each is decided by its own rules, and a split
-    of one does not affect the other."""
+    """Two clusters with different algorithms and tie-breakers use one arbiter: each is decided by its own rules, and a
+    split of one does not affect the other."""
     lab.arbiter(options=["-s", "req"])
     alpha = lab.cluster(wait=False)
     beta = lab.cluster(wait=False, name="beta", first_host=10, algorithm="lms", tie_breaker="highest")

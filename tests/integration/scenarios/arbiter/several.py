@@ -35,8 +35,9 @@ def _probe(lab, arbiter, name="alpha"):
 
 @pytest.mark.ci
 def test_several_failover(lab):
-    """One node depends on the arbiter's vote. The arbiter in charge is stopped; the next one stands still; then a host dies, with etcd's
-    leader. Each time the other arbiter takes over, the node keeps its quorum, and its rival never gets it."""
+    """One node depends on the arbiter's vote. The arbiter in charge is stopped; the next one stands still; then a host
+    dies, with etcd's leader. Each time the other arbiter takes over, the node keeps its quorum, and its rival never
+    gets it."""
     group = Group(lab).start()
     cluster = group.cluster(host=group.host_list)
     names = [one["name"] for one in doctor.findings(cluster.nodes[1])]
@@ -66,8 +67,8 @@ def test_several_failover(lab):
 
 
 def test_several_rivals(lab):
-    """The partitions of a cluster reach different arbiters. The second arbiter turns its node away while the first one lives. When the
-    first loses etcd but not its node, the vote moves, and the two partitions never have it at once."""
+    """The partitions of a cluster reach different arbiters. The second arbiter turns its node away while the first one
+    lives. When the first loses etcd but not its node, the vote moves, and the two partitions never have it at once."""
     group = Group(lab, members=1).start()
     cluster = group.cluster()
     split(cluster, 1, 2)
@@ -87,8 +88,9 @@ def test_several_rivals(lab):
 
 
 def test_several_etcd_problems(lab):
-    """While etcd stands still, no answer leaves, a client cannot pile answers up, and new connections are sent on. A key of an unknown format
-    stops only its cluster. After etcd has lost its data, the arbiter distrusts every cluster."""
+    """While etcd stands still, no answer leaves, a client cannot pile answers up, and new connections are sent on. A
+    key of an unknown format stops only its cluster. After etcd has lost its data, the arbiter distrusts every
+    cluster."""
     group = Group(lab, arbiters=1, members=1).start()
     arbiter, member = group.arbiters[0], group.members[0]
     lab.wires.attach("arb", 200)
@@ -133,8 +135,8 @@ def test_several_etcd_problems(lab):
 
 
 def test_several_secured(lab):
-    """etcd demands TLS, a client certificate and a password. Status names a wrong CA, a wrong password, and an arbiter with
-    other settings. Arbiters log in again when etcd has revoked their tokens."""
+    """etcd demands TLS, a client certificate and a password. Status names a wrong CA, a wrong password, and an arbiter
+    with other settings. Arbiters log in again when etcd has revoked their tokens."""
     group = Group(lab, members=1, scheme="https")
     member, (good, other) = group.members[0], group.arbiters
     cert, key, password, wrong = (lab.scratch / name for name in ("etcd.pem", "etcd.key", "password", "wrong"))
@@ -183,7 +185,8 @@ def test_several_secured(lab):
     options = [
         *good.options,
         "-S",
-        f"etcd_ca_file={cert},etcd_cert_file={cert},etcd_key_file={key},etcd_user=quorate,etcd_password_file={password}",
+        f"etcd_ca_file={cert},etcd_cert_file={cert},etcd_key_file={key},etcd_user=quorate,etcd_password_file={password}"
+        "",
     ]
     good.start(options=[*options, "-S", f"etcd_ca_file={lab.certificates}/qnetd-pem/ca.pem"])
     other.start(options=[*options, "-S", f"etcd_password_file={wrong}"])
@@ -210,7 +213,8 @@ def test_several_secured(lab):
 
 
 def test_several_unauthenticated(lab):
-    """Clients outside any cluster cannot pile up answers that wait for a keep-alive: sending them all at once would hold up every vote."""
+    """Clients outside any cluster cannot pile up answers that wait for a keep-alive: sending them all at once would
+    hold up every vote."""
     group = Group(lab, arbiters=1, members=1).start()
     lab.wires.attach("arb", 200)
     unauthenticated, refused = (_probe(lab, group.arbiters[0]) for _ in range(2))
@@ -225,8 +229,8 @@ def test_several_unauthenticated(lab):
 
 
 def test_several_spellings(lab):
-    """A certificate is good only for its own spelling of the name. Another spelling would leave a key in etcd for ever, and could be
-    the name of a cluster whose nodes are connected to another arbiter."""
+    """A certificate is good only for its own spelling of the name. Another spelling would leave a key in etcd for ever,
+    and could be the name of a cluster whose nodes are connected to another arbiter."""
     group = Group(lab, arbiters=1, members=1).start()
     lab.wires.attach("arb", 200)
     for name in ("Alpha", "ALPHA"):
@@ -343,9 +347,10 @@ class _Chaos:
 
 
 def test_several_chaos(lab):
-    """Three arbiters and three members of etcd are killed, stopped, paused and cut off at random, while the partitions of two clusters
-    reach different arbiters. One cluster has our devices, the other upstream ones and an address that moves. Two partitions are never
-    quorate, and after each round all recover. One short round; an hour of them in `make soak NAME=etcd`."""
+    """Three arbiters and three members of etcd are killed, stopped, paused and cut off at random, while the partitions
+    of two clusters reach different arbiters. One cluster has our devices, the other upstream ones and an address that
+    moves. Two partitions are never quorate, and after each round all recover. One short round; an hour of them in `make
+    soak NAME=etcd`."""
     group = Group(lab, arbiters=3).start()
     ours = group.cluster(host=group.host_list)
     upstream = group.cluster("upstream", name="beta", first_host=2)
@@ -363,5 +368,6 @@ def test_several_chaos(lab):
         lab.verdict()
     changes = sum(len(watch.beliefs) for cluster in lab.clusters for watch in cluster.watches())
     print(
-        f"seed {_CHAOS_SEED}: {chaos.count} faults, {changes} changes of quorum; with our devices, split brain for {worst_ms:.0f} ms"
+        f"seed {_CHAOS_SEED}: {chaos.count} faults, {changes} changes of quorum; with our devices, split brain for "
+        f"{worst_ms:.0f} ms"
     )

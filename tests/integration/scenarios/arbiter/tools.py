@@ -77,8 +77,8 @@ def _in_split(cluster):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_NODES)
 def test_tools_crossed(lab):
-    """All four pairs of daemon and tool, before and during a split: text has the same shape line by line, the same exit status,
-    and pcs can parse it."""
+    """All four pairs of daemon and tool, before and during a split: text has the same shape line by line, the same exit
+    status, and pcs can parse it."""
     arbiter = lab.arbiter("upstream", ["-s", "req"])
     cluster = lab.cluster()
     whole = _answers(arbiter, "upstream")

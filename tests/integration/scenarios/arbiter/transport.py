@@ -45,8 +45,8 @@ def _tls_refuses(lab, server, device):
 
 
 def _device_refuses(lab, node):
-    """Check that the device finds that its TLS mode does not match the arbiter's. Ours says so and tries again, since the arbiter's
-    mode may change; upstream's ends."""
+    """Check that the device finds that its TLS mode does not match the arbiter's. Ours says so and tries again, since
+    the arbiter's mode may change; upstream's ends."""
     if lab.device_flavour == "upstream":
         assert node.device.wait(_ENDS_AT_ONCE_S) == 1, f"exit status of the device of node {node.id}"
         return

@@ -169,7 +169,8 @@ def test_certs_check_of_a_new_node(lab):
 
 
 class _WrongClock(Relay):
-    """Has the arbiter's key. It passes the device's protocol on, and answers the doctor's question with a time of its own."""
+    """Has the arbiter's key. It passes the device's protocol on, and answers the doctor's question with a time of its
+    own."""
 
     time_ms = 0
 

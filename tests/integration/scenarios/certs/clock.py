@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A host's clock is earlier than its certificates, as after a boot without a battery. It must warn, and keep its vote."""
+"""A host's clock is earlier than its certificates, as after a boot without a battery. It must warn, and keep its
+vote."""
 
 import pytest
 

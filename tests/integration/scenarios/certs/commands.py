@@ -96,8 +96,9 @@ def test_certs_command_lines(lab):
 
 @pytest.mark.sanitized
 def test_certs_requests_refused(lab):
-    """A request with CA:TRUE and the arbiter's name gives a certificate only for the cluster and for clients. Files that are not
-    requests, weak keys and wrong steps are refused with a status and a message, without a path; a former certificate stays.
+    """A request with CA:TRUE and the arbiter's name gives a certificate only for the cluster and for clients. Files
+    that are not requests, weak keys and wrong steps are refused with a status and a message, without a path; a former
+    certificate stays.
     """
     hands = Hands(lab)
     arbiter, node = hands.arbiter.host, hands.nodes[0]
@@ -183,8 +184,8 @@ def test_certs_requests_refused(lab):
 
 
 def test_certs_identity_lost(lab):
-    """An arbiter that has lost its register of clusters accepts a complete identity, says so, and knows it from then on; it does not
-    accept another cluster's. It can still revoke what it does not know."""
+    """An arbiter that has lost its register of clusters accepts a complete identity, says so, and knows it from then
+    on; it does not accept another cluster's. It can still revoke what it does not know."""
     hands = Hands(lab)
     register = hands.arbiter.host.path("lib", "corosync-qnetd", "invitations")
 
@@ -231,8 +232,8 @@ def test_certs_identity_lost(lab):
 
 
 def test_certs_names(lab):
-    """Names with every character that breaks the upstream script survive request, signing and packing, and reach the other node
-    unchanged."""
+    """Names with every character that breaks the upstream script survive request, signing and packing, and reach the
+    other node unchanged."""
     hands = Hands(lab)
     arbiter, (first, second) = hands.arbiter.host, hands.nodes
     hands.qnetd("ours", "-i")
@@ -296,8 +297,8 @@ def test_certs_lifetimes_and_list(lab):
     assert re.search(
         rf"^{serials[2]} +cluster +alpha .*expires 20\d\d-\d\d-\d\d", hands.qnetd("ours", "--list").out, re.M
     ), "the list as text"
-    # Another key for the same name, as from a second cluster of that name: the tool says so, and the former certificate stays on record,
-    # although the upstream script would not have kept a copy.
+    # Another key for the same name, as from a second cluster of that name: the tool says so, and the former certificate
+    # stays on record, although the upstream script would not have kept a copy.
     seen_from_outside(arbiter, f"{ARBITER_DB}/issued/{serials[2]}.crt").unlink()
     run(
         arbiter,
@@ -367,8 +368,9 @@ def test_certs_lifetimes_and_list(lab):
 
 
 def test_certs_links(lab):
-    """Where the arbiter's user owns the directory of the certificates, as in the RPM layout, that user adds links: root's tool neither writes
-    nor changes a mode where they lead, and either does its work or says what is in the way."""
+    """Where the arbiter's user owns the directory of the certificates, as in the RPM layout, that user adds links:
+    root's tool neither writes nor changes a mode where they lead, and either does its work or says what is in the
+    way."""
     hands = Hands(lab)
     arbiter = hands.arbiter.host
     parent, victim = arbiter.path("etc", "qnetd"), arbiter.path("etc", "victim")
@@ -580,7 +582,8 @@ def test_certs_false_key_in_archive(lab):
 
 
 def test_certs_revoked_until_the_end_of_time(lab):
-    """A certificate on record with the largest serial number is revoked. No later number is left, and signing says so."""
+    """A certificate on record with the largest serial number is revoked. No later number is left, and signing says
+    so."""
     hands = Hands(lab)
     host = hands.arbiter.host
     hands.qnetd("ours", "-i")
@@ -588,8 +591,9 @@ def test_certs_revoked_until_the_end_of_time(lab):
         host,
         "/bin/sh",
         "-c",
-        f"mkdir -p {ARBITER_DB}/issued && cd /etc/corosync && openssl req -new -nodes -newkey rsa:2048 -subj /CN=old -keyout key "
-        f"-out request && openssl x509 -req -in request -key key -set_serial {2**63 - 1} -outform DER -out {ARBITER_DB}/issued/{2**63 - 1}.crt",
+        f"mkdir -p {ARBITER_DB}/issued && cd /etc/corosync && openssl req -new -nodes -newkey rsa:2048 -subj "
+        f"/CN=old -keyout key -out request && openssl x509 -req -in request -key key -set_serial {2**63 - 1} "
+        f"-outform DER -out {ARBITER_DB}/issued/{2**63 - 1}.crt",
     )
     quorate(hands.arbiter.host, "revoke", "--force", "old")
     _refused(

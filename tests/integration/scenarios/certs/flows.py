@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Sets up certificates from scratch: with upstream's procedure, with mixed tools, and with the commands that pcs runs."""
+"""Sets up certificates from scratch: with upstream's procedure, with mixed tools, and with the commands that pcs
+runs."""
 
 import os
 import re
@@ -27,8 +28,8 @@ def _mode(host, path):
 
 @pytest.mark.ci
 def test_certs_ours_for_upstream_daemons(lab):
-    """Certificates made with our tools on all hosts serve the upstream arbiter and the upstream device; databases, nicknames
-    and trust are upstream's."""
+    """Certificates made with our tools on all hosts serve the upstream arbiter and the upstream device; databases,
+    nicknames and trust are upstream's."""
     hands = Hands(lab, arbiter="upstream", device="upstream")
     hands.upstream_flow("ours", "ours")
     assert hands.nicknames(hands.arbiter.host, ARBITER_DB) == ARBITER_NICKNAMES, "the arbiter's database"
@@ -46,8 +47,8 @@ def test_certs_upstream_tools_on_nodes(lab):
 
 
 def test_certs_upstream_tool_on_arbiter(lab):
-    """The upstream tool on the arbiter, ours on the nodes; the upstream device. Then ours signs in the database that the
-    upstream one made, and leaves the count of its serial numbers to it."""
+    """The upstream tool on the arbiter, ours on the nodes; the upstream device. Then ours signs in the database that
+    the upstream one made, and leaves the count of its serial numbers to it."""
     hands = Hands(lab, device="upstream")
     hands.upstream_flow("upstream", "ours")
     serial = seen_from_outside(hands.arbiter.host, f"{ARBITER_DB}/serial.txt")
@@ -60,8 +61,8 @@ def test_certs_upstream_tool_on_arbiter(lab):
 
 @pytest.mark.ci
 def test_certs_bare_ca(lab):
-    """A CA without any extension gives our devices the vote, first from upstream's arbiter and then from ours. The doctor
-    finds nothing wrong with it, and the vote decides a partition."""
+    """A CA without any extension gives our devices the vote, first from upstream's arbiter and then from ours. The
+    doctor finds nothing wrong with it, and the vote decides a partition."""
     hands = Hands(lab, arbiter="upstream")
     arbiter, cluster = hands.arbiter, hands.cluster
     make_bare_ca(lambda *argv: run(arbiter.host, *argv))
@@ -96,8 +97,8 @@ def test_certs_renewal_replaces_rsa(lab):
 
 @pytest.mark.ci
 def test_certs_pcs_calls(lab):
-    """The calls that pcs makes, in its environment (certificates.md 6): setup, client set-up over the files of a former cluster,
-    request, signing, import on all nodes, a node that is added later, and the check of deployment tools."""
+    """The calls that pcs makes, in its environment (certificates.md 6): setup, client set-up over the files of a former
+    cluster, request, signing, import on all nodes, a node that is added later, and the check of deployment tools."""
     hands = Hands(lab, nodes=3, device="upstream")
     arbiter, first = hands.arbiter.host, hands.nodes[0]
     hands.qnetd("ours", "-i")
@@ -125,7 +126,8 @@ def test_certs_pcs_calls(lab):
         client_setup(node)
         client_setup(node)
     certificate_for(hands.nodes[:2])
-    # pcs makes a new request on an old node whenever it adds one: nothing piles up, and the other nodes keep their certificates.
+    # pcs makes a new request on an old node whenever it adds one: nothing piles up, and the other nodes keep their
+    # certificates.
     client_setup(hands.nodes[2])
     certificate_for([first, hands.nodes[2]])
     for node in hands.nodes:
@@ -156,8 +158,8 @@ exec cp "$from" "$to"
 
 
 def test_certs_quick_start(lab):
-    """-Q sets up all hosts over ssh and scp. Interrupted half way, because the arbiter cannot sign, it says which step failed, and the
-    same command, repeated, finishes. Nodes that are already set up are then refused."""
+    """-Q sets up all hosts over ssh and scp. Interrupted half way, because the arbiter cannot sign, it says which step
+    failed, and the same command, repeated, finishes. Nodes that are already set up are then refused."""
     hands = Hands(lab)
     hosts = {host.name: host.pid for host in [hands.arbiter.host, *hands.nodes]}
     script = lab.scratch / "fake"
@@ -224,8 +226,9 @@ def test_certs_pem_flow(lab):
 
 
 def test_certs_converted(lab):
-    """Databases made by the upstream tools are converted to PEM files and serve our daemons; converted back, they serve the upstream
-    device again. Serial numbers continue, and a node that depends on the vote keeps it during a conversion."""
+    """Databases made by the upstream tools are converted to PEM files and serve our daemons; converted back, they serve
+    the upstream device again. Serial numbers continue, and a node that depends on the vote keeps it during a
+    conversion."""
     hands = Hands(lab)
     hands.upstream_flow("upstream", "upstream")
     for to_form, gone in (("pem", "nssdb"), ("nss", "pem")):
@@ -330,7 +333,8 @@ def _foreign_certificates(directory, cluster):
 
 
 def test_certs_issuing_ca_stays_trusted(lab):
-    """A node trusts only an issuing CA, and an archive repeats that and the node's own certificate: both keep their roles."""
+    """A node trusts only an issuing CA, and an archive repeats that and the node's own certificate: both keep their
+    roles."""
     hands = Hands(lab)
     node, directory = hands.nodes[0], "/etc/corosync/company"
     _foreign_certificates(node.path("etc", "company"), hands.name)
@@ -358,8 +362,8 @@ def test_certs_issuing_ca_stays_trusted(lab):
 
 
 def test_certs_of_a_company(lab):
-    """Certificates from another CA, with an issuing one between: those that devices would not accept are refused with the name
-    of the faulty field; the others serve our arbiter and the upstream device."""
+    """Certificates from another CA, with an issuing one between: those that devices would not accept are refused with
+    the name of the faulty field; the others serve our arbiter and the upstream device."""
     hands = Hands(lab, device="upstream")
     arbiter, directory = hands.arbiter.host, lab.scratch / "company"
     _foreign_certificates(directory, hands.name)
@@ -411,7 +415,8 @@ default_properties = fips=yes
 
 
 def _switch_fips_on(lab):
-    """For `make soak NAME=unstable`: Debian 12 has no FIPS provider for OpenSSL, and its NSS accepts plain keys regardless."""
+    """For `make soak NAME=unstable`: Debian 12 has no FIPS provider for OpenSSL, and its NSS accepts plain keys
+    regardless."""
     usual = subprocess.check_output(["openssl", "info", "-modulesdir"], text=True).strip()
     modules = os.environ.get("OPENSSL_MODULES", usual)
     installed, config = lab.scratch / "fips.cnf", lab.scratch / "openssl.cnf"

@@ -39,8 +39,9 @@ def test_certs_identity_upstream(lab):
 
 
 def test_certs_identity_two_of_one_name(lab):
-    """Two nodes have certificates of two clusters of one name: the first to connect is served; the other node's status and the arbiter
-    say what to do. With a code for the first one's cluster it gets in. Renewal keeps a certificate's identity."""
+    """Two nodes have certificates of two clusters of one name: the first to connect is served; the other node's status
+    and the arbiter say what to do. With a code for the first one's cluster it gets in. Renewal keeps a certificate's
+    identity."""
     enrolment = Enrolment(lab)
     hosts, cluster = enrolment.nodes, enrolment.hands.cluster
     enrolment.join(hosts[0], enrolment.invite(nodes=["n1"])[0])

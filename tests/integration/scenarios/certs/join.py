@@ -51,7 +51,8 @@ def test_certs_join_from_nothing(lab):
 
 
 def test_certs_join_pem(lab):
-    """The same with PEM files on all hosts, codes in lower case without hyphens, and no step of the upstream flow on the arbiter."""
+    """The same with PEM files on all hosts, codes in lower case without hyphens, and no step of the upstream flow on
+    the arbiter."""
     enrolment = Enrolment(lab, options=["--pem"])
     for host in enrolment.nodes:
         enrolment.join(host, enrolment.invite()[0].replace("-", "").lower(), "--pem")
@@ -59,8 +60,8 @@ def test_certs_join_pem(lab):
 
 
 def test_certs_join_as_upstream_user(lab):
-    """The arbiter runs as Debian's user, who can read the database of the upstream layout but write nothing in it; so does the
-    program that it starts. A node joins, renews, is revoked."""
+    """The arbiter runs as Debian's user, who can read the database of the upstream layout but write nothing in it; so
+    does the program that it starts. A node joins, renews, is revoked."""
     enrolment = Enrolment(lab, start=False)
     arbiter = enrolment.arbiter
     user = run(arbiter.host, "/usr/bin/id", "-u", "coroqnetd").out.strip()
@@ -91,8 +92,8 @@ def test_certs_join_as_upstream_user(lab):
 
 @pytest.mark.sanitized
 def test_certs_join_refused(lab):
-    """A code that is mistyped, withdrawn, expired, used, or for another cluster is refused with the right reason, on the node
-    and in the arbiter's log, and leaves nothing behind."""
+    """A code that is mistyped, withdrawn, expired, used, or for another cluster is refused with the right reason, on
+    the node and in the arbiter's log, and leaves nothing behind."""
     enrolment = Enrolment(lab)
     first, second = enrolment.nodes
     used, withdrawn, other = enrolment.invite()[0], enrolment.invite()[0], enrolment.invite("elsewhere")[0]
@@ -136,8 +137,9 @@ def test_certs_join_interrupted(lab):
 
 
 def test_certs_join_without_code(lab):
-    """Without a code nobody gets anything, and every attempt is logged: guessed codes, a known invitation with another code, a request
-    without a code, with a certificate that the arbiter has not issued, too long, damaged. Good nodes get in meanwhile.
+    """Without a code nobody gets anything, and every attempt is logged: guessed codes, a known invitation with another
+    code, a request without a code, with a certificate that the arbiter has not issued, too long, damaged. Good nodes
+    get in meanwhile.
     """
     enrolment = Enrolment(lab)
     here = attach(lab, 240)
@@ -195,8 +197,8 @@ def test_certs_join_member_asks_without_end(lab):
 
 
 def test_certs_join_after_flood(lab):
-    """Two unauthenticated clients use both places of an address, and leave. Three seconds later the next one from there is served, although nobody
-    has connected meanwhile."""
+    """Two unauthenticated clients use both places of an address, and leave. Three seconds later the next one from there
+    is served, although nobody has connected meanwhile."""
     enrolment = Enrolment(lab)
     arbiter, here = enrolment.arbiter.address, attach(lab, 240)
     attackers_there = [socket.create_connection((arbiter, PORT), 10, (here, 0)) for _ in range(2)]
@@ -239,9 +241,9 @@ def test_certs_join_man_in_the_middle(lab):
 
 
 def test_certs_join_renewed_and_revoked(lab):
-    """With a running cluster: a node renews its certificate; it is revoked and disconnected within a second, can neither come back nor
-    renew nor join with an older code that names no node, and joins again with a new code; its device loads the new certificate unasked. The
-    other node does not notice. Then the whole cluster is revoked."""
+    """With a running cluster: a node renews its certificate; it is revoked and disconnected within a second, can
+    neither come back nor renew nor join with an older code that names no node, and joins again with a new code; its
+    device loads the new certificate unasked. The other node does not notice. Then the whole cluster is revoked."""
     enrolment = Enrolment(lab)
     for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
         enrolment.join(host, code)
@@ -287,8 +289,9 @@ def test_certs_join_renewed_and_revoked(lab):
 
 
 def test_certs_renewal_with_explicit_curve(lab):
-    """A member asks to renew its certificate for a key that spells out its curve. No program of ours would read that certificate, not
-    even the arbiter in its own records, so the arbiter refuses. The node can still renew with a new key."""
+    """A member asks to renew its certificate for a key that spells out its curve. No program of ours would read that
+    certificate, not even the arbiter in its own records, so the arbiter refuses. The node can still renew with a new
+    key."""
     enrolment = Enrolment(lab)
     host = enrolment.nodes[0]
     enrolment.join(host, enrolment.invite(nodes=["n1"])[0])
@@ -313,8 +316,8 @@ def test_certs_renewal_with_explicit_curve(lab):
 
 
 def test_certs_costly_ca(lab):
-    """A CA certificate outside the limits of common/tls/vetting.h is not installed. The answers to enrol and --renew take the same
-    way as this file."""
+    """A CA certificate outside the limits of common/tls/vetting.h is not installed. The answers to enrol and --renew
+    take the same way as this file."""
     enrolment = Enrolment(lab)
     host = enrolment.nodes[0]
     for words, certificate in (
@@ -382,8 +385,8 @@ def test_certs_arbiter_made_anew(lab):
 
 
 def test_certs_arbiter_takes_new_files(lab):
-    """The arbiter's database is replaced, directory and all: within seconds the arbiter uses the new certificate, without being told;
-    while there is no database, it keeps the previous one."""
+    """The arbiter's database is replaced, directory and all: within seconds the arbiter uses the new certificate,
+    without being told; while there is no database, it keeps the previous one."""
     arbiter = lab.arbiter("ours")
     certs.install_arbiter(arbiter.host, lab.certificates, "qnetd-renewed")
     wait_for("the arbiter to load them", lambda: "new connections use the credentials just loaded" in arbiter.log, 20)
@@ -392,8 +395,8 @@ def test_certs_arbiter_takes_new_files(lab):
 
 
 def test_certs_join_flood(lab):
-    """A flood of unfinished enrolments from eight addresses: the voting cluster does not notice, the arbiter itself stays idle,
-    and a good node gets in."""
+    """A flood of unfinished enrolments from eight addresses: the voting cluster does not notice, the arbiter itself
+    stays idle, and a good node gets in."""
     enrolment = Enrolment(lab)
     for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
         enrolment.join(host, code)

@@ -31,7 +31,8 @@ class _Pvecm:
             seen_from_outside(node, f"{SHARED}/{name}").unlink()
 
     def _configure(self, device):
-        """/etc/pve/corosync.conf with a new version: pmxcfs copies it to /etc/corosync on each node, and makes corosync read it."""
+        """/etc/pve/corosync.conf with a new version: pmxcfs copies it to /etc/corosync on each node, and makes corosync
+        read it."""
         self.cluster.config.device = device
         version = self.cluster.config.totem.get("config_version", 1) + 1
         self.cluster.config.totem["config_version"] = version
@@ -74,8 +75,8 @@ class _Pvecm:
 
 @pytest.mark.ci
 def test_certs_pvecm(lab):
-    """`pvecm qdevice setup` gives a running two-node cluster its third vote, with which one node stays quorate without the other; `remove`
-    takes it away again, and `setup` brings it back."""
+    """`pvecm qdevice setup` gives a running two-node cluster its third vote, with which one node stays quorate without
+    the other; `remove` takes it away again, and `setup` brings it back."""
     hands = Hands(lab, device="ours")
     cluster = hands.cluster
     hands.qnetd("ours", "-i")

@@ -20,7 +20,8 @@ NEXT = "/etc/corosync/next.crt"
 
 
 class _Arbiter:
-    """Steps on the arbiter, each until the daemon has loaded the result. Otherwise that takes seconds (certs_arbiter_takes_new_files)."""
+    """Steps on the arbiter, each until the daemon has loaded the result. Otherwise that takes seconds
+    (certs_arbiter_takes_new_files)."""
 
     def __init__(self, hands):
         self.hands = hands
@@ -122,8 +123,8 @@ def test_certs_roll_over(lab):
 
 
 def test_certs_roll_over_upstream(lab):
-    """Upstream tools and devices on the nodes: the new CA is installed by hand, then a new certificate by the upstream flow.
-    At each step the devices, restarted, are accepted."""
+    """Upstream tools and devices on the nodes: the new CA is installed by hand, then a new certificate by the upstream
+    flow. At each step the devices, restarted, are accepted."""
     hands = Hands(lab, device="upstream")
     arbiter, address = _Arbiter(hands), "/etc/corosync/answer"
     hands.upstream_flow("ours", "upstream")

@@ -183,7 +183,10 @@ def test_core_same_group(lab):
     """A user who only shares the group of an admitted user cannot replace the files of that user's connections."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     node.host.run(["/usr/sbin/corosync-cmapctl", "-s", "uidgid.uid.1000", "u8", "1"], ok=True)
-    connect = "import ctypes, signal; ctypes.CDLL('libcmap.so.4').cmap_initialize(ctypes.byref(ctypes.c_uint64())); signal.pause()"
+    connect = (
+        "import ctypes, signal; "
+        "ctypes.CDLL('libcmap.so.4').cmap_initialize(ctypes.byref(ctypes.c_uint64())); signal.pause()"
+    )
     client = node.host.start(
         [
             "/usr/bin/setpriv",

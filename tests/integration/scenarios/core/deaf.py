@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Networks that are half broken: some nodes do not hear others, or only large datagrams are lost (docs/design/ring.md)."""
+"""Networks that are half broken: some nodes do not hear others, or only large datagrams are lost
+(docs/design/ring.md)."""
 
 import pytest
 

@@ -67,7 +67,10 @@ def test_core_pid_namespaces(lab, core):
 
 # ---- links that this host cannot set up ----
 
-_TAKE_PORT = "import signal, socket, sys; s = socket.socket(type=socket.SOCK_DGRAM); s.bind((sys.argv[1], 5406)); print('bound', flush=True); signal.pause()"
+_TAKE_PORT = (
+    "import signal, socket, sys; s = socket.socket(type=socket.SOCK_DGRAM); s.bind((sys.argv[1], 5406)); "
+    "print('bound', flush=True); signal.pause()"
+)
 
 
 def _has_sctp():
@@ -94,8 +97,8 @@ def _stop(cluster):
 
 @pytest.mark.mixes(*OUR_CORE)
 def test_core_unusable_link(lab):
-    """One of two links uses SCTP, which the host may lack, or its port is taken. Like upstream's core, ours runs on the other link, from
-    its start and after a reload, and -t agrees. It refuses to start or reload without any link."""
+    """One of two links uses SCTP, which the host may lack, or its port is taken. Like upstream's core, ours runs on the
+    other link, from its start and after a reload, and -t agrees. It refuses to start or reload without any link."""
     cluster = lab.cluster(device=False, start=False, cores={1: "ours", 2: "upstream"})
     ours = cluster.nodes[1]
     for sctp_link in (1, 0):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Support tools and runbooks search the log for upstream's phrases. The same events must give the same lines with either core."""
+"""Support tools and runbooks search the log for upstream's phrases. The same events must give the same lines with
+either core."""
 
 import re
 
@@ -96,7 +97,8 @@ def test_core_log_phrases(lab, core):
     groups.settle()
     lossy_ns = now_ns()
     third.host.run(
-        "/usr/sbin/iptables -A INPUT -i lan -m length --length 500:1500 -m statistic --mode random --probability 0.7 -j DROP".split(),
+        "/usr/sbin/iptables -A INPUT -i lan -m length --length 500:1500 "
+        "-m statistic --mode random --probability 0.7 -j DROP".split(),
         ok=True,
     )
     groups.talk(1)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Each option of votequorum side by side: a cluster of upstream cores and one of ours go through the same events; the upstream tools and
-clients must say the same about both at every step (lab/twins.py says what is compared, and how steps are written)."""
+"""Each option of votequorum side by side: a cluster of upstream cores and one of ours go through the same events; the
+upstream tools and clients must say the same about both at every step (lab/twins.py says what is compared, and how steps
+are written)."""
 
 import pytest
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""votequorum and its quorum device side by side: like options.py, with Debian's corosync-qdevice on the nodes of both clusters and
-one arbiter for both. (A device that makes masters win says so on its own line: MW.)"""
+"""votequorum and its quorum device side by side: like options.py, with Debian's corosync-qdevice on the nodes of both
+clusters and one arbiter for both. (A device that makes masters win says so on its own line: MW.)"""
 
 import pytest
 

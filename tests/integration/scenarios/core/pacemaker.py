@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Debian's Pacemaker, unmodified, on three nodes with our core: it elects, runs a service with its address, moves it away from a
-node that dies, and stops it where there is no quorum."""
+"""Debian's Pacemaker, unmodified, on three nodes with our core: it elects, runs a service with its address, moves it
+away from a node that dies, and stops it where there is no quorum."""
 
 import re
 
@@ -68,8 +68,9 @@ def _wait_running(nodes, among):
 def _stop(node, daemon):
     """Shut Pacemaker down, and check that it has stopped the service.
 
-    It must be idle. If SIGTERM reaches a newly elected Pacemaker 2.1.5 while it connects to its scheduler, it logs "Cannot shut down
-    gracefully without the scheduler" and leaves its resources running, over upstream's corosync too."""
+    It must be idle. If SIGTERM reaches a newly elected Pacemaker 2.1.5 while it connects to its scheduler, it logs
+    "Cannot shut down gracefully without the scheduler" and leaves its resources running, over upstream's corosync
+    too."""
     log = node.host.path("log", "pacemaker", "pacemaker.log")
     offset = log.stat().st_size
     status = daemon.stop(MOVE_S)
@@ -133,7 +134,8 @@ def test_core_pacemaker(lab):
     third = _wait_running({i: nodes[i] for i in rest}, rest)
     lab.note(f"it has moved to node {third}")
 
-    # Pacemaker is shut down on one node after the other. The cores keep running, so the last node has quorum and takes over.
+    # Pacemaker is shut down on one node after the other. The cores keep running, so the last node has quorum and takes
+    # over.
     (last,) = (i for i in rest if i != third)
     _stop(nodes[third], daemons[third])
     _wait_running({i: nodes[i] for i in rest}, [last])

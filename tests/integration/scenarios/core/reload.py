@@ -43,7 +43,8 @@ def _write(cluster, old, new):
 
 
 def _reload(node):
-    """Returns the reason why the reload was refused, None if it was not. (From corosync 3.1.9 on the tool's status does not show it.)"""
+    """Returns the reason why the reload was refused, None if it was not. (From corosync 3.1.9 on the tool's status does
+    not show it.)"""
     result = node.reload(ok=False)
     reason = _key(node, _REASON)
     assert _key(node, "config.reload_status") == ("1" if reason is None else "7"), "config.reload_status"

@@ -200,7 +200,8 @@ def test_core_reload_token(lab):
 
 
 def _take_out(cluster, gone):
-    """Remove these nodes from the node list of all others, which reload it while everybody is running. Returns the tool's result."""
+    """Remove these nodes from the node list of all others, which reload it while everybody is running. Returns the
+    tool's result."""
     stay = [node for node in cluster.nodes.values() if node.id not in gone]
     for node in stay:
         path = node.host.path("etc", "corosync.conf")

@@ -22,7 +22,8 @@ handle = ctypes.c_uint64()
 def asked(handle, flags):
     print("asked", flags, flush=True)
     if sys.argv[1] != "silent":
-        print("replied", cfg.corosync_cfg_replyto_shutdown(ctypes.c_uint64(handle), int(sys.argv[1] == "yes")), flush=True)
+        result = cfg.corosync_cfg_replyto_shutdown(ctypes.c_uint64(handle), int(sys.argv[1] == "yes"))
+        print("replied", result, flush=True)
 callbacks = (ctypes.c_void_p * 1)(ctypes.cast(asked, ctypes.c_void_p))
 print("connected", cfg.corosync_cfg_initialize(ctypes.byref(handle), callbacks))
 print("tracks", cfg.corosync_cfg_trackstart(handle, ctypes.c_uint8(0)), flush=True)

@@ -14,9 +14,12 @@ from .. import OUR_CORE
 from ..quorate.serve import start as start_serve
 
 _HARMLESS = {signal.SIGCHLD, signal.SIGCONT, signal.SIGURG, signal.SIGWINCH}
-"""The kernel ignores these by default. Any other signal ends or pauses a process that neither catches nor ignores it."""
+"""The kernel ignores these by default. Any other signal ends or pauses a process that neither catches nor ignores
+it."""
 
-_TABLE = {  # upstream's daemon: (other signals that it survives, signals that stop it cleanly, signals that it catches to record a crash)
+# For each upstream daemon: other signals that it survives, signals that stop it cleanly, and signals that it catches to
+# record a crash.
+_TABLE = {
     "core": ({signal.SIGUSR2}, {signal.SIGINT, signal.SIGTERM, signal.SIGQUIT}, {signal.SIGABRT, signal.SIGSEGV}),
     "device": ({signal.SIGPIPE}, {signal.SIGINT, signal.SIGTERM}, set()),
     "arbiter": ({signal.SIGPIPE}, {signal.SIGINT, signal.SIGTERM}, set()),
@@ -48,7 +51,8 @@ def _send(pid, number):
 
 def _start(lab, flavour):
     """An arbiter and two nodes; (cluster, {row of _TABLE: process})."""
-    # A background job or nohup ignores some signals, and the daemons would inherit that. (subprocess restores Python's two.)
+    # A background job or nohup ignores some signals, and the daemons would inherit that. (subprocess restores Python's
+    # two.)
     for number in _signals(os.getpid(), "SigIgn") - {signal.SIGPIPE, signal.SIGXFSZ}:
         signal.signal(number, signal.SIG_DFL)
     lab.device_flavour = lab.core_flavour = flavour
@@ -101,8 +105,8 @@ def test_core_signals_upstream(lab):
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
 def test_core_signals_ours(lab):
-    """Our daemons, quorate serve and all their helpers survive those signals, and the cluster keeps its quorum. The core logs its state
-    after SIGUSR2, which sos sends. The same signals as upstream's stop the daemons cleanly."""
+    """Our daemons, quorate serve and all their helpers survive those signals, and the cluster keeps its quorum. The
+    core logs its state after SIGUSR2, which sos sends. The same signals as upstream's stop the daemons cleanly."""
     cluster, daemons = _start(lab, "ours")
     node = cluster.nodes[1]
     serve = start_serve(node.host)

@@ -35,7 +35,8 @@ _NOBODY = ["/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups
 
 
 def same_error(theirs, mine):
-    """Tell whether our tool's standard error has upstream's error codes and system errors, and the texts that pcs reads."""
+    """Tell whether our tool's standard error has upstream's error codes and system errors, and the texts that pcs
+    reads."""
     if theirs.endswith("running?): Permission denied\n"):  # a control socket: our advice follows on a second line
         mine, advice_lines = re.subn(r"(?m)^This user may not use .* with sudo\.\n", "", mine)
         if advice_lines != 1:

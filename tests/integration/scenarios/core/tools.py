@@ -65,9 +65,12 @@ corosync-cmapctl -g totem.version totem.cluster_name
 corosync-cmapctl -q -g totem.version
 corosync-cmapctl -g none.such totem.version
 corosync-cmapctl -g
-corosync-cmapctl -s own.a u8 255; corosync-cmapctl -s own.b i8 -- -128; corosync-cmapctl -s own.c u64 18446744073709551615
-corosync-cmapctl -s own.d i64 -- -9223372036854775808; corosync-cmapctl -s own.e flt 1.5; corosync-cmapctl -s own.f dbl 1e300
-corosync-cmapctl -s own.g str 'a b'; corosync-cmapctl -s own.h str ''; printf 'a\0\n\\' | corosync-cmapctl -s own.i bin -
+corosync-cmapctl -s own.a u8 255; corosync-cmapctl -s own.b i8 -- -128
+corosync-cmapctl -s own.c u64 18446744073709551615
+corosync-cmapctl -s own.d i64 -- -9223372036854775808; corosync-cmapctl -s own.e flt 1.5
+corosync-cmapctl -s own.f dbl 1e300
+corosync-cmapctl -s own.g str 'a b'; corosync-cmapctl -s own.h str ''
+printf 'a\0\n\\' | corosync-cmapctl -s own.i bin -
 corosync-cmapctl own.; corosync-cmapctl -b own.; corosync-cmapctl -b -g own.i
 corosync-cmapctl -s own.a u8 256
 corosync-cmapctl -s own.a i8 128
@@ -81,7 +84,8 @@ corosync-cmapctl -s totem.version u32 3
 corosync-cmapctl -d own.a; corosync-cmapctl -d own.a
 corosync-cmapctl -d totem.version
 corosync-cmapctl -D own.; corosync-cmapctl own.
-printf 'own.a u8 7\n\nown.b str x\n^own.b\n^none.such\n' >/run/load; corosync-cmapctl -p /run/load; echo $?; corosync-cmapctl own.
+printf 'own.a u8 7\n\nown.b str x\n^own.b\n^none.such\n' >/run/load
+corosync-cmapctl -p /run/load; echo $?; corosync-cmapctl own.
 printf '^^own.\nown.c u8\nown.d u8 1\n' >/run/load; corosync-cmapctl -p /run/load; echo $?; corosync-cmapctl own.
 corosync-cmapctl -t own.a </dev/null
 corosync-cmapctl -T own. totem. </dev/null
@@ -108,8 +112,8 @@ better: corosync-cmapctl -D totem.version
 better: corosync-cfgtool -s -i 192.0.2.1
 better: corosync-cmapctl -p /none
 """
-"""Run by a shell, one after the other. "words:" status and stream are the same, the text is not. "better:" ours fails, as it should.
-The first line undoes what the others leave behind."""
+"""Run by a shell, one after the other. "words:" status and stream are the same, the text is not. "better:" ours fails,
+as it should. The first line undoes what the others leave behind."""
 
 
 def _directory(flavour):
@@ -123,8 +127,8 @@ def _run(node, flavour):
     for line in lines:
         command = line.removeprefix("words: ").removeprefix("better: ")
         script.append(
-            f"sh -c {shlex.quote(command)} </dev/null >/run/out 2>/run/err; printf '%s\\036' $?; cat /run/out; printf '\\036'; "
-            "cat /run/err; printf '\\036'"
+            f"sh -c {shlex.quote(command)} </dev/null >/run/out 2>/run/err; printf '%s\\036' $?; cat /run/out; "
+            "printf '\\036'; cat /run/err; printf '\\036'"
         )
     parts = node.host.run(["/bin/sh", "-c", "\n".join(script)]).out.split("\036")
     assert len(parts) == 3 * len(lines) + 1, "answers to the lines"
@@ -242,7 +246,8 @@ def _synchronising(node):
 
 
 def _hold_next_ring(cluster):
-    """Heals the partition. The new ring waits for the devices, which first wait for their heuristics, and then are stopped."""
+    """Heals the partition. The new ring waits for the devices, which first wait for their heuristics, and then are
+    stopped."""
     for node in cluster.nodes.values():
         node.host.path("etc", "hold").write_text(": >/etc/corosync/held; exec /usr/bin/sleep 100\n", encoding="ascii")
     cluster.heal()
@@ -324,7 +329,8 @@ def test_core_tools(lab, core):
 
 
 def _end_nodes(cluster, flavour):
-    """Node 1 kills node 2, and then shuts itself down against the will of a client. Returns what the tool said and how the cores ended."""
+    """Node 1 kills node 2, and then shuts itself down against the will of a client. Returns what the tool said and how
+    the cores ended."""
     one, two = cluster.nodes.values()
     tool = f"{_directory(flavour)}/corosync-cfgtool"
     one.start_corosync()

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Our core and upstream's go through the same events: the upstream tools must say the same about both.
 
-Two nodes run the upstream core, then ours, on the same hosts with the same files. The output of the tools, and the changes
-seen by those that track keys, are compared after masking what always differs: dates, counters, process
-ids. What ours lacks on purpose is listed in ABSENT; docs/man/corosync-core.8 says why.
+Two nodes run the upstream core, then ours, on the same hosts with the same files. The output of the tools, and the
+changes seen by those that track keys, are compared after masking what always differs: dates, counters, process ids.
+What ours lacks on purpose is listed in ABSENT; docs/man/corosync-core.8 says why.
 """
 
 import os

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""How long the core and the device may hang before a watchdog kills them: at least as long as the ring waits for a node."""
+"""How long the core and the device may hang before a watchdog kills them: at least as long as the ring waits for a
+node."""
 
 import contextlib
 import ctypes
@@ -66,8 +67,8 @@ def _loop_stopped(process):
 @pytest.mark.ci
 @pytest.mark.mixes(*OUR_CORE)
 def test_core_watchdog_follows_token(lab):
-    """Core and device ask systemd for a limit above token + consensus, also after a reload. The core's own watchdog tolerates a hang
-    that the ring tolerates, and ends a longer one."""
+    """Core and device ask systemd for a limit above token + consensus, also after a reload. The core's own watchdog
+    tolerates a hang that the ring tolerates, and ends a longer one."""
     _, cluster = our_cluster(lab, start=False)
     node = cluster.nodes[1]
     managers = [_Manager(node.host, name) for name in ("corosync-core", "corosync-qdevice")]

@@ -20,8 +20,8 @@ _KEYS = (b"a" * 256, b"b" * 300)
 _ETHERTYPE_ALL = 3
 _TOKEN_HEADER = (0xC070).to_bytes(2, sys.byteorder) + bytes((3, 0, 0))
 _TRUSTED_S = 6
-"""libknet trusts a link that has just come up for ten times its ping timeout, and less with each pong: after ten pings it notices
-in time that the link is gone."""
+"""libknet trusts a link that has just come up for ten times its ping timeout, and less with each pong: after ten pings
+it notices in time that the link is gone."""
 
 
 def _cluster(lab, letters, transport, start=True, **options):

@@ -75,8 +75,8 @@ def test_device_last_node_rides_out_restart(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_arbiter_refusing(lab):
-    """The arbiter is stopped (connections are refused) while one node depends on its vote: the vote ends with the lease, and
-    is back soon after the arbiter."""
+    """The arbiter is stopped (connections are refused) while one node depends on its vote: the vote ends with the
+    lease, and is back soon after the arbiter."""
     arbiter, cluster = our_cluster(lab)
     split(cluster, 1, 2)
     start = now_ns()
@@ -96,7 +96,8 @@ def test_device_arbiter_refusing(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_no_route(lab):
-    """The holder's host reports "no route" to the arbiter instead of silence: as with silence, the vote moves with the lease."""
+    """The holder's host reports "no route" to the arbiter instead of silence: as with silence, the vote moves with the
+    lease."""
     arbiter, cluster = our_cluster(lab)
     split(cluster, 1, 2)
     lab.wires.refuse("n1", [arbiter.address])
@@ -112,8 +113,9 @@ def test_device_no_route(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_arbiter_by_two_networks(lab):
-    """The arbiter's name has an address in each of two networks. One after the other falls silent, twice, while one node depends on
-    the arbiter's vote: the device switches to the other address before the lease ends, and quorum is never lost."""
+    """The arbiter's name has an address in each of two networks. One after the other falls silent, twice, while one
+    node depends on the arbiter's vote: the device switches to the other address before the lease ends, and quorum is
+    never lost."""
     arbiter, cluster = our_cluster(lab, start=False, host="arbiter-twice")
     hosts = [arbiter.host, *(node.host for node in cluster.nodes.values())]
     for host, number in zip(hosts, [ARBITER_NUMBER, *cluster.nodes], strict=True):
@@ -133,7 +135,7 @@ def test_device_arbiter_by_two_networks(lab):
                 f"node 1 to reach the arbiter over {used}",
                 lambda: address in arbiter.client_addresses("alpha").get(1, ""),
                 20,
-            )  # pylint: disable=cell-var-from-loop
+            )
             cluster.hold(f"the vote is kept over {used}", [1], DEFAULT_LEASE_MS / 1000)
             lab.wires.heal(silent, *names)
     cluster.check_quorate_since([1], start)
@@ -275,8 +277,8 @@ def test_device_orderly_stop(lab, arbiter_flavour):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_never_reached(lab):
-    """There is no arbiter from the start: nodes become quorate without it if they have enough votes, and the device says why it
-    has no vote; when the arbiter appears, it is used within seconds."""
+    """There is no arbiter from the start: nodes become quorate without it if they have enough votes, and the device
+    says why it has no vote; when the arbiter appears, it is used within seconds."""
     lab.device_flavour = "ours"
     arbiter = lab.arbiter("ours", start=False)
     cluster = lab.cluster(wait=False)
@@ -294,8 +296,8 @@ def test_device_never_reached(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_upstream_short_sync_timeout(lab):
-    """Upstream devices with our arbiter: a node dies, and the other's votequorum gives up waiting for its device before the dead node's
-    vote has ended. The arbiter says so in log and status, with the value to set; quorum comes back."""
+    """Upstream devices with our arbiter: a node dies, and the other's votequorum gives up waiting for its device before
+    the dead node's vote has ended. The arbiter says so in log and status, with the value to set; quorum comes back."""
     lab.device_flavour = "upstream"
     arbiter = lab.arbiter("ours")
     cluster = lab.cluster(token_ms=1000, timeout_ms=5000, sync_timeout_ms=3000)

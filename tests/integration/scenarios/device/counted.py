@@ -53,8 +53,8 @@ def test_device_restarted_in_ring_change(lab, algorithm):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_restarted_behind_full_queue(lab):
-    """The old device's last messages wait behind those of a busy application while the new device starts. Upstream corosync would
-    never answer a registration that it delivers after them."""
+    """The old device's last messages wait behind those of a busy application while the new device starts. Upstream
+    corosync would never answer a registration that it delivers after them."""
     lab.core_flavour = "upstream"
     _, cluster = our_cluster(lab, nodes=4, real_time=False, totem={"netmtu": 1400})
     lab.bad_line("lan", "n3", delay_ms=10)  # with a slow token and small frames, the queue takes seconds to drain
@@ -82,10 +82,11 @@ def test_device_restarted_behind_full_queue(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_restarted_in_ring_change_alone(lab):
-    """The same on a node that ends up alone, where upstream corosync also forgets the device's name. The device blames no
-    other device, and gets the vote when the other node fails."""
+    """The same on a node that ends up alone, where upstream corosync also forgets the device's name. The device blames
+    no other device, and gets the vote when the other node fails."""
     lab.core_flavour = "upstream"
-    # While node 1's device is away, node 2 could get an extended lease, for which node 1 would rightly wait after the crash.
+    # While node 1's device is away, node 2 could get an extended lease, for which node 1 would rightly wait after the
+    # crash.
     _, cluster = our_cluster(lab, net={"without_arbiter": 0})
     node = cluster.nodes[1]
     _restart_in_ring_change(cluster, node, [1])

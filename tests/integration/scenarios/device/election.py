@@ -146,8 +146,8 @@ def test_device_election_partition(lab, core):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_election_override(lab):
-    """The elected node crashes. The other one has no quorum, even with the arbiter, until an administrator confirms that the elected
-    node is off. An override that cannot be written to disk is reported as failed."""
+    """The elected node crashes. The other one has no quorum, even with the arbiter, until an administrator confirms
+    that the elected node is off. An override that cannot be written to disk is reported as failed."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
     survivor = cluster.nodes[2]
     assert _confirm_off(survivor, 1).status == _REFUSED, "the override without a promise"
@@ -179,8 +179,8 @@ def test_device_election_override(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_election_after_extended_lease(lab):
-    """Node 2 holds an endless extended lease when node 1 returns, and is elected instead. It is shut down, and the arbiter comes
-    back with its record of that lease: node 1 keeps quorum."""
+    """Node 2 holds an endless extended lease when node 1 returns, and is elected instead. It is shut down, and the
+    arbiter comes back with its record of that lease: node 1 keeps quorum."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
     wait_agreed(cluster)
     cluster.nodes[1].stop()
@@ -200,7 +200,8 @@ def test_device_election_after_extended_lease(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_election_bad_disk(lab):
-    """A promise that cannot be written elects nobody. A damaged file counts as a promise until the other node releases it."""
+    """A promise that cannot be written elects nobody. A damaged file counts as a promise until the other node releases
+    it."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
     node = cluster.nodes[2]
     _make_read_only(node)

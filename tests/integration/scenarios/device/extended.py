@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The extended lease must never cause split brain, and where it is not available, status must say why (docs/design/safety.md)."""
+"""The extended lease must never cause split brain, and where it is not available, status must say why
+(docs/design/safety.md)."""
 
 import shutil
 import signal
@@ -127,8 +128,8 @@ def test_device_extended_disk(lab, disk, algorithm):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_extended_several_arbiters(lab):
-    """With arbiters on etcd, the survivor keeps quorum through a takeover, and while all arbiters are away. Then it is cut off and the
-    arbiters boot: they know its lease from etcd, and make the other node wait."""
+    """With arbiters on etcd, the survivor keeps quorum through a takeover, and while all arbiters are away. Then it is
+    cut off and the arbiters boot: they know its lease from etcd, and make the other node wait."""
     group = Group(lab, members=1).start()
     cluster = group.cluster(host=group.host_list, net={"without_arbiter": _LEASE_S})
     wait_agreed(cluster)
@@ -186,8 +187,9 @@ def _check_override_refused(arbiter, words, *options):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_extended_confirm_off(lab):
-    """With `always`, the other node waits for a crashed survivor, also across a reboot of the arbiter, until an administrator confirms
-    that the survivor is off. That is refused while the node is connected or in the ring, and without --yes or a terminal.
+    """With `always`, the other node waits for a crashed survivor, also across a reboot of the arbiter, until an
+    administrator confirms that the survivor is off. That is refused while the node is connected or in the ring, and
+    without --yes or a terminal.
     """
     arbiter, cluster = _cluster(lab, "always")
     _check_override_refused(arbiter, "it is connected", "--yes")
@@ -230,8 +232,9 @@ def _mount_read_only(host, directory):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_extended_unwritable(lab):
-    """The arbiter's disk is read-only, and so is a node's. Log and status name each problem, and voting is not affected. Once both are
-    repaired, the nodes agree on an extended lease without a restart. If the arbiter's disk fails after that, it offers none.
+    """The arbiter's disk is read-only, and so is a node's. Log and status name each problem, and voting is not
+    affected. Once both are repaired, the nodes agree on an extended lease without a restart. If the arbiter's disk
+    fails after that, it offers none.
     """
     arbiter, cluster = our_cluster(lab, start=False)
     node = cluster.nodes[2]
@@ -266,7 +269,8 @@ def test_device_extended_unwritable(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_extended_setting(lab):
-    """A bad value of without_arbiter is refused with the valid ones, in a reload and at the start. With 0 there is no extended lease."""
+    """A bad value of without_arbiter is refused with the valid ones, in a reload and at the start. With 0 there is no
+    extended lease."""
     valid = "it must be 0 (off), a number of seconds up to 86400, or always"
     _, cluster = _cluster(lab, 60)
     node = cluster.nodes[2]
@@ -293,8 +297,8 @@ def test_device_extended_setting(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_extended_beside_upstream_device(lab):
-    """One node's device is replaced by upstream's, which knows of no agreement. Status says so, and the other node gets no extended
-    lease when it is left alone."""
+    """One node's device is replaced by upstream's, which knows of no agreement. Status says so, and the other node gets
+    no extended lease when it is left alone."""
     arbiter, cluster = _cluster(lab, 60)
     assert cluster.nodes[1].device.stop() == 0, "exit status"
     lab.device_flavour = "upstream"
@@ -309,7 +313,8 @@ def test_device_extended_beside_upstream_device(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_extended_upstream_arbiter(lab):
-    """The arbiter is replaced by upstream's. Status says so, and the node that is left alone has only the ordinary lease."""
+    """The arbiter is replaced by upstream's. Status says so, and the node that is left alone has only the ordinary
+    lease."""
     arbiter, cluster = _cluster(lab, 60)
     arbiter.stop()
     arbiter.start("upstream")
@@ -320,7 +325,8 @@ def test_device_extended_upstream_arbiter(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_extended_corosync_dies_slowly(lab):
-    """The holder's corosync stalls, and dies only after its device has left the arbiter. The other node waits seconds."""
+    """The holder's corosync stalls, and dies only after its device has left the arbiter. The other node waits
+    seconds."""
     _, cluster = _cluster(lab, 300)
     holder = _leave_alone(cluster)
     wait_extended(holder)

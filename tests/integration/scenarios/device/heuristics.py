@@ -151,8 +151,8 @@ def test_device_heuristics_slow_winner(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_heuristics_worker(lab):
-    """The worker is killed, then stopped for good (SIGSTOP): another takes over, the device keeps running, results keep coming.
-    (A run in progress fails, which may cost the node the vote in a split: not shown here.)"""
+    """The worker is killed, then stopped for good (SIGSTOP): another takes over, the device keeps running, results keep
+    coming. (A run in progress fails, which may cost the node the vote in a split: not shown here.)"""
     cluster = _begin(lab, {"exec_good": "/usr/bin/test -e /etc/corosync/corosync.conf"})
     cluster.start()
     cluster.wait_all()
@@ -163,9 +163,7 @@ def test_device_heuristics_worker(lab):
         worker = helper(node, _WORKER)
         os.kill(worker, number)
         lab.note(f"worker of node 1: {number.name}")
-        wait_for(
-            "another worker", lambda: helper(node, _WORKER) not in (None, worker), 10
-        )  # pylint: disable=cell-var-from-loop
+        wait_for("another worker", lambda: helper(node, _WORKER) not in (None, worker), 10)
         _wait_result(cluster, "pass")
         wait_for("all processes to be reaped", lambda: zombies(node) == [], 10)
     wait_cast(node, "yes")

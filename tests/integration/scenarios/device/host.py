@@ -31,7 +31,8 @@ def test_device_stays_in_its_cgroup(lab):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_rides_out_stalls(lab):
-    """The core or the voter gets no processor for 400 ms, again and again. The device neither complains nor starts another voter."""
+    """The core or the voter gets no processor for 400 ms, again and again. The device neither complains nor starts
+    another voter."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     wait_cast(node, "yes")

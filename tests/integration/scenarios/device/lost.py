@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Whole nodes lost with our device: killed without a clean shutdown, partitions cut off, our device beside upstream's."""
+"""Whole nodes lost with our device: killed without a clean shutdown, partitions cut off, our device beside
+upstream's."""
 
 import pytest
 
@@ -31,8 +32,8 @@ def test_device_node_killed(lab, arbiter):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_two_of_four_isolated(lab):
-    """Four nodes, default times: the favourite partition loses the other partition and the arbiter; the other partition takes over in
-    seconds, and the two never both believe in quorum."""
+    """Four nodes, default times: the favourite partition loses the other partition and the arbiter; the other partition
+    takes over in seconds, and the two never both believe in quorum."""
     arbiter, cluster = our_cluster(lab, nodes=4)
     arbiter.wait_all_known()
     start = now_ns()
@@ -49,8 +50,8 @@ def test_device_two_of_four_isolated(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_killed_before_partition(lab):
-    """The favourite's device is killed right before the LAN is partitioned: its voter, which outlives it, answers for the new ring
-    at once, whereas the upstream device leaves the node frozen and quorate for sync_timeout."""
+    """The favourite's device is killed right before the LAN is partitioned: its voter, which outlives it, answers for
+    the new ring at once, whereas the upstream device leaves the node frozen and quorate for sync_timeout."""
     _, cluster = our_cluster(lab)
     wait_cast(cluster.nodes[1], "yes")
     cluster.nodes[1].kill_device()
@@ -89,9 +90,9 @@ def test_device_mixed(lab, arbiter):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_corosync_crashes_default_token(lab):
-    """Four nodes, default times, also for the token, split two and two; in the partition that holds the vote one corosync crashes.
-    The node left behind goes on until its ring has re-formed, which takes longer than our device's lease: the other partition
-    waits for it."""
+    """Four nodes, default times, also for the token, split two and two; in the partition that holds the vote one
+    corosync crashes. The node left behind goes on until its ring has re-formed, which takes longer than our device's
+    lease: the other partition waits for it."""
     arbiter, cluster = our_cluster(lab, nodes=4)
     arbiter.wait_all_known()
     cluster.partition([1, 2], [3, 4])

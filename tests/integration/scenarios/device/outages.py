@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The outages of lab/outages.py, with our device and arbiter at default timeouts: none may cost more than its row allows.
+"""The outages of lab/outages.py, with our device and arbiter at default timeouts: none may cost more than its row
+allows.
 
 `make check-all` runs one short case of most rows, and `make soak NAME=without-arbiter` all cases of the benchmark.
 The soak also repeats the short cases under "stale_node: wait".
@@ -37,7 +38,8 @@ _SHORT_CASES = {
     "winners_part": (4,),
     "hand_over": (4,),
 }
-"""For `make check-all`. The split's outage is a second shorter than in the benchmark, which leaves room for a busy machine."""
+"""For `make check-all`. The split's outage is a second shorter than in the benchmark, which leaves room for a busy
+machine."""
 
 
 def _check_outage(lab, row, case, **net):

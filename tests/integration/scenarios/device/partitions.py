@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our device: nodes that lose LAN and arbiter at once, or the arbiter after a partition, with our arbiter and with upstream's.
-(LAN partitions alone: arbiter/partitions.py, with either device.)"""
+"""Our device: nodes that lose LAN and arbiter at once, or the arbiter after a partition, with our arbiter and with
+upstream's. (LAN partitions alone: arbiter/partitions.py, with either device.)"""
 
 import pytest
 
@@ -33,7 +33,8 @@ def test_device_isolated(lab, arbiter, algorithm):
     took_ms = (now_ns() - start) / 1e6
     lab.note(f"settled after {took_ms:.0f} ms")
     check_no_overlap(lab)
-    # With our arbiter the lease ends before the ring has formed. Upstream's waits for 1.5 H with the granularity of its timer.
+    # With our arbiter the lease ends before the ring has formed. Upstream's waits for 1.5 H with the granularity of its
+    # timer.
     limit_ms = _SLACK_MS + (cluster.config.ring_change_ms if arbiter == "ours" else 12000)
     lab.check_took("time to settle", took_ms, limit_ms, start)
     cluster.heal()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our device's processes killed while one node depends on the vote; the core restarted under the device. (SIGSTOP: failures.py,
-with either device.)"""
+"""Our device's processes killed while one node depends on the vote; the core restarted under the device. (SIGSTOP:
+failures.py, with either device.)"""
 
 import os
 import re
@@ -33,8 +33,9 @@ _BUSY_PROCESSES = 50
 _STARVED_S = int(os.environ.get("Q_STARVED_S", "15"))
 """Several times the lease."""
 
-# Linux divides the processors among sessions first, so the load runs in the device's. It has the lowest priority, and the device starts
-# below even that, so that scenarios beside this one are not affected. The load is nobody's child, since the device kills strange children.
+# Linux divides the processors among sessions first, so the load runs in the device's. It has the lowest priority, and
+# the device starts below even that, so that scenarios beside this one are not affected. The load is nobody's child,
+# since the device kills strange children.
 _BUSY = "while :; do : busy; done"
 _BUSY_BESIDE = f"""
     ( (read go < /run/go; for i in $(seq {_BUSY_PROCESSES}); do nice -n 19 sh -c "{_BUSY}" & done) & )
@@ -80,9 +81,7 @@ def test_device_voter_killed(lab):
         voter = helper(node, _VOTER)
         os.kill(voter, signal.SIGKILL)
         lab.note("voter of node 1 killed")
-        always_quorate(
-            cluster, 1, "another voter", lambda: helper(node, _VOTER) not in (None, voter)
-        )  # pylint: disable=cell-var-from-loop
+        always_quorate(cluster, 1, "another voter", lambda: helper(node, _VOTER) not in (None, voter))
         wait_cast(node, "yes")
         cluster.hold("the voter was killed", [1], 1)
         wait_for("all processes to be reaped", lambda: zombies(node) == [], 10)
@@ -97,8 +96,8 @@ def test_device_voter_killed(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_and_voter_killed(lab):
-    """Agent and voter are killed at once, which takes two SIGKILLs by pid: votequorum drops the vote after its timeout, and
-    the other node gets it. (Here the vote outlives the device, docs/design/safety.md; not checked for overlap.)"""
+    """Agent and voter are killed at once, which takes two SIGKILLs by pid: votequorum drops the vote after its timeout,
+    and the other node gets it. (Here the vote outlives the device, docs/design/safety.md; not checked for overlap.)"""
     _, cluster = our_cluster(lab)
     lab.safety_demanded = False
     node = cluster.nodes[1]
@@ -176,7 +175,8 @@ def test_device_ends_beside_hung_core(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_core_ended(lab):
-    """The favourite's corosync is killed, its device keeps running: there is no vote left to wait for, and the arbiter knows it."""
+    """The favourite's corosync is killed, its device keeps running: there is no vote left to wait for, and the arbiter
+    knows it."""
     arbiter, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     node.corosync.kill()
@@ -227,8 +227,8 @@ def _policy(pid):
 @pytest.mark.busy
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_starved(lab):
-    """Fifty processes keep the processors busy beside the device of a node that depends on the arbiter's vote: the vote is
-    kept, because device and voter run in real time. `make soak NAME=starved` does it for ten minutes."""
+    """Fifty processes keep the processors busy beside the device of a node that depends on the arbiter's vote: the vote
+    is kept, because device and voter run in real time. `make soak NAME=starved` does it for ten minutes."""
     _, cluster = our_cluster(lab, start=False)
     node = cluster.nodes[1]
     node.host.run(["/usr/bin/mkfifo", "/run/go"], ok=True)

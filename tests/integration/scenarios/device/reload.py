@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our device and `corosync-cfgtool -R`, while one node depends on the arbiter's vote: changes allowed at run time do not
-cost the vote; invalid ones are refused and the former configuration stays."""
+"""Our device and `corosync-cfgtool -R`, while one node depends on the arbiter's vote: changes allowed at run time do
+not cost the vote; invalid ones are refused and the former configuration stays."""
 
 import re
 
@@ -23,8 +23,8 @@ def _session(lab, cluster, node_id):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_reload_unchanged(lab):
-    """Reloads that change nothing, ten in a row, and ten that only raise config_version: same connection, same vote, and
-    the arbiter knows the newest version."""
+    """Reloads that change nothing, ten in a row, and ten that only raise config_version: same connection, same vote,
+    and the arbiter knows the newest version."""
     _, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
     session = _session(lab, cluster, 1)
@@ -65,8 +65,9 @@ def test_device_reload_tie_breaker(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_reload_tie_breaker_one_side(lab):
-    """The tie-breaker changes on the holder only, as when an administrator has forgotten a node: the holder keeps its vote
-    at least until its lease ends, the nodes never both have it, and the same change on the other node resolves it."""
+    """The tie-breaker changes on the holder only, as when an administrator has forgotten a node: the holder keeps its
+    vote at least until its lease ends, the nodes never both have it, and the same change on the other node resolves
+    it."""
     _, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
     cluster.config.tie_breaker = "highest"
@@ -84,9 +85,9 @@ def test_device_reload_tie_breaker_one_side(lab):
 @pytest.mark.sanitized
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_reload_heuristics(lab):
-    """Heuristics are switched on, changed and switched off again by reloads: the connection stays, no vote is lost, and the
-    arbiter learns every result, "undefined" too. (Undefined ranks below pass: on the node where they are on first and off last,
-    the vote stays.)"""
+    """Heuristics are switched on, changed and switched off again by reloads: the connection stays, no vote is lost, and
+    the arbiter learns every result, "undefined" too. (Undefined ranks below pass: on the node where they are on first
+    and off last, the vote stays.)"""
     _, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
     session = _session(lab, cluster, 1)
@@ -118,8 +119,8 @@ def test_device_reload_heuristics(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_reload_invalid(lab):
-    """Values out of range or unknown words in a reload are refused with a sentence; the device keeps running with the former
-    configuration and its vote. (The upstream device ends, on every node at once.)"""
+    """Values out of range or unknown words in a reload are refused with a sentence; the device keeps running with the
+    former configuration and its vote. (The upstream device ends, on every node at once.)"""
     _, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
     node, good = cluster.nodes[1], cluster.config
@@ -135,9 +136,7 @@ def test_device_reload_invalid(lab):
         for name, value in change.items():
             setattr(good, name, value)
         reload(cluster)
-        wait_for(
-            f"a refusal of {change}", lambda: node.device.text().count("keeping the previous one") >= count, 10
-        )  # pylint: disable=cell-var-from-loop
+        wait_for(f"a refusal of {change}", lambda: node.device.text().count("keeping the previous one") >= count, 10)
         for name, value in former.items():
             setattr(good, name, value)
         assert node.device.running, f"the device lives after {change}"
@@ -151,15 +150,14 @@ def test_device_reload_invalid(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_reload_timeout(lab):
-    """Reloads make quorum.device.timeout shorter and longer: the lease follows as far as the token allows, and the vote is kept."""
+    """Reloads make quorum.device.timeout shorter and longer: the lease follows as far as the token allows, and the vote
+    is kept."""
     _, cluster = our_cluster(lab, **_CHANGING)
     start = split(cluster, 1, 2)
     for timeout_ms, lease_ms in ((3000, 3000), (10000, 5500)):
         cluster.config.timeout_ms = timeout_ms
         reload(cluster)
-        wait_for(
-            "the new timing", lambda: status(cluster.nodes[1])["timing"]["device_timeout_ms"] == timeout_ms, 10
-        )  # pylint: disable=cell-var-from-loop
+        wait_for("the new timing", lambda: status(cluster.nodes[1])["timing"]["device_timeout_ms"] == timeout_ms, 10)
         cluster.wait_votes({1: "ACK", 2: "NACK"})
         timing = status(cluster.nodes[1])["timing"]
         assert timing["lease_ms"] == lease_ms, "lease"
@@ -171,8 +169,9 @@ def test_device_reload_timeout(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_reload_timeout_appears(lab):
-    """quorum.device.timeout, not set before (10 s), becomes 2500: the heartbeat interval stays the same, so the device need not introduce
-    itself again, but votequorum now drops a vote that is not repeated for 2.5 s. The voter repeats it in time from the start.
+    """quorum.device.timeout, not set before (10 s), becomes 2500: the heartbeat interval stays the same, so the device
+    need not introduce itself again, but votequorum now drops a vote that is not repeated for 2.5 s. The voter repeats
+    it in time from the start.
     """
     _, cluster = our_cluster(lab, token_ms=1000)
     start = split(cluster, 1, 2)

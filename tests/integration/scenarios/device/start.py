@@ -23,7 +23,8 @@ def _run_files(node):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_stopped_early(lab):
-    """SIGTERM while there is no core yet, and while the device waits for the first heuristics: exit status 0, no file is left."""
+    """SIGTERM while there is no core yet, and while the device waits for the first heuristics: exit status 0, no file
+    is left."""
     lab.device_flavour = "ours"
     lab.arbiter("ours")
     cluster = lab.cluster(
@@ -44,8 +45,8 @@ def test_device_stopped_early(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_bad_configuration(lab):
-    """An invalid configuration at the start: status 1 and a sentence, in the foreground and for the caller that starts it
-    as a daemon; the device does not stay registered on the node."""
+    """An invalid configuration at the start: status 1 and a sentence, in the foreground and for the caller that starts
+    it as a daemon; the device does not stay registered on the node."""
     lab.device_flavour = "ours"
     lab.arbiter("ours")
     cluster = lab.cluster(start=False, algorithm="majority")

@@ -38,8 +38,8 @@ def _stop_agent(lab, cluster):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_stopped_before_partition(lab):
-    """The favourite's device is stopped, then the LAN is partitioned: its voter, which knows when the lease ends and sees the new
-    ring itself, answers votequorum; the other node wins."""
+    """The favourite's device is stopped, then the LAN is partitioned: its voter, which knows when the lease ends and
+    sees the new ring itself, answers votequorum; the other node wins."""
     _, cluster = our_cluster(lab)
     wait_cast(cluster.nodes[1], "yes")
     _stop_agent(lab, cluster)
@@ -80,8 +80,8 @@ def _with_heuristics(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_stopped_in_sync(lab):
-    """The favourite's device is stopped while it waits for its verdict on the new ring (its heuristics are slow): it had
-    told its voter to cast nothing yet, and even that expires."""
+    """The favourite's device is stopped while it waits for its verdict on the new ring (its heuristics are slow): it
+    had told its voter to cast nothing yet, and even that expires."""
     cluster, flags = _with_heuristics(lab)
     flags[1].write_text("#!/bin/sh\nexec /usr/bin/sleep 864215\n", encoding="ascii")
     cluster.partition([1], [2])
@@ -128,8 +128,8 @@ def test_device_voter_stopped_in_silence(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_voter_stopped_as_lease_ends(lab):
-    """The holder loses the arbiter, and its voter is stopped just before the lease ends. The voter is replaced as soon as a NO
-    is due, not only when its silence has lasted long."""
+    """The holder loses the arbiter, and its voter is stopped just before the lease ends. The voter is replaced as soon
+    as a NO is due, not only when its silence has lasted long."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     split(cluster, 1, 2)
@@ -144,8 +144,8 @@ def test_device_voter_stopped_as_lease_ends(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_voter_stopped_before_partition(lab):
-    """The favourite's voter is stopped in a healthy cluster, and the LAN is partitioned at once: the favourite still keeps quorum,
-    and the other never has it."""
+    """The favourite's voter is stopped in a healthy cluster, and the LAN is partitioned at once: the favourite still
+    keeps quorum, and the other never has it."""
     _, cluster = our_cluster(lab)
     wait_cast(cluster.nodes[1], "yes")
     start = now_ns()
@@ -159,7 +159,8 @@ def test_device_voter_stopped_before_partition(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_voter_stopped_in_sync(lab):
-    """The favourite's voter is stopped while votequorum waits for its device: another voter gets the verdict in time."""
+    """The favourite's voter is stopped while votequorum waits for its device: another voter gets the verdict in
+    time."""
     cluster, flags = _with_heuristics(lab)
     node, start = cluster.nodes[1], now_ns()
     flags[1].write_text("#!/bin/sh\nexec /usr/bin/sleep 2\n", encoding="ascii")
@@ -176,8 +177,8 @@ def test_device_voter_stopped_in_sync(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_voter_without_successor(lab):
-    """The holder's /dev/shm is full, so its core accepts no new clients, and then the core pauses for longer than the voter may be silent.
-    The voter must not be killed: nobody else could cast NO when the node is cut off."""
+    """The holder's /dev/shm is full, so its core accepts no new clients, and then the core pauses for longer than the
+    voter may be silent. The voter must not be killed: nobody else could cast NO when the node is cut off."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     split(cluster, 1, 2)
@@ -196,8 +197,8 @@ def test_device_voter_without_successor(lab):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_late_no_wakes_the_ring(lab):
-    """A device that already casts NO answers a new ring only after the ring has become idle, as it may on a busy machine.
-    The node loses quorum at once, and not when corosync has held the token for totem.hold (561 ms)."""
+    """A device that already casts NO answers a new ring only after the ring has become idle, as it may on a busy
+    machine. The node loses quorum at once, and not when corosync has held the token for totem.hold (561 ms)."""
     _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     cluster.block_arbiter(1, 2)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our device, default times, with a distant arbiter: a round trip of 50 ms, and a line that loses frames. The nodes share a LAN."""
+"""Our device, default times, with a distant arbiter: a round trip of 50 ms, and a line that loses frames. The nodes
+share a LAN."""
 
 import pytest
 
@@ -73,8 +74,9 @@ def _check_no_alarm(cluster, start_ns):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_lossy(lab):
-    """Our device, default times, arbiter 50 ms away. 2 % of the frames are lost in each direction while node 1 depends on the
-    arbiter's vote: no false alarm. Then node 1 loses the arbiter for good: the other takes over, over the same line."""
+    """Our device, default times, arbiter 50 ms away. 2 % of the frames are lost in each direction while node 1 depends
+    on the arbiter's vote: no false alarm. Then node 1 loses the arbiter for good: the other takes over, over the same
+    line."""
     # With these seeds three of the first 60 frames of each node are lost, in both directions.
     arbiter, cluster, lines = wan(lab, seeds=(26, 71))
     start = split(cluster, 1, 2)
@@ -94,9 +96,9 @@ def test_device_lossy(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_device_blackout(lab):
-    """Our device, default times, arbiter 50 ms away. The line of a node that depends on the arbiter's vote is dead for 1.5 s,
-    twice: from just before an echo leaves, and from just before its answer does. The vote stays. (By default TCP would
-    wait for 1 s after four lost attempts, and be too late for the lease.)"""
+    """Our device, default times, arbiter 50 ms away. The line of a node that depends on the arbiter's vote is dead for
+    1.5 s, twice: from just before an echo leaves, and from just before its answer does. The vote stays. (By default TCP
+    would wait for 1 s after four lost attempts, and be too late for the lease.)"""
     _, cluster, lines = wan(lab)
     start = split(cluster, 1, 2)
     for moment_ms in (430, 10):

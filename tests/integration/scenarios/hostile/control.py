@@ -46,8 +46,8 @@ def _tool_answers(target, when):
 
 @pytest.mark.sanitized
 def test_hostile_control_socket(lab):
-    """Local clients that are silent (more than ipc_max_clients), oversized, binary, cut off, half-closed, or do not read
-    the answer: the tool still gets its answers, and so do clients."""
+    """Local clients that are silent (more than ipc_max_clients), oversized, binary, cut off, half-closed, or do not
+    read the answer: the tool still gets its answers, and so do clients."""
     target = FloodTarget(lab)
     chance = random.Random(1)
     garbage = [
@@ -121,7 +121,8 @@ def _answer_for_ever(listener):
 
 @pytest.mark.ci
 def test_hostile_arbiter_beside_quorate(lab):
-    """Whoever has taken over the arbiter's user answers root's quorate without end, and with control characters: it ends, and shows none."""
+    """Whoever has taken over the arbiter's user answers root's quorate without end, and with control characters: it
+    ends, and shows none."""
     host = lab.host("arbiter", {"arb": 254})
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as listener:
         listener.bind(f"/proc/{host.pid}/root/run/corosync-qnetd/corosync-qnetd.sock")

@@ -61,7 +61,8 @@ def test_hostile_silent_crowd(lab):
 
 @pytest.mark.ci
 def test_hostile_socket_memory(lab):
-    """An unauthenticated client sends requests and never reads the answers: its socket holds little of the arbiter's kernel memory."""
+    """An unauthenticated client sends requests and never reads the answers: its socket holds little of the arbiter's
+    kernel memory."""
     target = FloodTarget(lab)
     with socket.socket() as unauthenticated:
         unauthenticated.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
@@ -79,8 +80,9 @@ def test_hostile_socket_memory(lab):
 
 
 def test_hostile_members_crowd(lab):
-    """A member completes handshake after handshake, and never sends INIT: the arbiter keeps as many of these connections as a cluster
-    may have nodes. Another cluster's node, which has waited longer than all of them, still joins."""
+    """A member completes handshake after handshake, and never sends INIT: the arbiter keeps as many of these
+    connections as a cluster may have nodes. Another cluster's node, which has waited longer than all of them, still
+    joins."""
     target = FloodTarget(lab)
     with target.probe("beta") as other, contextlib.ExitStack() as crowd:
         other.secure("beta")
@@ -103,7 +105,8 @@ def test_hostile_member_comes_and_goes(lab):
 
 @pytest.mark.ci
 def test_hostile_init_overtakes_hangup(lab):
-    """A busy arbiter finds a node's new INIT before the hang-up of its previous connection: the node is not a duplicate."""
+    """A busy arbiter finds a node's new INIT before the hang-up of its previous connection: the node is not a
+    duplicate."""
     target = FloodTarget(lab)
     for _ in range(10):
         previous = target.member(1, "beta")
@@ -153,7 +156,8 @@ def test_hostile_slow_crowd(lab):
 
 
 def test_hostile_slow_crowd_runs_out_of_time(lab):
-    """Peers that do not introduce themselves in time are closed, however many bytes they trickle: init_timeout ends them all."""
+    """Peers that do not introduce themselves in time are closed, however many bytes they trickle: init_timeout ends
+    them all."""
     target = FloodTarget(lab, "-s", "req", "-S", "init_timeout=3000")
     text = qnet.preinit("alpha") + qnet.preinit("alpha") * 100
     with target.probe("alpha") as probe:
@@ -188,8 +192,8 @@ def _ask_and_never_read(peer, count, padding):
 
 
 def test_hostile_deaf_members(lab):
-    """Members that ask for megabytes of echoes and never read: only they are disconnected, each at a bounded cost; another member of
-    the same cluster is served meanwhile."""
+    """Members that ask for megabytes of echoes and never read: only they are disconnected, each at a bounded cost;
+    another member of the same cluster is served meanwhile."""
     target = FloodTarget(lab)
 
     def attack():
@@ -291,8 +295,8 @@ def _ended(peer):
 
 @pytest.mark.sanitized
 def test_hostile_cluster_names(lab):
-    """Arbiter -s on: plain-text clients try to create thousands of clusters, with names of any bytes; each address gets only so
-    many. Members of other clusters do not notice, and everything is forgotten when its time is over."""
+    """Arbiter -s on: plain-text clients try to create thousands of clusters, with names of any bytes; each address gets
+    only so many. Members of other clusters do not notice, and everything is forgotten when its time is over."""
     target = FloodTarget(lab, "-s", "on", "-S", "lease_margin=0")
     with target.probe() as other:
         other.join("gamma", 1)
@@ -339,7 +343,8 @@ def _start_crowded(lab):
     arbiter.host.path("etc", "bench", "server-key.pem").chmod(0o600)
     arbiter.wrapper = ["/usr/bin/prlimit", f"--nofile={_RUSH + 1000}"]
     certificates = f"tls_cert_file={files}/server.pem,tls_key_file={files}/server-key.pem,tls_ca_file={files}/ca.pem"
-    # Nothing may depend on the clock: neither the arbiter's timeouts, nor TCP's retransmission of a SYN that found the backlog full.
+    # Nothing may depend on the clock: neither the arbiter's timeouts, nor TCP's retransmission of a SYN that found the
+    # backlog full.
     arbiter.host.run(["/bin/sh", "-c", f"echo {2 * _RUSH} >/proc/sys/net/core/somaxconn"], ok=True)
     timeouts = f"init_timeout=3600000,dpd_enabled=off,listen_backlog={2 * _RUSH}"
     arbiter.start(options=["-S", f"{timeouts},{certificates}"])
@@ -360,8 +365,8 @@ def _start_crowded(lab):
 
 
 def test_hostile_rush_seen(lab):
-    """`quorate` on an arbiter with 500 clusters, or 9000 in `make soak NAME=rush`, needs less than a second of CPU time, including the
-    arbiter's. The time on the clock is only reported, because it depends on what else runs here."""
+    """`quorate` on an arbiter with 500 clusters, or 9000 in `make soak NAME=rush`, needs less than a second of CPU
+    time, including the arbiter's. The time on the clock is only reported, because it depends on what else runs here."""
 
     def used_s():
         children = resource.getrusage(resource.RUSAGE_CHILDREN)
@@ -381,9 +386,9 @@ def test_hostile_rush_seen(lab):
 
 
 def test_hostile_rush(lab):
-    """All clients except ten clusters lose their connections and return at once: 1000, or 18,000 in `make soak NAME=rush`. The ten clusters
-    keep voting: no vote waits for more than a few of the crowd, nor for a second. Then the crowd returns from a single address: neither
-    votes nor new connections from elsewhere wait for its handshakes."""
+    """All clients except ten clusters lose their connections and return at once: 1000, or 18,000 in `make soak
+    NAME=rush`. The ten clusters keep voting: no vote waits for more than a few of the crowd, nor for a second. Then the
+    crowd returns from a single address: neither votes nor new connections from elsewhere wait for its handshakes."""
     arbiter, command = _start_crowded(lab)
     done = arbiter.host.run([*command, "connect", f"rush={_VOTERS}", f"flood={_VOTERS}"], timeout_s=1800, ok=True)
     lab.note(done.out + done.err)
@@ -399,7 +404,8 @@ def test_hostile_rush(lab):
                 voters[f"{what}_cpu_max_ms"] <= limit_ms
             ), f"{what}: the arbiter worked at most {limit_ms:.0f} ms before it: {voters}"
     assert voters["returned"] == voters["tried"], "new connections served during the flood"
-    # The first one arrives behind the whole crowd. Handshakes are most of the crowd's cost, and it must not wait for those.
+    # The first one arrives behind the whole crowd. Handshakes are most of the crowd's cost, and it must not wait for
+    # those.
     assert (
         voters["first_return_cpu_max_ms"] <= 1000 * crowd["cpu_s"] / 3
     ), f"the first new connection waited for {crowd}: {voters}"
@@ -407,8 +413,8 @@ def test_hostile_rush(lab):
 
 @pytest.mark.ci
 def test_hostile_no_descriptors_for_new_connections(lab):
-    """The arbiter serves only members and has no descriptor left when another client comes: it sleeps until there is something to do,
-    and admits the client as soon as a member has left."""
+    """The arbiter serves only members and has no descriptor left when another client comes: it sleeps until there is
+    something to do, and admits the client as soon as a member has left."""
     target = FloodTarget(lab, "-s", "req")
     process = target.arbiter.process
     with target.member(1), target.member(2) as second:
@@ -430,7 +436,8 @@ def test_hostile_no_descriptors_for_new_connections(lab):
 
 
 def test_hostile_no_descriptors_left(lab):
-    """More connections than the arbiter may have descriptors: unauthenticated clients are closed, members stay, a good client gets in."""
+    """More connections than the arbiter may have descriptors: unauthenticated clients are closed, members stay, a good
+    client gets in."""
     target = FloodTarget(lab, "-s", "req")
     target.arbiter.stop()
     target.arbiter.wrapper = ["/usr/bin/prlimit", "--nofile=600:600"]

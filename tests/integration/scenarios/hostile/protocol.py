@@ -229,7 +229,8 @@ _BAD_TLVS = (
 
 @pytest.mark.sanitized
 def test_hostile_malformed_tlvs(lab):
-    """Members whose TLVs are malformed, nested wrongly, missing or too many: an error for each message, and no vote is lost."""
+    """Members whose TLVs are malformed, nested wrongly, missing or too many: an error for each message, and no vote is
+    lost."""
     target = FloodTarget(lab)
     with target.member(1) as member, target.member(2) as other:
         for peer in (member, other):

@@ -42,8 +42,8 @@ def _refused(target, who, cluster, version):
 
 @pytest.mark.sanitized
 def test_hostile_certificates(lab):
-    """No certificate, one from a foreign CA of the same name, expired, for another cluster; with TLS 1.2 and 1.3; 1.1 and
-    below are not supported. One that is not yet valid is accepted, with a warning about the clock."""
+    """No certificate, one from a foreign CA of the same name, expired, for another cluster; with TLS 1.2 and 1.3; 1.1
+    and below are not supported. One that is not yet valid is accepted, with a warning about the clock."""
     target = FloodTarget(lab)
     with target.member(1) as member:
         member.send(qnet.lists([1]))
@@ -334,7 +334,8 @@ def _gets_in(target, timeout_s):
 
 
 def test_hostile_neighbour(lab):
-    """Handshakes from a node's own address, always more than are served within the node's timeout: the node still gets in."""
+    """Handshakes from a node's own address, always more than are served within the node's timeout: the node still gets
+    in."""
     target = FloodTarget(lab, "-s", "req", "-S", "max_handshakes=60")
     with _Neighbours(target, 400):
         target.served("while the flood comes from another address")
@@ -346,8 +347,8 @@ def test_hostile_neighbour(lab):
 
 @pytest.mark.ci
 def test_hostile_line(lab):
-    """More than half of the room for handshakes is always taken by silent ones from elsewhere, and a client from a crowded address has been
-    queued since before they came: it is served as soon as one of them has stalled."""
+    """More than half of the room for handshakes is always taken by silent ones from elsewhere, and a client from a
+    crowded address has been queued since before they came: it is served as soon as one of them has stalled."""
     target = FloodTarget(lab, "-s", "req", "-S", "max_handshakes=20")
     with target.crowd(20, lambda probe: None), target.probe("alpha") as waiting:
         waiting.introduce("alpha")
@@ -394,8 +395,8 @@ def test_hostile_key_updates(lab):
 
 
 def test_hostile_key_updates_at_once(lab):
-    """Members who have prepared tens of thousands of key updates, with a byte of a message now and then, send them as fast as they
-    can: another cluster is served."""
+    """Members who have prepared tens of thousands of key updates, with a byte of a message now and then, send them as
+    fast as they can: another cluster is served."""
     target = FloodTarget(
         lab, "-s", "req", "-S", "init_timeout=3600000"
     )  # on a busy machine the preparation takes over a minute

@@ -22,8 +22,8 @@ def _says(where, status, words, *command):
 
 @pytest.mark.ci
 def test_remedy_confirm_off(lab):
-    """The last node crashes with an extended lease, the arbiter loses its disk, and the other node starts. Node and arbiter show
-    the cause and the end of the wait, and the doctor's command ends it."""
+    """The last node crashes with an extended lease, the arbiter loses its disk, and the other node starts. Node and
+    arbiter show the cause and the end of the wait, and the doctor's command ends it."""
     arbiter, cluster = our_cluster(lab)
     one, two = cluster.nodes.values()
     wait_agreed(cluster)
@@ -48,8 +48,8 @@ def test_remedy_confirm_off(lab):
 
 
 def test_confirm_off_site(lab):
-    """Two of four nodes hold extended leases, which outlast the arbiter and a reload. Both crash, and the other two start.
-    They wait until each holder is confirmed off."""
+    """Two of four nodes hold extended leases, which outlast the arbiter and a reload. Both crash, and the other two
+    start. They wait until each holder is confirmed off."""
     arbiter, cluster = our_cluster(lab, nodes=4)
     one, two, *holders = cluster.nodes.values()
     wait_agreed(cluster)
@@ -90,8 +90,8 @@ def test_confirm_off_refusals(lab):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_CORE)
 def test_confirm_off_without_arbiter(lab):
-    """The holder of a lease and the arbiter are dead. A second confirmation forces quorum, which shows as a problem, and ends with the
-    device or a larger ring. When the arbiter returns with its record of the lease, quorum stays."""
+    """The holder of a lease and the arbiter are dead. A second confirmation forces quorum, which shows as a problem,
+    and ends with the device or a larger ring. When the arbiter returns with its record of the lease, quorum stays."""
     arbiter, cluster = our_cluster(lab)
     one, two = cluster.nodes.values()
 
@@ -140,7 +140,8 @@ def test_confirm_off_without_arbiter(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_confirm_off_by_hand(lab):
-    """One node of four is left, which the arbiter's vote cannot help. The printed steps give quorum, and take it back."""
+    """One node of four is left, which the arbiter's vote cannot help. The printed steps give quorum, and take it
+    back."""
     _, cluster = our_cluster(lab, nodes=4)
     last, *others = cluster.nodes.values()
     for node in others:

@@ -31,8 +31,8 @@ _ARCHITECTURES = {"amd64": ("x86_64", 62), "arm64": ("aarch64", 183), "armv7": (
 
 
 class _DataArbiter(Arbiter):
-    """What the ordinary and the static arbiter have in common. They set `data`, the directory as the arbiter sees it, and `outside`, as
-    this process does, and define `command` and `tool`."""
+    """What the ordinary and the static arbiter have in common. They set `data`, the directory as the arbiter sees it,
+    and `outside`, as this process does, and define `command` and `tool`."""
 
     def __init__(self, lab):
         super().__init__(lab, lab.host("arbiter", {"arb": ARBITER_NUMBER}), "ours", [])
@@ -102,8 +102,9 @@ class _StaticArbiter(_DataArbiter):
         self.emulation = [] if name == os.uname().machine else self._emulate(name, machine)
 
     def _emulate(self, name, machine):
-        """The executable starts its helpers from its own file, so the kernel must know the emulator. Since Linux 6.7 a user namespace can
-        have binfmt_misc entries of its own, which leaves the machine's alone. Returns the words that enter that namespace.
+        """The executable starts its helpers from its own file, so the kernel must know the emulator. Since Linux 6.7 a
+        user namespace can have binfmt_misc entries of its own, which leaves the machine's alone. Returns the words that
+        enter that namespace.
         """
         holder = self.host.start(["/usr/bin/unshare", "--user", "/usr/bin/sleep", "infinity"], log="namespace")
         proc = pathlib.Path(f"/proc/{holder.pid}")
@@ -252,8 +253,8 @@ def _back_up_and_restore(arbiter, cluster):
 
 @pytest.mark.ci
 def test_data_dir_arbiter(lab):
-    """An ordinary user runs an arbiter in one directory. It enrols two nodes and decides a split; quorate and its page show it; it
-    distrusts its records after a reboot, and is backed up and restored."""
+    """An ordinary user runs an arbiter in one directory. It enrols two nodes and decides a split; quorate and its page
+    show it; it distrusts its records after a reboot, and is backed up and restored."""
     lab.device_flavour = "ours"
     arbiter = _OrdinaryArbiter(lab)
     assert "no arbiter in" in arbiter.quorate("status", status=3), "only `arbiter` and `restore` create the directory"
@@ -275,7 +276,8 @@ def test_data_dir_arbiter(lab):
 
 
 def test_data_dir_lost_certificates(lab):
-    """An arbiter that has lost its certificates makes no new CA. Root's backup brings them back, also into a new directory."""
+    """An arbiter that has lost its certificates makes no new CA. Root's backup brings them back, also into a new
+    directory."""
     arbiter = _OrdinaryArbiter(lab)
     arbiter.start()
     ca = (arbiter.outside / "certificates/pem/ca.key").read_bytes()
@@ -301,7 +303,8 @@ def test_data_dir_lost_certificates(lab):
 
 
 def _connect_cluster(arbiter, name, key):
-    """Two imitated nodes, with a certificate that the static corosync-qnetd-certutil has signed. Returns their connections."""
+    """Two imitated nodes, with a certificate that the static corosync-qnetd-certutil has signed. Returns their
+    connections."""
     subprocess.run(
         ["/usr/bin/openssl", "req", "-new", "-key", key, "-subj", f"/CN={name}", "-out", arbiter.outside / "request"],
         check=True,

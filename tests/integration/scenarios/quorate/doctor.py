@@ -18,7 +18,8 @@ _DAY_S = 86400
 @pytest.mark.check
 @pytest.mark.mixes(*ANY_MIX)
 def test_doctor_two_nodes(lab):
-    """Two nodes and an arbiter: healthy; then a link, files, a device, the arbiter, a node and a core fail, one after the other."""
+    """Two nodes and an arbiter: healthy; then a link, files, a device, the arbiter, a node and a core fail, one after
+    the other."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
     one, two = cluster.nodes.values()
@@ -80,7 +81,8 @@ def _files(lab, node):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_doctor_three_nodes(lab):
-    """Three nodes under ffsplit on one plain network: what is found; then one is cut off, and one takes itself for 127.0.1.1."""
+    """Three nodes under ffsplit on one plain network: what is found; then one is cut off, and one takes itself for
+    127.0.1.1."""
     lab.arbiter()
     cluster = lab.cluster(nodes=3)
     three = cluster.nodes[3]
@@ -121,7 +123,8 @@ def test_doctor_without_device(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_doctor_two_node_left(lab):
-    """An arbiter was added to one node's corosync.conf; the other still has two_node. On the arbiter's host: the cluster that lacks a node."""
+    """An arbiter was added to one node's corosync.conf; the other still has two_node. On the arbiter's host: the
+    cluster that lacks a node."""
     lab.arbiter()
     cluster = lab.cluster(start=False, wait=False)
     one, two = cluster.nodes.values()

@@ -137,7 +137,8 @@ def test_doctor_arbiter_network(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_doctor_machines(lab):
-    """Files that differ, a machine that pauses, SBD with a short watchdog, a device that is not started at boot, a clock that runs free."""
+    """Files that differ, a machine that pauses, SBD with a short watchdog, a device that is not started at boot, a
+    clock that runs free."""
     lab.arbiter()
     cluster = healthy_cluster(lab, totem={"config_version": 3})
     one, two = cluster.nodes.values()

@@ -112,7 +112,8 @@ def test_enrol_second_cluster_of_one_name(lab):
 
 
 def test_enrol_beside_upstream_certificates(lab):
-    """The first cluster has a certificate from upstream's procedure. A second one is refused, but its own nodes enrol."""
+    """The first cluster has a certificate from upstream's procedure. A second one is refused, but its own nodes
+    enrol."""
     arbiter = lab.arbiter()
     cluster, twin = lab.cluster(), _twin(lab)
     code = _code(arbiter, "n1")
@@ -128,7 +129,8 @@ def test_enrol_beside_upstream_certificates(lab):
 
 
 def test_enrol_replacement_and_twin_with_same_addresses(lab):
-    """Only the ring's key tells a replaced node from that of a twin. --identity overrules the arbiter, and so does revoke."""
+    """Only the ring's key tells a replaced node from that of a twin. --identity overrules the arbiter, and so does
+    revoke."""
     enrolment = Enrolment(lab, totem=_ENCRYPTED)
     first, key = enrolment.nodes[0], os.urandom(256)
     replacement, twin, third = (lab.host(f"new{number}", {"arb": number}) for number in (21, 22, 23))

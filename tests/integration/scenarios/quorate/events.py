@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Every loss of quorum that a client of corosync sees must reach `quorate watch`, the page, the hooks and the doctor."""
+"""Every loss of quorum that a client of corosync sees must reach `quorate watch`, the page, the hooks and the
+doctor."""
 
 import itertools
 import json
@@ -39,7 +40,8 @@ def _found(node, name):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
 def test_events_brief_losses(lab):
-    """The last node's device is restarted four times, which costs quorum for a moment, while quorate serve is stopped (SIGSTOP)."""
+    """The last node's device is restarted four times, which costs quorum for a moment, while quorate serve is stopped
+    (SIGSTOP)."""
     lab.arbiter()
     cluster = lab.cluster()
     one, two = cluster.nodes.values()
@@ -89,8 +91,8 @@ def test_events_brief_losses(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_events_without_serve(lab):
-    """Nothing of quorate runs while a node loses a partition. With our device the doctor knows of it afterwards; with upstream's it says
-    that it does not."""
+    """Nothing of quorate runs while a node loses a partition. With our device the doctor knows of it afterwards; with
+    upstream's it says that it does not."""
     lab.arbiter()
     cluster = lab.cluster()
     two = cluster.nodes[2]

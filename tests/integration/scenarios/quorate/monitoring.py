@@ -135,8 +135,8 @@ def _our_dashboard():
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
 def test_metrics_and_alerts(lab):
-    """promtool accepts the metrics; the dashboards of ha_cluster_exporter find theirs; our alert rules fire for a dead link, a lost
-    quorum and a dead service, late for a clean shutdown, and not for what is silenced."""
+    """promtool accepts the metrics; the dashboards of ha_cluster_exporter find theirs; our alert rules fire for a dead
+    link, a lost quorum and a dead service, late for a clean shutdown, and not for what is silenced."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
@@ -291,8 +291,8 @@ def _lay_links(host, target):
 @pytest.mark.ci
 @pytest.mark.mixes(*ANY_MIX)
 def test_report_without_secrets(lab):
-    """The archive of quorate report has the state of node and arbiter, and no key, password or code; links in its place lead it nowhere.
-    What the arbiter saw can be played against the logic that votes, and the same is decided."""
+    """The archive of quorate report has the state of node and arbiter, and no key, password or code; links in its place
+    lead it nowhere. What the arbiter saw can be played against the logic that votes, and the same is decided."""
     lab.arbiter()
     heuristics = {"mode": "on", "interval": 5000, "exec_ask": "/usr/bin/true --password Open-Sesame-9"}
     cluster = healthy_cluster(lab, links=1, heuristics=heuristics)

@@ -27,9 +27,10 @@ _ANSWERS = {"yes": 0, "no": 1, "unknown": 2}
 
 @dataclasses.dataclass
 class Row:
-    """`mix`: whose core, device and arbiter; without the last two there is no device. `state` takes a healthy cluster to the state in
-    question. `members` and `voters` (who has the arbiter's vote) say how that looks; the default is all nodes, and all members.
-    `unknown`: patterns of "ASKED NODE: FAILURE" for which that is the right answer. `options`: for the devices."""
+    """`mix`: whose core, device and arbiter; without the last two there is no device. `state` takes a healthy cluster
+    to the state in question. `members` and `voters` (who has the arbiter's vote) say how that looks; the default is all
+    nodes, and all members. `unknown`: patterns of "ASKED NODE: FAILURE" for which that is the right answer. `options`:
+    for the devices."""
 
     name: str
     mix: tuple
@@ -350,9 +351,9 @@ def _revive(cluster):
 
 
 def _gets_vote(node, row):
-    """With the lms algorithms, upstream's arbiter refuses the node that reports a merged ring first, and never revises that
-    (docs/spec/defects.md U12). The device has to ask again. Upstream's arbiter can also crash when nodes come and go while they
-    connect; it is then restarted."""
+    """With the lms algorithms, upstream's arbiter refuses the node that reports a merged ring first, and never revises
+    that (docs/spec/defects.md U12). The device has to ask again. Upstream's arbiter can also crash when nodes come and
+    go while they connect; it is then restarted."""
     config, arbiter = node.cluster.config, node.lab.the_arbiter
     if row.mix[2] == _UP and not arbiter.process.running:
         node.lab.note(f"upstream's arbiter has exited with status {arbiter.process.popen.returncode}")
@@ -452,7 +453,8 @@ def _check_stops_later(cluster, node_id, after_s, caused_ns):
 
 
 def _try(cluster, row, failure):
-    """Ask every member, cause the failure, compare. Returns all failures that the members list, and whether it caused this one."""
+    """Ask every member, cause the failure, compare. Returns all failures that the members list, and whether it caused
+    this one."""
     known, listed = {}, set()
     for node_id in row.members:
         predictions = _answers(cluster, row, node_id, failure)

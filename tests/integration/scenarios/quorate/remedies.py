@@ -210,7 +210,8 @@ def test_remedy_reload(lab):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_silenced_checks(lab):
-    """Advice does not count, a silenced warning does not either, and a problem always does: in the exit status, /health and metrics."""
+    """Advice does not count, a silenced warning does not either, and a problem always does: in the exit status, /health
+    and metrics."""
     lab.arbiter()
     cluster = lab.cluster()
     one, two = cluster.nodes.values()

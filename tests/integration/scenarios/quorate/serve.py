@@ -157,8 +157,8 @@ def _refused(host):
 @pytest.mark.sanitized
 @pytest.mark.busy
 def test_hostile_http(lab):
-    """Silent, slow and deaf clients by the hundred, nonsense, paths that lead elsewhere: the next client gets its answer, and
-    nothing is left behind."""
+    """Silent, slow and deaf clients by the hundred, nonsense, paths that lead elsewhere: the next client gets its
+    answer, and nothing is left behind."""
     cluster = lab.cluster(nodes=2, device=False)
     serve = Serve(lab, cluster.nodes[1].host, "lan", 1)
     http = pathlib.Path(f"/proc/{_http_pid(serve.process)}")
@@ -357,8 +357,8 @@ def _keep_screenshot(browser, name):
 
 @pytest.mark.busy
 def test_page_node(lab):
-    """The page of a host that is both node and arbiter, in Chromium: nothing from elsewhere, no errors, by keyboard, no colours
-    without updates, and a cut link, even after a slow answer."""
+    """The page of a host that is both node and arbiter, in Chromium: nothing from elsewhere, no errors, by keyboard, no
+    colours without updates, and a cut link, even after a slow answer."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
@@ -420,12 +420,16 @@ def test_page_node(lab):
         browser.check_clean()
 
 
-# The headline's tone and words; the arbiter's tone; each group with its tone, its words, and its nodes with their wires.
+# The headline's tone and words; the arbiter's tone; each group with its tone, its words, and its nodes with their
+# wires.
 _SEEN = """(() => {
-    const tone = (element) => ["good", "warn", "bad", "told", "unknown"].find((name) => element?.classList.contains(name)) ?? null;
-    const node = (one) => `${one.querySelector("b").textContent} ${tone(one.querySelector(".wire"))}: ${one.querySelector(".wire")?.textContent}`;
+    const tone = (element) =>
+        ["good", "warn", "bad", "told", "unknown"].find((name) => element?.classList.contains(name)) ?? null;
+    const node = (one) => `${one.querySelector("b").textContent} ${tone(one.querySelector(".wire"))}: ` +
+        `${one.querySelector(".wire")?.textContent}`;
     const headline = document.querySelector("#headline");
-    return {url: location.href, tone: tone(headline), headline: headline?.innerText ?? "", arbiter: tone(document.querySelector(".arbiter")),
+    return {url: location.href, tone: tone(headline), headline: headline?.innerText ?? "",
+        arbiter: tone(document.querySelector(".arbiter")),
         groups: [...document.querySelectorAll(".group")].map((group) =>
             [tone(group), group.lastChild.textContent, ...[...group.querySelectorAll(".node")].map(node)])};
 })()"""
@@ -437,14 +441,16 @@ _LAYOUT_PROBLEMS = r"""(() => {
     return [
         isStacked && remedy.top > picture.top && "what to do comes after the picture",
         !isStacked && picture?.bottom > innerHeight && "the picture is not on the first screen",
-        countdown && (/ \d/.test(countdown.firstChild.data) || time.getClientRects().length > 1) && "the countdown can break",
+        countdown && (/ \d/.test(countdown.firstChild.data) || time.getClientRects().length > 1) &&
+            "the countdown can break",
         box("#rows th .state")?.bottom > box("#rows td")?.top && "the cluster's state is in the row of a node",
     ].filter(Boolean);
 })()"""
 
 
 def _look(browser, serve, name, headline, arbiter, *groups):
-    """Wait until the page shows this: `headline` is a tone and words, the rest as in _SEEN. Then check that it fits each screen."""
+    """Wait until the page shows this: `headline` is a tone and words, the rest as in _SEEN. Then check that it fits
+    each screen."""
     seen = {}
 
     def shown():
@@ -481,7 +487,8 @@ def _check_said_once(lab, *machines):
 
 @pytest.mark.busy
 def test_page_countdown(lab):
-    """The last node loses the arbiter: a red countdown, and commands to copy. Then it dies, and the other node has to wait."""
+    """The last node loses the arbiter: a red countdown, and commands to copy. Then it dies, and the other node has to
+    wait."""
     arbiter = lab.arbiter()
     cluster = healthy_cluster(lab, links=1)
     one, two = cluster.nodes.values()
@@ -532,7 +539,8 @@ def test_page_countdown(lab):
 
 @pytest.mark.busy
 def test_page_states(lab):
-    """What the pages of nodes and arbiter show, on a desktop and a phone: healthy, split, one node off, arbiter gone, cluster shut down."""
+    """What the pages of nodes and arbiter show, on a desktop and a phone: healthy, split, one node off, arbiter gone,
+    cluster shut down."""
     lab.device_flavour = "ours"
     arbiter = lab.arbiter()
     cluster = healthy_cluster(lab, links=1)
@@ -668,7 +676,8 @@ def _link_is_down(node):
 
 
 def _on_screen(watch):
-    """What a terminal shows of the output of `quorate watch`, which only goes up some lines and erases what is below."""
+    """What a terminal shows of the output of `quorate watch`, which only goes up some lines and erases what is
+    below."""
     output = watch.log.read_bytes().decode()
     lines = [""]
     for piece in re.split(r"(\x1b\[\d+A\r\x1b\[J)", output.replace("\r\n", "\n")):
@@ -685,7 +694,8 @@ def _terminal_page(text):
     text = re.sub(r"\x1b\[1m", "<b>", html.escape(text))
     text = re.sub(r"\x1b\[1;3[13]m", "<b style='color: #e0a82e'>", text).replace("\x1b[0m", "</b>")
     return "data:text/html;charset=utf-8," + urllib.parse.quote(
-        f"<body style='background: #0f1318; color: #e6edf3; font: 15px/1.35 monospace'><pre>$ sudo quorate watch\n{text}</pre>"
+        "<body style='background: #0f1318; color: #e6edf3; font: 15px/1.35 monospace'><pre>$ sudo quorate "
+        f"watch\n{text}</pre>"
     )
 
 

@@ -80,7 +80,8 @@ def test_setup_refusals(lab):
 
 @pytest.mark.mixes(*ANY_NODES)
 def test_setup_leave_says_the_price(lab):
-    """With or without two_node, two nodes are worse off without their arbiter. `leave` says how, and offers two_node."""
+    """With or without two_node, two nodes are worse off without their arbiter. `leave` says how, and offers
+    two_node."""
     site = Site(lab).join()
     first, second = site.nodes
     before = site.states()
@@ -346,7 +347,8 @@ def test_setup_move_to_other_arbiter(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_setup_move_with_dead_node(lab):
-    """n2 is dead, and then the arbiter too. n1 moves to another one while its extended lease lasts, and keeps quorum."""
+    """n2 is dead, and then the arbiter too. n1 moves to another one while its extended lease lasts, and keeps
+    quorum."""
     site = Site(lab, proxmox=True).join()
     first, _ = site.nodes
     wait_agreed(site.cluster)

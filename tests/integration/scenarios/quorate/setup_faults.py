@@ -234,8 +234,8 @@ def test_setup_ctrl_c(lab):
 
 @pytest.mark.mixes(*ANY_CORE)
 def test_setup_survivor_of_unfinished_change(lab):
-    """On Proxmox, n1 dies when the devices are stopped and it is about to write. n2 then has no quorum, and cannot write.
-    The doctor's remedy gets it back."""
+    """On Proxmox, n1 dies when the devices are stopped and it is about to write. n2 then has no quorum, and cannot
+    write. The doctor's remedy gets it back."""
     site = Site(lab, proxmox=True).join()
     first, second = site.nodes
     start_command(second, "leave", "--force")
@@ -276,7 +276,8 @@ def test_setup_reboot_half_way(lab):
 
 @pytest.mark.mixes(*ANY_NODES)
 def test_setup_node_dies_before_commit(lab):
-    """The command on n2 dies while the devices are being stopped, and then n2 itself. n1 has its device back by then."""
+    """The command on n2 dies while the devices are being stopped, and then n2 itself. n1 has its device back by
+    then."""
     site = Site(lab).join()
     first, second = site.nodes
     before = admin.state(first)

@@ -12,7 +12,10 @@ from lab.wait import wait_for
 
 def _in_terminal(command, columns, setting):
     """The command line that runs quorate in a terminal of that width."""
-    line = f"stty cols {columns} rows 60; TERM=xterm NO_COLOR= {setting} exec '{program('quorate/quorate', 'ours')}' --timeout=20 {command}"
+    line = (
+        f"stty cols {columns} rows 60; TERM=xterm NO_COLOR= {setting} "
+        f"exec '{program('quorate/quorate', 'ours')}' --timeout=20 {command}"
+    )
     return ["/usr/bin/script", "--quiet", "--flush", "--command", line, "/dev/null"]
 
 
@@ -29,7 +32,8 @@ def _watch(node, setting, words):
 
 @pytest.mark.ci
 def test_quorate_in_a_terminal(lab):
-    """Colours only where they are wanted, and lines as wide as the terminal. The commands status, help and can-stop, and wrong usage."""
+    """Colours only where they are wanted, and lines as wide as the terminal. The commands status, help and can-stop,
+    and wrong usage."""
     cluster = lab.cluster(device=False)
     one = cluster.nodes[1]
     for command in ("", "doctor"):

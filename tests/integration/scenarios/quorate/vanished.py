@@ -59,7 +59,8 @@ def _wait_written(arbiter, what, condition):
 
 @pytest.mark.mixes(*ANY_MIX)
 def test_arbiter_sees_split(lab):
-    """The arbiter's host says that a cluster is split, and who has the vote; by name, if device and arbiter are ours."""
+    """The arbiter's host says that a cluster is split, and who has the vote; by name, if device and arbiter are
+    ours."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
     one, two = ("n1", "n2") if lab.arbiter_flavour == lab.device_flavour == "ours" else ("node 1", "node 2")
@@ -148,7 +149,8 @@ def test_arbiter_accepts_shutdown(lab):
 
 
 def test_arbiter_forget_keeps_lease(lab):
-    """Forgetting a cluster does not end the extended lease of a node that is cut off, not even after a reboot of the arbiter."""
+    """Forgetting a cluster does not end the extended lease of a node that is cut off, not even after a reboot of the
+    arbiter."""
     arbiter, cluster = our_cluster(lab, net={"without_arbiter": 3600})
     wait_agreed(cluster)
     cluster.nodes[1].stop()
@@ -164,7 +166,8 @@ def test_arbiter_forget_keeps_lease(lab):
 
 
 def test_several_moved_cluster(lab):
-    """A cluster that moved to another arbiter of the group has not vanished. When it does vanish, the arbiter that served it last says so."""
+    """A cluster that moved to another arbiter of the group has not vanished. When it does vanish, the arbiter that
+    served it last says so."""
     group = Group(lab, members=1).start()
     cluster = group.cluster()
     first = group.serving()

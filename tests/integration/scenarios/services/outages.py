@@ -116,7 +116,8 @@ def test_outage_without_primary(lab):
 
 
 def test_no_outage_while_moving(lab):
-    """A group moves back and forth. Its last member is stopped meanwhile, even if Pacemaker records no pending actions."""
+    """A group moves back and forth. Its last member is stopped meanwhile, even if Pacemaker records no pending
+    actions."""
     others = "".join(PLAIN.replace("db", name) for name in ("ip", "fs"))
     _, manager, one, _ = _start(lab, f'<group id="g">{others}{PLAIN}</group>')
 

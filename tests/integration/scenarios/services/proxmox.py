@@ -258,7 +258,8 @@ def test_proxmox_timeouts(lab):
 
 
 def test_proxmox_pitfalls(lab):
-    """An edit of the wrong file, a value with a space, an old lock, upstream's unit, and a node that missed a change."""
+    """An edit of the wrong file, a value with a space, an old lock, upstream's unit, and a node that missed a
+    change."""
     _, proxmox, one, two = _start(lab)
     admin.write_conf([one], admin.conf(one).replace("totem {", "totem {\ntoken: 5000"))
     doctor.wait_finding(one, "proxmox_file", "will overwrite it")

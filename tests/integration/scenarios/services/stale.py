@@ -46,7 +46,8 @@ def _stop_in_turn(cluster):
 
 @pytest.mark.ci
 def test_stale_standby_is_not_promoted(lab):
-    """join protects a promotable resource. The standby stops first and starts alone: it waits until n2 is confirmed off."""
+    """join protects a promotable resource. The standby stops first and starts alone: it waits until n2 is confirmed
+    off."""
     site = admin.Site(lab)
     one, two = site.nodes
     manager = pacemaker.Pacemaker(site.cluster, 2, pacemaker.PROMOTABLE)

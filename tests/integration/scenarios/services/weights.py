@@ -133,7 +133,8 @@ def test_services_beside_upstream_device(lab):
 
 
 def test_services_broken_probe(lab):
-    """A probe that crashes, prints garbage or hangs costs only the preference, is reported, and leaves nothing behind."""
+    """A probe that crashes, prints garbage or hangs costs only the preference, is reported, and leaves nothing
+    behind."""
     lab.arbiter()
     cluster = _weigh(lab.cluster(), 1, 1001)
     two, start = cluster.nodes[2], now_ns()
