@@ -38,7 +38,7 @@ static struct settings command_line;
 
 /* ---- ticks and signals --------------------------------------------------------------------------------- */
 
-/* On SIGHUP, or when the certificate files have changed. */
+/* Reloads the certificates and the revocations, on SIGHUP or when the certificate files have changed. */
 static void reload(void *data)
 {
     struct daemon *daemon = data;
@@ -77,7 +77,7 @@ static void on_restored_record(void *context, const struct grant_record *record)
     struct server *server = context;
 
     event.u.record = record;
-    if (server->group == NULL) /* one of several serves only the clusters that etcd gives it */
+    if (server->group == NULL) /* with etcd, local records are ignored */
         server_step(server, &event);
 }
 
@@ -109,13 +109,13 @@ static void restore(struct daemon *daemon)
 
 static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
 {
-    /* The startup grace period lasts from the moment since which every vote is known. */
+    /* If the previous run was still in its grace period, that period continues instead of starting again. */
     uint64_t start_ms =
         daemon->state.unknown_since_ms != 0 ? daemon->state.unknown_since_ms : clock_monotonic_ms();
     struct server *server = &daemon->server;
     struct arbiter_settings logic = daemon->settings->logic;
 
-    /* Before Linux 3.17 there is no getrandom(), and OpenSSL reads the devices instead. */
+    /* Use OpenSSL instead of getrandom(), which kernels before Linux 3.17 lack. */
     if (RAND_bytes((unsigned char *)&logic.seed, sizeof(logic.seed)) != 1)
         return q_fail(why, Q_ERR_IO,
                       "The kernel provides no random numbers. Check /dev/random and /dev/urandom");
@@ -168,7 +168,7 @@ static enum q_err take_lock(struct daemon *daemon, struct q_failure *why)
     return err;
 }
 
-/* Opens everything. On failure why is the line for the log; stop is needed in any case. */
+/* Starts all parts of the daemon. On failure, `why` is the line to log. Call stop() in any case. */
 static enum q_err start(struct daemon *daemon, const struct settings *settings, struct q_failure *why)
 {
     enum q_err err;
@@ -212,7 +212,7 @@ static enum q_err start(struct daemon *daemon, const struct settings *settings, 
     err = control_open(daemon->loop, &daemon->status, &daemon->control, why);
     if (err != Q_OK)
         return err;
-    /* Last, because this takes over the earlier arbiter's state. */
+    /* Restore last, because that takes over the earlier arbiter's state directory. */
     restore(daemon);
     review(daemon);
     return Q_OK;

@@ -10,7 +10,7 @@
 #include "common/os/kept_text.h"
 
 #ifdef Q_STATIC
-#define ENROL_PROGRAM "/proc/self/exe" /* the static file chooses the program by argv[0] */
+#define ENROL_PROGRAM "/proc/self/exe" /* the static executable chooses its role by argv[0] */
 #else
 #define ENROL_PROGRAM Q_LIBEXECDIR "/corosync-qnetd-enrol"
 #endif
@@ -155,7 +155,9 @@ enum q_err settings_parse(struct settings *settings, int argc, char **argv, stru
     err = read_options(settings, argc, argv, why);
     if (err != Q_OK || settings->daemon.command != SETTINGS_RUN)
         return err;
-    /* Next to the lock file, which tells whether another arbiter has run in the meantime. */
+    /*
+     * By default, the state is kept beside the lock file, which shows whether another arbiter has run since.
+     */
     if (settings->state_dir == NULL)
         settings->state_dir = kept_text("%s/state", dirname(kept_text("%s", settings->daemon.lock_file)));
     if (daemon_check_pem("", settings->pem.cert_file, settings->pem.key_file, settings->pem.ca_file, why) !=

@@ -24,28 +24,28 @@ struct settings {
     struct daemon_options daemon;  /* the options shared with the device */
     struct arbiter_settings logic; /* the options that affect decisions */
     struct tls_source_nss nss;
-    struct tls_source_pem pem; /* all NULL: the NSS database is used */
+    struct tls_source_pem pem; /* if its paths are NULL, `nss` is used */
 
-    /* Command line. */
+    /* Options with their own letters. */
     int family;                 /* enum settings_family */
-    const char *listen_address; /* -l; NULL: all */
-    uint64_t listen_port;       /* -p */
-    uint64_t clients_max;       /* -m */
+    const char *listen_address; /* option -l; NULL for all addresses */
+    uint64_t listen_port;       /* option -p */
+    uint64_t clients_max;       /* option -m */
 
-    /* -S, upstream names. */
+    /* Advanced settings (-S) that upstream has too. */
     uint64_t listen_backlog;
     uint64_t max_client_send_buffers;
 
-    /* -S, ours. */
+    /* Advanced settings (-S) that only our arbiter has. */
     const char *state_dir;
     const char *durable_dir;   /* for the records that survive a reboot */
     uint64_t max_handshakes;   /* TLS handshakes under way at once */
     bool enrolment;            /* nodes may enrol with a code */
-    const char *enrol_program; /* that serves them */
+    const char *enrol_program; /* the path of corosync-qnetd-enrol */
 
-    /* -S, several arbiters. Texts are NULL unless they were given. */
+    /* Advanced settings (-S) for a group of arbiters. Texts are NULL unless they were given. */
     const char *etcd; /* URLs joined by '+'; NULL: a single arbiter */
-    char etcd_members[SETTINGS_ETCD_MEMBERS_MAX][SETTINGS_ETCD_URL_SIZE]; /* the same, one by one */
+    char etcd_members[SETTINGS_ETCD_MEMBERS_MAX][SETTINGS_ETCD_URL_SIZE]; /* the URLs in `etcd`, split up */
     size_t etcd_member_count;
     const char *etcd_prefix; /* has a default if etcd is given */
     const char *etcd_ca_file;

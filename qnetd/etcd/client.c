@@ -26,13 +26,13 @@
 #define LOGIN_TIMEOUT_MS 3000
 #define LOGIN_INTERVAL_MS 1000
 /*
- * A token expires after five minutes at the members that are not in use. They are needed when etcd has lost
- * its leader, and nobody can log in then.
+ * How often to log in again. A token expires after five minutes at the etcd members that we do not use. We
+ * need those members when etcd has lost its leader, and logging in is impossible then.
  */
 #define LOGIN_RENEWAL_MS 60000
 
 struct etcd_request {
-    CURL *easy; /* NULL: idle */
+    CURL *easy; /* NULL while no request is in flight */
     struct curl_slist *headers;
     char *body;
     size_t member;
@@ -53,9 +53,9 @@ struct etcd_client {
 
     json_t *credentials; /* NULL without etcd_user */
     struct etcd_request login;
-    uint64_t login_ms;            /* when the newest one began */
+    uint64_t login_ms;            /* when the latest login began */
     json_t *authorization;        /* the header line with the token; NULL: none yet */
-    char login_error[ERROR_SIZE]; /* "": the newest login did not fail */
+    char login_error[ERROR_SIZE]; /* why the latest login failed, or "" */
 };
 
 /* ---- loading libcurl ----------------------------------------------------------------------------------- */
@@ -176,7 +176,8 @@ static void log_in(struct etcd_client *client, uint64_t interval_ms)
     if (client->login.easy != NULL || clock_monotonic_ms() - client->login_ms < interval_ms)
         return;
     client->login_ms = clock_monotonic_ms();
-    (void)start(client, &client->login, client->credentials, on_login, client); /* or at the next refusal */
+    /* If the login cannot be started, the next refused request tries again. */
+    (void)start(client, &client->login, client->credentials, on_login, client);
 }
 
 static void describe_failure(const struct etcd_client *client, const struct etcd_request *request,
@@ -204,7 +205,7 @@ static void finish(struct etcd_client *client, struct etcd_request *request, CUR
 
     curl.easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
     if (result != CURLE_OK || status != 200 || json_object_get(answer, "header") == NULL) {
-        /* 400: no token, or one from before the users were changed. 401: it has expired. */
+        /* HTTP 400 means that our token is missing, or predates a change of users. 401 means it expired. */
         bool needs_login =
             client->credentials != NULL && request != &client->login && (status == 400 || status == 401);
 
@@ -286,7 +287,7 @@ static void on_timer(void *data)
     advance(data, CURL_SOCKET_TIMEOUT);
 }
 
-/* If a socket cannot be watched, its request times out. */
+/* Updates the epoll set as libcurl asks. Errors are ignored: the socket's request then times out. */
 static int watch_socket(CURL *easy, curl_socket_t fd, int what, void *data, void *socket_data)
 {
     struct etcd_client *client = data;
@@ -304,7 +305,7 @@ static int watch_socket(CURL *easy, curl_socket_t fd, int what, void *data, void
     return 0;
 }
 
-/* Rounds up: libcurl does not ask again for a timer that fired early. */
+/* Sets the timer as libcurl asks. It rounds up, because libcurl does not rearm a timer that fired early. */
 static int set_timer(CURLM *multi, long delay_ms, void *data)
 {
     struct etcd_client *client = data;

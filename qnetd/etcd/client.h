@@ -19,8 +19,8 @@ struct etcd_client;
 enum etcd_lane { ETCD_LANE_KEEPALIVE, ETCD_LANE_WRITE, ETCD_LANE_COUNT };
 
 /*
- * `answer` is borrowed. NULL: an error, or no answer within OWNER_REQUEST_TIMEOUT_MS; `error` then says
- * which. etcd may still carry out such a request.
+ * Receives etcd's answer, which is borrowed. It is NULL after an error, or after OWNER_REQUEST_TIMEOUT_MS
+ * without an answer; `error` then says which. etcd may still carry out such a request.
  */
 typedef void (*etcd_answer_fn)(void *data, const json_t *answer, const char *error);
 

@@ -19,13 +19,14 @@
 #include "common/os/loop_timer.h"
 #include "qnetd/etcd/client.h"
 
-#define OUTAGE_MS 2500 /* etcd elects a leader in less time */
+/* Failures for this long count as an outage. etcd elects a new leader in less time. */
+#define OUTAGE_MS 2500
 #define VIEW_INTERVAL_MS 1000
-#define BATCH_BYTES (256u << 10) /* of records; etcd accepts requests of 1.5 MiB */
+#define BATCH_BYTES (256u << 10) /* record bytes per batch; etcd accepts 1.5 MiB */
 
 #define QUESTIONS_MAX (4 * ETCD_TXN_BATCH_MAX)
 
-/* An OWNER_ACT_WRITE, an OWNER_ACT_EVICT or a question. It waits to be sent in a batch, or for the answer. */
+/* A queued request: an OWNER_ACT_WRITE, an OWNER_ACT_EVICT, or a question from group_ask_owner(). */
 struct write {
     STAILQ_ENTRY(write) link;
     json_t *txn; /* NULL once it is sent */
@@ -40,15 +41,16 @@ struct etcd_group {
     struct group_callbacks callbacks;
     struct etcd_client *etcd;
     struct owner *owner;
-    uint64_t group_id; /* 0: not yet known since this registration */
+    uint64_t group_id; /* 0 until the first keep-alive of this registration has succeeded */
     struct loop_timer timer;
     STAILQ_HEAD(, write) writes; /* oldest first */
     size_t writes_sent;          /* how many of `writes` are in the batch in flight */
     bool writes_paused;          /* a write has failed; resume after the next successful keep-alive */
-    size_t questions;            /* in `writes` */
+    size_t questions;            /* how many of `writes` are questions */
     struct rate_limit batches;
 
-    uint64_t failing_since_ms[ETCD_LANE_COUNT]; /* 0: the newest request of that lane was answered */
+    /* For each lane, when its requests began to fail, or 0 if its latest request was answered. */
+    uint64_t failing_since_ms[ETCD_LANE_COUNT];
     uint64_t keepalive_sent_ms;
     uint64_t next_view_ms;
     char *description; /* the value that each keep-alive writes */
@@ -306,7 +308,7 @@ static void carry_out(struct etcd_group *group, const struct owner_action *actio
         q_require_memory(etcd_client_send(group->etcd, ETCD_LANE_KEEPALIVE, txn, on_keepalive_done, group));
         break;
     case OWNER_ACT_EVICT:
-        if (action->absent == 0) /* a stray key */
+        if (action->absent == 0) /* the key in arbiters/ is not an arbiter's */
             break;
         log_line(LOG_NOTICE, "Arbiter %016" PRIx64 " is silent: declaring it dead", action->absent);
         queue_write(group, action, list);
@@ -323,7 +325,7 @@ static void carry_out(struct etcd_group *group, const struct owner_action *actio
     case OWNER_ACT_PERSISTED:
         group->callbacks.on_event(group->callbacks.data, &persisted);
         break;
-    case OWNER_ACT_END: /* the only action of its step */
+    case OWNER_ACT_END: /* no action follows, so the owner can be replaced */
         register_again(group);
         break;
     }
@@ -375,7 +377,7 @@ bool group_can_ask_owner(const struct etcd_group *group)
     return group->questions < QUESTIONS_MAX && group->group_id != 0;
 }
 
-/* The question leaves with the next step, which each keep-alive causes. */
+/* The question is only queued here. The next step sends it, at the latest with the next keep-alive. */
 void group_ask_owner(struct etcd_group *group, struct wire_bytes name)
 {
     struct write *write = q_malloc(sizeof(*write) + name.size);

@@ -23,8 +23,8 @@
 struct etcd_group;
 
 /*
- * The first three are called only from the event loop, never from within a function of this header. They
- * may call group_carry_out(), group_next_keepalive() and group_hurry().
+ * on_event, on_proven and on_evicted are called only from the event loop, never from within a function of
+ * this header. They may call group_carry_out(), group_next_keepalive() and group_hurry().
  */
 struct group_callbacks {
     /* Delivers ARBITER_EV_ACQUIRE_DONE or ARBITER_EV_PERSISTED. */
@@ -55,11 +55,10 @@ void group_close(struct etcd_group *group);
 void group_carry_out(struct etcd_group *group, const struct arbiter_action *action,
                      const struct actions *list);
 
-/*
- * Asks etcd who serves a cluster, for the status only. The answer, if there is one, arrives through on_owner.
- * Questions share the queue of the writes, so ask only while group_can_ask_owner() allows it.
- */
+/* Returns whether group_ask_owner() may be called now. Its requests share the queue of the writes. */
 bool group_can_ask_owner(const struct etcd_group *group);
+
+/* Asks etcd who serves a cluster, only for status. The answer, if any, arrives through on_owner. */
 void group_ask_owner(struct etcd_group *group, struct wire_bytes name);
 
 /* Returns the number of the keep-alive for which an answer that is decided now must wait. */

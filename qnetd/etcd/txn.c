@@ -20,7 +20,7 @@
 
 /* ---- requests ------------------------------------------------------------------------------------------ */
 
-/* Two texts and `size` bytes, joined, in base64. */
+/* Concatenates two texts and `size` bytes, and returns them as a JSON string in base64. */
 static json_t *encode(const char *first, const char *second, const void *bytes, size_t size)
 {
     struct q_buf plain = {0};
@@ -89,7 +89,7 @@ static json_t *list_of(json_t *item)
     return json_pack("[o]", item);
 }
 
-/* Reads the group's ID. If there is none yet, the group takes that of this arbiter. */
+/* Builds the operation that reads the group's ID, or sets it to this arbiter's ID if there is none yet. */
 static json_t *join_group(const char *prefix, uint64_t id)
 {
     json_t *key = encode(prefix, "/group", "", 0);
@@ -105,7 +105,7 @@ static json_t *join_group(const char *prefix, uint64_t id)
 
 json_t *etcd_txn_keepalive(const char *prefix, uint64_t id, uint64_t made, const char *value)
 {
-    /* '0' is the character after '/'. */
+    /* The range ends at "/arbiters0" because '0' follows '/' in ASCII, so it covers all of "/arbiters/". */
     json_t *read_all =
         json_pack("{s:{s:o, s:o}}", "request_range", "key", encode(prefix, "/arbiters/", "", 0), "range_end",
                   encode(prefix, "/arbiters0", "", 0));
@@ -229,7 +229,7 @@ struct owner_event etcd_txn_keepalive_done(const json_t *answer,
         const json_t *pair = json_array_get(arbiters_of(answer), i);
 
         readable = decode(pair, "key", &key) && read_revision(pair, "mod_revision", &peers[i].revision);
-        /* A stray key must not stop all arbiters. */
+        /* Give a key that is not an arbiter's the ID 0. Treating it as an error would stop all arbiters. */
         if (key.size < ID_DIGITS || !read_id(q_buf_bytes(&key) + key.size - ID_DIGITS, &peers[i].id))
             peers[i].id = 0;
     }

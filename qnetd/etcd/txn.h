@@ -25,7 +25,7 @@ json_t *etcd_txn_keepalive(const char *prefix, uint64_t id, uint64_t made, const
 /* Builds the transaction for OWNER_ACT_WRITE of the arbiter `id`; `list` holds the bytes of the action. */
 json_t *etcd_txn_write(const char *prefix, uint64_t id, const struct owner_action *action,
                        const struct actions *list);
-/* Reads a cluster's key. The answer looks like that to a write which was refused. */
+/* Builds a transaction that reads a cluster's key. Its answer has the form of a refused write. */
 json_t *etcd_txn_read(const char *prefix, struct wire_bytes name);
 /* Builds the transaction for OWNER_ACT_EVICT; with revision 0, unconditionally. */
 json_t *etcd_txn_evict(const char *prefix, uint64_t id, uint64_t revision);
@@ -35,7 +35,7 @@ json_t *etcd_txn_batch(json_t *const *txns, size_t count);
 /* Decodes an answer into OWNER_EV_KEEPALIVE_DONE, without the time. The event points into `peers`. */
 struct owner_event etcd_txn_keepalive_done(const json_t *answer,
                                            struct owner_peer peers[ETCD_TXN_ARBITERS_MAX]);
-/* Replaces `value` by the value of peers[index] in that answer. False: it cannot be read. */
+/* Copies the value of the arbiter at `index` in a keep-alive's answer. Returns false if it is unreadable. */
 bool etcd_txn_peer_value(const json_t *answer, size_t index, struct q_buf *value);
 /* Returns the group's ID from the answer to the first keep-alive of the arbiter `id`; 0 if it has none. */
 uint64_t etcd_txn_group(const json_t *answer, uint64_t id);

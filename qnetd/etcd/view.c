@@ -14,7 +14,7 @@
 #include "common/log/condition.h"
 #include "common/log/log.h"
 
-/* Frees `text`. Four bytes are enough to notice a mistake. */
+/* Returns a short hash of `text`, and frees `text`. Four bytes suffice to notice a misconfiguration. */
 static json_t *digest(struct q_buf *text)
 {
     unsigned char sum[SHA256_DIGEST_LENGTH] = {0};

@@ -15,20 +15,21 @@
 
 struct group_arbiter {
     uint64_t id;
-    char host[72]; /* printable */
+    char host[72]; /* the host name, made printable */
     uint32_t clusters;
     uint32_t clients;
-    const char *differs; /* from this arbiter: "authority", "revocations" or "settings"; NULL: in nothing */
+    /* What differs from our own arbiter: "authority", "revocations" or "settings". NULL if nothing does. */
+    const char *differs;
 };
 
 struct group_view {
-    uint64_t id;                        /* of this arbiter */
+    uint64_t id;                        /* this arbiter's ID */
     const char *member;                 /* URL of the etcd member in use */
     uint64_t keepalive_ms;              /* how long the newest successful keep-alive took */
     uint64_t rejoined;                  /* how often this arbiter was declared dead since its start */
-    char problem[GROUP_VIEW_TEXT_SIZE]; /* why keep-alives or writes keep failing; "": they do not */
-    char warning[GROUP_VIEW_TEXT_SIZE]; /* this arbiter is alone, or another one differs; "": neither */
-    size_t arbiter_count;               /* this one included; 0: etcd has not answered yet */
+    char problem[GROUP_VIEW_TEXT_SIZE]; /* why keep-alives or writes keep failing, or "" */
+    char warning[GROUP_VIEW_TEXT_SIZE]; /* set if this arbiter is alone, or another differs from it */
+    size_t arbiter_count;               /* including this arbiter; 0 until etcd has answered */
     struct group_arbiter arbiters[ETCD_TXN_ARBITERS_MAX];
 };
 

@@ -61,11 +61,11 @@ static void tell(struct arbiter *a, const struct member *member, struct wire_agr
     emit_message(a, session_find(a, member->conn), &a->reply);
 }
 
-/* ---- a node with a foreign agreement ---- */
+/* ---- nodes that bring an agreement unknown to this arbiter ---- */
 
 /*
- * Remembers that this run of the arbiter has allowed for an agreement. False if it had before. This is
- * deliberately not in the record: a spare host must be suspicious again each time it takes over.
+ * Notes that this run of the arbiter has dealt with an agreement. Returns false if it already had. The note
+ * is deliberately not saved: a spare host must assume unknown leases again each time it takes over.
  */
 static bool note_seen(struct cluster *cluster, struct wire_agreement agreement)
 {
@@ -77,7 +77,7 @@ static bool note_seen(struct cluster *cluster, struct wire_agreement agreement)
     return true;
 }
 
-/* One node with the recorded ID is enough to show that the record is the newest. */
+/* Returns whether some node has the recorded agreement ID, which proves that the record is the newest. */
 static bool record_is_confirmed(const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
@@ -134,7 +134,7 @@ static uint32_t consent_s(const struct cluster *cluster, const struct member *me
     return setting_s(cluster, member);
 }
 
-/* Upstream's device stores nothing, so the other nodes' lower bound no longer holds. */
+/* Tells the nodes to set common_s to 0, because a node with upstream's device stores no agreement. */
 static void allow_for_upstream(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -173,7 +173,7 @@ void agreement_review(struct arbiter *a, struct cluster *cluster)
         allow_for_upstream(a, cluster);
 }
 
-/* ---- making a new one ---- */
+/* ---- making a new agreement ---- */
 
 /* What the connected nodes want, and what they have stored. */
 struct summary {
@@ -186,12 +186,12 @@ struct summary {
     bool all_have_certificates;
     bool all_have_agreement;
     bool all_have_proposal;
-    bool all_are_exact;  /* both of their lengths are the agreement's */
-    bool all_say_wait;   /* in stale_node */
-    uint64_t foreign_id; /* of a member with a foreign agreement; 0: there is none */
+    bool all_are_exact;  /* each node's `seconds` and `common_s` equal the agreed length */
+    bool all_say_wait;   /* all nodes have "stale_node: wait" */
+    uint64_t foreign_id; /* some member's agreement ID that is not in the record, or 0 */
 };
 
-/* The last 16 bits of an ID are a hash of the node list, which shows whether nodes have been added since. */
+/* Replaces the low 16 bits of an ID with a hash of the node list, so that a changed list can be detected. */
 static uint64_t with_node_list(uint64_t id, const struct node_set *nodes)
 {
     return (id & ~UINT64_C(0xffff)) |
@@ -204,7 +204,10 @@ static void add_to_summary(const struct arbiter *a, const struct cluster *cluste
     const struct wire_agreement *stored = &member->state.stored;
 
     summary->wanted_s = MIN(summary->wanted_s, setting_s(cluster, member));
-    /* If the disk is lost again, a node that is off waits only for as long as it has stored. */
+    /*
+     * Agree on no more than the switched-off nodes are known to have stored. If the arbiter loses its disk
+     * again, they will wait only that long for the others' leases.
+     */
     if (summary->is_partial)
         summary->wanted_s =
             MIN(summary->wanted_s,
@@ -256,7 +259,10 @@ static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster,
 {
     const struct agreement *agreement = &cluster->agreement;
 
-    /* In these two cases a new ID only replaces one that would make the nodes wait after every restart. */
+    /*
+     * If some nodes are off or lack a certificate, a new ID is needed only to replace an unknown one, which
+     * would make the nodes wait after every restart.
+     */
     if (summary->is_partial)
         return summary->foreign_id != 0;
     if (!summary->all_have_certificates && summary->longest_stored_s == 0)
@@ -267,14 +273,18 @@ static bool needs_new_id(const struct arbiter *a, const struct cluster *cluster,
         return true;
     if (cluster->proposal.was_adopted)
         return false;
-    /* The ID is from an earlier run. etcd is never restored from a copy, so there it may stay. */
+    /*
+     * The ID is from an earlier run of the arbiter. Renewing it makes an old copy of the disk detectable.
+     * etcd is never restored from a copy, so there the ID may stay.
+     */
     return !summary->all_are_exact ||
            (!a->settings.shared && (agreement->seconds > 0 || agreement->stale_waits));
 }
 
 /*
- * The ID that the nodes which are off will come back with. Usually it is the one that the others brought.
- * But if those were left out of the present agreement themselves, the two sides have changed places.
+ * Returns the agreement ID that the switched-off nodes will come back with. Usually that is the unknown ID
+ * which the connected nodes brought. But if the connected nodes were themselves off when the recorded
+ * agreement was made, the absent nodes have the recorded ID.
  */
 static uint64_t id_of_absent(const struct agreement *agreement, const struct summary *summary)
 {
@@ -284,8 +294,9 @@ static uint64_t id_of_absent(const struct agreement *agreement, const struct sum
 }
 
 /*
- * The record has room for one next ID, which some nodes may have stored already. So an interrupted renewal is
- * completed first. That ID may be in an old copy of the disk, and is therefore renewed again at once.
+ * Begins a proposal (step 1 at the top of this file). The record has room for one next ID, which some nodes
+ * may have stored already. So an interrupted renewal is completed first. That ID may be in an old copy of the
+ * disk, and is therefore renewed again at once.
  */
 static void prepare(struct arbiter *a, struct cluster *cluster, const struct summary *summary)
 {
@@ -335,8 +346,9 @@ static void adopt(struct arbiter *a, struct cluster *cluster, const struct summa
 }
 
 /*
- * The nodes may lower the length on their disks only under an ID that never stood for a longer lease, since
- * an old copy of the record would still permit that one.
+ * Tells the nodes the exact lease length once the new agreement is on disk. They may lower their stored
+ * length only under an ID that never stood for a longer lease, since an old copy of the record would still
+ * permit that lease.
  */
 static void make_exact(struct arbiter *a, struct cluster *cluster, const struct summary *summary)
 {
@@ -377,7 +389,8 @@ void agreement_negotiate(struct arbiter *a, struct cluster *cluster)
         cluster->agreement.lease_ms = summary.longest_lease_ms;
         make_exact(a, cluster, &summary);
     }
-    if (summary.all_say_wait && cluster->agreement.seconds > 0) /* stale_review() ends this */
+    /* "stale_node: wait" comes into force here, and stale_review() ends it. */
+    if (summary.all_say_wait && cluster->agreement.seconds > 0)
         cluster->agreement.stale_waits = true;
 }
 

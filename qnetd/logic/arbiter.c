@@ -41,7 +41,8 @@ struct arbiter *arbiter_new(const struct arbiter_settings *settings, uint64_t no
 
 static void free_contents(struct arbiter *arbiter)
 {
-    clusters_free_all(arbiter); /* the heap that it removes them from still refers to the sessions */
+    /* Free the clusters first: removing their deadlines from the heap touches the sessions' deadlines. */
+    clusters_free_all(arbiter);
     for (size_t i = 0; i < arbiter->session_capacity; i++) {
         if (arbiter->sessions[i] == NULL)
             continue;
@@ -100,7 +101,8 @@ static void restore_grants(struct arbiter *a, struct cluster *cluster, const str
 }
 
 /*
- * A single arbiter restores two records for one cluster, in any order. Only one of them has ordinary grants.
+ * Restores a cluster from one record. Without etcd this is called twice, in any order: for the grant record
+ * and for the durable record.
  */
 static void restore_cluster(struct arbiter *a, struct cluster *cluster, const struct grant_record *record)
 {
@@ -143,7 +145,7 @@ static void take_over(struct arbiter *a, struct wire_bytes name, const struct gr
     cluster->since_ms = a->now_ms;
     cluster->restored_complete = record != NULL && !record->incomplete;
     cluster->record.incomplete = !cluster->restored_complete;
-    cluster->record.is_written = true; /* it names this arbiter */
+    cluster->record.is_written = true; /* acquiring the cluster has written its record */
     if (record != NULL)
         restore_cluster(a, cluster, record);
 }

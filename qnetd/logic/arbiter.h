@@ -55,27 +55,32 @@ struct session;
 #define ARBITER_NEVER UINT64_MAX
 
 struct arbiter_settings {
-    enum wire_tls_supported tls;   /* -s */
-    bool client_cert_required;     /* -c */
-    uint32_t maximum_request_size; /* max_client_receive_size, advertised */
-    /* max_client_send_size, advertised; a larger reply closes its connection */
+    enum wire_tls_supported tls; /* option -s */
+    bool client_cert_required;   /* option -c */
+    /* The setting max_client_receive_size, which INIT_REPLY advertises. */
+    uint32_t maximum_request_size;
+    /* The setting max_client_send_size, which INIT_REPLY advertises. A larger reply closes its connection. */
     uint32_t maximum_reply_size;
-    uint32_t heartbeat_ms_min;         /* heartbeat_interval_min */
-    uint32_t heartbeat_ms_max;         /* heartbeat_interval_max */
+    uint32_t heartbeat_ms_min;         /* the setting heartbeat_interval_min */
+    uint32_t heartbeat_ms_max;         /* the setting heartbeat_interval_max */
     bool dpd_enabled;                  /* dead peer detection */
     uint32_t dpd_coefficient_permille; /* dpd_interval_coefficient x 1000, 1000 .. 1000000 */
-    bool keep_active_partition;        /* default for clients that do not say */
-    /* Votes are leases. With vote_lease=upstream they move at once and unrecorded, which needs fencing. */
+    bool keep_active_partition;        /* the default for clients that do not send this option */
+    /*
+     * Votes are recorded leases. False with vote_lease=upstream: they then move at once, which needs fencing.
+     */
     bool strict;
-    uint32_t lease_margin_ms; /* added to an upstream device's bounds */
+    /* A safety margin on the time for which upstream's device can keep its vote. */
+    uint32_t lease_margin_ms;
     uint32_t init_timeout_ms; /* a connection must have completed INIT within this */
-    uint32_t clients_max;     /* -m; 0: no limit */
-    /* clients of one cluster, expiring grants included, and nodes in one list; at least 1 */
+    uint32_t clients_max;     /* option -m; 0 means no limit */
+    /* The limit on a cluster's members, including expiring grants, and on the nodes in a list. At least 1. */
     uint32_t nodes_per_cluster_max;
     /* Several arbiters share the records (owner.h): a cluster is acquired before its first node joins. Needs
      * `strict`. */
     bool shared;
-    uint64_t seed; /* random, different for every start: agreements and leases are numbered from it */
+    /* A random number, new for every start, from which agreement IDs and lease numbers are derived. */
+    uint64_t seed;
 };
 
 /* Sets upstream's defaults, and ours for what upstream's arbiter does not have. TLS is required. */
@@ -84,12 +89,12 @@ void arbiter_settings_default(struct arbiter_settings *settings);
 /* ---- events -------------------------------------------------------------------------------------------- */
 
 enum arbiter_event_type {
-    ARBITER_EV_RESTORE,     /* start: one record of PERSIST or SAVE found on disk; before any connection */
-    ARBITER_EV_RESTORED,    /* start: no more records; u.restored says whether they are complete */
-    ARBITER_EV_CONNECTED,   /* accepted */
-    ARBITER_EV_MESSAGE,     /* one whole decoded message */
-    ARBITER_EV_UNDECODABLE, /* wire_decode answered false; u.message.message has type and perhaps seq */
-    ARBITER_EV_SKIPPED,     /* the framer threw a message away */
+    ARBITER_EV_RESTORE,         /* at startup, before any connection: a record was found on disk */
+    ARBITER_EV_RESTORED,        /* at startup: all records have been read */
+    ARBITER_EV_CONNECTED,       /* a connection was accepted */
+    ARBITER_EV_MESSAGE,         /* a message was received and decoded */
+    ARBITER_EV_UNDECODABLE,     /* wire_decode() failed; only the type, and perhaps seq, are valid */
+    ARBITER_EV_SKIPPED,         /* the framer threw a message away */
     ARBITER_EV_TLS_ESTABLISHED, /* handshake complete, chain verified */
     ARBITER_EV_DISCONNECTED,    /* disconnected, by the peer or because it could not be served */
     ARBITER_EV_PERSISTED,       /* outcome of ARBITER_ACT_PERSIST */
@@ -106,30 +111,35 @@ enum arbiter_disconnect {
 };
 
 enum arbiter_persist_result {
-    ARBITER_PERSIST_DONE, /* the record is in place: a restart will find it */
-    /* not written, but the old knowledge was destroyed: a restart will have a grace period */
+    /* The record was written, and a restart will find it. */
+    ARBITER_PERSIST_DONE,
+    /*
+     * The write failed, but the old records are marked as untrusted, so a restart will have a grace period.
+     */
     ARBITER_PERSIST_VOLATILE,
-    ARBITER_PERSIST_FAILED /* not written, and a restart would trust outdated knowledge: do not grant */
+    /* The write failed, and a restart would trust outdated records. The vote must not be granted. */
+    ARBITER_PERSIST_FAILED
 };
 
 struct arbiter_event {
     enum arbiter_event_type type;
     uint64_t now_ms;
     uint32_t wall_s; /* seconds since 1970, only for people to read; 0: not known */
-    uint64_t conn;   /* where the type concerns a connection */
+    uint64_t conn;   /* the connection that the event is about, if any */
     union {
-        const struct grant_record *record; /* RESTORE */
+        const struct grant_record *record; /* for ARBITER_EV_RESTORE */
         struct {
-            bool complete; /* false: grants may exist that no record names (no, foreign or damaged state) */
+            /* The records name every earlier grant. False if they are missing, damaged or not trusted. */
+            bool complete;
         } restored;
         struct {
             const char *peer; /* printable address, for logs and status; copied, at most 63 characters */
-            /* the same for all connections from one place: a hash of the address or network */
+            /* A hash of the peer's IPv4 address or IPv6 network, for limits per source. */
             uint32_t origin;
         } connected;
         struct {
             const struct wire_message *message;
-            struct wire_bytes raw; /* the whole message as received (echo copies it) */
+            struct wire_bytes raw; /* the message as received; an echo reply is a copy of it */
         } message;
         struct {
             enum wire_error error;
@@ -137,25 +147,27 @@ struct arbiter_event {
         struct {
             const char *const *names; /* identity names of the peer certificate: SANs if any, else the CN */
             size_t name_count;        /* 0: no certificate */
-            struct cluster_identity cluster; /* which cluster of that name it says it is; may be none */
+            struct cluster_identity cluster; /* the cluster identity in the certificate; may be unset */
         } tls;
         struct {
             enum arbiter_disconnect how;
         } disconnected;
         struct {
             uint64_t cluster_id;
-            uint64_t generation; /* as in the action */
+            uint64_t generation; /* copied from the action */
             enum arbiter_persist_result result;
         } persisted;
         struct {
-            struct wire_bytes name; /* of the cluster */
+            struct wire_bytes name; /* the cluster's name */
             uint32_t node_id;
         } node_off;
         struct {
             struct wire_bytes name;
-            bool ours;                         /* false: another arbiter serves this cluster */
-            const struct grant_record *record; /* of the cluster; NULL: there was none that can be read */
-            uint64_t group;                    /* the same for all arbiters of this store; 0: unknown */
+            bool ours; /* false: another arbiter serves this cluster */
+            /* The cluster's record in etcd, or NULL if there is no readable one. */
+            const struct grant_record *record;
+            /* The ID that all arbiters of this etcd group share, or 0 if it is unknown. */
+            uint64_t group;
         } acquire_done;
     } u;
 };
@@ -163,18 +175,27 @@ struct arbiter_event {
 /* ---- actions ------------------------------------------------------------------------------------------- */
 
 enum arbiter_action_type {
-    ARBITER_ACT_SEND, /* append bytes to the connection's stream */
-    /* flush, then begin the handshake as server; next event: TLS_ESTABLISHED or DISCONNECTED */
+    /* Send `data` on the connection. */
+    ARBITER_ACT_SEND,
+    /* Flush the output, then begin the TLS handshake. Answer with TLS_ESTABLISHED or DISCONNECTED. */
     ARBITER_ACT_START_TLS,
-    ARBITER_ACT_CLOSE,   /* close the connection; text says why */
-    ARBITER_ACT_PERSIST, /* replace the cluster's record atomically by bytes, then report PERSISTED */
-    /* replace the cluster's durable record by bytes, flush it to the disk, report SAVED; not if shared */
+    /* Close the connection. `data` is the reason, for the log. */
+    ARBITER_ACT_CLOSE,
+    /* Atomically replace the cluster's grant record with `data`. Answer with PERSISTED. */
+    ARBITER_ACT_PERSIST,
+    /*
+     * Replace the cluster's durable record with `data`, and sync it. Answer with SAVED. Not used with etcd.
+     */
     ARBITER_ACT_SAVE,
-    /* remove the cluster's record; no answer. Failure is harmless (a restart waits in vain) */
+    /* Remove the cluster's grant record. There is no answer: a failure only makes a restart wait in vain. */
     ARBITER_ACT_FORGET,
-    /* settings.shared: nodes wait to join this cluster; is it ours? One ACQUIRE_DONE answers all of them */
+    /*
+     * Only with etcd: try to become the arbiter that serves this cluster, because nodes are waiting to join
+     * it. One ACQUIRE_DONE answers for all those nodes.
+     */
     ARBITER_ACT_ACQUIRE,
-    ARBITER_ACT_NOTE /* text for the log; decisions are also kept for the tools */
+    /* Log the text in `data`. Decisions are also kept for the tools. */
+    ARBITER_ACT_NOTE
 };
 
 enum arbiter_note_kind {
@@ -185,19 +206,28 @@ enum arbiter_note_kind {
 
 struct arbiter_action {
     enum arbiter_action_type type;
-    uint64_t conn;       /* SEND, START_TLS, CLOSE; NOTE: 0 if not about a connection */
-    uint64_t cluster_id; /* PERSIST, SAVE, FORGET, NOTE: 0 if not about a cluster. Never reused */
-    struct span name;    /* cluster name (raw bytes, may contain anything), where there is a cluster */
+    /* The connection for SEND, START_TLS and CLOSE, or the one that a NOTE is about. Otherwise 0. */
+    uint64_t conn;
+    /* The cluster that the action is about, or 0. Cluster IDs are never reused. */
+    uint64_t cluster_id;
+    /* The cluster's name, if there is a cluster. It may contain any bytes. */
+    struct span name;
     /*
-     * SEND, PERSIST, SAVE: bytes; FORGET with settings.shared: the record to leave behind; CLOSE, NOTE: text
+     * The bytes to send or store, or the text of CLOSE and NOTE. For FORGET with etcd, it is the record that
+     * stays behind.
      */
     struct span data;
-    struct span cause;   /* NOTE of a decision: the same as fields (docs/reference/json.md), as a text */
-    uint64_t generation; /* PERSIST, SAVE */
-    uint64_t heard_ms;   /* CLOSE of a member's connection: when it was heard last */
-    int priority;        /* NOTE, CLOSE: of syslog(3) */
+    /* For the NOTE of a decision: its cause as a line of fields (docs/reference/json.md). */
+    struct span cause;
+    /* For PERSIST and SAVE: identifies this write. The answer must repeat it. */
+    uint64_t generation;
+    /* For the CLOSE of a member's connection: when the member's last message arrived. */
+    uint64_t heard_ms;
+    /* For NOTE and CLOSE: the syslog(3) priority. */
+    int priority;
     enum arbiter_note_kind kind;
-    uint32_t node_id; /* NOTE: 0 if not about a node */
+    /* For NOTE and CLOSE: the node concerned, or 0. */
+    uint32_t node_id;
     /* PERSIST: the stored record covers every grant too, so it can still be trusted if this write fails. */
     bool is_rewrite;
 };
@@ -221,7 +251,7 @@ enum arbiter_node_off {
     ARBITER_NODE_OFF_ACCEPTED,
     ARBITER_NODE_OFF_NO_GRANT,  /* this arbiter knows no such node, or no such cluster */
     ARBITER_NODE_OFF_CONNECTED, /* the node is connected */
-    ARBITER_NODE_OFF_IN_RING    /* a connected node reports it as a member */
+    ARBITER_NODE_OFF_IN_RING    /* a connected node reports that the node is in its ring */
 };
 
 /* Returns what ARBITER_EV_NODE_OFF would do now. Unless it is accepted, that event changes nothing. */
@@ -236,20 +266,21 @@ void arbiter_check(const struct arbiter *arbiter);
 const struct arbiter_settings *arbiter_settings(const struct arbiter *arbiter);
 uint32_t arbiter_client_count(const struct arbiter *arbiter);  /* connections, also before INIT */
 uint32_t arbiter_cluster_count(const struct arbiter *arbiter); /* clusters with at least one READY client */
-/*
- * Returns until when unknown grants from before the start may still be in force: in this cluster, as far as
- * its clients tell, and in any cluster. 0: none are. The second takes time linear in the number of clients.
- */
+/* Returns when this cluster's startup grace period ends, or 0 if it is not in one. */
 uint64_t arbiter_grace_period_end_ms(const struct arbiter *arbiter, const struct cluster *cluster);
+
+/* Returns when the last cluster's startup grace period ends, or 0. This visits every client. */
 uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter);
 
-/* Clusters in the order in which they appeared; NULL ends. Includes those that only have expiring grants. See
- * cluster.h. */
+/*
+ * These iterate over the clusters in order of appearance, and return NULL at the end. They include clusters
+ * that have only expiring grants. See cluster.h.
+ */
 const struct cluster *arbiter_first_cluster(const struct arbiter *arbiter);
 const struct cluster *arbiter_next_cluster(const struct cluster *cluster);
 const struct cluster *arbiter_find_cluster(const struct arbiter *arbiter, struct wire_bytes name);
 
-/* Also finds that of an idle cluster, except in a group of arbiters. NULL: the cluster is not known. */
+/* Returns a cluster's agreement, or NULL if the cluster is unknown. Without etcd, idle clusters count too. */
 const struct agreement *arbiter_find_agreement(const struct arbiter *arbiter, struct wire_bytes name);
 
 /* Returns the connection's member, or NULL before INIT is accepted. Sets *cluster, unless that is NULL. */

@@ -3,7 +3,7 @@
  * After an outage, nodes reach the arbiter one by one and in no particular order. Serving whoever comes first
  * is safe, but often wrong:
  *
- *  - If the arbiter's own line was down, the vote would move to the side that reconnects first.
+ *  - If the arbiter's own network link was down, the vote would move to the side that reconnects first.
  *  - A node that has just booted would take the vote that the survivor is waiting for.
  *  - If a switch was down, one node would be quorate alone just before the ring merges, and might fence its
  *    healthy peer.
@@ -20,8 +20,9 @@
 #define NEW_MS_MAX 10000
 
 /*
- * Our device's heartbeat interval follows the token timeout, and so does the time that a ring needs to merge.
- * At the defaults this gives 5 s for our device and 4 s for an upstream one.
+ * Returns how long a node counts as new after it has connected. Our device's heartbeat interval follows the
+ * token timeout, and so does the time that a ring needs to merge. At the defaults this gives 5 s for our
+ * device and 4 s for an upstream one.
  */
 static uint64_t new_for_ms(const struct member *member)
 {
@@ -31,8 +32,8 @@ static uint64_t new_for_ms(const struct member *member)
 }
 
 /*
- * Our device sends at least four echoes per heartbeat interval. If two are missing, the line is down, and a
- * vote sent now would only make this node the last holder.
+ * Returns whether a device without the vote has missed two of its four echoes per heartbeat interval. Its
+ * link is then probably down, and a vote sent now would be lost, yet make this node the last holder.
  */
 static bool is_silent(const struct member *member, uint64_t now_ms)
 {
@@ -64,15 +65,19 @@ void arrival_on_verdict(struct member *member, enum wire_vote vote)
         member->claim = WIRE_CLAIM_NONE;
         return;
     }
-    /* A node may have won only because it resumes. Its deadline stays, so that the cluster decides again. */
+    /*
+     * A sole holder may have won only because it was still casting the vote. Keep its deadline, so that the
+     * cluster is decided again when that advantage ends.
+     */
     if (member->claim != WIRE_CLAIM_SOLE_HOLDER)
         member->new_until_ms = 0;
     member->claim = WIRE_CLAIM_LAST_HOLDER;
 }
 
 /*
- * Our device keeps its vote when it loses its connection, and is usually back in a moment. Its partition must
- * not lose on the score meanwhile: no rival can be served before that node's grant has ended, so nobody would
+ * Returns whether the member's partition has the vote, and one of its nodes has just lost its connection. Our
+ * device keeps its vote when it loses its connection, and is usually back in a moment. Its partition must not
+ * lose on the score meanwhile: no rival can be served before that node's grant has ended, so nobody would
  * have the vote.
  */
 static bool awaits_partner(const struct cluster *cluster, const struct member *member, uint64_t now_ms)
@@ -104,8 +109,8 @@ void arrival_add_member(struct view_partition *partition, const struct cluster *
 }
 
 /*
- * An upstream device does not wait. It cannot say that it held the vote, so a lone survivor would be without
- * quorum for longer than with an upstream arbiter.
+ * A partition with upstream's device never waits here. That device cannot say that it held the vote, so a
+ * lone survivor would be without quorum for longer than with upstream's arbiter.
  */
 uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_partition *winner,
                                uint64_t now_ms)

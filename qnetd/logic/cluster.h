@@ -27,46 +27,71 @@ struct report {
     bool has_config_version;
     uint64_t config_version;
     struct node_set config;
-    struct wire_node_info *config_nodes; /* as sent: order and data centres, for status */
+    /* The configured nodes as they were sent, with their order and data centers. Only for status. */
+    struct wire_node_info *config_nodes;
     uint32_t config_node_count;
     bool has_membership;
-    struct node_set membership;      /* as reported; always contains the node */
-    struct wire_ring_id ring;        /* of INIT, then of the latest membership list */
-    enum wire_heuristics heuristics; /* latest of either kind: what decisions use */
+    /* The members of the node's ring. The node itself is always among them. */
+    struct node_set membership;
+    /* The ring ID from the latest membership list, or from INIT before the first list. */
+    struct wire_ring_id ring;
+    /* The latest result, whether from a ring change or from a regular run. Decisions use this field. */
+    enum wire_heuristics heuristics;
     enum wire_heuristics heuristics_membership;
     enum wire_heuristics heuristics_regular;
-    struct wire_weight ring_weight;                   /* from before that ring: what decisions use */
-    struct wire_weight weight;                        /* the present one, for status */
-    bool has_quorum;                                  /* a quorum list came */
-    bool quorate;                                     /* as reported */
-    uint64_t reviewed_id;                             /* the stored agreement that has been dealt with */
-    bool wants_presence, hosts_arbiter, is_read_only; /* presence.c */
-    uint32_t expected_votes, token_ms;                /* likewise; 0: not known */
+    /* The weight of the node's services before `ring` formed. Decisions use this field. */
+    struct wire_weight ring_weight;
+    /* The present weight of the node's services. Only for status. */
+    struct wire_weight weight;
+    /* A quorum list has arrived, so `quorate` is valid. */
+    bool has_quorum;
+    bool quorate;
+    /* The node's stored agreement ID that agreement_review() has already dealt with. */
+    uint64_t reviewed_id;
+    /*
+     * For status (presence.c): the device wants to be told about the other nodes; the arbiter runs on its
+     * machine; its corosync cannot write to disk.
+     */
+    bool wants_presence, hosts_arbiter, is_read_only;
+    /* The node's expected votes and token timeout, for status. Each is 0 if it is unknown. */
+    uint32_t expected_votes, token_ms;
 };
 
 /* What the arbiter has told a client on its present connection, and what became of it. */
 struct member_vote {
-    uint32_t seq;             /* of the newest VOTE_INFO */
+    uint32_t seq;             /* the sequence number of the newest VOTE_INFO */
     enum wire_vote verdict;   /* newest ACK or NACK, else WIRE_VOTE_UNDEFINED */
-    struct wire_ring_id ring; /* for which it was */
+    struct wire_ring_id ring; /* the ring that `verdict` applies to */
     uint64_t sent_ms;
     bool unconfirmed; /* the newest VOTE_INFO awaits its confirmation */
     /* NACK is confirmed, but the node has not yet reported that it lost quorum */
     bool withdrawing;
-    uint64_t withdrawing_until_ms; /* after this it is no longer waited for */
-    bool relapsed;                 /* it said it was quorate after it had confirmed NACK for this ring */
-    bool is_due;                   /* it reported a membership that no verdict has answered yet */
-    enum wire_vote latest;         /* in any message, for status; WIRE_VOTE_UNDEFINED: none yet */
+    /* The arbiter waits for the node to report its loss of quorum until this time at most. */
+    uint64_t withdrawing_until_ms;
+    /* The node has reported quorum after it had confirmed a NACK for this ring. */
+    bool relapsed;
+    /* The node is owed a new verdict, because it has reported a membership or has relapsed. */
+    bool is_due;
+    /* The vote in the latest message of any type, for status. Initially WIRE_VOTE_UNDEFINED. */
+    enum wire_vote latest;
     /* The extended lease that the newest VOTE_INFO granted; before the first, the one that INIT reported. */
     uint32_t extended_s;
-    uint64_t claimed_number; /* of the one that INIT reported */
-    uint64_t wait_digest;    /* of the long wait that the newest NACK named */
-    uint32_t available_s;    /* the extended lease that it was told it would get if it were alone */
-    uint64_t weights_digest; /* of the weights that it was last sent */
-    bool knows_of_dispute;   /* node lists differed when the newest VOTE_INFO was sent */
-    bool knows_of_split;     /* cluster->is_split, when the verdict was sent */
-    uint64_t presence;       /* a digest of what it was told of the other nodes */
-    uint64_t contested_ms;   /* when another connection last claimed its node ID; 0: never */
+    /* The number of the extended lease that the device reported in INIT. */
+    uint64_t claimed_number;
+    /* A hash of the reason and the end of the wait that the newest NACK named. */
+    uint64_t wait_digest;
+    /* The length of the extended lease that the device was told it would get if its half were left alone. */
+    uint32_t available_s;
+    /* A hash of the service weights that the device was last sent. */
+    uint64_t weights_digest;
+    /* The nodes had different node lists when the newest VOTE_INFO was sent. */
+    bool knows_of_dispute;
+    /* Several partitions were reporting when the newest verdict was sent. */
+    bool knows_of_split;
+    /* A hash of what the device was last told about the other nodes (presence.c). */
+    uint64_t presence;
+    /* When another connection last tried to join with this node ID, or 0 if none has. */
+    uint64_t contested_ms;
 };
 
 enum grant_state {
@@ -79,47 +104,64 @@ enum grant_state {
  * it. */
 struct grant {
     enum grant_state state;
-    uint64_t cast_until_ms;     /* GRANT_EXPIRING: the end of the ordinary lease, */
-    uint64_t until_ms;          /* and when the node's ring has withdrawn that vote (lease_withdrawal_ms) */
-    struct node_set ring;       /* GRANT_EXPIRING: the members of that ring; empty: not known */
-    uint32_t lease_ms;          /* GRANT_EXPIRING: the whole lease it was given, for the record */
-    bool restored;              /* this expiring grant was read from a record */
-    uint32_t recorded_lease_ms; /* 0: the record does not name the node */
+    /* For an expiring grant: when the ordinary lease ends, and the device has stopped casting the vote. */
+    uint64_t cast_until_ms;
+    /* For an expiring grant: when the node's ring has also withdrawn the vote (lease_withdrawal_ms). */
+    uint64_t until_ms;
+    /* For an expiring grant: the members of the node's last ring. Empty if they are unknown. */
+    struct node_set ring;
+    /* For an expiring grant: the full length of its ordinary lease, for the record. */
+    uint32_t lease_ms;
+    bool restored; /* this expiring grant was read from a record */
+    /* The lease that the grant record lists for the node, or 0 if the node is not in the record. */
+    uint32_t recorded_lease_ms;
 
-    /* The extended lease. All lengths are whole lengths in seconds, or 0, or WIRE_FOREVER_S. */
-    uint32_t extended_s;        /* the node may hold this one */
-    uint64_t extended_until_ms; /* GRANT_EXPIRING: its end; ARBITER_NEVER with WIRE_FOREVER_S */
-    uint32_t withdrawal_ms;     /* is added to its length (lease_withdrawal_ms) */
-    uint32_t planned_s;         /* to be offered as soon as it is in the durable record */
-    uint32_t saving_s;          /* in the newest durable record that was emitted */
-    uint32_t saved_s;           /* certainly on disk */
-    uint64_t number;            /* of the lease that is held or planned; 0: not known */
-    struct node_set half;       /* the ring in which it counts; empty: not known */
-    bool is_inherited;          /* it was granted before this arbiter began to serve the cluster */
+    /*
+     * The remaining fields describe the extended lease. Lengths are full lengths in seconds, not the time
+     * that is left. 0 means no lease, and WIRE_FOREVER_S a lease without end.
+     */
+    uint32_t extended_s; /* the length of the lease that the node may hold */
+    /* For an expiring grant: when the extended lease ends. May be ARBITER_NEVER. */
+    uint64_t extended_until_ms;
+    /* The time that the ring needs to withdraw the vote after the lease has ended (lease_withdrawal_ms). */
+    uint32_t withdrawal_ms;
+    uint32_t planned_s;   /* the length to offer once it is in the durable record */
+    uint32_t saving_s;    /* the length in the newest write of the durable record */
+    uint32_t saved_s;     /* the length that is certainly on disk */
+    uint64_t number;      /* the unique number of the held or planned lease; 0 if unknown */
+    struct node_set half; /* the members of the ring for which the lease is valid; empty if unknown */
+    bool is_inherited;    /* the lease was granted before this arbiter began to serve the cluster */
 };
 
 struct member {
-    struct member *next; /* ascending node id */
+    struct member *next; /* the list is sorted by node ID */
     uint32_t node_id;
 
-    /* The connection, meaningful while conn != 0. */
+    /* The member's connection, or 0 if only its expiring grant is left. */
     uint64_t conn;
     char peer[64]; /* printable address */
     bool tls_active;
     bool tls_cert_verified;
-    uint32_t heartbeat_ms;         /* H in force */
-    uint32_t heartbeat_ms_longest; /* the longest H announced on this connection: bounds the lease */
-    bool has_lease;                /* a device of ours: it stated its bounds */
+    uint32_t heartbeat_ms; /* the present heartbeat interval */
+    /* The longest heartbeat interval on this connection. The lease of upstream's device follows from it. */
+    uint32_t heartbeat_ms_longest;
+    /* The client is our device, and has stated its `lease` in INIT. */
+    bool has_lease;
     struct wire_lease lease;
-    bool has_instance; /* and which process it is */
+    /* INIT had an `instance`, which identifies the device's process across reconnections. */
+    bool has_instance;
     uint64_t instance;
-    uint64_t heard_ms; /* last complete message */
+    uint64_t heard_ms; /* when the last complete message arrived */
     uint64_t joined_ms;
-    bool has_state; /* a device of ours that knows of extended leases */
+    /* The client is our device and reports its `state`, so it supports extended leases. */
+    bool has_state;
     struct wire_device_state state;
-    uint64_t heuristics_since_ms; /* while state.heuristics_ms is set: since when */
-    enum wire_claim claim;        /* as in INIT; then by its verdicts */
-    uint64_t new_until_ms;        /* it counts as having just arrived until then (arrival.c) */
+    /* When the device began to report that heuristics delay its next report (state.heuristics_ms). */
+    uint64_t heuristics_since_ms;
+    /* The device's hold on the vote. It comes from INIT, and each verdict updates it. */
+    enum wire_claim claim;
+    /* Until this time, the member counts as having just arrived (arrival.c). */
+    uint64_t new_until_ms;
 
     struct report reported;
     struct member_vote vote;
@@ -134,31 +176,38 @@ enum cluster_phase {
     CLUSTER_SETTLED     /* every reporting client has its verdict */
 };
 
-/* To whom ACKs last went out. */
+/* The partition that was last granted the vote. */
 struct cluster_grant {
-    struct node_set nodes;  /* the partition (keep-active-partition) */
-    struct node_set config; /* the configured nodes by which it won; empty: not known */
-    uint64_t since_ms;      /* when it went to these nodes, or this arbiter learned of that */
-    bool is_exclusive;      /* it excluded all others (not a harmless strict majority) */
+    struct node_set nodes;  /* the members of the partition */
+    struct node_set config; /* the configured nodes at the time of the grant; empty if unknown */
+    uint64_t since_ms;      /* when these nodes got the vote, or when this arbiter learned of that */
+    /* No node outside `nodes` holds a grant. False after a majority's grant, which need not wait for that. */
+    bool is_exclusive;
 };
 
-/* What the newest winner gives back if it shuts down cleanly right after its vote (stale.c). */
+/*
+ * The nodes that had the latest data before the newest grant. If the winners shut down cleanly right after
+ * they got the vote, these nodes count as current again (stale.c).
+ */
 struct cluster_handback {
-    uint64_t until_ms;       /* 0: it gives nothing back */
-    struct node_set current; /* as in struct freshness, when it got the vote */
+    /* The winners must have shut down before this time. 0 if no handback is possible. */
+    uint64_t until_ms;
+    /* The values of freshness.current and freshness.since_s when the winners got the vote. */
+    struct node_set current;
     uint32_t since_s;
-    struct node_set left; /* the nodes that have shut down cleanly since, and have not returned */
+    /* The winners that have shut down cleanly, and have not returned. */
+    struct node_set left;
 };
 
-/* What the grant record on disk says, or will say; also grant.recorded_lease_ms of each member. */
+/* What the grant record on disk says, or is about to. The leases are in grant.recorded_lease_ms. */
 struct cluster_record {
     bool is_written;
-    bool in_flight; /* emitted and not answered */
-    bool is_due;    /* in the arbiter's list of PERSIST actions that end this step */
+    bool in_flight; /* a PERSIST has not been answered yet */
+    bool is_due;    /* a PERSIST will be emitted at the end of this step */
     struct cluster *next_due;
-    uint64_t generation; /* of the newest PERSIST */
-    uint64_t retry_ms;   /* a failed PERSIST is tried again then */
-    /* The stored record names so many holders, and the newest PERSIST so many. */
+    uint64_t generation; /* identifies the newest PERSIST */
+    uint64_t retry_ms;   /* when to retry a failed PERSIST */
+    /* The number of holders in the stored record, and in the newest PERSIST. */
     uint32_t stored_count;
     uint32_t emitted_count;
     /* After a failed rewrite, the record is not pruned before this time. */
@@ -166,34 +215,37 @@ struct cluster_record {
     struct node_set active;
     struct node_set config;
     struct cluster_identity identity;
-    bool incomplete; /* as in struct grant_record */
+    bool incomplete; /* nodes that the record does not name may hold a vote too */
 };
 
 /* The record that survives a reboot (durable.c). Its versions are compared by a digest of the contents. */
 struct cluster_durable {
-    uint64_t digest; /* of the newest that was emitted or restored; 0: it is empty */
+    uint64_t digest; /* the hash of the record last written or restored; 0 for an empty record */
     uint64_t generation;
     bool in_flight;
     bool failed;               /* the newest write failed */
-    bool is_probing;           /* write it even if nothing has changed, to learn whether that works */
-    uint64_t retry_ms;         /* failed: when to try again */
-    uint64_t awaited_until_ms; /* ACKs wait for the write until then at most */
+    bool is_probing;           /* write the record even if it is unchanged, to test the disk */
+    uint64_t retry_ms;         /* when to retry after a failed write */
+    uint64_t awaited_until_ms; /* ACKs wait for the write until this time at most */
 };
 
 enum proposal_step {
-    PROPOSAL_NONE,   /* also after a node has come or gone */
+    PROPOSAL_NONE,   /* no proposal, or it was abandoned because a node came or went */
     PROPOSAL_SAVING, /* the arbiter writes its record first */
     PROPOSAL_SENT,   /* the nodes are storing the new ID */
-    PROPOSAL_DONE    /* it was adopted, and the nodes have been told the exact length */
+    PROPOSAL_DONE    /* the ID was adopted, and the nodes have been told the exact length */
 };
 
 /* The newest agreement that this run of the arbiter has begun to make. */
 struct cluster_proposal {
     struct wire_agreement terms;
     enum proposal_step step;
-    uint64_t replaced_id; /* as in struct agreement */
-    bool is_resumed;      /* it completes a renewal that was interrupted */
-    bool was_adopted;     /* it became the cluster's agreement, whose length has not been lowered since */
+    /* Becomes agreement.replaced_id when the proposal is adopted. */
+    uint64_t replaced_id;
+    /* The proposal completes an interrupted renewal of the ID. */
+    bool is_resumed;
+    /* The proposal has become the cluster's agreement, whose length has not been lowered since. */
+    bool was_adopted;
 };
 
 struct cluster {
@@ -202,9 +254,12 @@ struct cluster {
     uint64_t id; /* never reused */
     struct wire_bytes name;
     char label[96]; /* the name made printable, for logs */
-    /* the identity that owns the name as long as this cluster exists; none: nobody does yet */
+    /* The identity to which the cluster's name is bound. Unset until a node with an identity joins. */
     struct cluster_identity identity;
-    /* of the clusters opened without a certificate from the same place; NULL: not so opened */
+    /*
+     * If a client without a certificate created this cluster: the counter in arbiter.unverified_clusters that
+     * includes it. Otherwise NULL.
+     */
     uint32_t *origin_count;
 
     enum wire_algorithm algorithm;
@@ -212,66 +267,81 @@ struct cluster {
     struct member *members; /* connected clients and expiring grants, ascending node id */
     uint32_t connected_count;
     uint32_t expiring_count;
-    uint64_t since_ms;      /* this arbiter serves it since then, */
-    bool restored_complete; /* and knows every grant from before */
+    /* When this arbiter began to serve the cluster. The startup grace period counts from here. */
+    uint64_t since_ms;
+    /* Every grant from before since_ms is known, so no grace period is needed. */
+    bool restored_complete;
 
     /* The verdict in force, and its delivery. */
     enum cluster_phase phase;
     struct verdict verdict;
-    bool config_disputed;   /* the nodes had different node lists when that was decided */
-    bool is_split;          /* several partitions reported for that verdict */
-    uint64_t decided_ms;    /* when it was reached */
+    bool config_disputed;   /* the nodes had different node lists at the time of the verdict */
+    bool is_split;          /* several partitions were reporting at the time of the verdict */
+    uint64_t decided_ms;    /* when the verdict was reached */
     struct node_set winner; /* membership of the winning partition; empty: nobody */
     struct wire_ring_id winner_ring;
-    struct node_set config; /* the configured nodes it was reached by */
-    /* reports contradict each other: the arbiter decides anyway from then on; else ARBITER_NEVER */
+    struct node_set config; /* the configured nodes on which the verdict is based */
+    /* While reports contradict each other: when the arbiter decides anyway. Otherwise ARBITER_NEVER. */
     uint64_t unstable_until_ms;
-    /* CLUSTER_WAITING: latest end of what is waited for; ARBITER_NEVER if unknown */
+    /* In CLUSTER_WAITING: when the wait ends at the latest, or ARBITER_NEVER if that is unknown. */
     uint64_t waiting_until_ms;
-    enum cause_wait waiting_code; /* CLUSTER_WAITING: the cause, for programs */
-    /* what is being waited for, in words; "": nothing, or only the record being written */
+    /* In CLUSTER_WAITING: what the winners wait for, as a code. */
+    enum cause_wait waiting_code;
+    /* What the winners wait for, as text. Empty if there is no wait, or only for the record's write. */
     char waiting_for[VERDICT_REASON_SIZE];
-    bool waited;                       /* it had to wait for a lease: its delivery is logged */
-    char warning[VERDICT_REASON_SIZE]; /* what went wrong in the newest wait, and what to set; "": nothing */
+    /* A wait of the winners has been logged, so its end is to be logged too. */
+    bool waited;
+    /* Advice for the administrator after a node has lost quorum during a wait. Otherwise empty. */
+    char warning[VERDICT_REASON_SIZE];
 
     struct cluster_grant granted;
     struct cluster_handback handback;
     struct cluster_record record;
-    /* nodes whose votes from before the start are known, since all of them reported at once */
+    /* The nodes for which the startup grace period has ended early, since their votes are known (grace.c). */
     struct node_set accounted;
 
     struct agreement agreement;
     struct cluster_proposal proposal;
-    struct wire_agreement seen[4]; /* those that this run has allowed for, the newest first */
-    bool lacked_record;            /* a node has come with an agreement that this run did not know */
-    uint64_t number_count;         /* of cluster_new_number */
-    struct node_set confirmed_off; /* by an administrator, and not seen since */
-    struct node_set unrivalled;    /* a half that no inherited lease can exclude */
-    struct node_set superseded;    /* a later ring has ended their last extended lease, unknown to them */
+    /* The nodes' agreements that this run of the arbiter has already dealt with, newest first. */
+    struct wire_agreement seen[4];
+    /* A node has brought an agreement that this run of the arbiter did not know. */
+    bool lacked_record;
+    /* How often cluster_new_number() has been called. */
+    uint64_t number_count;
+    /* The nodes that an administrator has confirmed to be off, and that have not been seen since. */
+    struct node_set confirmed_off;
+    /* A half that is known to have cast the vote, so that leases from an earlier arbiter cannot block it. */
+    struct node_set unrivalled;
+    /* Absent nodes whose extended lease was ended by a later ring. They may not know that yet. */
+    struct node_set superseded;
     struct cluster_durable durable;
-    uint64_t extend_from_ms; /* no extended lease begins earlier: the other node may be about to return */
-    uint64_t steady_from_ms; /* nor earlier than this: the winners have only just regained the vote */
-    uint32_t waits_for;      /* nobody gets the vote because of this absent node; 0: none */
-    bool waits_for_data;     /* because that node is current (stale.c), not for its extended lease */
+    /* No extended lease begins before this time, because a departed node may be about to return. */
+    uint64_t extend_from_ms;
+    /* No extended lease begins before this time, because the winners have only just regained the vote. */
+    uint64_t steady_from_ms;
+    /* The absent node because of which nobody gets the vote, or 0. */
+    uint32_t waits_for;
+    /* The node waits_for blocks the vote because it has newer data (stale.c), not because of a lease. */
+    bool waits_for_data;
 
     /* For status: the latest refusal of a second machine with a member's node ID. */
     struct {
-        uint32_t node_id; /* 0: none */
+        uint32_t node_id; /* 0 if no duplicate was refused */
         uint64_t seen_ms;
         char host[64];
     } duplicate;
-    /* The same for a node whose algorithm or tie-breaker differs from the members'. */
+    /* For status: the latest refusal of a node whose algorithm or tie-breaker differs from the members'. */
     struct {
-        uint32_t node_id; /* 0: none */
+        uint32_t node_id; /* 0 if no such node was refused */
         uint64_t seen_ms;
         enum wire_error error;
     } dissenter;
     uint64_t namesake_ms; /* when another cluster of this name was last refused; 0: never */
 
-    bool warned_odd;         /* said once: an odd number of nodes under ffsplit */
-    bool warned_tie_breaker; /* said once: the tie-breaker is not a configured node */
+    bool warned_odd;         /* the warning about an odd number of nodes has been logged */
+    bool warned_tie_breaker; /* the warning about an unknown tie-breaker node has been logged */
 
-    struct deadline deadline; /* in the arbiter's heap */
+    struct deadline deadline; /* the cluster's entry in arbiter.deadlines */
 };
 
 /* Returns whether no node is connected and no grant is left. Only the logic ever sees such a cluster. */
@@ -292,7 +362,7 @@ uint64_t cluster_refusal_end_ms(const struct cluster *cluster);
 /* Returns whether this connected member has stored the cluster's agreement, and no renewal has begun. */
 bool member_has_agreement(const struct cluster *cluster, const struct member *member);
 
-/* Takes part in decisions: connected, and has sent what its algorithm needs since INIT. */
+/* Returns whether the member takes part in decisions: it is connected, and has sent the required lists. */
 bool member_is_reporting(const struct cluster *cluster, const struct member *member);
 
 /* Hashes a name, never to 0. Unlike a cluster's id, it stays the same when all nodes leave and return. */

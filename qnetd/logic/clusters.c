@@ -47,7 +47,7 @@ struct cluster *clusters_find_id(const struct arbiter *a, uint64_t id)
     return found != NULL ? *found : NULL;
 }
 
-/* Printable ASCII as it is, anything else as \xHH; cut off with "..." . */
+/* Builds the printable label from the name. Unsafe bytes become \xHH, and a long name ends in "...". */
 static void make_label(struct cluster *cluster)
 {
     size_t used = 0;
@@ -156,8 +156,9 @@ bool cluster_is_idle(const struct cluster *cluster)
 }
 
 /*
- * The durable record is read only at the start, because the disk may hang later. So an idle cluster stays in
- * memory if it has one. In etcd, the record is read with the next ACQUIRE.
+ * Returns whether an idle cluster must stay in memory. A single arbiter reads durable records only at
+ * startup, because the disk may hang later, so it keeps each cluster that has one. With etcd, the record is
+ * read again with the next ACQUIRE.
  */
 static bool is_remembered(const struct arbiter *a, const struct cluster *cluster)
 {
@@ -169,11 +170,11 @@ void clusters_collect(struct arbiter *a, struct cluster *cluster)
 {
     if (!cluster_is_idle(cluster))
         return;
-    if (cluster->record.is_written ||
-        cluster->record.generation > 0) /* a record may still be on its way to the disk */
+    /* A generation above 0 means that a write of the record may still be under way. */
+    if (cluster->record.is_written || cluster->record.generation > 0)
         emit_forget(a, cluster);
     if (is_remembered(a, cluster)) {
-        cluster->identity = (struct cluster_identity){0}; /* the name is free */
+        cluster->identity = (struct cluster_identity){0}; /* another cluster may now use the name */
         cluster->record.is_written = false;
         cluster->record.in_flight = false;
         return;
@@ -241,7 +242,7 @@ void member_forget_connection(struct member *member)
 {
     free_report(member);
     member->reported = (struct report){.keep_active_partition = member->reported.keep_active_partition,
-                                       .ring = member->reported.ring}; /* still shown */
+                                       .ring = member->reported.ring}; /* end_superseded() still needs it */
     member->vote = (struct member_vote){0};
 }
 

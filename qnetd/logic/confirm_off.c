@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * An administrator's word that a node is switched off, given on the arbiter or on another node of its
- * cluster.
+ * Handles an administrator's confirmation that a node is switched off, given on the arbiter or on another
+ * node of its cluster.
  *
  * Leases exist only in a device's memory, so such a node holds none until it connects again. Its grant ends,
  * the startup grace period does not wait for it, and the other nodes can make an agreement without it.

@@ -18,15 +18,15 @@
 #include "qnetd/logic/machine.h"
 
 /*
- * A confirmed NACK has been cast, but votequorum withdraws the vote only when its own message about it has
- * gone round the ring: not before a new ring has formed, if the old one has just lost a member
- * (docs/spec/observed.md). That takes the time of token and consensus, by default 2.2 x (3 s + 0.65 s for
- * each node beyond two). The node's quorum list says when it is done; this is the longest wait for that,
- * enough for a token timeout of 13 s.
+ * The longest wait for a loser to report that it has lost quorum. A confirmed NACK has been cast, but
+ * votequorum withdraws the vote only when its own message about it has gone round the ring: not before a new
+ * ring has formed, if the old one has just lost a member (docs/spec/observed.md). That takes the time of
+ * token and consensus, by default 2.2 x (3 s + 0.65 s for each node beyond two). The node's quorum list says
+ * when it is done; this limit is enough for a token timeout of 13 s.
  */
 #define WITHDRAWING_MS_MAX 30000
 
-/* How long to wait for contradicting reports to agree, in longest heartbeat intervals. */
+/* How long to wait for contradicting reports to agree, as a multiple of the longest heartbeat interval. */
 #define UNSTABLE_HEARTBEATS 2
 
 static uint32_t longest_heartbeat_ms(const struct cluster *cluster)
@@ -59,9 +59,9 @@ static bool owes_confirmation(const struct member *member)
 }
 
 /*
- * May this member's vote count against the winner? A node that was sent NACK counts until it has confirmed,
- * even if it never had our vote: until then its votequorum may still show the answer for the previous, larger
- * membership.
+ * Returns whether this member may still be quorate outside the winning partition. A node that was sent NACK
+ * counts until it has confirmed, even if it never had our vote: until then its votequorum may still show the
+ * answer for the previous, larger membership.
  */
 static bool conflicts(const struct cluster *cluster, const struct member *member)
 {
@@ -86,7 +86,7 @@ bool delivery_is_due(const struct cluster *cluster, const struct member *member)
 
 /* ---- sending ---- */
 
-/* A NACK is repeated when the cause or the end of a long wait changes. */
+/* Hashes the reason and the end of the wait for an absent node. NACKs are repeated when this changes. */
 static uint64_t wait_digest(const struct cluster *cluster)
 {
     const uint64_t wait[] = {cluster->waits_for, cluster->waits_for_data, cluster_refusal_end_ms(cluster)};
@@ -168,9 +168,9 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
 }
 
 /*
- * Whether a holder's ACK is worth repeating. A removed node that connects with its old node list does not
- * take the vote away, but changes who would get it after a failure. Our device learns of it from the reason.
- * It also learns when a rival has come or gone, so that its status does not show an old state.
+ * Returns whether a holder's ACK should be sent again. That is needed when its extended lease changes. Our
+ * device also gets the new reason for its status when a rival comes or goes, or when the node lists begin or
+ * cease to differ.
  */
 static bool needs_update(const struct cluster *cluster, const struct member *member)
 {
@@ -213,7 +213,7 @@ static void remember_grant(struct cluster *cluster, uint64_t now_ms)
     cluster->granted.is_exclusive = cluster->verdict.rank == VERDICT_EXCLUSIVE;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (m->grant.state == GRANT_EXPIRING && m->grant.cast_until_ms <= now_ms)
-            cluster->granted.is_exclusive = false; /* what is left of this grant is not in the way */
+            cluster->granted.is_exclusive = false; /* this grant was not waited for to its very end */
 }
 
 /* Sends the ACKs: nothing stands in the way and the record is in place. */
@@ -297,9 +297,9 @@ void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t 
 /* ---- waiting for losers ---- */
 
 struct blockers {
-    uint64_t until_ms; /* when the last of them ends at the latest; ARBITER_NEVER if no deadline is known */
-    enum cause_wait code; /* WAIT_NONE: there are none */
-    uint32_t node_id;     /* one of those whose vote has to end; 0: none */
+    uint64_t until_ms;    /* when the wait ends at the latest; ARBITER_NEVER if unknown */
+    enum cause_wait code; /* WAIT_NONE if nothing blocks the winners */
+    uint32_t node_id;     /* one of the nodes whose votes have to end, or 0 */
     char text[VERDICT_REASON_SIZE];
 };
 
@@ -308,7 +308,10 @@ static uint64_t blocker_end_ms(const struct cluster *cluster, const struct membe
 {
     if (extended_excludes(cluster, member, &cluster->winner, cluster->config.count))
         return grant_end_ms(&member->grant);
-    /* A winner that has left the holder's ring has already sat out the change of that ring. */
+    /*
+     * If a winner was in the holder's ring, that ring has already been replaced. So there is no need to add
+     * the time for a ring change.
+     */
     if (node_set_overlap(&member->grant.ring, &cluster->winner))
         return member->grant.cast_until_ms;
     return member->grant.until_ms;
@@ -349,14 +352,16 @@ static bool is_blocker(const struct arbiter *a, const struct cluster *cluster, c
     return member->grant.state != GRANT_EXPIRING || blocker_end_ms(cluster, member) > a->now_ms;
 }
 
-/* Every configured node is among the winners, so no other node can hold a vote from before the start. */
+/* Returns whether all configured nodes are winners, so that no other node can hold an earlier vote. */
 static bool nobody_is_missing(const struct cluster *cluster, const struct view_storage *storage)
 {
     return storage->knows_all && node_set_is_subset(&storage->config, &cluster->winner);
 }
 
-/* A bare majority of an odd number of nodes is quorate only with the vote, since the device's vote is
- * expected too. */
+/*
+ * Returns whether the winners need the device's vote for quorum. Even a bare majority of an odd number of
+ * nodes does, since the device's vote counts towards the expected votes.
+ */
 static bool needs_the_vote(const struct cluster *cluster)
 {
     uint32_t count = 0;
@@ -367,10 +372,11 @@ static bool needs_the_vote(const struct cluster *cluster)
 }
 
 /*
- * A vote still held by others cannot make them quorate against more than half of the nodes, provided that
- * they count the same nodes. While the configuration is being changed, a holder may still use the previous
- * one, of which it is a larger part. If the previous configuration is not known, only a partition that is
- * quorate without the vote need not wait.
+ * Returns whether the winners are a majority that need not wait for other grants to end. A vote still held by
+ * others cannot make them quorate against more than half of the nodes, provided that they count the same
+ * nodes. While the configuration is being changed, a holder may still use the previous one, of which it is a
+ * larger part. If the previous configuration is not known, only a partition that is quorate without the vote
+ * need not wait.
  */
 static bool is_beyond_doubt(const struct arbiter *a, const struct cluster *cluster)
 {
@@ -402,7 +408,7 @@ static void find_blockers(const struct arbiter *a, const struct cluster *cluster
              (double)(blockers->until_ms - a->now_ms) / 1000.0);
 }
 
-/* Reasons to wait that have nothing to do with other nodes' votes. */
+/* Finds the reasons to delay the winners' ACKs that have nothing to do with other nodes' votes. */
 static void find_delays(const struct arbiter *a, const struct cluster *cluster,
                         const struct view_storage *storage, struct blockers *blockers)
 {
@@ -467,7 +473,7 @@ static void deliver(struct arbiter *a, struct cluster *cluster, const struct vie
 
 /* ---- deciding ---- */
 
-/* The winner as reported, to be compared with clients' reports. */
+/* Stores the winning partition's ring and members as they were reported, before the view trimmed them. */
 static void set_winner(struct cluster *cluster, const struct view *view, int winner)
 {
     const struct member *member = cluster->members;
@@ -482,7 +488,10 @@ static void set_winner(struct cluster *cluster, const struct view *view, int win
     node_set_copy(&cluster->winner, &member->reported.membership);
 }
 
-/* Refuses a winner that has to wait for minutes or without end, so that its NACK names the cause. */
+/*
+ * Turns the verdict into a refusal if the winner is stale, or is blocked by an extended lease. Such a wait
+ * can last minutes or for ever, so the nodes get a NACK that names its cause.
+ */
 static void refuse_rivals(struct cluster *cluster, const struct view *view, struct verdict *verdict)
 {
     const struct view_partition *winner = &view->partitions[verdict->winner];
@@ -580,7 +589,7 @@ void delivery_on_new_lists(const struct arbiter *a, struct cluster *cluster)
         cluster->unstable_until_ms = ARBITER_NEVER;
 }
 
-/* A connected member can no longer be casting an ACK. */
+/* Ends the grant of a connected member that has withdrawn its vote, unless it has an extended lease. */
 static void end_of_vote(struct member *member)
 {
     member->vote.withdrawing = false;
@@ -624,8 +633,9 @@ void delivery_on_inquorate(struct arbiter *a, struct session *session)
 }
 
 /*
- * An upstream device's vote outlives it by up to 2.25 heartbeats, and a survivor's votequorum waits for its
- * own device for quorum.device.sync_timeout. If that is shorter, the survivor loses quorum in between.
+ * Warns if a winner has lost quorum while it waited for another node's grant to expire. An upstream device's
+ * vote outlives it by up to 2.25 heartbeats, and a survivor's votequorum waits for its own device for
+ * quorum.device.sync_timeout. If that is shorter, the survivor loses quorum in between.
  */
 void delivery_on_lost_quorum(struct arbiter *a, struct session *session)
 {
@@ -688,7 +698,10 @@ static void start_expiry(const struct arbiter *a, const struct cluster *cluster,
     uint64_t lease_end_ms = lease_expiry_ms(member, &a->settings, cluster->algorithm, how, a->now_ms);
 
     if (grant->state == GRANT_EXPIRING) {
-        /* It has reconnected and left without a report. Our device extends its lease only with a verdict. */
+        /*
+         * The node reconnected, and left without a report. That can prolong only the vote of upstream's
+         * device, since ours extends its lease only after a verdict.
+         */
         if (!member->has_state)
             grant->cast_until_ms = MAX(grant->cast_until_ms, lease_end_ms);
     } else if (grant->state == GRANT_HELD && lease_end_ms != 0) {
@@ -698,7 +711,7 @@ static void start_expiry(const struct arbiter *a, const struct cluster *cluster,
     } else {
         grant->cast_until_ms = grant->until_ms = 0;
     }
-    /* Whatever its device has said, its votequorum keeps running. */
+    /* The node has not yet reported losing quorum, and its votequorum runs on without the device. */
     if (grant->state == GRANT_HELD && member->vote.withdrawing)
         grant->cast_until_ms = MAX(grant->cast_until_ms, member->vote.withdrawing_until_ms);
     grant->until_ms = MAX(grant->until_ms, MAX(grant->cast_until_ms, a->now_ms));
@@ -714,7 +727,8 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
         stale_on_shutdown(a, cluster, member);
     start_expiry(a, cluster, member, how);
     member->conn = 0;
-    if (--cluster->connected_count == 0) { /* the nodes may now be with a spare host */
+    /* With no node connected, these sets may go out of date: the nodes could be using a spare arbiter. */
+    if (--cluster->connected_count == 0) {
         node_set_fini(&cluster->confirmed_off);
         node_set_fini(&cluster->superseded);
     }

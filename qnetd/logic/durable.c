@@ -72,7 +72,7 @@ void durable_add_to(struct cluster *cluster, struct grant_record *record)
         struct grant *grant = &m->grant;
 
         grant->saving_s = seconds_to_record(grant);
-        if (grant->saving_s < grant->saved_s) /* from now on, the disk may have either record */
+        if (grant->saving_s < grant->saved_s) /* during the write, only the shorter lease is certain */
             grant->saved_s = grant->saving_s;
         if (grant->saving_s > 0)
             record->extended[record->extended_count++] = (struct extended_holder){
@@ -125,7 +125,7 @@ void durable_restore(struct arbiter *a, struct cluster *cluster, const struct gr
     if (record->agreement.id == 0 && record->agreement.next_id == 0 && record->extended_count == 0)
         return;
     agreement_copy(&cluster->agreement, &record->agreement);
-    /* A disk that cannot be written may name the wrong nodes as current. */
+    /* Test the disk with a write: if it is read-only, the restored set of current nodes may be outdated. */
     cluster->durable.is_probing = cluster->agreement.stale_waits && !a->settings.shared;
     for (uint32_t i = 0; i < record->extended_count; i++) {
         const struct extended_holder *holder = &record->extended[i];

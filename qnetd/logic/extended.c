@@ -21,7 +21,9 @@
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 
-/* For the voter's hold time and for scheduling delays. Clock drift adds 1 %. */
+/*
+ * A margin on each extended lease, for the voter's hold time and scheduling delays. Drift adds another 1 %.
+ */
 #define MARGIN_MS 1000
 
 static bool is_in_half(const struct cluster *cluster, const struct member *member)
@@ -40,7 +42,7 @@ uint32_t extended_running_s(const struct member *member)
 
 /* ---- counting leases ---- */
 
-/* The lease was renewed at from_ms at the latest. */
+/* Sets when the extended lease expires, given that it was last renewed no later than from_ms. */
 static void count_down(struct grant *grant, uint64_t from_ms)
 {
     uint64_t until_ms = ARBITER_NEVER;
@@ -51,7 +53,7 @@ static void count_down(struct grant *grant, uint64_t from_ms)
         grant->extended_until_ms = until_ms;
 }
 
-/* What is on the disk under the old number permits no offer under the new one. */
+/* Gives the lease a new number. It then counts as unsaved, because the disk has only the old number. */
 static void renumber(struct grant *grant, uint64_t number)
 {
     grant->number = number;
@@ -68,8 +70,8 @@ void extended_end(struct member *member)
 }
 
 /*
- * A member that does not report yet, or any more, may hold this lease. If another lease is already counted,
- * the member may hold either, so the number and the half are no longer known.
+ * Counts an extended lease that a member may hold while it is not reporting. If another lease is already
+ * counted, the member may hold either, so the number and the half are no longer known.
  */
 static void add_lease(struct arbiter *a, struct cluster *cluster, struct member *member,
                       const struct extended_holder *lease)
@@ -92,7 +94,7 @@ static void add_lease(struct arbiter *a, struct cluster *cluster, struct member 
     if (lease->seconds > grant->extended_s)
         grant->extended_s = lease->seconds;
     count_down(grant, a->now_ms);
-    cluster->granted.is_exclusive = false; /* the last grant was made without knowing of this one */
+    cluster->granted.is_exclusive = false; /* the last grant was made without knowing of this lease */
 }
 
 struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
@@ -201,9 +203,9 @@ bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct 
 }
 
 /*
- * Notes that this half has cast the vote since this arbiter began to serve the cluster. Whoever granted that
- * vote had first seen the end of the other half's leases. The other nodes may still hold leases for a half
- * that overlaps this one, unless there are only two nodes.
+ * Notes that the nodes in `half` have cast the vote since this arbiter began to serve the cluster. Whoever
+ * granted that vote had first seen the end of the other half's leases. The other nodes may still hold leases
+ * for a half that overlaps this one, unless there are only two nodes.
  */
 static void note_unrivalled(struct cluster *cluster, const struct node_set *half)
 {
@@ -214,7 +216,10 @@ static void note_unrivalled(struct cluster *cluster, const struct node_set *half
             extended_end(m);
 }
 
-/* A node is stopped before it is removed from the node list (docs/design/safety.md, "Assumptions"). */
+/*
+ * Ends the extended leases of absent nodes that are no longer in the node list. That is safe because a node
+ * is stopped before it is removed (docs/design/safety.md, "Assumptions").
+ */
 static void end_unlisted(struct arbiter *a, struct cluster *cluster, const struct node_set *listed)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -236,17 +241,20 @@ static uint32_t count_reports_of(const struct cluster *cluster, struct wire_ring
     return count;
 }
 
-/* A majority overlaps every half. If node_count is odd, the list may have grown or shrunk by one. */
+/*
+ * Returns whether any `count` nodes share a node with every half of the cluster. An odd node_count needs more
+ * than a bare majority, because the list may have grown or shrunk by one since the lease began.
+ */
 static bool overlaps_every_half(uint32_t count, uint32_t node_count)
 {
     return node_count > 0 && 2 * count > node_count + 1;
 }
 
 /*
- * A ring cannot go on once a member has left it. So if a node of the half is in a later ring, the absent
- * holder gets a new ring too, which ends its lease. Only a node's own report shows that: the holder itself,
- * or any other node that is merely listed, may never have installed that ring. A lone holder therefore keeps
- * its lease.
+ * Ends the extended leases of absent nodes whose ring has been replaced by the ring of `witness`. A ring
+ * cannot go on once a member has left it. So if a node of the half is in a later ring, the absent holder gets
+ * a new ring too, which ends its lease. Only a node's own report shows that: the holder itself, or any other
+ * node that is merely listed, may never have installed that ring. A lone holder therefore keeps its lease.
  *
  * The ring of an inherited lease is not known, and is older than any ring that is reported to this arbiter.
  */
@@ -305,7 +313,7 @@ const struct member *extended_find_blocker(const struct cluster *cluster, const 
     const struct member *holder = NULL;
 
     if (member->state.elected)
-        return NULL; /* it would ignore a NACK, and the other node has promised to cast NO */
+        return NULL; /* an elected node would ignore a NACK, and its peer has promised to cast NO */
     for (const struct member *m = cluster->members; m != NULL && cluster->expiring_count > 0; m = m->next)
         if (!member_is_reporting(cluster, m) &&
             extended_excludes(cluster, m, &member->reported.membership, member->reported.config.count) &&
@@ -327,7 +335,10 @@ void extended_explain_refusal(const struct member *holder, struct verdict *verdi
 
 /* ---- offering leases ---- */
 
-/* A lease would be safe, but would keep that rival waiting if the winner failed. */
+/*
+ * Returns whether a connected node outside the winners could take over. No extended lease is offered then: it
+ * would be safe, but would keep that rival waiting if the winners failed.
+ */
 static bool has_connected_rival(const struct cluster *cluster)
 {
     if (stale_leaves_no_rival(cluster))
@@ -339,8 +350,9 @@ static bool has_connected_rival(const struct cluster *cluster)
 }
 
 /*
- * A node that has been without quorum may be reset by its watchdog in the next few seconds. An extended lease
- * would then keep the other half waiting for minutes.
+ * Postpones the extended lease of a half that has just regained the vote. A node that has been without quorum
+ * may be reset by its watchdog in the next few seconds. An extended lease would then keep the other half
+ * waiting for minutes.
  */
 void extended_on_grant(const struct arbiter *a, struct cluster *cluster, const struct member *member)
 {

@@ -31,8 +31,8 @@ void ffsplit_decide(const struct view *view, struct verdict *verdict)
         snprintf(why, sizeof(why), "%u of %u nodes", view->partitions[best.winner].members.count,
                  view->config->count);
         /*
-         * A node that still counts fewer nodes might become quorate with a vote that is harmless by the
-         * others' count.
+         * If the node lists differ, even a majority must wait for other votes to end: a node with a shorter
+         * list could be quorate with its vote.
          */
         verdict_set(verdict, view, best.winner, view->config_disputed ? VERDICT_EXCLUSIVE : VERDICT_MAJORITY,
                     RULE_MAJORITY, why);

@@ -9,7 +9,7 @@
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 
-/* How long a rival of this member can stay quorate by a vote from before the start. */
+/* Returns how long a rival of this member can stay quorate with a vote from before the arbiter's start. */
 static uint32_t longest_earlier_lease_ms(const struct arbiter *a, const struct cluster *cluster,
                                          const struct member *member)
 {
@@ -54,7 +54,7 @@ bool grace_applies_to(const struct arbiter *a, const struct cluster *cluster, co
     return grace_is_early(a, cluster) && !node_set_has(&cluster->accounted, member->node_id);
 }
 
-/* One of two nodes was casting the vote alone after the start, so the other cannot hold an earlier one. */
+/* Returns whether one of two nodes was casting the vote alone, so that the other cannot hold a vote. */
 static bool has_sole_holder(const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next)

@@ -146,7 +146,8 @@ static void put_freshness(struct q_buf *buf, const struct freshness *freshness)
 static void put_durable(struct q_buf *buf, const struct grant_record *record)
 {
     const struct agreement *agreement = &record->agreement;
-    size_t begin = buf->size; /* halves that would make the record too large are written as not known */
+    /* Once the record gets large, the numbers and halves of further leases are left out, as if unknown. */
+    size_t begin = buf->size;
 
     if (agreement->id != 0) {
         put_id(buf, "agreement ", agreement->id);
@@ -223,7 +224,7 @@ static bool take(struct cursor *cursor, const char *text)
     return true;
 }
 
-/* A decimal number without sign or leading zeros. */
+/* Parses a decimal number without a sign or leading zeros. */
 static bool take_number(struct cursor *cursor, uint32_t *number)
 {
     const uint8_t *begin = cursor->at;
@@ -318,7 +319,7 @@ static enum q_err take_holders(struct cursor *cursor, struct grant_record *recor
     return Q_OK;
 }
 
-/* Sixteen hexadecimal digits, not all of them 0. */
+/* Parses an ID of sixteen hexadecimal digits, which must not be 0. */
 static bool take_id(struct cursor *cursor, uint64_t *id)
 {
     for (int i = 0; i < 16; i++) {
@@ -344,7 +345,7 @@ static enum q_err take_agreement(struct cursor *cursor, struct agreement *agreem
     return err == Q_OK && !take(cursor, "\n") ? Q_ERR_INVALID : err;
 }
 
-/* The line may be missing. */
+/* Parses an optional line of `before` and an ID. Returns false only if the line is malformed. */
 static bool take_id_line(struct cursor *cursor, const char *before, uint64_t *id)
 {
     return !take(cursor, before) || (take_id(cursor, id) && take(cursor, "\n"));

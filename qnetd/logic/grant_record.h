@@ -22,54 +22,61 @@
 #include "common/base/node_set.h"
 #include "common/wire/wire.h"
 
-#define GRANT_RECORD_HOLDERS_MAX 4096    /* more than WIRE_NODES_MAX; also of each set's ids */
+/* The limit on a record's holders, and on the IDs in each of its sets. It exceeds WIRE_NODES_MAX. */
+#define GRANT_RECORD_HOLDERS_MAX 4096
 #define GRANT_RECORD_SIZE_MAX (1u << 20) /* bytes of an encoded record */
 
 struct grant_holder {
     uint32_t node_id;
-    uint32_t lease_ms; /* its vote is gone this long after the arbiter last heard it, margins included */
+    /* How long the node's vote can last after the arbiter last heard from it, including margins. */
+    uint32_t lease_ms;
 };
 
 struct extended_holder {
     uint32_t node_id;
-    uint32_t seconds;       /* the whole length of its extended lease; not 0 */
-    uint64_t number;        /* 0: not known */
-    struct node_set half;   /* the ring in which the lease counts; empty: not known */
-    uint32_t withdrawal_ms; /* how much longer that ring may take to withdraw the vote */
+    uint32_t seconds;       /* the full length of the extended lease; never 0 */
+    uint64_t number;        /* the lease's unique number; 0 if unknown */
+    struct node_set half;   /* the members of the ring for which the lease is valid; empty if unknown */
+    uint32_t withdrawal_ms; /* how long the ring may take to withdraw the vote after the lease */
 };
 
 /* Which nodes have the latest data (stale.c). */
 struct freshness {
-    struct node_set current; /* empty: not known, and then the other fields are 0 */
-    uint64_t ring_seq;       /* of their ring; an older one makes no node current */
-    uint32_t since_s; /* when they began to run without the others, in seconds since 1970; 0: unknown */
-    struct node_set displaced; /* were current until stale nodes took over, and have not rejoined */
+    /* The nodes with the latest data. If this is empty, they are unknown, and the other fields are 0. */
+    struct node_set current;
+    /* The sequence number of the current nodes' ring. A report of an older ring makes no node current. */
+    uint64_t ring_seq;
+    /* When the current nodes began to run without the others, in seconds since 1970. 0 if unknown. */
+    uint32_t since_s;
+    /* The nodes that were current until stale nodes took over, and that have not rejoined since. */
+    struct node_set displaced;
 };
 
 /* What all nodes of a cluster have stored on their disks, and the arbiter has recorded (agreement.c). */
 struct agreement {
-    uint64_t id;           /* 0: there is none */
-    uint64_t next_id;      /* of a renewal that not all nodes have confirmed; 0: there is none */
-    uint32_t seconds;      /* of an extended lease; 0: none may be offered */
+    uint64_t id;           /* 0 if there is no agreement */
+    uint64_t next_id;      /* a proposed ID that not all nodes have confirmed yet, or 0 */
+    uint32_t seconds;      /* the length of an extended lease; 0 if none may be offered */
     uint32_t lease_ms;     /* the longest ordinary lease of any node, margins included */
     struct node_set nodes; /* the configured nodes */
 
-    /* Only the arbiter keeps these. */
-    uint64_t replaced_id; /* of the nodes that were confirmed off when `id` was made; 0: there were none */
+    /* The remaining fields are stored only by the arbiter, not by the nodes. */
+    uint64_t replaced_id; /* the older ID of nodes that were confirmed off when `id` was made, or 0 */
     bool stale_waits;     /* all nodes have said "stale_node: wait", and none has said otherwise since */
     struct freshness freshness;
 };
 
 struct grant_record {
-    struct wire_bytes name;           /* cluster */
-    struct cluster_identity identity; /* to which the name is bound; may be none */
+    struct wire_bytes name;           /* the cluster's name */
+    struct cluster_identity identity; /* the identity to which the name is bound; may be unset */
     struct node_set active;           /* the partition that was granted last */
-    struct node_set config;           /* the configured nodes by which it was; empty: not known */
-    struct grant_holder *holders;     /* ascending node id */
+    struct node_set config;           /* the configured nodes at the last grant; empty if unknown */
+    struct grant_holder *holders;     /* sorted by node ID */
     uint32_t holder_count;
-    bool incomplete; /* others may hold a vote, too: from before this arbiter served the cluster */
+    /* Nodes other than `holders` may hold a vote too, from before this arbiter served the cluster. */
+    bool incomplete;
     struct agreement agreement;
-    struct extended_holder *extended; /* ascending node id */
+    struct extended_holder *extended; /* sorted by node ID */
     uint32_t extended_count;
 };
 
@@ -83,9 +90,9 @@ void grant_record_init(struct grant_record *record);
 void grant_record_fini(struct grant_record *record);
 
 /*
- * Appends the encoding; buf->failed without memory. What is written can be decoded, whatever clients have
- * said: a set with more ids than may be is written as not known. There must be no more than
- * GRANT_RECORD_HOLDERS_MAX holders of either kind.
+ * Appends the encoded record, or sets buf->failed if out of memory. The result can always be decoded: a set
+ * with too many IDs is written as unknown. There must be no more than GRANT_RECORD_HOLDERS_MAX holders of
+ * either kind.
  */
 void grant_record_encode(struct q_buf *buf, const struct grant_record *record);
 

@@ -113,10 +113,11 @@ static void fill_member(struct arbiter *a, struct session *session, struct membe
 }
 
 /*
- * Two clusters of one name, told apart by the identities in their certificates, are not served at the same
- * time: a name is bound to the first identity that joins, for as long as any of its nodes is connected or may
- * hold a vote. Their nodes are never counted together, and no verdict of one is made from reports of the
- * other. A client without an identity can join either.
+ * Returns whether the name is in use by another cluster. Two clusters of one name, told apart by the
+ * identities in their certificates, are not served at the same time: a name is bound to the first identity
+ * that joins, for as long as any of its nodes is connected or may hold a vote. Their nodes are never counted
+ * together, and no verdict of one is made from reports of the other. A client without an identity can join
+ * either.
  */
 static bool is_taken(const struct session *session, const struct cluster *cluster)
 {
@@ -124,8 +125,8 @@ static bool is_taken(const struct session *session, const struct cluster *cluste
 }
 
 /*
- * Upstream devices give up on errors they do not know; after this one they reconnect, and the name may be
- * free by then.
+ * Returns the error code to send. Upstream's device gives up on a code that it does not know, so it gets
+ * DUPLICATE_NODE_ID in place of NAME_TAKEN. It then keeps retrying until the name is free.
  */
 static enum wire_error error_to_tell(const struct wire_message *message, enum wire_error error)
 {
@@ -148,7 +149,9 @@ static void note_taken(struct arbiter *a, struct session *session, const struct 
                       cluster->label, served, shown, served);
 }
 
-/* A device of ours has reconnected: its old connection is dead, whatever TCP thinks. */
+/*
+ * Closes the node's old connection if the same device process has reconnected, which shows that it is dead.
+ */
 static void replace_former_connection(struct arbiter *a, struct session *session,
                                       const struct wire_message *message)
 {
@@ -162,8 +165,8 @@ static void replace_former_connection(struct arbiter *a, struct session *session
 }
 
 /*
- * Expiring grants count too: otherwise one member could make as many as it likes. A node that is already
- * known keeps its place.
+ * Returns whether the cluster has no room for this node. Expiring grants count too, or one client could
+ * create any number of them. A node that is already known keeps its place.
  */
 static bool is_full(const struct arbiter *a, struct cluster *cluster, uint32_t node_id)
 {
@@ -250,10 +253,11 @@ void init_remove_applicant(struct arbiter *a, struct session *session)
 struct held_init {
     uint64_t present;
     uint32_t seq;
-    struct wire_init init; /* without its views */
+    /* A copy of INIT, without the lists that point into the receive buffer. */
+    struct wire_init init;
 };
 
-/* Which arbiter serves the cluster? Its first node waits for the answer. */
+/* Saves the INIT for later, and asks etcd whether this arbiter may serve the cluster. */
 static enum wire_error hold(struct arbiter *a, struct session *session, const struct wire_message *message)
 {
     session->held = calloc(1, sizeof(*session->held));
@@ -293,7 +297,10 @@ void init_on_acquire_done(struct arbiter *a, struct wire_bytes name, bool ours)
             continue;
         }
         take_up(a, s);
-        /* It replaced the only member, so the cluster was given back. All wait for the new ACQUIRE. */
+        /*
+         * This INIT replaced the cluster's only member, so the cluster was released, and the INIT is held
+         * again. All sessions now wait for the new ACQUIRE.
+         */
         if (s->held != NULL)
             return;
     }

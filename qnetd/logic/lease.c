@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <sys/param.h>
 
-/* Clock drift and scheduling delays on both sides; a device of ours has already allowed for its own. */
+/* The margin on our device's lease, for clock drift and delays. The device already allows for its own. */
 #define OWN_MARGIN_FIXED_MS 50
 #define OWN_MARGIN_PERCENT 1
 
@@ -61,7 +61,9 @@ uint32_t lease_withdrawal_ms(const struct member *member, enum wire_algorithm al
     return lease_ring_change_ms(member);
 }
 
-/* H of an upstream device with this member's quorum.device.timeout. */
+/*
+ * Returns the heartbeat interval that upstream's device would use with this member's quorum.device.timeout.
+ */
 static uint32_t upstream_heartbeat_ms(const struct member *member, const struct arbiter_settings *settings)
 {
     uint64_t heartbeat_ms = (uint64_t)member->state.device_timeout_ms * 4 / 5;

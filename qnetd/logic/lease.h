@@ -42,13 +42,13 @@ uint32_t lease_ring_change_ms(const struct member *member);
  */
 uint32_t lease_withdrawal_ms(const struct member *member, enum wire_algorithm algorithm);
 
-/* H of an upstream device where quorum.device.timeout is not set (10 s). */
+/* The heartbeat interval of upstream's device at the default quorum.device.timeout of 10 s. */
 #define LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS 8000
 
 /*
- * Returns the longest that some other node of this member's cluster can cast an ACK of which nothing is known
- * but that it was given. It may run either device. An upstream device has the longer heartbeat interval,
- * which follows from the quorum.device.timeout that our device reports.
+ * Returns how long an unrecorded ACK can last on some other node of this member's cluster. That node may run
+ * either device. Upstream's has the longer heartbeat interval, which follows from the quorum.device.timeout
+ * that our device reports.
  */
 uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbiter_settings *settings);
 

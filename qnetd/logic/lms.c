@@ -17,8 +17,8 @@ static bool may_win(const struct view *view, const struct view_partition *partit
 }
 
 /*
- * Counts configured nodes only: lms accepts others in a membership, but they do not help it to win (defect
- * U14).
+ * Returns whether the partition has a majority of the configured nodes. lms accepts other nodes in a
+ * membership, but they do not count (docs/spec/defects.md, U14).
  */
 static bool majority(const struct view *view, const struct view_partition *partition)
 {

@@ -13,18 +13,18 @@
 #include "qnetd/logic/cluster.h"
 
 enum session_state {
-    SESSION_CONNECTED, /* nothing said yet */
+    SESSION_CONNECTED, /* PREINIT has not arrived yet */
     SESSION_PREINITED, /* the cluster's name is known */
-    SESSION_SECURING,  /* TLS handshake */
-    SESSION_READY      /* member of a cluster */
+    SESSION_SECURING,  /* the TLS handshake is under way */
+    SESSION_READY      /* INIT was accepted, and the client is a member of a cluster */
 };
 
-/* Longer than any name in a certificate. */
+/* The longest cluster name. No name in a certificate is longer. */
 #define CLUSTER_NAME_SIZE_MAX 255u
 
 /*
- * A client without a certificate can name any cluster, so this many are allowed from one place at a time,
- * expiring grants included.
+ * The limit on clusters that clients without certificates may create from one source address, since they can
+ * invent any name. Clusters that have only expiring grants count too.
  */
 #define UNVERIFIED_CLUSTERS_MAX 256u
 #define ORIGIN_BUCKETS 1024u
@@ -34,21 +34,23 @@ struct session {
     uint64_t conn;
     enum session_state state;
     bool secured;                     /* TLS is up */
-    bool cert_verified;               /* and the peer's certificate names this cluster, */
-    struct cluster_identity identity; /* of the certificate that names it; may be none */
+    bool cert_verified;               /* the peer's certificate names its cluster */
+    struct cluster_identity identity; /* the cluster identity in the certificate; may be unset */
     bool doomed;                      /* to be closed at the end of the step */
     char peer[64];
-    uint32_t origin; /* where it comes from, as a hash */
-    uint8_t *name;   /* of PREINIT; owned */
+    uint32_t origin; /* a hash of the peer's address or network */
+    uint8_t *name;   /* the cluster's name from PREINIT; owned */
     size_t name_size;
     uint64_t connected_ms;
-    struct cluster *cluster; /* READY */
+    struct cluster *cluster; /* set only in SESSION_READY, like `member` */
     struct member *member;
-    struct held_init *held; /* its INIT, until it is known which arbiter serves it; owned */
+    /* The saved INIT, while etcd is asked which arbiter serves the cluster. The session owns it. */
+    struct held_init *held;
     bool is_applicant;
     struct session *next_applicant;
     struct deadline deadline;
-    struct session *older; /* uninitialised sessions in order of arrival */
+    /* Links in the list of sessions that have not completed INIT, in order of arrival. */
+    struct session *older;
     struct session *younger;
     struct session *next_doomed;
 };
@@ -56,20 +58,25 @@ struct session {
 struct arbiter {
     struct arbiter_settings settings;
     uint64_t start_ms;
-    uint64_t group;                               /* as in the newest ARBITER_EV_ACQUIRE_DONE */
-    bool restored_complete;                       /* every grant of an earlier life is known: new clusters */
-    uint32_t unverified_clusters[ORIGIN_BUCKETS]; /* opened without a certificate, by origin */
+    uint64_t group; /* the ID of the etcd group, or 0 */
+    /* All grants from before the start are known. New clusters inherit this value. */
+    bool restored_complete;
+    /* For each origin, the number of clusters that were created without a certificate. */
+    uint32_t unverified_clusters[ORIGIN_BUCKETS];
 
-    struct session **sessions; /* by slot: low half of the connection id */
+    struct session **sessions; /* indexed by the low 32 bits of the connection ID */
     size_t session_capacity;
     uint32_t client_count;
     struct session *oldest_uninitialised;
     struct session *youngest_uninitialised;
-    uint64_t next_expiry_ms;                       /* no more of them are closed for their age before then */
-    uint32_t uninitialised_count[ORIGIN_BUCKETS];  /* by origin */
-    struct session *applicants[APPLICANT_BUCKETS]; /* by a hash of the cluster's name, oldest first */
-    struct session *doomed;                        /* to be closed when the step ends */
-    struct cluster *persist_first;                 /* to be recorded when the step ends */
+    /* No further sessions are closed for lack of INIT before this time. This spreads out a mass expiry. */
+    uint64_t next_expiry_ms;
+    /* For each origin, the number of sessions that have not completed INIT. */
+    uint32_t uninitialised_count[ORIGIN_BUCKETS];
+    /* The sessions that are waiting to join a cluster, by a hash of its name, oldest first. */
+    struct session *applicants[APPLICANT_BUCKETS];
+    struct session *doomed;        /* sessions to close when the step ends */
+    struct cluster *persist_first; /* clusters whose records are written when the step ends */
 
     void *clusters_by_name; /* tsearch trees */
     void *clusters_by_id;
@@ -78,14 +85,14 @@ struct arbiter {
     uint32_t cluster_total;
     uint64_t next_cluster_id;
 
-    struct deadline_heap deadlines; /* members' sessions, and clusters */
+    struct deadline_heap deadlines; /* the deadlines of clusters, and of members' sessions */
 
     uint64_t now_ms;
     uint32_t wall_s;
     struct actions *out;
-    /* Scratch: too large to build on the stack for every message. */
+    /* Scratch space for messages, which are too large for the stack. */
     struct wire_message reply;
-    struct wire_message held; /* an INIT that is taken up again */
+    struct wire_message held; /* a saved INIT, while it is replayed */
 };
 
 enum deadline_kind { DEADLINE_SESSION, DEADLINE_CLUSTER };
@@ -120,15 +127,14 @@ void session_on_undecodable(struct arbiter *a, struct session *session, const st
 void session_on_skipped(struct arbiter *a, struct session *session, enum wire_error error);
 void session_on_tls(struct arbiter *a, struct session *session, const struct arbiter_event *event);
 void session_on_deadline(struct arbiter *a, struct session *session);
-/*
- * Returns when connections without INIT are next closed for their age. The second function closes a limited
- * number of them.
- */
+/* Returns when the next connection times out for lack of INIT, or ARBITER_NEVER. */
 uint64_t session_init_deadline_ms(const struct arbiter *a);
+
+/* Closes a limited batch of the connections that have not sent INIT in time. */
 void session_expire_uninitialised(struct arbiter *a);
-/* Brings the session's entry in the heap up to date, never later than it need be. */
+/* Moves the session's entry in the deadline heap to an earlier time, if that is needed. */
 void session_schedule(struct arbiter *a, struct session *session);
-/* Takes a session off the list of those that make room for others, after INIT or at its end. */
+/* Removes a session from the list of those without INIT, when it joins a cluster or ends. */
 void session_leave_uninitialised(struct arbiter *a, struct session *session);
 /* Closes and ends a session other than the current one. */
 void session_replace(struct arbiter *a, struct session *session, const char *why);
@@ -141,11 +147,13 @@ void init_on_message(struct arbiter *a, struct session *session, const struct wi
 /* Lets the waiting nodes join the cluster, or sends them away, now that its arbiter is known. */
 void init_on_acquire_done(struct arbiter *a, struct wire_bytes name, bool ours);
 /*
- * Adds or removes an applicant, which waits to join a cluster. Each costs the memory of a TLS connection, so
- * a cluster may have as many as it may have nodes; beyond that, its oldest is closed. Both calls may be
- * repeated.
+ * Adds the session to the applicants, which are waiting to join a cluster. Each costs the memory of a TLS
+ * connection, so a cluster may have only as many as it may have nodes; beyond that, the oldest is closed. The
+ * call may be repeated.
  */
 void init_add_applicant(struct arbiter *a, struct session *session);
+
+/* Removes the session from the applicants, if it is one. */
 void init_remove_applicant(struct arbiter *a, struct session *session);
 
 /* ---- presence.c ---- */
@@ -166,7 +174,7 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
 struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name);
 struct cluster *clusters_find_id(const struct arbiter *a, uint64_t id);
 struct cluster *clusters_add(struct arbiter *a, struct wire_bytes name);
-/* Forgets all of the cluster but its agreement, if it is idle, and frees it if it has none. */
+/* If the cluster is idle, removes its grant record, and frees it unless it has an agreement to remember. */
 void clusters_collect(struct arbiter *a, struct cluster *cluster);
 void clusters_free_all(struct arbiter *a);
 
@@ -188,7 +196,7 @@ void services_announce(struct arbiter *a, struct cluster *cluster);
 enum view_state {
     VIEW_EMPTY,    /* nobody reports */
     VIEW_STABLE,   /* the reports are consistent */
-    VIEW_UNSTABLE, /* they are not: `why` says so */
+    VIEW_UNSTABLE, /* the reports contradict each other, as view_storage.why explains */
 };
 
 struct view_storage {
@@ -204,7 +212,7 @@ struct view_storage {
  * What a decision costs grows with that number.
  */
 bool view_names_too_many(const struct cluster *cluster, const struct node_set *list, uint32_t max);
-/* Builds the view of the committed reports. `forced`: contradictions no longer hold a decision up. */
+/* Builds the view from the committed reports. With `forced`, contradictions are resolved, not waited out. */
 enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t now_ms,
                            struct view_storage *storage);
 void view_fini(struct view_storage *storage);
@@ -241,16 +249,18 @@ bool delivery_is_due(const struct cluster *cluster, const struct member *member)
 
 /* ---- grace.c: the startup grace period ---- */
 
-/* Ends it for this cluster if the reports show that every earlier grant is known. */
+/* Ends this cluster's grace period if the reports show that every earlier grant is known. */
 void grace_note_reports(struct cluster *cluster, const struct view_storage *storage);
 /* Returns whether unknown grants from before the start may not have expired yet. */
 bool grace_is_early(const struct arbiter *a, const struct cluster *cluster);
-/* Returns whether this cluster, or this member, may have unknown grants from before the start. */
+/* Returns whether this cluster may have unknown grants from before the arbiter's start. */
 bool grace_applies(const struct arbiter *a, const struct cluster *cluster);
+
+/* Returns whether this member may hold an unknown grant from before the arbiter's start. */
 bool grace_applies_to(const struct arbiter *a, const struct cluster *cluster, const struct member *member);
 /*
- * Returns when all those grants have expired, judging by the heartbeat intervals of the connected clients;
- * the start, if there are none.
+ * Returns when all grants from before the arbiter's start have expired, judging by the leases of the
+ * connected clients. Without clients, it returns cluster->since_ms.
  */
 uint64_t grace_end_ms(const struct arbiter *a, const struct cluster *cluster);
 
@@ -258,8 +268,10 @@ uint64_t grace_end_ms(const struct arbiter *a, const struct cluster *cluster);
 
 #define PERSIST_RETRY_MS 1000
 
-/* Returns whether the newest record, written or only emitted, has all that a restart needs to know. */
+/* Returns whether the stored record has all that a restart needs to know. */
 bool record_is_in_place(const struct arbiter *a, const struct cluster *cluster);
+
+/* Returns whether a write is in flight that has all that a restart needs to know. */
 bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster);
 /*
  * Asks for a new record, which is emitted when the step ends. The PERSIST action is the last of its step,
@@ -288,10 +300,13 @@ void arrival_on_verdict(struct member *member, enum wire_vote vote);
 /* Sets `resumes`, `held` and `defers` of a partition, given one more of its reporting members. */
 void arrival_add_member(struct view_partition *partition, const struct cluster *cluster,
                         const struct member *member, uint64_t now_ms);
-/* Returns until when the winner waits for others; 0: it does not; ARBITER_NEVER: until it is heard. */
+/*
+ * Returns until when the winner waits for other nodes to return, or 0 if it need not. ARBITER_NEVER means
+ * that the winner is silent, and waits until it is heard again.
+ */
 uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_partition *winner,
                                uint64_t now_ms);
-/* Returns until when heuristics may hold up a report of a new ring; 0 or in the past: they do not. */
+/* Returns until when running heuristics may delay a node's report. The time may be 0 or in the past. */
 uint64_t arrival_report_due_ms(const struct cluster *cluster);
 /* Returns until when a winner with failing heuristics waits for a rival's first report; may be 0 or past. */
 uint64_t arrival_rival_due_ms(const struct cluster *cluster, const struct view_partition *winner);
@@ -309,7 +324,7 @@ void agreement_negotiate(struct arbiter *a, struct cluster *cluster);
  * which it was proposed.
  */
 void agreement_interrupt(struct cluster *cluster);
-/* Returns whether the record has this member's ID, which shows that it also has every extended lease. */
+/* Returns whether the member's agreement ID is in the record, which proves that no lease is missing there. */
 bool agreement_is_known(const struct cluster *cluster, const struct member *member);
 
 /* ---- confirm_off.c: the administrator's override ---- */
@@ -329,7 +344,8 @@ uint32_t cluster_count_off(const struct cluster *cluster);
 /* ---- extended.c: who holds an extended lease ---- */
 
 /*
- * How long the other half must have been gone, unless it shut down cleanly, and this half have had the vote.
+ * An extended lease begins only when its half has had the vote for this long, and the other half has been
+ * gone for this long or has shut down cleanly.
  */
 #define EXTENDED_DELAY_MS 10000
 
@@ -339,13 +355,13 @@ uint32_t cluster_count_off(const struct cluster *cluster);
  */
 struct member *extended_inherit(struct arbiter *a, struct cluster *cluster,
                                 const struct extended_holder *lease);
-/* Returns the lease that the member got on this connection, or came with, if it is for its present ring. */
+/* Returns the length of the extended lease that the member holds for its present ring, or 0. */
 uint32_t extended_running_s(const struct member *member);
 /* Forgets the member's extended lease, since it can no longer hold one. */
 void extended_end(struct member *member);
 /* Handles a completed INIT. Returns true if the member holds an extended lease: decide again. */
 bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member);
-/* Handles the member's first report. */
+/* Limits the member's extended lease to what its INIT named. Called at the member's first report. */
 void extended_on_reporting(struct member *member);
 /* Handles a report of the numbers of leases that have ended. Returns true if one was still counted. */
 bool extended_on_ended(struct arbiter *a, struct cluster *cluster, const struct member *reporter,
@@ -368,18 +384,24 @@ void extended_add_to(struct arbiter *a, const struct cluster *cluster, struct me
                      struct wire_message *message);
 /* Tells the devices which extended lease they would be offered, if that has changed. */
 void extended_announce(struct arbiter *a, struct cluster *cluster);
-/* Returns whether the holder's lease keeps the vote from a partition, of node_count in all (0: unknown). */
+/*
+ * Returns whether the holder's extended lease keeps the vote from `partition`. node_count is the number of
+ * configured nodes, or 0 if that is unknown.
+ */
 bool extended_excludes(const struct cluster *cluster, const struct member *holder,
                        const struct node_set *partition, uint32_t node_count);
 /* Returns the absent node whose lease keeps the vote from this member's partition longest, or NULL. */
 const struct member *extended_find_blocker(const struct cluster *cluster, const struct member *member);
-/* Fills in the reason and the cause of a verdict for nobody, because of this holder's lease. */
+/* Fills in the reason and the cause of a verdict that refuses everybody because of this holder's lease. */
 void extended_explain_refusal(const struct member *holder, struct verdict *verdict);
 uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 
 /* ---- stale.c: which nodes have the latest data ---- */
 
-/* Notes nodes that do not say "wait", and drops a record that may be wrong. Called before a decision. */
+/*
+ * Ends "stale_node: wait" if a node no longer asks for it, and forgets the set of current nodes if it may be
+ * wrong. Called before a decision.
+ */
 void stale_review(struct cluster *cluster);
 /* Handles a node that has come with an agreement that the record does not know. */
 void stale_on_unknown_id(struct cluster *cluster, uint64_t id);
@@ -395,9 +417,9 @@ void stale_on_grant(struct arbiter *a, struct cluster *cluster);
 void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct member *member);
 /* Returns whether this member has had the vote for long enough to make the other current nodes stale. */
 bool stale_is_due(const struct cluster *cluster, const struct member *member);
-/* Handles an administrator's confirmation from this member, which is in cluster->confirmed_off. */
+/* Makes the sender's stale partition current, if all current nodes have now been confirmed off. */
 void stale_on_confirm_off(struct arbiter *a, struct cluster *cluster, const struct member *sender);
-/* Fills in the reason and the cause of a verdict for nobody. */
+/* Fills in the reason and the cause of a verdict that refuses everybody because the winner is stale. */
 void stale_explain_refusal(const struct cluster *cluster, struct verdict *verdict);
 /* Adds to the verdict's cause which nodes may have newer data than cluster->winner. */
 void stale_add_newer(const struct cluster *cluster, struct verdict *verdict);

@@ -16,8 +16,8 @@
 
 /*
  * etcd keeps old versions for minutes and stops when it is full, so each cluster may write only 50 KB a
- * second, after a burst of ten seconds' worth. A cluster is given back only when it owes next to nothing:
- * otherwise it could shed its debt by reconnecting.
+ * second, after a burst of ten seconds' worth. A cluster is released only when its rate limit has almost
+ * recovered: otherwise it could reset that limit by reconnecting.
  */
 #define WRITE_BYTES_PER_MS 50
 #define WRITE_OVERHEAD_BYTES 200
@@ -27,22 +27,22 @@
 struct peer {
     uint64_t id;
     uint64_t revision;
-    unsigned silent; /* regular keep-alives of ours since it was written */
+    unsigned silent; /* how many regular keep-alives we have sent since this peer's last one */
 };
 
 enum holding_state {
-    ACQUIRING, /* a node of the cluster waits; whose is it? */
-    OWNED,     /* the arbiter serves it */
-    RELEASED,  /* the arbiter has forgotten it, but its record does not say so yet */
+    ACQUIRING, /* a node is waiting while we find out who serves the cluster */
+    OWNED,     /* this arbiter serves the cluster */
+    RELEASED,  /* this arbiter has given the cluster up, but etcd does not say so yet */
 };
 
-/* A cluster that this arbiter serves, or would, or did until now. */
+/* A cluster that this arbiter is acquiring, serving or releasing. */
 struct holding {
     struct wire_bytes name;
     enum holding_state state;
     LIST_ENTRY(holding) acquisition;
 
-    /* The record in the store, as far as is known. */
+    /* The revision and the owner of the cluster's key in etcd, as last seen. */
     uint64_t revision;
     uint64_t owner;
 
@@ -50,32 +50,33 @@ struct holding {
     struct q_buf record;
     uint64_t cluster_id;
     uint64_t generation;
-    bool is_due; /* it has changed since that write left */
+    bool is_due; /* `record` has changed since the last write was sent */
     bool in_flight;
-    enum holding_state written; /* in which state that write left */
+    enum holding_state written; /* the value of `state` when the last write was sent */
     struct rate_limit writes;
     bool is_postponed;
     LIST_ENTRY(holding) postponed;
 
-    /* ACQUIRING: is the arbiter that the record names alive? */
-    uint64_t asked;           /* our newest keep-alive when the record was read: only later ones tell */
-    uint64_t owner_keepalive; /* the revision of its key in the first of those; 0: none yet */
+    /* While ACQUIRING, these two fields show whether the recorded owner is alive. */
+    uint64_t asked;           /* the number of our last keep-alive before the record was read */
+    uint64_t owner_keepalive; /* the revision of the owner's key in a later keep-alive, or 0 */
 };
 
 struct owner {
     uint64_t id;
-    uint64_t made;      /* revision at which arbiters/ID was made; 0: it is not known to be there */
-    uint64_t revision;  /* of its newest keep-alive */
-    uint64_t keepalive; /* number of the newest that has left */
-    bool is_unanswered; /* that keep-alive has not been answered */
-    bool is_regular;    /* and left because it was time */
-    bool is_urgent;     /* the next one must not wait */
-    uint64_t next_ms;   /* of the regular ones */
+    uint64_t made;      /* the revision at which our key was created; 0 if not known to exist */
+    uint64_t revision;  /* the revision of our newest successful keep-alive */
+    uint64_t keepalive; /* the number of the newest keep-alive that was sent */
+    bool is_unanswered; /* the newest keep-alive is still in flight */
+    bool is_regular;    /* the newest keep-alive was a periodic one, not an urgent one */
+    bool is_urgent;     /* the next keep-alive should be sent early */
+    uint64_t next_ms;   /* when the next periodic keep-alive is due */
     struct rate_limit keepalives;
     struct peer *peers;
     size_t peer_count;
-    void *holdings;                               /* by name, a tsearch tree */
-    LIST_HEAD(, holding) acquisitions, postponed; /* each keep-alive gives them another try */
+    void *holdings; /* by name, a tsearch tree */
+    /* The holdings that are being acquired, or whose write is rate-limited. Each keep-alive retries them. */
+    LIST_HEAD(, holding) acquisitions, postponed;
     bool has_ended;
     uint64_t now_ms;
     struct actions *out;
@@ -166,7 +167,7 @@ static void set_record(struct holding *h, struct wire_bytes record)
     q_require_memory(!h->record.failed);
 }
 
-/* Nobody has to be waited for: the record, if there is one, names nobody, or this arbiter. */
+/* Returns whether the cluster's record, as far as we know it, names no other arbiter. */
 static bool is_free(const struct owner *o, const struct holding *h)
 {
     return h->owner == 0 || h->owner == o->id;
@@ -221,8 +222,9 @@ static void write_postponed(struct owner *o)
 /* ---- acquisitions ---- */
 
 /*
- * Takes the cluster if it is free. At first nothing is known, so that this reads its record. If it names an
- * arbiter, the next keep-alives show whether that one lives.
+ * Tries to take the cluster. The first attempt assumes that it has no record; if it has, the write is refused
+ * and returns the record. If that names another arbiter, the next keep-alives show whether this owner is
+ * alive.
  */
 static void try_acquire(struct owner *o, struct holding *h)
 {
@@ -264,7 +266,10 @@ static const struct peer *find_peer(const struct owner *o, uint64_t id)
     return NULL;
 }
 
-/* After a keep-alive that left later than the record was read. */
+/*
+ * Continues an acquisition after a keep-alive: takes the cluster if its owner's key is gone, and gives up if
+ * the owner has written that key again.
+ */
 static void pursue_acquisition(struct owner *o, struct holding *h)
 {
     const struct peer *peer = is_free(o, h) ? NULL : find_peer(o, h->owner);
@@ -275,7 +280,7 @@ static void pursue_acquisition(struct owner *o, struct holding *h)
         end_acquisition(o, h, false);
     } else {
         h->owner_keepalive = peer->revision;
-        o->is_urgent = true; /* the node needs the rest of its lease to go back */
+        o->is_urgent = true; /* find out quickly: the node must reach the owner before its lease ends */
     }
 }
 
@@ -290,7 +295,7 @@ static void pursue_acquisitions(struct owner *o)
     }
 }
 
-/* ---- what the arbiter wants ---- */
+/* ---- requests from the arbiter ---- */
 
 static void on_acquire(struct owner *o, const struct owner_event *event)
 {
@@ -319,7 +324,7 @@ static void on_record(struct owner *o, const struct owner_event *event)
         write_record(o, h);
 }
 
-/* ---- what the store says ---- */
+/* ---- answers from etcd ---- */
 
 static void after_acquisition(struct owner *o, struct holding *h, const struct owner_event *event)
 {
@@ -365,7 +370,7 @@ static void on_written(struct owner *o, const struct owner_event *event)
         return;
     h->in_flight = false;
     if (event->answer == OWNER_REFUSED && event->revision == h->revision && is_free(o, h)) {
-        end(o); /* nothing has changed there, so it is this arbiter's key that is gone */
+        end(o); /* the cluster's key is unchanged, so the write failed because our own key is gone */
         return;
     }
     if (event->answer != OWNER_UNANSWERED) {
@@ -417,7 +422,7 @@ static void on_keepalive_done(struct owner *o, const struct owner_event *event)
     o->is_unanswered = false;
     if (event->answer == OWNER_UNANSWERED)
         return;
-    /* Refused: evicted. An older revision: an older copy of the store. */
+    /* A refusal means that we were evicted. An older revision means that etcd was restored from a copy. */
     if (event->answer == OWNER_REFUSED || event->revision <= o->revision) {
         end(o);
         return;

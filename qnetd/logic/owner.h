@@ -48,10 +48,10 @@ struct owner;
 #define OWNER_BURST_MS 225
 
 enum owner_event_type {
-    OWNER_EV_ACQUIRE, /* ARBITER_ACT_ACQUIRE */
-    OWNER_EV_PERSIST, /* ARBITER_ACT_PERSIST */
-    OWNER_EV_FORGET,  /* ARBITER_ACT_FORGET */
-    OWNER_EV_URGENT,  /* something other than an echo is kept back: a keep-alive leaves as soon as possible */
+    OWNER_EV_ACQUIRE, /* the arbiter has emitted ARBITER_ACT_ACQUIRE */
+    OWNER_EV_PERSIST, /* the arbiter has emitted ARBITER_ACT_PERSIST */
+    OWNER_EV_FORGET,  /* the arbiter has emitted ARBITER_ACT_FORGET */
+    OWNER_EV_URGENT,  /* an urgent message is held back, so send a keep-alive as soon as possible */
     OWNER_EV_KEEPALIVE_DONE,
     OWNER_EV_WRITTEN,
     OWNER_EV_TIME
@@ -59,8 +59,8 @@ enum owner_event_type {
 
 enum owner_answer {
     OWNER_DONE,
-    OWNER_REFUSED,   /* the condition was not met */
-    OWNER_UNANSWERED /* or answered by an error: nobody knows */
+    OWNER_REFUSED,   /* the transaction's condition was not met */
+    OWNER_UNANSWERED /* a timeout or an error, so the outcome is unknown */
 };
 
 struct owner_peer {
@@ -70,44 +70,65 @@ struct owner_peer {
 
 struct owner_event {
     enum owner_event_type type;
-    uint64_t now_ms;          /* monotonic */
-    struct wire_bytes name;   /* ACQUIRE, PERSIST, FORGET, WRITTEN: cluster */
-    struct wire_bytes record; /* PERSIST, FORGET; WRITTEN, refused: what is there */
-    uint64_t cluster_id;      /* PERSIST: as in the arbiter's action */
+    uint64_t now_ms; /* monotonic */
+    /* The cluster's name, for ACQUIRE, PERSIST, FORGET and WRITTEN. */
+    struct wire_bytes name;
+    /* The record to store, for PERSIST and FORGET. After a refused write, the record found in etcd. */
+    struct wire_bytes record;
+    /* For PERSIST, this and `generation` are copied from the arbiter's action. */
+    uint64_t cluster_id;
     uint64_t generation;
-    enum owner_answer answer;       /* KEEPALIVE_DONE, WRITTEN */
-    uint64_t revision;              /* done: of the key now; WRITTEN, refused: of what is there, 0: nothing */
-    uint64_t owner;                 /* WRITTEN, refused: whom it names */
-    const struct owner_peer *peers; /* KEEPALIVE_DONE, done: all keys below arbiters/, the own one included */
+    /* The outcome, for KEEPALIVE_DONE and WRITTEN. */
+    enum owner_answer answer;
+    /*
+     * The key's new revision after a success. After a refused write, its present revision, or 0 if missing.
+     */
+    uint64_t revision;
+    /* After a refused write, the arbiter that the stored record names. */
+    uint64_t owner;
+    /* After a successful keep-alive, all registered arbiters, including this one. */
+    const struct owner_peer *peers;
     size_t peer_count;
 };
 
 enum owner_action_type {
-    /* If arbiters/ID was made at `made` (0: if it is not there), write it, and read all of arbiters/. */
+    /*
+     * Write our key arbiters/ID, and read all keys in arbiters/. The condition is that our key was created at
+     * revision `made` or, if that is 0, does not exist.
+     */
     OWNER_ACT_KEEPALIVE,
     /*
-     * If arbiters/ID was made at `made`, clusters/NAME has `revision` (0: is not there), and arbiters/ABSENT
-     * is not there (0: no such condition), write `owner` and `record`; otherwise read it.
+     * Write `owner` and `record` to clusters/NAME if all of the following hold, and otherwise read that key:
+     *  - our key arbiters/ID was created at revision `made`;
+     *  - clusters/NAME has `revision`, where 0 means that it does not exist;
+     *  - the arbiter `absent` has no key, unless `absent` is 0.
      */
     OWNER_ACT_WRITE,
-    OWNER_ACT_EVICT,        /* if arbiters/ABSENT has `revision`, delete it; no answer */
-    OWNER_ACT_PROVEN,       /* what was kept back for this `keepalive`, or an earlier one, may leave */
-    OWNER_ACT_ACQUIRE_DONE, /* ARBITER_EV_ACQUIRE_DONE: `owner` is 0 if another arbiter serves the cluster */
-    OWNER_ACT_PERSISTED,    /* ARBITER_EV_PERSISTED, done */
-    OWNER_ACT_END           /* others may serve the clusters: close all connections, start over */
+    /* Delete the key of the arbiter `absent`, if it still has `revision`. There is no answer. */
+    OWNER_ACT_EVICT,
+    /* Send the messages that were held back for `keepalive`, or for an earlier keep-alive. */
+    OWNER_ACT_PROVEN,
+    /* Pass ARBITER_EV_ACQUIRE_DONE to the arbiter. `owner` is 0 if another arbiter serves the cluster. */
+    OWNER_ACT_ACQUIRE_DONE,
+    /* Pass a successful ARBITER_EV_PERSISTED to the arbiter. */
+    OWNER_ACT_PERSISTED,
+    /* Close all connections and start over, because other arbiters may be serving our clusters. */
+    OWNER_ACT_END
 };
 
 struct owner_action {
     enum owner_action_type type;
-    struct span name; /* WRITE, ACQUIRE_DONE */
-    struct span
-        record; /* WRITE, ACQUIRE_DONE: as given by PERSIST or FORGET; empty: there has never been one */
+    /* The cluster's name, for WRITE and ACQUIRE_DONE. */
+    struct span name;
+    /* The encoded grant record, for WRITE and ACQUIRE_DONE. Empty if the cluster has never had one. */
+    struct span record;
     uint64_t made;
     uint64_t revision;
     uint64_t owner;
     uint64_t absent;
     uint64_t keepalive;
-    uint64_t cluster_id; /* PERSISTED */
+    /* For PERSISTED, this and `generation` are copied from the PERSIST event. */
+    uint64_t cluster_id;
     uint64_t generation;
 };
 
@@ -121,7 +142,7 @@ void owner_step(struct owner *owner, const struct owner_event *event, struct act
 /* Returns when OWNER_EV_TIME is due; UINT64_MAX: no timer needed. */
 uint64_t owner_deadline_ms(const struct owner *owner);
 
-/* Returns the number of the keep-alive that proves what is said now: the next to leave. */
+/* Returns the number of the next keep-alive. A message that is queued now must wait for its success. */
 uint64_t owner_next_keepalive(const struct owner *owner);
 
 #endif

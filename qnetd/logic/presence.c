@@ -49,7 +49,9 @@ static void add_long_token(const struct cluster *cluster, char line[FIELDS_SIZE]
             fields_add_id(line, "long_token", m->node_id);
 }
 
-/* In this order, a line that is too long for a large cluster raises no false alarm. */
+/*
+ * Builds the line of fields. They are ordered so that truncation, in a large cluster, raises no false alarm.
+ */
 static void describe(const struct cluster *cluster, char line[FIELDS_SIZE])
 {
     const struct member *m;

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-/* The node that decides an exact tie; 0 if the tie-breaker is not a matter of the configuration list. */
+/* Returns the node that wins an exact tie, according to the tie-breaker and the configured nodes. */
 static uint32_t preferred_node(const struct view *view)
 {
     switch (view->tie_breaker.mode) {
@@ -17,7 +17,7 @@ static uint32_t preferred_node(const struct view *view)
     return 0;
 }
 
-/* Lms has no configuration list: lowest and highest refer to the reporting nodes of the rival partitions. */
+/* Returns whether "lowest" and "highest" refer to the reporting nodes, as under lms, which needs no list. */
 static bool tie_breaker_is_among_reporting(const struct view *view)
 {
     return !algorithm_table[view->algorithm].needs_config &&
@@ -42,8 +42,9 @@ static bool has_last_holder(const struct view *view)
 }
 
 /*
- * "lowest" is the default, and tools write it unasked. Any other tie-breaker is an administrator's choice of
- * a side. A node without a weight may be running anything, so it cannot be compared.
+ * Returns whether service weights may break a tie. They may only with the tie-breaker "lowest", which is the
+ * default: any other value is an administrator's choice of a side. Every reporting node must also have a
+ * weight, since a node without one may be running anything.
  */
 static bool weights_apply(const struct view *view)
 {
@@ -53,7 +54,7 @@ static bool weights_apply(const struct view *view)
     return view->tie_breaker.mode == WIRE_TIE_BREAKER_LOWEST;
 }
 
-/* An idle node weighs 1. */
+/* Returns whether the partition runs any service. An idle node has a weight of 1. */
 static bool runs_services(const struct view_partition *partition)
 {
     return partition->weight > partition->reporting;
@@ -94,8 +95,8 @@ static int64_t key(const struct view *view, const struct view_partition *partiti
 }
 
 /*
- * The first criterion, from this one on, in which the two differ; RANKING_NO_RIVAL: they do not (overlapping
- * views only).
+ * Returns the first criterion, from `criterion` on, in which two partitions differ. If there is none, which
+ * can only happen if they overlap, it returns RANKING_NO_RIVAL.
  */
 static enum ranking_criterion first_difference(const struct view *view, const struct view_partition *a,
                                                const struct view_partition *b,
@@ -121,7 +122,7 @@ static enum ranking_criterion deciding_criterion(const struct view *view, const 
     if (first == RANKING_ARRIVAL && key(view, winner, lasting) > key(view, rival, lasting))
         first = lasting;
     if (first == RANKING_NOT_REFUSED && lasting < RANKING_KEEP_ACTIVE)
-        return first; /* it was no tie */
+        return first; /* the partitions also differ in score or size, so this was no tie */
     if (first != RANKING_KEEP_ACTIVE && first != RANKING_NOT_REFUSED && first != RANKING_NOT_STALE)
         return first;
     return winner->incumbent && key(view, winner, tie) > key(view, rival, tie) ? tie : first;
@@ -148,7 +149,7 @@ struct ranking_result ranking_best(const struct view *view, ranking_filter may_w
     }
     if (result.winner == VERDICT_NOBODY)
         return result;
-    /* The closest rival is the one that only the weakest criterion tells from the winner. */
+    /* The closest rival is the partition that loses to the winner on the least important criterion. */
     for (size_t i = 0; i < view->partition_count; i++) {
         enum ranking_criterion difference;
 

@@ -40,8 +40,8 @@ enum ranking_criterion {
 typedef bool (*ranking_filter)(const struct view *view, const struct view_partition *partition);
 
 struct ranking_result {
-    int winner;                        /* VERDICT_NOBODY: none passes the filter */
-    int rival;                         /* the one that came closest; VERDICT_NOBODY if none */
+    int winner;                        /* the index of the best partition; VERDICT_NOBODY if none may win */
+    int rival;                         /* the index of the closest rival, or VERDICT_NOBODY */
     enum ranking_criterion decided_by; /* what separated winner and rival */
 };
 

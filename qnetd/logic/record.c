@@ -23,10 +23,7 @@ static uint32_t lease_to_record(const struct arbiter *a, const struct cluster *c
         return lease_bound_ms(member, &a->settings) + lease_withdrawal_ms(member, cluster->algorithm);
     if (member->conn != 0)
         return MAX(lease_bound_ms(member, &a->settings), member->grant.lease_ms);
-    /*
-     * An expiring grant: what is left of it is less than what was recorded, or than the whole of what it was
-     * given.
-     */
+    /* For an expiring grant, record the full length, which is an upper bound for the time that is left. */
     return member->grant.recorded_lease_ms > member->grant.lease_ms ? member->grant.recorded_lease_ms
                                                                     : member->grant.lease_ms;
 }
@@ -35,7 +32,7 @@ static uint32_t lease_to_record(const struct arbiter *a, const struct cluster *c
 static bool is_holder(const struct cluster *cluster, const struct member *member)
 {
     if (member->conn == 0)
-        return member->grant.lease_ms > 0; /* otherwise it is only known to hold an extended one */
+        return member->grant.lease_ms > 0; /* 0 if at most an extended lease is left */
     return member->grant.state != GRANT_NONE || delivery_is_winner(cluster, member);
 }
 
@@ -75,7 +72,7 @@ void record_refresh(struct arbiter *a, struct cluster *cluster)
 
 void record_begin(struct arbiter *a, struct cluster *cluster)
 {
-    cluster->record.is_written = false; /* until the answer comes */
+    cluster->record.is_written = false; /* until ARBITER_EV_PERSISTED arrives */
     cluster->record.in_flight = false;
     cluster->record.retry_ms = ARBITER_NEVER;
     record_refresh(a, cluster);
@@ -102,7 +99,7 @@ void record_prune(struct arbiter *a, struct cluster *cluster)
         record_refresh(a, cluster);
 }
 
-/* From now on, the record is to say what the verdict in force requires. */
+/* Updates the record's contents, in memory, to match the verdict in force. */
 static void take_verdict(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next)
@@ -166,7 +163,8 @@ uint64_t record_deadline_ms(const struct arbiter *a, const struct cluster *clust
         at = cluster->record.retry_ms;
     if (cluster->record.prune_from_ms > a->now_ms)
         at = MIN(at, cluster->record.prune_from_ms);
-    if (cluster->record.incomplete && grace_is_early(a, cluster)) /* then it can be completed */
+    /* An incomplete record is rewritten as complete when the grace period ends. */
+    if (cluster->record.incomplete && grace_is_early(a, cluster))
         at = MIN(at, grace_end_ms(a, cluster));
     return at;
 }

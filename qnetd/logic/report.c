@@ -75,7 +75,7 @@ static void reply_vote(struct arbiter *a, struct session *session, enum wire_typ
     emit_message(a, session, reply);
 }
 
-/* The vote for a reply that carries one. */
+/* Returns the vote to put into a reply to this member. */
 static enum wire_vote current_vote(const struct session *session)
 {
     const struct member *member = session->member;
@@ -106,7 +106,10 @@ static enum wire_error check_list(const struct arbiter *a, const struct session 
     return own ? WIRE_ERROR_NONE : error;
 }
 
-/* While nodes of a cluster are being replaced, old and new lists are in use at the same time. */
+/*
+ * Returns whether the cluster's lists, with this one, name too many nodes. Twice the limit is allowed,
+ * because old and new lists are both in use while nodes are being replaced.
+ */
 static bool names_too_many(const struct arbiter *a, const struct cluster *cluster,
                            const struct node_set *list)
 {
@@ -130,9 +133,9 @@ static void list_to_set(const struct wire_node_list *list, struct node_set *set)
 }
 
 /*
- * The first report after INIT. A node with an expiring grant has come back: from here on a confirmed NACK
- * ends its grant, no longer time alone. After a start without records a node that comes for the first time
- * may still hold a vote of an earlier arbiter's.
+ * Handles a member's first report after INIT. An expiring grant becomes a held one again, which a confirmed
+ * NACK can end. During the startup grace period, a new member also counts as a holder, since it may have a
+ * vote from an earlier arbiter.
  */
 static void on_reporting(struct arbiter *a, struct cluster *cluster, struct member *member)
 {
@@ -211,7 +214,7 @@ static void on_membership(struct arbiter *a, struct session *session, const stru
     if (!wire_ring_id_equal(member->reported.ring, list->ring_id) ||
         !node_set_equal(&member->reported.membership, &membership))
         delivery_on_new_lists(a, session->cluster);
-    /* The claim in INIT was about the ring of that time, unless the node was alone and still is. */
+    /* A new ring voids the claim in INIT to be the sole holder, unless the node is alone in that ring. */
     if (member->claim == WIRE_CLAIM_SOLE_HOLDER && membership.count > 1 &&
         !wire_ring_id_equal(member->reported.ring, list->ring_id))
         member->claim = WIRE_CLAIM_LAST_HOLDER;
@@ -225,9 +228,11 @@ static void on_membership(struct arbiter *a, struct session *session, const stru
     member->reported.ring_weight = list->weight;
     member->vote.is_due = true;
     member->vote.relapsed = false;
-    member->vote.withdrawing = false; /* it will be sent a new one, for its new ring */
-    /* A confirmation still under way is about the former ring: the client confirms and ignores such a
-     * vote. */
+    member->vote.withdrawing = false; /* the node will get a new verdict for its new ring */
+    /*
+     * Ignore a confirmation that is still on its way. It is for the former ring, and a device confirms such a
+     * vote without casting it.
+     */
     member->vote.unconfirmed = false;
     if (algorithm_of(session)->decide == NULL) {
         member->vote.verdict = WIRE_VOTE_ACK;
@@ -299,7 +304,7 @@ void report_on_ask(struct arbiter *a, struct session *session, const struct wire
     reply_vote(a, session, WIRE_ASK_FOR_VOTE_REPLY, message, vote);
 }
 
-/* A longer interval makes the vote last longer than what is on record about it. */
+/* Changes the heartbeat interval. A longer one can lengthen the lease, so the record is checked again. */
 static void set_heartbeat(struct arbiter *a, struct session *session, uint32_t heartbeat_ms)
 {
     struct member *member = session->member;

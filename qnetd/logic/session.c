@@ -35,8 +35,8 @@ struct session *session_find(const struct arbiter *a, uint64_t conn)
 #define EXPIRY_PAUSE_MS 10
 
 /*
- * Silence after which a peer counts as gone. A device that states its bounds does not cast its vote any more
- * by the end of them: waiting longer would only keep the others waiting.
+ * Returns after how much silence a member is disconnected. For our device, that is normally no longer than
+ * its lease: it has stopped casting the vote by then, and waiting on would only delay the other nodes.
  */
 static uint64_t silence_limit_ms(const struct arbiter *a, const struct member *member)
 {
@@ -159,9 +159,9 @@ void session_leave_uninitialised(struct arbiter *a, struct session *session)
 }
 
 /*
- * Which connection makes room: the one that has waited longest without INIT, so that unauthenticated clients
- * cannot keep members out; but the new one if more wait from its address, so that a flood cannot push them
- * out either.
+ * Chooses the connection to close when there are too many. Normally that is the oldest one without INIT, so
+ * that idle clients cannot keep members out. But it is the new connection if its address has more waiting
+ * connections, so that a flood cannot push out a node that is joining.
  */
 static struct session *least_wanted(const struct arbiter *a, struct session *newest)
 {
@@ -180,7 +180,7 @@ void session_open(struct arbiter *a, const struct arbiter_event *event)
 
     make_slot(a, slot_of(conn));
     q_require_memory(deadline_heap_reserve(&a->deadlines, a->client_count + a->cluster_total + 1u) == Q_OK);
-    /* the shell ends a connection before it gives its slot away */
+    /* The shell reports the end of a connection before it reuses the slot. */
     assert(a->sessions[slot_of(conn)] == NULL);
     session = q_calloc(1, sizeof(*session));
     session->conn = conn;
@@ -228,14 +228,17 @@ void session_replace(struct arbiter *a, struct session *session, const char *why
     if (session->doomed)
         return;
     emit_close(a, session, "node %u %s", session->member->node_id, why);
-    /* ended now, not at the end of the step: the new connection needs its place */
+    /* End the session now instead of after the step, because the new connection needs its node ID. */
     a->doomed = session->next_doomed;
     session_end(a, session, ARBITER_GONE_SEND_FAILED);
 }
 
 /* ---- messages ---- */
 
-/* Differs between arbiters that could each grant a vote. A standby does not know the ID of its group. */
+/*
+ * Adds a field that tells independent arbiters apart. All arbiters with etcd send the same value, because a
+ * standby does not know the ID of its group.
+ */
 static void identify(const struct arbiter *a, char line[FIELDS_SIZE])
 {
     if (a->settings.shared)
@@ -365,7 +368,7 @@ static void dispatch_ready(struct arbiter *a, struct session *session, const str
     case WIRE_ASK_FOR_VOTE_REPLY:
     case WIRE_VOTE_INFO:
     case WIRE_HEURISTICS_CHANGE_REPLY:
-        return; /* answered before */
+        return; /* session_on_message() has handled these types */
     }
 }
 

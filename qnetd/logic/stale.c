@@ -28,8 +28,8 @@ bool cluster_refuses_stale(const struct cluster *cluster)
 /* ---- who is stale ---- */
 
 /*
- * A node that has been paused still reports the ring in which it last saw a current node. The numbers of a
- * node's rings grow, so that ring is older than the one in the record.
+ * Returns whether the member is current, or shares a ring with a current node. A ring older than the recorded
+ * one does not count: a node that was paused still reports its last ring from before the pause.
  */
 static bool reports_current_ring(const struct cluster *cluster, const struct member *member)
 {
@@ -46,7 +46,9 @@ static bool votes_without_arbiter(const struct member *member)
     return extended_running_s(member) > 0 || member->state.elected || member->state.forced;
 }
 
-/* The services are running there, whatever the record says. A refusal could only stop them. */
+/*
+ * Returns whether the member is already casting the vote. Refusing it as stale would only stop its services.
+ */
 static bool is_running(const struct member *member)
 {
     return member->claim == WIRE_CLAIM_SOLE_HOLDER || votes_without_arbiter(member);
@@ -64,16 +66,19 @@ bool stale_leaves_no_rival(const struct cluster *cluster)
            node_set_equal(&cluster->agreement.freshness.current, &cluster->winner);
 }
 
-/* ---- doubts ---- */
+/* ---- when the set of current nodes cannot be trusted ---- */
 
-/* The next winner starts a new record, with all listed nodes. */
+/* Forgets which nodes are current. The next winner starts a new set, with all configured nodes. */
 static void forget(struct cluster *cluster)
 {
     freshness_fini(&cluster->agreement.freshness);
     cluster->handback.until_ms = 0;
 }
 
-/* Upstream's device may vote without the arbiter. A disk that fails may keep an old set for the next run. */
+/*
+ * Returns whether the set of current nodes can be kept true. That needs an agreement and a working disk. It
+ * also needs our device on every node, because upstream's may vote without the arbiter.
+ */
 static bool can_keep_record(const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
@@ -89,8 +94,9 @@ void stale_on_unknown_id(struct cluster *cluster, uint64_t id)
 }
 
 /*
- * The node has lost its state file, and is treated like one that has just been added to the node list. Since
- * it leaves the agreement, this happens only once, even if the node stores no new ID for a long time.
+ * Handles a node that has lost its state file. It is treated like one that has just been added to the node
+ * list. Since it leaves the agreement, this happens only once, even if the node stores no new ID for a long
+ * time.
  *
  * If it was the last current node, all nodes are current. Its data may be intact, or gone with its disk.
  */
@@ -98,7 +104,7 @@ static void drop_reinstalled(struct cluster *cluster, uint32_t node_id)
 {
     struct agreement *agreement = &cluster->agreement;
 
-    /* The remaining nodes have not run without this one, so no time can be named at which they began to. */
+    /* The other nodes have not actually run without this node, so there is no start time to show. */
     if (node_set_has(&agreement->freshness.current, node_id))
         agreement->freshness.since_s = 0;
     if (node_set_has(&cluster->handback.current, node_id))
@@ -145,7 +151,7 @@ void stale_on_grant(struct arbiter *a, struct cluster *cluster)
     node_set_fini(&handback->left);
 }
 
-/* Takes note of the winner's nodes that have returned, or run a primary. */
+/* Updates the handback: a winner that is back has not left, and a promoted resource cancels the handback. */
 static void review_handback(struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
@@ -176,7 +182,7 @@ void stale_on_shutdown(struct arbiter *a, struct cluster *cluster, const struct 
 
 /* ---- following the winner ---- */
 
-/* Only the nodes of the member's ring are current from now on. */
+/* Makes the nodes of the member's ring the only current nodes. */
 static void shrink_to(struct arbiter *a, struct cluster *cluster, const struct member *member)
 {
     struct freshness *freshness = &cluster->agreement.freshness;
@@ -191,7 +197,7 @@ static void shrink_to(struct arbiter *a, struct cluster *cluster, const struct m
     emit_cluster_note(a, LOG_INFO, cluster, 0, "all nodes except %s are stale from now on", nodes);
 }
 
-/* The member's ring takes over for good, although it is stale. */
+/* Makes the member's stale ring current, and remembers the formerly current nodes as displaced. */
 static void displace(struct arbiter *a, struct cluster *cluster, const struct member *member)
 {
     struct freshness *freshness = &cluster->agreement.freshness;
@@ -204,7 +210,10 @@ static void displace(struct arbiter *a, struct cluster *cluster, const struct me
     shrink_to(a, cluster, member);
 }
 
-/* While a node is stale, each new ring is recorded. That node may have been in an unreported one before. */
+/*
+ * Adds the winners to the current nodes. While some node is stale, each new ring is recorded too, because
+ * that node may later report an earlier ring that it shared with a current node.
+ */
 static void grow(struct cluster *cluster)
 {
     struct freshness *freshness = &cluster->agreement.freshness;
@@ -216,7 +225,7 @@ static void grow(struct cluster *cluster)
     node_set_intersect(&freshness->current, &cluster->config);
     node_set_unite(&freshness->current, &cluster->winner);
     if (node_set_is_subset(&cluster->config, &freshness->current))
-        freshness->since_s = 0; /* or it would be told to a node that is added later */
+        freshness->since_s = 0; /* no node is stale; do not show this time for a node added later */
     if (node_set_overlap(&freshness->displaced, &cluster->winner))
         node_set_fini(&freshness->displaced);
 }
@@ -233,7 +242,10 @@ bool stale_is_due(const struct cluster *cluster, const struct member *member)
            member->heard_ms >= MAX(cluster->granted.since_ms + EXTENDED_DELAY_MS, cluster->steady_from_ms);
 }
 
-/* A node that votes without the arbiter, or is about to, may never be heard again. */
+/*
+ * Updates the current nodes for one winner. If that node votes without the arbiter, or is about to, the set
+ * shrinks at once, because the arbiter may never hear from it again.
+ */
 static void follow_member(struct arbiter *a, struct cluster *cluster, const struct member *member)
 {
     const struct node_set *current = &cluster->agreement.freshness.current;
@@ -265,7 +277,7 @@ void stale_follow_winner(struct arbiter *a, struct cluster *cluster)
             follow_member(a, cluster, m);
 }
 
-/* Less than half of the nodes would get no vote from ffsplit, and so would only make the others stale. */
+/* A minority under ffsplit does not become current: it would get no vote, and only make the others stale. */
 void stale_on_confirm_off(struct arbiter *a, struct cluster *cluster, const struct member *sender)
 {
     bool is_minority = algorithm_table[cluster->algorithm].single_vote &&

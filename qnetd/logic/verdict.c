@@ -30,7 +30,7 @@ bool view_is_disputed(const struct view *view)
     return false;
 }
 
-/* A partition that is quorate without the vote runs anyway, and the record has to follow it. */
+/* A stale partition that is quorate without the vote is not refused, because it would run anyway. */
 bool view_refuses(const struct view *view, const struct view_partition *partition)
 {
     uint32_t node_count = view->config->count;
@@ -48,7 +48,7 @@ bool view_is_promised(const struct view *view)
     return true;
 }
 
-/* Appends at *used, never past the end. */
+/* Appends text to the verdict's reason at offset *used, truncating it if necessary. */
 static void append(struct verdict *verdict, size_t *used, const char *text)
 {
     size_t room = sizeof(verdict->reason) - *used;
@@ -72,7 +72,7 @@ static void append_winner(struct verdict *verdict, size_t *used, const struct no
     append(verdict, used, nodes->count == 1 ? " gets the vote" : " get the vote");
 }
 
-/* Every partition but the winner; the sentence is complete by itself where there is no winner. */
+/* Appends the losing partitions to the verdict's reason, such as "nodes 3,4 | 5 do not". */
 static void append_losers(struct verdict *verdict, size_t *used, const struct view *view)
 {
     const char *separator = "";

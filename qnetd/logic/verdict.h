@@ -22,66 +22,78 @@
 #define VERDICT_NOBODY (-1)
 
 struct view_partition {
-    /* What its clients report as their membership (owned by the view), without nodes that have moved on to
-     * another ring. */
+    /*
+     * The membership that the partition's nodes report, without the nodes that have moved on to another ring.
+     * The view owns the set.
+     */
     struct node_set members;
     struct wire_ring_id ring;
-    uint32_t reporting; /* of those, how many report to the arbiter */
+    uint32_t reporting; /* how many of the members report to the arbiter */
     uint32_t pass;      /* reporting members whose heuristics pass */
     uint32_t fail;
-    uint32_t weighed;          /* reporting members whose weight is known, */
-    uint64_t weight;           /* and the sum of their weights */
-    uint32_t lowest_reporting; /* node ids */
+    uint32_t weighed;          /* reporting members whose weight is known */
+    uint64_t weight;           /* the sum of the known weights */
+    uint32_t lowest_reporting; /* the lowest node ID among the reporting members */
     uint32_t highest_reporting;
-    bool incumbent; /* contains a node of the partition granted last */
-    bool disputed;  /* another one names nodes of it too, and its ring is not older */
-    bool resumes;   /* it is still casting the vote while a node reconnects (arrival.c) */
-    bool held;      /* one of its nodes held the vote last, and has not been refused since (arrival.c) */
-    bool defers;    /* all its nodes have only just arrived (arrival.c) */
-    bool excluded;  /* an absent node's extended lease keeps the vote from it (extended.c) */
-    bool promised;  /* its only node has promised the vote to another one, and would not cast it */
-    bool stale;     /* other nodes have run without all of its nodes (stale.c) */
+    /* The partition shares a node with the partition that was last granted the vote. */
+    bool incumbent;
+    /* Another partition, whose ring is not older, lists some of the same nodes. */
+    bool disputed;
+    /* The partition is still casting the vote while one of its nodes reconnects (arrival.c). */
+    bool resumes;
+    /* A node of the partition held the vote last, and has not been refused since (arrival.c). */
+    bool held;
+    /* All reporting nodes of the partition have only just connected, or have fallen silent (arrival.c). */
+    bool defers;
+    /* An absent node's extended lease keeps the vote from the partition (extended.c). */
+    bool excluded;
+    /* The partition's only node has promised the vote to another node, and would not cast it. */
+    bool promised;
+    /* No node of the partition has the latest data (stale.c). */
+    bool stale;
 };
 
 struct view {
     enum wire_algorithm algorithm;
     struct wire_tie_breaker tie_breaker;
-    const struct node_set *config; /* all configured nodes, as the clients agree on */
-    bool keep_active_partition;    /* every reporting client wants it */
-    /* clients disagree on it: what is a majority for one may not be for another */
+    const struct node_set *config; /* all nodes that any client has in its node list */
+    bool keep_active_partition;    /* every reporting client has this option on */
+    /* The clients have different node lists, so a majority for one may not be a majority for another. */
     bool config_disputed;
-    /* holders known from before a restart have not all returned: they go first */
+    /* Some holders from before a restart have not returned yet, so their partition is preferred. */
     bool recovering;
     bool refuses_stale; /* "stale_node: wait" is in force */
     const struct view_partition *partitions;
     size_t partition_count;
 };
 
-/* How strong the winner's claim is, which decides what delivery has to wait for. */
+/* The kind of win, which decides what the winners' ACKs have to wait for. */
 enum verdict_rank {
     VERDICT_NONE,      /* nobody wins */
     VERDICT_EXCLUSIVE, /* safe only if no node outside the winner may still hold a vote */
-    /* ffsplit, more than half of the nodes: a vote left with others cannot make them quorate, unless they go
-     * by another configuration */
+    /*
+     * The winner has more than half of the nodes, under ffsplit. A vote that other nodes still hold cannot
+     * make them quorate, unless they use another node list.
+     */
     VERDICT_MAJORITY
 };
 
 struct verdict {
     int winner; /* index of the partition, or VERDICT_NOBODY */
     enum verdict_rank rank;
-    /* "ffsplit: 2 against 2, tie-breaker lowest=1: nodes 1,2 get the vote, nodes 3,4 do not" */
+    /* The verdict as text: "ffsplit: 2 against 2, tie-breaker lowest=1: nodes 1,2 get the vote, ...". */
     char reason[VERDICT_REASON_SIZE];
-    /* The same for programs: "rule=lowest_id nodes=4 winners=1,2 losers=3,4" */
+    /* The verdict as fields, for programs: "rule=lowest_id nodes=4 winners=1,2 losers=3,4". */
     char cause[FIELDS_SIZE];
 };
 
-/* Returns whether the wait for agreement has run out. A disputed partition then needs a majority to win. */
+/* Returns whether reported partitions overlap. A disputed partition needs a majority to win. */
 bool view_is_disputed(const struct view *view);
 
 /* Returns whether the partition gets no vote because it is stale, even if the algorithm chooses it. */
 bool view_refuses(const struct view *view, const struct view_partition *partition);
 
-/* Returns whether every partition has promised the vote to another node. The reason to give follows. */
+/* Returns whether every partition has promised the vote to another node. VERDICT_PROMISED explains that. */
 bool view_is_promised(const struct view *view);
 #define VERDICT_PROMISED                                                                                     \
     "the vote is promised to the other node, which was elected while the arbiter was away"
@@ -94,7 +106,10 @@ bool view_is_promised(const struct view *view);
 void verdict_set(struct verdict *verdict, const struct view *view, int winner, enum verdict_rank rank,
                  enum cause_rule rule, const char *why);
 
-/* Preconditions: at least one partition, each with reporting > 0; disjoint unless disputed. */
+/*
+ * The algorithms choose the winner. The view must have at least one partition, and each must have a reporting
+ * node. Partitions must be disjoint unless they are marked as disputed.
+ */
 void ffsplit_decide(const struct view *view, struct verdict *verdict);
 void lms_decide(const struct view *view, struct verdict *verdict);
 
@@ -103,22 +118,22 @@ void lms_decide(const struct view *view, struct verdict *verdict);
  * (docs/spec/arbitration.md section 3).
  */
 struct algorithm {
-    /* NULL: each report is answered with ACK, nothing is granted */
+    /* Chooses the winner. If this is NULL, each report is answered with ACK, and no grants are tracked. */
     void (*decide)(const struct view *view, struct verdict *verdict);
-    /* a client takes part when it has sent its configured nodes; only these count */
+    /* A client takes part only after it has sent its node list, and only listed nodes count. */
     bool needs_config;
-    bool two_nodes_only; /* and there must be two of them */
-    bool single_vote;    /* the device has one vote; else as many as all nodes but one */
+    bool two_nodes_only; /* the node list must have exactly two nodes */
+    bool single_vote;    /* the device has one vote, instead of N - 1 for N nodes */
     bool keeps_active;   /* keep_active_partition_tie_breaker is honoured */
     bool pushes_votes;   /* clients act on VOTE_INFO only; ASK_FOR_VOTE is refused */
-    /* a client that asks before there is a verdict is told to ask later, not to wait */
+    /* Before there is a verdict, ASK_FOR_VOTE is answered with ASK_LATER instead of WAIT_FOR_REPLY. */
     bool asks_again;
     /* the reply to a quorum list carries the vote, although that list changes nothing */
     bool votes_on_quorum;
     bool votes_after_shutdown; /* an upstream device may shut down cleanly, keep its vote and come back */
 };
 
-/* By enum wire_algorithm. */
+/* The algorithms, indexed by enum wire_algorithm. */
 extern const struct algorithm algorithm_table[WIRE_ALGORITHM_COUNT];
 
 #endif

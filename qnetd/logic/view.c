@@ -5,7 +5,7 @@
  *
  * Clients that report the same ring and the same members form one partition. The reports are consistent if no
  * two partitions overlap. That one test catches both a node that lists another which disagrees, and two
- * partitions that claim the same silent node.
+ * partitions that list the same silent node.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,8 +56,7 @@ static void add_report(struct view_storage *storage, const struct cluster *clust
         storage->view.keep_active_partition = false;
 }
 
-/* The configuration that all agree on, or every node that any of them names; `why` is set if they
- * disagree. */
+/* Collects the union of the clients' node lists. Sets storage->why if the lists differ. */
 static void gather_config(struct view_storage *storage, const struct cluster *cluster)
 {
     const struct member *first = NULL;
@@ -94,8 +93,8 @@ static void explain_overlap(struct view_storage *storage, const struct view_part
 }
 
 /*
- * The numbers of a node's rings grow: of two memberships that share a node, the one with the older ring is
- * out of date.
+ * Returns whether any partitions overlap. Of two that do, it marks the one with the older ring as disputed,
+ * or both if their ring numbers are equal.
  */
 static bool find_overlap(struct view_storage *storage)
 {
@@ -118,13 +117,13 @@ static bool find_overlap(struct view_storage *storage)
     return found;
 }
 
-/* A node is where it says it is; if it says nothing, in the newest ring that names it. */
+/* Where a node counts: in the partition that it reports, or else in the newest ring that lists it. */
 struct whereabouts {
-    const struct view_partition *reported; /* NULL: it says nothing */
+    const struct view_partition *reported; /* NULL if the node does not report */
     uint64_t newest_seq;
 };
 
-/* The node is in the set. */
+/* Returns the position of a node, which must be in the set. */
 static size_t index_of(const struct node_set *set, uint32_t node_id)
 {
     size_t index;
@@ -133,7 +132,7 @@ static size_t index_of(const struct node_set *set, uint32_t node_id)
     return index;
 }
 
-/* `places` has one entry for each node of `named`, which contains all reported memberships. */
+/* Fills in `places`, which has one entry for each node of `named`, the union of all reported memberships. */
 static void locate_nodes(struct view_storage *storage, const struct cluster *cluster,
                          const struct node_set *named, struct whereabouts *places)
 {
@@ -150,10 +149,7 @@ static void locate_nodes(struct view_storage *storage, const struct cluster *clu
     }
 }
 
-/*
- * A core that hangs keeps reporting its old membership, which must not count nodes that have moved on without
- * it.
- */
+/* Removes the nodes that now count in another ring. A hung core keeps reporting its old membership. */
 static void drop_moved_on(struct view_partition *partition, const struct node_set *named,
                           const struct whereabouts *places)
 {
@@ -186,8 +182,10 @@ static void settle_overlap(struct view_storage *storage, const struct cluster *c
     node_set_fini(&named);
 }
 
-/* Only configured nodes count under ffsplit (defect U14); done after grouping, which compares what was
- * reported. */
+/*
+ * Removes unconfigured nodes from the partitions, as ffsplit requires (defect U14). This must follow the
+ * grouping into partitions, which compares the memberships as they were reported.
+ */
 static void keep_configured(struct view_storage *storage)
 {
     for (size_t i = 0; i < storage->view.partition_count; i++)
@@ -202,7 +200,7 @@ static bool is_recovering(const struct cluster *cluster, uint64_t now_ms)
     return false;
 }
 
-/* Lms accepts any configuration list, or none: then the number of nodes is unknown. */
+/* Returns whether all clients have sent a node list and report only listed nodes. lms requires neither. */
 static bool names_only_configured(const struct cluster *cluster, const struct node_set *config)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next)

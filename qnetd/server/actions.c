@@ -14,7 +14,7 @@
 
 /* Precedes each message in connection->held. */
 struct held_header {
-    uint64_t keepalive; /* that must succeed before the message is sent */
+    uint64_t keepalive; /* the keep-alive that must succeed before the message is sent */
     size_t size;
 };
 
@@ -102,7 +102,7 @@ void server_actions_note_nodes(struct server_actions *actions, struct connection
         (message->u.node_list.list_type != WIRE_LIST_INITIAL_CONFIG &&
          message->u.node_list.list_type != WIRE_LIST_CHANGED_CONFIG))
         return;
-    /* A test of the connection sends no node list, and so leaves no trace. */
+    /* The arrival is logged only with the node list, so that a mere connection test leaves no entry. */
     if (!connection->has_arrived)
         decisions_add_presence(actions->decisions, clock_wall_ms(), node->cluster->name, DECIDED_CONNECTED,
                                node->id, 0);
@@ -143,7 +143,7 @@ void server_actions_on_member_closed(void *context, struct connection *connectio
 
 /* ---- sending ------------------------------------------------------------------------------------------- */
 
-/* Returns false if the connection was lost. */
+/* Sends a message without holding it back. Returns false if the connection was lost. */
 static bool send_now(struct server_actions *actions, struct connection *connection, const uint8_t *bytes,
                      size_t size, bool more)
 {
@@ -174,7 +174,10 @@ static void hold(struct server_actions *actions, struct connection *connection, 
                  size_t size)
 {
     struct held_header header = {group_next_keepalive(actions->group), size};
-    /* One keep-alive releases all answers at once, and the number of unauthenticated clients is unlimited. */
+    /*
+     * Hold only one answer for an unauthenticated client: there can be any number of such clients, and one
+     * keep-alive releases all their answers at once.
+     */
     uint32_t held_max = connection->member ? actions->connections->limits.queued_messages : 1;
 
     if (connection->held_count >= held_max) {
@@ -234,7 +237,7 @@ static void carry_out_send(struct server_actions *actions, const struct actions 
     bool more = next != NULL && next->type == ARBITER_ACT_SEND && next->conn == action->conn;
     const uint8_t *bytes = actions_bytes(list, action->data);
 
-    if (connection == NULL) /* it was just lost, and the event for the arbiter is queued */
+    if (connection == NULL) /* the connection was just lost, and the arbiter will be told */
         return;
     /* INIT_REPLY is the first message that depends on the state of the cluster. */
     if (actions->group != NULL && message_type(bytes) == WIRE_INIT_REPLY)
@@ -243,7 +246,8 @@ static void carry_out_send(struct server_actions *actions, const struct actions 
         (void)send_now(actions, connection, bytes, action->data.size, more);
         return;
     }
-    server_actions_note_member(actions, connection); /* its INIT may have waited for etcd */
+    /* An INIT that had to wait for etcd may have been accepted only now. */
+    server_actions_note_member(actions, connection);
     hold(actions, connection, bytes, action->data.size);
 }
 

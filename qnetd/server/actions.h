@@ -24,7 +24,7 @@
 #include "qnetd/state/state_dir.h"
 
 struct server_actions {
-    /* Borrowed. The owner sets these, and zeroes the rest. */
+    /* The server sets these borrowed pointers, and zeroes the remaining fields. */
     const struct arbiter *arbiter;
     const struct identity *identity;
     struct connection_table *connections;
@@ -35,7 +35,7 @@ struct server_actions {
     struct roster *roster;
     struct etcd_group *group; /* NULL for a single arbiter, whose records go to `state` */
 
-    struct arbiter_event *events; /* outcomes, oldest first */
+    struct arbiter_event *events; /* queued outcomes of actions, oldest first */
     size_t event_count, event_capacity;
     size_t events_taken;
     LIST_HEAD(, connection) holding; /* connections with answers that are held back */
@@ -56,8 +56,10 @@ bool server_actions_take_event(struct server_actions *actions, struct arbiter_ev
 /* Marks the connection as a member's and tells the roster, if the arbiter has accepted its INIT. */
 void server_actions_note_member(struct server_actions *actions, struct connection *connection);
 
-/* Passes a valid message on to the roster. Call the first before the arbiter's step, the second after. */
+/* Saves the node's name from an INIT, for the roster. Call it before the arbiter's step. */
 void server_actions_note_name(struct connection *connection, const struct wire_message *message);
+
+/* Updates the roster if the message is a list of configured nodes. Call it after the arbiter's step. */
 void server_actions_note_nodes(struct server_actions *actions, struct connection *connection,
                                const struct wire_message *message);
 

@@ -112,7 +112,8 @@ void connection_close(struct connection_table *table, struct connection *connect
     connection->held_count = 0;
     message_stream_close(&connection->stream,
                          connection->phase != CONNECTION_HANDSHAKING && !connection->passed_on);
-    connection_set_phase(table, connection, CONNECTION_TALKING); /* the phase that is not counted */
+    /* Leaving the present phase updates the counts of handshakes and hang-ups. */
+    connection_set_phase(table, connection, CONNECTION_TALKING);
     connection->closed_next = table->closed;
     table->closed = connection;
     if (connection->member && table->on_member_closed != NULL)

@@ -31,32 +31,32 @@ struct connection {
     uint64_t id; /* see connection_table */
     struct message_stream stream;
     int epoll_fd;          /* the set in which the socket is registered, or -1 */
-    uint32_t epoll_events; /* the events for which it is registered */
+    uint32_t epoll_events; /* the events for which the socket is registered */
 
     enum connection_phase phase; /* change it with connection_set_phase() */
     bool has_input;              /* input is buffered that epoll does not know about */
     bool member;                 /* INIT has been accepted; until then the client counts as unauthenticated */
-    bool begun;                  /* its first byte has been examined */
-    bool can_wait;               /* its PREINIT allows other handshakes to go first */
-    bool queued;                 /* in CONNECTION_GREETING: it waits in the queue */
-    bool passed_on;              /* its socket was handed to the enrolment process */
-    uint64_t since_ms;           /* when it was accepted, or when its handshake began */
-    struct connection *closed_next;      /* in connection_table.closed */
-    TAILQ_ENTRY(connection) handshaking; /* in connection_table.handshakes */
+    bool begun;                  /* the first byte has been checked for an enrolment request */
+    bool can_wait;               /* the client's PREINIT allows other handshakes to go first */
+    bool queued;                 /* in CONNECTION_GREETING: the client waits in the handshake queue */
+    bool passed_on;              /* the socket was handed to the enrolment process */
+    uint64_t since_ms;           /* when the connection was accepted, or when its handshake began */
+    struct connection *closed_next;      /* link in connection_table.closed */
+    TAILQ_ENTRY(connection) handshaking; /* link in connection_table.handshakes */
     char peer[LISTENER_PEER_SIZE];
-    uint32_t origin; /* see listener_peer */
-    /* The client's last message was PREINIT, and not that of a connection test, which carries fields. */
+    uint32_t origin; /* a hash of the peer's address or network */
+    /* The client's last message was a PREINIT, and the client is not a connection test. */
     bool has_only_greeted;
 
-    /* For the roster. */
-    char *node_name;                 /* as its INIT said, printable, until it is a member; NULL: none */
-    uint64_t heard_ms;               /* its last complete message */
-    struct roster_node *roster_node; /* NULL until it is a member */
-    /* The log of decisions has its node's arrival, and so will get its departure. */
+    /* The following fields are for the roster. */
+    char *node_name;                 /* the name from INIT, kept until INIT is accepted; or NULL */
+    uint64_t heard_ms;               /* when the last complete message arrived */
+    struct roster_node *roster_node; /* NULL until INIT is accepted */
+    /* The node's arrival is in the log of decisions, so its departure must be logged too. */
     bool has_arrived;
 
     /* In a group of arbiters, answers are held back (actions.h). */
-    bool needs_proof;    /* true from INIT_REPLY on */
+    bool needs_proof;    /* answers must wait for a keep-alive; set from INIT_REPLY on */
     uint32_t held_count; /* messages in `held`; they are discarded if the connection closes */
     struct q_buf held;
     LIST_ENTRY(connection) holding; /* in server_actions.holding, while held_count > 0 */
@@ -70,24 +70,24 @@ struct connection_table {
     struct connection **by_fd; /* NULL where a descriptor is not an open connection */
     size_t size, capacity;
     uint32_t count;  /* open connections */
-    uint32_t serial; /* of the newest connection; skips 0 */
+    uint32_t serial; /* the serial number of the newest connection; never 0 */
     struct message_stream_limits limits;
 
     int members_epoll;
     int unauthenticated_epoll;
     int queue_epoll;
 
-    TAILQ_HEAD(, connection) handshakes; /* in CONNECTION_HANDSHAKING, oldest first */
+    TAILQ_HEAD(, connection) handshakes; /* connections in CONNECTION_HANDSHAKING, oldest first */
     uint32_t handshake_count;
-    uint32_t hangup_count;                               /* in CONNECTION_HUNG_UP */
-    uint32_t unauthenticated[CONNECTION_ORIGIN_BUCKETS]; /* their number, by origin */
+    uint32_t hangup_count;                               /* connections in CONNECTION_HUNG_UP */
+    uint32_t unauthenticated[CONNECTION_ORIGIN_BUCKETS]; /* connections without INIT, per origin */
 
     /* Optional: called when a member's connection has been closed. */
     void (*on_member_closed)(void *context, struct connection *connection);
     void *context;
 
-    struct connection *closed; /* not freed yet */
-    uint32_t freed_count;      /* the owner may reset it */
+    struct connection *closed; /* closed connections that are not freed yet */
+    uint32_t freed_count;      /* how many connections were freed; the server resets this */
 };
 
 /* Creates an empty table. Q_ERR_IO, with errno. connection_table_fini() is needed in any case. */
@@ -102,7 +102,7 @@ struct connection *connection_table_get(const struct connection_table *table, ui
 void connection_table_close_all(struct connection_table *table);
 void connection_table_free_closed(struct connection_table *table);
 
-/* Takes ownership of the descriptor, unless it returns NULL because memory has run out. */
+/* Adds a connection, which then owns `fd`. Returns NULL if out of memory, and leaves `fd` to the caller. */
 struct connection *connection_new(struct connection_table *table, int fd, const struct listener_peer *peer);
 
 /* Sends what the socket accepts now, shuts TLS down and closes the socket. The arbiter is not told. */

@@ -23,13 +23,13 @@ struct decision {
     uint64_t seq;
     int64_t wall_ms;
     struct wire_bytes cluster_name;
-    const char *text, *cause; /* behind the name, in the same allocation */
+    const char *text, *cause; /* stored in the same allocation as this struct */
 };
 
-/* Initially zero, except for started_ms. */
+/* The ring buffer of decisions. Initialise it with zeros, and set started_ms. */
 struct decisions {
-    struct decision *entries[DECISIONS_KEPT]; /* entry of seq n at n % DECISIONS_KEPT */
-    uint64_t newest_seq;                      /* 0: none yet */
+    struct decision *entries[DECISIONS_KEPT]; /* decision n is at index n % DECISIONS_KEPT */
+    uint64_t newest_seq;                      /* 0 before the first decision */
     /* This many of all entries so far were arrivals and departures. */
     uint64_t presence_count;
     /* The daemon started at this time of the wall clock. */

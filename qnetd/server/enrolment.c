@@ -17,8 +17,11 @@
 
 #define RECORD_TYPE_HANDSHAKE 0x16
 #define PROGRAM_CHANNEL 3
-/* Room for some 170 connections on their way. Under a flood whatever does not fit is refused, good nodes too,
- * so this has to last until the program gets processor time on a busy machine. */
+/*
+ * The send buffer of the socket to the enrolment program, with room for about 170 connections. Any that do
+ * not fit are refused, even those of real nodes, so it has to last until the program is scheduled on a busy
+ * machine.
+ */
 #define BUFFER_SIZE 65536
 
 void enrolment_init(struct enrolment *enrolment, const struct settings *settings)
@@ -52,12 +55,12 @@ bool enrolment_is_wanted(int fd)
     return recv(fd, &first, 1, MSG_PEEK | MSG_DONTWAIT) == 1 && first == RECORD_TYPE_HANDSHAKE;
 }
 
-/* Spawned, not forked: the time it takes does not grow with the arbiter. Returns 0 or an errno. */
+/* Starts the enrolment program. Returns 0 or an errno. Unlike fork(), this stays fast in a large process. */
 static int spawn(const struct settings *settings, int channel)
 {
     char buffer[CERTS_PATH_SIZE];
     const struct certs_place place = identity_place(settings, buffer);
-    /* tells it that stderr is the journal; otherwise each line would appear twice */
+    /* JOURNAL_STREAM tells the program that stderr is the journal, so that it does not log lines twice. */
     char journal[64], data[sizeof(ARBITER_DATA_VARIABLE) + CERTS_PATH_SIZE];
     const char *stream = getenv("JOURNAL_STREAM"), *argv[8];
     char *const environment[] = {data, stream == NULL ? NULL : journal, NULL};
@@ -127,14 +130,14 @@ enum q_err enrolment_pass_on(struct enrolment *enrolment, int fd, const char *pe
     struct handover handover;
     enum q_err err = Q_ERR_CLOSED;
 
-    memset(&handover, 0, sizeof(handover)); /* all of it leaves this process */
+    memset(&handover, 0, sizeof(handover)); /* send no uninitialised bytes to the other process */
     snprintf(handover.peer, sizeof(handover.peer), "%s", peer);
     handover.origin = origin;
     if (enrolment->channel >= 0)
         err = handover_send(enrolment->channel, &handover, fd);
     if (err != Q_ERR_CLOSED)
         return err;
-    close_channel(enrolment); /* it ends when there is nothing to do */
+    close_channel(enrolment); /* the program exits when it is idle, so start it again */
     err = start(enrolment);
     return err == Q_OK ? handover_send(enrolment->channel, &handover, fd) : err;
 }

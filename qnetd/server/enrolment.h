@@ -18,23 +18,20 @@
 
 struct enrolment {
     const struct settings *settings;
-    int channel; /* to the program; -1: it does not run */
+    int channel; /* the socket to the enrolment program, or -1 */
     uint64_t started_ms;
 };
 
-/* Initialises the struct. From then on the kernel collects children that have ended. */
+/* Initialises the struct. Also ignores SIGCHLD, so that the kernel reaps child processes. */
 void enrolment_init(struct enrolment *enrolment, const struct settings *settings);
 
-/*
- * Tells the enrolment program to take no more connections, and to exit. The next one, if there is one, has
- * the settings of that time.
- */
+/* Tells the enrolment program to take no more connections, and to exit. The next enrolment restarts it. */
 void enrolment_end(struct enrolment *enrolment);
 
 /* Returns whether clients may enrol here. */
 bool enrolment_offered(const struct enrolment *enrolment);
 
-/* Returns whether the first byte that lies in the socket is one of TLS. False too if there is none. */
+/* Peeks at the socket, and returns whether its first byte begins a TLS handshake. */
 bool enrolment_is_wanted(int fd);
 
 /*

@@ -10,7 +10,8 @@
 #include "common/os/clock.h"
 #include "qnetd/logic/cluster.h"
 
-#define PAUSE_MS_MAX 30000 /* a trace begins when all is well, which may last for months */
+/* The longest pause to print after a trace's snapshot. A cluster may stay healthy for months. */
+#define PAUSE_MS_MAX 30000
 
 static void forget_oldest(struct history *history)
 {
@@ -27,7 +28,7 @@ void history_fini(struct history *history)
         forget_oldest(history);
 }
 
-/* Empties `text`. */
+/* Adds `text` as a line, dropping the oldest lines to make room. Frees `text`. */
 static void add(struct history *history, uint64_t at_ms, uint64_t cluster_id, bool begins, struct q_buf *text)
 {
     size_t size = sizeof(struct history_line) + text->size + 1;
@@ -50,7 +51,7 @@ static void add(struct history *history, uint64_t at_ms, uint64_t cluster_id, bo
     q_buf_fini(text);
 }
 
-/* ---- the language ---- */
+/* ---- the syntax of traces ---- */
 
 static void put_ring(struct q_buf *out, const char *word, struct wire_ring_id ring)
 {
@@ -108,7 +109,7 @@ static void put_option(struct q_buf *out, const struct member *member, const str
         text_append(out, "kap %s", member->reported.keep_active_partition ? "on" : "off");
 }
 
-/* What a member has said; vote_seq: of the newest vote that it had been sent. */
+/* Writes a member's message as a trace line. vote_seq identifies the newest VOTE_INFO sent to the member. */
 static void put_message(struct q_buf *out, const struct member *member, const struct wire_message *message,
                         uint32_t vote_seq)
 {
@@ -220,7 +221,7 @@ __attribute__((format(printf, 4, 5))) static void add_line(struct history *histo
     add(history, at_ms, cluster_id, false, &text);
 }
 
-/* Echoes, which are most events, and the weights that are sent for status. */
+/* Returns whether the event is left out of the history: an echo, or a weight that is only for status. */
 static bool decides_nothing(const struct arbiter_event *event)
 {
     const struct wire_message *message = event->u.message.message;
@@ -230,7 +231,7 @@ static bool decides_nothing(const struct arbiter_event *event)
             (message->type == WIRE_SET_OPTION && (message->present & WIRE_HAS_WEIGHT) != 0));
 }
 
-/* A member's connection ends. How long its vote may last depends on when it was heard last. */
+/* Records the end of a connection, and when the member was last heard, which determines its lease's end. */
 static void add_end(struct history *history, uint64_t cluster_id, uint32_t node_id, uint64_t heard_ms,
                     uint64_t now_ms, const char *how)
 {
@@ -255,9 +256,7 @@ void history_before_step(struct history *history, const struct arbiter *arbiter,
                 ends[event->u.disconnected.how]);
 }
 
-/*
- * In a whole cluster, only what a member newly reports is of interest, as the beginning of another trace.
- */
+/* Records a member's message, unless the cluster was healthy both before and after it. */
 static void add_message(struct history *history, const struct arbiter *arbiter,
                         const struct arbiter_event *event)
 {
@@ -342,7 +341,7 @@ void history_write(const struct history *history, uint64_t now_ms, int64_t now_w
             clock_text(now_wall_ms - (int64_t)(now_ms - line->at_ms), when);
             text_append(out, "\n== %s ", when);
         } else if (previous == NULL || previous->cluster_id != line->cluster_id) {
-            continue; /* its beginning has made room for others */
+            continue; /* the start of this line's trace has been dropped */
         } else if (line->at_ms > previous->at_ms) {
             uint64_t pause_ms = line->at_ms - previous->at_ms;
 

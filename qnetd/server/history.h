@@ -13,26 +13,27 @@
 #include "common/base/buf.h"
 #include "qnetd/logic/arbiter.h"
 
-/* Of all clusters. */
+/* The limits of the history, for all clusters together. */
 #define HISTORY_LINES 8192
 #define HISTORY_SIZE 4000000 /* bytes */
 
 struct history_line {
-    uint64_t number; /* from 0 since the start */
-    size_t size;     /* in memory */
+    uint64_t number; /* lines are numbered from 0 since the daemon started */
+    size_t size;     /* the bytes allocated for this line */
     uint64_t at_ms;
     uint64_t cluster_id;
-    bool begins; /* a trace */
+    bool begins; /* this line begins a new trace */
     char text[];
 };
 
 struct history {
-    struct history_line *lines[HISTORY_LINES]; /* the n-th at n % HISTORY_LINES */
-    uint64_t first, count;                     /* numbers of the oldest line and of the next */
+    struct history_line *lines[HISTORY_LINES]; /* line n is at index n % HISTORY_LINES */
+    uint64_t first, count;                     /* the numbers of the oldest line and of the next new line */
     size_t size;
-    /* Before the present step. */
-    bool was_whole;    /* the cluster that it is about */
-    uint32_t vote_seq; /* of the newest vote sent to the node that speaks */
+    /* Before this step, all nodes of the event's cluster were connected and had the vote. */
+    bool was_whole;
+    /* Before this step, the newest VOTE_INFO to the event's node had this sequence number. */
+    uint32_t vote_seq;
 };
 
 /* Frees all lines. A zeroed structure is an empty history. */

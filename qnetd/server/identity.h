@@ -19,7 +19,7 @@
 
 struct identity {
     struct tls_credentials *credentials; /* NULL without TLS */
-    struct tls_file_watch files;         /* of the files they are from */
+    struct tls_file_watch files;         /* detects changes to the credentials' files */
 };
 
 /* Returns the directory and form of the certificates; borrows from settings or from `buffer`. */

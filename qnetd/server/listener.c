@@ -22,7 +22,7 @@
  */
 #define SOCKET_BUFFER_SIZE 16384
 
-/* Returns the descriptor, or -1 with errno and the failed step in *step. */
+/* Opens a listening socket. On failure it returns -1 with errno, and *step names the call that failed. */
 static int open_at(const struct sockaddr *address, socklen_t address_size, int backlog, const char **step)
 {
     int on = 1, off = 0, buffer_size = SOCKET_BUFFER_SIZE;
@@ -123,7 +123,7 @@ static void write_peer(const struct sockaddr_storage *address, char peer[LISTENE
 
     (void)getnameinfo((const struct sockaddr *)address, sizeof(*address), host, sizeof(host), port,
                       sizeof(port), NI_NUMERICHOST | NI_NUMERICSERV);
-    host[strcspn(host, "%")] = '\0'; /* without the scope of a link-local address */
+    host[strcspn(host, "%")] = '\0'; /* drop the scope of a link-local address */
     snprintf(peer, LISTENER_PEER_SIZE, "%.46s:%s", host, port);
 }
 
@@ -139,7 +139,7 @@ static uint32_t origin_of(const struct sockaddr_storage *address)
     return hash_bytes_32(v6->sin6_addr.s6_addr, 8);
 }
 
-/* accept(2) reserves a descriptor first, and fails without one even if no client is waiting. */
+/* Returns whether a client is waiting. When descriptors have run out, accept(2) fails even if none is. */
 static bool is_anybody_waiting(int listener_fd)
 {
     struct pollfd listener = {.fd = listener_fd, .events = POLLIN};

@@ -11,7 +11,7 @@
 #include "common/base/err.h"
 #include "qnetd/settings.h"
 
-/* "::ffff:10.77.0.1:33390": address and port as the tools show them. */
+/* The size of an address with its port, as the tools show it: "::ffff:10.77.0.1:33390". */
 #define LISTENER_PEER_SIZE 64
 
 /* Opens the socket, non-blocking and close-on-exec. Q_ERR_IO: `why` names the step, and what to do. */

@@ -13,17 +13,16 @@
 #include "common/base/log_budget.h"
 #include "qnetd/logic/arbiter.h"
 
-/* Lines about unauthenticated clients: this many at once, then one more per so many milliseconds. */
+/* The rate limit for lines about unauthenticated clients: a burst, and then one line per interval. */
 #define NOTE_LOG_BURST 100
 #define NOTE_LOG_REFILL_MS 100
 
-/* Lines about one cluster. Enough for all nodes of a large cluster to connect, decide and leave a few
- * times. */
+/* The rate limit for each cluster. It lets all nodes of a large cluster connect and leave a few times. */
 #define NOTE_LOG_CLUSTER_BURST 500
 #define NOTE_LOG_CLUSTER_REFILL_MS 500
 #define NOTE_LOG_CLUSTERS 1024
 
-/* The same line about the same address. */
+/* The rate limit for repeating the same line about the same address. */
 #define NOTE_LOG_REPEAT_BURST 2
 #define NOTE_LOG_REPEAT_REFILL_MS 600000
 #define NOTE_LOG_REPEATS 256
@@ -33,22 +32,24 @@ struct note_log_source {
     struct log_budget budget;
 };
 
-/* Initially zero. */
+/* The state of the rate limits. Initialise it with zeros. */
 struct note_log {
     struct log_budget unauthenticated;
-    struct note_log_source clusters[NOTE_LOG_CLUSTERS]; /* by hash, modulo; the most recent one */
-    struct note_log_source repeats[NOTE_LOG_REPEATS];   /* likewise */
+    /* The budgets of clusters, indexed by a hash of the name. On a collision, the newer cluster wins. */
+    struct note_log_source clusters[NOTE_LOG_CLUSTERS];
+    /* The budgets of repeated lines, indexed by a hash of address and text. */
+    struct note_log_source repeats[NOTE_LOG_REPEATS];
 };
 
 /*
  * Logs an ARBITER_ACT_NOTE or ARBITER_ACT_CLOSE. `peer` is the address of the connection concerned, or NULL.
- * Returns false if the line is over the limit: then it should not be kept elsewhere either. A line that the
- * log's level leaves out counts only if it is a decision.
+ * Returns false if the line is over the limit: then it should not be kept elsewhere either. Lines below the
+ * log level do not count against the limit, except for decisions.
  */
 bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const struct actions *actions,
                     const struct arbiter_action *action, const char *peer, uint64_t now_ms);
 
-/* Logs why the shell closes a connection, for which no cluster is named. */
+/* Logs why the server itself, not the voting logic, has closed a connection. */
 void note_log_closed(struct note_log *log, const char *peer, const char *why, uint64_t now_ms);
 
 /* Logs a client that hung up after PREINIT, as a device does that cannot use the arbiter's `tls` mode. */

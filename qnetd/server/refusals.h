@@ -9,18 +9,17 @@
 
 #include <stdint.h>
 
-/* Devices retry within a minute at the latest: one that has not for this long is gone, or has been
- * repaired. */
+/* How long a refusal is remembered. Devices retry within a minute, so by then the client is gone or fixed. */
 #define REFUSALS_KEPT_MS 600000
 #define REFUSALS_MAX 16
 
 struct refusal {
-    char host[64]; /* without the port; "": free */
+    char host[64]; /* the address without the port; empty in an unused entry */
     char why[192];
     uint64_t at_ms;
 };
 
-/* All zero: none. */
+/* The recent refusals. A zeroed struct is empty. */
 struct refusals {
     struct refusal items[REFUSALS_MAX];
 };

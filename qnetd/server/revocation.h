@@ -21,13 +21,13 @@ struct revocation_watch {
     qb_loop_t *loop;
     const struct settings *settings;
     struct revocations list;
-    bool unknown;                  /* it could not be read since the start */
+    bool unknown;                  /* the list has not been readable since the start */
     int fd;                        /* inotify; -1: not watched */
-    void (*on_change)(void *data); /* the list has changed */
+    void (*on_change)(void *data); /* called after the list has been reloaded */
     void *data;
 };
 
-/* Reads the list. What fails is logged. */
+/* Reads the list, and starts to watch its file. Failures are logged. */
 void revocation_open(struct revocation_watch *watch, qb_loop_t *loop, const struct settings *settings,
                      void (*on_change)(void *data), void *data);
 void revocation_close(struct revocation_watch *watch);

@@ -118,7 +118,7 @@ static bool is_open(const struct connection *connection)
     return connection->stream.fd >= 0;
 }
 
-/* Whether the socket has no unread input. */
+/* Returns whether the socket has no unread input. */
 static bool is_drained(const struct connection *connection)
 {
     int size;
@@ -165,7 +165,7 @@ static bool finish_previous_connection(struct server *server, const struct conne
 
     if (previous == NULL || poll(&hangup, 1, 0) != 1)
         return false;
-    /* Its last messages may announce a clean shutdown. */
+    /* Read the old connection's last messages, which may announce a clean shutdown. */
     for (int turn = 0; turn < HANGUP_TURNS_MAX && is_open(previous); turn++)
         on_readiness(server, previous);
     return true;
@@ -252,7 +252,7 @@ static void on_input(struct server *server, struct connection *connection)
         struct wire_frame_message message;
         enum wire_frame frame;
         enum q_err err = connection_is_behind(connection)
-                             ? Q_ERR_AGAIN /* resume when it has read our output */
+                             ? Q_ERR_AGAIN /* resume when the client has read our output */
                              : message_stream_receive(&connection->stream, &turn, &frame, &message);
 
         if (err != Q_OK) {
@@ -741,7 +741,7 @@ void server_tidy(struct server *server)
     struct connection_table *table = &server->connections;
     bool is_calm;
 
-    connection_table_free_closed(table); /* those that the group's callbacks have closed */
+    connection_table_free_closed(table); /* the group's callbacks may have closed some */
     /*
      * After thousands of connections, malloc_trim() takes a second, during which nobody gets a vote. Clients
      * that have lost their connections return at once and need the memory again, so wait until that is over.

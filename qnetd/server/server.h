@@ -41,7 +41,7 @@
 #include "qnetd/state/state_dir.h"
 
 struct server {
-    /* Borrowed. The owner sets these before server_init(), and zeroes the rest. */
+    /* The caller sets these borrowed pointers before server_init(), and zeroes the remaining fields. */
     qb_loop_t *loop;
     const struct settings *settings;
     struct arbiter *arbiter;
@@ -58,17 +58,17 @@ struct server {
     struct connection_table connections;
     uint32_t connections_max;      /* follows from the limit on open files */
     struct loop_timer pause_timer; /* runs while there is no room for new connections or handshakes */
-    uint64_t turn_until_ms;        /* the end of the share of the epoll set that is being served */
-    bool is_behind;                /* the members used up their last share */
+    uint64_t turn_until_ms;        /* when the time slice of the epoll set being served ends */
+    bool is_behind;                /* the members' epoll set used up its last time slice */
     uint32_t freed_before;         /* connections.freed_count at the last server_tidy() */
 
-    struct actions action_list; /* of the current step */
+    struct actions action_list; /* the actions of the current step */
     struct server_actions actions;
     bool stepping;
 
     struct loop_timer timer;
     uint64_t timer_at_ms; /* ARBITER_NEVER: not armed */
-    bool timer_postponed; /* to read first what arrived while this process was stopped */
+    bool timer_postponed; /* deadlines wait while we read what arrived during a stall */
     struct note_log note_log;
     struct decisions decisions;
     struct history history;

@@ -26,7 +26,7 @@ static void on_written(void *context, struct file_writer_tag tag, int error)
                      "Until then, no extended leases are offered, and no stale node is refused",
                      dir->path, strerror(error));
     dir->error = error;
-    if (tag.id == 0) /* no cluster has this ID */
+    if (tag.id == 0) /* the write came from durable_dir_write() */
         dir->on_written(dir->written_context, error);
     else
         dir->on_event(dir->context, &event);
@@ -40,7 +40,7 @@ enum q_err durable_dir_open(struct durable_dir *dir, qb_loop_t *loop, const char
     return dir->writer != NULL ? Q_OK : Q_ERR_NO_MEMORY;
 }
 
-/* Returns what is wrong with the file; NULL: nothing. */
+/* Reads a file, and passes it to on_file. Returns what is wrong with the file, or NULL. */
 static const char *read_file(int directory_fd, const char *name, durable_dir_file_fn on_file, void *context)
 {
     int fd = openat(directory_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);

@@ -41,7 +41,7 @@ enum q_err durable_dir_open(struct durable_dir *dir, qb_loop_t *loop, const char
 /* Reports every record that can be read, and logs the others. Blocks. */
 void durable_dir_restore(struct durable_dir *dir);
 
-/* Carries out ARBITER_ACT_SAVE. The event follows from the loop. False without memory. */
+/* Starts ARBITER_ACT_SAVE. The event loop delivers ARBITER_EV_SAVED later. False if out of memory. */
 bool durable_dir_save(struct durable_dir *dir, const struct actions *list,
                       const struct arbiter_action *action);
 

@@ -16,9 +16,11 @@
 #include "qnetd/logic/cluster.h"
 
 #define FILE_PREFIX "seen-"
-#define NAME_SIZE_MAX 255 /* of a cluster that is remembered; no certificate has a longer one */
+#define NAME_SIZE_MAX 255 /* the longest name that is remembered; no certificate has a longer one */
 
-/* So that a flapping node does not wear out an SD card: a burst of 16 writes, then one per hour. */
+/*
+ * Each cluster may write its file 16 times, then once an hour, so that flapping does not wear out an SD card.
+ */
 #define WRITE_COST_MS UINT64_C(3600000)
 #define WRITE_BURST_MS (16 * WRITE_COST_MS)
 #define RETRY_MS 60000
@@ -151,7 +153,10 @@ const struct roster_node *roster_last_seen(const struct roster_cluster *cluster)
 
 /* ---- files --------------------------------------------------------------------------------------------- */
 
-/* Without the budget for a write, no further node is recorded as gone: its return would force the next. */
+/*
+ * Returns whether the file should list the node as disconnected. Once the write budget is used up, no further
+ * node is listed like that, because its return would force another write.
+ */
 static bool is_to_be_saved_as_gone(const struct roster_node *node, bool has_budget)
 {
     return node->connections == 0 && (has_budget || node->is_saved_as_gone || node->last_seen_s == 0);
@@ -221,7 +226,7 @@ static struct roster_cluster *first_due(const struct roster *roster, uint64_t no
     return first != NULL && first->at_ms <= now_ms ? (struct roster_cluster *)first : NULL;
 }
 
-/* One write at a time: votes can wait for the records of agreements, which go through the same queue. */
+/* Only one write is queued at a time: durable records share the queue, and votes may be waiting for them. */
 void roster_tick(struct roster *roster)
 {
     uint64_t now_ms = clock_monotonic_ms();
@@ -246,8 +251,9 @@ static void on_written(void *context, int error)
 }
 
 /*
- * A file that says "connected" for too long is still true after a restart. One that says when a node left is
- * false as soon as the node is back, so that write is never postponed. It follows a write that was allowed.
+ * Schedules a write of the cluster's file. A departure can wait for the rate limit, because after a restart
+ * "connected" only means "seen before the restart". But a recorded departure is wrong as soon as the node is
+ * back, so that is corrected at once.
  */
 static void on_change(struct roster *roster, struct roster_cluster *cluster)
 {
@@ -323,7 +329,7 @@ void roster_forget(struct roster *roster, struct roster_cluster *cluster)
 
 /* ---- what the nodes do --------------------------------------------------------------------------------- */
 
-/* "::ffff:10.0.0.1:33390" becomes "10.0.0.1". */
+/* Stores the peer's plain address: "::ffff:10.0.0.1:33390" becomes "10.0.0.1". */
 static void set_address(struct roster_node *node, const char *peer)
 {
     const char *port = strrchr(peer, ':');

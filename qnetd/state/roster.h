@@ -26,56 +26,68 @@
 #define ROSTER_ADDRESS_SIZE 64
 
 struct roster_node {
-    struct roster_node *next; /* ascending by ID */
+    struct roster_node *next; /* the list is sorted by ID */
     struct roster_cluster *cluster;
     uint32_t id;
-    uint32_t connections;   /* 2 for a moment, while a connection replaces another */
-    bool is_configured;     /* a node list of the cluster names it; others are dropped when they leave */
-    bool is_saved_as_gone;  /* its file has a time at which it left */
-    bool is_before_restart; /* last_seen_s is only the start of an arbiter to which it has not returned */
-    bool was_stopped;       /* its device has announced a clean shutdown, */
-    bool is_leaving;        /* because the cluster no longer uses this arbiter */
-    int64_t last_seen_s;    /* while it is not connected; seconds since 1970; 0: never */
-    int64_t certificate_expires_s;     /* 0: it has shown none */
+    /* The node's open connections. There can be two for a moment, while one replaces the other. */
+    uint32_t connections;
+    /* The node is in the cluster's node list. Other nodes are dropped when they leave. */
+    bool is_configured;
+    /* The cluster's file says that the node is not connected. */
+    bool is_saved_as_gone;
+    /* The node has not returned since a restart of the arbiter, and last_seen_s is only the time of that. */
+    bool is_before_restart;
+    /* The node's device has announced a clean shutdown. */
+    bool was_stopped;
+    /* The node's device has announced that the cluster no longer uses this arbiter. */
+    bool is_leaving;
+    /* When a disconnected node was last heard, in seconds since 1970. 0 if it never was. */
+    int64_t last_seen_s;
+    int64_t certificate_expires_s;     /* 0 if the node has shown no certificate */
     char *name;                        /* printable; NULL: not known */
     char address[ROSTER_ADDRESS_SIZE]; /* without the port; "": never connected */
 
-    /* From the certificate that it has shown since the arbiter's start. */
+    /* These two come from the node's certificate, and are not saved across a restart. */
     char *certified; /* the node's name in the certificate; NULL: none */
     struct cluster_identity identity;
 };
 
 struct roster_cluster {
-    struct deadline save; /* when its file is to be written; first, so that the heap leads back here */
+    /* When to write the cluster's file. This must be the first field: heap entries are cast to clusters. */
+    struct deadline save;
     TAILQ_ENTRY(roster_cluster) all;
-    TAILQ_ENTRY(roster_cluster) absent; /* while connections is 0 */
+    TAILQ_ENTRY(roster_cluster) absent; /* link in roster.absent, while `connections` is 0 */
     struct wire_bytes name;
     struct roster_node *nodes;
     uint32_t connections;
-    bool is_kept;     /* false: it is dropped with its last connection, and has no file */
-    bool is_verified; /* a node has shown a certificate for it */
-    bool is_vanished; /* it has no connection, neither here nor to another arbiter of the group */
-    uint64_t ask_ms;  /* in a group, while it is absent: from when to ask who serves it */
-    bool has_file;    /* or may have one */
-    uint64_t digest;  /* of its file; 0: not known */
+    /* The cluster is remembered. Otherwise it has no file, and is dropped with its last connection. */
+    bool is_kept;
+    /* A node has shown a certificate for the cluster. */
+    bool is_verified;
+    /* No node of the cluster is connected, either here or to another arbiter of the group. */
+    bool is_vanished;
+    /* In a group, while no node is connected: when to ask etcd next who serves the cluster. */
+    uint64_t ask_ms;
+    bool has_file;   /* the cluster's file exists, or may exist */
+    uint64_t digest; /* a hash of the file's contents; 0 if unknown */
     struct rate_limit writes;
 };
 
 struct roster {
     struct durable_dir *durable;           /* borrowed; NULL: nothing is stored */
-    bool is_shared;                        /* one of several arbiters */
-    void *by_name;                         /* tsearch(3) */
+    bool is_shared;                        /* this arbiter belongs to an etcd group */
+    void *by_name;                         /* the clusters, in a tsearch(3) tree */
     TAILQ_HEAD(, roster_cluster) clusters; /* in order of appearance */
     TAILQ_HEAD(, roster_cluster) absent;
     size_t count;
-    uint32_t unverified_count; /* of those that are kept */
+    uint32_t unverified_count; /* remembered clusters that have shown no certificate */
     struct deadline_heap saves;
     uint64_t returned_ms; /* after a restart, nodes are expected back until then */
     uint32_t writes_in_flight;
-    struct roster_cluster *writing; /* NULL: none, or it has been dropped since */
+    struct roster_cluster *writing; /* the cluster whose file is being written, or NULL */
 };
 
-/* What is known about a node whose INIT has been accepted. All is copied. */
+/* What is known about a node whose INIT has been accepted. roster_join() copies the strings. */
 struct roster_arrival {
     struct wire_bytes cluster_name;
     uint32_t node_id;
@@ -83,7 +95,7 @@ struct roster_arrival {
     const char *peer; /* address and port */
     bool is_verified;
     int64_t certificate_expires_s;
-    const char *certified; /* may be NULL */
+    const char *certified; /* the node's name in its certificate; may be NULL */
     struct cluster_identity identity;
 };
 
@@ -95,7 +107,7 @@ void roster_restore(struct roster *roster);
 /* Queues the writes that are due, and frees everything. Also allowed on a zeroed struct. */
 void roster_fini(struct roster *roster);
 
-/* Records a connected node. The result, NULL without memory, is valid until roster_leave() gets it. */
+/* Records a connected node. The result is valid until it is passed to roster_leave(). NULL without memory. */
 struct roster_node *roster_join(struct roster *roster, const struct roster_arrival *arrival);
 void roster_leave(struct roster *roster, const struct arbiter *arbiter, struct roster_node *node,
                   int64_t last_seen_s);

@@ -36,7 +36,7 @@ static void read_boot_id(char boot_id[40])
         close(fd);
 }
 
-/* Why the open directory cannot be used; NULL: it is locked now. */
+/* Checks and locks the open directory. Returns why it cannot be used, or NULL on success. */
 static const char *check_and_lock(int fd)
 {
     struct stat status;
@@ -136,7 +136,7 @@ static void summarise_record(struct state_dir *state, const char *file_name,
     }
 }
 
-/* Why the records are incomplete; NULL: they are all that the previous arbiter knew. */
+/* Returns why the records cannot be trusted, or NULL if they have all that the previous arbiter knew. */
 static const char *why_incomplete(struct state_dir *state, const struct pid_lock *lock,
                                   struct state_marker *marker)
 {
@@ -190,7 +190,7 @@ void state_dir_open(struct state_dir *state, const char *path, const struct pid_
         state->start_reason = "the previous arbiter did not know them either";
 }
 
-/* Overwrites the marker. False: what it says now is not known. */
+/* Overwrites the marker. Returns false if that failed, which leaves its contents unknown. */
 static bool write_marker(const struct state_dir *state, bool trusted, const struct pid_lock_trace *clean)
 {
     struct state_marker marker = {
@@ -206,7 +206,7 @@ static bool write_marker(const struct state_dir *state, bool trusted, const stru
 
     memcpy(marker.boot_id, state->boot_id, sizeof(marker.boot_id));
     size = state_marker_encode(&marker, text);
-    /* One page, one call: a kill leaves the old text or the new one. */
+    /* A single write within one page is atomic, even if the process is killed. */
     return pwrite(state->marker_fd, text, size, 0) == (ssize_t)size;
 }
 

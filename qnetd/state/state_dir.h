@@ -30,28 +30,31 @@
  */
 #define STATE_DIR_TOUCH_MS 5000
 
-#define STATE_DIR_NAME_SIZE (GRANT_RECORD_FILE_NAME_SIZE + 8) /* of a record: "cluster-" and its own name */
+#define STATE_DIR_NAME_SIZE (GRANT_RECORD_FILE_NAME_SIZE + 8) /* "cluster-" plus the record's name */
 
 enum state_dir_status {
-    STATE_DIR_OFF,     /* cannot be used: every start has a grace period */
+    STATE_DIR_OFF,     /* the directory is unusable, so every start has a grace period */
     STATE_DIR_FAILING, /* some record could not be written: a restart now would have a grace period */
     STATE_DIR_WORKING
 };
 
 struct state_dir {
     char *path;
-    int fd;        /* of the directory, -1: off */
+    int fd;        /* the directory, or -1 if it is unusable */
     int marker_fd; /* -1: no marker, so no later start will trust the records */
     char boot_id[40];
     struct pid_lock_trace lock;
-    bool records_grants;       /* every ACK has been recorded before it leaves */
-    bool known_marker;         /* at the start: readable and of this boot */
-    uint64_t unknown_since_ms; /* CLOCK_BOOTTIME: grants from before this time may not be known; 0: all are */
-    uint64_t unknown_ms_max;   /* after this long they have all ended */
+    bool records_grants; /* the arbiter records every ACK before it sends it */
+    bool known_marker;   /* the marker found at startup was readable, and from this boot */
+    /* Grants from before this time (CLOCK_BOOTTIME) may be unknown. 0 if all grants are known. */
+    uint64_t unknown_since_ms;
+    /* The longest time that an unknown grant can last. */
+    uint64_t unknown_ms_max;
     char (*failed_names)[STATE_DIR_NAME_SIZE]; /* records that could not be written */
     size_t failed_count, failed_capacity;
-    bool failed_list_lost;    /* no memory for the list */
-    const char *start_reason; /* why the knowledge at the start was not complete; NULL: it was */
+    bool failed_list_lost; /* failed_names is incomplete for lack of memory */
+    /* Why the records were not complete at startup, or NULL if they were. */
+    const char *start_reason;
 };
 
 typedef void (*state_dir_record_fn)(void *context, const struct grant_record *record);
@@ -69,9 +72,11 @@ void state_dir_open(struct state_dir *state, const char *path, const struct pid_
  * this arbiter owns the directory. Called once, before anything is written. */
 void state_dir_restore(struct state_dir *state, state_dir_record_fn on_record, void *context);
 
-/* Carries out ARBITER_ACT_PERSIST and ARBITER_ACT_FORGET. */
+/* Carries out ARBITER_ACT_PERSIST. */
 enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wire_bytes cluster_name,
                                               const uint8_t *bytes, size_t size);
+
+/* Carries out ARBITER_ACT_FORGET. */
 void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name);
 
 /* Carries out an ARBITER_ACT_PERSIST with is_rewrite. After a failure, the old record is still trusted. */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* Records without any lease are still good for a quick restart. */
+/* Records are trusted after a downtime of up to this long, even if their leases are shorter. */
 #define AWAY_MS_MIN 60000
 
 #define TRACE_FORMAT "%d %020" PRIu64 " %020" PRIu64 " %020" PRId64 " %011" PRId64

@@ -22,10 +22,10 @@ struct state_marker {
      * demands.
      */
     uint64_t unknown_since_ms;
-    bool clean;                      /* it ended in an orderly way and removed its lock file */
-    uint64_t alive_ms;               /* CLOCK_BOOTTIME of the newest sign of life */
-    struct pid_lock_trace lock;      /* the lock file, while the writer lived */
-    struct pid_lock_trace directory; /* clean: the lock file's directory afterwards */
+    bool clean;                      /* the writer shut down cleanly, and removed its lock file */
+    uint64_t alive_ms;               /* when the writer was last known to be alive (CLOCK_BOOTTIME) */
+    struct pid_lock_trace lock;      /* the lock file while the writer was running */
+    struct pid_lock_trace directory; /* after a clean shutdown: the lock file's directory */
 };
 
 /* Writes the marker, and returns its length. That never varies, so that it can be overwritten in place. */

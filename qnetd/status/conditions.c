@@ -11,7 +11,7 @@
 #include "qnetd/logic/cluster.h"
 #include "qnetd/status/status.h"
 
-#define RETRY_MS 20000 /* a device that was refused has tried again by then */
+#define RETRY_MS 20000 /* a refused device retries within this time */
 
 static void review_settings(const struct settings *settings)
 {

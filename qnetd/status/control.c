@@ -18,18 +18,18 @@ static const struct status_source *status_now(void *context)
     return source;
 }
 
-/* What the words after list and decisions ask for; parsing stops at the first unknown one. */
+/* The arguments of a request. Parsing stops at the first unknown word. */
 struct filter {
     bool verbose;
     bool json;
-    uint64_t offset; /* list in JSON */
+    uint64_t offset; /* the first cluster of a page of JSON */
     uint64_t limit;
-    uint64_t since; /* decisions */
-    uint64_t node;  /* confirm-off */
+    uint64_t since; /* "decisions" returns the entries after this number */
+    uint64_t node;  /* the node ID for "confirm-off" */
     struct wire_bytes cluster_name;
 };
 
-/* The field that is set by a word followed by a number; NULL: not such a word. */
+/* Returns the numeric field of `filter` that the word at `index` names, or NULL if it names none. */
 static uint64_t *find_number(struct filter *filter, const struct control_request *request, size_t index)
 {
     if (control_request_is(request, index, "offset"))

@@ -9,7 +9,7 @@
 #include "common/control/server.h"
 #include "qnetd/status/status.h"
 
-/* Opens the control socket. `source` is borrowed; its times of now are filled in at each request. */
+/* Opens the control socket. `source` is borrowed; each request updates its now_ms and now_wall_ms. */
 enum q_err control_open(qb_loop_t *loop, struct status_source *source, struct control_server **out,
                         struct q_failure *why);
 

@@ -33,7 +33,7 @@ static json_t *text_or_null(const char *text)
     return text == NULL || text[0] == '\0' ? json_null() : text_value(text);
 }
 
-/* A moment of the arbiter's clock; 0 and "never" become null. */
+/* Converts a monotonic time to a JSON time of day. 0 and ARBITER_NEVER become null. */
 static json_t *moment_value(const struct status_source *source, uint64_t at_ms)
 {
     return at_ms == 0 || at_ms == ARBITER_NEVER ? json_null() : q_json_time(status_wall_ms(source, at_ms));
@@ -183,7 +183,7 @@ void status_json(const struct status_source *source, struct q_buf *out)
 
 /* ---- list ---------------------------------------------------------------------------------------------- */
 
-/* Names as in the log: "ACK", "pass"; nothing yet is null. */
+/* Returns the vote's name as in the log, such as "ACK", or null if there is no vote yet. */
 static json_t *vote_value(enum wire_vote vote)
 {
     return vote == WIRE_VOTE_UNDEFINED ? json_null() : json_string(wire_vote_name(vote));
@@ -290,7 +290,7 @@ static bool is_in_partition_of(const struct cluster *cluster, const struct membe
            node_set_equal(&other->reported.membership, &member->reported.membership);
 }
 
-/* The memberships that the reporting clients have, each once, and whether it is the winner. */
+/* Lists the reported partitions, each with its nodes, its ring, and whether it is the winner. */
 static json_t *partitions_value(const struct cluster *cluster)
 {
     json_t *array = json_array();
@@ -357,7 +357,7 @@ static const char *const phase_names[] = {[CLUSTER_EMPTY] = "empty",
                                           [CLUSTER_PERSISTING] = "persisting",
                                           [CLUSTER_SETTLED] = "settled"};
 
-/* Until when the present phase lasts at most. */
+/* Returns when the cluster's present wait ends at the latest, or 0 if it is not waiting. */
 static uint64_t phase_until_ms(const struct cluster *cluster)
 {
     if (cluster->phase == CLUSTER_UNSTABLE)
@@ -506,7 +506,7 @@ static json_t *overview_cause(const struct status_source *source, const struct c
     return text_or_null(cause);
 }
 
-/* All that is known about a cluster without connections: which nodes had quorum last. */
+/* Returns the cause for a cluster without connections: which nodes have the latest data, if not all do. */
 static json_t *vanished_cause(const struct agreement *agreement)
 {
     char cause[FIELDS_SIZE] = "";

@@ -50,7 +50,7 @@ static void describe_holder(const struct status_source *source, const struct mem
     }
 }
 
-/* Why this connected node cannot get an extended lease; NULL: it can. */
+/* Returns why this connected node cannot get an extended lease, or NULL if it can. */
 static const char *why_no_extended_lease(const struct status_source *source, const struct cluster *cluster,
                                          const struct member *member)
 {

@@ -22,7 +22,7 @@
 #include "qnetd/state/roster.h"
 #include "qnetd/state/state_dir.h"
 
-/* Everything is borrowed. `identity` and `state` may be NULL in tests: then they are left out. */
+/* What the status is made from. All pointers are borrowed. `identity` and `state` may be NULL in tests. */
 struct status_source {
     const struct arbiter *arbiter;
     const struct settings *settings;
@@ -38,12 +38,14 @@ struct status_source {
     void (*step)(void *context, struct arbiter_event *event);
     void *step_context;
     int64_t started_wall_ms;
-    uint64_t now_ms;     /* of the arbiter's clock */
-    int64_t now_wall_ms; /* the same moment for people */
+    uint64_t now_ms;     /* the time of the request, on the monotonic clock */
+    int64_t now_wall_ms; /* the time of the request, in ms since 1970 */
 };
 
-/* Appends the status, or the list of the cluster with that name (all, if its data is NULL), as text. */
+/* Appends the arbiter's status as text. */
 void status_text(const struct status_source *source, bool verbose, struct q_buf *out);
+
+/* Appends the named cluster and its nodes as text, or all clusters if cluster_name.data is NULL. */
 void status_list_text(const struct status_source *source, bool verbose, struct wire_bytes cluster_name,
                       struct q_buf *out);
 
@@ -52,7 +54,7 @@ void status_json(const struct status_source *source, struct q_buf *out);
 /* Appends at most `limit` clusters from index `offset` on; "next" tells where the next page begins. */
 void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
                       uint64_t limit, struct q_buf *out);
-/* Appends such a page of the roster: a summary of each cluster, including those that have vanished. */
+/* Appends one page of the roster: a summary of each cluster, including those that have vanished. */
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
                           struct q_buf *out);
 /* Appends a cluster of the roster, with each certificate's name and identity. An unknown one has no nodes. */
@@ -84,7 +86,7 @@ bool status_lacks_stale_rule(const struct cluster *cluster);
 const char *status_without_arbiter(const struct status_source *source, const struct cluster *cluster,
                                    char text[STATUS_WARNING_SIZE]);
 
-/* Returns the wall clock time of a moment of the arbiter's clock. */
+/* Converts a monotonic time to milliseconds since 1970. */
 int64_t status_wall_ms(const struct status_source *source, uint64_t at_ms);
 
 #endif

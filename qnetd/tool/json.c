@@ -26,7 +26,7 @@ static json_t *parse(const struct control_answer *answer, size_t *budget, enum t
     return NULL;
 }
 
-/* Returns the answer. On failure it explains on stderr, sets *status to the exit status, and returns NULL. */
+/* Sends a request, and returns the answer. On failure it prints why, sets *status, and returns NULL. */
 static json_t *ask(const struct control_tool *options, const char *words, size_t *budget,
                    enum tool_exit *status)
 {

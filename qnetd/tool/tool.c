@@ -106,7 +106,7 @@ static enum tool_exit run(const struct control_tool *options, uint32_t off_node_
         return run_text(options, "shutdown", options->verbose);
     case TOOL_HISTORY:
         return run_text(options, "history", options->verbose);
-    default: /* status, list */
+    default: /* TOOL_STATUS or TOOL_LIST */
         if (options->json)
             return tool_run_json(options);
         return run_text(options, options->operation == TOOL_LIST ? "list" : "status", options->verbose);

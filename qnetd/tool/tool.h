@@ -9,7 +9,7 @@
 
 #define TOOL_PROGRAM "corosync-qnetd-tool"
 
-/* In addition to the operations shared with the device's tool. */
+/* The operations that only this tool has. The shared ones are in common/control/tool.h. */
 enum { TOOL_LIST = 'l', TOOL_HISTORY = OPTION_LONG, TOOL_CONFIRM_OFF };
 
 /* Prints the status or the list as JSON. */
