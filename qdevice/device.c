@@ -249,7 +249,7 @@ static void step(void *context, struct agent_event *event)
 {
     struct device *device = context;
 
-    if (!device->configured) /* the agent begins with AGENT_EV_CONFIG */
+    if (!device->configured) /* the agent's first event must be AGENT_EV_CONFIG */
         return;
     assert(!device->stepping);
     device->stepping = true;
@@ -271,9 +271,9 @@ static void step(void *context, struct agent_event *event)
     loop_timer_set(&device->timer, agent_deadline_ms(device->agent));
 }
 
-/* ---- what is reported ---- */
+/* ---- events from the core, the link and the heuristics ---- */
 
-/* The agent comes first: the log must not delay a vote. */
+/* Passes a core event to the agent, and only then to the event log, which must not delay a vote. */
 static void on_core_event(void *context, struct agent_event *event)
 {
     struct device *device = context;
@@ -281,7 +281,10 @@ static void on_core_event(void *context, struct agent_event *event)
     step(device, event);
     if (event->type == AGENT_EV_CORE_NODELIST) {
         event_log_members(event->u.nodelist.members, event->u.nodelist.member_count);
-        /* A node that is shut down hands its primary over first, and the arbiter must know (stale.c). */
+        /*
+         * Probe now: a node that shuts down hands its primary over first, and the arbiter must learn where
+         * that runs (qnetd/logic/stale.c).
+         */
         prober_hurry(&device->prober);
     } else if (event->type == AGENT_EV_CORE_QUORUM) {
         event_log_quorum(event->u.quorum.quorate);
@@ -292,7 +295,9 @@ static void on_core_event(void *context, struct agent_event *event)
     }
 }
 
-/* The arbiter passes this on to the other nodes, whose predictions depend on it. */
+/*
+ * Checks this host's state, and describes it for the arbiter, which tells the other nodes for their status.
+ */
 static void report_host(struct device *device)
 {
     int error = ring_dir_error();
@@ -332,8 +337,8 @@ static bool is_other_child(void *context, pid_t pid)
 }
 
 /*
- * At start, the caller is told at once; a device that has been working stays, and takes part again when the
- * core allows it.
+ * Handles a core that refuses the device. At startup the device exits, so that whoever started it notices. A
+ * device that has been working keeps running, and registers again when the core allows it.
  */
 static void on_refused(void *context, const char *why)
 {
@@ -358,8 +363,9 @@ static void refuse_config(struct device *device, const char *why)
 }
 
 /*
- * A node can have other votes than this node's configuration says: by corosync-quorumtool -v, or because its
- * own file differs. The device keeps voting, because the cluster would be no better off without it.
+ * Warns if the algorithm needs one vote per node, and some node differs. A node can have other votes than
+ * this node's configuration says: by corosync-quorumtool -v, or because its own file differs. The device
+ * keeps voting, because the cluster would be no better off without it.
  */
 static void check_node_votes(void *context)
 {
@@ -438,7 +444,7 @@ static void on_keys(void *context, const struct keys *keys)
 
 /* ---- the control socket (docs/spec/tools.md sections 3 and 4) ---- */
 
-/* The orderly end: withdraws the vote first, then device_run returns. */
+/* Begins a clean shutdown. device_run() returns once the vote has been withdrawn. */
 static void shut_down(void *context)
 {
     struct device *device = context;
@@ -478,7 +484,7 @@ static enum q_err open_control(struct device *device, struct q_failure *why)
 
 /* ---- signals ---- */
 
-/* On SIGHUP, or when the certificate files have changed. */
+/* Reloads the certificates, on SIGHUP or when their files have changed. */
 static void reload(void *context)
 {
     struct device *device = context;
@@ -516,13 +522,15 @@ static void on_tick(void *context)
 /* ---- start and stop ---- */
 
 /*
- * The lease must be kept alive when every service starts at once, after a failover. Heuristics and lookups
- * can wait. Unlike the core, the device never moves to the root control group to get real time: that would
- * take it out of its service, which the administrator may have forbidden (system.move_to_root_cgroup).
+ * Requests real-time priority. The lease must be kept alive when every service starts at once, after a
+ * failover. Heuristics and lookups can wait. Unlike the core, the device never moves to the root control
+ * group to get real time: that would take it out of its service, which the administrator may have forbidden
+ * (system.move_to_root_cgroup).
  */
 static void be_prompt(void)
 {
-    struct real_time_params params = {.priority = sched_get_priority_min(SCHED_RR), /* the core comes first */
+    /* Below the core's priority. */
+    struct real_time_params params = {.priority = sched_get_priority_min(SCHED_RR),
                                       .is_inherited = false,
                                       .consequence = "on a busy machine the arbiter's vote may be lost"};
 
@@ -615,7 +623,8 @@ static void stop(struct device *device)
     if (device->link.loop != NULL)
         arbiter_link_close(&device->link, false);
     group_leave(&device->group);
-    core_free(device->core, !device->voter.supervisor.core_hung); /* it would never answer */
+    /* Do not unregister from a hung core, which would never answer. */
+    core_free(device->core, !device->voter.supervisor.core_hung);
     voter_watch_stop(&device->voter, VOTER_END_MS);
     prober_stop(&device->prober);
     heuristics_free(device->heuristics);

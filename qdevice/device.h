@@ -29,10 +29,7 @@
 
 #define DEVICE_FOLLOW_UPS_MAX 8
 
-/*
- * The immediate outcome of an action, reported to the agent when all actions of the step have been carried
- * out.
- */
+/* An action's immediate failure. The agent is told once all actions of the step have been carried out. */
 struct device_follow_up {
     enum agent_event_type type;
     uint64_t conn;
@@ -55,7 +52,7 @@ struct device {
     struct prober prober;
     struct state_file state;
     struct tls_credentials *credentials;
-    struct tls_file_watch files; /* of the credentials */
+    struct tls_file_watch files; /* detects changes to the credentials' files */
 
     struct agent *agent;
     struct actions actions;
@@ -64,27 +61,27 @@ struct device {
     size_t follow_up_count;
     struct loop_timer timer;
 
-    struct device_config config; /* in force */
+    struct device_config config; /* the configuration in force */
     bool configured;
-    bool hosts_arbiter;        /* the latest connection was to this very machine */
-    uint32_t highest_expected; /* votes, of any member */
-    uint64_t keys_read_ms;     /* at the start, or after the latest reload */
+    bool hosts_arbiter;        /* the latest connection to the arbiter led to this machine */
+    uint32_t highest_expected; /* the highest expected_votes of any member */
+    uint64_t keys_read_ms;     /* when the configuration was last read from cmap */
     bool has_reloaded;
     uint64_t instance;
-    /* In the event log. */
+    /* What the event log was last told about the vote. */
     enum logged_vote { LOGGED_NOTHING, LOGGED_YES, LOGGED_FORCED, LOGGED_NO, LOGGED_WHY_NOT } logged_vote;
     bool stopping;
-    bool is_leaving; /* when it stops, the cluster no longer uses this arbiter */
-    bool failed;     /* end with status 1 */
+    bool is_leaving; /* at shutdown, tell the arbiter that the cluster no longer uses it */
+    bool failed;     /* exit with status 1 */
 };
 
-/* Returns the vote that votequorum has actually received, or that it is waiting, for the status. */
+/* Returns the vote that votequorum has accepted, or AGENT_CAST_NOTHING while it waits for one. For status. */
 enum agent_cast device_carried_out(const struct device *device, const struct agent_status *status);
 
 /* Gets the agent's status, except that `why` says "Yes" only if votequorum counts the vote. */
 void device_get_status(const struct device *device, struct agent_status *status);
 
-/* Ends the promise to this node. Returns why that was refused, or NULL. */
+/* Passes an administrator's confirm-off to the agent. Returns why it was refused, or NULL. */
 const char *device_confirm_off(struct device *device, const struct agent_confirm_off *request);
 
 /*

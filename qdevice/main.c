@@ -56,12 +56,12 @@ static void on_confirm_off_result(void *context, const struct control_request *r
                     is_erasing || status.off_outcome == AGENT_OFF_PENDING ? "pending" : "done");
 }
 
-/* "confirm-off [force] ID..." */
+/* Handles the request "confirm-off [force] ID...". */
 static void on_confirm_off(void *context, const struct control_request *request, struct control_reply *reply)
 {
     struct agent_confirm_off off = {.force = control_request_is(request, 1, "force")};
     struct device *device = context;
-    bool ok = request->word_count < CONTROL_WORDS_MAX; /* otherwise some may have been dropped */
+    bool ok = request->word_count < CONTROL_WORDS_MAX; /* otherwise the parser may have dropped IDs */
 
     for (size_t i = off.force ? 2 : 1; i < request->word_count && ok; i++)
         ok = text_parse_number(request->words[i], 1, UINT32_MAX, &off.nodes.values[off.nodes.count++]);

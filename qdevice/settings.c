@@ -89,6 +89,7 @@ enum q_err qdevice_settings_parse(struct qdevice_settings *settings, int argc, c
     err = daemon_parse(&settings->daemon, NULL, advanced, argc, argv, why);
     if (err != Q_OK || settings->daemon.command != SETTINGS_RUN)
         return err;
-    (void)text_parse_bool(master_wins_words[master_wins], &settings->master_wins); /* "model" leaves it off */
+    /* The value "model" is not a boolean, and so leaves master_wins off. */
+    (void)text_parse_bool(master_wins_words[master_wins], &settings->master_wins);
     return check_together(settings, why);
 }

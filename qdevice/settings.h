@@ -21,8 +21,8 @@ struct qdevice_settings {
 
     struct device_limits limits; /* the configuration is checked against these */
     struct tls_source_nss nss;
-    struct tls_source_pem pem; /* all NULL: the NSS database is used */
-    const char *durable_dir;   /* for the file that survives a reboot */
+    struct tls_source_pem pem; /* if its paths are NULL, `nss` is used */
+    const char *durable_dir;   /* the directory of the state file */
     uint32_t election_delay_ms;
     const char *votequorum_device_name;
     bool master_wins;
@@ -31,7 +31,7 @@ struct qdevice_settings {
     uint64_t net_min_msg_send_size, net_max_msg_receive_size;
     uint64_t net_max_send_buffers;
     const char *net_nss_qnetd_cn;
-    bool net_accept_expired_cert; /* of the arbiter, as the upstream device does */
+    bool net_accept_expired_cert; /* accept an arbiter's expired certificate, as upstream's device does */
 };
 
 /* Sets the defaults, then applies the command line. Errors and lifetime: see options_parse. */

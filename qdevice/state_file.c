@@ -17,7 +17,9 @@
 #define FILE_SIZE_MAX 1024
 #define NUMBERS_SIZE (WIRE_NUMBERS_MAX * 17 + 1)
 
-/* The last line is a hash of the others. The lines after the promise are left out if they say nothing. */
+/*
+ * Encodes the state as text that ends with a hash. The fields after the promise are omitted if all are zero.
+ */
 static size_t encode(const struct agent_stored *stored, char text[FILE_SIZE_MAX])
 {
     char ended[NUMBERS_SIZE] = "";

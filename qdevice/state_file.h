@@ -15,7 +15,7 @@
 struct state_file {
     const char *directory; /* borrowed */
     struct file_writer *writer;
-    void (*on_event)(void *context, struct agent_event *event); /* AGENT_EV_STORED */
+    void (*on_event)(void *context, struct agent_event *event); /* receives AGENT_EV_STORED */
     void *context;
 };
 
@@ -26,7 +26,7 @@ enum q_err state_file_open(struct state_file *file, qb_loop_t *loop, const char 
 /* Reads the file into an AGENT_EV_RESTORED, and logs what is wrong with it. Blocks. */
 void state_file_read(const struct state_file *file, struct agent_event *event);
 
-/* Carries out AGENT_ACT_STORE. The event follows from the loop. False without memory. */
+/* Starts AGENT_ACT_STORE. The event loop delivers AGENT_EV_STORED later. False if out of memory. */
 bool state_file_write(struct state_file *file, const struct agent_stored *stored);
 
 /* Frees the writer. Also allowed on a zeroed struct. */

@@ -33,16 +33,17 @@ struct core {
 
     bool has_votequorum;
     votequorum_handle_t votequorum;
-    int votequorum_fd; /* registered in the loop; -1 */
+    int votequorum_fd; /* -1 unless it is registered in the loop */
     int process_fd;    /* pidfd of the process that serves votequorum; -1: not known */
     uint32_t expected_votes;
 
     bool has_cmap;
     cmap_handle_t cmap;
-    int cmap_fd; /* registered in the loop; -1 */
+    int cmap_fd; /* -1 unless it is registered in the loop */
     /*
-     * Between a nodelist and the next quorum notification the core serves no cmap request: asking would block
-     * until votequorum has its vote, for which the agent is needed. So what has changed is read afterwards.
+     * The ring is synchronising: from a nodelist notification until the next quorum notification. The core
+     * serves no cmap request meanwhile, so a read would block the agent, whose vote the ring is waiting for.
+     * Changed keys are therefore read afterwards.
      */
     bool in_sync;
     bool reload_under_way;
@@ -84,8 +85,8 @@ static const char *const prefixes_tracked[] = {
 #define REREAD_MS 200
 
 /*
- * The first active setting that keeps votequorum from accepting a device: "two_node", ...; NULL: there is
- * none. Works without being attached.
+ * Returns the first active setting that keeps votequorum from accepting a device: "two_node", ...; NULL:
+ * there is none. Works without being attached.
  */
 static const char *core_cmap_conflict(void)
 {
@@ -206,7 +207,7 @@ static void on_reread(void *data)
     (void)core_cmap_deliver(data);
 }
 
-/* An incomplete configuration is useless: a missing key would silently become its default. */
+/* Retries a failed read later. A partial read is useless: missing keys would silently get their defaults. */
 static void read_again_later(struct core *core)
 {
     log_line(LOG_WARNING, "The configuration cannot be read from cmap now: trying again");
@@ -231,8 +232,8 @@ static void adapt_watchdog(struct core *core)
 }
 
 /*
- * Reads the keys and passes them on, if they have changed and may be read now. False: they cannot be read;
- * tried again.
+ * Reads the keys and passes them on, if they have changed and may be read now. Returns false if the read has
+ * failed; it is then retried later.
  */
 static bool core_cmap_deliver(struct core *core)
 {
@@ -335,10 +336,11 @@ static void core_cmap_detach(struct core *core)
 
 /* ---- votequorum: registration and notifications ---- */
 
-/* A process closes its sockets before it has ended; on a busy machine, 240 ms before. */
+/* How long to wait for the core's exit after its sockets have closed. On a busy machine, that took 240 ms. */
 #define PROCESS_END_MS 500
 
-#define REGISTER_ATTEMPTS 3 /* one that is undone, one that finds the nameless device, one that works */
+/* In the worst case, an old message undoes the first attempt, and the second finds a nameless device. */
+#define REGISTER_ATTEMPTS 3
 #define REQUEST_UNREGISTER 6
 #define REQUEST_BUFFER_SIZE 8192
 #define REQUEST_TIMEOUT_MS 1000
@@ -406,17 +408,14 @@ static int32_t on_votequorum_readable(int32_t fd, int32_t revents, void *data)
 
     (void)fd;
     if ((result != CS_OK && result != CS_ERR_TRY_AGAIN) || (revents & (POLLHUP | POLLNVAL)) != 0) {
-        core->votequorum_fd = -1; /* a negative answer takes it out of the loop */
+        core->votequorum_fd = -1; /* returning -1 removes the descriptor from the loop */
         core_lose(core, "votequorum closed the connection");
         return -1;
     }
     return 0;
 }
 
-/*
- * Names the cause: corosync itself only logs that it does not accept a device, and only when it reads the
- * file.
- */
+/* Explains why corosync refuses the device. Its own log does not name the setting that is the cause. */
 static enum q_err explain_refusal(struct q_failure *why)
 {
     const char *conflict = core_cmap_conflict();
@@ -499,8 +498,8 @@ static enum q_err register_device(struct core *core, struct q_failure *why)
 }
 
 /*
- * Votequorum has closed the connection: whether that is because its process, and the vote it counted, has
- * ended. False if that cannot be told, as where the core runs in another PID namespace.
+ * Returns whether the core's process has exited, and the vote with it, after votequorum has closed the
+ * connection. Returns false if that cannot be told, as when the core is in another PID namespace.
  */
 static bool core_votequorum_has_ended(const struct core *core)
 {
@@ -599,7 +598,7 @@ static void on_not_attached(struct core *core, enum q_err err, const struct q_fa
         systemd_ready();
     if (err != Q_ERR_ACCESS)
         core->refusal.text[0] = '\0';
-    if (err == Q_ERR_BUSY) { /* an impostor, whose configuration would name commands that we run as root */
+    if (err == Q_ERR_BUSY) { /* the listener is not root, so its configuration cannot be trusted */
         condition_set("corosync_connection", LOG_ERR, "Not connected to corosync: %s", why->text);
     } else if (err != Q_ERR_ACCESS) {
         log_line(LOG_DEBUG, "Cannot connect to corosync yet: %s", why->text);
@@ -627,8 +626,8 @@ static void try_to_attach(void *data)
     condition_clear("not_registered");
     core->keys_changed = true;
     /*
-     * No one could use the ring that votequorum is about to report; it reports it again after the next
-     * attach.
+     * Without a configuration the agent would miss votequorum's report of the ring. Detach, so that the next
+     * attach brings that report again.
      */
     if (!core_cmap_deliver(core))
         core_lose(core, "cmap cannot be read");

@@ -26,15 +26,15 @@ struct core_params {
     const char *device_name; /* setting votequorum_device_name */
     bool master_wins;
     /*
-     * The core is running, but its configuration does not allow a device: `why` says what to change. Called
-     * once per reason; tried again.
+     * Called when the core is running but does not allow a device, once for each reason. `why` says what to
+     * change. Attaching is retried regardless.
      */
     void (*on_refused)(void *context, const char *why);
-    /* All keys of the prefixes that concern the device, whenever one of them has changed, once per reload. */
+    /* Receives all cmap keys that concern the device: after attaching, and once per change or reload. */
     void (*on_keys)(void *context, const struct keys *keys);
-    /* AGENT_EV_CORE_NODELIST, _QUORUM (without the pseudo node 0) or _LOST. */
+    /* Receives AGENT_EV_CORE_NODELIST, _QUORUM and _LOST. The quorum list omits node 0, the device itself. */
     void (*on_event)(void *context, struct agent_event *event);
-    /* The expected votes have changed, and so the votes of a node may have. */
+    /* Called when the expected votes have changed, which may mean that a node's votes have. */
     void (*on_votes)(void *context);
     void *context;
 };
@@ -57,7 +57,7 @@ const char *core_refusal(const struct core *core);
 
 uint32_t core_expected_votes(const struct core *core); /* 0: not known */
 
-/* Asks votequorum for the most that any member expects. 0: it does not say. */
+/* Asks votequorum for the highest expected votes of any member. Returns 0 on failure. */
 uint32_t core_highest_expected(const struct core *core);
 /* Gets the votes that votequorum gives this node now. Returns false if it does not know the node. */
 bool core_node_votes(const struct core *core, uint32_t node_id, uint32_t *votes);

@@ -18,16 +18,16 @@
 #include "qdevice/helper.h"
 
 #define GROUP_NAME "quorate-device"
-#define MESSAGE_SIZE_MAX 128 /* a longer one is cut off, and the agent then rejects it */
+#define MESSAGE_SIZE_MAX 128 /* a longer message is truncated, and the agent then rejects it */
 #define TRY_AGAIN_MS 20
 #define NO_CORE_MS 500
 #define RESTART_MS 1000
 #define REAP_MS 100 /* a killed process normally ends at once */
 
-/* From the helper to the daemon. In the other direction, a packet is the message to send. */
+/* A packet from the helper to the daemon. Packets in the other direction are just the message to send. */
 struct report {
-    uint32_t sender; /* 0: the members have changed */
-    uint32_t count;  /* of bytes, or of members */
+    uint32_t sender; /* the sender's node ID, or 0 for a change of the members */
+    uint32_t count;  /* the length of u.bytes or u.members */
     union {
         uint8_t bytes[MESSAGE_SIZE_MAX];
         uint32_t members[CPG_MEMBERS_MAX];
@@ -81,7 +81,7 @@ static bool join(cpg_handle_t *cpg)
     return result == CS_OK;
 }
 
-/* Returns when the core or the daemon has gone. */
+/* Relays messages between the daemon and the CPG group, until the core or the daemon has gone. */
 static void relay(cpg_handle_t cpg, int fd)
 {
     struct pollfd fds[2] = {{.fd = fd, .events = POLLIN}, {.events = POLLIN}};
@@ -116,7 +116,7 @@ static _Noreturn void run_helper(int fd, pid_t daemon)
 {
     cpg_handle_t cpg;
 
-    /* The other device takes membership of the group as a sign that the daemon runs. */
+    /* Exit with the daemon: the other device takes our membership of the group as a sign that it runs. */
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == daemon && join(&cpg) &&
         cpg_context_set(cpg, &fd) == CS_OK)
         relay(cpg, fd);
@@ -197,7 +197,7 @@ void group_join(struct group *group)
     start_helper(group);
 }
 
-/* A helper that has stopped reading is replaced: its end shows in on_readable. */
+/* If the helper has stopped reading, it is killed. on_readable() then notices that, and replaces it. */
 void group_send(struct group *group, const uint8_t *bytes, size_t size)
 {
     if (group->pid > 0 && send(group->fd, bytes, size, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)

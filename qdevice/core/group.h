@@ -18,14 +18,15 @@
 
 struct group {
     qb_loop_t *loop;
-    void (*on_event)(void *context, struct agent_event *event); /* AGENT_EV_GROUP and _GROUP_MESSAGE */
+    /* Receives AGENT_EV_GROUP and AGENT_EV_GROUP_MESSAGE. */
+    void (*on_event)(void *context, struct agent_event *event);
     void *context;
-    pid_t pid; /* of the helper; 0: none */
+    pid_t pid; /* the helper process, or 0 */
     int fd;
     struct loop_timer restart_timer;
 };
 
-/* Events come from the loop, never from within these calls. Q_ERR_IO with errno. */
+/* Prepares the group. on_event is only ever called from the loop. Fails with Q_ERR_IO and errno. */
 enum q_err group_init(struct group *group, qb_loop_t *loop,
                       void (*on_event)(void *context, struct agent_event *event), void *context);
 

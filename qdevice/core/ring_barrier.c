@@ -34,7 +34,9 @@ static cs_error_t join_and_wait(cpg_handle_t cpg, votequorum_handle_t votequorum
         struct votequorum_info info;
         struct cpg_name group;
 
-        /* Checked again and again: once the device counts as registered, a new ring waits for its vote. */
+        /*
+         * Stop waiting as soon as the device counts as registered, since a new ring would wait for its vote.
+         */
         result = votequorum_getinfo(votequorum, 0, &info);
         if (result != CS_OK || (info.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0)
             break;

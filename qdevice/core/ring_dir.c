@@ -19,7 +19,7 @@ static void *watch(void *unused)
 {
     bool has_existed = false;
 
-    /* Corosync has started, so a directory that was never there is not the one that it was built for. */
+    /* Ignore a directory that has never existed. Corosync is running, so it must be using another one. */
     for (;; sleep(INTERVAL_S)) {
         int error = file_has_room(path) ? 0 : errno;
 

@@ -7,12 +7,12 @@
 #ifndef QUORATE_QDEVICE_CORE_RING_DIR_H
 #define QUORATE_QDEVICE_CORE_RING_DIR_H
 
-/* Begins to watch, for the life of the process. NULL: the default. Only the first call counts. */
+/* Starts to watch `directory`, or the default if that is NULL, for good. Only the first call counts. */
 void ring_dir_watch(const char *directory);
 
 const char *ring_dir_path(void);
 
-/* Returns why nothing can be written there, as an errno at most a few seconds old; 0: no known reason. */
+/* Returns why the directory cannot be written, as an errno at most a few seconds old, or 0. */
 int ring_dir_error(void);
 
 #endif

@@ -26,7 +26,7 @@
 
 #define RESTART_MS 1000
 #define ORPHANS_MS 200
-#define ANSWER_MS 1000 /* the worker's own time, beyond the timeout of the run */
+#define ANSWER_MS 1000 /* how long after a run's timeout the worker must have answered */
 
 struct heuristics {
     bool use_path;
@@ -40,25 +40,25 @@ struct heuristics {
     uint32_t timeout_ms;
     uint32_t sync_timeout_ms;
     uint32_t interval_ms;
-    struct q_buf commands; /* for each its name and its command line, both terminated */
+    struct q_buf commands; /* for each command, its name and its command line as C strings */
 
     /* What the worker has yet to be told; its socket accepts only so much at a time. */
     bool clear_untold;
-    size_t told; /* bytes of `commands` that it has */
+    size_t told; /* how many bytes of `commands` the worker has been sent */
     bool run_untold;
 
     bool pending; /* a run is under way */
     enum agent_run run;
-    uint64_t sequence; /* the agent's */
-    uint64_t number;   /* ours: grows with every run, so that late results are recognised */
+    uint64_t sequence; /* the agent's number for the run */
+    uint64_t number;   /* our own number for the run, by which late results are recognised */
     uint32_t run_timeout_ms;
     struct loop_timer regular_timer;
     struct loop_timer restart_timer;
     struct loop_timer answer_timer;
     struct loop_timer orphan_timer;
-    uint64_t started_ms; /* the current worker, or the last one */
+    uint64_t started_ms; /* when the latest worker was started */
     bool is_configured, is_untried;
-    uint64_t logged_failure; /* a digest; 0: none since the last pass */
+    uint64_t logged_failure; /* a hash of the last logged failure; 0 if a run has passed since */
 };
 
 static void attach_worker(struct heuristics *h);
@@ -74,7 +74,7 @@ static enum q_err start_worker(struct heuristics *h)
     return h->pid > 0 ? Q_OK : Q_ERR_IO;
 }
 
-/* When its socket closes, the worker kills running commands and ends. */
+/* Stops the worker by closing its socket, which makes it kill the running commands and exit. */
 static void let_worker_go(struct heuristics *h)
 {
     if (h->fd < 0)
@@ -145,8 +145,9 @@ static void send_commands(struct heuristics *h)
 /* ---- runs ---- */
 
 /*
- * With "mode: sync", the next run may be months away, and is the one that matters. So commands that a reload
- * has brought are tried once, and failing ones until they pass. Such a trial only updates the condition.
+ * Schedules the next periodic run. With "mode: sync", the next run may be months away, and is the one that
+ * matters. So commands that a reload has brought are tried once, and failing ones until they pass. Such a
+ * trial only updates the condition.
  */
 static void arm_regular(struct heuristics *h)
 {
@@ -170,7 +171,7 @@ static void on_regular_timer(void *data)
 {
     struct heuristics *h = data;
 
-    if (!h->pending) /* whose result restarts the timer */
+    if (!h->pending) /* otherwise the pending run's result restarts the timer */
         heuristics_run(h, AGENT_RUN_REGULAR, 0, 0);
 }
 
@@ -234,7 +235,9 @@ static void kill_orphans(void *data)
         loop_timer_set_in_ms(&h->orphan_timer, ORPHANS_MS);
 }
 
-/* The worker has died or no longer works. One that dies at once is not restarted at once. */
+/*
+ * Replaces a dead or hung worker. If it has only just started, the restart is delayed, to avoid a busy loop.
+ */
 static void replace_worker(struct heuristics *h)
 {
     bool at_once = clock_monotonic_ms() - h->started_ms >= RESTART_MS;
@@ -253,7 +256,7 @@ static void replace_worker(struct heuristics *h)
         finish(h, WIRE_HEURISTICS_FAIL);
 }
 
-/* The worker is stopped, hangs, or was never started: the daemon needs a result all the same. */
+/* Fails the run when the worker is stopped, hangs or is missing, since the agent needs some result. */
 static void on_no_answer(void *data)
 {
     struct heuristics *h = data;
@@ -267,8 +270,8 @@ static void on_no_answer(void *data)
 }
 
 /*
- * A second line has the command's output. That may contain a password, so it only goes to the log, and not
- * into the condition, which ends up on the page and in notifications.
+ * Reports a failed command. The second line of `text` has the command's output. That may contain a password,
+ * so it only goes to the log, and not into the condition, which ends up on the page and in notifications.
  */
 static void on_failure(struct heuristics *h, int priority, const char *text)
 {

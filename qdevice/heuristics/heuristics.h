@@ -23,7 +23,7 @@
 struct heuristics;
 
 struct heuristics_handlers {
-    /* sequence: as given to heuristics_run; 0: a regular run (mode on), every interval */
+    /* Receives a run's result. `sequence` is the one given to heuristics_run(), or 0 for a periodic run. */
     void (*on_result)(void *context, enum agent_run run, uint64_t sequence, enum wire_heuristics result);
     /* Whether a child of the daemon belongs to someone else. The daemon inherits what a dead worker leaves
      * behind, and kills it. NULL: all children belong to heuristics. */
@@ -40,10 +40,10 @@ enum q_err heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
                              const struct heuristics_handlers *handlers, void *context);
 /* Copies new commands, mode and times. A run under way starts again at once, with the new list. */
 enum q_err heuristics_configure(struct heuristics *heuristics, const struct heuristics_config *config);
-/* Starts a run; an earlier one becomes void. timeout_ms 0: the configured one for that run. */
+/* Starts a run, and abandons any earlier one. A timeout_ms of 0 selects the configured timeout. */
 void heuristics_run(struct heuristics *heuristics, enum agent_run run, uint64_t sequence,
                     uint32_t timeout_ms);
-/* Kills what runs, reaps the worker. */
+/* Kills the running commands, and stops the worker. */
 void heuristics_free(struct heuristics *heuristics);
 
 #endif

@@ -9,19 +9,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define HEURISTICS_TEXT_MAX 66000 /* a name and the longest value of a configuration key */
+#define HEURISTICS_TEXT_MAX 66000 /* room for a command's name and the longest cmap value */
 
 enum heuristics_message_kind {
     HEURISTICS_CLEAR,  /* to the worker: forget the commands */
     HEURISTICS_ADD,    /* to the worker: text is NAME, a zero byte, COMMAND */
     HEURISTICS_RUN,    /* to the worker: run them all; a former run is void */
-    HEURISTICS_RESULT, /* to the daemon: `passed` */
+    HEURISTICS_RESULT, /* to the daemon: a run has ended, with the result in `passed` */
     HEURISTICS_LOG     /* to the daemon: text, with the priority in `number` */
 };
 
 struct heuristics_message {
     enum heuristics_message_kind kind;
-    uint64_t number; /* RUN, RESULT: of the run; LOG: syslog priority */
+    uint64_t number; /* the run's number, or for HEURISTICS_LOG the syslog priority */
     uint32_t timeout_ms;
     bool passed;
 };

@@ -28,8 +28,8 @@
 
 #define COMMANDS_MAX 256
 #define OUTPUT_SIZE 512    /* how much of the end of a command's output is kept */
-#define KILL_AFTER_MS 1000 /* between SIGTERM and SIGKILL */
-#define SWEEP_MS 100       /* between two checks of what outlived its run */
+#define KILL_AFTER_MS 1000 /* the time between SIGTERM and SIGKILL */
+#define SWEEP_MS 100       /* how often to look for processes that have outlived their run */
 /* Reads of one command's output at a time: endless output must not hold up the other commands. */
 #define READS_MAX 16
 #define END_SWEEPS_MAX 50
@@ -38,8 +38,8 @@
 struct command {
     char *name;
     struct command_line line;
-    pid_t pid;     /* also its process group; 0: not running */
-    int output_fd; /* -1 */
+    pid_t pid;     /* also the ID of the command's process group; 0 if it is not running */
+    int output_fd; /* the pipe from the command, or -1 */
     char output[OUTPUT_SIZE + 1];
     size_t output_size;
 };
@@ -57,7 +57,7 @@ struct worker {
     uint32_t processes_max;
     struct command commands[COMMANDS_MAX];
     size_t command_count;
-    bool incomplete; /* there are more that could not be stored */
+    bool incomplete; /* some commands could not be stored */
     bool running;
     uint64_t run;
     uint64_t run_until_ms;
@@ -94,7 +94,7 @@ static void log_to_daemon(struct worker *worker, int priority, const char *forma
 
 /* ---- output of commands ---- */
 
-/* Keeps the end of it; the rest is read and dropped, so that no command hangs in a write. */
+/* Reads a command's output, and keeps only its end. The pipe must be drained, or the command would block. */
 static void take_output(struct command *command)
 {
     char chunk[4096];
@@ -157,9 +157,8 @@ static bool is_leftover(const struct worker *worker, pid_t group)
 }
 
 /*
- * Orphans come to the worker, which is their subreaper, whatever session they have made for themselves.
- * Between runs every child is an orphan; those in the group of a command that has been asked to end get time
- * to do so.
+ * Kills the processes that commands have left behind. As their subreaper, the worker inherits them even if
+ * they have started their own session. A process group that was just sent SIGTERM gets time to exit.
  */
 static void sweep(struct worker *worker)
 {
@@ -185,7 +184,7 @@ static void sweep(struct worker *worker)
 static void kill_group_later(struct worker *worker, pid_t group)
 {
     if (kill(-group, SIGTERM) != 0)
-        return; /* nothing of it is left */
+        return; /* the group has no processes left */
     if (worker->leftover_count == ARRAY_COUNT(worker->leftovers)) {
         kill(-group, SIGKILL);
         return;
@@ -321,7 +320,7 @@ static void command_ended(struct worker *worker, struct command *command, int st
         take_output(command);
     if (!passed)
         explain_failure(worker, command, status);
-    stop_command(worker, command); /* the rest of its group, if there is any */
+    stop_command(worker, command); /* ends any other processes in the command's group */
     if (!worker->running)
         return;
     if (!passed)
@@ -470,7 +469,7 @@ static bool serve(struct worker *worker)
     return fds[0].revents == 0 || take_message(worker);
 }
 
-/* The daemon has ended: nothing that it started may stay. */
+/* Kills all commands and their descendants, because the daemon has exited. */
 static void kill_all(struct worker *worker)
 {
     for (size_t i = 0; i < worker->leftover_count; i++)

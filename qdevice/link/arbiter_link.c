@@ -34,7 +34,7 @@ static void tell_simply(struct arbiter_link *link, enum agent_event_type type)
     tell(link, &event);
 }
 
-/* Closes first, because the agent may reconnect at once. */
+/* Reports a lost connection. It is closed first, because the agent may reconnect at once. */
 static void lost(struct arbiter_link *link, enum obstacle obstacle, const char *text)
 {
     struct agent_event event = {.type = AGENT_EV_DISCONNECTED};
@@ -51,7 +51,7 @@ static void lost_stream(struct arbiter_link *link, enum q_err err)
 {
     const char *text = tls_channel_error(&link->stream.channel);
 
-    /* Without TLS, a crash looks the same. */
+    /* Only TLS can show a clean shutdown of the arbiter. In plain text, a crash looks the same. */
     if (tls_channel_end(&link->stream.channel) == TLS_END_CLEAN &&
         tls_channel_version(&link->stream.channel)[0] != '\0') {
         link->was_closed_cleanly = true;
@@ -81,7 +81,7 @@ static int32_t wanted_events(const struct arbiter_link *link)
     case ARBITER_LINK_OPEN:
         break;
     }
-    /* A socket that can be written to is reported at once: so is one whose input has already been read. */
+    /* poll does not know about buffered input. Asking for POLLOUT gets the link another turn at once. */
     return message_stream_has_output(&link->stream) || want == TLS_WANT_WRITE || link->has_input
                ? POLLIN | POLLOUT
                : POLLIN;
@@ -97,7 +97,7 @@ static void watch(struct arbiter_link *link)
         link->events = events;
 }
 
-/* An arbiter that never stops talking must not keep the core, the voter and the tool waiting. */
+/* Reads a limited number of messages, so that a flood from the arbiter cannot starve the rest of the loop. */
 static void read_messages(struct arbiter_link *link)
 {
     struct message_stream_turn turn = {.steps_left = STEPS_PER_TURN};
@@ -143,7 +143,7 @@ static void on_connected(struct arbiter_link *link)
     tell_simply(link, AGENT_EV_CONNECTED);
 }
 
-/* Once per certificate, since a device that is refused reconnects every second. */
+/* Warns if the arbiter's certificate is not valid yet, but only once: a refused device keeps reconnecting. */
 static void warn_of_clock(struct arbiter_link *link)
 {
     const struct tls_peer_names *peer = tls_channel_peer(&link->stream.channel);
@@ -175,7 +175,7 @@ static void shake_hands(struct arbiter_link *link)
         read_messages(link);
 }
 
-/* Everything before it in plain text must have been sent. */
+/* Begins the TLS handshake, as soon as all plain-text output has been sent. */
 static void begin_handshake(struct arbiter_link *link)
 {
     enum q_err err = message_stream_flush(&link->stream);
@@ -237,7 +237,7 @@ static void on_answer(void *context, const struct resolver_answer *answer)
     struct agent_event event = {.type = AGENT_EV_RESOLVED};
 
     if (answer->count > 0)
-        link->addresses = *answer; /* kept: the agent may go on with them when a later lookup fails */
+        link->addresses = *answer; /* the agent falls back on these if a later lookup fails */
     event.u.resolved.address_count = answer->count;
     event.u.resolved.text = answer->text;
     tell(link, &event);
@@ -304,7 +304,7 @@ enum q_err arbiter_link_connect(struct arbiter_link *link, uint64_t conn, uint32
 void arbiter_link_start_tls(struct arbiter_link *link, struct tls_credentials *credentials)
 {
     if (link->state == ARBITER_LINK_NONE)
-        return; /* closed by an action before this one */
+        return; /* an earlier action of this step has closed the link */
     tls_credentials_unref(link->credentials);
     link->credentials = tls_credentials_ref(credentials);
     link->state = ARBITER_LINK_TLS_DUE;
@@ -317,7 +317,7 @@ enum q_err arbiter_link_send(struct arbiter_link *link, const uint8_t *bytes, si
     enum q_err err;
 
     if (link->state == ARBITER_LINK_NONE)
-        return Q_OK; /* closed by an action before this one */
+        return Q_OK; /* an earlier action of this step has closed the link */
     err = message_stream_send(&link->stream, &link->limits, bytes, size, false);
     if (err == Q_OK) {
         watch(link);

@@ -28,35 +28,40 @@ enum arbiter_link_state {
 struct arbiter_link {
     qb_loop_t *loop;
     struct message_stream_limits limits;
-    void (*on_event)(void *context, struct agent_event *event); /* fills in time and randomness */
+    /* Receives the link's events. The callee must fill in now_ms and `random`. */
+    void (*on_event)(void *context, struct agent_event *event);
     void *context;
 
     struct resolver resolver;
-    struct resolver_answer addresses; /* of the newest lookup that brought any */
+    struct resolver_answer addresses; /* from the last successful lookup */
     uint64_t conn;
     enum arbiter_link_state state;
-    struct message_stream stream;        /* unless ARBITER_LINK_NONE */
-    int32_t events;                      /* registered */
-    struct tls_credentials *credentials; /* for the handshake that is due; a reference of ours */
-    bool has_input;                      /* some is buffered that the loop does not know of */
-    bool was_closed_cleanly;             /* the latest TLS connection, by the arbiter */
+    struct message_stream stream;        /* not valid in ARBITER_LINK_NONE */
+    int32_t events;                      /* the poll events that are registered in the loop */
+    struct tls_credentials *credentials; /* our own reference, for the TLS handshake */
+    bool has_input;                      /* input is buffered that poll would not report */
+    bool was_closed_cleanly;             /* the arbiter ended the latest TLS connection with close_notify */
     char peer[64];
-    time_t warned_not_before;    /* of the arbiter's certificate that the clock was last found to be behind */
-    struct wire_message message; /* scratch */
+    /* The start of validity of the arbiter's certificate about which a clock warning was last logged. */
+    time_t warned_not_before;
+    struct wire_message message; /* scratch space for the received message */
 };
 
 void arbiter_link_init(struct arbiter_link *link, qb_loop_t *loop, const struct message_stream_limits *limits,
                        void (*on_event)(void *context, struct agent_event *event), void *context);
 
 /*
- * Carries out one action each. An error means that it failed at once; report it to the agent as the event
- * that the action would have been answered with (RESOLVED without addresses, DISCONNECTED), after all actions
- * of the step.
+ * Carries out AGENT_ACT_RESOLVE. On an error, the caller must give the agent a RESOLVED event without
+ * addresses, after all actions of the step.
  */
 enum q_err arbiter_link_resolve(struct arbiter_link *link, uint64_t conn, const char *host, uint16_t port,
                                 int ip_version, struct q_failure *why);
+
+/* Carries out AGENT_ACT_CONNECT. On an error, the caller must report DISCONNECTED after the step. */
 enum q_err arbiter_link_connect(struct arbiter_link *link, uint64_t conn, uint32_t address,
                                 struct q_failure *why);
+
+/* Carries out AGENT_ACT_SEND. On an error, the caller must report DISCONNECTED after the step. */
 enum q_err arbiter_link_send(struct arbiter_link *link, const uint8_t *bytes, size_t size,
                              struct q_failure *why);
 /* Begins the handshake; SECURED or DISCONNECTED follows. */

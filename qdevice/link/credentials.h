@@ -12,7 +12,7 @@
 #include "common/tls/file_watch.h"
 #include "qdevice/settings.h"
 
-/* Returns whether there are any, usable or not. */
+/* Returns whether this node has any certificates, usable or not. */
 bool credentials_exist(const struct qdevice_settings *settings);
 
 /* Reads the files and resets their watch. NULL on failure: `why` says what is wrong and what to do. */

@@ -18,7 +18,7 @@ void resolver_init(struct resolver *resolver, qb_loop_t *loop,
     *resolver = (struct resolver){.loop = loop, .fd = -1, .on_answer = on_answer, .context = context};
 }
 
-/* flags: for getaddrinfo; with AI_NUMERICHOST it answers at once, without a lookup. */
+/* Calls getaddrinfo() with these flags. This can block, unless they include AI_NUMERICHOST. */
 static void look_up(const char *host, uint16_t port, int ip_version, int flags,
                     struct resolver_answer *answer)
 {
@@ -35,7 +35,7 @@ static void look_up(const char *host, uint16_t port, int ip_version, int flags,
     failure = getaddrinfo(host, service, &hints, &list);
     if ((flags & AI_ADDRCONFIG) != 0 &&
         (failure == EAI_NONAME || failure == EAI_ADDRFAMILY || failure == EAI_NODATA)) {
-        hints.ai_flags = 0; /* an address of the loopback alone does not count for AI_ADDRCONFIG */
+        hints.ai_flags = 0; /* AI_ADDRCONFIG fails on a host that has only loopback addresses */
         failure = getaddrinfo(host, service, &hints, &list);
     }
     if (failure != 0)
@@ -75,7 +75,7 @@ void resolver_cancel(struct resolver *resolver)
 static int32_t on_readable(int32_t fd, int32_t revents, void *data)
 {
     struct resolver *resolver = data;
-    static struct resolver_answer answer; /* large */
+    static struct resolver_answer answer; /* static because of its size */
     ssize_t size = read(fd, &answer, sizeof(answer));
 
     (void)revents;

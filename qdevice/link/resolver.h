@@ -20,16 +20,17 @@
 #define RESOLVER_TEXT_SIZE 128
 
 struct resolver_answer {
-    uint32_t count; /* 0: text says why */
+    uint32_t count; /* 0 if the lookup has failed; `text` then says why */
     struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX];
     char text[RESOLVER_TEXT_SIZE];
 };
 
 struct resolver {
     qb_loop_t *loop;
-    pid_t pid; /* 0 or -1: none under way */
+    pid_t pid; /* the lookup's process; 0 or -1 if there is none */
     int fd;
-    struct resolver_answer address; /* if the host is one: delivered from the loop while `address_due` */
+    /* The answer for a numeric host, which needs no lookup. It awaits delivery while address_due is set. */
+    struct resolver_answer address;
     bool address_due;
     void (*on_answer)(void *context, const struct resolver_answer *answer);
     void *context;

@@ -90,7 +90,7 @@ static bool same_node_ids(const struct agent *a, const struct agent_config *conf
     return found == config->node_count && found == a->config.node_count;
 }
 
-/* Why a changed configuration needs a new introduction; NULL: it does not. */
+/* Returns why the changed configuration needs a new connection to the arbiter, or NULL if it does not. */
 static const char *why_restart(const struct agent *a, const struct agent_config *config)
 {
     if (!same_hosts(a, config))
@@ -124,14 +124,14 @@ static void on_config(struct agent *a, const struct agent_config *config)
     election_on_config(a, !a->configured);
     a->configured = true;
     if (other_pace)
-        /* votequorum's timeout for the device has changed: poll now, and at the new pace from here on */
+        /* Votequorum's timeout for the device has changed. Poll now, and at the new rate from here on. */
         a->cast_again = true;
     if (other_hosts) {
-        a->granted_host = AGENT_HOSTS_MAX; /* the host that granted the vote is not one of these */
+        a->granted_host = AGENT_HOSTS_MAX; /* the saved indexes refer to the old list of hosts */
         a->resolved_host = AGENT_HOSTS_MAX;
     }
     if (a->host >= config->host_count)
-        a->host = 0; /* without a ring, or while stopping, there is no reconnection */
+        a->host = 0; /* keep the index valid even if link_restart() does nothing */
     heuristics_off = heuristics_off && a->heuristics != WIRE_HEURISTICS_UNDEFINED;
     if (heuristics_off)
         a->heuristics = WIRE_HEURISTICS_UNDEFINED;
@@ -144,12 +144,13 @@ static void on_config(struct agent *a, const struct agent_config *config)
     if (other_kap)
         conversation_keep_active(a);
     if (heuristics_off)
-        conversation_membership_list(a); /* the only message that can say "undefined" */
+        conversation_membership_list(a); /* no other message can reset the heuristics to "undefined" */
 }
 
 /*
- * The lease follows the token timeout, which changes when nodes are added or removed. Reconnecting can cost
- * the vote for a moment, so that waits until the cluster is whole and does not depend on the vote.
+ * Reconnects to state a new lease if that has changed. The lease follows the token timeout, which changes
+ * when nodes are added or removed. Reconnecting can cost the vote for a moment, so that waits until the
+ * cluster is whole and does not depend on the vote.
  */
 static void follow_token(struct agent *a)
 {
@@ -176,7 +177,7 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
     vote_on_ring(a);
     a->in_sync = true;
     if (first) {
-        link_leave(a, false); /* it may still be reporting the end of the former core's lease */
+        link_leave(a, false); /* a connection may still be open for on_core_lost()'s report */
         link_begin(a);
     }
     if (!a->config.heuristics_active) {
@@ -210,12 +211,13 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
 }
 
 /*
- * The ring ended with the core; the next nodelist notification starts afresh. A core whose process has ended
- * casts no vote any longer: a clean shutdown spares the other nodes the rest of the lease.
+ * Handles the loss of the core. The next nodelist notification starts afresh.
  *
- * Without that, the ordinary lease runs out, but the other nodes must not sit out an extended one too. So the
- * arbiter is told that it has ended: at once if possible, since the device may be about to exit, and then on
- * a connection made only for that purpose, until the arbiter has answered.
+ * If the core's process has exited (`ended`), the vote is gone, and a clean shutdown of the connection spares
+ * the other nodes the rest of the lease. Otherwise the ordinary lease has to run out. But the other nodes
+ * must not wait for an extended lease too, so the arbiter is told that this one has ended. That happens at
+ * once if possible, since the device may be about to exit, and again on a new connection, until the arbiter
+ * has answered.
  */
 static void on_core_lost(struct agent *a, bool ended)
 {

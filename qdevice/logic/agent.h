@@ -70,46 +70,52 @@ struct agent;
 #define AGENT_WITHOUT_ARBITER_DEFAULT_S 300
 #define AGENT_ELECTION_DELAY_DEFAULT_MS 60000
 
-/* quorum.device.net.tls. ON: plain text is accepted only by a node that has no certificate. */
+/* The values of quorum.device.net.tls. With ON, only a node without a certificate accepts plain text. */
 enum agent_tls { AGENT_TLS_OFF, AGENT_TLS_ON, AGENT_TLS_REQUIRED };
 
 /* One consistent reading of the configuration. Strings and arrays are copied by the agent. */
 struct agent_config {
     const char *cluster_name;
     uint32_t node_id;
-    char node_name[WIRE_NODE_NAME_SIZE_MAX + 1]; /* for the arbiter's status; "": none */
-    /* random, constant for the life of the process: tells our own reconnection from another device's */
+    char node_name[WIRE_NODE_NAME_SIZE_MAX + 1]; /* shown in the arbiter's status; may be empty */
+    /*
+     * A random number that identifies this process, so that the arbiter can tell a reconnection from a copy.
+     */
     uint64_t instance;
     enum wire_algorithm algorithm;
     struct wire_tie_breaker tie_breaker;
     bool keep_active_partition;
-    bool wait_for_all; /* quorum.wait_for_all: only shown to the administrator, see docs/design/safety.md */
-    uint32_t without_arbiter_s; /* the longest extended lease; WIRE_FOREVER_S: "always" */
+    bool wait_for_all;          /* quorum.wait_for_all; only used for a warning */
+    uint32_t without_arbiter_s; /* the longest extended lease; WIRE_FOREVER_S for "always" */
     bool stale_waits;           /* stale_node is "wait" */
-    uint32_t election_delay_ms; /* "always": how long the arbiter must be away before a node is elected */
+    /* With "without_arbiter: always": how long the arbiter must be unreachable before a node is elected. */
+    uint32_t election_delay_ms;
     enum agent_tls tls;
     const char *hosts[AGENT_HOSTS_MAX]; /* arbiters, used in turn */
     size_t host_count;                  /* 1 .. AGENT_HOSTS_MAX */
-    /* of all of them; this and ip_version are only compared, to notice changes */
+    /* The port of all hosts. The agent uses it, and ip_version, only to notice that they have changed. */
     uint16_t port;
     int ip_version;                     /* 4, 6, or 0 for either */
     const struct wire_node_info *nodes; /* nodelist, in order of appearance */
     uint32_t node_count;
     bool has_config_version;
     uint64_t config_version;
-    bool heuristics_active; /* mode on or sync, with at least one command */
-    uint32_t heuristics_ms; /* how long the arbiter should wait for a run of them; 0 unless they are active */
+    bool heuristics_active; /* the mode is "on" or "sync", and there is at least one command */
+    uint32_t heuristics_ms; /* how long the arbiter should wait for the heuristics; 0 if they are off */
     struct timing timing;
 };
 
 /* What the node keeps on disk. All zero if nothing was ever stored. */
 struct agent_stored {
     struct wire_agreement agreement;
-    uint64_t
-        promise; /* the number of the election in which it promised the vote to the other node; 0: none */
-    uint32_t promised_to;  /* that node; 0: not known */
-    uint64_t lease_number; /* of its newest extended lease, so that it can report the end after a restart */
-    struct wire_numbers ended; /* the extended leases, of any node, that it has most recently seen end */
+    /* The number of the election in which this node promised the vote to the other node, or 0. */
+    uint64_t promise;
+    /* The node to which the vote is promised, or 0 if that is unknown. */
+    uint32_t promised_to;
+    /* The number of this node's newest extended lease, so that its end can be reported after a restart. */
+    uint64_t lease_number;
+    /* The numbers of the extended leases, of any node, that this node has most recently seen end. */
+    struct wire_numbers ended;
 };
 
 /* An administrator says that these nodes are off (confirm_off.c). */
@@ -121,23 +127,23 @@ struct agent_confirm_off {
 enum agent_off_outcome {
     AGENT_OFF_DONE,
     AGENT_OFF_PENDING,   /* the arbiter is being asked */
-    AGENT_OFF_RUNNING,   /* it knows that one of the nodes is running, so nothing was changed */
-    AGENT_OFF_UNANSWERED /* it does not know the request, or the connection or the members changed first */
+    AGENT_OFF_RUNNING,   /* the arbiter knows that one of the nodes is running; nothing was changed */
+    AGENT_OFF_UNANSWERED /* the arbiter ignored the request, or the connection or members changed first */
 };
 
 enum agent_event_type {
-    AGENT_EV_CONFIG,        /* first: the configuration; later: it has changed */
-    AGENT_EV_RESTORED,      /* what is on disk; once, right after the first CONFIG */
+    AGENT_EV_CONFIG,        /* the initial configuration, or a changed one */
+    AGENT_EV_RESTORED,      /* the state file was read; sent once, right after the first CONFIG */
     AGENT_EV_STORED,        /* outcome of AGENT_ACT_STORE */
-    AGENT_EV_CORE_NODELIST, /* votequorum: a new ring and its members */
-    AGENT_EV_CORE_QUORUM,   /* votequorum: quorate or not, states of all nodes */
+    AGENT_EV_CORE_NODELIST, /* votequorum reports a new ring and its members */
+    AGENT_EV_CORE_QUORUM,   /* votequorum reports the quorum, and the states of all nodes */
     AGENT_EV_CORE_LOST,     /* the connection to the core is lost: there is nothing to cast a vote for */
     AGENT_EV_CORE_HUNG,     /* the core has stopped answering, or answers again */
     AGENT_EV_RESOLVED,      /* outcome of AGENT_ACT_RESOLVE */
     AGENT_EV_CONNECTED,     /* TCP is up */
     AGENT_EV_SECURED,       /* TLS handshake done, the arbiter's identity verified */
     AGENT_EV_MESSAGE,
-    AGENT_EV_UNREADABLE,   /* a message that cannot be decoded, is unknown or too long */
+    AGENT_EV_UNREADABLE,   /* a message was malformed, unknown or too long */
     AGENT_EV_DISCONNECTED, /* connect failed, connection lost, or TLS failed; text says why */
     /* votequorum has accepted the vote of the AGENT_ACT_CAST with that sequence number */
     AGENT_EV_CAST_DONE,
@@ -145,7 +151,7 @@ enum agent_event_type {
     AGENT_EV_WEIGHT,     /* the services probe has run */
     AGENT_EV_GROUP,      /* after AGENT_ACT_JOIN: the members of the devices' process group have changed */
     AGENT_EV_GROUP_MESSAGE,
-    AGENT_EV_PEER_VOTES,  /* votequorum shows that the device of agent_watched_node casts a vote */
+    AGENT_EV_PEER_VOTES,  /* votequorum shows that agent_watched_node() has a device's vote */
     AGENT_EV_CONFIRM_OFF, /* an administrator says that a node is off; see agent_check_confirm_off */
     AGENT_EV_SHUTDOWN,
     AGENT_EV_TIME
@@ -157,7 +163,7 @@ struct agent_event {
     enum agent_event_type type;
     uint64_t now_ms; /* monotonic */
     uint32_t random; /* any value; jitter is drawn from it */
-    /* CONNECTED .. DISCONNECTED: as in AGENT_ACT_CONNECT; others of old connections are ignored */
+    /* For RESOLVED to DISCONNECTED: the `conn` of the action. Events of older connections are ignored. */
     uint64_t conn;
     union {
         const struct agent_config *config;
@@ -170,7 +176,7 @@ struct agent_event {
             bool damaged; /* there is a file, but it cannot be read: `stored` means nothing */
         } restored;
         struct {
-            bool ok; /* it is flushed to the disk */
+            bool ok; /* the state was written, and flushed to the disk */
         } stored;
         struct {
             struct wire_ring_id ring_id;
@@ -183,13 +189,13 @@ struct agent_event {
             uint32_t node_count;
         } quorum;
         struct {
-            bool ended; /* its process is known to have ended, and the vote with it */
+            bool ended; /* the core's process is known to have exited, so the vote is gone */
         } core_lost;
         struct {
             bool hung;
         } core_hung;
         struct {
-            uint32_t address_count; /* 0: not resolved, text says why */
+            uint32_t address_count; /* 0 if the lookup has failed; `text` then says why */
             const char *text;
         } resolved;
         struct {
@@ -207,7 +213,7 @@ struct agent_event {
         } cast_done;
         struct {
             enum agent_run run;
-            uint64_t sequence; /* as in the action; 0 for AGENT_RUN_REGULAR */
+            uint64_t sequence; /* copied from the action; 0 for AGENT_RUN_REGULAR */
             enum wire_heuristics result;
         } heuristics;
         struct {
@@ -215,33 +221,42 @@ struct agent_event {
             uint32_t member_count;   /* 0: this device has dropped out of the group */
         } group;
         struct {
-            uint32_t node_id; /* of the sender, which may be this node */
+            uint32_t node_id; /* the sender, which may be this node */
             struct wire_bytes bytes;
         } group_message;
         struct agent_confirm_off confirm_off;
-        const char *stopping; /* for the arbiter's roster: "shutdown" or "leave"; NULL: it is not told */
+        /* For SHUTDOWN: "shutdown" or "leave", for the arbiter's roster. If NULL, the arbiter is not told. */
+        const char *stopping;
     } u;
 };
 
 enum agent_action_type {
-    AGENT_ACT_RESOLVE, /* look up hosts[host]; answer RESOLVED */
-    /* connect to address number `address` of the last lookup that brought any; answer CONNECTED or
-     * DISCONNECTED */
+    /* Look up hosts[host]. Answer with RESOLVED. */
+    AGENT_ACT_RESOLVE,
+    /* Connect to entry `address` of the last successful lookup. Answer with CONNECTED or DISCONNECTED. */
     AGENT_ACT_CONNECT,
-    AGENT_ACT_START_TLS, /* flush, then handshake as client; answer SECURED or DISCONNECTED */
+    /* Flush the output, then begin the TLS handshake. Answer with SECURED or DISCONNECTED. */
+    AGENT_ACT_START_TLS,
     AGENT_ACT_SEND,
-    /* no event of that connection or lookup may follow; `clean_shutdown` tells to send close_notify */
+    /*
+     * Close the connection or cancel the lookup, and deliver no more of its events. With `clean_shutdown`,
+     * send a TLS close_notify first.
+     */
     AGENT_ACT_CLOSE,
-    AGENT_ACT_CAST,       /* to the voter; answer CAST_DONE when it is carried out (voting.h) */
-    AGENT_ACT_HEURISTICS, /* run them now; answer HEURISTICS with the sequence */
-    /* replace what is on disk, without blocking; answer STORED, however late. One at a time */
+    /* Tell the voter what to cast (voting.h). Answer with CAST_DONE when that is carried out. */
+    AGENT_ACT_CAST,
+    /* Run the heuristics now. Answer with HEURISTICS, and the same `sequence`. */
+    AGENT_ACT_HEURISTICS,
+    /* Replace the state file without blocking. Answer with STORED, however late. Writes never overlap. */
     AGENT_ACT_STORE,
-    /* join the devices' process group (CPG), and again whenever the core has restarted. Comes only once */
+    /* Join the devices' CPG group, and rejoin whenever the core restarts. This action comes only once. */
     AGENT_ACT_JOIN,
-    /* send to that group without blocking. A message that is still waiting may be replaced by the next */
+    /* Send `data` to the devices' group without blocking. It may replace a message that is still waiting. */
     AGENT_ACT_MULTICAST,
-    AGENT_ACT_NOTE, /* text for the log, or for a condition */
-    AGENT_ACT_STOP  /* the vote is withdrawn: leave votequorum and end */
+    /* Log the text in `data`, or update a condition with it. */
+    AGENT_ACT_NOTE,
+    /* Unregister from votequorum, and exit. */
+    AGENT_ACT_STOP
 };
 
 enum agent_cast { AGENT_CAST_NOTHING, AGENT_CAST_NO, AGENT_CAST_YES };
@@ -252,20 +267,23 @@ struct agent_action {
     size_t host;
     uint32_t address;
     bool clean_shutdown;
-    /* SEND, MULTICAST: bytes; NOTE: terminated text (size without the terminator) */
+    /* The bytes for SEND and MULTICAST, or the text for NOTE. */
     struct span data;
-    enum agent_cast cast;        /* CAST */
-    bool poll;                   /* CAST: poll votequorum now; false: only until_ms has moved */
-    struct wire_ring_id ring_id; /* CAST */
-    /* CAST: void from then on (voting.h), in the clock of the events; AGENT_NEVER */
+    /* For CAST: these five fields are passed on in struct voting_command, which explains them. */
+    enum agent_cast cast;
+    bool poll;
+    struct wire_ring_id ring_id;
     uint64_t until_ms;
-    uint64_t next_ring_until_ms; /* CAST: as in struct voting_command */
-    enum agent_run run;          /* HEURISTICS */
-    uint64_t sequence;           /* CAST, HEURISTICS */
+    uint64_t next_ring_until_ms;
+    enum agent_run run; /* for HEURISTICS: the reason for the run */
+    uint64_t sequence;  /* for CAST and HEURISTICS: the answer repeats this number */
     uint32_t timeout_ms;
-    const struct agent_stored *stored; /* STORE: valid until it is answered */
-    int priority;                      /* NOTE: of syslog(3) */
-    /* NOTE: the code of a condition (common/log/condition.h), which an empty text ends; NULL: a log line */
+    const struct agent_stored *stored; /* for STORE: what to write; valid until the answer */
+    int priority;                      /* for NOTE: the syslog(3) priority */
+    /*
+     * For NOTE: the code of a condition (common/log/condition.h), or NULL for a plain log line. An empty text
+     * ends the condition.
+     */
     const char *condition;
 };
 
@@ -287,13 +305,16 @@ void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_o
 /* Returns when AGENT_EV_TIME is due; AGENT_NEVER: no timer needed. */
 uint64_t agent_deadline_ms(const struct agent *agent);
 
-/* Returns why AGENT_EV_CONFIRM_OFF would be ignored, as a sentence; NULL: see off_outcome afterwards. */
+/*
+ * Returns why AGENT_EV_CONFIRM_OFF would be ignored, as a sentence. If it returns NULL, send the event, and
+ * read the result from agent_status.off_outcome.
+ */
 const char *agent_check_confirm_off(const struct agent *agent, const struct agent_confirm_off *request);
 
 /* Returns whether an administrator has forced the vote without the arbiter. */
 bool agent_is_forced(const struct agent *agent);
 
-/* Returns the node whose device the shell must look at once a second, for AGENT_EV_PEER_VOTES; 0: none. */
+/* Returns the node whose device the shell must check once a second for AGENT_EV_PEER_VOTES, or 0. */
 uint32_t agent_watched_node(const struct agent *agent);
 
 /* ---- for status: valid until the next step ---- */
@@ -310,17 +331,18 @@ enum agent_link {
 
 struct agent_status {
     enum agent_link link;
-    size_t host; /* in use, or to be tried next */
+    size_t host; /* the index of the host that is in use, or is tried next */
     bool secured;
-    bool arbiter_is_ours;     /* it honours leases and gives reasons */
-    bool arbiter_knows_kap;   /* it supports keep-active-partition */
-    uint64_t connected_ms;    /* time at which the link became READY; 0: it is not */
-    uint64_t answered_ms;     /* newest answer to an echo; 0: none */
-    uint64_t lease_until_ms;  /* 0: none */
-    uint64_t next_attempt_ms; /* IDLE: when */
+    bool arbiter_is_ours;     /* the arbiter honours leases, and gives reasons */
+    bool arbiter_knows_kap;   /* the arbiter supports keep-active-partition */
+    uint64_t connected_ms;    /* when the link became READY; 0 while it is not */
+    uint64_t answered_ms;     /* when the newest echo reply arrived, or 0 */
+    uint64_t lease_until_ms;  /* when the lease of the present ACK ends, or 0 */
+    uint64_t next_attempt_ms; /* in AGENT_IDLE: when the next attempt to connect begins */
     enum agent_cast cast;
     enum wire_vote verdict; /* newest ACK or NACK for the present ring, else WIRE_VOTE_UNDEFINED */
-    bool in_sync;           /* between a nodelist and the next quorum notification */
+    /* The ring is still synchronising: votequorum has sent a new node list, but no quorum state yet. */
+    bool in_sync;
     struct wire_ring_id ring_id;
     const struct node_set *members;
     bool quorate;
@@ -330,24 +352,32 @@ struct agent_status {
     enum wire_heuristics heuristics_membership;
     enum wire_heuristics heuristics_connect;
     enum wire_heuristics heuristics_regular;
-    struct wire_weight weight;          /* of this node's services */
-    const struct wire_weights *weights; /* of all nodes, as the arbiter knows them; NULL: it has not said */
-    struct agent_stored stored;         /* on disk */
-    bool store_failed;                  /* the newest write failed */
-    uint32_t available_s;       /* the extended lease that the arbiter would offer if the node were alone */
-    uint32_t extended_s;        /* the whole length of the extended lease that it holds; 0: none */
-    uint64_t extended_until_ms; /* its end unless it is renewed; AGENT_NEVER */
-    uint32_t waits_for;      /* the arbiter refuses the vote because of this node's extended lease; 0: no */
-    uint64_t waits_until_ms; /* its end; AGENT_NEVER */
-    enum agent_off_outcome off_outcome; /* of the newest AGENT_EV_CONFIRM_OFF */
-    bool elected;  /* it keeps the vote without the arbiter, and the other node has promised to yield */
-    bool promised; /* it casts NO, because the other node may be elected */
+    struct wire_weight weight;          /* the weight of this node's services */
+    const struct wire_weights *weights; /* all nodes' weights from the arbiter, or NULL */
+    struct agent_stored stored;         /* what the state file holds */
+    bool store_failed;                  /* the newest write of the state file failed */
+    /* The length of the extended lease that the arbiter would offer if this node's half were left alone. */
+    uint32_t available_s;
+    /* The full length of the extended lease that this node holds, or 0. */
+    uint32_t extended_s;
+    /* When the extended lease ends unless it is renewed. May be AGENT_NEVER. */
+    uint64_t extended_until_ms;
+    /* The absent node whose extended lease, or newer data, makes the arbiter withhold the vote; or 0. */
+    uint32_t waits_for;
+    /* When the wait for the node waits_for ends. May be AGENT_NEVER. */
+    uint64_t waits_until_ms;
+    /* The result of the newest AGENT_EV_CONFIRM_OFF. */
+    enum agent_off_outcome off_outcome;
+    /* This node keeps the vote without the arbiter, because the other node has promised to cast NO. */
+    bool elected;
+    /* This node has promised to cast NO, because the other node may be elected. */
+    bool promised;
     char without_arbiter[AGENT_TEXT_SIZE]; /* what happens to the vote if the arbiter is away */
     char why[AGENT_TEXT_SIZE];             /* why the node does, or does not, have the vote: one sentence */
-    char cause[FIELDS_SIZE];               /* the same for programs (cause.c) */
-    const char *presence;                  /* what the arbiter sees, as fields; "": it does not say */
-    uint64_t presence_ms;                  /* when that last changed */
-    bool election_is_blocked;              /* the setting asks for a pre-election, but there can be none */
+    char cause[FIELDS_SIZE];               /* `why` as a line of fields, for programs (cause.c) */
+    const char *presence;                  /* what the arbiter sees of the cluster, as fields; or "" */
+    uint64_t presence_ms;                  /* when `presence` last changed */
+    bool election_is_blocked;              /* the setting asks for a pre-election, but none is possible */
 };
 
 void agent_get_status(const struct agent *agent, struct agent_status *status);

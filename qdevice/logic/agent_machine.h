@@ -8,16 +8,19 @@
 
 #include "qdevice/logic/agent.h"
 
-#define ECHOES_MAX 32                       /* in flight: more than fit into a lease */
-#define PROBLEM_SIZE (AGENT_TEXT_SIZE - 96) /* likewise */
-#define REASON_SIZE (AGENT_TEXT_SIZE - 48)  /* the sentence around it fits too */
+/* The most echoes in flight. Fewer than this are sent during one lease. */
+#define ECHOES_MAX 32
+/* The size of a connection problem's text, with room left for the sentence that quotes it. */
+#define PROBLEM_SIZE (AGENT_TEXT_SIZE - 96)
+/* The size of the arbiter's reason, with room left for the sentence that quotes it. */
+#define REASON_SIZE (AGENT_TEXT_SIZE - 48)
 
 struct echo {
     uint32_t seq;
     uint64_t sent_ms;
 };
 
-/* What a device tells the others (election.c). */
+/* The message that a device sends to the other devices. election.c describes its fields. */
 struct election_state {
     uint8_t flags;
     uint32_t partner;
@@ -29,51 +32,51 @@ struct election_state {
 };
 
 struct election {
-    bool has_joined;       /* AGENT_ACT_JOIN has been given */
+    bool has_joined;       /* AGENT_ACT_JOIN has been emitted */
     struct node_set group; /* the nodes whose devices are in the process group */
-    uint32_t partner;      /* the other node of the newest node list that had two; 0: there was none */
+    uint32_t partner;      /* the other node in the latest two-node configuration, or 0 */
     bool knows_peer;
     struct election_state peer; /* the partner's newest message; all zero unless knows_peer */
     struct election_state announced;
-    bool must_repeat;  /* announce even if nothing has changed */
-    uint64_t proposal; /* this node's; 0: none */
+    bool must_repeat;  /* send our state even if it has not changed */
+    uint64_t proposal; /* the number with which this node proposes itself, or 0 */
     uint64_t proposal_count;
     uint64_t reached_ms; /* when the arbiter was last connected, or when the device started */
-    bool
-        was_holder; /* the partner's return has ended this node's extended lease, and no ACK has come since */
+    /* A new ring has ended this node's extended lease, and the arbiter has served neither node since. */
+    bool was_holder;
     bool has_logged_message;
     bool has_logged_failure;
 };
 
 struct weighing {
     bool has_measured;
-    struct wire_weight now; /* unknown while the probe fails */
+    struct wire_weight now; /* the latest weight; unknown while the probe fails */
     struct wire_weight newest_known;
-    bool is_promoted;           /* as of newest_known */
+    bool is_promoted;           /* the last successful probe saw a promoted resource */
     uint64_t failing_since_ms;  /* when the weight last became unknown */
-    struct wire_weight of_ring; /* goes with every report of the present ring */
-    struct wire_weight told;    /* in this session */
-    struct wire_weights all;    /* from the arbiter, in this session */
+    struct wire_weight of_ring; /* the weight that every report of the present ring carries */
+    struct wire_weight told;    /* the value of `now` that the arbiter was last sent */
+    struct wire_weights all;    /* all nodes' weights, as the arbiter sent them in this session */
 };
 
 /* The newest confirmation that nodes are off (confirm_off.c). */
 struct override {
     struct wire_numbers nodes;
     enum agent_off_outcome outcome;
-    uint32_t seq; /* of the request to the arbiter in this session; 0: not sent */
+    uint32_t seq; /* the sequence number of the request to the arbiter; 0 if not sent in this session */
     bool is_forced;
 };
 
 struct agent {
-    /* Configuration, owned. */
+    /* The configuration. The agent owns these copies. */
     bool configured;
-    struct agent_config config; /* its pointers are not used: the copies below are */
+    struct agent_config config; /* do not use its pointers, but the copies below */
     char *cluster_name;
     char *hosts[AGENT_HOSTS_MAX];
     struct wire_node_info *nodes;
 
     /* What the core says. */
-    bool hung; /* it does not answer: the agent stays away from the arbiter */
+    bool hung; /* the core does not answer, so the agent stays disconnected from the arbiter */
     bool has_ring;
     bool in_sync;
     struct wire_ring_id ring;
@@ -83,34 +86,38 @@ struct agent {
     struct wire_node_info *quorum_nodes;
     uint32_t quorum_node_count;
 
-    /* The link. */
+    /* The connection to the arbiter (link.c). */
     enum agent_link link;
-    uint64_t conn; /* of the present or newest connection; 0: none yet */
+    uint64_t conn; /* numbers the present or latest lookup or connection; initially 0 */
     size_t host;
     size_t granted_host; /* the host whose verdict is in force */
     uint32_t address;
-    uint32_t address_count;     /* of the newest lookup that brought any */
-    uint32_t addresses_left;    /* to be tried in this attempt, the present one included */
-    size_t resolved_host;       /* the host that they belong to; AGENT_HOSTS_MAX: unknown */
-    bool remembering;           /* this attempt uses the result of an earlier lookup */
-    bool waits_for_lookup;      /* wait for the next lookup all the same, unless there is a vote to lose */
-    char problem[PROBLEM_SIZE]; /* why no arbiter can be reached, in words; "": nothing has failed */
-    bool refused;               /* the problem was that an arbiter refuses this node */
-    size_t lookup_problem_size; /* the part of it that is about the lookup, while `remembering` */
-    enum obstacle obstacle;     /* the kind of problem */
-    bool is_failing;            /* there has been a problem since the last working session */
-    uint64_t idle_until_ms;     /* AGENT_IDLE */
-    /* AGENT_RESOLVING: when to give up, or to continue with the result of an earlier lookup */
+    uint32_t address_count;  /* the number of addresses from the last successful lookup */
+    uint32_t addresses_left; /* the addresses still to try, including the present one */
+    size_t resolved_host;    /* the host of the last successful lookup; AGENT_HOSTS_MAX if unknown */
+    bool remembering;        /* this attempt uses the result of an earlier lookup */
+    /*
+     * Give the next lookup its full timeout even though old addresses are known, unless a lease is running.
+     */
+    bool waits_for_lookup;
+    char problem[PROBLEM_SIZE]; /* why no arbiter can be reached, or "" */
+    bool refused;               /* `problem` is that the arbiter refuses this node */
+    /* While `remembering`: the length of the first part of `problem`, which describes the failed lookup. */
+    size_t lookup_problem_size;
+    enum obstacle obstacle; /* the kind of problem */
+    bool is_failing;        /* there has been a problem since the last working session */
+    uint64_t idle_until_ms; /* in AGENT_IDLE: when the next attempt begins */
+    /* In AGENT_RESOLVING: when to give up, or to continue with the result of an earlier lookup. */
     uint64_t lookup_until_ms;
-    uint64_t attempt_until_ms; /* AGENT_CONNECTING: give this address up */
-    uint64_t connect_until_ms; /* the same, until INIT_REPLY */
-    uint32_t attempt_ms;       /* grows until an address has answered once */
-    uint32_t pause_ms;         /* the next one */
-    uint32_t failures;         /* in a row */
+    uint64_t attempt_until_ms; /* the deadline for the TCP connection to this address */
+    uint64_t connect_until_ms; /* the deadline for INIT_REPLY from this address */
+    uint32_t attempt_ms;       /* the timeout for a TCP connection; grows until the first session */
+    uint32_t pause_ms;         /* the next pause between attempts, before jitter */
+    uint32_t failures;         /* consecutive failed attempts */
     bool has_certificate;
     bool secured;
     bool ours;
-    uint64_t group; /* of the arbiter of the present or newest session; 0: it is a single one */
+    uint64_t group; /* the etcd group of the present or latest arbiter; 0 for a single arbiter */
     bool knows_kap;
     bool lists_sent;
     uint64_t connected_ms;
@@ -121,37 +128,40 @@ struct agent {
     uint32_t seq;
     uint64_t init_sent_ms;
     struct timing stated;                /* the times that the newest INIT announced */
-    struct wire_device_state told_state; /* as the arbiter knows it */
-    struct wire_numbers told_ended;      /* likewise */
-    bool init_pending;                   /* AGENT_INIT: to be sent when another arbiter's vote is withdrawn */
+    struct wire_device_state told_state; /* the device state that the arbiter was last sent */
+    struct wire_numbers told_ended;      /* the ended leases that the arbiter was last sent */
+    bool init_pending;                   /* INIT waits until another arbiter's vote has been withdrawn */
     uint32_t echo_seq;
     struct echo echoes[ECHOES_MAX];
     uint32_t echo_count;
     uint64_t echo_due_ms;
-    /* in force in this session: an arbiter of ours may honour less than the device stated */
+    /* The lease in this session. Our arbiter may honour less than the device has stated. */
     uint32_t lease_ms;
-    uint64_t heard_until_ms; /* newest answered request's sending time, plus the lease; this session only */
+    /* When this session's lease ends: lease_ms after the newest answered request was sent. */
+    uint64_t heard_until_ms;
 
-    /* The verdict. */
+    /* The arbiter's latest verdict (vote.c). */
     enum wire_vote verdict; /* ACK, NACK or undefined */
     struct wire_ring_id verdict_ring;
     uint64_t verdict_session;
     uint64_t verdict_group;
-    uint64_t ride_until_ms; /* end of the lease of a verdict of an earlier session */
-    /* the arbiter has since announced a new decision: the lease is not extended; AGENT_NEVER */
+    /* When the lease from an earlier session ends. The vote can outlast a lost connection until then. */
+    uint64_t ride_until_ms;
+    /* Once the arbiter has announced a new decision, the lease is frozen at this time. Else AGENT_NEVER. */
     uint64_t undecided_until_ms;
-    uint64_t verdict_deadline_ms; /* for a verdict on this ring */
-    char reason[REASON_SIZE];     /* the arbiter's words, printable */
-    char cause[FIELDS_SIZE];      /* the same as fields */
-    uint64_t cause_ms;            /* when it came */
+    /* When to stop waiting for a verdict on the present ring, and cast NO. */
+    uint64_t verdict_deadline_ms;
+    char reason[REASON_SIZE]; /* the arbiter's explanation, made printable */
+    char cause[FIELDS_SIZE];  /* the arbiter's explanation, as a line of fields */
+    uint64_t cause_ms;        /* when `cause` arrived */
 
-    struct wire_ring_id
-        acked_ring; /* of the newest verdict if that was ACK, even after its lease has ended */
+    /* The ring of the newest verdict if that was an ACK, even after its lease has ended. Otherwise zero. */
+    struct wire_ring_id acked_ring;
 
-    /* The disk. */
-    struct agent_stored stored;   /* is there */
-    struct agent_stored to_store; /* is to be there */
-    struct agent_stored storing;  /* is being written, if is_storing */
+    /* The state file (store.c). */
+    struct agent_stored stored;   /* what the file holds */
+    struct agent_stored to_store; /* what the file should hold */
+    struct agent_stored storing;  /* what is being written, while is_storing */
     bool is_storing;
     bool store_failed;
     uint64_t store_retry_ms;
@@ -159,14 +169,19 @@ struct agent {
     /* Voting without the arbiter. */
     uint32_t extended_s; /* the whole length of the extended lease; 0: none */
     uint64_t extended_until_ms;
-    uint64_t extended_session; /* the session whose answers renew it */
-    uint32_t available_s;      /* as in struct agent_status */
+    uint64_t extended_session; /* only answers in this session renew the extended lease */
+    uint32_t available_s;      /* see agent_status.available_s */
     bool elected;
     struct election election;
-    uint64_t peer_notices_ms; /* when the node that has left the ring has noticed that too; 0: none has */
-    uint64_t renewed_ms;      /* when the voter's YES was last prolonged */
-    bool lapsed;              /* that YES ran out: NO must be cast before the next one */
-    uint32_t waits_for;       /* as in struct agent_status */
+    /*
+     * By this time, the node that has left our ring must have noticed that too. 0 if there is no such wait.
+     */
+    uint64_t peer_notices_ms;
+    /* When the voter's permission to cast YES without the arbiter was last renewed. */
+    uint64_t renewed_ms;
+    /* The voter's permission has expired, so a NO must be cast before the next YES. */
+    bool lapsed;
+    uint32_t waits_for; /* see agent_status.waits_for */
     uint64_t waits_until_ms;
     struct override override;
 
@@ -176,20 +191,21 @@ struct agent {
     uint64_t cast_until_ms;
     uint64_t cast_next_ring_until_ms;
     uint64_t cast_sequence;
-    uint64_t polled_sequence; /* the newest that asked for a poll */
-    uint64_t done_sequence;   /* the newest that the voter has carried out */
-    /* poll even if nothing has changed: votequorum may have lost the vote (docs/spec/observed.md) */
+    uint64_t polled_sequence; /* the newest command that asked for a poll */
+    uint64_t done_sequence;   /* the newest command that the voter has carried out */
+    /* Poll even if nothing has changed, since votequorum may have lost the vote (docs/spec/observed.md). */
     bool cast_again;
-    bool confirm_pending; /* VOTE_INFO to be confirmed when the voter has carried out what is cast */
+    /* A VOTE_INFO is to be confirmed as soon as the voter has carried out the present command. */
+    bool confirm_pending;
     uint32_t confirm_seq;
     enum wire_vote confirm_vote;
 
-    /* presence.c */
+    /* What the device and the arbiter tell each other for status (presence.c). */
     char about_host[FIELDS_SIZE];
-    bool about_host_sent; /* in this session, and it has not changed since */
+    bool about_host_sent; /* the present about_host has been sent in this session */
     char presence[FIELDS_SIZE];
     uint64_t presence_ms;
-    uint64_t duplicate_until_ms; /* 0: none is reported */
+    uint64_t duplicate_until_ms; /* when the warning about a duplicate node expires, or 0 */
 
     /* Heuristics. */
     uint64_t run_sequence;
@@ -203,12 +219,12 @@ struct agent {
     bool shutting_down;
     bool stopped;
     bool stop_pending;      /* the withdrawal of the vote is under way */
-    uint64_t stop_until_ms; /* when to stop all the same */
+    uint64_t stop_until_ms; /* when to stop even if the withdrawal is not complete */
 
     uint64_t now_ms;
     uint32_t random;
     struct actions *out;
-    struct wire_message message; /* scratch for what is sent */
+    struct wire_message message; /* scratch space for outgoing messages */
 };
 
 /* ---- act.c ---- */
@@ -225,9 +241,11 @@ void agent_act_multicast(struct agent *a, struct span bytes);
 void agent_act_stop(struct agent *a);
 void agent_act_note(struct agent *a, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Begins or updates a lasting problem, and ends it (common/log/condition.h). */
+/* Begins or updates a condition, which is a lasting problem (common/log/condition.h). */
 void agent_act_condition(struct agent *a, const char *code, int priority, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+
+/* Ends the condition with this code. */
 void agent_act_resolved(struct agent *a, const char *code);
 
 /* ---- presence.c: what the arbiter sees of the cluster ---- */
@@ -255,7 +273,7 @@ void link_drop(struct agent *a, enum obstacle obstacle, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Returns whether there is another address for the arbiter of this session, or for its group. */
 bool link_has_detour(const struct agent *a);
-/* Ends the session and tries that address, without a pause. */
+/* Ends the session, and at once tries the arbiter's next address, or the next host of its group. */
 void link_take_detour(struct agent *a);
 /* Ends the present connection, or attempt; no other follows before link_begin or link_return. */
 void link_leave(struct agent *a, bool clean_shutdown);
@@ -273,7 +291,7 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
 void conversation_on_unreadable(struct agent *a);
 void conversation_on_time(struct agent *a);
 uint64_t conversation_deadline_ms(const struct agent *a);
-/* Sends one list, if the link is READY and the first lists are out. */
+/* Each of these sends one node list, if the link is READY and the initial lists have been sent. */
 void conversation_config_list(struct agent *a);
 void conversation_membership_list(struct agent *a);
 void conversation_quorum_list(struct agent *a);
@@ -294,7 +312,7 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
                      struct wire_bytes reason);
 /* Handles VOTE_INFO, a verdict that is to be confirmed. */
 void vote_on_info(struct agent *a, const struct wire_message *message);
-/* Handles a new ring (a->ring). What was decided for the former one does not hold for it. */
+/* Handles a new ring (a->ring), to which the previous ring's verdict does not apply. */
 void vote_on_ring(struct agent *a);
 /* Works out what is to be cast now, and tells the voter if that has changed. Called at the end of every
  * step. */
@@ -309,7 +327,7 @@ void vote_begin_stop(struct agent *a);
 /* Stops if the vote is withdrawn and the election handed over. Called at the end of every step. */
 void vote_finish_stop(struct agent *a);
 void vote_on_time(struct agent *a);
-/* Handles the end of the session. What it granted lasts until the lease expires, or ends. */
+/* Handles the end of the session. Our arbiter's ACK lasts until its lease expires; upstream's ends now. */
 void vote_on_session_end(struct agent *a);
 /*
  * Gives up a vote that another arbiter has granted, before INIT is sent to a host: the two must not be used
@@ -321,19 +339,19 @@ void vote_on_introduction(struct agent *a);
 bool vote_is_foreign(const struct agent *a, uint64_t group);
 /* Returns whether the lease of the previous session still runs, for either verdict. */
 bool vote_resumes(const struct agent *a);
-/* Returns whether this node is moving within a group, and would lose no quorum if that took a few seconds. */
+/* Returns whether this node is reconnecting to an etcd group, and a delay would not cost it quorum. */
 bool vote_can_wait(const struct agent *a);
-/* Returns what to tell an arbiter in INIT. */
+/* Returns this node's present hold on the vote, which INIT reports to the arbiter. */
 enum wire_claim vote_claim(const struct agent *a);
 uint64_t vote_lease_until_ms(const struct agent *a);
-/* Returns whether the vote is an ACK that ends with the lease, unless the arbiter is reached by then. */
+/* Returns whether the node is disconnected from the arbiter, but the lease of its last ACK still runs. */
 bool vote_rides(const struct agent *a);
 uint64_t vote_deadline_ms(const struct agent *a);
 void vote_explain(const struct agent *a, char *text, size_t size);
 
 /* ---- weight.c: what this node's services weigh ---- */
 void weight_on_measured(struct agent *a, struct wire_weight weight, bool is_promoted);
-/* Chooses the weight that goes with a new ring. a->in_sync is still that of the previous one. */
+/* Chooses the weight to report with a new ring. Call it before a->in_sync is set for that ring. */
 void weight_on_ring(struct agent *a);
 bool weight_equal(struct wire_weight one, struct wire_weight other);
 
@@ -350,7 +368,7 @@ void store_add_ended(struct agent *a, uint64_t number);
 
 /* ---- confirm_off.c: the administrator's override ---- */
 void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *request);
-/* Returns whether the arbiter has yet to be told in this session. */
+/* Returns whether the list of switched-off nodes has yet to be sent to the arbiter in this session. */
 bool confirm_off_is_due(const struct agent *a);
 /* Looks for the answer to a confirmation. Called for every SET_OPTION_REPLY. */
 void confirm_off_on_reply(struct agent *a, const struct wire_message *message);
@@ -367,14 +385,16 @@ void election_on_peer_votes(struct agent *a);
 /* Returns whether confirming that these nodes are off would end a promise of this node. */
 bool election_is_promised_to(const struct agent *a, const struct wire_numbers *nodes);
 void election_on_confirm_off(struct agent *a);
-/* Proposes, withdraws and promises. Called in every step, before the vote is worked out. */
+/*
+ * Makes or withdraws this node's proposal and promise. Called in every step, before the vote is worked out.
+ */
 void election_update(struct agent *a);
 /* Tells the other device what has changed. Called at the end of every step. */
 void election_announce(struct agent *a);
 uint64_t election_deadline_ms(const struct agent *a);
-/* Returns true from the moment of the promise, even before it is on disk. */
+/* Returns whether this node has promised the vote to another node, even if that is not on disk yet. */
 bool election_has_promised(const struct agent *a);
-/* Returns the node that it was made to; 0: not known. */
+/* Returns the node to which the vote is promised, or 0 if that is unknown. */
 uint32_t election_promised_to(const struct agent *a);
 /* Returns whether a device that is stopping should stay, so that the other node can be elected. */
 bool election_is_handing_over(const struct agent *a);
@@ -389,8 +409,10 @@ void extended_on_info(struct agent *a, const struct wire_message *message);
 void extended_on_answer(struct agent *a);
 /* Shortens the extended lease to at most this length; 0 ends it. `why` is logged if it ends. */
 void extended_limit(struct agent *a, uint32_t seconds, const char *why);
-/* Returns whether this node casts YES whatever the table in agent.h says, and whether it casts NO. */
+/* Returns whether this node may cast YES without the arbiter: by an extended lease, elected, or forced. */
 bool without_arbiter_may_vote(const struct agent *a);
+
+/* Returns whether this node must cast NO whatever the arbiter says, because it has promised to. */
 bool without_arbiter_must_yield(const struct agent *a);
 /* Handles a new ring; the previous one had the members `former`. Called before vote_on_ring. */
 void without_arbiter_on_ring(struct agent *a, const struct node_set *former);
@@ -399,9 +421,9 @@ bool without_arbiter_is_half(const struct agent *a);
 /* Returns whether a YES without the arbiter must still wait for the node that has left the ring. */
 bool without_arbiter_must_wait(const struct agent *a);
 void without_arbiter_on_hung(struct agent *a);
-/* Notices what has run out. Called before the vote is worked out. */
+/* Expires the extended lease, and renews the voter's permission. Called before the vote is worked out. */
 void without_arbiter_update(struct agent *a);
-/* Returns until when the voter may cast such a YES without hearing from the agent. */
+/* Returns until when the voter may cast a YES without the arbiter if it hears nothing from the agent. */
 uint64_t without_arbiter_valid_until_ms(const struct agent *a);
 uint64_t without_arbiter_deadline_ms(const struct agent *a);
 /* Returns the other node of a two-node cluster; 0 in any other cluster. */

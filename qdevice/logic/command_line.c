@@ -15,7 +15,7 @@ static bool is_end(char c)
     return c == '\0' || c == '\n';
 }
 
-/* Copies what a quote at *from encloses; false: it is not closed. */
+/* Copies the quoted text that begins at *from. Returns false if the quote is not closed. */
 static bool copy_quoted(const char **from, char **to)
 {
     char quote = *(*from)++;
@@ -32,7 +32,7 @@ static bool copy_quoted(const char **from, char **to)
     return true;
 }
 
-/* Copies one argument with its terminator; false: it is malformed. */
+/* Copies one argument, and terminates it. Returns false if it is malformed. */
 static bool copy_argument(const char **from, char **to)
 {
     while (!is_end(**from) && !is_blank(**from)) {
@@ -55,7 +55,7 @@ enum q_err command_line_parse(struct command_line *line, const char *text)
     char *to;
 
     memset(line, 0, sizeof(*line));
-    /* never longer than the text: each argument is followed by at least one character */
+    /* The arguments fit into the size of the text, since each terminator replaces at least one character. */
     line->storage = malloc(strlen(text) + 1);
     line->arguments = calloc(COMMAND_LINE_ARGUMENTS_MAX + 1, sizeof(char *));
     if (line->storage == NULL || line->arguments == NULL) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * An administrator's word that other nodes are switched off (quorate confirm-off). It ends this node's
- * promise to them, and the arbiter's wait for their leases. The arbiter is asked first, because it may know
- * that one of them is running.
+ * Handles an administrator's confirmation that other nodes are switched off (quorate confirm-off). It ends
+ * this node's promise to them, and the arbiter's wait for their leases. The arbiter is asked first, because
+ * it may know that one of them is running.
  *
  * If there is no arbiter, the administrator can also force the vote. Nothing then keeps the other nodes from
  * getting a vote of their own, so that is outside the guarantee, and ends as early as possible: with the
@@ -66,7 +66,7 @@ void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *req
     for (uint32_t i = 0; i < request->nodes.count; i++)
         agent_act_note(a, LOG_WARNING, "an administrator has confirmed that node %u is off",
                        (uint32_t)request->nodes.values[i]);
-    if (!a->override.is_forced) /* otherwise all missing nodes have been named before */
+    if (!a->override.is_forced) /* a forced vote's list already has all missing nodes */
         a->override.nodes = request->nodes;
     a->override.seq = 0;
     if (a->link == AGENT_READY && a->ours) {
@@ -128,7 +128,10 @@ void confirm_off_expire(struct agent *a, const char *why)
     agent_act_resolved(a, "vote_forced");
 }
 
-/* The nodes may be back, and a late answer must not end a promise that is made from now on. */
+/*
+ * When the members change, the nodes that were off may be back. A pending request is abandoned, so that its
+ * late answer cannot end a newer promise.
+ */
 void confirm_off_on_members(struct agent *a)
 {
     confirm_off_expire(a, "the members have changed");

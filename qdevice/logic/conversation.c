@@ -14,7 +14,7 @@
 
 static const struct wire_bytes all_we_know = {NULL, 1};
 
-/* A fresh message of that type with the next sequence number. */
+/* Starts a new message of this type, with the next sequence number. */
 static struct wire_message *begin(struct agent *a, enum wire_type type, uint64_t present)
 {
     struct wire_message *m = &a->message;
@@ -25,7 +25,7 @@ static struct wire_message *begin(struct agent *a, enum wire_type type, uint64_t
     return m;
 }
 
-/* ---- introduction ---- */
+/* ---- PREINIT and INIT ---- */
 
 static struct wire_device_state present_state(const struct agent *a)
 {
@@ -109,7 +109,10 @@ static void on_preinit_reply(struct agent *a, const struct wire_message *message
                   "it does not offer TLS, but quorum.device.net.tls is required: start it with TLS");
         return;
     }
-    /* Anyone on the path could claim this, and grant the vote to each partition of a split cluster. */
+    /*
+     * Refuse a downgrade: an attacker on the path could offer no TLS, and then grant every partition the
+     * vote.
+     */
     if (a->config.tls == AGENT_TLS_ON && offered == WIRE_TLS_UNSUPPORTED && a->has_certificate) {
         link_drop(a, OBSTACLE_TLS_OFF_THERE,
                   "it offers no TLS, but this node has a certificate: start it with TLS, or set "
@@ -185,7 +188,7 @@ static void on_init_refused(struct agent *a, enum wire_error error)
     link_drop(a, OBSTACLE_SETTINGS, "it refuses this node: %s", wire_error_text(error));
 }
 
-/* The latest time after which the arbiter is known to have heard from this device. */
+/* Renews the leases, because the arbiter has answered a request that was sent at sent_ms. */
 static void heard(struct agent *a, uint64_t sent_ms)
 {
     uint64_t until = sent_ms + a->lease_ms;
@@ -273,13 +276,17 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
                   "arbiters use the same etcd cluster and etcd_prefix");
         return;
     }
-    /* Another arbiter of the group may have served the cluster since INIT (qnetd/logic/extended.c). */
+    /*
+     * Start again if our claim in INIT is no longer true: another arbiter of the group may have served the
+     * cluster in the meantime (qnetd/logic/extended.c).
+     */
     if (reply->group != 0 && a->told_state.claim == WIRE_CLAIM_SOLE_HOLDER &&
         vote_claim(a) != WIRE_CLAIM_SOLE_HOLDER) {
         link_drop(a, OBSTACLE_UNKNOWN, "it answered only after this node had lost the vote");
         return;
     }
-    if (!a->has_ring) { /* on_core_lost() in agent.c */
+    /* Without a core, this connection only reports the end of a lease: see on_core_lost() in agent.c. */
+    if (!a->has_ring) {
         begin(a, WIRE_SET_OPTION, WIRE_HAS_ENDED)->u.set_option.ended = a->to_store.ended;
         agent_act_send(a, &a->message);
         return;
@@ -289,9 +296,9 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
         conversation_first_lists(a);
         return;
     }
-    if (a->run_pending) /* a membership run is under way: its result serves both */
+    if (a->run_pending) /* the heuristics already run for a new ring, and that result will do */
         return;
-    /* A new run could outlast the lease, so the newest result goes along. */
+    /* Report the previous heuristics result, because the running lease could end during a new run. */
     if (vote_resumes(a) && a->heuristics != WIRE_HEURISTICS_UNDEFINED) {
         conversation_first_lists(a);
         return;
@@ -478,7 +485,7 @@ static void on_echo_reply(struct agent *a, uint32_t seq)
     uint32_t kept = 0;
 
     if (seq > a->echo_seq)
-        return; /* never sent; requests in flight must still count */
+        return; /* we never sent this echo, so do not let it discard the pending ones */
     for (uint32_t i = 0; i < a->echo_count; i++) {
         if (a->echoes[i].seq == seq) {
             heard(a, a->echoes[i].sent_ms);
@@ -491,7 +498,7 @@ static void on_echo_reply(struct agent *a, uint32_t seq)
     link_on_answer(a);
 }
 
-/* The fields belong to the reason, so they are kept whenever vote_on_verdict() keeps that. */
+/* Handles a message with a vote. Its cause is stored under the same conditions as its reason. */
 static void on_vote(struct agent *a, const struct wire_message *message)
 {
     if (message->u.vote.reason.size > 0 && wire_ring_id_equal(message->u.vote.ring_id, a->ring)) {
@@ -578,10 +585,11 @@ void conversation_on_unreadable(struct agent *a)
 /* ---- time ---- */
 
 /*
- * When half of the lease has passed without an answer, the rest of it is for reaching the arbiter at another
- * address, or another arbiter of its group. A device that was itself kept from running finds the answers in
- * its socket only after the timer has fired, so two requests must have gone unanswered. An upstream arbiter
- * would refuse the new connection until it has given up the old one.
+ * Returns when to leave a silent arbiter for another address, or for another arbiter of its group. That is
+ * after half of the lease, which leaves the other half for reconnecting.
+ *
+ * Two echoes must be unanswered, because a device that has itself stalled sees its timer before the reply in
+ * its socket. Upstream's arbiter is never left early: it would refuse the new connection as a duplicate.
  */
 static uint64_t detour_ms(const struct agent *a)
 {

@@ -18,9 +18,9 @@
 #define NET "quorum.device.net."
 #define HEURISTICS "quorum.device.heuristics."
 #define WITHOUT_ARBITER_MAX_S 86400u
-#define HOST_SIZE_MAX 255 /* a name of the DNS, or an address */
-#define CLUSTER_NAME_SIZE_MAX                                                                                \
-    (WIRE_SIZE_DEFAULT / 2) /* an arbiter takes no PREINIT above WIRE_SIZE_DEFAULT */
+#define HOST_SIZE_MAX 255 /* the longest DNS name */
+/* The name must fit into PREINIT, which an arbiter by default accepts only up to WIRE_SIZE_DEFAULT. */
+#define CLUSTER_NAME_SIZE_MAX (WIRE_SIZE_DEFAULT / 2)
 
 const struct device_algorithm device_algorithm_table[WIRE_ALGORITHM_COUNT] = {
     [WIRE_ALGORITHM_TEST] = {.is_unsafe = true, .keep_active_fixed = "Unsupported by algorithm"},
@@ -29,7 +29,7 @@ const struct device_algorithm device_algorithm_table[WIRE_ALGORITHM_COUNT] = {
     [WIRE_ALGORITHM_LMS] = {.keep_active_fixed = "Algorithm hard-coded"},
 };
 
-/* One reading of the configuration: only the first error is kept. */
+/* The state of one pass over the configuration. Only the first error is kept. */
 struct device_reading {
     const struct keys *keys;
     const struct device_limits *limits;
@@ -54,7 +54,7 @@ void device_limits_default(struct device_limits *limits)
     };
 }
 
-/* One printable line for the log, whatever bytes a value contains. */
+/* Formats a message as one printable line, whatever bytes the quoted values contain. */
 static void say(char text[DEVICE_CONFIG_ERR_SIZE], const char *format, va_list arguments)
 {
     char raw[DEVICE_CONFIG_ERR_SIZE];
@@ -104,7 +104,7 @@ static char *copy(struct device_reading *r, const char *text)
 
 /* ---- single values ---- */
 
-/* An optional text key with a number in a range; `value` stays as it is without one. */
+/* Reads an optional number, and checks its range. If the key is missing, *value is unchanged. */
 static void read_ranged(struct device_reading *r, const char *key, uint32_t minimum, uint32_t maximum,
                         uint32_t *value)
 {
@@ -206,7 +206,10 @@ static void read_stale_node(struct device_reading *r)
         refuse_value(r, NET "stale_node", text, "wait or vote");
 }
 
-/* With these settings, the upstream device keeps its vote without the arbiter for good, which is unsafe. */
+/*
+ * Warns of a difference from upstream's device, which under 2nodelms, or lms with wait_for_all, keeps its
+ * vote indefinitely without the arbiter. Ours does not, because that is unsafe.
+ */
 static void check_outlives_arbiter(struct device_reading *r)
 {
     const struct agent_config *agent = &r->config->agent;
@@ -240,7 +243,7 @@ static void read_force_ip_version(struct device_reading *r)
     r->config->force_ip_version = text[0] - '0';
 }
 
-/* One host, or several separated by commas; blanks around them are ignored. */
+/* Reads the arbiters' hosts, which are separated by commas. Blanks around each are ignored. */
 static void read_hosts(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "host");
@@ -435,10 +438,7 @@ static bool add_exec(struct device_reading *r, const char *name, const char *com
     return true;
 }
 
-/*
- * A command that cannot be run would fail, or worse, be ignored, for reasons that only show in the log of
- * each run.
- */
+/* Refuses a heuristics command that cannot be parsed. Otherwise the mistake would show only when it runs. */
 static void check_command(struct device_reading *r, const char *name, const char *command)
 {
     struct command_line line;
@@ -481,8 +481,9 @@ static void read_execs(struct device_reading *r)
 }
 
 /*
- * Defaults need not lie within the ranges of explicit values (spec section 5.3). But with a timeout of 0,
- * runs would follow one another without a pause, and each would fail before it began.
+ * Derives the default times of the heuristics. Defaults need not lie within the ranges of explicit values
+ * (spec section 5.3). But with a timeout of 0, runs would follow one another without a pause, and each would
+ * fail before it began.
  */
 static void derive_heuristics_times(struct device_reading *r)
 {
@@ -517,7 +518,7 @@ static void read_heuristics(struct device_reading *r)
         warn(r, HEURISTICS "mode is set, but there is no command exec_NAME: heuristics are off");
 }
 
-/* ---- the whole ---- */
+/* ---- the whole configuration ---- */
 
 static bool is_unknown(const char *name)
 {
@@ -550,7 +551,7 @@ static bool is_unknown(const char *name)
     return true;
 }
 
-/* Upstream's device runs with these, so they must not keep ours from starting. */
+/* Finds settings that have no effect. They only cause a warning, since upstream's device accepts them. */
 static void find_mistakes(const struct keys *keys, struct device_config *config)
 {
     uint32_t favourite = config->agent.tie_breaker.node_id;

@@ -22,7 +22,7 @@
 enum heuristics_mode { HEURISTICS_OFF, HEURISTICS_SYNC, HEURISTICS_ON };
 
 struct heuristics_exec {
-    char *name;    /* NAME of exec_NAME */
+    char *name;    /* the NAME in the key exec_NAME */
     char *command; /* as configured, newlines turned into blanks */
 };
 
@@ -38,7 +38,7 @@ struct heuristics_config {
 enum device_debug { DEVICE_DEBUG_OFF, DEVICE_DEBUG_ON, DEVICE_DEBUG_TRACE };
 
 struct device_config {
-    struct agent_config agent; /* points into the fields below; instance is left to the daemon */
+    struct agent_config agent; /* points into the fields below; the daemon sets `instance` */
     uint16_t port;
     int force_ip_version; /* 0, 4 or 6 */
     struct heuristics_config heuristics;
@@ -47,9 +47,10 @@ struct device_config {
     char *cluster_name;
     char *host_list[AGENT_HOSTS_MAX];
     struct wire_node_info *node_list;
-    char warning[DEVICE_CONFIG_ERR_SIZE]; /* a warning, "" if there is none */
-    char mistake[DEVICE_CONFIG_ERR_SIZE]; /* a setting that has no effect, "" if there is none */
-    uint32_t unequal_node;                /* its quorum_votes would keep the device from starting; 0: none */
+    char warning[DEVICE_CONFIG_ERR_SIZE]; /* empty if there is nothing to warn about */
+    char mistake[DEVICE_CONFIG_ERR_SIZE]; /* describes a setting that has no effect, or is empty */
+    /* A node whose quorum_votes would keep the device from starting again, or 0. */
+    uint32_t unequal_node;
 };
 
 /* Limits set by -S, against which the configuration is checked. */
@@ -60,18 +61,21 @@ struct device_limits {
     uint32_t heuristics_interval_ms_min, heuristics_interval_ms_max;
     uint32_t heuristics_execs_max;
     bool test_algorithm_enabled;
-    bool is_running; /* not set by -S: an earlier configuration is in force */
+    /*
+     * This is a reload, so an earlier configuration is in force. Unlike the rest, it does not come from -S.
+     */
+    bool is_running;
 };
 
 /* What differs by algorithm on the device's side. */
 struct device_algorithm {
     bool single_vote; /* the device and each node must have one vote */
-    bool is_unsafe;   /* must be enabled by -S */
-    /* what the status says of keep_active_partition_tie_breaker; NULL: as configured */
+    bool is_unsafe;   /* allowed only with -S net_test_algorithm_enabled=on */
+    /* What the status shows for keep_active_partition_tie_breaker, or NULL to show the configured value. */
     const char *keep_active_fixed;
 };
 
-/* By enum wire_algorithm. */
+/* The algorithms, indexed by enum wire_algorithm. */
 extern const struct device_algorithm device_algorithm_table[WIRE_ALGORITHM_COUNT];
 
 void device_limits_default(struct device_limits *limits);

@@ -32,14 +32,14 @@
 #define VERSION 2
 #define MESSAGE_SIZE 42
 
-#define ELIGIBLE 0x01u /* its setting is "always", and its node list has two nodes */
-#define AWAY 0x02u     /* it has not reached the arbiter for election_delay_ms */
-#define SERVED 0x04u   /* the arbiter has voted for its present ring */
-#define PASSES 0x08u   /* its heuristics pass */
+#define ELIGIBLE 0x01u /* the sender has "without_arbiter: always", and a list of two nodes */
+#define AWAY 0x02u     /* the sender has not reached the arbiter for election_delay_ms */
+#define SERVED 0x04u   /* the sender has the arbiter's ACK for its present ring */
+#define PASSES 0x08u   /* the sender's heuristics pass */
 #define STOPPING 0x10u
 #define ELECTED 0x20u
-#define STORED 0x40u /* its promise is on disk */
-#define ASKS 0x80u   /* it does not know the partner's state: send it again */
+#define STORED 0x40u /* the sender's promise is on disk */
+#define ASKS 0x80u   /* the sender asks its partner to send its state again */
 
 /* ---- the two nodes ---- */
 
@@ -107,7 +107,10 @@ static uint32_t own_favourite(const struct agent *a)
     return (tie_breaker->mode == WIRE_TIE_BREAKER_HIGHEST) == (own > partner) ? own : partner;
 }
 
-/* If the tie-breakers differ, as they do for a moment during a reload, both take the lower node ID. */
+/*
+ * Returns whether this node should be elected: by its heuristics, or else by the tie-breaker. If the nodes'
+ * tie-breakers differ, as they briefly do during a reload, both choose the lower node ID.
+ */
 static bool is_preferred(const struct agent *a)
 {
     uint32_t own = own_favourite(a), other = a->election.peer.favourite;
@@ -125,7 +128,7 @@ static void withdraw(struct agent *a, const char *why)
     if (!a->elected)
         return;
     a->elected = false;
-    /* The YES for this ring may rest on nothing else, and votequorum would count it during a wait. */
+    /* Stop waiting for a verdict. During a wait, votequorum would keep counting the elected node's YES. */
     if (a->verdict_deadline_ms > a->now_ms)
         a->verdict_deadline_ms = a->now_ms;
     agent_act_note(a, LOG_NOTICE, "this node is no longer elected: %s", why);
@@ -158,8 +161,8 @@ static const char *why_withdraw(const struct agent *a)
 }
 
 /*
- * A node that is in the ring without taking part is usually just shutting down. But if it casts a vote, it
- * has been given upstream's device, which knows nothing of the promise.
+ * An elected node watches a partner that is in the ring, but sends no election messages. Usually that node is
+ * just shutting down. But if it casts a vote, it now runs upstream's device, which ignores the promise.
  */
 uint32_t agent_watched_node(const struct agent *agent)
 {
@@ -177,8 +180,9 @@ void election_on_peer_votes(struct agent *a)
 }
 
 /*
- * A node that stops cannot wait for the delay, and leaves only one candidate. Nor does the former holder of
- * an extended lease wait, since the node that has just returned may fail again.
+ * Returns whether this node should propose itself. Normally both nodes must have been without the arbiter for
+ * the election delay. There is no delay if the partner is stopping. Nor is there one if this node held an
+ * extended lease until the partner returned, since the partner may fail again.
  */
 static bool should_propose(const struct agent *a)
 {
@@ -191,7 +195,7 @@ static bool should_propose(const struct agent *a)
     return is_away(a) && peer_is(a, AWAY) && is_preferred(a);
 }
 
-/* The highest bit keeps the number apart from 0, and from the one that stands for a damaged file. */
+/* Picks the proposal's number. Its top bit is set, so that it is neither 0 nor store.c's UNKNOWN_NUMBER. */
 static void propose(struct agent *a)
 {
     const uint64_t sources[] = {a->config.instance, ++a->election.proposal_count, a->random};
@@ -233,13 +237,13 @@ static void promise(struct agent *a)
     a->to_store.promise = a->election.peer.proposal;
     a->to_store.promised_to = a->election.partner;
     a->election.has_logged_failure = false;
-    a->cast_again = true; /* so that the voter confirms that it knows */
+    a->cast_again = true; /* the promise is announced only once the voter has cast this NO */
     agent_act_note(a, LOG_NOTICE,
                    "this node promises the vote to node %u: from now on it has no quorum without that node",
                    a->election.partner);
 }
 
-/* Ends the promise at once. One that stays on a failing disk only comes back after a restart. */
+/* Ends the promise without waiting for the disk. If that write fails, a restart brings the promise back. */
 static void end_promise(struct agent *a, const char *why)
 {
     a->to_store.promise = 0;
@@ -248,9 +252,10 @@ static void end_promise(struct agent *a, const char *why)
 }
 
 /*
- * A new node list alone does not end the promise, since the elected node may be cut off and still use the old
- * list. Once all listed nodes are in the ring, the elected node has either been removed from the cluster or
- * has seen a third node, which ends its election.
+ * Returns whether a changed node list has made the promise obsolete. A new node list alone does not end the
+ * promise, since the elected node may be cut off and still use the old list. Once all listed nodes are in the
+ * ring, the elected node has either been removed from the cluster or has seen a third node, which ends its
+ * election.
  */
 static bool has_outgrown_promise(const struct agent *a)
 {
@@ -343,7 +348,7 @@ static struct election_state own_state(const struct agent *a)
                      (e->knows_peer ? 0 : ASKS);
 
     if (!is_eligible(a))
-        flags &= STORED | ASKS; /* the others would only cause messages */
+        flags &= STORED | ASKS; /* changes of the other flags would only cause needless messages */
     return (struct election_state){.flags = (uint8_t)flags,
                                    .partner = e->partner,
                                    .favourite = own_favourite(a),
@@ -361,7 +366,8 @@ static bool equal(const struct election_state *a, const struct election_state *b
 }
 
 /*
- * A promise, a release or an ended lease lets other nodes vote, so votequorum must first have this node's NO.
+ * Nothing is sent until votequorum has accepted this node's present vote, because announcing a promise, a
+ * release or an ended lease lets other nodes vote.
  */
 void election_announce(struct agent *a)
 {
@@ -402,8 +408,7 @@ void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes by
     if (node_id != e->partner)
         return;
     if (state.partner != a->config.node_id)
-        state =
-            (struct election_state){0}; /* it has another node list, so nothing in it is about this node */
+        state = (struct election_state){0}; /* the sender's partner is some other node, so ignore its state */
     e->peer = state;
     e->knows_peer = true;
     e->must_repeat = e->must_repeat || peer_is(a, ASKS);
@@ -441,7 +446,7 @@ void election_update(struct agent *a)
         e->reached_ms = a->now_ms;
     if (is_served(a) || peer_is(a, SERVED))
         e->was_holder = false;
-    /* One of two nodes joins whatever its setting, because the other may still have a promise to it. */
+    /* In a two-node cluster, join whatever the setting is: the other node may need its promise released. */
     if (!e->has_joined && a->has_ring &&
         (a->config.node_count == 2 || election_has_promised(a) || a->stored.agreement.seconds > 0)) {
         e->has_joined = true;
@@ -465,7 +470,7 @@ bool election_is_handing_over(const struct agent *a)
     if (!ring_is_pair(a) || a->hung)
         return false;
     if (a->election.peer.promise != 0)
-        return true; /* the release has not arrived yet */
+        return true; /* the partner has not yet seen the release of its promise */
     return both_take_part(a) && !peer_is(a, STOPPING | ELECTED) && !both_are_served(a) && !a->store_failed;
 }
 

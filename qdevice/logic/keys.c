@@ -21,7 +21,7 @@ void keys_fini(struct keys *keys)
     keys_init(keys);
 }
 
-/* A new key with its name; NULL: see *err. */
+/* Appends a key without a value. On failure it returns NULL, and *err says why. */
 static struct key *add(struct keys *keys, const char *name, enum key_type type, enum q_err *err)
 {
     struct key *key;

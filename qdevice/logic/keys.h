@@ -13,16 +13,16 @@
 
 #include "common/base/err.h"
 
-#define KEYS_MAX 8192       /* more are refused */
-#define KEYS_TEXT_MAX 65536 /* bytes of one value */
+#define KEYS_MAX 8192       /* the most keys in a set */
+#define KEYS_TEXT_MAX 65536 /* the longest value, in bytes */
 
 enum key_type { KEY_TEXT, KEY_U8, KEY_U16, KEY_U32, KEY_U64, KEY_OTHER };
 
 struct key {
     char *name;
     enum key_type type;
-    uint64_t number; /* KEY_U8 .. KEY_U64 */
-    char *text;      /* KEY_TEXT, terminated */
+    uint64_t number; /* the value, for KEY_U8 to KEY_U64 */
+    char *text;      /* the value, for KEY_TEXT */
 };
 
 struct keys {
@@ -33,7 +33,7 @@ struct keys {
 
 void keys_init(struct keys *keys);
 void keys_fini(struct keys *keys);
-/* Copies name and text. Q_ERR_LIMIT, Q_ERR_NO_MEMORY. */
+/* Adds a key, with copies of its name and text. Fails with Q_ERR_LIMIT or Q_ERR_NO_MEMORY. */
 enum q_err keys_add_text(struct keys *keys, const char *name, const char *text, size_t size);
 enum q_err keys_add_number(struct keys *keys, const char *name, enum key_type type, uint64_t number);
 

@@ -10,7 +10,7 @@
 
 #include "qdevice/logic/agent_machine.h"
 
-/* TCP, PREINIT, TLS and INIT. */
+/* The round trips needed for TCP, PREINIT, TLS and INIT together. */
 #define HANDSHAKE_ROUND_TRIPS 5
 
 static const char *host_name(const struct agent *a)
@@ -18,7 +18,7 @@ static const char *host_name(const struct agent *a)
     return a->hosts[a->host];
 }
 
-/* Kept to explain why there is no vote. An attempt without the name service has two problems. */
+/* Stores a connection problem for the status. If the lookup has failed too, both problems are kept. */
 static void remember_problem(struct agent *a, const char *text)
 {
     size_t used = a->remembering ? a->lookup_problem_size : 0;
@@ -28,8 +28,9 @@ static void remember_problem(struct agent *a, const char *text)
     a->refused = false;
 }
 
-/* A session that ended as soon as it had begun, because the arbiter rejected it, does not count as
- * working. */
+/*
+ * Returns whether the session has lasted one echo interval, which shows that the arbiter did not reject it.
+ */
 static bool works(const struct agent *a)
 {
     return a->link == AGENT_READY && a->now_ms - a->connected_ms >= a->config.timing.echo_ms;
@@ -45,7 +46,7 @@ __attribute__((format(printf, 3, 4))) static void note_problem(struct agent *a, 
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    /* An error of the network starts with the address and port, and the address may be the host's name. */
+    /* A network error already starts with "ADDRESS:PORT", so do not repeat the host if it is that address. */
     if (strncmp(text, host_name(a), length) == 0 && text[length] == ':')
         agent_act_condition(a, "arbiter_connection", LOG_WARNING, "no connection to the arbiter at %s", text);
     else
@@ -71,7 +72,10 @@ static bool knows_addresses(const struct agent *a)
     return a->resolved_host == a->host && a->address_count > 0;
 }
 
-/* A failing name service does not cost the vote: its previous answer is nearly always still right. */
+/*
+ * Starts a lookup of the host. If its addresses are known from before, the timeout is normally short: they
+ * are nearly always still right, and a failing name service must not cost the vote.
+ */
 static void resolve(struct agent *a)
 {
     uint32_t timeout_ms = a->config.timing.connect_timeout_ms;
@@ -86,8 +90,9 @@ static void resolve(struct agent *a)
 }
 
 /*
- * Short attempts find a returning arbiter sooner, which matters during an ordinary lease. A node that can
- * vote without the arbiter has time, and must get through even if each round trip takes seconds.
+ * Connects to the present address. Short attempts find a returning arbiter sooner, which matters during an
+ * ordinary lease. A node that can vote without the arbiter has time, and must get through even if each round
+ * trip takes seconds.
  */
 static void connect_next(struct agent *a)
 {
@@ -102,7 +107,7 @@ static void connect_next(struct agent *a)
     agent_act_connect(a);
 }
 
-/* Starts with this address, and goes round all of them. */
+/* Begins to try all addresses of the host in turn, starting with `address`. */
 static void connect_first(struct agent *a, uint32_t address)
 {
     a->address = address;
@@ -128,7 +133,10 @@ static void pause_link(struct agent *a)
         a->pause_ms * 2 < a->config.timing.pause_ms_max ? a->pause_ms * 2 : a->config.timing.pause_ms_max;
 }
 
-/* If one of the hosts belongs to a group, the others are expected to. vote_is_foreign checks that. */
+/*
+ * Returns whether the last arbiter was in an etcd group, and other hosts are configured. They are assumed to
+ * be in the same group, which vote_is_foreign() checks later.
+ */
 static bool has_other_hosts_in_group(const struct agent *a)
 {
     return a->group != 0 && a->config.host_count > 1;
@@ -140,13 +148,13 @@ static void resolve_next_host(struct agent *a)
     resolve(a);
 }
 
-/* Tries the next address or host after a failed attempt. The first round of a group has no pauses. */
+/* Tries the next address or host after a failure. The hosts of a group are first tried without pauses. */
 static void fail(struct agent *a)
 {
     bool more = a->link != AGENT_RESOLVING && a->addresses_left > 1;
 
     if (!more && a->remembering)
-        /* the address may have changed: every other time, wait for the name service */
+        /* The old address may be wrong, so give the name service its full timeout every other time. */
         a->waits_for_lookup = !a->waits_for_lookup;
     a->failures++;
     if (more) {
@@ -170,7 +178,7 @@ static void end_session(struct agent *a)
     a->connected_ms = 0;
 }
 
-/* A session that worked is resumed at once, at the same host. All others are failed attempts. */
+/* Handles a closed connection: a session that worked is soon retried at the same host; others have failed. */
 static void resume_or_fail(struct agent *a)
 {
     bool worked = works(a);
@@ -265,7 +273,7 @@ void link_restart(struct agent *a, const char *why)
 
 /* ---- events ---- */
 
-/* The name service has failed, which has been noted. */
+/* Continues after a failed lookup, with the host's last known addresses if there are any. */
 static void do_without_lookup(struct agent *a)
 {
     if (!knows_addresses(a)) {
@@ -312,8 +320,8 @@ void link_on_secured(struct agent *a)
 }
 
 /*
- * An arbiter sends an unauthenticated client a TLS alert at most; quorate doctor uses the certificate to
- * find out more.
+ * Notes that the arbiter has refused this node. The arbiter gives no more reason than a TLS alert, so the
+ * message refers to quorate doctor, which can find out more.
  */
 static void note_refusal(struct agent *a, enum obstacle obstacle, const char *text)
 {
@@ -346,7 +354,10 @@ void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *t
     resume_or_fail(a);
 }
 
-/* An address that was never reached in time may just be far away. */
+/*
+ * Gives up on an address that did not answer in time. Before the first session the timeout doubles each time,
+ * since the arbiter may just be far away.
+ */
 static void give_address_up(struct agent *a)
 {
     uint32_t longest = a->config.timing.connect_timeout_ms;
@@ -374,7 +385,7 @@ void link_on_time(struct agent *a)
         if (a->now_ms < a->lookup_until_ms)
             return;
         note_problem(a, OBSTACLE_NAME, "the name service does not answer");
-        agent_act_close(a, false); /* later answers are ignored */
+        agent_act_close(a, false); /* cancels the lookup */
         do_without_lookup(a);
         return;
     case AGENT_PREINIT:

@@ -7,8 +7,10 @@
 
 #define PREFIX "nodelist.node."
 
-/* The POSITION of a key of the node list, with its length; NULL if it is another key. `name` becomes what
- * follows. */
+/*
+ * Splits a key nodelist.node.POSITION.NAME. Returns POSITION, with its length in *length, and points *name at
+ * NAME. Returns NULL for any other key.
+ */
 static const char *position_of(const char *key, size_t *length, const char **name)
 {
     const char *position = key + strlen(PREFIX);
@@ -29,7 +31,7 @@ static bool marks_node(const char *name)
     return strcmp(name, "ring0_addr") == 0 || strcmp(name, "name") == 0;
 }
 
-/* A dotted IPv4 address, from which an id can be derived without a lookup; 0: not an IPv4 address. */
+/* Derives a node ID from a dotted IPv4 address. Returns 0 if the text is not such an address. */
 static uint32_t id_from_address(const char *address, bool clear_high_bit)
 {
     uint32_t id = 0;

@@ -22,11 +22,11 @@ const char *node_keys_name(const struct keys *keys, uint32_t id);
 /* A node whose quorum_votes is not 1. */
 struct node_votes {
     uint32_t node_id;
-    const char *name; /* points into the keys; NULL: it has none */
+    const char *name; /* points into the keys; NULL if the node has no name */
     uint64_t votes;
 };
 
-/* Finds the first such node. False: every node has one vote. */
+/* Finds the first node whose quorum_votes is not 1. Returns false if there is none. */
 bool node_keys_find_unequal_votes(const struct keys *keys, struct node_votes *found);
 
 #endif

@@ -5,7 +5,8 @@
 #include "common/base/printable.h"
 #include "qdevice/logic/agent_machine.h"
 
-#define DUPLICATE_MS 20000 /* a copy that still runs has been refused again by then */
+/* How long the warning about a duplicate node lasts. A copy that still runs is reported again by then. */
+#define DUPLICATE_MS 20000
 
 void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes)
 {
@@ -37,7 +38,7 @@ void presence_on_fields(struct agent *a, struct wire_bytes fields)
                         (int)strcspn(from, " "), from, fields_number(line, "duplicate"));
 }
 
-/* Needs no deadline: echoes and attempts to connect cause steps often enough. */
+/* The warning's expiry needs no timer: echoes and attempts to connect cause steps often enough. */
 void presence_update(struct agent *a)
 {
     if (a->about_host[0] != '\0' && !a->about_host_sent && conversation_fields(a, a->about_host))

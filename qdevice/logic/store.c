@@ -53,7 +53,9 @@ void store_on_stored(struct agent *a, bool ok)
         a->stored = a->storing;
 }
 
-/* After a failed write the disk may have either version. */
+/*
+ * Returns whether a write is needed. After a failure one always is, since the disk may have either version.
+ */
 static bool is_due(const struct agent *a)
 {
     return !a->is_storing && !a->stopped && (a->store_failed || !equal(&a->stored, &a->to_store));

@@ -5,11 +5,13 @@
 
 #include "qdevice/logic/timing.h"
 
-/* While a NO is due: half of what the arbiter allows for; the other half is for the successor. */
+/*
+ * How long the voter may be silent while a NO is due. The other half of the hold time is for its successor.
+ */
 #define URGENT_TIMEOUT_MS (TIMING_HOLD_MS / 2)
-/* At other times: longer than the stalls of a busy machine, which no successor would shorten. */
+/* How long the voter may otherwise be silent. This outlasts the usual stalls of a busy machine. */
 #define CALM_TIMEOUT_MS 1500
-/* For so long neither the voter nor a successor has answered, or the voter was refused: the core hangs. */
+/* The core counts as hung if no voter has answered, or has been able to connect, for this long. */
 #define HUNG_MS 3100
 #define ASK_MS 250
 #define REGISTER_MS 1000
@@ -27,7 +29,7 @@ static uint32_t voter_timeout_ms(const struct supervisor *s)
 
     if (s->waited_ms >= HUNG_MS)
         return HUNG_MS;
-    if (s->waited_ms > 0) /* it doubles while successors do not help */
+    if (s->waited_ms > 0) /* the timeout grows while successors do not help */
         return MIN(s->waited_ms + URGENT_TIMEOUT_MS, HUNG_MS - s->waited_ms);
     if (s->report.sequence < s->withdrawal || calm_ms < URGENT_TIMEOUT_MS)
         return URGENT_TIMEOUT_MS;
@@ -89,7 +91,7 @@ static void on_report(struct supervisor *s, const struct voting_report *report, 
     out->shut_out = out->tell_hung && s->core_hung;
 }
 
-/* If the voter was stopped, its successor connects; if no successor does, the core is to blame. */
+/* Starts a successor to a silent voter. If successors cannot connect either, the core counts as hung. */
 static void on_voter_timeout(struct supervisor *s, uint64_t now_ms, struct supervisor_actions *out)
 {
     s->waited_ms = MIN(s->waited_ms + voter_timeout_ms(s), HUNG_MS);

@@ -27,8 +27,8 @@ enum supervisor_event_type {
     SUPERVISOR_EV_COMMAND, /* the agent has a new `command`; the supervisor numbers it */
     SUPERVISOR_EV_REPORT,  /* the voter has sent `report` */
     SUPERVISOR_EV_VOTER_DIED,
-    SUPERVISOR_EV_SUCCESSOR_ATTACHED, /* it has connected to votequorum */
-    SUPERVISOR_EV_SUCCESSOR_FAILED,   /* it cannot connect, or has died */
+    SUPERVISOR_EV_SUCCESSOR_ATTACHED, /* the successor has connected to votequorum */
+    SUPERVISOR_EV_SUCCESSOR_FAILED,   /* the successor cannot connect, or has died */
     SUPERVISOR_EV_TIME
 };
 
@@ -39,29 +39,29 @@ struct supervisor_event {
     const struct voting_report *report;
 };
 
-/* The shell carries them out in this order. */
+/* What the shell must do after a step, in this order. */
 struct supervisor_actions {
-    uint32_t silent_ms; /* for the log: the voter has not answered for so long; 0: nothing to say */
-    bool shut_out;      /* for the log: the core refuses the voter */
+    uint32_t silent_ms; /* if not 0, log that the voter has been silent for this long */
+    bool shut_out;      /* log that the core refuses the voter's connection */
     bool end_successor;
-    bool start_successor; /* and send it supervisor_attach_command() */
+    bool start_successor; /* fork a successor, and send it supervisor_attach_command() */
     bool hand_over;       /* kill the voter; the successor takes its place */
-    bool send;            /* the supervisor's `command`, to the voter */
+    bool send;            /* send supervisor.command to the voter */
     bool register_again;  /* votequorum has lost the device's registration */
     bool tell_hung;       /* tell the agent the new value of `core_hung` */
     bool tell_done;       /* tell the agent that the commands up to `report.sequence` are carried out */
 };
 
 struct supervisor {
-    struct voting_command command; /* the newest */
-    struct voting_report report;   /* the newest */
+    struct voting_command command; /* the newest command for the voter */
+    struct voting_report report;   /* the voter's newest report */
     bool has_successor;
     bool core_hung;
-    uint32_t waited_ms;         /* silence so far that has led to successors; 0: none has been needed */
-    uint64_t withdrawal;        /* sequence of the newest command to poll NO */
+    uint32_t waited_ms;         /* the sum of the timeouts that have expired since the voter last answered */
+    uint64_t withdrawal;        /* the sequence number of the newest command to poll NO */
     uint64_t answered_ms;       /* when the voter last answered the newest command */
-    uint64_t owes_since_ms;     /* since when an answer is due; 0: none is */
-    uint64_t shut_out_since_ms; /* since when it has something to cast, but no connection; 0: not so */
+    uint64_t owes_since_ms;     /* since when the voter owes an answer, or 0 */
+    uint64_t shut_out_since_ms; /* since when the voter has been unable to connect to votequorum, or 0 */
     uint64_t register_at_ms;    /* the earliest time for the next registration */
 };
 
@@ -71,7 +71,10 @@ struct supervisor_actions supervisor_step(struct supervisor *supervisor,
 /* Returns when SUPERVISOR_EV_TIME is due; VOTING_NEVER: no timer needed. */
 uint64_t supervisor_deadline_ms(const struct supervisor *supervisor);
 
-/* Makes a successor connect without polling. It has the times, in case the agent dies before it votes. */
+/*
+ * Returns the command that makes a successor connect to votequorum without polling. It includes the
+ * intervals, which the successor needs if the agent dies before the next command.
+ */
 struct voting_command supervisor_attach_command(const struct supervisor *supervisor);
 
 #endif

@@ -5,17 +5,17 @@
 
 #define HEARTBEAT_MS_MIN 2000
 #define HEARTBEAT_MS_MAX 8000
-/* Between the end of the lease and the moment at which an upstream arbiter gives the vote away. */
+/* Our lease ends this long before upstream's arbiter would give the vote away. */
 #define LEASE_MARGIN_MS 500
 #define ECHO_MS_MAX 500
-/* An arbiter on another continent still answers within this. */
+/* The timeout for a TCP connection. An arbiter on another continent still answers within it. */
 #define ATTEMPT_MS 600
 #define CONNECT_TIMEOUT_MIN_MS 8000
-/* A core that hangs is noticed when it does not accept a poll. */
+/* Poll at least this often, because a hung core is noticed only when it does not answer a poll. */
 #define POLL_MS_MAX 1000
 #define PAUSE_MS_MIN 100
 #define PAUSE_MS_MAX 1000
-/* For killing the commands that have timed out, and for sending the report. */
+/* The time that is needed after the heuristics' timeout, to kill the commands and send the report. */
 #define HEURISTICS_MARGIN_MS 1000
 
 static uint32_t clamp(uint64_t value, uint32_t minimum, uint32_t maximum)
@@ -27,9 +27,12 @@ static uint32_t clamp(uint64_t value, uint32_t minimum, uint32_t maximum)
 
 static uint32_t derive_heartbeat_ms(const struct timing_input *input)
 {
-    /* An idle ring holds the token for up to a fifth of its timeout, which may have passed already. */
+    /*
+     * The shortest time in which the ring notices a dead node. Up to a fifth of the token timeout may have
+     * passed before the failure, because an idle ring holds the token that long.
+     */
     uint64_t detection_ms = (uint64_t)input->token_ms * 4 / 5 + input->consensus_ms;
-    /* A survivor's votequorum waits for the dead node's lease. That wait must not run out first. */
+    /* A dead node's lease must end before sync_timeout, when the survivor's votequorum stops waiting. */
     uint64_t heartbeat_ms = MIN(detection_ms * 2 / 3, (uint64_t)input->sync_timeout_ms * 3 / 5);
 
     heartbeat_ms = clamp(heartbeat_ms, HEARTBEAT_MS_MIN, HEARTBEAT_MS_MAX);
@@ -38,8 +41,8 @@ static uint32_t derive_heartbeat_ms(const struct timing_input *input)
 }
 
 /*
- * No longer than quorum.device.timeout: after a pause of that length, our core expects the device to say NO
- * before it counts the vote again.
+ * Derives the lease. It should not exceed quorum.device.timeout: after a pause of that length, our core
+ * expects the device to say NO before it counts the vote again.
  */
 static uint32_t derive_lease_ms(uint32_t heartbeat_ms, uint32_t device_timeout_ms)
 {
@@ -50,8 +53,9 @@ static uint32_t derive_lease_ms(uint32_t heartbeat_ms, uint32_t device_timeout_m
 }
 
 /*
- * Each node counts the token timeout from the last token that it saw, and one rotation can take nearly that
- * long. Then its voter casts NO, which upstream corosync acts on after holding the token once more.
+ * Returns how much later another node may give up quorum after a partition. Each node counts the token
+ * timeout from the last token that it saw, and one rotation can take nearly that long. Then its voter casts
+ * NO, which upstream corosync acts on after holding the token once more.
  */
 static uint64_t derive_skew_ms(uint32_t token_ms)
 {

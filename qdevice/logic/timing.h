@@ -9,7 +9,7 @@
  * quorum.device.timeout or sync_timeout lowers it.
  *
  * The lease ends half a second before those 1.5 H, counted from when the newest answered request was sent,
- * and the vote `hold` later at the latest. With the default token of 3 s: H = 4 s, and the lease is 5.5 s.
+ * and the vote is gone hold_ms after that. With the default token of 3 s: H = 4 s, and the lease is 5.5 s.
  */
 #ifndef QUORATE_QDEVICE_LOGIC_TIMING_H
 #define QUORATE_QDEVICE_LOGIC_TIMING_H
@@ -32,24 +32,24 @@ struct timing_input {
 };
 
 struct timing {
-    uint32_t token_ms;          /* as given */
-    uint32_t device_timeout_ms; /* in force in votequorum: a vote not repeated for so long is dropped */
+    uint32_t token_ms;          /* copied from the input */
+    uint32_t device_timeout_ms; /* votequorum drops a vote that is not repeated within this time */
     uint32_t sync_timeout_ms;
-    uint32_t heartbeat_ms; /* H, announced to the arbiter */
-    uint32_t echo_ms;      /* between two echoes */
+    uint32_t heartbeat_ms; /* the heartbeat interval H, which is announced to the arbiter */
+    uint32_t echo_ms;      /* the interval between echoes */
     uint32_t lease_ms;
     uint32_t hold_ms;            /* how long the vote can outlive the lease, or the agent */
-    uint32_t poll_ms;            /* between two polls of votequorum */
+    uint32_t poll_ms;            /* the interval between polls of votequorum */
     uint32_t connect_timeout_ms; /* for a lookup, and for each address from connecting to INIT_REPLY */
-    uint32_t attempt_ms;         /* for one address to connect */
-    /* first pause before the next attempt; doubles up to the maximum, plus jitter */
+    uint32_t attempt_ms;         /* the timeout for the TCP connection to one address */
+    /* The pause between attempts to connect starts at the minimum, and doubles up to the maximum. */
     uint32_t pause_ms_min;
     uint32_t pause_ms_max;
     /* how long to wait for a verdict on a new ring before casting NO, so that the node can continue */
     uint32_t verdict_timeout_ms;
     /* how much later than this node another one may notice a network partition and give up quorum */
     uint32_t skew_ms;
-    uint32_t ring_change_ms; /* from a failure until the new ring: token and consensus */
+    uint32_t ring_change_ms; /* the time from a failure to the new ring: token plus consensus */
 };
 
 void timing_derive(const struct timing_input *input, struct timing *timing);

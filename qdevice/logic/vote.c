@@ -9,9 +9,12 @@
 #include "common/base/printable.h"
 #include "qdevice/logic/agent_machine.h"
 
-/* A voter that has not carried out a withdrawal within this time never will. */
+/* At shutdown, wait at most this long for the voter to withdraw the vote. */
 #define STOP_TIMEOUT_MS 2000
-/* For four messages and a write to disk. With the rest of the exit, this fits into TimeoutStopSec=10. */
+/*
+ * At shutdown, wait at most this long for the other node to be elected, which takes four messages and a write
+ * to disk. With the rest of the exit, this fits into TimeoutStopSec=10.
+ */
 #define HAND_OVER_MS 4000
 
 static bool verdict_is_current(const struct agent *a)
@@ -20,10 +23,10 @@ static bool verdict_is_current(const struct agent *a)
 }
 
 /*
- * Until when what the arbiter granted last is honoured by it. In the session that brought the verdict, every
- * answer extends it. A later session's answers do not: the arbiter may have counted the old lease down and
- * granted again. But a later session's silence ends it: the arbiter now goes by the lease that was stated
- * there, which may be a shorter one.
+ * Returns when the lease of the last verdict ends. In the session that brought the verdict, every answer
+ * extends it. A later session's answers do not: the arbiter may have counted the old lease down and granted
+ * again. But a later session's silence ends it: the arbiter now goes by the lease that was stated there,
+ * which may be a shorter one.
  */
 uint64_t vote_lease_until_ms(const struct agent *a)
 {
@@ -69,7 +72,7 @@ bool vote_can_wait(const struct agent *a)
 }
 
 /*
- * Until when votequorum should wait for a verdict on this ring. Meanwhile it shows the answer for the
+ * Returns until when votequorum should wait for a verdict on this ring. Meanwhile it shows the answer for the
  * previous ring, so the wait must also end with the lease of the previous verdict.
  */
 static uint64_t wait_until_ms(const struct agent *a)
@@ -103,14 +106,14 @@ static enum agent_cast decide(const struct agent *a)
 }
 
 /*
- * When the voter is to cast NO by itself if it hears nothing from the agent, which may be stopped or blocked:
- * for this ring, or for a newer one that the agent has not told it about. After a NACK, a new ring is given
- * as much time as after an ACK.
+ * Returns when the voter is to cast NO by itself if it hears nothing from the agent, which may be stopped or
+ * blocked: for this ring, or for a newer one that the agent has not told it about. After a NACK, a new ring
+ * is given as much time as after an ACK.
  */
 static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
 {
     if (!a->has_ring)
-        return AGENT_NEVER; /* there is no core either */
+        return AGENT_NEVER; /* without a core, there is no vote to withdraw */
     switch (cast) {
     case AGENT_CAST_YES:
         if (!without_arbiter_may_vote(a))
@@ -122,14 +125,17 @@ static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
     case AGENT_CAST_NO:
         break;
     }
-    /* After a promise no ring may wait, not even for the agent: the other node does not wait either. */
+    /*
+     * After a promise, the voter answers each new ring with NO at once: the elected node does not wait for
+     * us.
+     */
     return a->link == AGENT_READY && !without_arbiter_must_yield(a) ? a->heard_until_ms : 0;
 }
 
 /*
- * A new ring ends the extended lease of a half with several nodes, and the arbiter may then serve some of
- * them without waiting for this one. So even if the agent stalls, votequorum must not wait for a vote on that
- * ring beyond the ordinary lease.
+ * Returns the value for voting_command.next_ring_until_ms. A new ring ends the extended lease of a half with
+ * several nodes, and the arbiter may then serve some of them without waiting for this one. So even if the
+ * agent stalls, votequorum must not wait for a vote on that ring beyond the ordinary lease.
  */
 static uint64_t next_ring_until_ms(const struct agent *a)
 {
@@ -145,8 +151,8 @@ static void forget_ended_verdict(struct agent *a)
     if (a->verdict == WIRE_VOTE_UNDEFINED || a->verdict == WIRE_VOTE_NACK || lease_holds(a))
         return;
     /*
-     * The silence may be noticed at an event other than the timer. The arbiter, whose grant still stands,
-     * would not repeat it.
+     * Drop a silent connection now, even if its timer has not fired yet. If it stayed open, the arbiter would
+     * consider its ACK valid, and would never send another.
      */
     if (a->link == AGENT_READY && a->verdict_session == a->session && a->now_ms >= a->heard_until_ms)
         link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->lease_ms);
@@ -202,7 +208,7 @@ void vote_update(struct agent *a)
     agent_act_cast(a, poll);
 }
 
-/* The arbiter is about to decide again, perhaps against this node: its grant is no longer extended. */
+/* Stops extending the lease if the arbiter has announced a new decision, which may go against this node. */
 static void on_undecided(struct agent *a, enum wire_vote vote)
 {
     bool waits = vote == WIRE_VOTE_ASK_LATER || vote == WIRE_VOTE_WAIT_FOR_REPLY;
@@ -219,7 +225,7 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
     if (!wire_ring_id_equal(ring, a->ring))
         return;
     if (reason.size > 0)
-        printable_text(reason.data, reason.size, a->reason, sizeof(a->reason)); /* foreign bytes */
+        printable_text(reason.data, reason.size, a->reason, sizeof(a->reason)); /* untrusted text */
     if (!decided) {
         on_undecided(a, vote);
         return;
@@ -240,9 +246,9 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
 }
 
 /*
- * A NACK for a ring that has passed is not a verdict on the present one, but the arbiter takes the
- * confirmation for the end of the vote. So it must be true: votequorum's wait, in which it shows the former
- * ring's answer, is ended with NO.
+ * Ends the wait for a verdict on the present ring, so that NO is cast. This is needed, for example, before
+ * confirming a NACK for an earlier ring: the arbiter takes that confirmation as the end of the vote, but a
+ * waiting votequorum would still show the earlier ring's quorum.
  */
 static void end_wait(struct agent *a)
 {
@@ -262,7 +268,7 @@ void vote_on_info(struct agent *a, const struct wire_message *message)
     a->confirm_pending = true;
     a->confirm_vote = vote->vote;
     a->confirm_seq = message->seq;
-    /* may find that the lease has ended, and with it the session and what it had to confirm */
+    /* This comes last, because it may find the lease expired, end the session and cancel the confirmation. */
     vote_update(a);
 }
 
@@ -293,7 +299,9 @@ void vote_on_ring(struct agent *a)
         a->confirm_pending = false;
 }
 
-/* A clean shutdown tells the arbiter that the vote is withdrawn: it waits until the voter has done that. */
+/*
+ * Stops the agent. It shuts down cleanly only if the vote is `withdrawn`, since the arbiter relies on that.
+ */
 static void stop(struct agent *a, bool withdrawn)
 {
     a->stop_pending = false;
@@ -371,7 +379,7 @@ void vote_on_session_end(struct agent *a)
     confirm_off_on_session_end(a);
     a->confirm_pending = false;
     if (a->verdict_session != a->session) {
-        /* the verdict is from an earlier session: it is not extended */
+        /* This session brought no verdict, so it can only shorten the earlier verdict's lease. */
         a->ride_until_ms = MIN(a->ride_until_ms, a->heard_until_ms);
         return;
     }

@@ -5,9 +5,10 @@
 #include <sys/param.h>
 
 #define TRY_AGAIN_MS 20
-/* The voter's own NO was not accepted, and no newer ring is known: votequorum is about to report one. */
+/* How soon the voter repeats a NO of its own that was not accepted, unless a new ring is reported first. */
 #define WITHDRAWAL_RETRY_MS 200
-#define REFUSED_RETRY_MS 100 /* the daemon is registering the device again */
+/* How soon a refused poll is repeated. The daemon registers the device again in the meantime. */
+#define REFUSED_RETRY_MS 100
 #define POLL_MS_UNTIL_TOLD 1000
 
 void voting_init(struct voting *voting)
@@ -27,13 +28,13 @@ static uint64_t void_from_ms(const struct voting *voting)
     return MIN(command->until_ms, command->next_ring_until_ms);
 }
 
-/* The voter is on its own. */
+/* Returns whether the command has expired or the agent is gone, so that the voter must cast NO by itself. */
 static bool is_void(const struct voting *voting, uint64_t now_ms)
 {
     return voting->told && (voting->agent_gone || now_ms >= void_from_ms(voting));
 }
 
-/* What votequorum should have now, or nothing. */
+/* Fills in the vote that votequorum should have now. Returns false if nothing is to be polled. */
 static bool wants(const struct voting *voting, uint64_t now_ms, struct voting_poll *poll)
 {
     bool ring_known = voting->newest_ring.seq != 0;
@@ -48,7 +49,7 @@ static bool wants(const struct voting *voting, uint64_t now_ms, struct voting_po
     poll->yes = voting->command.cast == AGENT_CAST_YES;
     if (voting->command.cast != AGENT_CAST_NOTHING)
         return true;
-    /* Votequorum should no longer wait, but must see that the device is alive. */
+    /* Keep repeating a NO that was already cast for this ring, so that the device still counts as alive. */
     return voting->told && voting->accepted == AGENT_CAST_NO &&
            wire_ring_id_equal(voting->accepted_ring, voting->command.ring_id);
 }

@@ -34,30 +34,36 @@
 #define VOTING_NEVER AGENT_NEVER
 
 struct voting_command {
-    uint64_t number;   /* of the watch over the voter, in the order sent; echoed in reports */
-    uint64_t sequence; /* of the agent's AGENT_ACT_CAST */
+    /* The supervisor numbers every command that it sends, and the voter's reports repeat the number. */
+    uint64_t number;
+    /* The sequence number of the agent's AGENT_ACT_CAST. */
+    uint64_t sequence;
     enum agent_cast cast;
-    /* poll now; false: only until_ms or poll_ms have changed, or this is a request for a sign of life */
+    /*
+     * Poll votequorum now. If false, the command only updates the times, or checks that the voter is alive.
+     */
     bool poll;
     struct wire_ring_id ring_id;
-    uint64_t until_ms;           /* the voter's clock (CLOCK_BOOTTIME): void from then on */
-    uint64_t next_ring_until_ms; /* void from then on if there is a newer ring; 0: only until_ms counts */
-    uint32_t poll_ms;            /* between two polls */
-    uint32_t device_timeout_ms;  /* how long votequorum considers the device alive after a poll */
-    bool end;                    /* the device has left votequorum: end at once */
+    /* When the command expires (CLOCK_BOOTTIME), and the voter casts NO by itself. May be VOTING_NEVER. */
+    uint64_t until_ms;
+    /* If not 0, the command already expires at this time once votequorum has reported a newer ring. */
+    uint64_t next_ring_until_ms;
+    uint32_t poll_ms;           /* the interval between polls */
+    uint32_t device_timeout_ms; /* how long votequorum considers the device alive after a poll */
+    bool end;                   /* the device has left votequorum, so the voter must exit */
 };
 
 struct voting_report {
-    uint64_t number;   /* newest command that has arrived: the voter lives */
-    uint64_t sequence; /* all commands up to this one have been carried out */
+    uint64_t number;   /* the number of the newest command that the voter has received */
+    uint64_t sequence; /* all commands up to this sequence number have been carried out */
     int32_t result;    /* cs_error_t of the newest poll; 0 if there was none */
-    /* what that poll cast: may be NO although YES was commanded, if the lease had ended */
+    /* The vote of the newest poll. It is NO, although YES was commanded, if the command had expired. */
     enum agent_cast cast;
     /* the last vote that votequorum accepted from this voter; NOTHING if it has refused a poll since */
     enum agent_cast accepted;
     bool refused;            /* the newest poll was VOTING_REFUSED */
     bool has_no_votes;       /* votequorum has accepted YES, but gives the device 0 votes */
-    bool attached;           /* it has a connection to votequorum */
+    bool attached;           /* the voter is connected to votequorum */
     uint64_t polled_wall_ms; /* CLOCK_REALTIME of the newest poll; 0: none yet */
 };
 
@@ -71,18 +77,18 @@ enum voting_result {
 
 struct voting {
     struct voting_command command;
-    bool told; /* there has been a command */
+    bool told; /* at least one command has arrived */
     bool agent_gone;
-    struct wire_ring_id newest_ring; /* as votequorum says; sequence number 0: not known */
+    struct wire_ring_id newest_ring; /* the newest ring that votequorum has reported; seq 0 if none */
 
-    struct wire_ring_id polled_ring; /* newest poll, whatever its result */
+    struct wire_ring_id polled_ring; /* the ring of the newest poll, whatever its result */
     enum agent_cast polled;
     enum agent_cast accepted;
     struct wire_ring_id accepted_ring;
     bool refused; /* the newest poll was VOTING_REFUSED */
     bool poll_now;
-    uint64_t poll_at_ms; /* the next repetition; VOTING_NEVER: none */
-    uint64_t done;       /* sequence carried out */
+    uint64_t poll_at_ms; /* when to repeat the poll, or VOTING_NEVER */
+    uint64_t done;       /* the sequence number of the newest command carried out */
 };
 
 struct voting_poll {
@@ -106,7 +112,7 @@ bool voting_next_poll(const struct voting *voting, uint64_t now_ms, struct votin
 void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enum voting_result result,
                       uint64_t now_ms);
 
-/* Returns when voting_next_poll must be asked again if nothing happens before; VOTING_NEVER. */
+/* Returns when voting_next_poll() must be called again if nothing happens before, or VOTING_NEVER. */
 uint64_t voting_deadline_ms(const struct voting *voting, uint64_t now_ms);
 
 /* Returns whether an orphaned voter is done: votequorum has a NO for the newest ring, or no device. */

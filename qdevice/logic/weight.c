@@ -14,9 +14,10 @@ bool weight_equal(struct wire_weight one, struct wire_weight other)
 }
 
 /*
- * A device that starts during a partition has nothing from before. If its ring stayed without a weight, the
- * tie-breaker could take the vote from the side that runs the services. The arbiter lets a node that has just
- * connected wait for a few seconds (qnetd/logic/arrival.c), which is enough for the first measurement.
+ * Uses the first measurement for the present ring. A device that starts during a partition has no earlier
+ * weight. If its ring stayed without a weight, the tie-breaker could take the vote from the side that runs
+ * the services. The arbiter lets a node that has just connected wait for a few seconds
+ * (qnetd/logic/arrival.c), which is enough for the first measurement.
  */
 static void take_first(struct agent *a, struct wire_weight weight)
 {
@@ -49,7 +50,7 @@ void weight_on_ring(struct agent *a)
 {
     struct weighing *w = &a->weighing;
 
-    if (a->in_sync) /* one failure can cause several rings in a row */
+    if (a->in_sync) /* one failure can cause several rings in a row; keep the first one's weight */
         return;
     w->of_ring = a->now_ms < w->failing_since_ms + a->config.timing.ring_change_ms ? w->newest_known : w->now;
 }

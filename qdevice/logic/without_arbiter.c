@@ -23,7 +23,7 @@
 
 /* ---- the extended lease ---- */
 
-/* Like the ordinary lease, it runs from the moment at which the newest answered request was sent. */
+/* Like the ordinary lease, the extended lease runs from when the newest answered request was sent. */
 void extended_on_answer(struct agent *a)
 {
     if (a->extended_s == 0 || a->extended_session != a->session)
@@ -43,9 +43,7 @@ void extended_limit(struct agent *a, uint32_t seconds, const char *why)
         return;
     a->extended_until_ms = 0;
     store_add_ended(a, a->to_store.lease_number);
-    /*
-     * The YES for this ring may rest on nothing else, and votequorum would go on counting it during a wait.
-     */
+    /* Stop waiting for a verdict. During a wait, votequorum would keep counting the lease's YES. */
     a->verdict_deadline_ms = MIN(a->verdict_deadline_ms, a->now_ms);
     agent_act_note(a, LOG_NOTICE, "the extended lease has ended: %s", why);
 }

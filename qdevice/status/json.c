@@ -144,7 +144,7 @@ static json_t *weights(const struct wire_weights *all)
     return array;
 }
 
-/* As in corosync.conf. */
+/* Returns the tie-breaker as it is written in corosync.conf. */
 static json_t *tie_breaker(struct wire_tie_breaker rule)
 {
     if (rule.mode == WIRE_TIE_BREAKER_NODE_ID)

@@ -12,7 +12,7 @@
 
 #define TIME_SIZE 32
 
-/* As the upstream tool writes times: local, without a zone. */
+/* Formats a time as upstream's tool does: in local time, without a zone. */
 static const char *time_text(uint64_t wall_ms, char text[TIME_SIZE])
 {
     time_t seconds = (time_t)(wall_ms / 1000);
@@ -22,7 +22,7 @@ static const char *time_text(uint64_t wall_ms, char text[TIME_SIZE])
     return text;
 }
 
-/* A moment of the monotonic clock as a time of day. */
+/* Formats a monotonic time as a time of day. */
 static const char *moment_text(uint64_t at_ms, char text[TIME_SIZE])
 {
     return time_text((uint64_t)clock_wall_ms() - (clock_monotonic_ms() - at_ms), text);
@@ -154,7 +154,7 @@ static void put_connection(const struct agent_status *status, struct q_buf *out)
         text_append(out, "Echo reply received:\t%s\n", moment_text(status->answered_ms, text));
 }
 
-/* Our own lines, after those that scripts know. */
+/* Appends the lines that upstream lacks. They follow upstream's lines, which scripts may parse. */
 static void put_lease(const struct device *device, const struct agent_status *status, struct q_buf *out)
 {
     const struct timing *timing = &device->config.agent.timing;
@@ -207,7 +207,7 @@ static void put_net(const struct device *device, const struct agent_status *stat
         put_connection(status, out);
         put_lease(device, status, out);
     }
-    text_append(out, "Vote:\t\t\t%s\n", status->why); /* also ours: always the last line */
+    text_append(out, "Vote:\t\t\t%s\n", status->why); /* upstream lacks this line too; it always comes last */
 }
 
 void status_text(const struct device *device, bool verbose, struct q_buf *out)

@@ -31,7 +31,7 @@ static const char help[] =
 
 /* ---- operations ---- */
 
-/* A device that does not know JSON, upstream's, answers in text. */
+/* Returns whether the answer is JSON. Upstream's device answers in text, even when asked for JSON. */
 static bool is_json(const struct control_answer *answer)
 {
     return answer->body.size > 0 && q_buf_bytes(&answer->body)[0] == '{';

@@ -22,10 +22,10 @@
 #include "common/os/qb_listener.h"
 #include "qdevice/logic/voting.h"
 
-#define ORPHAN_LOOK_MS 200 /* for another daemon */
+#define ORPHAN_LOOK_MS 200 /* how often an orphaned voter checks whether another daemon has started */
 
 struct process {
-    int fd; /* -1: the agent has ended */
+    int fd; /* the socket to the agent; -1 once the agent has exited */
     char device_name[VOTER_DEVICE_NAME_SIZE];
     char lock_file[PATH_MAX];
     struct voting voting;
@@ -114,7 +114,7 @@ static enum voting_result cast(struct process *process, const struct voting_poll
     process->report.cast = poll->yes ? AGENT_CAST_YES : AGENT_CAST_NO;
     process->report.polled_wall_ms = (uint64_t)clock_wall_ms();
     if (result == CS_OK) {
-        /* Renaming the device to its own name changes nothing, but is broadcast. */
+        /* Make the core send a message: renaming the device to its own name is harmless, but is broadcast. */
         if (poll->wakes_ring)
             (void)votequorum_qdevice_update(process->handle, process->device_name, process->device_name);
         process->report.has_no_votes = poll->yes && has_no_votes(process);
@@ -127,7 +127,7 @@ static enum voting_result cast(struct process *process, const struct voting_poll
     return result == CS_ERR_MESSAGE_ERROR ? VOTING_FORMER_RING : VOTING_FAILED;
 }
 
-/* Notifications are only read to learn the ring. */
+/* Dispatches votequorum's notifications, from which the voter learns the newest ring. */
 static void look_at_core(struct process *process)
 {
     if (process->attached && handle_is_dead(votequorum_dispatch(process->handle, CS_DISPATCH_ALL)))
@@ -159,7 +159,7 @@ static bool vote(struct process *process)
     struct voting_poll poll;
     bool any = false;
 
-    /* The newest ring is known before its wait is answered. */
+    /* Learn the newest ring first, so that a NO of the voter's own names the right ring. */
     look_at_core(process);
     while (next_poll(process, &poll)) {
         voting_on_polled(&process->voting, &poll, cast(process, &poll), clock_monotonic_ms());
@@ -177,7 +177,7 @@ static void report(struct process *process)
     process->report.accepted = process->voting.accepted;
     process->report.refused = process->voting.refused;
     process->report.attached = process->attached;
-    /* If the agent does not read, it is stopped; it will get the next report. */
+    /* A failed send is ignored: the agent is not reading, and a later report replaces this one. */
     (void)!send(process->fd, &process->report, sizeof(process->report), MSG_NOSIGNAL);
 }
 
@@ -215,7 +215,7 @@ static int time_left_ms(const struct process *process)
     return at_ms - now_ms > INT_MAX ? INT_MAX : (int)(at_ms - now_ms);
 }
 
-/* Rings are tracked from the first command that names one: without an agent they must be known. */
+/* Connects to votequorum once a command names a ring. If the agent dies, the voter must know the newest. */
 static void follow_rings(struct process *process)
 {
     if (process->voting.command.ring_id.seq != 0)
@@ -277,7 +277,7 @@ static void outlive_agent(struct process *process)
 
 /* ---- the process ---- */
 
-/* So that neither memory pressure nor load delays a NO. Without permission the voter works all the same. */
+/* Raises the priority and locks the memory, so that load cannot delay a NO. Failures are ignored. */
 static void be_prompt(void)
 {
     if (real_time_set(sched_get_priority_min(SCHED_RR), false) != 0)

@@ -23,14 +23,17 @@
 
 struct voter {
     pid_t pid;
-    int fd; /* SOCK_SEQPACKET, non-blocking: commands out, reports in; end of file: the voter has died */
+    /*
+     * A non-blocking SOCK_SEQPACKET socket for commands and reports. End of file means that the voter died.
+     */
+    int fd;
 };
 
 #define VOTER_NONE ((struct voter){.pid = -1, .fd = -1})
 
 /*
- * Forks. Called before there are other descriptors, and again after the voter has died. `lock_file` tells an
- * orphaned voter whether another daemon has started. Both texts are copied. Q_ERR_IO with errno.
+ * Forks the voter. Called before there are other descriptors, and again after the voter has died. `lock_file`
+ * tells an orphaned voter whether another daemon has started. Both texts are copied. Q_ERR_IO with errno.
  */
 enum q_err voter_start(struct voter *voter, const char *device_name, const char *lock_file);
 
@@ -41,7 +44,7 @@ enum q_err voter_start(struct voter *voter, const char *device_name, const char 
  */
 enum q_err voter_tell(struct voter *voter, const struct voting_command *command);
 
-/* Receives the next report. Q_ERR_AGAIN: there is none. Q_ERR_CLOSED. */
+/* Receives the next report. Q_ERR_AGAIN: there is none. Q_ERR_CLOSED: the voter has died. */
 enum q_err voter_hear(struct voter *voter, struct voting_report *report);
 
 /* Stops and reaps the voter, with SIGKILL after timeout_ms. Call it once the device has left votequorum. */

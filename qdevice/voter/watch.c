@@ -63,7 +63,7 @@ static int32_t on_successor(int32_t fd, int32_t revents, void *data)
     return 0;
 }
 
-/* On a busy machine a killed process can take a while to end. */
+/* Reaps a killed voter without waiting. On a busy machine, it can take a while to exit. */
 static void reap_former(struct voter_watch *watch)
 {
     if (watch->former != 0 && helper_reap(watch->former, 0))
@@ -73,7 +73,8 @@ static void reap_former(struct voter_watch *watch)
 static void on_time(void *data)
 {
     reap_former(data);
-    hear(data); /* this process may have been stopped itself: what has arrived meanwhile comes first */
+    /* Read pending reports first: this process may have stalled itself, which is not the voter's silence. */
+    hear(data);
     step(data, (struct supervisor_event){.type = SUPERVISOR_EV_TIME});
 }
 
@@ -92,7 +93,8 @@ static void send_command(struct voter_watch *watch)
     struct voting_command command = watch->supervisor.command;
 
     command.poll = command.poll || watch->unsent_poll;
-    watch->unsent = voter_tell(&watch->voter, &command) == Q_ERR_AGAIN; /* if it has died, hear() notices */
+    /* If the voter has died, hear() will notice. */
+    watch->unsent = voter_tell(&watch->voter, &command) == Q_ERR_AGAIN;
     watch->unsent_poll = watch->unsent && command.poll;
     watch_voter(watch);
 }
@@ -111,7 +113,7 @@ static void watch_successor(struct voter_watch *watch)
 {
     struct voting_command attach = supervisor_attach_command(&watch->supervisor);
 
-    (void)voter_tell(&watch->successor, &attach); /* if it has died, its socket says so */
+    (void)voter_tell(&watch->successor, &attach); /* if the successor has died, on_successor() notices */
     qb_loop_poll_add(watch->loop, QB_LOOP_HIGH, watch->successor.fd, POLLIN, watch, on_successor);
 }
 
@@ -144,14 +146,14 @@ static void step(struct voter_watch *watch, struct supervisor_event event)
     }
     if (act.send)
         send_command(watch);
-    /* After the actions, which must not wait for the log. */
+    /* Log only now, so that logging cannot delay the actions. */
     if (act.silent_ms != 0)
         log_line(LOG_INFO, "The voter has not answered for %u ms: starting another", act.silent_ms);
     if (event.type == SUPERVISOR_EV_SUCCESSOR_ATTACHED)
         log_line(LOG_WARNING, "The voter was stopped or stuck, and has been replaced");
     at_ms = supervisor_deadline_ms(&watch->supervisor);
     loop_timer_set(&watch->timer, at_ms == VOTING_NEVER ? LOOP_TIMER_NEVER : MAX(at_ms, event.now_ms) + 1);
-    /* Last, because the agent may answer with a new command. */
+    /* The handlers come last, because the agent may answer with a new command. */
     if (act.register_again)
         watch->handlers->on_unregistered(watch->context);
     if (act.tell_hung)
@@ -160,7 +162,7 @@ static void step(struct voter_watch *watch, struct supervisor_event event)
         watch->handlers->on_carried_out(watch->context, watch->supervisor.report.sequence);
 }
 
-/* ---- life ---- */
+/* ---- start and stop ---- */
 
 enum q_err voter_watch_start(struct voter_watch *watch, const char *device_name, const char *lock_file)
 {

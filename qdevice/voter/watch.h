@@ -18,10 +18,10 @@
 
 struct voter_watch_handlers {
     void (*on_carried_out)(void *context, uint64_t sequence);
-    /* voters no longer get answers from votequorum; they do again */
+    /* Called when the core stops answering the voter (`hung` is true), and when it answers again. */
     void (*on_core_hung)(void *context, bool hung);
     void (*on_unregistered)(void *context); /* votequorum refuses polls: register the device again */
-    void (*on_report)(void *context);       /* supervisor.report is new */
+    void (*on_report)(void *context);       /* called when supervisor.report has been updated */
     void (*on_failed)(void *context);       /* no voter can be started: the device has to end */
 };
 
@@ -36,12 +36,12 @@ struct voter_watch {
     struct voter voter;
     struct voter successor; /* VOTER_NONE, except while the voter is silent */
     pid_t former;           /* a killed voter that has not ended yet; 0: none */
-    bool unsent;            /* the socket was full */
-    bool unsent_poll;       /* and a command that it did not take asked for a poll */
+    bool unsent;            /* the newest command was not sent, because the socket was full */
+    bool unsent_poll;       /* one of the unsent commands asked for a poll */
     struct loop_timer timer;
 };
 
-/* Forks the voter; before there are other descriptors. The texts must stay valid. Q_ERR_IO with errno. */
+/* Forks the voter. Call it before opening descriptors. The texts are borrowed. Q_ERR_IO with errno. */
 enum q_err voter_watch_start(struct voter_watch *watch, const char *device_name, const char *lock_file);
 /* Starts to supervise the voter in the loop. Q_ERR_IO, with errno. */
 enum q_err voter_watch_attach(struct voter_watch *watch, qb_loop_t *loop,
