@@ -27,7 +27,10 @@ static void on_status(void *context, const struct control_request *request, stru
         status_text(device, control_request_is(request, 1, "verbose"), &reply->body);
 }
 
-/* The arbiter and the disk answer later, so the caller repeats this request while the answer is "pending". */
+/*
+ * Answers the request "confirm-off-result". The arbiter and the disk answer later, so the caller repeats this
+ * request while the answer is "pending".
+ */
 static void on_confirm_off_result(void *context, const struct control_request *request,
                                   struct control_reply *reply)
 {

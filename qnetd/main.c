@@ -136,8 +136,9 @@ static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
 }
 
 /*
- * No vote lasts longer than 9/4 of the longest heartbeat interval, plus margins (qnetd/logic/lease.h). An
- * earlier arbiter may have allowed the upstream device its default even if this one does not.
+ * Returns how long an unknown vote can last. No vote lasts longer than 9/4 of the longest heartbeat interval,
+ * plus margins (qnetd/logic/lease.h). An earlier arbiter may have allowed the upstream device its default
+ * even if this one does not.
  */
 static uint64_t longest_vote_ms(const struct settings *settings)
 {

@@ -12,7 +12,7 @@
 #define FILE_SIZE (CLUSTER_IDENTITY_TEXT_SIZE + sizeof(ENDING))
 #define LIST_SIZE 512
 
-/* The name of the cluster with this identity; NULL if it is unknown. */
+/* Returns the name of the cluster with this identity; NULL if it is unknown. */
 static const char *name_of(const struct identities *identities, const struct cluster_identity *identity)
 {
     for (size_t i = 0; i < identities->count; i++) {

@@ -49,8 +49,10 @@ int64_t revocations_next_ms(const struct revocations *revocations, int64_t now_m
     return now_ms;
 }
 
-/* Whether `a` covers every certificate that `b` covers. The names come last, since comparing them takes
- * long. */
+/*
+ * Returns whether `a` covers every certificate that `b` covers. The names come last, since comparing them
+ * takes long.
+ */
 static bool includes(const struct revocation *a, const struct revocation *b)
 {
     return b->until_ms <= a->until_ms && (a->node[0] == '\0' || strcmp(a->node, b->node) == 0) &&

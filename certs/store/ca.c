@@ -24,7 +24,7 @@ const struct store_owner ca_owner = {
     .trust = 'T',
     .signs = true};
 
-/* The signing CA, or NULL. */
+/* Returns the signing CA, or NULL. */
 static X509 *ca_signing(const struct store_material *m)
 {
     return sk_X509_num(m->own.ca_certs) > 0 ? sk_X509_value(m->own.ca_certs, 0) : NULL;

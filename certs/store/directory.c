@@ -38,7 +38,7 @@ static enum q_err fail_at(const struct certs_directory *directory, const char *w
 
 /* --- Opening ---------------------------------------------------------------------------------------- */
 
-/* The last part of "SUB/NAME". */
+/* Returns the last part of "SUB/NAME". */
 static const char *leaf(const char *name)
 {
     const char *slash = strrchr(name, '/');

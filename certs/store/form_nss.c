@@ -33,8 +33,9 @@ static void leave_terminal(void)
 }
 
 /*
- * NSS trusts the files of its database, so root must not open a database that another user can change. In
- * that case the whole process becomes that user, permanently.
+ * Drops root if another user can change the database. NSS trusts the files of its database, so root must not
+ * open a database that another user can change. In that case the whole process becomes that user,
+ * permanently.
  */
 static enum q_err become_database_user(const char *dir, enum certs_access access, struct q_failure *why)
 {

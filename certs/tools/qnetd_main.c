@@ -93,7 +93,7 @@ static bool add_server_name(struct qnetd_certutil *call, const char *name)
     return true;
 }
 
-/* The host name is the default server name. */
+/* Uses the host name as the server's name, unless --server-name was given. */
 static void add_host_name(struct qnetd_certutil *call)
 {
     char name[256] = "";

@@ -60,7 +60,7 @@ static bool means_unknown_issuer(int code)
     }
 }
 
-/* Advice for a verification error from OpenSSL. */
+/* Returns advice for a verification error from OpenSSL. */
 static const char *remedy(int code)
 {
     if (means_unknown_issuer(code))

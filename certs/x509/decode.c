@@ -11,7 +11,7 @@
 #include "certs/x509/fips.h"
 #include "common/tls/vetting.h"
 
-/* No password is ever asked for on a terminal. */
+/* A password callback that always fails, so that OpenSSL never prompts on the terminal. */
 static int no_password(char *buf, int size, int writing, void *context)
 {
     (void)buf;
@@ -220,7 +220,7 @@ static enum q_err sort_others(STACK_OF(X509) * others, struct certs_identity *ou
 
 #define KEY_BITS_MAX 8192
 
-/* The private half of a key must match its public half. */
+/* Returns whether the private half of the key matches its public half, and is not oversized. */
 static bool is_consistent(EVP_PKEY *key)
 {
     EVP_PKEY_CTX *context = EVP_PKEY_CTX_new(key, NULL);

@@ -363,7 +363,10 @@ enum q_err certs_issue(const struct certs_order *order, const struct certs_signe
     struct making m = {.order = order, .signer = signer, .why = why, .cert = X509_new()};
     enum q_err err = m.cert != NULL ? make(&m) : certs_fail_memory(why);
 
-    /* Parse it again: the object that we built caches digests and extensions from before it was complete. */
+    /*
+     * Return a parsed copy: the certificate that we built caches digests and extensions from when it was
+     * incomplete.
+     */
     *out = err == Q_OK ? X509_dup(m.cert) : NULL;
     X509_free(m.cert);
     return err != Q_OK || *out != NULL ? err : certs_fail_memory(why);

@@ -25,7 +25,7 @@ const uint8_t *q_buf_bytes(const struct q_buf *buf)
     return buf->data == NULL ? nothing : buf->data + buf->start;
 }
 
-/* The next power of two that holds `needed`; 0 if no object can be that large. */
+/* Returns the next power of two that holds `needed`; 0 if no object can be that large. */
 static size_t capacity_for(size_t needed)
 {
     size_t capacity = CAPACITY_MIN;

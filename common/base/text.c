@@ -57,9 +57,8 @@ struct duration_text text_duration(uint64_t seconds)
 }
 
 /*
- * Civil date of a day number since 1970-01-01 in the proleptic Gregorian calendar. Written out because
- * gmtime_r consults the time zone database of the machine. Counting years from March puts the leap day
- * last, so that month lengths follow one formula.
+ * The Gregorian date is computed by hand, because gmtime_r consults the time zone database of the machine.
+ * Counting years from March puts the leap day last, so that month lengths follow one formula.
  */
 struct utc_text text_utc(int64_t seconds)
 {

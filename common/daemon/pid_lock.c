@@ -72,7 +72,10 @@ bool pid_lock_trace_equal(const struct pid_lock_trace *a, const struct pid_lock_
            a->modified_ns == b->modified_ns && a->pid == b->pid;
 }
 
-/* A previous holder may have removed the file between our open and our lock. */
+/*
+ * Returns whether `fd` is still the file at `path`. A previous holder may have removed the file between our
+ * open and our lock.
+ */
 static bool is_still_at(int fd, const char *path)
 {
     struct stat opened, present;

@@ -54,9 +54,9 @@ static int set_policy(int policy, int priority, bool is_inherited)
 
 #ifdef Q_SANITIZED
 /*
- * At exit, LeakSanitizer starts a helper and spins until that is done. A helper that has not inherited
- * real-time priority cannot run meanwhile, and neither can other programs, until the kernel steps in after
- * about a second.
+ * Returns to ordinary priority. At exit, LeakSanitizer starts a helper and spins until that is done. A helper
+ * that has not inherited real-time priority cannot run meanwhile, and neither can other programs, until the
+ * kernel steps in after about a second.
  */
 static void leave_real_time(void)
 {

@@ -91,7 +91,7 @@ static void start_next(struct file_writer *writer)
     (void)eventfd_write(writer->done_fd, 1);
 }
 
-/* Call when done_fd is readable. Returns the result of the job. */
+/* Frees the finished job, and returns its result. Call it when done_fd is readable. */
 static int finish_job(struct file_writer *writer, struct file_writer_tag *tag)
 {
     eventfd_t count;

@@ -71,9 +71,9 @@ static bool is_connected_to(int fd, const char *service)
 }
 
 /*
- * The descriptor from cmap_fd_get() and its siblings cannot be used for this. With upstream's
- * `qb_ipc_type: socket` it is a datagram socket, which has no peer credentials. So look for the stream socket
- * that libqb keeps open in every mode.
+ * The descriptor from cmap_fd_get() and its siblings cannot be used to check the server's user. With
+ * upstream's `qb_ipc_type: socket` it is a datagram socket, which has no peer credentials. So look for the
+ * stream socket that libqb keeps open in every mode.
  */
 enum q_err qb_connections_check(const char *service, pid_t *pid, struct q_failure *why)
 {

@@ -44,8 +44,8 @@ void terminal_erase(struct terminal *terminal)
 }
 
 /*
- * How many bytes of a line fit. Colours ("ESC [ ... m") take no column, and each character of UTF-8 takes
- * one.
+ * Returns how many bytes of a line fit. Colours ("ESC [ ... m") take no column, and each character of UTF-8
+ * takes one.
  */
 static size_t fitting(const char *line, size_t size, unsigned columns)
 {

@@ -33,7 +33,7 @@
 
 /* --- Failure and end ------------------------------------------------------------------------------ */
 
-/* The error that every call on a dead channel returns. */
+/* Returns the error that every call on a dead channel returns. */
 static enum q_err dead_err(const struct tls_channel *ch)
 {
     switch ((enum tls_end)ch->end) {
@@ -210,7 +210,7 @@ no_memory:
     return Q_ERR_NO_MEMORY;
 }
 
-/* Take the names out of the peer's certificate. */
+/* Copies the names from the peer's certificate into ch->peer. */
 static enum q_err note_peer(struct tls_channel *ch)
 {
     const X509 *cert = SSL_get0_peer_certificate(ch->ssl);

@@ -45,7 +45,7 @@ static enum q_err open_file(const char *path, const char *kind, BIO **bio, struc
     return Q_OK;
 }
 
-/* Whether the error queue says just that the file has no (further) PEM block. Empties it if so. */
+/* Returns whether the error queue says just that the file has no (further) PEM block. Empties it if so. */
 static bool no_more_blocks(void)
 {
     unsigned long code = ERR_peek_last_error();
@@ -56,7 +56,7 @@ static bool no_more_blocks(void)
     return true;
 }
 
-/* Append every certificate of the file to list. */
+/* Appends every certificate in the file to `list`. */
 static enum q_err read_certificates(const char *path, const char *kind, STACK_OF(X509) * list,
                                     struct q_failure *why)
 {

@@ -76,7 +76,9 @@ const char *tls_openssl_reason(void)
     return reason != NULL ? reason : "unknown reason";
 }
 
-/* RFC 2253 with control characters and bytes outside ASCII escaped, so that it can go into any log. */
+/*
+ * The format is that of RFC 2253, which escapes control characters and non-ASCII bytes, so it is safe to log.
+ */
 void tls_name_text(const X509_NAME *name, char *text, size_t size)
 {
     BIO *bio = BIO_new(BIO_s_mem());

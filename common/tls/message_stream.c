@@ -18,7 +18,10 @@ void message_stream_init(struct message_stream *stream, int fd, const struct mes
     wire_framer_init(&stream->framer, limits->receive_size);
 }
 
-/* Closing a socket with unread input resets the connection, and the peer may lose what was sent last. */
+/*
+ * Discards unread input. Closing a socket with unread input resets the connection, and the peer may lose what
+ * was sent last.
+ */
 static void discard_input(int fd)
 {
     char scratch[4096];

@@ -33,7 +33,7 @@
 
 #define NOBODY 65534
 
-/* The user with the same name as the group, such as coroqnetd; NULL if there is none. */
+/* Returns the user with the same name as the group, such as coroqnetd; NULL if there is none. */
 static const struct passwd *user_of_group(gid_t gid)
 {
     const struct group *group = getgrgid(gid);

@@ -25,7 +25,7 @@ struct tls_peer_names {
     time_t not_before;
     time_t not_after;
     uint64_t serial; /* 0 if the serial number exceeds 64 bits */
-    /* the node's name, from an alternative name CN=NODE; "" if it is missing or not plain text */
+    /* The node's name, from an alternative name CN=NODE; "" if it is missing or not plain text. */
     const char *node;
     /* Distinguishes clusters with the same name. Only certificates from enrolment have an identity. */
     struct cluster_identity cluster;

@@ -30,7 +30,7 @@ static const char malformed[] = "its certificates cannot be decoded";
 
 /* ---- one certificate ---- */
 
-/* A library context without algorithms, in which keys are left undecoded. NULL: no memory. */
+/* Returns a library context without algorithms, in which keys are left undecoded. NULL: no memory. */
 static OSSL_LIB_CTX *without_algorithms(void)
 {
     static OSSL_LIB_CTX *context; /* the context and the provider are never freed */
@@ -189,7 +189,7 @@ static void on_message(int is_sent, int version, int type, const void *bytes, si
         usual_context = OSSL_LIB_CTX_set0_default(without_algorithms());
 }
 
-/* Called right after on_message, and before OpenSSL parses the extensions. */
+/* Vets the ClientHello. Called right after on_message, and before OpenSSL parses the extensions. */
 static int on_client_hello(SSL *ssl, int *alert, void *unused)
 {
     struct tls_span shares = {0};

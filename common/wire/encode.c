@@ -60,7 +60,7 @@ static void append_array(struct q_buf *buf, struct wire_bytes array, uint16_t kn
     }
 }
 
-/* A reason that is too long is cut before the first character that does not fit. */
+/* Appends the reason. If it is too long, it is truncated at a UTF-8 character boundary. */
 static void append_reason(struct q_buf *buf, struct wire_bytes reason)
 {
     size_t size = reason.size;

@@ -306,7 +306,7 @@ struct wire_preinit {
 };
 struct wire_preinit_reply {
     enum wire_tls_supported tls_supported;
-    uint8_t tls_client_cert_required; /* 0 or 1 when we send it */
+    uint8_t tls_client_cert_required; /* we send only 0 or 1, but a peer may send any byte */
 };
 struct wire_init {
     uint32_t node_id;

@@ -219,8 +219,9 @@ static void read_again_later(struct core *core)
 #define CORE_HANG_MARGIN_MS 5000
 
 /*
- * A call to the core blocks while the core hangs, so our watchdog must outlast the core's. Otherwise systemd
- * would restart the device, and with it the core that it requires, which has to stay down.
+ * Raises the limit of systemd's watchdog. A call to the core blocks while the core hangs, so our watchdog
+ * must outlast the core's. Otherwise systemd would restart the device, and with it the core that it requires,
+ * which has to stay down.
  */
 static void adapt_watchdog(struct core *core)
 {
@@ -432,10 +433,10 @@ static enum q_err explain_refusal(struct q_failure *why)
 }
 
 /*
- * Upstream corosync can be left with a device that is registered under the empty name (docs/spec/observed.md,
- * "A device that restarts during a ring change"). It then refuses every request that names the device, and
- * libvotequorum refuses to send an empty name. So this one request is sent without the library; its layout is
- * in docs/spec/corosync-ipc.md.
+ * Removes a device registration that has lost its name. Upstream corosync can be left with a device that is
+ * registered under the empty name (docs/spec/observed.md, "A device that restarts during a ring change"). It
+ * then refuses every request that names the device, and libvotequorum refuses to send an empty name. So this
+ * one request is sent without the library; its layout is in docs/spec/corosync-ipc.md.
  */
 static void unregister_nameless_device(void)
 {
@@ -457,7 +458,9 @@ static void unregister_nameless_device(void)
     qb_ipcc_disconnect(connection);
 }
 
-/* Registers the device. Q_ERR_AGAIN: an earlier device's registration has undone it; repeat it at once. */
+/*
+ * Registers the device. Q_ERR_AGAIN: an earlier device's registration has interfered, so try again at once.
+ */
 static enum q_err register_once(struct core *core, struct q_failure *why)
 {
     const char *name = core->config.device_name;
@@ -528,8 +531,7 @@ static enum q_err core_votequorum_attach(struct core *core, struct q_failure *wh
     err = qb_connections_check("votequorum", &pid, why);
     if (err != Q_OK)
         return err;
-    /* In both cores the listening process is the one that serves; it has just answered, so its pid cannot
-     * have been reused. */
+    /* Watch the core's process. It has just answered on the socket, so its PID cannot have been reused. */
     core->process_fd = (int)syscall(SYS_pidfd_open, pid, 0);
     votequorum_context_set(core->votequorum, core);
     err = register_device(core, why);
@@ -633,7 +635,7 @@ static void try_to_attach(void *data)
         core_lose(core, "cmap cannot be read");
 }
 
-/* The connection to the core is lost: detaches, tells the handler, starts retrying. */
+/* Handles a lost connection to the core: detaches, tells the agent, and schedules the next attempt. */
 static void core_lose(struct core *core, const char *why)
 {
     struct agent_event event = {.type = AGENT_EV_CORE_LOST};

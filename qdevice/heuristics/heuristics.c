@@ -210,9 +210,9 @@ static void restart_worker(void *data)
 }
 
 /*
- * The daemon inherits what a worker leaves behind, kills it, and reaps it when it has ended. Then it inherits
- * the children of what it has killed, so it looks again until there is nothing. A command that waits for a
- * dead disk may never end, so nothing waits for it.
+ * Kills and reaps the processes that the daemon has inherited from a dead worker. The daemon then inherits
+ * their children, so this repeats until none is left. A command that waits for a dead disk may never end, so
+ * nothing waits for it.
  */
 static void kill_orphans(void *data)
 {

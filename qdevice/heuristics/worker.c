@@ -121,7 +121,7 @@ static void take_output(struct command *command)
     }
 }
 
-/* The last non-empty line of output, made printable. */
+/* Returns the last non-empty line of output, made printable. */
 static const char *last_words(struct command *command, char *text, size_t size)
 {
     char *end = command->output + command->output_size;

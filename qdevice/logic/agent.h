@@ -145,7 +145,7 @@ enum agent_event_type {
     AGENT_EV_MESSAGE,
     AGENT_EV_UNREADABLE,   /* a message was malformed, unknown or too long */
     AGENT_EV_DISCONNECTED, /* connect failed, connection lost, or TLS failed; text says why */
-    /* votequorum has accepted the vote of the AGENT_ACT_CAST with that sequence number */
+    /* Votequorum has accepted the vote of the AGENT_ACT_CAST with that sequence number. */
     AGENT_EV_CAST_DONE,
     AGENT_EV_HEURISTICS, /* outcome of AGENT_ACT_HEURISTICS, or a regular run's new result */
     AGENT_EV_WEIGHT,     /* the services probe has run */

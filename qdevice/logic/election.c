@@ -420,7 +420,7 @@ void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes by
 
 /* ---- the step ---- */
 
-/* The partner is remembered when the node list grows, so that it can still release its promise. */
+/* The partner is remembered when the node list grows, so that the two nodes can still release a promise. */
 void election_on_config(struct agent *a, bool is_first)
 {
     struct election *e = &a->election;

@@ -116,8 +116,8 @@ static void connect_first(struct agent *a, uint32_t address)
 }
 
 /*
- * Half of the pause plus a random part of up to the other half, so that the nodes of a site do not reconnect
- * in step.
+ * Returns half of the pause plus a random part of up to the other half, so that the nodes of a site do not
+ * reconnect in step.
  */
 static uint64_t jittered(const struct agent *a, uint32_t pause_ms)
 {

@@ -21,7 +21,10 @@ void supervisor_init(struct supervisor *s)
     *s = (struct supervisor){0};
 }
 
-/* How long the voter may be silent from owes_since_ms on, before a successor, or the next one, is started. */
+/*
+ * Returns how long the voter may be silent from owes_since_ms on, before a successor, or the next one, is
+ * started.
+ */
 static uint32_t voter_timeout_ms(const struct supervisor *s)
 {
     /* The successor has to repeat the vote before votequorum drops it. */

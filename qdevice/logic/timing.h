@@ -45,9 +45,9 @@ struct timing {
     /* The pause between attempts to connect starts at the minimum, and doubles up to the maximum. */
     uint32_t pause_ms_min;
     uint32_t pause_ms_max;
-    /* how long to wait for a verdict on a new ring before casting NO, so that the node can continue */
+    /* How long to wait for a verdict on a new ring before casting NO, so that the node can continue. */
     uint32_t verdict_timeout_ms;
-    /* how much later than this node another one may notice a network partition and give up quorum */
+    /* How much later than this node another one may notice a network partition and give up quorum. */
     uint32_t skew_ms;
     uint32_t ring_change_ms; /* the time from a failure to the new ring: token plus consensus */
 };

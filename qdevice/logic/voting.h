@@ -59,7 +59,7 @@ struct voting_report {
     int32_t result;    /* cs_error_t of the newest poll; 0 if there was none */
     /* The vote of the newest poll. It is NO, although YES was commanded, if the command had expired. */
     enum agent_cast cast;
-    /* the last vote that votequorum accepted from this voter; NOTHING if it has refused a poll since */
+    /* The last vote that votequorum accepted from this voter; NOTHING if it has refused a poll since. */
     enum agent_cast accepted;
     bool refused;            /* the newest poll was VOTING_REFUSED */
     bool has_no_votes;       /* votequorum has accepted YES, but gives the device 0 votes */

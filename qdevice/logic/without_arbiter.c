@@ -140,10 +140,10 @@ void without_arbiter_on_hung(struct agent *a)
 }
 
 /*
- * If the machine or its core has stood still for quorum.device.timeout, votequorum has dropped the vote. Our
- * core then distrusts every YES until the device has said NO, because an upstream device may be repeating an
- * ACK that has long expired (docs/design/safety.md, "An upstream device whose upstream core hangs"). So say
- * NO once.
+ * Notices that the voter's permission has expired. If the machine or its core has stood still for
+ * quorum.device.timeout, votequorum has dropped the vote. Our core then distrusts every YES until the device
+ * has said NO, because an upstream device may be repeating an ACK that has long expired
+ * (docs/design/safety.md, "An upstream device whose upstream core hangs"). So say NO once.
  */
 static void notice_lapse(struct agent *a)
 {

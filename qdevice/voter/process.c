@@ -93,7 +93,10 @@ static cs_error_t poll_once(struct process *process, const struct voting_poll *p
     return votequorum_qdevice_poll(process->handle, process->device_name, poll->yes, ring_id);
 }
 
-/* A reload can leave the device registered with 0 votes, and its polls are still accepted. */
+/*
+ * Returns whether the device has 0 votes. A reload can leave the device registered with 0 votes, and its
+ * polls are still accepted.
+ */
 static bool has_no_votes(const struct process *process)
 {
     struct votequorum_info info;
@@ -143,7 +146,10 @@ static int core_fd(const struct process *process)
     return fd;
 }
 
-/* Attaching to a hung core blocks until it continues, so decide what to poll afterwards. */
+/*
+ * Finds the next poll that is due. Attaching to a hung core blocks until it continues, so decide what to poll
+ * afterwards.
+ */
 static bool next_poll(struct process *process, struct voting_poll *poll)
 {
     if (!voting_next_poll(&process->voting, clock_monotonic_ms(), poll))

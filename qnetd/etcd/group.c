@@ -207,7 +207,7 @@ static void on_written(void *data, const json_t *answer, const char *error)
     step(group, &(struct owner_event){.type = OWNER_EV_TIME});
 }
 
-/* When the next batch may be sent. UINT64_MAX if there is nothing to send, or if it has to wait. */
+/* Returns when the next batch may be sent. UINT64_MAX if there is nothing to send, or if it has to wait. */
 static uint64_t batch_due_ms(const struct etcd_group *group)
 {
     if (STAILQ_EMPTY(&group->writes) || group->writes_sent > 0 || group->writes_paused)

@@ -29,7 +29,7 @@ json_t *etcd_txn_write(const char *prefix, uint64_t id, const struct owner_actio
 json_t *etcd_txn_read(const char *prefix, struct wire_bytes name);
 /* Builds the transaction for OWNER_ACT_EVICT; with revision 0, unconditionally. */
 json_t *etcd_txn_evict(const char *prefix, uint64_t id, uint64_t revision);
-/* Builds one transaction of `count` others, which it takes over. Each succeeds or is refused on its own. */
+/* Combines `count` transactions into one, and takes ownership of them. Each succeeds or fails separately. */
 json_t *etcd_txn_batch(json_t *const *txns, size_t count);
 
 /* Decodes an answer into OWNER_EV_KEEPALIVE_DONE, without the time. The event points into `peers`. */
@@ -39,7 +39,9 @@ struct owner_event etcd_txn_keepalive_done(const json_t *answer,
 bool etcd_txn_peer_value(const json_t *answer, size_t index, struct q_buf *value);
 /* Returns the group's ID from the answer to the first keep-alive of the arbiter `id`; 0 if it has none. */
 uint64_t etcd_txn_group(const json_t *answer, uint64_t id);
-/* Decodes one write of a batch into OWNER_EV_WRITTEN, without time and name. It points into `value`. */
+/*
+ * Decodes one write of a batch into OWNER_EV_WRITTEN, without time and name. The event points into `value`.
+ */
 struct owner_event etcd_txn_written(const json_t *answer, size_t index, struct q_buf *value);
 
 #endif

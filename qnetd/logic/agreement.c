@@ -125,7 +125,7 @@ static uint32_t setting_s(const struct cluster *cluster, const struct member *me
     return is_possible ? member->state.setting_s : 0;
 }
 
-/* The longest extended lease that this member still consents to under the recorded agreement. */
+/* Returns the longest extended lease that this member still consents to under the recorded agreement. */
 static uint32_t consent_s(const struct cluster *cluster, const struct member *member)
 {
     if (!agreement_is_known(cluster, member) ||

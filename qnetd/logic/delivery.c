@@ -303,7 +303,7 @@ struct blockers {
     char text[VERDICT_REASON_SIZE];
 };
 
-/* Until when an expiring grant keeps the vote from the winners. */
+/* Returns until when an expiring grant keeps the vote from the winners. */
 static uint64_t blocker_end_ms(const struct cluster *cluster, const struct member *member)
 {
     if (extended_excludes(cluster, member, &cluster->winner, cluster->config.count))

@@ -373,7 +373,7 @@ void extended_on_departure(struct arbiter *a, struct cluster *cluster, struct me
                            enum arbiter_disconnect how);
 /* Handles the confirmation of the newest VOTE_INFO. Returns true if that shortens the extended lease. */
 bool extended_on_confirmation(struct arbiter *a, struct cluster *cluster, struct member *member);
-/* Prepares for the member's first ACK for its ring, or on its connection. */
+/* Postpones extended leases if the member has just regained the vote. Called before a new ACK is sent. */
 void extended_on_grant(const struct arbiter *a, struct cluster *cluster, const struct member *member);
 /* Decides who is to be offered an extended lease: sets planned_s of all members. */
 void extended_plan(struct arbiter *a, struct cluster *cluster);

@@ -28,7 +28,7 @@ static uint32_t lease_to_record(const struct arbiter *a, const struct cluster *c
                                                                     : member->grant.lease_ms;
 }
 
-/* Whether the member holds an ordinary lease, or is about to. */
+/* Returns whether the member holds an ordinary lease, or is about to. */
 static bool is_holder(const struct cluster *cluster, const struct member *member)
 {
     if (member->conn == 0)
@@ -36,7 +36,7 @@ static bool is_holder(const struct cluster *cluster, const struct member *member
     return member->grant.state != GRANT_NONE || delivery_is_winner(cluster, member);
 }
 
-/* Whether the newest record, written or on its way, says all that must be known after a restart. */
+/* Returns whether the newest record, written or on its way, says all that must be known after a restart. */
 static bool covers(const struct arbiter *a, const struct cluster *cluster)
 {
     if (!node_set_equal(&cluster->record.active, &cluster->winner) ||

@@ -26,7 +26,7 @@ static const struct algorithm *algorithm_of(const struct session *session)
 
 /* ---- replies ---- */
 
-/* Why this member has the vote, does not have it, or does not have it yet. */
+/* Returns why this member has the vote, does not have it, or does not have it yet. */
 static const char *reason_for(const struct cluster *cluster, const struct member *member)
 {
     bool undecided = cluster->phase == CLUSTER_UNSTABLE && !has_current_verdict(member);

@@ -372,7 +372,10 @@ static void dispatch_ready(struct arbiter *a, struct session *session, const str
     }
 }
 
-/* Between STARTTLS and the end of the handshake, plain text is refused: anyone could have sent it. */
+/*
+ * Closes the session, and returns true, if its handshake is under way. Between STARTTLS and the end of the
+ * handshake, plain text is refused: anyone could have sent it.
+ */
 static bool is_plain_text_behind_starttls(struct arbiter *a, struct session *session)
 {
     if (session->state != SESSION_SECURING)

@@ -128,7 +128,7 @@ struct algorithm {
     bool pushes_votes;   /* clients act on VOTE_INFO only; ASK_FOR_VOTE is refused */
     /* Before there is a verdict, ASK_FOR_VOTE is answered with ASK_LATER instead of WAIT_FOR_REPLY. */
     bool asks_again;
-    /* the reply to a quorum list carries the vote, although that list changes nothing */
+    /* The reply to a quorum list carries the vote, although that list changes nothing. */
     bool votes_on_quorum;
     bool votes_after_shutdown; /* an upstream device may shut down cleanly, keep its vote and come back */
 };

@@ -144,7 +144,7 @@ static bool is_settled(const struct cluster *cluster, const struct member *membe
            member->vote.verdict == WIRE_VOTE_ACK && !member->vote.unconfirmed && !member->vote.is_due;
 }
 
-/* Whether all nodes are connected, agree, and have the vote. */
+/* Returns whether all nodes are connected, agree, and have the vote. */
 static bool is_whole(const struct cluster *cluster)
 {
     if (cluster->phase != CLUSTER_SETTLED || cluster->expiring_count > 0 || cluster->members == NULL)

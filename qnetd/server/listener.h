@@ -20,7 +20,7 @@ enum q_err listener_open(const struct settings *settings, int *fd, struct q_fail
 /* Where a connection comes from. */
 struct listener_peer {
     char text[LISTENER_PEER_SIZE]; /* address and port */
-    /* hash of the IPv4 address, or of the IPv6 network (64 bits) that one customer usually has */
+    /* Hash of the IPv4 address, or of the IPv6 network (64 bits) that one customer usually has. */
     uint32_t origin;
 };
 

@@ -43,8 +43,9 @@
 /* ---- steps and the timer ------------------------------------------------------------------------------- */
 
 /*
- * The timer is only ever moved to an earlier time. If it fires too early, it finds nothing to do and is set
- * again. Deadlines are rounded up, so that thousands of clients do not cause a wake-up each.
+ * Sets the timer for the arbiter's next deadline. The timer is only ever moved to an earlier time. If it
+ * fires too early, it finds nothing to do and is set again. Deadlines are rounded up, so that thousands of
+ * clients do not cause a wake-up each.
  */
 static void arm_timer(struct server *server)
 {
@@ -153,9 +154,10 @@ static void disconnect(struct server *server, struct connection *connection)
 static void on_readiness(struct server *server, struct connection *connection);
 
 /*
- * A node that reconnects can overtake the hang-up of its previous connection, because the epoll sets are
- * served independently. Its INIT would be refused as a duplicate, so that hang-up is handled first. Returns
- * true if it was, which overwrites server->message.
+ * Finishes the node's previous connection if the node has closed it. A node that reconnects can overtake the
+ * hang-up of its previous connection, because the epoll sets are served independently. Its INIT would be
+ * refused as a duplicate, so that hang-up is handled first. Returns true if it was, which overwrites
+ * server->message.
  */
 static bool finish_previous_connection(struct server *server, const struct connection *connection)
 {
@@ -210,8 +212,8 @@ static void on_frame(struct server *server, struct connection *connection, enum 
 }
 
 /*
- * The qnet protocol begins in plain text, so a client that begins with TLS wants to enrol. Another process
- * handles that.
+ * Hands the connection to the enrolment program. The qnet protocol begins in plain text, so a client that
+ * begins with TLS wants to enrol.
  */
 static void pass_on(struct server *server, struct connection *connection)
 {
@@ -343,8 +345,9 @@ static void advance_oldest_handshake(struct server *server)
 }
 
 /*
- * Called when the ClientHello arrives; only from then on does the handshake use memory. A client that is not
- * in the queue starts at once, unless max_handshakes are under way. In that case it joins the queue.
+ * Begins or queues a TLS handshake. Called when the ClientHello arrives; only from then on does the handshake
+ * use memory. A client that is not in the queue starts at once, unless max_handshakes are under way. In that
+ * case it joins the queue.
  */
 static void begin_handshake(struct server *server, struct connection *connection)
 {
@@ -541,10 +544,11 @@ static void on_listener(struct server *server)
 /* ---- the loop's callbacks ------------------------------------------------------------------------------ */
 
 /*
- * When thousands of clients hang up at once, closing their connections takes seconds, and the remaining
- * members would lose their leases if they had to wait that long. So while the arbiter is behind, a member
- * that has hung up is moved among the unauthenticated clients. Its last messages, which may announce a clean
- * shutdown, are read first.
+ * Postpones closing a connection that the client has closed, and returns true if it did. When thousands of
+ * clients hang up at once, closing their connections takes seconds, and the remaining members would lose
+ * their leases if they had to wait that long. So while the arbiter is behind, a member that has hung up is
+ * moved among the unauthenticated clients. Its last messages, which may announce a clean shutdown, are read
+ * first.
  */
 static bool postpone_hangup(struct server *server, struct connection *connection, uint32_t events)
 {

@@ -340,8 +340,8 @@ static void set_address(struct roster_node *node, const char *peer)
 }
 
 /*
- * A change is written when the node has sent its node list. A client that leaves before that, such as a
- * test of the connection, leaves no trace.
+ * The cluster's file is updated only when the node has sent its node list. A client that leaves before that,
+ * such as a test of the connection, leaves no trace.
  */
 struct roster_node *roster_join(struct roster *roster, const struct roster_arrival *arrival)
 {
@@ -371,7 +371,7 @@ struct roster_node *roster_join(struct roster *roster, const struct roster_arriv
     return node;
 }
 
-/* The nodes that any connected node has in its configuration. Empty if nobody has reported one. */
+/* Collects the nodes that any connected node has in its node list. */
 static void find_configured(const struct arbiter *arbiter, const struct roster_cluster *cluster,
                             struct node_set *configured)
 {

@@ -128,11 +128,12 @@ void roster_forget(struct roster *roster, struct roster_cluster *cluster);
 const struct roster_node *roster_last_seen(const struct roster_cluster *cluster);
 
 /*
- * Returns the next cluster to ask etcd about, in turn, or NULL. In a group, a cluster without connections may
- * have moved. If another arbiter serves it, that one remembers it from then on, and this one forgets it.
- * Otherwise it has vanished.
+ * Returns the next cluster to ask etcd about, or NULL. In a group, a cluster without connections may have
+ * moved to another arbiter.
  */
 const struct roster_cluster *roster_next_to_ask(struct roster *roster);
+
+/* Takes etcd's answer: forgets the cluster if another arbiter serves it, and else marks it as vanished. */
 void roster_on_answer(struct roster *roster, struct wire_bytes name, bool is_served_elsewhere);
 
 #endif

@@ -310,7 +310,7 @@ enum state_dir_status state_dir_status(const struct state_dir *state)
     return STATE_DIR_WORKING;
 }
 
-/* Whether a later start will know from the records whatever we have granted. */
+/* Returns whether a later start will know from the records whatever we have granted. */
 static bool records_are_complete(const struct state_dir *state)
 {
     return state->records_grants && state_dir_status(state) == STATE_DIR_WORKING;

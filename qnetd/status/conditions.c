@@ -77,7 +77,7 @@ void status_review(const struct status_source *source)
                      "have to wait until they have expired");
 }
 
-/* A connected node that the winners do not have in their node list; NULL if there is none. */
+/* Returns a connected node that the winners do not have in their node list; NULL if there is none. */
 static const struct member *find_removed(const struct cluster *cluster)
 {
     const struct member *winner =

@@ -433,8 +433,8 @@ void status_list_json(const struct status_source *source, struct wire_bytes clus
 /* ---- overview ------------------------------------------------------------------------------------------ */
 
 /*
- * The lowest node ID in the node's partition, by its own report or else by that of a node which sees it.
- * 0: not known.
+ * Returns the lowest node ID in the node's partition, by its own report or else by that of a node which sees
+ * it. 0: not known.
  */
 static uint32_t partition_of(const struct cluster *cluster, const struct member *member, uint32_t node_id)
 {
@@ -447,13 +447,10 @@ static uint32_t partition_of(const struct cluster *cluster, const struct member 
 }
 
 /*
- * One node as a row, which quorate/gather/arbiter.c reads:
- *
- *   [ID, name, address, connected, vote, extended lease, partition, last contact, before restart,
- *    certificate expiry, stopped cleanly]
- *
- * Times are in seconds. Objects with ten keys each made `quorate` several times slower on a large arbiter.
- * `cluster` is NULL if the logic no longer knows it.
+ * Returns one node as a row, which quorate/gather/arbiter.c reads: [ID, name, address, connected, vote,
+ * extended lease, partition, last contact, before restart, certificate expiry, stopped cleanly] Times are in
+ * seconds. Objects with ten keys each made `quorate` several times slower on a large arbiter. `cluster` is
+ * NULL if the logic no longer knows it.
  */
 static json_t *overview_node(const struct status_source *source, const struct cluster *cluster,
                              const struct roster_node *node)
