@@ -8,6 +8,7 @@ noinst_LIBRARIES += libwire.a libcommon.a libshell.a
 
 libwire_a_SOURCES = \
 	common/wire/decode.c \
+	common/wire/device_settings.c \
 	common/wire/encode.c \
 	common/wire/framer.c \
 	common/wire/names.c \

@@ -59,6 +59,7 @@
 #include "common/base/fields.h"
 #include "common/base/node_set.h"
 #include "common/base/obstacle.h"
+#include "common/wire/device_settings.h"
 #include "common/wire/wire.h"
 #include "qdevice/logic/timing.h"
 
@@ -67,11 +68,7 @@ struct agent;
 #define AGENT_NEVER UINT64_MAX
 #define AGENT_HOSTS_MAX 8
 #define AGENT_TEXT_SIZE 512
-#define AGENT_WITHOUT_ARBITER_DEFAULT_S 300
 #define AGENT_ELECTION_DELAY_DEFAULT_MS 60000
-
-/* The values of quorum.device.net.tls. With ON, only a node without a certificate accepts plain text. */
-enum agent_tls { AGENT_TLS_OFF, AGENT_TLS_ON, AGENT_TLS_REQUIRED };
 
 /* One consistent reading of the configuration. Strings and arrays are copied by the agent. */
 struct agent_config {
@@ -90,7 +87,7 @@ struct agent_config {
     bool stale_waits;           /* stale_node is "wait" */
     /* With "without_arbiter: always": how long the arbiter must be unreachable before a node is elected. */
     uint32_t election_delay_ms;
-    enum agent_tls tls;
+    enum device_tls tls;
     const char *hosts[AGENT_HOSTS_MAX]; /* arbiters, used in turn */
     size_t host_count;                  /* 1 .. AGENT_HOSTS_MAX */
     /* The port of all hosts. The agent uses it, and ip_version, only to notice that they have changed. */

@@ -104,7 +104,7 @@ static void on_preinit_reply(struct agent *a, const struct wire_message *message
         link_drop(a, OBSTACLE_UNKNOWN, "unexpected PREINIT_REPLY");
         return;
     }
-    if (a->config.tls == AGENT_TLS_REQUIRED && offered == WIRE_TLS_UNSUPPORTED) {
+    if (a->config.tls == DEVICE_TLS_REQUIRED && offered == WIRE_TLS_UNSUPPORTED) {
         link_drop(a, OBSTACLE_TLS_OFF_THERE,
                   "it does not offer TLS, but quorum.device.net.tls is required: start it with TLS");
         return;
@@ -113,18 +113,18 @@ static void on_preinit_reply(struct agent *a, const struct wire_message *message
      * Refuse a downgrade: an attacker on the path could offer no TLS, and then grant every partition the
      * vote.
      */
-    if (a->config.tls == AGENT_TLS_ON && offered == WIRE_TLS_UNSUPPORTED && a->has_certificate) {
+    if (a->config.tls == DEVICE_TLS_ON && offered == WIRE_TLS_UNSUPPORTED && a->has_certificate) {
         link_drop(a, OBSTACLE_TLS_OFF_THERE,
                   "it offers no TLS, but this node has a certificate: start it with TLS, or set "
                   "quorum.device.net.tls: off, which lets anyone on the path forge votes");
         return;
     }
-    if (a->config.tls == AGENT_TLS_OFF && offered == WIRE_TLS_REQUIRED) {
+    if (a->config.tls == DEVICE_TLS_OFF && offered == WIRE_TLS_REQUIRED) {
         link_drop(a, OBSTACLE_TLS_OFF_HERE,
                   "it requires TLS, but quorum.device.net.tls is off: set that to on or required");
         return;
     }
-    if (a->config.tls == AGENT_TLS_OFF || offered == WIRE_TLS_UNSUPPORTED) {
+    if (a->config.tls == DEVICE_TLS_OFF || offered == WIRE_TLS_UNSUPPORTED) {
         conversation_init(a);
         return;
     }

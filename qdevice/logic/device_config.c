@@ -17,7 +17,6 @@
 
 #define NET "quorum.device.net."
 #define HEURISTICS "quorum.device.heuristics."
-#define WITHOUT_ARBITER_MAX_S 86400u
 #define HOST_SIZE_MAX 255 /* the longest DNS name */
 /* The name must fit into PREINIT, which an arbiter by default accepts only up to WIRE_SIZE_DEFAULT. */
 #define CLUSTER_NAME_SIZE_MAX (WIRE_SIZE_DEFAULT / 2)
@@ -125,51 +124,28 @@ static void read_algorithm(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "algorithm");
 
-    r->config->agent.algorithm = WIRE_ALGORITHM_FFSPLIT;
-    if (text == NULL)
-        return;
-    for (uint32_t i = 0; i < WIRE_ALGORITHM_COUNT; i++) {
-        if (strcmp(text, wire_algorithm_name(i)) != 0)
-            continue;
-        r->config->agent.algorithm = (enum wire_algorithm)i;
-        if (device_algorithm_table[i].is_unsafe && !r->limits->test_algorithm_enabled)
-            refuse(r, NET "algorithm is test, which is unsafe and must be enabled with "
-                          "-S net_test_algorithm_enabled=on");
-        return;
-    }
-    refuse_value(r, NET "algorithm", text, "ffsplit, lms or 2nodelms");
+    if (!device_parse_algorithm(text, &r->config->agent.algorithm))
+        refuse_value(r, NET "algorithm", text, "ffsplit, lms or 2nodelms");
+    else if (device_algorithm_table[r->config->agent.algorithm].is_unsafe &&
+             !r->limits->test_algorithm_enabled)
+        refuse(r, NET "algorithm is test, which is unsafe and must be enabled with "
+                      "-S net_test_algorithm_enabled=on");
 }
 
 static void read_tie_breaker(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "tie_breaker");
-    struct wire_tie_breaker *tie_breaker = &r->config->agent.tie_breaker;
-    uint64_t node_id = 0;
 
-    *tie_breaker = (struct wire_tie_breaker){WIRE_TIE_BREAKER_LOWEST, 0};
-    if (text == NULL || strcmp(text, "lowest") == 0)
-        return;
-    tie_breaker->mode = WIRE_TIE_BREAKER_HIGHEST;
-    if (strcmp(text, "highest") == 0)
-        return;
-    tie_breaker->mode = WIRE_TIE_BREAKER_NODE_ID;
-    if (!text_parse_number(text, 1, UINT32_MAX, &node_id))
+    if (!device_parse_tie_breaker(text, &r->config->agent.tie_breaker))
         refuse_value(r, NET "tie_breaker", text, "lowest, highest or a node id");
-    tie_breaker->node_id = (uint32_t)node_id;
 }
 
 static void read_tls(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "tls");
-    bool on = true;
 
-    if (text != NULL && strcasecmp(text, "required") == 0) {
-        r->config->agent.tls = AGENT_TLS_REQUIRED;
-        return;
-    }
-    if (text != NULL && !text_parse_bool(text, &on))
+    if (!device_parse_tls(text, &r->config->agent.tls))
         refuse_value(r, NET "tls", text, "on, off or required");
-    r->config->agent.tls = on ? AGENT_TLS_ON : AGENT_TLS_OFF;
 }
 
 static void read_keep_active(struct device_reading *r)
@@ -185,24 +161,19 @@ static void read_keep_active(struct device_reading *r)
 static void read_without_arbiter(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "without_arbiter");
-    uint64_t seconds = AGENT_WITHOUT_ARBITER_DEFAULT_S;
 
-    if (text != NULL && strcmp(text, "always") == 0)
-        seconds = WIRE_FOREVER_S;
-    else if (text != NULL && !text_parse_number(text, 0, WITHOUT_ARBITER_MAX_S, &seconds))
+    if (!device_parse_without_arbiter(text, &r->config->agent.without_arbiter_s))
         refuse(r,
                NET
-               "without_arbiter is \"%.64s\": it must be 0 (off), a number of seconds up to %u, or always",
+               "without_arbiter is \"%.64s\": it must be 0 (off), a number of seconds up to %d, or always",
                text, WITHOUT_ARBITER_MAX_S);
-    r->config->agent.without_arbiter_s = (uint32_t)seconds;
 }
 
 static void read_stale_node(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "stale_node");
 
-    r->config->agent.stale_waits = text != NULL && strcmp(text, "wait") == 0;
-    if (text != NULL && !r->config->agent.stale_waits && strcmp(text, "vote") != 0)
+    if (!device_parse_stale_node(text, &r->config->agent.stale_waits))
         refuse_value(r, NET "stale_node", text, "wait or vote");
 }
 
@@ -224,7 +195,7 @@ static void check_outlives_arbiter(struct device_reading *r)
              "keeps it "
              "for %d seconds at most. To keep it for good, set " NET
              "without_arbiter: always; see corosync-qdevice(8)",
-             is_lms ? "lms and wait_for_all" : "2nodelms", AGENT_WITHOUT_ARBITER_DEFAULT_S);
+             is_lms ? "lms and wait_for_all" : "2nodelms", WITHOUT_ARBITER_DEFAULT_S);
     else
         warn(r, "With lms and wait_for_all, the upstream device keeps its vote for as long as the arbiter is "
                 "away. "
@@ -406,15 +377,9 @@ static void read_debug(struct device_reading *r)
 static void read_mode(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, HEURISTICS "mode");
-    bool on = false;
 
-    if (text != NULL && strcasecmp(text, "sync") == 0) {
-        r->config->heuristics.mode = HEURISTICS_SYNC;
-        return;
-    }
-    if (text != NULL && !text_parse_bool(text, &on))
+    if (!device_parse_heuristics_mode(text, &r->config->heuristics.mode))
         refuse_value(r, HEURISTICS "mode", text, "on, off or sync");
-    r->config->heuristics.mode = on ? HEURISTICS_ON : HEURISTICS_OFF;
 }
 
 static bool add_exec(struct device_reading *r, const char *name, const char *command)

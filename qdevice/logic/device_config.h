@@ -19,8 +19,6 @@
 #define DEVICE_CONFIG_ERR_SIZE 512
 #define HEURISTICS_EXECS_MAX 32 /* default of the setting heuristics_max_execs */
 
-enum heuristics_mode { HEURISTICS_OFF, HEURISTICS_SYNC, HEURISTICS_ON };
-
 struct heuristics_exec {
     char *name;    /* the NAME in the key exec_NAME */
     char *command; /* as configured, newlines turned into blanks */

@@ -17,8 +17,6 @@
 #include "quorate/logic/setup/plan.h"
 #include "quorate/logic/words/stale.h"
 
-#define WITHOUT_ARBITER_MAX_S 86400 /* corosync-qdevice(8) */
-
 /* ---- the check ---- */
 
 struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why)
@@ -185,7 +183,8 @@ static enum q_err read_setting(const struct core_facts *core, const char *key, c
                                char value[FACTS_TEXT_SIZE], struct q_failure *why)
 {
     const struct node_facts *node = facts_find_node(core, word);
-    uint64_t seconds;
+    uint32_t seconds;
+    bool waits;
 
     snprintf(value, FACTS_TEXT_SIZE, "%s", word);
     if (strcmp(key, "algorithm") == 0) {
@@ -199,10 +198,10 @@ static enum q_err read_setting(const struct core_facts *core, const char *key, c
                           "This cluster has no node \"%s\". tie_breaker must be a node, lowest or highest.",
                           word);
     } else if (strcmp(key, "stale_node") == 0) {
-        if (!is_one_of(word, (const char *[]){"wait", "vote", NULL}))
+        if (!device_parse_stale_node(word, &waits))
             return q_fail(why, Q_ERR_INVALID, "stale_node must be wait or vote.");
     } else if (strcmp(key, "without_arbiter") == 0) {
-        if (strcmp(word, "always") != 0 && !text_parse_number(word, 0, WITHOUT_ARBITER_MAX_S, &seconds))
+        if (!device_parse_without_arbiter(word, &seconds))
             return q_fail(why, Q_ERR_INVALID,
                           "without_arbiter must be a number of seconds from 0 to %d, or always.",
                           WITHOUT_ARBITER_MAX_S);

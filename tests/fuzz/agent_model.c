@@ -134,7 +134,7 @@ static void check_init(struct agent_model *model)
     struct agent_model_line *line = &model->line;
 
     assert(line->said == (line->stage == SECURE ? WIRE_STARTTLS : WIRE_PREINIT));
-    assert(model->config->tls != AGENT_TLS_REQUIRED || line->stage == SECURE);
+    assert(model->config->tls != DEVICE_TLS_REQUIRED || line->stage == SECURE);
     assert(wire_ring_id_equal(message.u.init.ring_id, model->ring));
     assert(message.u.init.node_id == model->config->node_id);
     assert(message.u.init.heartbeat_ms == model->config->timing.heartbeat_ms);
@@ -182,7 +182,7 @@ static void check_order(struct agent_model *model)
     if (message.type == WIRE_PREINIT)
         assert(line->said == WIRE_TYPE_COUNT && line->stage == PLAIN);
     else if (message.type == WIRE_STARTTLS)
-        assert(line->said == WIRE_PREINIT && line->stage == PLAIN && model->config->tls != AGENT_TLS_OFF);
+        assert(line->said == WIRE_PREINIT && line->stage == PLAIN && model->config->tls != DEVICE_TLS_OFF);
     else if (message.type == WIRE_INIT)
         check_init(model);
     else

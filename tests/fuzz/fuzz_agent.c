@@ -131,7 +131,7 @@ static void send_preinit_reply(struct agent_model *model, struct program *progra
     begin_message(WIRE_PREINIT_REPLY, UINT32_MAX);
     message.seq = model->line.seq + (kind >= 0xf8 ? 1 : 0);
     message.u.preinit_reply.tls_supported =
-        model->config->tls == AGENT_TLS_OFF ? WIRE_TLS_SUPPORTED : WIRE_TLS_REQUIRED;
+        model->config->tls == DEVICE_TLS_OFF ? WIRE_TLS_SUPPORTED : WIRE_TLS_REQUIRED;
     if (kind % 4 == 3)
         message.u.preinit_reply.tls_supported = (enum wire_tls_supported)(kind / 4 % 3);
     send_message(model, program);
@@ -373,7 +373,7 @@ static void configure(struct agent_model *model, uint8_t kind, uint8_t times)
     config->cluster_name = "lab";
     config->node_id = 1;
     config->instance = 42;
-    config->tls = (enum agent_tls)(kind % 4 % 3);
+    config->tls = (enum device_tls)(kind % 4 % 3);
     config->host_count = 1 + kind / 4 % 3;
     for (size_t i = 0; i < config->host_count; i++)
         config->hosts[i] = hosts[(i + kind / 16) % 3];

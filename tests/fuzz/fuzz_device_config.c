@@ -336,8 +336,8 @@ static void check_agent(struct agent_config *config)
     struct agent_status status;
 
     conn = 0;
-    if (config->tls == AGENT_TLS_REQUIRED)
-        config->tls = AGENT_TLS_ON;
+    if (config->tls == DEVICE_TLS_REQUIRED)
+        config->tls = DEVICE_TLS_ON;
     step(agent, &event);
     event = (struct agent_event){.type = AGENT_EV_CORE_NODELIST, .u.nodelist = {{1, 4}, members, 2}};
     step(agent, &event);

@@ -189,7 +189,7 @@ static bool is_fatal(const struct facts *facts, enum obstacle obstacle)
 {
     return obstacle == OBSTACLE_NO_CERTIFICATE || obstacle == OBSTACLE_TLS_OFF_HERE ||
            (obstacle == OBSTACLE_TLS_OFF_THERE &&
-            strcmp(facts->core.running.value[CONF_DEVICE_TLS], "required") == 0);
+            facts_conf_tls(&facts->core.running) == DEVICE_TLS_REQUIRED);
 }
 
 /* ---- the daemon ---- */

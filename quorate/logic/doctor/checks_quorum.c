@@ -445,10 +445,12 @@ bool check_even(const struct facts *facts, struct finding *f)
 /* ffsplit is also the default. */
 static bool uses_ffsplit(const struct core_facts *core)
 {
-    const char *algorithm = core->running.value[CONF_DEVICE_ALGORITHM];
+    const char *text = core->running.value[CONF_DEVICE_ALGORITHM];
+    enum wire_algorithm algorithm;
 
-    return algorithm[0] == '\0' ? core->running.value[CONF_DEVICE_MODEL][0] != '\0'
-                                : strcmp(algorithm, "ffsplit") == 0;
+    if (text[0] == '\0')
+        return core->running.value[CONF_DEVICE_MODEL][0] != '\0';
+    return device_parse_algorithm(text, &algorithm) && algorithm == WIRE_ALGORITHM_FFSPLIT;
 }
 
 /* Ffsplit does harm only if the device's vote has raised the quorum above a majority of the nodes. */

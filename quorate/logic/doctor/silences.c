@@ -66,7 +66,7 @@ static enum q_err check_votes(const struct facts *facts, const char *name, struc
 {
     const struct core_facts *core = &facts->core;
     bool is_about_vote = strcmp(name, "arbiter") == 0 || strcmp(name, "device") == 0;
-    bool elects = strcmp(core->running.value[CONF_DEVICE_WITHOUT_ARBITER], "always") == 0;
+    bool elects = facts_conf_without_arbiter_s(&core->running) == WIRE_FOREVER_S;
 
     if (is_about_vote && core->device_votes > 0 && !elects && leaves_no_reserve(core, core->device_votes))
         return q_fail(why, Q_ERR_INVALID,

@@ -70,11 +70,33 @@ bool facts_device_is_configured(const struct facts *facts)
     return facts_conf(facts)->value[CONF_DEVICE_MODEL][0] != '\0';
 }
 
+enum device_tls facts_conf_tls(const struct config_file_facts *conf)
+{
+    enum device_tls tls;
+
+    (void)device_parse_tls(conf->value[CONF_DEVICE_TLS], &tls);
+    return tls;
+}
+
+uint32_t facts_conf_without_arbiter_s(const struct config_file_facts *conf)
+{
+    uint32_t seconds;
+
+    (void)device_parse_without_arbiter(conf->value[CONF_DEVICE_WITHOUT_ARBITER], &seconds);
+    return seconds;
+}
+
+bool facts_conf_stale_waits(const struct config_file_facts *conf)
+{
+    bool waits;
+
+    (void)device_parse_stale_node(conf->value[CONF_DEVICE_STALE_NODE], &waits);
+    return waits;
+}
+
 bool facts_tls_is_off(const struct facts *facts)
 {
-    bool uses_tls;
-
-    return text_parse_bool(facts_conf(facts)->value[CONF_DEVICE_TLS], &uses_tls) && !uses_tls;
+    return facts_conf_tls(facts_conf(facts)) == DEVICE_TLS_OFF;
 }
 
 static bool is_set(const struct config_file_facts *conf, enum conf_key key)
@@ -268,7 +290,18 @@ const struct node_facts *facts_peer(const struct core_facts *core)
     return peer;
 }
 
-static struct wire_tie_breaker read_tie_breaker(const char *words)
+/* Reads the algorithm from the status of upstream's device, such as "Fifty-Fifty split". */
+static enum wire_algorithm read_upstream_algorithm(const char *words)
+{
+    for (uint32_t i = 0; i < WIRE_ALGORITHM_COUNT; i++) {
+        if (strcmp(words, algorithm_text(i)) == 0)
+            return (enum wire_algorithm)i;
+    }
+    return WIRE_ALGORITHM_FFSPLIT;
+}
+
+/* Reads the tie-breaker from the status of upstream's device, such as "Node with node ID 2". */
+static struct wire_tie_breaker read_upstream_tie_breaker(const char *words)
 {
     uint32_t id = (uint32_t)strtoul(words + strcspn(words, "0123456789"), NULL, 10);
 
@@ -281,14 +314,13 @@ static struct wire_tie_breaker read_tie_breaker(const char *words)
 struct device_rules facts_read_rules(const char *algorithm, const char *tie_breaker,
                                      const char *heuristics_mode)
 {
-    struct device_rules rules = {.algorithm = WIRE_ALGORITHM_FFSPLIT,
-                                 .tie_breaker = read_tie_breaker(tie_breaker)};
+    struct device_rules rules;
+    enum heuristics_mode mode;
 
-    rules.has_heuristics = heuristics_mode[0] != '\0' && strcmp(heuristics_mode, "off") != 0;
-    for (uint32_t i = 0; i < WIRE_ALGORITHM_COUNT; i++) {
-        if (strcmp(algorithm, wire_algorithm_name(i)) == 0 || strcmp(algorithm, algorithm_text(i)) == 0)
-            rules.algorithm = (enum wire_algorithm)i;
-    }
+    (void)device_parse_algorithm(algorithm, &rules.algorithm);
+    (void)device_parse_tie_breaker(tie_breaker, &rules.tie_breaker);
+    (void)device_parse_heuristics_mode(heuristics_mode, &mode);
+    rules.has_heuristics = mode != HEURISTICS_OFF;
     return rules;
 }
 
@@ -343,7 +375,8 @@ void facts_read_upstream_device(const char *text, struct device_facts *device)
     (void)read_line(text, "QNetd host", device->arbiter, sizeof(device->arbiter));
     (void)read_line(text, "Tie-breaker", tie_breaker, sizeof(tie_breaker));
     device->has_rules = read_line(text, "Algorithm", value, sizeof(value));
-    device->rules = facts_read_rules(value, tie_breaker, "");
+    device->rules.algorithm = read_upstream_algorithm(value);
+    device->rules.tie_breaker = read_upstream_tie_breaker(tie_breaker);
     if (read_line(text, "State", value, sizeof(value)))
         device->connected = strcmp(value, "Connected") == 0;
     if (read_line(text, "KAP Tie-breaker", value, sizeof(value)))

@@ -17,6 +17,7 @@
 #include "common/base/obstacle.h"
 #include "common/base/services_report.h"
 #include "common/base/well_known.h"
+#include "common/wire/device_settings.h"
 #include "common/wire/wire.h"
 
 #define FACTS_NODES_MAX 384 /* as many as a ring can have */
@@ -470,9 +471,14 @@ unsigned facts_lacking(const struct facts *facts);
 /* Reads the answer of upstream's device to "status verbose" (docs/spec/tools.md section 4). */
 void facts_read_upstream_device(const char *text, struct device_facts *device);
 
-/* Takes the values of corosync.conf, or the words of upstream's status. "" is the default. */
+/* Parses the rules as corosync.conf spells them. A missing or invalid value gives the default. */
 struct device_rules facts_read_rules(const char *algorithm, const char *tie_breaker,
                                      const char *heuristics_mode);
+
+/* Return a setting of the device, as the device reads it. A missing or invalid value gives the default. */
+enum device_tls facts_conf_tls(const struct config_file_facts *conf);
+uint32_t facts_conf_without_arbiter_s(const struct config_file_facts *conf);
+bool facts_conf_stale_waits(const struct config_file_facts *conf);
 
 /* Returns the rules that this node's device has told the arbiter, or the configured ones if it is silent. */
 struct device_rules facts_device_rules(const struct facts *facts);

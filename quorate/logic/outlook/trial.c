@@ -410,7 +410,7 @@ static const struct node_facts *sole_voter(const struct trial *trial)
     const struct facts *facts = trial->facts;
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id),
                             *peer = facts_peer(&facts->core);
-    bool is_always = strcmp(facts->core.running.value[CONF_DEVICE_WITHOUT_ARBITER], "always") == 0;
+    bool is_always = facts_conf_without_arbiter_s(&facts->core.running) == WIRE_FOREVER_S;
 
     /* A node that is shut down hands over first, even if there has been no election yet. */
     if (trial->failure.kind == FAILURE_SHUTDOWN && is_always && facts->device.is_ours &&

@@ -382,7 +382,7 @@ static void add_stale_rule(const struct facts *after, enum conf_action action, c
     if (stale_rule_blocker(after) != NULL) /* a warning follows */
         return;
     stale_add_rule(after, rule, sizeof(rule));
-    if (strcmp(setting, "wait") == 0)
+    if (facts_conf_stale_waits(&after->file))
         words_continue(rule, sizeof(rule),
                        "The price of stale_node: wait is that the node which stopped last has to start "
                        "again. If it is dead, the others need `quorate confirm-off`.");
@@ -390,7 +390,7 @@ static void add_stale_rule(const struct facts *after, enum conf_action action, c
              node_votes(&after->core) % 2 == 0)
         SAY(rule, "A node that was off and starts alone can undo changes in " PROXMOX
                   ". With --stale-node=wait it gets no vote, and its guests do not start.");
-    if (action == CONF_JOIN && strcmp(setting, "wait") == 0 && after->services.has_promotable)
+    if (action == CONF_JOIN && facts_conf_stale_waits(&after->file) && after->services.has_promotable)
         SAY(rule, " If the promotable resource holds no data, as with conntrackd, add `--stale-node=vote`.");
     if (rule[0] != '\0')
         words_add(text, size, "\n%s", rule);

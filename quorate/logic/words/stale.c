@@ -5,7 +5,7 @@
 
 static bool says_wait(const struct facts *facts)
 {
-    return strcmp(facts->core.running.value[CONF_DEVICE_STALE_NODE], "wait") == 0;
+    return facts_conf_stale_waits(&facts->core.running);
 }
 
 bool stale_rule_is_in_force(const struct facts *facts)
@@ -42,7 +42,7 @@ const char *stale_rule_blocker(const struct facts *facts)
         return "it needs two nodes, or ffsplit with an even number";
     if (facts_tls_is_off(facts))
         return "TLS is off";
-    if (strcmp(facts->core.running.value[CONF_DEVICE_WITHOUT_ARBITER], "0") == 0)
+    if (facts_conf_without_arbiter_s(&facts->core.running) == 0)
         return "without_arbiter is 0";
     if (facts->device.is_planned || facts->device.presence[0] == '\0') /* the arbiter has yet to say */
         return NULL;

@@ -243,7 +243,7 @@ static void give_config(struct agent_device *device, uint64_t now_ms)
         .without_arbiter_s = device->node->without_arbiter_s,
         .stale_waits = device->node->world->stale_waits,
         .election_delay_ms = device->node->cluster->election_delay_ms,
-        .tls = settings->tls ? AGENT_TLS_REQUIRED : AGENT_TLS_OFF,
+        .tls = settings->tls ? DEVICE_TLS_REQUIRED : DEVICE_TLS_OFF,
         .hosts = {"arbiter", "second", "third"},
         .host_count = has_host_list(device) ? device->node->world->host_count : 1,
         .nodes = nodes,

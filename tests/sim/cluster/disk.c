@@ -173,11 +173,10 @@ void disk_clear_spare(struct arbiter_host *host, const struct sim_cluster *clust
 void disk_fill_spare(struct arbiter_host *host, const struct sim_cluster *cluster)
 {
     uint32_t ids[] = {cluster->nodes[0].id, cluster->nodes[1].id};
-    const struct grant_record record = {.name = {(const uint8_t *)cluster->name, strlen(cluster->name)},
-                                        .agreement = {.id = UINT64_MAX,
-                                                      .seconds = AGENT_WITHOUT_ARBITER_DEFAULT_S,
-                                                      .lease_ms = 1000,
-                                                      .nodes = {ids, 2}}};
+    const struct grant_record record = {
+        .name = {(const uint8_t *)cluster->name, strlen(cluster->name)},
+        .agreement = {
+            .id = UINT64_MAX, .seconds = WITHOUT_ARBITER_DEFAULT_S, .lease_ms = 1000, .nodes = {ids, 2}}};
     struct q_buf *bytes = &host->world->encoded;
 
     q_buf_reset(bytes);

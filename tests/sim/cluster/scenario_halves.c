@@ -80,7 +80,7 @@ static uint32_t roll_setting(struct world *world)
     if (roll < 35) {
         return prng_between(dice(world), 10, 60);
     }
-    return roll < 55 ? AGENT_WITHOUT_ARBITER_DEFAULT_S : WIRE_FOREVER_S;
+    return roll < 55 ? WITHOUT_ARBITER_DEFAULT_S : WIRE_FOREVER_S;
 }
 
 /* Both nodes propose themselves only if a result changes while the other node's proposal is on its way. */
@@ -517,7 +517,7 @@ static void fault_crumble(struct node *winner)
     uint32_t after_ms = prng_below(dice(winner->world), 2 * device_heartbeat_ms(winner));
     uint32_t extended_s = winner->ledger.extended.seconds;
 
-    if (extended_s > 0 && extended_s < AGENT_WITHOUT_ARBITER_DEFAULT_S) {
+    if (extended_s > 0 && extended_s < WITHOUT_ARBITER_DEFAULT_S) {
         after_ms = extended_s * 1000 - after_ms / 4;
     }
     fault_forget_survivor(winner);

@@ -30,7 +30,7 @@ void agent_driver_init(struct agent_driver *driver, bool ours)
     driver->config.algorithm = WIRE_ALGORITHM_FFSPLIT;
     driver->config.tie_breaker.mode = WIRE_TIE_BREAKER_LOWEST;
     driver->config.keep_active_partition = true;
-    driver->config.tls = AGENT_TLS_ON;
+    driver->config.tls = DEVICE_TLS_ON;
     driver->config.hosts[0] = "a";
     driver->config.host_count = 1;
     driver->config.nodes = driver->nodes;

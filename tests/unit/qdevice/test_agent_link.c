@@ -268,7 +268,7 @@ TEST(an_address_that_connects_and_fails_is_followed_by_the_next)
 TEST(incompatible_tls_is_refused_and_retried)
 {
     agent_driver_init(&d, OURS);
-    d.config.tls = AGENT_TLS_REQUIRED;
+    d.config.tls = DEVICE_TLS_REQUIRED;
     agent_driver_config(&d);
     agent_driver_nodelist(&d, "1,2", 8);
     agent_driver_resolved(&d, 1);
@@ -282,12 +282,12 @@ TEST(incompatible_tls_is_refused_and_retried)
  * the vote. */
 TEST(a_node_with_a_certificate_takes_no_plain_text)
 {
-    static const enum agent_tls settings[] = {AGENT_TLS_OFF, AGENT_TLS_ON, AGENT_TLS_REQUIRED};
+    static const enum device_tls settings[] = {DEVICE_TLS_OFF, DEVICE_TLS_ON, DEVICE_TLS_REQUIRED};
 
     for (size_t i = 0; i < 6; i++) {
         bool has_certificate = i >= 3;
-        enum agent_tls tls = settings[i % 3];
-        bool taken = tls == AGENT_TLS_OFF || (tls == AGENT_TLS_ON && !has_certificate);
+        enum device_tls tls = settings[i % 3];
+        bool taken = tls == DEVICE_TLS_OFF || (tls == DEVICE_TLS_ON && !has_certificate);
 
         agent_driver_init(&d, OURS);
         d.config.tls = tls;

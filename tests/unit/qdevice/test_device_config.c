@@ -84,7 +84,7 @@ TEST(the_least_that_is_needed_gives_the_defaults)
     assert_int_equal(config.agent.node_id, 2);
     assert_int_equal(config.agent.algorithm, WIRE_ALGORITHM_FFSPLIT);
     assert_int_equal(config.agent.tie_breaker.mode, WIRE_TIE_BREAKER_LOWEST);
-    assert_int_equal(config.agent.tls, AGENT_TLS_ON);
+    assert_int_equal(config.agent.tls, DEVICE_TLS_ON);
     assert_true(config.agent.keep_active_partition);
     assert_int_equal(config.agent.host_count, 1);
     assert_string_equal(config.agent.hosts[0], "arbiter");
