@@ -53,13 +53,16 @@ static const char *file_of(const struct target *target, uint64_t number)
 
 /* ---- the process of one target ---- */
 
-static void on_removed(const void *context, const struct backlog_message *message)
+/* Deletes the files of the messages that have left the backlog, and logs each message that was given up. */
+static void clean_outbox(const struct target *target, const struct backlog_removals *removed)
 {
-    const struct target *target = context;
+    for (size_t i = 0; i < removed->count; i++) {
+        const struct backlog_removal *message = &removed->list[i];
 
-    if (!message->has_arrived)
-        fprintf(stderr, "Giving up the message \"%s\" for %s.\n", message->notice.title, target->label);
-    (void)unlink(file_of(target, message->number));
+        if (!message->has_arrived)
+            fprintf(stderr, "Giving up the message \"%s\" for %s.\n", message->title, target->label);
+        (void)unlink(file_of(target, message->number));
+    }
 }
 
 static enum attempt result_of(enum q_err err)
@@ -74,12 +77,14 @@ static enum attempt result_of(enum q_err err)
 /* Tries the message that is due. */
 static void attempt(const struct target *target, struct backlog *backlog)
 {
+    static struct backlog_removals removed;
     struct q_failure why;
     enum q_err err = notify_send(target, &backlog->messages[backlog->next].notice, &why);
 
     if (err != Q_OK && backlog->failures == 0)
         fprintf(stderr, "%s Trying again.\n", why.text);
-    backlog_record(backlog, result_of(err), clock_monotonic_ms());
+    backlog_record(backlog, result_of(err), clock_monotonic_ms(), &removed);
+    clean_outbox(target, &removed);
     if (err == Q_OK)
         notify_note_failure(target, NULL);
     else if (backlog->is_failing)
@@ -89,6 +94,7 @@ static void attempt(const struct target *target, struct backlog *backlog)
 /* Takes an entry from the pipe. An event is run at once, and only once: a hook may do anything for it. */
 static void receive(const struct target *target, struct backlog *backlog)
 {
+    static struct backlog_removals removed;
     struct q_failure why;
     struct entry entry;
     int64_t age_ms;
@@ -101,7 +107,9 @@ static void receive(const struct target *target, struct backlog *backlog)
         return;
     }
     age_ms = clock_wall_ms() - entry.notice.time_ms;
-    backlog_add(backlog, entry.number, &entry.notice, (uint64_t)MAX(age_ms, 0), clock_monotonic_ms());
+    backlog_add(backlog, entry.number, &entry.notice, (uint64_t)MAX(age_ms, 0), clock_monotonic_ms(),
+                &removed);
+    clean_outbox(target, &removed);
 }
 
 /* Returns the timeout for poll(). */
@@ -121,8 +129,6 @@ static _Noreturn void work(const struct target *target, int pipe)
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* the next sender delivers the rest */
     dup2(pipe, STDIN_FILENO);
     closefrom(STDERR_FILENO + 1);
-    backlog.on_removed = on_removed;
-    backlog.context = target;
     for (;;) {
         int timeout_ms = time_until_attempt_ms(&backlog);
         bool is_fresh = timeout_ms == 0 && backlog.failures == 0; /* so it keeps its place among the events */

@@ -40,9 +40,14 @@ static uint64_t allowed_ms(const struct backlog_message *message)
     return message->attempts < EARLY_ATTEMPTS ? 0 : retry_ms(message);
 }
 
-static void remove_message(struct backlog *backlog, size_t index)
+static void remove_message(struct backlog *backlog, size_t index, struct backlog_removals *removed)
 {
-    backlog->on_removed(backlog->context, &backlog->messages[index]);
+    const struct backlog_message *message = &backlog->messages[index];
+    struct backlog_removal *removal = &removed->list[removed->count++];
+
+    removal->number = message->number;
+    removal->has_arrived = message->has_arrived;
+    memcpy(removal->title, message->notice.title, sizeof(removal->title));
     ARRAY_REMOVE(backlog->messages, backlog->count, index);
 }
 
@@ -63,12 +68,13 @@ static void plan_round(struct backlog *backlog, uint64_t due_ms)
 }
 
 void backlog_add(struct backlog *backlog, uint64_t number, const struct notice *notice, uint64_t age_ms,
-                 uint64_t now_ms)
+                 uint64_t now_ms, struct backlog_removals *removed)
 {
+    removed->count = 0;
     if (backlog->count > 0 && backlog->messages[backlog->count - 1].has_arrived)
-        remove_message(backlog, backlog->count - 1);
+        remove_message(backlog, backlog->count - 1, removed);
     if (backlog->count == BACKLOG_MAX)
-        remove_message(backlog, 0);
+        remove_message(backlog, 0, removed);
     backlog->messages[backlog->count++] = (struct backlog_message){
         .number = number, .notice = *notice, .expires_ms = now_ms + HOUR_MS - MIN(age_ms, HOUR_MS)};
     plan_round(backlog, now_ms);
@@ -88,7 +94,8 @@ static void count_failure(struct backlog *backlog)
  * just refused is given up. So is one that has failed and is overtaken for the second time. The others get
  * another round.
  */
-static void end_good_round(struct backlog *backlog, bool had_arrived, uint64_t now_ms)
+static void end_good_round(struct backlog *backlog, bool had_arrived, uint64_t now_ms,
+                           struct backlog_removals *removed)
 {
     uint64_t due_ms = now_ms;
 
@@ -96,21 +103,23 @@ static void end_good_round(struct backlog *backlog, bool had_arrived, uint64_t n
         enum attempt result = backlog->messages[i].in_this_round;
 
         if (result == ATTEMPT_REFUSED || (result == ATTEMPT_FAILED && had_arrived))
-            remove_message(backlog, i);
+            remove_message(backlog, i, removed);
     }
     if (backlog->count == 1)
-        remove_message(backlog, 0);
+        remove_message(backlog, 0, removed);
     for (size_t i = 0; i < backlog->count; i++)
         due_ms = MAX(due_ms, allowed_ms(&backlog->messages[i]));
     plan_round(backlog, due_ms);
 }
 
-void backlog_record(struct backlog *backlog, enum attempt result, uint64_t now_ms)
+void backlog_record(struct backlog *backlog, enum attempt result, uint64_t now_ms,
+                    struct backlog_removals *removed)
 {
     struct backlog_message *message = &backlog->messages[backlog->next];
     bool is_newest = backlog->next + 1 == backlog->count, had_arrived = message->has_arrived;
     size_t following = backlog->next + 1;
 
+    removed->count = 0;
     message->in_this_round = result;
     if (result != ATTEMPT_UNSENT) {
         if (message->attempts++ == 0)
@@ -123,7 +132,7 @@ void backlog_record(struct backlog *backlog, enum attempt result, uint64_t now_m
         backlog->is_failing = false;
     }
     if (!is_newest && (result == ATTEMPT_ARRIVED || now_ms >= message->expires_ms)) {
-        remove_message(backlog, backlog->next);
+        remove_message(backlog, backlog->next, removed);
         following--;
     }
 
@@ -131,7 +140,7 @@ void backlog_record(struct backlog *backlog, enum attempt result, uint64_t now_m
         count_failure(backlog);
         plan_round(backlog, now_ms + unsent_pause_ms(backlog->failures));
     } else if (is_newest && result == ATTEMPT_ARRIVED) {
-        end_good_round(backlog, had_arrived, now_ms);
+        end_good_round(backlog, had_arrived, now_ms, removed);
     } else if (is_newest) {
         count_failure(backlog);
         plan_round(backlog, retry_ms(message));

@@ -44,11 +44,21 @@ struct backlog_message {
     enum attempt in_this_round;
 };
 
-/* All 0 at first, except for `on_removed` and `context`. */
+/* A message that has left the backlog. Unless it has arrived, it has been given up. */
+struct backlog_removal {
+    uint64_t number;
+    bool has_arrived;
+    char title[NOTICE_TITLE_SIZE];
+};
+
+/* The messages that one call has removed. Each call overwrites the list. */
+struct backlog_removals {
+    size_t count;
+    struct backlog_removal list[BACKLOG_MAX];
+};
+
+/* A zeroed backlog is empty. */
 struct backlog {
-    /* This is called for each message that has arrived or is given up. */
-    void (*on_removed)(const void *context, const struct backlog_message *message);
-    const void *context;
     /* Unless `count` is 0, the caller tries messages[next] at `due_ms`. The oldest message comes first. */
     struct backlog_message messages[BACKLOG_MAX];
     size_t count, next;
@@ -61,9 +71,10 @@ struct backlog {
 
 /* Adds a message that was written `age_ms` ago, and begins a round. A full backlog gives up its oldest. */
 void backlog_add(struct backlog *backlog, uint64_t number, const struct notice *notice, uint64_t age_ms,
-                 uint64_t now_ms);
+                 uint64_t now_ms, struct backlog_removals *removed);
 
 /* Records the result of trying messages[next], and plans the next attempt. */
-void backlog_record(struct backlog *backlog, enum attempt result, uint64_t now_ms);
+void backlog_record(struct backlog *backlog, enum attempt result, uint64_t now_ms,
+                    struct backlog_removals *removed);
 
 #endif

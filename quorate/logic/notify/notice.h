@@ -10,6 +10,7 @@
 #include "quorate/logic/notify/alerts.h"
 
 #define NOTICE_EVENT "state_changed"
+#define NOTICE_TITLE_SIZE (2 * FACTS_TEXT_SIZE)
 #define NOTICE_LENGTH_MAX 300 /* bytes of title and body together */
 
 extern const char *const notice_priority_names[]; /* for programs, and as in ntfy: "urgent" */
@@ -22,7 +23,7 @@ struct notice {
     bool is_good_news;
     char event[32];
     char host[FACTS_TEXT_SIZE];
-    char title[2 * FACTS_TEXT_SIZE];
+    char title[NOTICE_TITLE_SIZE];
     char body[3 * FACTS_WHY_SIZE]; /* commands have their WORDS_MARK */
 };
 

@@ -6,19 +6,28 @@
 #include "tests/unit/support/unit.h"
 
 static struct backlog backlog;
+static struct backlog_removals removed;
 static uint64_t now_ms;
 static char given_up[BACKLOG_MAX];
 
-static void on_removed(const void *context, const struct backlog_message *message)
+static void note_given_up(void)
 {
-    (void)context;
-    if (!message->has_arrived)
-        SAY(given_up, "%c", (char)message->number);
+    for (size_t i = 0; i < removed.count; i++) {
+        if (!removed.list[i].has_arrived)
+            SAY(given_up, "%c", (char)removed.list[i].number);
+    }
+}
+
+static void record(enum attempt result, uint64_t at_ms)
+{
+    backlog_record(&backlog, result, at_ms, &removed);
+    note_given_up();
 }
 
 static void add(char letter)
 {
-    backlog_add(&backlog, (uint64_t)letter, &(struct notice){0}, 0, now_ms);
+    backlog_add(&backlog, (uint64_t)letter, &(struct notice){0}, 0, now_ms, &removed);
+    note_given_up();
 }
 
 /* Begins at second 0, with the message A. */
@@ -26,7 +35,6 @@ static int start(void **state)
 {
     (void)state;
     memset(&backlog, 0, sizeof(backlog));
-    backlog.on_removed = on_removed;
     now_ms = 0;
     given_up[0] = '\0';
     add('A');
@@ -45,7 +53,7 @@ static const char *run_until(uint64_t end_s, enum attempt result)
         now_ms = backlog.due_ms;
         SAY(tried, "%s%c%u", tried[0] != '\0' ? " " : "", (char)backlog.messages[backlog.next].number,
             (unsigned)(now_ms / 1000));
-        backlog_record(&backlog, result, now_ms);
+        record(result, now_ms);
     }
     now_ms = end_s * 1000;
     return tried;
@@ -55,7 +63,7 @@ static void answer(char letter, enum attempt result)
 {
     assert_int_equal(backlog.due_ms, now_ms);
     assert_int_equal(backlog.messages[backlog.next].number, letter);
-    backlog_record(&backlog, result, now_ms);
+    record(result, now_ms);
 }
 
 TEST(a_message_that_was_not_sent_is_retried_within_a_minute)
@@ -77,7 +85,7 @@ TEST(any_mix_of_failures_is_reported_within_seven_seconds)
     for (unsigned mix = 0; mix < 16; mix++) {
         start(state);
         for (unsigned i = 0; backlog.due_ms <= 7000; i++) {
-            backlog_record(&backlog, (mix >> i) & 1 ? ATTEMPT_FAILED : ATTEMPT_UNSENT, backlog.due_ms);
+            record((mix >> i) & 1 ? ATTEMPT_FAILED : ATTEMPT_UNSENT, backlog.due_ms);
             assert_false(i == 0 && backlog.is_failing);
         }
         assert_true(backlog.is_failing);
