@@ -12,6 +12,7 @@ import signal
 import pytest
 
 from lab import isolate, runner
+from lab.cluster import Lab
 from lab.programs import QUICK_START
 from lab.wait import Failure
 
@@ -68,7 +69,7 @@ def scratch(pytestconfig):
 
 
 @pytest.fixture
-def lab(request, scratch, mix):
+def lab(request, scratch, mix) -> Lab:
     """A `Lab` with the daemons of `mix`. Its hosts and networks exist only in the sandbox in which the test runs."""
     directory = request.node.name.removeprefix("test_").replace("[", "+").rstrip("]")
     return runner.make_lab(scratch, directory, mix)

@@ -6,6 +6,9 @@ and an arbiter, ours or upstream's (cluster.py), configured by conf.py with cert
 says what each node believed at every instant, timeline.py prints the events, wait.py waits for conditions.
 
 A test calls `isolate.enter()` first; from there on everything it starts lives in namespaces that vanish with it.
+
+The demo imports these modules under Python 3.9, which cannot evaluate a type hint such as `int | None`. That is why
+they import `annotations` from `__future__`.
 """
 
 import pathlib

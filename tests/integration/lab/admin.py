@@ -1,14 +1,21 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An administrator who runs `quorate join`, `leave` and `set`. systemctl.py stands in for systemd."""
 
+from __future__ import annotations
+
 import contextlib
 import dataclasses
 import os
 import pathlib
 import re
 import shlex
+from collections.abc import Sequence
+from typing import Any
 
+from .arbiter import Arbiter
 from .certs_by_hand import run
+from .cluster import Lab, Node
+from .host import Process, Result
 from .programs import program
 from .proxmox import Proxmox
 from .wait import check, check_equal, now_ns, wait_for
@@ -20,15 +27,17 @@ _SYSTEMCTL = pathlib.Path(__file__).with_name("systemctl.py")
 _LINE = re.compile(r"^(\S+):  sudo quorate (join \S+)    code (\S+)$", re.M)
 
 
-def root(node, path):
+def root(node: Node | Arbiter, path: str) -> pathlib.Path:
     return pathlib.Path(f"/proc/{node.host.pid}/root{path}")
 
 
-def command(*words):
+def command(*words: str) -> list[str]:
     return [program("quorate/quorate", "ours"), "--timeout=20", *words]
 
 
-def quorate(node, *words, stdin=None, status=0, says=()):
+def quorate(
+    node: Node | Arbiter, *words: str, stdin: str | None = None, status: int | None = 0, says: Sequence[str] = ()
+) -> Result:
     """Run it on a node or the arbiter, and return the `Result`. It must say these phrases, however it wraps them."""
     result = node.host.run(command(*words), stdin=stdin, timeout_s=240)
     what = f"quorate {' '.join(words)} on {node.host.name}: {result}"
@@ -38,12 +47,12 @@ def quorate(node, *words, stdin=None, status=0, says=()):
     return result
 
 
-def start_command(node, *words, wrapper=()):
+def start_command(node: Node, *words: str, wrapper: Sequence[str] = ()) -> Process:
     """Start a command that needs no code and stays in the foreground."""
     return node.host.start([*wrapper, *command(*words, "--wait")], log="quorate")
 
 
-def start_waiting(node, *words):
+def start_waiting(node: Node, *words: str) -> Process:
     """The same; returns when the command waits for other nodes."""
     process = start_command(node, *words)
     wait_for(f"n{node.id} to wait", lambda: "Waiting for" in process.text() or not process.running, 60)
@@ -51,49 +60,49 @@ def start_waiting(node, *words):
     return process
 
 
-def systemctl(node, verb, unit="corosync-qdevice"):
+def systemctl(node: Node, verb: str, unit: str = "corosync-qdevice") -> bool:
     """Whether it has succeeded."""
     return node.host.run(["/usr/bin/systemctl", verb, unit]).status == 0
 
 
-def conf(node):
+def conf(node: Node) -> str:
     return node.host.path("etc", "corosync.conf").read_text()
 
 
-def write_conf(nodes, text):
+def write_conf(nodes: Sequence[Node], text: str) -> None:
     for node in nodes:
         node.host.path("etc", "new").write_text(text, encoding="ascii")
         node.host.path("etc", "new").replace(node.host.path("etc", "corosync.conf"))
 
 
-def write_key(node, word):
+def write_key(node: Node, word: str) -> None:
     """The ring's key, made of this word."""
     key = node.host.path("etc", "authkey")
     key.write_text(word * 128)
     key.chmod(0o600)
 
 
-def state(node):
+def state(node: Node) -> tuple[str, str, bool, bool]:
     """The file without its version, the running quorum section, and whether the device is enabled and active."""
     running = node.host.run(["/usr/sbin/corosync-cmapctl", "quorum."], ok=True).out
     text = re.sub(r"config_version: \d+", "", conf(node))
     return text, running, systemctl(node, "is-enabled"), systemctl(node, "is-active")
 
 
-def _votes(node):
+def _votes(node: Node) -> list[int]:
     shown = node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out
     return [int(number) for number in re.findall(r"^(?:Total|Expected) votes: +(\d+)", shown, re.M)]
 
 
-def total_votes(node):
+def total_votes(node: Node) -> int:
     return _votes(node)[1]
 
 
-def wait_votes(nodes, votes):
+def wait_votes(nodes: Sequence[Node], votes: int) -> None:
     wait_for(f"{votes} of {votes} votes", lambda: all(_votes(node) == [votes, votes] for node in nodes), 60)
 
 
-def _runs_quorate(node):
+def _runs_quorate(node: Node) -> bool:
     """Child processes count too. A fork shows the same program from its first moment."""
     wanted = (os.readlink(f"/proc/{node.host.pid}/ns/net"), program("quorate/quorate", "ours"))
     for path in pathlib.Path("/proc").glob("[0-9]*"):
@@ -103,27 +112,27 @@ def _runs_quorate(node):
     return False
 
 
-def wait_idle(nodes):
+def wait_idle(nodes: Sequence[Node]) -> None:
     wait_for("the background commands to end", lambda: not any(map(_runs_quorate, nodes)), 60)
 
 
-def background_log(node):
+def background_log(node: Node) -> str:
     return root(node, "/run/quorate/setup.log").read_text()
 
 
-def shut_down(node):
+def shut_down(node: Node) -> None:
     check(systemctl(node, "stop"), "the device stops")
     node.stop_corosync()
 
 
-def boot(node):
+def boot(node: Node) -> None:
     node.start_corosync()
     wait_for(f"corosync of n{node.id}", lambda: node.watch.update().connected, 60)
     if systemctl(node, "is-enabled"):
         check(systemctl(node, "start"), "the device starts")
 
 
-def in_turn(nodes, *words, votes, codes=None):
+def in_turn(nodes: Sequence[Node], *words: str, votes: int, codes: Sequence[str] | None = None) -> None:
     """Each node but the last says whom it waits for; the last one counts the votes."""
     for index, node in enumerate(nodes):
         later = ", ".join(f"n{other.id}" for other in nodes[index + 1 :])
@@ -133,7 +142,7 @@ def in_turn(nodes, *words, votes, codes=None):
     wait_idle(nodes)
 
 
-def _add_units(node, flavour):
+def _add_units(node: Node, flavour: str) -> None:
     units = root(node, "/run/systemd/system")
     units.mkdir(parents=True, exist_ok=True)
     (units / "corosync-qdevice.service").write_text(
@@ -149,7 +158,9 @@ def _add_units(node, flavour):
 class Site:
     """A running arbiter, and a running cluster that knows nothing of it. Only the first `listed` nodes are in it."""
 
-    def __init__(self, lab, nodes=2, listed=None, proxmox=False, **config):
+    def __init__(
+        self, lab: Lab, nodes: int = 2, listed: int | None = None, proxmox: bool = False, **config: Any
+    ) -> None:
         self.arbiter = lab.arbiter(start=False)
         self.reinstall_arbiter()
         if proxmox:
@@ -169,14 +180,14 @@ class Site:
         self.proxmox = Proxmox(self.cluster) if proxmox else None
         self.joining = ["join", self.arbiter.address]
 
-    def reinstall_arbiter(self):
+    def reinstall_arbiter(self) -> None:
         """Start the stopped arbiter with a new CA and no records."""
         directories = ("/etc/corosync/qnetd", "/var/lib/corosync-qnetd", "/run/corosync-qnetd/state")
         run(self.arbiter.host, "/usr/bin/rm", "-rf", *directories)
         run(self.arbiter.host, program("corosync-qnetd-certutil", "ours"), "-i")
         self.arbiter.start()
 
-    def invite(self, nodes=None, arbiter=None):
+    def invite(self, nodes: Sequence[Node] | None = None, arbiter: Arbiter | None = None) -> list[str]:
         """A code for each node."""
         arbiter, names = arbiter or self.arbiter, [f"n{node.id}" for node in nodes or self.nodes]
         result = quorate(arbiter, "invite", "alpha", *names, f"--host={arbiter.address}")
@@ -186,23 +197,23 @@ class Site:
         check_equal(len(result.out.splitlines()), len(names), "nothing else on standard output")
         return [code + "\n" for _, _, code in lines]
 
-    def join(self, votes=3, consent="--yes"):
+    def join(self, votes: int = 3, consent: str = "--yes") -> Site:
         in_turn(self.nodes, *self.joining, consent, votes=votes, codes=self.invite())
         wait_votes(self.nodes, votes)
         return self
 
-    def stage_certificates(self):
+    def stage_certificates(self) -> None:
         """Afterwards, `join` needs no code."""
         for node, code in zip(self.nodes, self.invite()):
             quorate(node, *self.joining, "--yes", stdin=code, status=WAITING)
             quorate(node, "cancel")
 
-    def with_nodes(self, text, count):
+    def with_nodes(self, text: str, count: int) -> str:
         """`text` with a node list of the first `count` nodes."""
         section = re.compile(r"^nodelist \{$.*?^\}$", re.M | re.S)
         return section.sub(section.search(dataclasses.replace(self.cluster.config, nodes=count).text(""))[0], text)
 
-    def list_nodes(self, count):
+    def list_nodes(self, count: int) -> None:
         """Change the node list, and reload it on the nodes that run and stay."""
 
         def listed(node):
@@ -216,17 +227,17 @@ class Site:
             staying[0].reload()
         wait_for(f"corosync to list {count} nodes", lambda: all(listed(node) == count for node in staying), 60)
 
-    def lose(self, *ids):
+    def lose(self, *ids: int) -> None:
         """These nodes lose power; the others keep quorum."""
         for i in ids:
             self.cluster.nodes[i].power_off()
         self.cluster.wait_quorate([node.id for node in self.nodes if node.id not in ids])
         self.since_ns = now_ns()
 
-    def states(self):
+    def states(self) -> list[tuple[str, str, bool, bool]]:
         return [state(node) for node in self.nodes]
 
-    def check_kept_quorum(self, nodes=None):
+    def check_kept_quorum(self, nodes: Sequence[Node] | None = None) -> None:
         """Stricter than `Cluster.check_quorate_since`: Pacemaker would act on a loss of any length."""
         for node in nodes or self.nodes:
             losses = [one for one in node.watch.update().beliefs if one.since_ns > self.since_ns and not one.quorate]

@@ -1,17 +1,24 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An arbiter, ours or upstream's, on a host of the lab."""
 
+from __future__ import annotations
+
 import json
 import pathlib
 import re
 import signal
 import socket
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from . import tooltext
-from .host import wait_gone
+from .host import Host, Process, Result, wait_gone
 from .net import Wires
 from .programs import program
 from .wait import check, wait_for
+
+if TYPE_CHECKING:  # cluster.py imports this module
+    from .cluster import Lab
 
 ARBITER_NUMBER = 254
 """Host number of the arbiter; node i is host i."""
@@ -25,17 +32,19 @@ class Arbiter:
 
     SOCKET = "/run/corosync-qnetd/corosync-qnetd.sock"
 
-    def __init__(self, lab, host, flavour, options):
+    def __init__(self, lab: Lab, host: Host, flavour: str, options: Sequence[str]) -> None:
         self.lab = lab
         self.host = host
         self.flavour = flavour
         self.options = list(options)
-        self.process = None
-        self.wrapper = []
+        self.process: Process | None = None
+        self.wrapper: list[str] = []
         self.meant_to_run = False
         self.quiet = False
 
-    def start(self, flavour=None, options=None, expect_ready=True):
+    def start(
+        self, flavour: str | None = None, options: Sequence[str] | None = None, expect_ready: bool = True
+    ) -> Arbiter:
         """Start it (again), perhaps as the other flavour; returns when its tool answers."""
         self.flavour = flavour or self.flavour
         self.options = list(self.options if options is None else options)
@@ -54,17 +63,17 @@ class Arbiter:
             self.lab.note(f"arbiter started ({self.flavour})")
         return self
 
-    def _answers(self):
+    def _answers(self) -> bool:
         check(self.process.running, f"arbiter ended at once: {self.process.text()}")
         return self.tool("-s").status == 0
 
-    def kill(self):
+    def kill(self) -> None:
         """SIGKILL."""
         self.meant_to_run = False
         self.process.kill()
         self.lab.note("arbiter killed (SIGKILL)")
 
-    def stop(self):
+    def stop(self) -> None:
         """SIGTERM; its exit status must be 0."""
         self.meant_to_run = False
         if self.flavour == "upstream":
@@ -73,7 +82,7 @@ class Arbiter:
         self.lab.note("arbiter stopped")
         check(status == 0, f"arbiter's exit status after SIGTERM is {status}")
 
-    def shut_down(self, tool=None):
+    def shut_down(self, tool: str | None = None) -> None:
         """Shut it down with corosync-qnetd-tool -H; both exit statuses must be 0."""
         self.meant_to_run = False
         result = self.tool("-H", flavour=tool)
@@ -82,48 +91,48 @@ class Arbiter:
         self.lab.note("arbiter shut down by its tool")
         check(status == 0, f"arbiter's exit status after shutdown is {status}")
 
-    def power_off(self):
+    def power_off(self) -> None:
         """Its host loses power. /run is lost, the disk stays."""
         self.meant_to_run = False
         self.lab.wires.cut_power(self.host.name)
         self.lab.note("the arbiter's host is off")
 
-    def boot(self):
+    def boot(self) -> None:
         """Start its host again after `power_off`."""
         self.lab.wires.plug_in(self.host.name)
         self.start()
 
-    def freeze(self):
+    def freeze(self) -> None:
         """SIGSTOP."""
         self.process.signal(signal.SIGSTOP)
         self.lab.note("arbiter frozen (SIGSTOP)")
 
-    def thaw(self):
+    def thaw(self) -> None:
         """SIGCONT."""
         self.process.signal(signal.SIGCONT)
         self.lab.note("arbiter goes on (SIGCONT)")
 
-    def reload(self):
+    def reload(self) -> None:
         """SIGHUP."""
         self.process.signal(signal.SIGHUP)
         self.lab.note("arbiter told to reload (SIGHUP)")
 
-    def start_another(self, options):
+    def start_another(self, options: Sequence[str]) -> Process:
         """A second daemon on the same host; returns the `Process`."""
         return self.host.start([program("corosync-qnetd", self.flavour), "-f", *options], log="corosync-qnetd.second")
 
-    def start_detached(self):
+    def start_detached(self) -> None:
         """Start it as an init script does, without -f; returns when its tool answers."""
         self.host.run([program("corosync-qnetd", self.flavour), *self.options], ok=True)
         wait_for("the detached arbiter to answer its tool", lambda: self.tool("-s").status == 0, READY_S)
 
-    def shut_down_detached(self):
+    def shut_down_detached(self) -> None:
         """End a daemon started by `start_detached`."""
         pid = int(self.host.run(["/usr/bin/cat", "/run/corosync-qnetd/corosync-qnetd.pid"], ok=True).out)
         check(self.tool("-H").status == 0, "corosync-qnetd-tool -H")
         wait_gone(pid, READY_S)
 
-    def ask(self, request):
+    def ask(self, request: bytes) -> bytes:
         """Send raw bytes to its local socket; returns all it answers until it closes (b"" if it resets)."""
         answer = b""
         with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as control:
@@ -138,15 +147,15 @@ class Arbiter:
         return answer
 
     @property
-    def address(self):
+    def address(self) -> str:
         """Its IPv4 address."""
         return Wires.address("arb", ARBITER_NUMBER)
 
-    def tool(self, *options, flavour=None):
+    def tool(self, *options: str, flavour: str | None = None) -> Result:
         """Run corosync-qnetd-tool beside it (default: of the same flavour); returns a `Result`."""
         return self.host.run([program("corosync-qnetd-tool", flavour or self.flavour), *options], env={"LC_ALL": "C"})
 
-    def know_all(self):
+    def know_all(self) -> None:
         """Make it an arbiter that has been running for long: it knows that no votes from before its start are
         outstanding, and need not wait for their end (19 s). Only before any cluster has been served."""
         if self.flavour != "ours":
@@ -158,7 +167,7 @@ class Arbiter:
             marker.write_text(text, encoding="ascii")
         self.start()
 
-    def wait_all_known(self):
+    def wait_all_known(self) -> None:
         """Wait until every vote is known: an arbiter that starts without records waits longer for votes than later
         on."""
 
@@ -168,36 +177,36 @@ class Arbiter:
         if self.flavour == "ours":
             wait_for("the end of the startup grace period after the arbiter's start", known, KNOWN_S)
 
-    def listing(self, cluster_name, *options):
+    def listing(self, cluster_name: str, *options: str) -> dict[int, dict[str, str]]:
         """What it lists for a cluster: {node id: {field: text}}."""
         return tooltext.clusters(self.tool("-l", *options).out).get(cluster_name, {"nodes": {}})["nodes"]
 
-    def status(self, *options):
+    def status(self, *options: str) -> dict[str, str]:
         """Its status: {field: text}."""
         return tooltext.fields(self.tool("-s", *options).out)
 
-    def nodes_connected(self, cluster_name):
+    def nodes_connected(self, cluster_name: str) -> list[int]:
         """Ids of the nodes it lists for a cluster."""
         return sorted(self.listing(cluster_name))
 
-    def client_addresses(self, cluster_name):
+    def client_addresses(self, cluster_name: str) -> dict[int, str]:
         """{node id: address and port of its connection}."""
         return {node: fields["Client address"] for node, fields in self.listing(cluster_name).items()}
 
-    def votes(self, cluster_name):
+    def votes(self, cluster_name: str) -> dict[int, str | None]:
         """{node id: "ACK" or "NACK" as last sent, or None}."""
         return {node: _effective_vote(fields.get("Vote", "")) for node, fields in self.listing(cluster_name).items()}
 
     @property
-    def log(self):
+    def log(self) -> str:
         return self.process.text()
 
-    def check_health(self):
+    def check_health(self) -> None:
         """Check that it has not ended unasked, and that no sanitizer has complained in any of its runs."""
         check(not self.meant_to_run or self.process.running, f"arbiter ended: status {self.process.popen.poll()}")
         self.host.check_no_crash()
 
 
-def _effective_vote(text):
+def _effective_vote(text: str) -> str | None:
     """The word in brackets of `No change (ACK)` or `ACK (ACK)`."""
     return text[text.index("(") + 1 : -1] if "(" in text else (text if text in ("ACK", "NACK") else None)

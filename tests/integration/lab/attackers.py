@@ -8,26 +8,34 @@
     with Relay(lab, arbiter) as relay               listens too, and records the bytes that pass in both directions
 """
 
+from __future__ import annotations
+
 import contextlib
+import pathlib
 import select
 import socket
 import ssl
 import subprocess
 import threading
+from collections.abc import Sequence
+from typing import TypeVar
 
+from .cluster import Lab
 from .net import Wires
 from .qnet import PORT
+
+_L = TypeVar("_L", bound="_Listener")
 
 TIMEOUT_S = 10
 
 
-def attach(lab, number):
+def attach(lab: Lab, number: int) -> str:
     """An address on the arbiter's net."""
     lab.wires.attach("arb", number)
     return Wires.address("arb", number)
 
 
-def trusting_context(certificate=None):
+def trusting_context(certificate: str | pathlib.Path | None = None) -> ssl.SSLContext:
     """A TLS 1.3 context that trusts anybody."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
@@ -38,7 +46,7 @@ def trusting_context(certificate=None):
     return context
 
 
-def say(arbiter, data, source="", certificate=None):
+def say(arbiter: str, data: bytes, source: str = "", certificate: str | pathlib.Path | None = None) -> str:
     """Connect, send these bytes under TLS, then end; returns the answer, or "" if the connection ended without one."""
     incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
     tls = trusting_context(certificate).wrap_bio(incoming, outgoing)
@@ -69,7 +77,7 @@ def say(arbiter, data, source="", certificate=None):
     return answer.decode()
 
 
-def guess(arbiter, identity, code):
+def guess(arbiter: str, identity: str, code: str) -> str:
     """What OpenSSL's client says when it uses this code."""
     done = subprocess.run(
         [
@@ -97,31 +105,31 @@ def guess(arbiter, identity, code):
 class _Listener:
     """Accepts connections on an address of the sandbox, one thread each."""
 
-    def __init__(self, lab, number, upstream):
+    def __init__(self, lab: Lab, number: int, upstream: str) -> None:
         self.address = attach(lab, number)
         self.upstream = upstream
         self.socket = socket.create_server((self.address, PORT))
         self.thread = threading.Thread(target=self._accept, daemon=True)
 
-    def __enter__(self):
+    def __enter__(self: _L) -> _L:
         self.thread.start()
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.socket.close()
 
-    def _accept(self):
+    def _accept(self) -> None:
         with contextlib.suppress(OSError):
             while True:
                 client, _ = self.socket.accept()
                 threading.Thread(target=self._serve_quietly, args=(client,), daemon=True).start()
 
-    def _serve_quietly(self, client):
+    def _serve_quietly(self, client: socket.socket) -> None:
         with client, contextlib.suppress(OSError):
             client.settimeout(TIMEOUT_S)
             self.serve(client)
 
-    def serve(self, client):
+    def serve(self, client: socket.socket) -> None:
         """Handle one connection."""
         raise NotImplementedError
 
@@ -129,14 +137,14 @@ class _Listener:
 class Middle(_Listener):
     """A man in the middle who ends TLS with his own certificate and passes on what he receives."""
 
-    def __init__(self, lab, upstream, certificate, number=241):
+    def __init__(self, lab: Lab, upstream: str, certificate: str | pathlib.Path, number: int = 241) -> None:
         super().__init__(lab, number, upstream)
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.context.load_cert_chain(certificate)
         self.heard = b""
         self.handshakes = 0
 
-    def serve(self, client):
+    def serve(self, client: socket.socket) -> None:
         with self.context.wrap_socket(client, server_side=True) as secure:
             self.handshakes += 1
             self.heard += secure.recv(65536)
@@ -145,11 +153,11 @@ class Middle(_Listener):
 class Relay(_Listener):
     """Passes bytes on, and records what the node sent."""
 
-    def __init__(self, lab, upstream, number=242):
+    def __init__(self, lab: Lab, upstream: str, number: int = 242) -> None:
         super().__init__(lab, number, upstream)
         self.noted = b""
 
-    def serve(self, client):
+    def serve(self, client: socket.socket) -> None:
         with socket.create_connection((self.upstream, PORT), TIMEOUT_S) as arbiter:
             while True:
                 for ready in select.select([client, arbiter], [], [], TIMEOUT_S)[0]:
@@ -161,7 +169,7 @@ class Relay(_Listener):
                     (arbiter if ready is client else client).sendall(data)
 
 
-def replay(arbiter, data):
+def replay(arbiter: str, data: bytes) -> bytes:
     """Send recorded bytes on a new connection; returns all that comes back."""
     received = b""
     with socket.create_connection((arbiter, PORT), TIMEOUT_S) as plain, contextlib.suppress(OSError):
@@ -171,7 +179,7 @@ def replay(arbiter, data):
     return received
 
 
-def forge(directory):
+def forge(directory: pathlib.Path) -> pathlib.Path:
     """Make a CA and an arbiter's certificate that look like the real ones; returns the file for `Middle`."""
 
     def openssl(*words):
@@ -229,7 +237,7 @@ class Flood:
     """Connections that begin an enrolment and then say nothing, from several addresses, as fast as one thread can make
     them; `count` is how many there were."""
 
-    def __init__(self, lab, arbiter, numbers=range(200, 208), held=400):
+    def __init__(self, lab: Lab, arbiter: str, numbers: Sequence[int] = range(200, 208), held: int = 400) -> None:
         self.sources = [attach(lab, number) for number in numbers]
         self.arbiter = arbiter
         self.held = held
@@ -239,22 +247,22 @@ class Flood:
         self.hello = self._hello()
 
     @staticmethod
-    def _hello():
+    def _hello() -> bytes:
         incoming, outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
         tls = trusting_context().wrap_bio(incoming, outgoing)
         with contextlib.suppress(ssl.SSLWantReadError):
             tls.do_handshake()
         return outgoing.read()
 
-    def __enter__(self):
+    def __enter__(self) -> Flood:
         self.thread.start()
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.stopped.set()
         self.thread.join()
 
-    def _run(self):
+    def _run(self) -> None:
         open_ones = []
         while not self.stopped.is_set():
             one = socket.socket()

@@ -16,6 +16,8 @@ A frame is at most an MTU long, as on a wire (the ends do not merge segments), e
 filled in yet; the header that says so (PACKET_VNET_HDR) travels with the frame.
 """
 
+from __future__ import annotations
+
 import collections
 import mmap
 import os
@@ -26,6 +28,7 @@ import socket
 import struct
 import sys
 import time
+from collections.abc import Sequence
 
 from . import isolate
 
@@ -44,13 +47,13 @@ _BOARD = struct.Struct("@ddQQ")
 class _Direction:
     """Frames that came out of `source` and are due at `sink`."""
 
-    def __init__(self, source, sink, chances):
+    def __init__(self, source: socket.socket, sink: socket.socket, chances: random.Random) -> None:
         self.source = source
         self.sink = sink
         self.chances = chances
         self.under_way = collections.deque()
 
-    def take(self, delay_s, share):
+    def take(self, delay_s: float, share: float) -> tuple[int, int]:
         """Take what has arrived; returns (carried, lost)."""
         carried = lost = 0
         while True:
@@ -68,7 +71,7 @@ class _Direction:
                 self.under_way.append((time.monotonic() + delay_s, frame))
             carried += 1
 
-    def deliver(self):
+    def deliver(self) -> float | None:
         """Pass on frames that are due; returns when the next one is, or None."""
         while self.under_way and self.under_way[0][0] <= time.monotonic():
             frame = self.under_way.popleft()[1]
@@ -79,7 +82,7 @@ class _Direction:
         return self.under_way[0][0] if self.under_way else None
 
 
-def _end(interface):
+def _end(interface: str) -> socket.socket:
     end = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, 0)
     end.setsockopt(_SOL_PACKET, _PACKET_VNET_HDR, 1)
     end.setsockopt(_SOL_PACKET, _PACKET_IGNORE_OUTGOING, 1)
@@ -87,7 +90,7 @@ def _end(interface):
     return end
 
 
-def _carry(near, far, seed, board):
+def _carry(near: socket.socket, far: socket.socket, seed: int, board: mmap.mmap) -> None:
     """The line's process; never returns."""
     directions = [
         _Direction(near, far, random.Random(f"{seed} near")),
@@ -106,7 +109,7 @@ class BadLine:
     """See the module. `ends` are the two interfaces between which frames are carried. It ends with `close()`, or with
     the process that created it."""
 
-    def __init__(self, ends, delay_ms, seed=1):
+    def __init__(self, ends: Sequence[str], delay_ms: float, seed: int = 1) -> None:
         self._board = mmap.mmap(-1, _BOARD.size)
         self.delay(delay_ms)
         near, far = (_end(interface) for interface in ends)
@@ -123,23 +126,23 @@ class BadLine:
         near.close()
         far.close()
 
-    def lose(self, percent):
+    def lose(self, percent: float) -> None:
         """Lose this share of the frames sent from now on."""
         struct.pack_into("@d", self._board, 0, percent / 100)
 
-    def delay(self, delay_ms):
+    def delay(self, delay_ms: float) -> None:
         """Delay the frames sent from now on by this long, each way."""
         struct.pack_into("@d", self._board, 8, delay_ms / 1000)
 
     @property
-    def carried(self):
+    def carried(self) -> int:
         return _BOARD.unpack_from(self._board)[2]
 
     @property
-    def lost(self):
+    def lost(self) -> int:
         return _BOARD.unpack_from(self._board)[3]
 
-    def close(self):
+    def close(self) -> None:
         if self._pid:
             os.kill(self._pid, signal.SIGKILL)
             os.waitpid(self._pid, 0)

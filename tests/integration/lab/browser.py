@@ -7,10 +7,15 @@
         browser.check_clean()                     nothing on the console, nothing loaded from elsewhere
 """
 
+from __future__ import annotations
+
 import base64
 import json
 import os
+import pathlib
+from typing import Any
 
+from .host import Host
 from .wait import Failure, check, wait_for
 
 PROGRAM = "/usr/bin/chromium"
@@ -33,7 +38,7 @@ _KEYS = {"\t": ("Tab", 9), "\n": ("Enter", 13)}
 class Browser:
     """See the module. `size` in pixels."""
 
-    def __init__(self, host, url, size=(1100, 800)):
+    def __init__(self, host: Host, url: str, size: tuple[int, int] = (1100, 800)) -> None:
         check(os.path.exists(PROGRAM), "Chromium is missing: run `.ci/packages browser`")
         self.urls = []
         self.events = []
@@ -68,15 +73,15 @@ class Browser:
         self.resize(size)
         self.visit(url)
 
-    def __enter__(self):
+    def __enter__(self) -> Browser:
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         os.close(self._commands)
         os.close(self._answers)
         self.process.kill()
 
-    def _next_message(self):
+    def _next_message(self) -> dict[str, Any]:
         while b"\0" not in self._unread:
             piece = os.read(self._answers, 1 << 20)
             check(piece, f"Chromium has ended: {self.process.text()[-2000:]}")
@@ -84,7 +89,7 @@ class Browser:
         message, self._unread = self._unread.split(b"\0", 1)
         return json.loads(message)
 
-    def call(self, method, **params):
+    def call(self, method: str, **params: Any) -> dict[str, Any]:
         """One command; returns its result. Events that arrive before it are kept."""
         self._last_id += 1
         os.write(
@@ -98,41 +103,41 @@ class Browser:
                 return message["result"]
             self.events.append(message)
 
-    def visit(self, url):
+    def visit(self, url: str) -> None:
         """Go to this page, unless it is there already."""
         if self.urls[-1:] != [url]:
             self.urls.append(url)
             self.call("Page.navigate", url=url)
 
-    def resize(self, size):
+    def resize(self, size: tuple[int, int]) -> None:
         """Give the window this width and height, and let the page react."""
         self.call(
             "Emulation.setDeviceMetricsOverride", width=size[0], height=size[1], deviceScaleFactor=1, mobile=False
         )
         self.value("new Promise((resolve) => requestAnimationFrame(resolve))")
 
-    def value(self, expression):
+    def value(self, expression: str) -> Any:
         """What a JavaScript expression is in the page."""
         result = self.call("Runtime.evaluate", expression=expression, returnByValue=True, awaitPromise=True)
         check("exceptionDetails" not in result, f"{expression}: {result}")
         return result["result"].get("value")
 
-    def text(self):
+    def text(self) -> str:
         """What the page shows."""
         return self.value("document.body.innerText")
 
-    def wait(self, what, expression, deadline_s=_SHOWN_S):
+    def wait(self, what: str, expression: str, deadline_s: float = _SHOWN_S) -> None:
         """Wait until an expression is true in the page."""
         try:
             wait_for(f"the page to show {what}", lambda: self.value(expression), deadline_s)
         except Failure as failure:
             raise Failure(f"{failure}; it shows {self.text()}") from None
 
-    def wait_text(self, words, deadline_s=_SHOWN_S):
+    def wait_text(self, words: str, deadline_s: float = _SHOWN_S) -> None:
         """Wait until the page shows these words."""
         self.wait(repr(words), f"document.body?.innerText.includes({json.dumps(words)})", deadline_s)
 
-    def type(self, keys):
+    def type(self, keys: str) -> None:
         """Press these keys, one after the other."""
         for key in keys:
             name, code = _KEYS.get(key, (key, ord(key.upper())))
@@ -145,21 +150,21 @@ class Browser:
             )
             self.call("Input.dispatchKeyEvent", type="keyUp", **described)
 
-    def dark(self, on):
+    def dark(self, on: bool) -> None:
         """Prefer a dark page, or a light one."""
         self.call(
             "Emulation.setEmulatedMedia",
             features=[{"name": "prefers-color-scheme", "value": "dark" if on else "light"}],
         )
 
-    def screenshot(self, path):
+    def screenshot(self, path: str | pathlib.Path) -> None:
         """Write the whole page as PNG."""
         page = self.call("Page.getLayoutMetrics")["cssContentSize"]
         shot = self.call("Page.captureScreenshot", captureBeyondViewport=True, clip={**page, "scale": 1})
         with open(path, "wb") as file:
             file.write(base64.b64decode(shot["data"]))
 
-    def check_clean(self):
+    def check_clean(self) -> None:
         """Nobody has complained on the console, and nothing was loaded but from the page's own host."""
         self.value("0")  # what has happened by now has been reported
         faults = [

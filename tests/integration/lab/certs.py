@@ -12,7 +12,10 @@
 Keys are slow to make, so runs share one directory (it is made before the first scenario starts).
 """
 
+from __future__ import annotations
+
 import contextlib
+import pathlib
 import secrets
 import shutil
 import typing
@@ -42,7 +45,7 @@ class Tools(typing.NamedTuple):
     device: str
 
 
-def make(directory, scratch, tools):
+def make(directory: pathlib.Path, scratch: pathlib.Path, tools: Tools) -> None:
     """Make everything, working on throw-away hosts under `scratch`."""
     arbiter = Host("ca", scratch)
     try:
@@ -64,7 +67,7 @@ def make(directory, scratch, tools):
         arbiter.close()
 
 
-def _make_cluster(target, tools, arbiter, node, cluster):
+def _make_cluster(target: pathlib.Path, tools: Tools, arbiter: Host, node: Host, cluster: str) -> None:
     nssdb = node.path("etc", "qdevice", "net", "nssdb")
     nssdb.parent.mkdir(parents=True)
     shutil.copy(arbiter.path("etc", "qnetd", "nssdb", "qnetd-cacert.crt"), node.path("etc", "ca.crt"))
@@ -77,12 +80,12 @@ def _make_cluster(target, tools, arbiter, node, cluster):
     shutil.copytree(nssdb, target / "nssdb")
 
 
-def _run(arbiter, command, *arguments):
+def _run(arbiter: Host, command: str, *arguments: str) -> str:
     """Run a tool of /usr/bin, given with its first arguments in one string, and return its output."""
     return arbiter.run([*f"/usr/bin/{command}".split(), *arguments], ok=True).out
 
 
-def _export_pem(arbiter, target):
+def _export_pem(arbiter: Host, target: pathlib.Path) -> None:
     target.mkdir()
     _run(arbiter, f"pk12util -d {_DATABASE} -o /etc/corosync/out.p12 -C NONE", "-n", "QNetd Cert", "-W", "", "-K", "")
     for name, options in (("cert.pem", "-clcerts -nokeys"), ("key.pem", "-nocerts -nodes")):
@@ -92,7 +95,7 @@ def _export_pem(arbiter, target):
     (target / "ca.pem").write_text(exported[exported.index("-----BEGIN") :], encoding="ascii")
 
 
-def _set_password(arbiter):
+def _set_password(arbiter: Host) -> None:
     """Protect the database with a password."""
     nssdb = arbiter.path("etc", "qnetd", "nssdb")
     nssdb.joinpath("password.txt").write_text("Correct-Horse-7\n", encoding="ascii")
@@ -101,14 +104,14 @@ def _set_password(arbiter):
     _run(arbiter, f"certutil -W -d {_DATABASE} -f {_DATABASE}/no-password.txt -@ {_DATABASE}/password.txt")
 
 
-def _renew(arbiter):
+def _renew(arbiter: Host) -> None:
     """Replace the server certificate with a new one of the same CA, valid for a year."""
     _run(arbiter, f"{_CERTUTIL} -F", "-n", "QNetd Cert")
     names = ["-n", "QNetd Cert", "-s", "CN=Qnetd Server", "-c", "QNet CA"]
     _run(arbiter, f"{_CERTUTIL} -S -z {_NOISE} -t u,u,u -m 500 -v 12", *names)
 
 
-def _make_probes(arbiter, directory):
+def _make_probes(arbiter: Host, directory: pathlib.Path) -> None:
     """OpenSSL makes the keys, because exporting one from the database takes seconds."""
     names = ["-n", "Foreign CA", "-s", "CN=QNet CA"]
     _run(arbiter, f"{_CERTUTIL} -S -z {_NOISE} -k ec -q nistp256 -x -t C,C,C -m 900 -v 12", *names)
@@ -122,14 +125,14 @@ def _make_probes(arbiter, directory):
         (directory / "probe" / f"{who}.pem").write_text(certificate + key, encoding="ascii")
 
 
-def install_arbiter(host, directory, which="qnetd"):
+def install_arbiter(host: Host, directory: pathlib.Path, which: str = "qnetd") -> None:
     """Give the arbiter's host its database (`which`: name of a directory above), replacing an earlier one."""
     target = host.path("etc", "qnetd")
     shutil.rmtree(target, ignore_errors=True)
     shutil.copytree(directory / which, target)
 
 
-def install_device(host, directory, cluster):
+def install_device(host: Host, directory: pathlib.Path, cluster: str) -> None:
     """Give a node the certificates of its cluster."""
     target = host.path("etc", "qdevice", "net")
     shutil.rmtree(target, ignore_errors=True)

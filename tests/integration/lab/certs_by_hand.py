@@ -8,10 +8,17 @@
 Files are carried between hosts by the test: there is no network between the tools.
 """
 
+from __future__ import annotations
+
+import pathlib
 import re
 import shutil
+from collections.abc import Callable
+from typing import Any
 
 from . import runner
+from .cluster import Lab
+from .host import Host, Result
 from .programs import program
 from .wait import Failure, check
 
@@ -26,7 +33,7 @@ AS_PCS = {"LC_ALL": "C"}
 class Hands:
     """See the module."""
 
-    def __init__(self, lab, arbiter="ours", device="ours", **config):
+    def __init__(self, lab: Lab, arbiter: str = "ours", device: str = "ours", **config: Any) -> None:
         self.lab = lab
         lab.certificates = None
         lab.device_flavour = device
@@ -38,22 +45,22 @@ class Hands:
         for node in self.nodes:
             node.path("etc", "qdevice", "net").mkdir(parents=True, exist_ok=True)
 
-    def start(self):
+    def start(self) -> None:
         """Start everything; returns when all nodes are quorate, connected, and have a vote."""
         self.arbiter.start()
         self.cluster.start()
         self.cluster.wait_all()
 
-    def qnetd(self, flavour, *options, status=0):
+    def qnetd(self, flavour: str, *options: str, status: int | None = 0) -> Result:
         """Run corosync-qnetd-certutil on the arbiter; returns the `Result`."""
         return run(self.arbiter.host, program("corosync-qnetd-certutil", flavour), *options, status=status)
 
     @staticmethod
-    def device(host, flavour, *options, status=0):
+    def device(host: Host, flavour: str, *options: str, status: int | None = 0) -> Result:
         """Run corosync-qdevice-net-certutil on a node; returns the `Result`."""
         return run(host, program("corosync-qdevice-net-certutil", flavour), *options, status=status)
 
-    def device_at(self, host, shift_s, *options, status=0):
+    def device_at(self, host: Host, shift_s: int, *options: str, status: int | None = 0) -> Result:
         """Run our corosync-qdevice-net-certutil with the node's clock wrong by so many seconds; returns the
         `Result`."""
         library = runner.clock_shift_path(self.lab.scratch.parent)
@@ -70,18 +77,18 @@ class Hands:
         )
 
     @staticmethod
-    def carry(source, path, target, to):
+    def carry(source: Host, path: str, target: Host, to: str) -> None:
         """Copy a file (absolute paths under /etc/corosync) from host to host."""
         shutil.copy(seen_from_outside(source, path), seen_from_outside(target, to))
 
-    def upstream_flow(self, arbiter_tool, node_tool, *options):
+    def upstream_flow(self, arbiter_tool: str, node_tool: str, *options: str) -> None:
         """The five steps of certificates.md section 1. `options` are passed to every call, such as --pem."""
         made = self.qnetd(arbiter_tool, "-i", *options)
         exported = re.search(r"^QNetd CA certificate is exported as (/.+)$", made.out, re.M)
         check(exported, f"where the CA is: {made}")
         self.certify_nodes(exported[1], arbiter_tool, node_tool, *options)
 
-    def certify_nodes(self, exported_ca, arbiter_tool, node_tool, *options):
+    def certify_nodes(self, exported_ca: str, arbiter_tool: str, node_tool: str, *options: str) -> None:
         """Run the steps that follow the creation of the CA, which is in this file on the arbiter."""
         first, ca, answer = self.nodes[0], "/etc/corosync/ca.crt", "/etc/corosync/answer"
         for node in self.nodes:
@@ -96,12 +103,12 @@ class Hands:
             self.carry(first, packed, node, answer)
             self.device(node, node_tool, "-m", "-c", answer, *options)
 
-    def nicknames(self, host, database):
+    def nicknames(self, host: Host, database: str) -> dict[str, str]:
         """{nickname: trust for TLS} as certutil lists them. What it shows for other uses depends on its version."""
         text = run(host, "/usr/bin/certutil", "-L", "-d", database).out
         return dict(re.findall(r"^(\S.*?) +([A-Za-z]*),[A-Za-z]*,[A-Za-z]*\s*$", text, re.M))
 
-    def keys(self, host, database):
+    def keys(self, host: Host, database: str) -> int:
         """The number of private keys."""
         return len(
             re.findall(
@@ -110,7 +117,7 @@ class Hands:
         )
 
 
-def run(host, *argv, status=0):
+def run(host: Host, *argv: object, status: int | None = 0) -> Result:
     """Run a program as pcs does; the exit status must be this one (None: any)."""
     result = host.run(argv, env=AS_PCS)
     if status is not None and result.status != status:
@@ -118,7 +125,7 @@ def run(host, *argv, status=0):
     return result
 
 
-def make_bare_ca(run_on_arbiter, subject="CN=QNet CA"):
+def make_bare_ca(run_on_arbiter: Callable[..., object], subject: str = "CN=QNet CA") -> None:
     """Make the arbiter's database with certutil alone, so that no certificate has any extension."""
     script = f"""
         PATH=/usr/bin:/bin
@@ -135,14 +142,14 @@ def make_bare_ca(run_on_arbiter, subject="CN=QNet CA"):
     run_on_arbiter("/bin/sh", "-ec", script)
 
 
-def stored(result):
+def stored(result: Result) -> str:
     """The path that pcs takes from the output: the one in the last line that has any."""
     paths = re.findall(r"^Certificate(?: request)? stored in (.+)$", result.out, re.M)
     check(paths and paths[-1].startswith("/"), f"a path in {result}")
     return paths[-1]
 
 
-def seen_from_outside(host, path):
+def seen_from_outside(host: Host, path: str) -> pathlib.Path:
     """The path of a host's file for this process."""
     check(path.startswith("/etc/corosync/"), f"{path} is not in a host's own directory")
     return host.path("etc", path[len("/etc/corosync/") :])

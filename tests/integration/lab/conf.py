@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """corosync.conf of a cluster under test."""
 
-from __future__ import annotations  # the demo also imports this under Python 3.9
+from __future__ import annotations
 
 import dataclasses
+from typing import Any
 
 from .net import Wires
 
@@ -51,43 +52,43 @@ class ClusterConfig:
     """Added to a node id, this gives the number of the node's host, so that two clusters can share a lab."""
 
     @property
-    def device_timeout_ms(self):
+    def device_timeout_ms(self) -> int:
         """The quorum.device.timeout in force."""
         return self.timeout_ms or 10000
 
     @property
-    def heartbeat_ms(self):
+    def heartbeat_ms(self) -> int:
         """The heartbeat interval of upstream's device."""
         return max(1000, self.device_timeout_ms * 8 // 10)
 
     @property
-    def token_timeout_ms(self):
+    def token_timeout_ms(self) -> int:
         """The token timeout in force."""
         return self.token_ms or 3000 + 650 * max(0, self.nodes - 2)
 
     @property
-    def consensus_ms(self):
+    def consensus_ms(self) -> int:
         """How long a node waits for others to agree on the members of a ring."""
         return self.totem.get("consensus", self.token_timeout_ms * 6 // 5)
 
     @property
-    def ring_change_ms(self):
+    def ring_change_ms(self) -> int:
         """The time from a failure until the nodes have formed a new ring."""
         return self.token_timeout_ms + self.consensus_ms
 
     @property
-    def device_votes(self):
+    def device_votes(self) -> int:
         """One vote for ffsplit, as many as all other nodes together for the last-man-standing algorithms."""
         return 1 if self.algorithm in ("ffsplit", "test") else self.nodes - 1
 
     @property
-    def node_ids(self):
+    def node_ids(self) -> list[int]:
         return list(self.ids or range(1, self.nodes + 1))
 
-    def host_number(self, node_id):
+    def host_number(self, node_id: int) -> int:
         return self.first_host + node_id
 
-    def text(self, arbiter_address):
+    def text(self, arbiter_address: str) -> str:
         """The file; the same on every node."""
         net = {
             "host": self.host or arbiter_address,
@@ -137,7 +138,7 @@ class ClusterConfig:
         return "\n".join(lines) + "\n"
 
 
-def _section(lines, name, content, indent):
+def _section(lines: list[str], name: str, content: dict[str, Any], indent: str) -> None:
     lines.append(f"{indent}{name} {{")
     for key, value in content.items() if isinstance(content, dict) else content:
         if isinstance(value, dict):

@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Certificates and ClientHellos that exceed the limits of common/tls/vetting.h. The certificates are not signed."""
 
+from __future__ import annotations
+
 import struct
+from collections.abc import Iterable, Sequence
+from typing import Any
 
 _PRIME = 2**256 - 2**224 + 2**192 + 2**96 - 1  # that of P-256
 _X = 0
 """Of a point on the curve y^2 = x^3 + x + 1."""
 
 
-def _der(tag, *parts):
+def _der(tag: int, *parts: bytes) -> bytes:
     body = b"".join(parts)
     if len(body) < 128:
         return bytes([tag, len(body)]) + body
@@ -16,20 +20,20 @@ def _der(tag, *parts):
     return bytes([tag, 0x80 + width]) + len(body).to_bytes(width, "big") + body
 
 
-def _sequence(*parts):
+def _sequence(*parts: bytes) -> bytes:
     return _der(0x30, *parts)
 
 
-def _integer(value):
+def _integer(value: int) -> bytes:
     return _der(2, value.to_bytes(value.bit_length() // 8 + 1, "big"))
 
 
-def _x962(*arcs):
+def _x962(*arcs: int) -> bytes:
     """An object identifier of ANSI X9.62."""
     return _der(6, b"\x2a\x86\x48\xce\x3d", bytes(arcs))
 
 
-def _certificate(curve, point, issuer=b"", extensions=b""):
+def _certificate(curve: bytes, point: bytes, issuer: bytes = b"", extensions: bytes = b"") -> bytes:
     key = _sequence(_sequence(_x962(2, 1), curve), _der(3, b"\0", point))
     algorithm, validity = _sequence(_x962(4, 3, 2)), _sequence(_der(0x17, b"260101000000Z") * 2)
     signed = _sequence(
@@ -38,7 +42,7 @@ def _certificate(curve, point, issuer=b"", extensions=b""):
     return _sequence(signed, algorithm, _der(3, b"\0"))
 
 
-def own_curve():
+def own_curve() -> bytes:
     """A key with explicit curve parameters."""
     point = b"\2" + _X.to_bytes((_PRIME.bit_length() + 7) // 8, "big")
     field = _sequence(_x962(1, 1), _integer(_PRIME))
@@ -47,12 +51,12 @@ def own_curve():
     )
 
 
-def named_curve(**parts):
+def named_curve(**parts: Any) -> bytes:
     """A key on P-256, which is within the limits."""
     return _certificate(_x962(3, 1, 7), b"\2" + bytes(32), **parts)
 
 
-def relative_points():
+def relative_points() -> bytes:
     """A CRL distribution point that is relative to the issuer."""
     issuer = _der(0x31, _sequence(_der(6, b"\x55\4\3"), _der(12, b"x")))
     points = _sequence(_sequence(_der(0xA0, _der(0xA1))))
@@ -61,21 +65,21 @@ def relative_points():
     )
 
 
-def long_name():
+def long_name() -> bytes:
     """One name attribute more than the limit."""
     return named_curve(issuer=_der(0x31, _sequence(_der(6, b"\x01"), _der(12, b""))) * 201)
 
 
-def _sized(data):
+def _sized(data: bytes) -> bytes:
     return len(data).to_bytes(3, "big") + data
 
 
-def records(certificates):
+def records(certificates: Iterable[bytes]) -> bytes:
     """The message Certificate of TLS 1.2, which is not encrypted."""
     return _in_records(b"\x0b" + _sized(_sized(b"".join(_sized(one) for one in certificates))))
 
 
-def hello(groups, shares, ca_certs=1):
+def hello(groups: Sequence[int], shares: Sequence[tuple[int, bytes]], ca_certs: int = 1) -> bytes:
     """A ClientHello of TLS 1.3 with these supported groups and (group, key share), which names so many CAs."""
 
     def vector(data):
@@ -96,6 +100,6 @@ def hello(groups, shares, ca_certs=1):
     return _in_records(b"\1" + _sized(b"\3\3" + bytes(33) + vector(b"\x13\1") + b"\1\0" + extensions))
 
 
-def _in_records(message):
+def _in_records(message: bytes) -> bytes:
     pieces = [message[at : at + 16000] for at in range(0, len(message), 16000)]
     return b"".join(struct.pack(">BHH", 22, 0x0303, len(piece)) + piece for piece in pieces)

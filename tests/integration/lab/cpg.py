@@ -12,9 +12,14 @@ ring. And upstream nodes that join upstream senders may miss what follows it, to
 that they join, the first messages of all processes of that node, but none after the first one received.
 """
 
+from __future__ import annotations
+
+import pathlib
 import signal
+from collections.abc import Collection, Sequence
 
 from . import runner
+from .cluster import Cluster, Node
 from .wait import Failure, check, check_equal, wait_for
 
 START_S = 10
@@ -25,7 +30,9 @@ TALK_S = 60
 class Client:
     """A cpg-client on a host; survives the core, and reads its own log."""
 
-    def __init__(self, node, path, group, size_max, interval_us, seed, pace=0):
+    def __init__(
+        self, node: Node, path: pathlib.Path, group: str, size_max: int, interval_us: int, seed: int, pace: int = 0
+    ) -> None:
         self.node_id = node.id
         self.is_upstream = node.core_flavour == "upstream"
         self.group = group
@@ -37,29 +44,29 @@ class Client:
         self._read = 0
         wait_for(f"{self.name} to be ready", self.lines, START_S)
 
-    def talk(self):
+    def talk(self) -> None:
         self.process.signal(signal.SIGUSR1)
 
-    def burst(self):
+    def burst(self) -> None:
         """Make it send 64 KiB messages until its core refuses them."""
         self.process.signal(signal.SIGHUP)
 
-    def be_quiet(self):
+    def be_quiet(self) -> None:
         """Ask it to be quiet; on a busy machine it goes on for a while. `is_settled` tells when it is."""
         self.hushes += 1
         self.process.signal(signal.SIGUSR2)
 
-    def leave(self):
+    def leave(self) -> None:
         """End it cleanly."""
         self.is_there = False
         check_equal(self.process.stop(), 0, f"{self.name}: exit status")
 
-    def kill(self):
+    def kill(self) -> None:
         """Kill it; its last output may be lost."""
         self.is_there = False
         self.process.kill()
 
-    def lines(self):
+    def lines(self) -> list[str]:
         """Its complete lines so far."""
         with open(self.process.log, "rb") as log:
             log.seek(self._read)
@@ -69,39 +76,39 @@ class Client:
         self._lines += written.decode("ascii", "replace").splitlines()
         return self._lines
 
-    def lives(self):
+    def lives(self) -> list[Life]:
         return lives(self.lines(), self.name)
 
-    def is_settled(self):
+    def is_settled(self) -> bool:
         """Whether it is quiet, a member, and has received all that it sent."""
         if self.lines().count("quiet") < self.hushes:
             return False
         last = self.lives()[-1:]
         return bool(last) and last[0].end is None and last[0].is_member() and not last[0].missing()
 
-    def sent_count(self):
+    def sent_count(self) -> int:
         return sum(line.startswith("sent ") for line in self.lines())
 
 
 class Groups:
     """The clients of a cluster's nodes."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
-        self.clients = []
+        self.clients: list[Client] = []
 
-    def add(self, node_id, group, size_max, interval_us, pace=0):
+    def add(self, node_id: int, group: str, size_max: int, interval_us: int, pace: int = 0) -> Client:
         """Start a client on that node, quiet at first. With `pace` it sends only so many messages per interval."""
         path = runner.cpg_client_path(self.cluster.lab.scratch.parent)
         client = Client(self.cluster.nodes[node_id], path, group, size_max, interval_us, len(self.clients) + 1, pace)
         self.clients.append(client)
         return client
 
-    def present(self):
+    def present(self) -> list[Client]:
         """Clients that were not told to leave."""
         return [client for client in self.clients if client.is_there]
 
-    def talk(self, count):
+    def talk(self, count: int) -> None:
         """Let all present clients send until each has sent so many more messages; they go on sending."""
         goals = {client: client.sent_count() + count for client in self.present()}
         for client in goals:
@@ -112,7 +119,7 @@ class Groups:
 
         wait_for(f"{count} messages of each client", reached, TALK_S)
 
-    def settle(self):
+    def settle(self) -> None:
         """Wait until all are quiet, members, and have received what they sent."""
         for client in self.present():
             client.be_quiet()
@@ -120,7 +127,7 @@ class Groups:
             "all that was sent to come back", lambda: all(client.is_settled() for client in self.present()), SETTLE_S
         )
 
-    def check(self):
+    def check(self) -> int:
         """Check the promises; returns how many messages and changes were compared."""
         compared = check_promises(self.clients)
         for client in self.clients:
@@ -134,7 +141,7 @@ class View:
     """What was received in one ring: `items` are messages and changes by processes, `members` those of the group at its
     start."""
 
-    def __init__(self, ring, members, first):
+    def __init__(self, ring: str | None, members: Collection[str], first: str | None) -> None:
         self.ring = ring
         self.members = members
         self.first = first  # the change that made the client a member, if it became one in this ring
@@ -145,31 +152,31 @@ class View:
 class Life:
     """One connection to the core."""
 
-    def __init__(self, address):
+    def __init__(self, address: str) -> None:
         self.address = address
-        self.views = []
+        self.views: list[View] = []
         self.sent = []
-        self.end = None  # "down" or "left"
+        self.end: str | None = None  # "down" or "left"
         self.members = []
 
-    def is_member(self):
+    def is_member(self) -> bool:
         return self.address in self.members
 
-    def missing(self):
+    def missing(self) -> list[int]:
         """Its own messages that have not come back."""
         return sorted(set(self.sent) - self.own_numbers())
 
-    def own_numbers(self):
+    def own_numbers(self) -> set[int]:
         start = f"message {self.address} "
         return {int(item.split()[2]) for view in self.views for item in view.items if item.startswith(start)}
 
 
-def _of_nodes(fields):
+def _of_nodes(fields: Sequence[str]) -> bool:
     """Whether nodes that joined or left caused the change: each node reports this from its own point of view."""
     return any(entry.endswith(("/3", "/4")) for part in (fields[3], fields[5]) for entry in part.split(","))
 
 
-def lives(lines, name):
+def lives(lines: Sequence[str], name: str) -> list[Life]:
     """The log as connections to the core, each with its views."""
     found = []
     life = None
@@ -220,14 +227,14 @@ def lives(lines, name):
     return found
 
 
-def _since(items, first, name):
+def _since(items: list[str], first: str, name: str) -> list[str]:
     """What follows a change of processes, which must be present."""
     if first not in items:
         raise Failure(f"{name} was not told: {first}")
     return items[items.index(first) + 1 :]
 
 
-def _without_torn(items, others, unheard):
+def _without_torn(items: list[str], others: list[str], unheard: set[int]) -> list[str]:
     """The items without messages whose beginning the other member did not see, because it joined the ring or the group
     after it. Per sender only the first message can be affected: one cut by libcpg, or by a ring that changes between
     two frames. From the nodes `unheard`, it can be several, up to the first one received."""
@@ -249,7 +256,7 @@ def _without_torn(items, others, unheard):
     return kept
 
 
-def _first_difference(one, two):
+def _first_difference(one: list[str], two: list[str]) -> tuple[int, str, str]:
     for index, (a, b) in enumerate(zip(one, two)):
         if a != b:
             return index, a, b
@@ -260,7 +267,7 @@ def _first_difference(one, two):
 class Origins:
     """Which ring each node was in before a given ring, as reported to clients."""
 
-    def __init__(self, clients):
+    def __init__(self, clients: Sequence[Client]) -> None:
         self.upstream = {client.node_id for client in clients if client.is_upstream}
         self.former = {}
         for client in clients:
@@ -269,7 +276,7 @@ class Origins:
                     if before.next_ring == view.ring:
                         self.former[client.node_id, view.ring] = before.ring
 
-    def unheard(self, node_id, ring):
+    def unheard(self, node_id: int, ring: str | None) -> set[int]:
         """Upstream nodes that were not with this upstream one before that ring: it may miss their first messages."""
         if node_id not in self.upstream:
             return set()
@@ -277,7 +284,7 @@ class Origins:
         return {other for other in self.upstream - {node_id} if own is None or self.former.get((other, ring)) != own}
 
 
-def _compare_views(one, two, names, unheard):
+def _compare_views(one: View, two: View, names: Sequence[str], unheard: Sequence[set[int]]) -> int:
     a, b = one.items, two.items
     if one.first != two.first:
         # The one that joined later determines where the common part begins.
@@ -302,7 +309,7 @@ def _compare_views(one, two, names, unheard):
     return len(a)
 
 
-def _check_senders(client):
+def _check_senders(client: Client) -> None:
     for life in client.lives():
         last = {}
         for view in life.views:
@@ -314,7 +321,7 @@ def _check_senders(client):
                 last[fields[1]] = int(fields[2])
 
 
-def check_promises(clients):
+def check_promises(clients: Sequence[Client]) -> int:
     """Check all of the above; returns how many messages and changes were compared."""
     compared = 0
     for client in clients:
@@ -332,14 +339,14 @@ def check_promises(clients):
     return compared
 
 
-def check_complete(client):
+def check_complete(client: Client) -> None:
     """All messages that the core accepted have come back, unless the client was killed or lost its core."""
     for life in client.lives():
         if life.end == "left" or (life.end is None and client.is_there):
             check(not life.missing(), f"{client.name}: sent and never told: {life.missing()[:5]}")
 
 
-def check_farewells(client):
+def check_farewells(client: Client) -> None:
     """A client that left cleanly was told so itself, as the last thing."""
     for life in client.lives():
         if life.end == "left":

@@ -1,11 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs `quorate` on the hosts of a lab, and checks its findings."""
 
+from __future__ import annotations
+
 import json
 import pathlib
 import shlex
+from collections.abc import Collection, Sequence
+from typing import Any
 
 from . import runner
+from .arbiter import Arbiter
+from .cluster import Cluster, Lab, Node
+from .host import Result
 from .programs import program
 from .wait import Failure, check, check_equal, wait_for
 
@@ -26,25 +33,25 @@ mkdir -p /etc/quorate/hooks.d
 """
 
 
-def own_etc(node):
+def own_etc(node: Node | Arbiter) -> None:
     """Give its host, which otherwise shares /etc with the machine, its own /etc/quorate."""
     node.host.run(["/usr/bin/sh", "-ec", _OWN_ETC], ok=True)
     node.host.run(["/usr/bin/mount", "--bind", node.host.hosts_file, "/etc/hosts"], ok=True)
 
 
-def add_hook(node, name, script):
+def add_hook(node: Node | Arbiter, name: str, script: str) -> None:
     """After `own_etc`."""
     path = pathlib.Path(f"/proc/{node.host.pid}/root/etc/quorate/hooks.d", name)
     path.write_text(f"#!/bin/sh\n{script}\n", encoding="ascii")
     path.chmod(0o755)
 
 
-def quorate(node, *words, env=None):
+def quorate(node: Node | Arbiter, *words: str, env: dict[str, str] | None = None) -> Result:
     """Run it on the host of a node or an arbiter; it waits for a busy machine as long as it takes."""
     return node.host.run([program("quorate/quorate", "ours"), "--timeout=20", *words], env=env)
 
 
-def shifted(lab, seconds):
+def shifted(lab: Lab, seconds: int) -> dict[str, str]:
     """The environment of a command whose clock is ahead by so much."""
     return {
         "LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)),
@@ -53,7 +60,7 @@ def shifted(lab, seconds):
     }
 
 
-def findings(node, wanted=(), **options):
+def findings(node: Node | Arbiter, wanted: Collection[str] = (), **options: Any) -> list[dict[str, Any]]:
     """What it finds, without what only this machine is to blame for and what is over, unless that is wanted."""
     result = quorate(node, "doctor", "--format=json", **options)
     found = json.loads(result.out)["findings"]
@@ -65,7 +72,7 @@ def findings(node, wanted=(), **options):
     return [one for one in found if one["name"] in wanted or one["name"] not in (*OF_THE_MACHINE, *_OF_THE_PAST)]
 
 
-def wait_first(node, name, words, **options):
+def wait_first(node: Node | Arbiter, name: str, words: str, **options: Any) -> dict[str, Any]:
     """Wait until the doctor names this first, with these words in what it says; returns the finding."""
     seen = []
 
@@ -85,7 +92,7 @@ def wait_first(node, name, words, **options):
     return seen[0]
 
 
-def healthy_cluster(lab, totem=None, links=2, **options):
+def healthy_cluster(lab: Lab, totem: dict[str, Any] | None = None, links: int = 2, **options: Any) -> Cluster:
     """Encrypted, and by default with two networks; every link is up."""
     cluster = lab.cluster(start=False, links=links, totem={**_CRYPTO, **(totem or {})}, **options)
     for node in cluster.nodes.values():
@@ -99,14 +106,14 @@ def healthy_cluster(lab, totem=None, links=2, **options):
     return cluster
 
 
-def leave_alone(last, other):
+def leave_alone(last: Node, other: Node) -> None:
     """Stop the other node of two, and wait until the last one has its extended lease."""
     wait_for("the agreement", lambda: "No extended lease" not in last.device_tool("-s", "-v").out, _NOTICED_S)
     other.stop()
     wait_for("the extended lease", lambda: "Extended lease left" in last.device_tool("-s", "-v").out, _NOTICED_S)
 
 
-def wait_names(node, names):
+def wait_names(node: Node | Arbiter, names: Sequence[str]) -> None:
     """Wait until it finds just these."""
     seen = []
 
@@ -120,7 +127,7 @@ def wait_names(node, names):
         raise Failure(f"{failure}; it finds {seen}") from None
 
 
-def wait_finding(node, name, words="", **options):
+def wait_finding(node: Node | Arbiter, name: str, words: str = "", **options: Any) -> dict[str, Any]:
     """Wait until the doctor has this finding, with these words in it; returns the finding."""
     seen = []
 
@@ -141,7 +148,7 @@ def wait_finding(node, name, words="", **options):
         raise Failure(f"{failure}; it says {seen}") from None
 
 
-def wait_certificates_fine(node):
+def wait_certificates_fine(node: Node | Arbiter) -> None:
     """Wait until the doctor finds nothing wrong with certificates, or with the connection to the arbiter."""
     names = {
         "arbiter",
@@ -158,7 +165,7 @@ def wait_certificates_fine(node):
     )
 
 
-def wait_gone(node, name):
+def wait_gone(node: Node | Arbiter, name: str) -> None:
     """Wait until the doctor no longer has this finding."""
     wait_for(
         f"the doctor to be content about {name}",
@@ -167,14 +174,16 @@ def wait_gone(node, name):
     )
 
 
-def command_in(finding, start):
+def command_in(finding: dict[str, Any], start: str) -> list[str]:
     """The words of the command in a remedy that starts like this."""
     found = [command for command in finding["remedy_parts"][1::2] if command.startswith(start)]
     check(found, f"no command {start} in {finding}")
     return shlex.split(found[0])
 
 
-def follow(node, finding, start, where=None):
+def follow(
+    node: Node | Arbiter, finding: dict[str, Any], start: str, where: Node | Arbiter | None = None
+) -> Result | None:
     """Run that command as the administrator would, on this node or another host. The lab stands in for systemd."""
     where = where or node
     words = command_in(finding, start)
@@ -188,7 +197,7 @@ def follow(node, finding, start, where=None):
     return where.host.run(["/usr/bin/env", "PATH=/usr/sbin:/usr/bin", *words], ok=True)
 
 
-def _systemctl(where, words):
+def _systemctl(where: Node | Arbiter, words: Sequence[str]) -> None:
     if words[:2] == ["start", "corosync"]:
         where.start_corosync()
         if "corosync-qdevice" in words:

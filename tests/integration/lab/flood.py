@@ -12,12 +12,17 @@ The limit of a second applies on a machine that is not busy. Otherwise ten times
 attack is allowed.
 """
 
+from __future__ import annotations
+
 import contextlib
 import os
 import ssl
 import time
+from collections.abc import Callable, Iterator
+from typing import Any
 
 from . import qnet
+from .cluster import Lab
 from .host import kept_waiting_s
 from .wait import Failure, check, wait_for
 
@@ -32,7 +37,7 @@ ATTACKER_NUMBER = 250
 GOOD_NUMBER = 251
 
 
-def sanitized():
+def sanitized() -> bool:
     """Whether our programs are built with sanitizers: these use memory themselves, and everything takes longer."""
     return bool(os.environ.get("Q_SANITIZED"))
 
@@ -40,7 +45,7 @@ def sanitized():
 class FloodTarget:
     """See the module."""
 
-    def __init__(self, lab, *options, growth_kib=GROWTH_KIB):
+    def __init__(self, lab: Lab, *options: str, growth_kib: int = GROWTH_KIB) -> None:
         self.lab = lab
         self.growth_kib = growth_kib
         # Members that stand by send no heartbeats, and on a busy machine an attack can take any time.
@@ -59,7 +64,7 @@ class FloodTarget:
 
     # ---- peers ----
 
-    def context(self, who, version=None):
+    def context(self, who: str, version: ssl.TLSVersion | None = None) -> ssl.SSLContext:
         """TLS context of the probe `who` (certs.PROBES, "" for none); `version` fixes the TLS version."""
         key = (who, version)
         if key not in self.contexts:
@@ -73,16 +78,16 @@ class FloodTarget:
             self.contexts[key] = context
         return self.contexts[key]
 
-    def probe(self, who=None, version=None):
+    def probe(self, who: str | None = None, version: ssl.TLSVersion | None = None) -> qnet.Probe:
         """A new connection; `who` names its certificate, None is a peer without TLS."""
         return qnet.Probe(self.address, None if who is None else self.context(who, version))
 
-    def member(self, node_id, cluster="alpha", **options):
+    def member(self, node_id: int, cluster: str = "alpha", **options: Any) -> qnet.Probe:
         """A peer that has joined with its cluster's certificate."""
         return self.probe(cluster).join(cluster, node_id, **options)
 
     @contextlib.contextmanager
-    def crowd(self, count, begin):
+    def crowd(self, count: int, begin: Callable[[qnet.Probe], object]) -> Iterator[list[qnet.Probe]]:
         """`count` connections on which `begin(probe)` was called; closed at the end."""
         peers = []
         try:
@@ -96,7 +101,7 @@ class FloodTarget:
 
     # ---- what must be true ----
 
-    def rounds(self, attack, count=3):
+    def rounds(self, attack: Callable[[], object], count: int = 3) -> None:
         """The same attack several times. The first one may leave something behind (buffers that are kept, nodes that
         may still hold a vote), but the others must not add to it."""
         attack()
@@ -106,10 +111,10 @@ class FloodTarget:
         for _ in range(count - 1):
             attack()
 
-    def _kept_waiting_s(self):
+    def _kept_waiting_s(self) -> float:
         return kept_waiting_s(self.arbiter.process.pid) + kept_waiting_s("self")
 
-    def _serve(self):
+    def _serve(self) -> float:
         """Act as a good client once; returns the seconds it took, without those in which the arbiter or this process
         had no processor."""
         start = time.monotonic() - self._kept_waiting_s()
@@ -119,29 +124,29 @@ class FloodTarget:
             probe.join("beta", self._next_node, heartbeat_ms=1000).echo()
             return time.monotonic() - self._kept_waiting_s() - start
 
-    def served(self, when):
+    def served(self, when: str) -> None:
         """Check that a good client is served in time."""
         limit_s = max(SERVED_S, 10 * self.warm_s)
         took_s = self._serve()
         check(took_s <= limit_s, f"{when}: a good client waited {took_s:.2f} s for its echo ({limit_s:.2f} s allowed)")
 
-    def alive(self):
+    def alive(self) -> None:
         check(self.arbiter.process.running, f"the arbiter has ended: {self.arbiter.log[-2000:]}")
 
-    def open_files(self):
+    def open_files(self) -> int:
         return len(os.listdir(f"/proc/{self.arbiter.process.pid}/fd"))
 
-    def grown_kib(self):
+    def grown_kib(self) -> int:
         return self.arbiter.process.rss_kib() - self.rss_kib
 
-    def settle(self):
+    def settle(self) -> None:
         """Take the present state as the one that must be restored after the attack; call it when the arbiter has
         allocated everything that an attack needs once and the arbiter keeps."""
         self.idle()
         self.files = self.open_files()
         self.rss_kib = self.arbiter.process.rss_kib()
 
-    def idle(self):
+    def idle(self) -> None:
         """Check that a second in which no client sends anything costs next to nothing, however many are connected."""
         process = self.arbiter.process
 
@@ -155,7 +160,7 @@ class FloodTarget:
         while not calm():
             check(time.monotonic() - kept_waiting_s(process.pid) < end_s, f"the arbiter is busy after {SETTLED_S} s")
 
-    def unharmed(self, last=True):
+    def unharmed(self, last: bool = True) -> None:
         """Check everything that must be true after an attack whose connections have been closed."""
         self.alive()
         self.served("right after the attack")

@@ -8,12 +8,17 @@
 The group takes the place of the lab's one arbiter, so `Cluster.wait_all` and `Lab.verdict` work as usual.
 """
 
+from __future__ import annotations
+
 import json
 import os
 import zlib
+from typing import Any
 
 from . import certs
 from .arbiter import ARBITER_NUMBER, Arbiter
+from .cluster import Cluster, Lab, Node
+from .host import Process, Result
 from .net import Wires
 from .wait import check, wait_for
 
@@ -28,16 +33,16 @@ session, only the session's priority counts."""
 class Member:
     """One member of etcd."""
 
-    def __init__(self, group, index):
+    def __init__(self, group: Group, index: int) -> None:
         self.group = group
         self.host = group.lab.host(f"e{index}", {"arb2": 230 + index})
         self.address = Wires.address("arb2", 230 + index)
         self.url = f"{group.scheme}://{self.address}:2379"
         self.peer_url = f"http://{self.address}:2380"
         self.options = []
-        self.process = None
+        self.process: Process | None = None
 
-    def start(self):
+    def start(self) -> None:
         cluster = ",".join(f"{one.host.name}={one.peer_url}" for one in self.group.members)
         self.process = self.host.start(
             [
@@ -56,11 +61,11 @@ class Member:
             log="etcd",
         )
 
-    def ctl(self, *words, ok=True):
+    def ctl(self, *words: str, ok: bool = True) -> Result:
         """Run etcdctl against this member."""
         return self.host.run(["/usr/bin/etcdctl", f"--endpoints={self.url}", *self.group.ctl_options, *words], ok=ok)
 
-    def is_leader(self):
+    def is_leader(self) -> bool:
         status = json.loads(self.ctl("endpoint", "status", "-w", "json").out)[0]["Status"]
         return status.get("leader") == status["header"]["member_id"]
 
@@ -68,7 +73,7 @@ class Member:
 class GroupArbiter(Arbiter):
     """One of several arbiters."""
 
-    def __init__(self, group, index):
+    def __init__(self, group: Group, index: int) -> None:
         self.number = 240 + index
         host = group.lab.host(f"a{index}", {"arb": self.number, "arb2": self.number})
         certs.install_arbiter(host, group.lab.certificates)
@@ -76,10 +81,10 @@ class GroupArbiter(Arbiter):
         self.wrapper = list(_PROMPT)
 
     @property
-    def address(self):
+    def address(self) -> str:
         return Wires.address("arb", self.number)
 
-    def view(self):
+    def view(self) -> dict[str, Any]:
         """The object "group" of its status."""
         return json.loads(self.tool("-s", "--format=json").out)["group"]
 
@@ -87,7 +92,9 @@ class GroupArbiter(Arbiter):
 class Group:
     """See the module. By default etcd's data is in memory, so that other users of the disk do not stall it."""
 
-    def __init__(self, lab, arbiters=2, members=3, scheme="http", data_dir="/run/etcd"):
+    def __init__(
+        self, lab: Lab, arbiters: int = 2, members: int = 3, scheme: str = "http", data_dir: str = "/run/etcd"
+    ) -> None:
         check(
             os.path.exists("/usr/bin/etcd") and os.path.exists("/usr/bin/etcdctl"),
             "etcd is missing: run `.ci/packages daemons`",
@@ -98,24 +105,24 @@ class Group:
         self.ctl_options = []
         self.members = [Member(self, i + 1) for i in range(members)]
         self.arbiters = [GroupArbiter(self, i + 1) for i in range(arbiters)]
-        self.floating_at = None
+        self.floating_at: GroupArbiter | None = None
         lab.the_arbiter = self
 
-    def start_etcd(self):
+    def start_etcd(self) -> None:
         for member in self.members:
             member.start()
         wait_for(
             "etcd", lambda: all(one.ctl("endpoint", "health", ok=False).status == 0 for one in self.members), _READY_S
         )
 
-    def start(self):
+    def start(self) -> Group:
         self.start_etcd()
         for arbiter in self.arbiters:
             arbiter.start()
         self.wait_complete()
         return self
 
-    def wait_complete(self):
+    def wait_complete(self) -> None:
         """Wait until each arbiter lists exactly all of them."""
 
         def complete():
@@ -127,10 +134,10 @@ class Group:
 
         wait_for("all arbiters to know each other", complete, _READY_S)
 
-    def leader(self):
+    def leader(self) -> Member:
         return wait_for("etcd's leader", lambda: next(filter(Member.is_leader, self.members), None), _READY_S)
 
-    def know(self, name):
+    def know(self, name: str) -> None:
         """Leave the record of a cluster that was served before: it is spared the 19 s startup grace period for a new
         one."""
         record = f"quorate-grants 1\ncluster {name.encode().hex()}\nactive -\nconfig -\n"
@@ -138,7 +145,7 @@ class Group:
             "put", f"/quorate/clusters/{name}", f"owner {0:016x}\n{record}end {zlib.crc32(record.encode()):08x}\n"
         )
 
-    def cluster(self, device="ours", **config):
+    def cluster(self, device: str = "ours", **config: Any) -> Cluster:
         """A settled cluster, at default times unless told otherwise."""
         self.lab.device_flavour = device
         cluster = self.lab.cluster(start=False, **{"host": "arbiters" if device == "ours" else "", **config})
@@ -153,11 +160,11 @@ class Group:
         return cluster
 
     @property
-    def host_list(self):
+    def host_list(self) -> str:
         """For `host=`, instead of the one name."""
         return ",".join(one.address for one in self.arbiters)
 
-    def move_address(self, arbiter):
+    def move_address(self, arbiter: GroupArbiter) -> None:
         """Do what keepalived does with the address that upstream devices know."""
         address = Wires.address("arb", ARBITER_NUMBER)
         for verb, one in (("del", self.floating_at), ("add", arbiter)):
@@ -169,19 +176,19 @@ class Group:
                 node.host.run(["/usr/sbin/ip", "neigh", "flush", "to", address], ok=True)
 
     @staticmethod
-    def set_path(arbiter, node, works):
+    def set_path(arbiter: GroupArbiter, node: Node, works: bool) -> None:
         """Cut or repair the path between one arbiter and one node, silently."""
         address = Wires.address("arb", node.cluster.config.host_number(node.id))
         arbiter.host.run(["/usr/sbin/ip", "route", "del" if works else "add", "blackhole", address], ok=True)
 
-    def power_off(self, one):
+    def power_off(self, one: GroupArbiter | Member) -> None:
         """The host of an arbiter or a member dies without a word."""
         for net in ("arb2", "arb") if one in self.arbiters else ("arb2",):
             self.lab.wires.unplug(net, one.host.name)
         (one if one in self.arbiters else one.process).kill()
         self.lab.note(f"host {one.host.name} died")
 
-    def repair(self):
+    def repair(self) -> None:
         """Plug all cables between nodes, arbiters and members in, and start what does not run."""
         self.check_health()
         self.lab.wires.heal("arb")
@@ -191,25 +198,25 @@ class Group:
                 one.start()
         self.wait_complete()
 
-    def serving(self, name="alpha"):
+    def serving(self, name: str = "alpha") -> GroupArbiter:
         return wait_for(
             f"an arbiter to serve {name}",
             lambda: next((one for one in self.arbiters if one.votes(name)), None),
             _READY_S,
         )
 
-    def other(self, arbiter):
+    def other(self, arbiter: GroupArbiter) -> GroupArbiter:
         return next(one for one in self.arbiters if one is not arbiter)
 
     # ---- as the lab's one arbiter ----
 
     @property
-    def process(self):
+    def process(self) -> Process:
         return self.arbiters[0].process
 
-    def votes(self, name):
+    def votes(self, name: str) -> dict[int, str | None]:
         return {node: vote for one in self.arbiters for node, vote in one.votes(name).items()}
 
-    def check_health(self):
+    def check_health(self) -> None:
         for one in self.arbiters:
             one.check_health()

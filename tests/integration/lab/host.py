@@ -8,12 +8,16 @@ Everything else, above all programs, belongs to the machine.
 `host.start([...])` starts a program that keeps running and returns a `Process`; `host.run([...])` runs one to its end.
 """
 
+from __future__ import annotations
+
 import contextlib
 import os
 import pathlib
 import re
 import signal
 import subprocess
+from collections.abc import Sequence
+from typing import Any
 
 from . import isolate
 from .programs import is_ours
@@ -27,7 +31,7 @@ _COMPLAINT = re.compile(r"^.*(?:Sanitizer|runtime error:|Assertion .* failed).*$
 _CRASHES = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV, signal.SIGSYS)
 
 
-def _crash(argv, status, output):
+def _crash(argv: Sequence[object], status: int | None, output: str) -> str | None:
     """Describes the crash of a program of ours, or the complaint of a sanitizer or an assertion. None if all is
     well."""
     if complaint := _COMPLAINT.search(output):
@@ -40,7 +44,7 @@ def _crash(argv, status, output):
 class Process:
     """A program running on a host, in its own process group; its output goes to `log`."""
 
-    def __init__(self, popen, name, log):
+    def __init__(self, popen: subprocess.Popen, name: str, log: pathlib.Path) -> None:
         self.popen = popen
         self.name = name
         self.log = pathlib.Path(log)
@@ -48,22 +52,22 @@ class Process:
         """Set by a scenario that makes it crash."""
 
     @property
-    def pid(self):
+    def pid(self) -> int:
         return self.popen.pid
 
     @property
-    def running(self):
+    def running(self) -> bool:
         return self.popen.poll() is None
 
-    def text(self):
+    def text(self) -> str:
         """All it has written so far."""
         return self.log.read_text(errors="replace")
 
-    def signal(self, number):
+    def signal(self, number: int) -> None:
         if self.running:
             self.popen.send_signal(number)
 
-    def wait_asleep(self):
+    def wait_asleep(self) -> None:
         """Wait until it is idle. The upstream daemons do work in their signal handlers: if a signal interrupts a call
         that holds a lock, they deadlock."""
         stat = pathlib.Path(f"/proc/{self.pid}/stat")
@@ -73,34 +77,34 @@ class Process:
             10,
         )
 
-    def kill(self):
+    def kill(self) -> int:
         """SIGKILL; returns once it is gone. Returns the exit status."""
         self.signal(signal.SIGKILL)
         return self.wait(_END_TIMEOUT_S)
 
-    def stop(self, timeout_s=_END_TIMEOUT_S):
+    def stop(self, timeout_s: float = _END_TIMEOUT_S) -> int:
         """SIGTERM; returns once it is gone. Returns the exit status."""
         self.signal(signal.SIGTERM)
         return self.wait(timeout_s)
 
-    def wait(self, timeout_s):
+    def wait(self, timeout_s: float) -> int:
         """Wait for its end; returns the exit status (negative: signal)."""
         try:
             return self.popen.wait(timeout_s)
         except subprocess.TimeoutExpired:
             raise Failure(f"{self.name} (pid {self.pid}) does not end within {timeout_s:g} s") from None
 
-    def cpu_s(self):
+    def cpu_s(self) -> float:
         """Processor time used so far, in seconds."""
         fields = pathlib.Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
-    def times_woken(self):
+    def times_woken(self) -> int:
         """How often it has gone to sleep, and woken up again."""
         status = pathlib.Path(f"/proc/{self.pid}/status").read_text()
         return int(status.split("\nvoluntary_ctxt_switches:")[1].split()[0])
 
-    def rss_kib(self):
+    def rss_kib(self) -> int:
         """Resident memory."""
         for line in pathlib.Path(f"/proc/{self.pid}/status").read_text().splitlines():
             if line.startswith("VmRSS:"):
@@ -108,7 +112,7 @@ class Process:
         return 0
 
 
-def kept_waiting_s(pid):
+def kept_waiting_s(pid: int | str) -> float:
     """How long a process has been waiting for a processor so far, in seconds."""
     return int(pathlib.Path(f"/proc/{pid}/schedstat").read_text().split()[1]) / 1e9
 
@@ -116,23 +120,23 @@ def kept_waiting_s(pid):
 class Result:
     """Outcome of `Host.run`: `status`, `out`, `err`."""
 
-    def __init__(self, status, out, err):
+    def __init__(self, status: int, out: str, err: str) -> None:
         self.status = status
         self.out = out
         self.err = err
 
-    def __repr__(self):
+    def __repr__(self) -> str:
         return f"Result(status={self.status}, out={self.out!r}, err={self.err!r})"
 
 
 class Host:
     """See the module. `close()` ends every program on it."""
 
-    def __init__(self, name, scratch):
+    def __init__(self, name: str, scratch: pathlib.Path) -> None:
         self.name = name
         self.scratch = pathlib.Path(scratch) / name
         self.logs = self.scratch / "output"
-        self.processes = []
+        self.processes: list[Process] = []
         for part in ("etc", "lib/corosync", "log/corosync", "output"):
             (self.scratch / part).mkdir(parents=True, exist_ok=True)
         self.hosts_file = self.scratch / "hosts"
@@ -141,12 +145,12 @@ class Host:
         self._log_count = {}
         self._crashes = []
 
-    def path(self, *parts):
+    def path(self, *parts: str) -> pathlib.Path:
         """A file of the host, as seen from outside: path("etc", ...) is /etc/corosync, "lib" /var/lib, "log"
         /var/log."""
         return self.scratch.joinpath(*parts)
 
-    def _hold(self):
+    def _hold(self) -> int:
         """Fork the process whose namespaces are the host's; returns its pid once all is mounted."""
         reader, writer = os.pipe()
         pid = os.fork()
@@ -179,7 +183,7 @@ class Host:
             raise Failure(f"cannot make host {self.name}")
         return pid
 
-    def _command(self, argv):
+    def _command(self, argv: Sequence[object]) -> list[str]:
         return [
             "/usr/bin/nsenter",
             f"--net=/proc/{self.pid}/ns/net",
@@ -189,7 +193,9 @@ class Host:
             *map(str, argv),
         ]
 
-    def start(self, argv, log=None, env=None, **options):
+    def start(
+        self, argv: Sequence[object], log: str | None = None, env: dict[str, str] | None = None, **options: Any
+    ) -> Process:
         """Start a program; stdout and stderr go to output/<log>[.<n>] of the host. Returns a `Process`."""
         base = log or os.path.basename(str(argv[0]))
         number = self._log_count.get(base, 0)
@@ -210,7 +216,14 @@ class Host:
         self.processes.append(process)
         return process
 
-    def run(self, argv, timeout_s=_COMMAND_TIMEOUT_S, env=None, stdin=None, ok=None):
+    def run(
+        self,
+        argv: Sequence[object],
+        timeout_s: float = _COMMAND_TIMEOUT_S,
+        env: dict[str, str] | None = None,
+        stdin: str | None = None,
+        ok: bool | None = None,
+    ) -> Result:
         """Run a program to its end; with `ok=True` a status other than 0 is a `Failure`."""
         try:
             done = subprocess.run(
@@ -235,7 +248,7 @@ class Host:
             )
         return Result(done.returncode, done.stdout, done.stderr)
 
-    def check_no_crash(self):
+    def check_no_crash(self) -> None:
         """Check that no program of ours has crashed here, and that no sanitizer or assertion has complained. That
         includes commands whose exit status the scenario has ignored."""
         check(not self._crashes, "\n".join(self._crashes))
@@ -243,7 +256,7 @@ class Host:
             crash = _crash(process.popen.args, None if process.may_crash else process.popen.poll(), process.text())
             check(not crash, f"{process.log}: {crash}")
 
-    def signal_all(self, number):
+    def signal_all(self, number: int) -> None:
         """Send a signal to every program on this host, and to the children that they have forked."""
         own = os.readlink(f"/proc/{self.pid}/ns/net")
         signalled = {self.pid}
@@ -256,7 +269,7 @@ class Host:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, number)
 
-    def lose_power(self, interfaces):
+    def lose_power(self, interfaces: Sequence[str]) -> None:
         """Kill every program and replace the namespaces: /run, /dev/shm and all sockets are lost, the disk stays. The
         `interfaces` move to the new namespace, without their addresses. Use `Wires.cut_power`, which makes sure that no
         peer notices.
@@ -271,7 +284,7 @@ class Host:
         self.close()
         self.pid = successor
 
-    def close(self):
+    def close(self) -> None:
         """Kill everything that still runs here and drop the namespaces."""
         for process in self.processes:
             if process.running:
@@ -282,7 +295,7 @@ class Host:
             self.pid = 0
 
 
-def _net_namespace(pid):
+def _net_namespace(pid: int | str) -> str | None:
     """The network namespace of a process; None if it has exited."""
     try:
         return os.readlink(f"/proc/{pid}/ns/net")
@@ -290,7 +303,7 @@ def _net_namespace(pid):
         return None
 
 
-def wait_gone(pid, deadline_s):
+def wait_gone(pid: int, deadline_s: float) -> None:
     """Wait until process `pid`, which may be anybody's child, has ended."""
 
     def gone():

@@ -13,7 +13,7 @@ _INIT = 26  # fuse(4)
 _INIT_ANSWER = struct.pack("IIIIHHI", 7, 22, 0, 0, 0, 0, 4096)
 
 
-def main():
+def main() -> None:
     """See above."""
     fuse = os.open("/dev/fuse", os.O_RDWR)
     options = b"fd=%d,rootmode=40000,user_id=0,group_id=0" % fuse

@@ -1,13 +1,17 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """An HTTP server in this process that receives notifications."""
 
+from __future__ import annotations
+
 import collections
 import http.server
 import json
+import pathlib
 import ssl
 import subprocess
 import threading
 import time
+from collections.abc import Callable
 
 from .wait import wait_for
 
@@ -20,7 +24,9 @@ class Inbox:
 
     With a `directory` it uses TLS, and `ca` is its self-signed certificate there."""
 
-    def __init__(self, address, directory=None, note=print):
+    def __init__(
+        self, address: str, directory: pathlib.Path | None = None, note: Callable[[str], object] = print
+    ) -> None:
         self.messages, self.status, self.refused, self.breaks_off = [], 200, None, False
         self.is_mute = False
         inbox = self
@@ -61,7 +67,7 @@ class Inbox:
             server.socket = context.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
 
-    def wait(self, words):
+    def wait(self, words: str) -> Message:
         """The first message with these words in its title."""
         return wait_for(
             f"the message {words!r}", lambda: next((one for one in self.messages if words in one.title), None), 90

@@ -12,6 +12,8 @@ them at their usual paths, and hide the machine's own cluster software and its c
 helpers where `make` would install them, because our programs look nowhere else.
 """
 
+from __future__ import annotations
+
 import ctypes
 import os
 import pathlib
@@ -25,6 +27,8 @@ import sys
 import tempfile
 import time
 import traceback
+from collections.abc import Callable
+from typing import IO, Any
 
 from build_info import BUILD, UPSTREAM
 
@@ -74,18 +78,24 @@ HELPERS = {
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
-def _check(result, what):
+def _check(result: int, what: str) -> None:
     if result != 0:
         err = ctypes.get_errno()
         raise OSError(err, f"{what}: {os.strerror(err)}")
 
 
-def unshare(flags):
+def unshare(flags: int) -> None:
     """unshare(2)."""
     _check(_libc.unshare(flags), "unshare")
 
 
-def mount(source, target, fstype=None, flags=0, data=None):
+def mount(
+    source: str | pathlib.Path,
+    target: str | pathlib.Path,
+    fstype: str | None = None,
+    flags: int = 0,
+    data: str | None = None,
+) -> None:
     """mount(2)."""
 
     def text(value):
@@ -96,12 +106,12 @@ def mount(source, target, fstype=None, flags=0, data=None):
     )
 
 
-def die_with_parent():
+def die_with_parent() -> None:
     """SIGKILL for this process when the one that created it ends."""
     _check(_libc.prctl(_PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0), "prctl")
 
 
-def _hide_cluster_software(upper):
+def _hide_cluster_software(upper: pathlib.Path) -> None:
     """Hide the machine's own cluster software, except where an unpacked program covers the file anyway."""
     for directory in _SEARCHED:
         (upper / directory).mkdir(parents=True, exist_ok=True)
@@ -111,7 +121,7 @@ def _hide_cluster_software(upper):
                 os.mknod(upper / directory / name, stat.S_IFCHR, 0)  # a whiteout
 
 
-def _install_helpers(upper):
+def _install_helpers(upper: pathlib.Path) -> None:
     """These are copies, because an unprivileged user may not be able to reach the build directory."""
     for name, directory in HELPERS.items():
         if (BUILD / name).exists():
@@ -121,11 +131,11 @@ def _install_helpers(upper):
             target.chmod(0o755)
 
 
-def _names(directory):
+def _names(directory: str | pathlib.Path) -> set[str]:
     return set(os.listdir(directory)) if os.path.isdir(directory) else set()
 
 
-def _add_accounts(upper):
+def _add_accounts(upper: pathlib.Path) -> None:
     """Write copies of /etc/passwd and /etc/group that have `_ACCOUNTS`, and not the user of our own packages."""
     users = [f"{user}:x:{number}:{number}::/nonexistent:/usr/sbin/nologin" for user, _, number in _ACCOUNTS]
     groups = [f"{group}:x:{number}:" for _, group, number in _ACCOUNTS]
@@ -136,13 +146,13 @@ def _add_accounts(upper):
         (upper / "etc" / name).write_text("\n".join([*kept, *added, ""]), encoding="latin-1")
 
 
-def _is_in_container():
+def _is_in_container() -> bool:
     """Whether the root directory is an overlay already, as under Docker."""
     with open("/proc/self/mounts", encoding="latin-1") as mounts:
         return any(line.split()[1:3] == ["/", "overlay"] for line in mounts)
 
 
-def overlay_upstream():
+def overlay_upstream() -> None:
     """Show the unpacked packages at their usual paths. Call it only in a private mount namespace, as `enter()` does.
 
     The linker's cache does not list the unpacked libraries, but the linker also searches its default directories. The
@@ -173,13 +183,13 @@ def overlay_upstream():
     _check(_libc.umount2(os.fsencode(_LAYERS), _MNT_DETACH), f"umount of {_LAYERS}")
 
 
-def _exit_like(status):
+def _exit_like(status: int) -> None:
     """End as the child did."""
     code = os.waitstatus_to_exitcode(status)
     os._exit(code if code >= 0 else 128 - code)
 
 
-def _wait_for(pid):
+def _wait_for(pid: int) -> int:
     """Reap everything until `pid` has ended; return its status."""
     while True:
         try:
@@ -190,7 +200,7 @@ def _wait_for(pid):
             return status
 
 
-def enter():
+def enter() -> None:
     """Continue in a sandbox; returns only there. Needs root. Call it before any thread exists."""
     if os.geteuid() != 0:
         raise PermissionError("namespaces need root")
@@ -221,7 +231,7 @@ def enter():
 class Job:
     """Calls `function()` in a sandbox of its own, in the background, for at most `timeout_s`. Needs root."""
 
-    def __init__(self, function, timeout_s):
+    def __init__(self, function: Callable[[], Any], timeout_s: float) -> None:
         self.timeout_s = timeout_s
         self.started = time.monotonic()
         self._outcome = tempfile.TemporaryFile()
@@ -233,25 +243,25 @@ class Job:
         self._pidfd = os.pidfd_open(self._pid)
         self._status = None
 
-    def _has_ended(self, wait_s):
+    def _has_ended(self, wait_s: float) -> bool:
         return bool(select.select([self._pidfd], [], [], max(0, wait_s))[0])
 
     @property
-    def seconds(self):
+    def seconds(self) -> float:
         return time.monotonic() - self.started
 
-    def is_over(self):
+    def is_over(self) -> bool:
         """Whether `result` would return at once."""
         return self._has_ended(0) or self.seconds >= self.timeout_s
 
-    def kill(self):
+    def kill(self) -> None:
         """End the call, and every process that it has started."""
         if self._status is None:
             os.kill(self._pid, signal.SIGKILL)
             self._status = os.waitstatus_to_exitcode(os.waitpid(self._pid, 0)[1])
             os.close(self._pidfd)
 
-    def result(self):
+    def result(self) -> Any:
         """Wait for the function, and return its result, which must be picklable. Call this only once.
 
         Raises `Failure` if the function has raised anything, with its traceback, or has run out of time."""
@@ -267,12 +277,12 @@ class Job:
         return result
 
 
-def call(function, timeout_s):
+def call(function: Callable[[], Any], timeout_s: float) -> Any:
     """Run a `Job`, and return its result."""
     return Job(function, timeout_s).result()
 
 
-def _call_inside(function, outcome):
+def _call_inside(function: Callable[[], Any], outcome: IO[bytes]) -> None:
     """In the child: write (result, None) or (None, what went wrong) to the file `outcome`, and exit."""
     status = 1
     try:

@@ -11,7 +11,7 @@ _SERVICES = ("cmap", "cfg", "cpg", "quorum", "votequorum")
 _NAME_SIZE = 108
 
 
-def main():
+def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
     clients = []
     for number in range(int(sys.argv[1])):

@@ -7,7 +7,10 @@
     peer.renegotiate()
 """
 
+from __future__ import annotations
+
 import ctypes
+import pathlib
 import socket
 import struct
 
@@ -19,7 +22,7 @@ _PEM = 1
 _TIMEOUT_S = 5
 
 
-def _load():
+def _load() -> ctypes.CDLL:
     library = ctypes.CDLL("libssl.so.3")
     for name, result, *arguments in (
         ("TLS_client_method", "p"),
@@ -54,7 +57,7 @@ class Peer:
 
     _library = None
 
-    def __init__(self, connection, certificate, renegotiates=False):
+    def __init__(self, connection: socket.socket, certificate: str | pathlib.Path, renegotiates: bool = False) -> None:
         cls = type(self)
         cls._library = cls._library or _load()
         lib = self._library
@@ -76,30 +79,30 @@ class Peer:
         lib.SSL_set_fd(self.ssl, connection.fileno())
         check(lib.SSL_connect(self.ssl) == 1, "TLS handshake by libssl failed")
 
-    def write(self, data):
+    def write(self, data: bytes) -> bool:
         return self._library.SSL_write(self.ssl, data, len(data)) == len(data)
 
-    def update_keys(self, answer=False):
+    def update_keys(self, answer: bool = False) -> bool:
         """Send a KeyUpdate, perhaps asking for one in return."""
         return (
             self._library.SSL_key_update(self.ssl, int(answer)) == 1 and self._library.SSL_do_handshake(self.ssl) == 1
         )
 
-    def renegotiate(self):
+    def renegotiate(self) -> bool:
         """Ask for a new handshake."""
         return self._library.SSL_renegotiate(self.ssl) == 1 and self._library.SSL_do_handshake(self.ssl) == 1
 
-    def hold_back(self):
+    def hold_back(self) -> None:
         """Keep what is to be sent, so that it can leave at once."""
         self.kept = self._library.BIO_new(self._library.BIO_s_mem())
         self._library.SSL_set0_wbio(self.ssl, self.kept)
 
-    def held_back(self):
+    def held_back(self) -> bytes:
         """What has been kept since."""
         bytes_ = ctypes.create_string_buffer(self._library.BIO_ctrl_pending(self.kept))
         self._library.BIO_read(self.kept, bytes_, len(bytes_))
         return bytes_.raw
 
-    def close(self):
+    def close(self) -> None:
         self._library.SSL_free(self.ssl)
         self._library.SSL_CTX_free(self.context)

@@ -3,6 +3,8 @@
 """name_server.py FILE: a name server on 127.0.0.1 that gives the same answer for every name, read from FILE each time:
 an IPv4 address, "unknown" (there is no such name), or "silent" (no answer). Prints a line for each question."""
 
+from __future__ import annotations
+
 import pathlib
 import socket
 import struct
@@ -12,7 +14,7 @@ _TYPE_A, _CLASS_IN, _TTL_S = 1, 1, 0
 _ANSWER, _NO_SUCH_NAME = 0x8180, 0x8183
 
 
-def _question(datagram):
+def _question(datagram: bytes) -> tuple[bytes, int]:
     """(the question's bytes, its type)."""
     end = 12
     while datagram[end]:
@@ -20,7 +22,7 @@ def _question(datagram):
     return datagram[12 : end + 5], struct.unpack_from(">H", datagram, end + 1)[0]
 
 
-def _reply(datagram, says):
+def _reply(datagram: bytes, says: str) -> bytes:
     question, kind = _question(datagram)
     flags = _NO_SUCH_NAME if says == "unknown" else _ANSWER
     answer = b""
@@ -29,7 +31,7 @@ def _reply(datagram, says):
     return datagram[:2] + struct.pack(">HHHHH", flags, 1, 1 if answer else 0, 0, 0) + question + answer
 
 
-def main():
+def main() -> None:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server:
         server.bind(("127.0.0.1", 53))
         print("ready", flush=True)

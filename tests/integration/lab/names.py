@@ -6,8 +6,11 @@
         names.asked("silent")                      how often it was asked since then
 """
 
+from __future__ import annotations
+
 import pathlib
 
+from .host import Host
 from .wait import wait_for
 
 _SCRIPT = pathlib.Path(__file__).with_name("name_server.py")
@@ -16,7 +19,7 @@ _SCRIPT = pathlib.Path(__file__).with_name("name_server.py")
 class Names:
     """See the module."""
 
-    def __init__(self, host, address):
+    def __init__(self, host: Host, address: str) -> None:
         self.file = host.path("names")
         resolver = host.path("resolv.conf")
         resolver.write_text("nameserver 127.0.0.1\n", encoding="ascii")
@@ -26,12 +29,12 @@ class Names:
         self.server = host.start(["/usr/bin/python3", _SCRIPT, self.file], log="names")
         wait_for("the name server", lambda: "ready" in self.server.text(), 10)
 
-    def say(self, what):
+    def say(self, what: str) -> None:
         """From now on this is its answer to all questions."""
         new = self.file.with_suffix(".new")
         new.write_text(what, encoding="ascii")
         new.rename(self.file)
 
-    def asked(self, what):
+    def asked(self, what: str) -> int:
         """How many questions got this answer, or none."""
         return self.server.text().count(f"asked: {what}\n")

@@ -17,12 +17,16 @@ Addresses: lan 10.1.0.<number> / fd01::<number>, arb 10.2.0.<number> / fd02::<nu
 fd03::<number>.
 """
 
-import subprocess
+from __future__ import annotations
 
+import subprocess
+from collections.abc import Sequence
+
+from .host import Host
 from .wait import Failure
 
 
-def _ip(*lines):
+def _ip(*lines: str) -> None:
     done = subprocess.run(
         ["/usr/sbin/ip", "-batch", "-"], input="\n".join(lines) + "\n", text=True, capture_output=True, check=False
     )
@@ -35,7 +39,7 @@ class Wires:
 
     NETS = {"lan": 1, "arb": 2, "arb2": 3}
 
-    def __init__(self):
+    def __init__(self) -> None:
         self.bridges = {net: [] for net in self.NETS}
         self.plugs = {net: {} for net in self.NETS}
         self.hosts = {}
@@ -43,7 +47,7 @@ class Wires:
         self.unplug_cables = []
         _ip("link set lo up")
 
-    def _bridge(self, net, index):
+    def _bridge(self, net: str, index: int) -> str:
         """Name of the index-th bridge of a net, created when first needed."""
         while len(self.bridges[net]) <= index:
             name = f"qr-{net}{len(self.bridges[net])}"
@@ -52,13 +56,13 @@ class Wires:
         return self.bridges[net][index]
 
     @classmethod
-    def address(cls, net, number, family=4):
+    def address(cls, net: str, number: int, family: int = 4) -> str:
         """Address of host `number` on `net`."""
         if family == 4:
             return f"10.{cls.NETS[net]}.0.{number}"
         return f"fd0{cls.NETS[net]}::{number:x}"
 
-    def plug(self, host, net, number):
+    def plug(self, host: Host, net: str, number: int) -> None:
         """Lay a cable: the host gets an interface named after the net, with its IPv4 and IPv6 address."""
         port = f"qr-{host.name}-{net}"
         _ip(
@@ -70,14 +74,14 @@ class Wires:
         self.hosts[host.name] = host
         self.numbers[host.name] = number
 
-    def plug_tap(self, name, net):
+    def plug_tap(self, name: str, net: str) -> str:
         """Lay a cable for a virtual machine, which sets its own address. Returns the name of the tap device."""
         port = f"qr-{name}-{net}"
         _ip(f"tuntap add {port} mode tap", f"link set {port} master {self._bridge(net, 0)} up")
         self.plugs[net][name] = port
         return port
 
-    def _configure(self, host, net, number):
+    def _configure(self, host: Host, net: str, number: int) -> None:
         host.run(
             ["/usr/sbin/ip", "-batch", "-"],
             stdin="\n".join(
@@ -92,7 +96,7 @@ class Wires:
             ok=True,
         )
 
-    def cut_power(self, name):
+    def cut_power(self, name: str) -> None:
         """The host loses power without sending a FIN or a reset. It is left unplugged and empty, ready to boot;
         `deafen` no longer applies to what it sends."""
         self.pull_out(name)
@@ -100,14 +104,14 @@ class Wires:
         for net in self._nets_of(name):
             self._configure(self.hosts[name], net, self.numbers[name])
 
-    def _nets_of(self, name):
+    def _nets_of(self, name: str) -> list[str]:
         return [net for net in self.NETS if name in self.plugs[net]]
 
-    def pull_out(self, *names):
+    def pull_out(self, *names: str) -> None:
         """Unplug all cables of these hosts at once."""
         _ip(*[f"link set {self.plugs[net][name]} nomaster" for name in names for net in self._nets_of(name)])
 
-    def plug_in(self, *names):
+    def plug_in(self, *names: str) -> None:
         """Undo `pull_out`."""
         _ip(
             *[
@@ -117,13 +121,13 @@ class Wires:
             ]
         )
 
-    def attach(self, net, number):
+    def attach(self, net: str, number: int) -> None:
         """Put the sandbox itself on a net, as host `number`, for peers that are not cluster nodes."""
         bridge = self._bridge(net, 0)
         # Otherwise a bridge borrows the MAC address of a cable, and changes it when that is pulled.
         _ip(f"link set {bridge} address 02:71:72:ff:ff:ff", f"addr replace {self.address(net, number)}/24 dev {bridge}")
 
-    def split(self, net, groups):
+    def split(self, net: str, groups: Sequence[Sequence[str]]) -> None:
         """Only hosts named in the same group hear each other. Hosts not named stay where they are."""
         lines = []
         for index, group in enumerate(groups):
@@ -131,16 +135,16 @@ class Wires:
             lines += [f"link set {self.plugs[net][name]} master {bridge}" for name in group]
         _ip(*lines)
 
-    def unplug(self, net, *names):
+    def unplug(self, net: str, *names: str) -> None:
         """Silence: nothing reaches these hosts over this net, and nothing they send arrives."""
         _ip(*[f"link set {self.plugs[net][name]} nomaster" for name in names])
 
-    def heal(self, net, *names):
+    def heal(self, net: str, *names: str) -> None:
         """Plug the named hosts (default: all) into the first bridge of the net again."""
         bridge = self._bridge(net, 0)
         _ip(*[f"link set {self.plugs[net][name]} master {bridge}" for name in (names or self.plugs[net])])
 
-    def narrow(self, net, here, there):
+    def narrow(self, net: str, here: Sequence[str], there: Sequence[str]) -> None:
         """Two switches, to which all interfaces send packets of up to 9000 bytes, with a cable for 1500 bytes between
         them."""
         self.split(net, [here, there])
@@ -152,12 +156,12 @@ class Wires:
         for name in (*here, *there):
             self.hosts[name].run(["/usr/sbin/ip", "link", "set", net, "mtu", "9000"], ok=True)
 
-    def set_port_mtu(self, net, name, mtu):
+    def set_port_mtu(self, net: str, name: str, mtu: int) -> None:
         """The switch port of this host loses larger packets in both directions. Only a sender with IP_RECVERR notices,
         by ENOBUFS."""
         _ip(f"link set {self.plugs[net][name]} mtu {mtu}")
 
-    def clog(self, net, name, other):
+    def clog(self, net: str, name: str, other: str) -> None:
         """What this host sends to the other over IPv4 fails with ENOBUFS, as it does when the neighbour table is
         full."""
         self.hosts[name].run(
@@ -175,26 +179,26 @@ class Wires:
             ok=True,
         )
 
-    def unclog(self, name):
+    def unclog(self, name: str) -> None:
         """Undo `clog`."""
         self.hosts[name].run(["/usr/sbin/ip", "link", "del", "clog"], ok=True)
 
-    def deafen(self, net, name, *speakers):
+    def deafen(self, net: str, name: str, *speakers: str) -> None:
         """This host no longer hears these others over IPv4, while everybody else does: they send to an address that
         nobody has."""
         for speaker in speakers:
             self._neighbour(net, speaker, name, "replace {} lladdr 02:00:00:00:00:01 dev {} nud permanent")
 
-    def undeafen(self, net, name, *speakers):
+    def undeafen(self, net: str, name: str, *speakers: str) -> None:
         """Undo `deafen`."""
         for speaker in speakers:
             self._neighbour(net, speaker, name, "del {} dev {}")
 
-    def _neighbour(self, net, speaker, name, line):
+    def _neighbour(self, net: str, speaker: str, name: str, line: str) -> None:
         address = self.address(net, self.numbers[name])
         self.hosts[speaker].run(["/usr/sbin/ip", "neigh", *line.format(address, net).split()], ok=True)
 
-    def loose_ends(self, net, name):
+    def loose_ends(self, net: str, name: str) -> tuple[str, str]:
         """Cut a host's cable in two. Returns both ends, (host's, net's), between which nothing passes unless it is
         carried; from now on `split`, `unplug` and `heal` move the net's part. Neither end merges segments."""
         near = self.plugs[net][name]
@@ -210,15 +214,15 @@ class Wires:
         self.plugs[net][name] = plug
         return near, far
 
-    def refuse(self, name, addresses):
+    def refuse(self, name: str, addresses: Sequence[str]) -> None:
         """Make these addresses unreachable for this host, with an immediate error (no route to host)."""
         self._routes(name, addresses, "replace")
 
-    def accept(self, name, addresses):
+    def accept(self, name: str, addresses: Sequence[str]) -> None:
         """Undo `refuse`."""
         self._routes(name, addresses, "del")
 
-    def _routes(self, name, addresses, verb):
+    def _routes(self, name: str, addresses: Sequence[str], verb: str) -> None:
         lines = []
         for address in addresses:
             family = "-6" if ":" in address else "-4"

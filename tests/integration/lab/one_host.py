@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """For tests that need one host with a loopback interface, but no cluster. The build is in `BIN`."""
 
+from __future__ import annotations
+
 import functools
 import os
 import pathlib
 import subprocess
+from collections.abc import Callable
+from typing import Any
 
 import pytest
 
@@ -17,7 +21,7 @@ ROOTS = ("/etc/corosync", "/etc/default", "/var/lib")
 """These directories start out empty."""
 
 
-def run(*argv, status=0, **options):
+def run(*argv: str | pathlib.Path, status: int | None = 0, **options: Any) -> int | str:
     """Returns the exit status if `status` is None, or else all output as one line."""
     done = subprocess.run(
         list(map(str, argv)), input="", capture_output=True, text=True, check=False, timeout=300, **options
@@ -26,7 +30,7 @@ def run(*argv, status=0, **options):
     return done.returncode if status is None else " ".join((done.stdout + done.stderr).split())
 
 
-def sandboxed(test):
+def sandboxed(test: Callable[..., object]) -> Callable[..., None]:
     """Runs the test on a host without an arbiter or systemd."""
 
     def inside(arguments):

@@ -1,10 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Helpers for clusters with our device: reading its JSON status, and finding its helper processes."""
 
+from __future__ import annotations
+
 import json
 import pathlib
 import re
+from collections.abc import Callable, Sequence
+from typing import Any
 
+from .arbiter import Arbiter
+from .bad_line import BadLine
+from .cluster import Cluster, Lab, Node
+from .host import Process
 from .programs import program
 from .wait import Failure, check, now_ns, poll_pause, wait_for
 from .watch import quorate_ms
@@ -19,7 +27,9 @@ DEFAULT_LEASE_MS = 5500
 """The lease of two nodes with default timeouts."""
 
 
-def our_cluster(lab, arbiter="ours", wait=True, start=True, **config):
+def our_cluster(
+    lab: Lab, arbiter: str = "ours", wait: bool = True, start: bool = True, **config: Any
+) -> tuple[Arbiter, Cluster]:
     """A cluster whose nodes run our device, with an arbiter of that flavour; (arbiter, cluster). The arbiter
     has been running for long: otherwise its startup grace period would be the longest part of every scenario."""
     lab.device_flavour = "ours"
@@ -28,7 +38,9 @@ def our_cluster(lab, arbiter="ours", wait=True, start=True, **config):
     return the_arbiter, lab.cluster(wait=wait, start=start, **config)
 
 
-def wan(lab, arbiter="ours", delay_ms=25, seeds=(1, 2), **config):
+def wan(
+    lab: Lab, arbiter: str = "ours", delay_ms: float = 25, seeds: Sequence[int] = (1, 2), **config: Any
+) -> tuple[Arbiter, Cluster, dict[int, BadLine]]:
     """A cluster at default times, each node with its own bad line to the arbiter; settled; (arbiter, cluster, {node id:
     line}). The lines lose nothing yet; `seeds` determine which frames they will lose."""
     the_arbiter, cluster = our_cluster(lab, arbiter, start=False, **config)
@@ -38,28 +50,28 @@ def wan(lab, arbiter="ours", delay_ms=25, seeds=(1, 2), **config):
     return the_arbiter, cluster, lines
 
 
-def leases_ended(node):
+def leases_ended(node: Node) -> int:
     """How often the device has withdrawn its vote because the arbiter seemed silent."""
     return node.device.text().count("the vote's lease has expired")
 
 
-def watch_lease(node):
+def watch_lease(node: Node) -> Process:
     """Have the device's tool note ten times a second how much of the lease is left; `leases_left_ms` reads it."""
     sample = 'while "$0" -s --format=json; do /bin/sleep 0.1; done'
     return node.host.start(["/bin/sh", "-c", sample, program("corosync-qdevice-tool", "ours")], log="lease")
 
 
-def leases_left_ms(watching):
+def leases_left_ms(watching: Process) -> list[int]:
     """All that `watch_lease` has seen while the device cast its vote."""
     return [int(left) for left in re.findall(r'"cast": *"yes",[^}]*"lease_left_ms": *([0-9]+)', watching.text())]
 
 
-def reconnections(node):
+def reconnections(node: Node) -> int:
     """How often the device has reconnected."""
     return node.device.text().count(": connected over TLS") - 1
 
 
-def split(cluster, holder, other):
+def split(cluster: Cluster, holder: int, other: int) -> int:
     """Partition two nodes; from here on `holder` depends on the arbiter's vote. Returns the time of the partition."""
     start = now_ns()
     cluster.partition([holder], [other])
@@ -68,31 +80,31 @@ def split(cluster, holder, other):
     return start
 
 
-def check_no_overlap(lab):
+def check_no_overlap(lab: Lab) -> None:
     """Check that two nodes never believed in quorum apart, frozen beliefs included."""
     worst_ms = lab.worst_ms()
     check(worst_ms <= NOISE_MS, f"both quorate apart for {worst_ms:.0f} ms")
 
 
-def lost_after_ms(cluster, node_id, start_ns):
+def lost_after_ms(cluster: Cluster, node_id: int, start_ns: int) -> float:
     """For how long after `start_ns` the node, which is not quorate now, was still quorate."""
     return quorate_ms(cluster.nodes[node_id].watch.update(), start_ns, now_ns())
 
 
-def status(node):
+def status(node: Node) -> dict[str, Any]:
     """The device's status as JSON; {} while it does not answer."""
     result = node.device_tool("-s", "--format=json")
     return json.loads(result.out) if result.status == 0 else {}
 
 
-def wait_cast(node, cast, deadline_s=20):
+def wait_cast(node: Node, cast: str, deadline_s: float = 20) -> None:
     """Wait until the device casts "yes", "no" or "nothing"."""
     wait_for(
         f"device of node {node.id} to cast {cast}", lambda: status(node).get("vote", {}).get("cast") == cast, deadline_s
     )
 
 
-def wait_attached(node, deadline_s=20):
+def wait_attached(node: Node, deadline_s: float = 20) -> None:
     """Wait until the device is connected to its arbiter and has a verdict."""
 
     def attached():
@@ -102,12 +114,12 @@ def wait_attached(node, deadline_s=20):
     wait_for(f"device of node {node.id} with a verdict", attached, deadline_s)
 
 
-def without_arbiter(node):
+def without_arbiter(node: Node) -> dict[str, Any]:
     """The object "without_arbiter" of the device's status; {} while it does not answer."""
     return status(node).get("without_arbiter", {})
 
 
-def wait_agreed(cluster, deadline_s=30):
+def wait_agreed(cluster: Cluster, deadline_s: float = 30) -> None:
     """Wait until both nodes know that the one that is left alone will get an extended lease."""
     wait_for(
         "the agreement on an extended lease",
@@ -116,20 +128,22 @@ def wait_agreed(cluster, deadline_s=30):
     )
 
 
-def wait_extended(node, deadline_s=30):
+def wait_extended(node: Node, deadline_s: float = 30) -> None:
     """Wait until the node holds an extended lease."""
     wait_for(f"an extended lease for node {node.id}", lambda: without_arbiter(node).get("extended_lease"), deadline_s)
     node.lab.note(f"node {node.id} holds an extended lease")
 
 
-def always_quorate(cluster, node_id, what, condition, deadline_s=20):
+def always_quorate(
+    cluster: Cluster, node_id: int, what: str, condition: Callable[[], object], deadline_s: float = 20
+) -> None:
     """Wait for a condition; the node must be quorate all the time."""
     start = now_ns()
     wait_for(what, condition, deadline_s)
     cluster.check_quorate_since([node_id], start)
 
 
-def reload(cluster, *ids):
+def reload(cluster: Cluster, *ids: int) -> None:
     """Write the changed configuration on all nodes, and make corosync read it on these (default: all, one by one)."""
     for node in cluster.nodes.values():
         cluster.write_config(node)
@@ -141,14 +155,14 @@ def reload(cluster, *ids):
 # ---- processes ----
 
 
-def _read(path):
+def _read(path: str | pathlib.Path) -> bytes:
     try:
         return pathlib.Path(path).read_bytes()
     except (FileNotFoundError, ProcessLookupError):
         return b""
 
 
-def _stat(pid):
+def _stat(pid: int | str) -> tuple[str, str, int] | None:
     """(name, state, parent) of a process, or None."""
     text = _read(f"/proc/{pid}/stat").decode(errors="replace")
     if not text:
@@ -158,13 +172,13 @@ def _stat(pid):
     return name, fields[0], int(fields[1])
 
 
-def processes():
+def processes() -> dict[int, tuple[str, str, int]]:
     """{pid: (name, state, parent)} of the sandbox."""
     found = {int(path.name): _stat(path.name) for path in pathlib.Path("/proc").iterdir() if path.name.isdigit()}
     return {pid: stat for pid, stat in found.items() if stat}
 
 
-def helper(node, name):
+def helper(node: Node, name: str) -> int | None:
     """Pid of the device's child of that name, such as "qdevice-voter"; None if there is none."""
     for pid, (found, state, parent) in processes().items():
         if parent == node.device.pid and found == name and state != "Z":
@@ -172,12 +186,12 @@ def helper(node, name):
     return None
 
 
-def zombies(node):
+def zombies(node: Node) -> list[int]:
     """Zombie children of the device."""
     return [pid for pid, (_, state, parent) in processes().items() if parent == node.device.pid and state == "Z"]
 
 
-def running_with(marker):
+def running_with(marker: str) -> list[int]:
     """Pids of living processes with this text in their command line."""
     return [
         pid
@@ -186,7 +200,7 @@ def running_with(marker):
     ]
 
 
-def watch_for(what, bad, duration_s):
+def watch_for(what: str, bad: Callable[[], object], duration_s: float) -> None:
     """For this long `bad()` must stay false (time itself is tested here)."""
     end = now_ns() + int(duration_s * 1e9)
     while now_ns() < end:

@@ -9,13 +9,18 @@ Unless a row says otherwise, there are two nodes, and the one that remains is no
 favour.
 """
 
+from __future__ import annotations
+
 import dataclasses
 import math
+import pathlib
 import shutil
 import signal
+from collections.abc import Callable, Collection
+from typing import Any
 
 from . import certs
-from .cluster import Node
+from .cluster import Cluster, Lab, Node
 from .our_device import NOISE_MS, wait_agreed, wait_extended, without_arbiter
 from .wait import Failure, now_ns, pause_ms, wait_for
 from .watch import quorate_ms
@@ -55,12 +60,12 @@ class Row:
 # ---- steps ----
 
 
-def _has_extended_lease(lab, node):
+def _has_extended_lease(lab: Lab, node: Node) -> bool:
     """Whether the daemons of this lab have the feature."""
     return lab.arbiter_flavour == lab.device_flavour == "ours" and bool(without_arbiter(node))
 
 
-def _healthy(lab, **config):
+def _healthy(lab: Lab, **config: Any) -> Cluster:
     """A cluster that has been running for a while."""
     lab.arbiter().know_all()
     cluster = lab.cluster(**config)
@@ -71,12 +76,12 @@ def _healthy(lab, **config):
     return cluster
 
 
-def _shut_down(node):
+def _shut_down(node: Node) -> None:
     node.stop()
     node.power_off()
 
 
-def _one_node_off(lab, **config):
+def _one_node_off(lab: Lab, **config: Any) -> Cluster:
     """A cluster in which node 1 has been shut down."""
     cluster = _healthy(lab, **config)
     _shut_down(cluster.nodes[1])
@@ -87,14 +92,14 @@ def _one_node_off(lab, **config):
     return cluster
 
 
-def _comes_true(condition):
+def _comes_true(condition: Callable[[], object]) -> bool:
     try:
         return wait_for("quorum", condition, _RETURN_S)
     except Failure:
         return False
 
 
-def _lost_s(cluster, ids, start_ns):
+def _lost_s(cluster: Cluster, ids: Collection[int], start_ns: int) -> float:
     """Watch the aftermath. Returns for how long since `start_ns` none of these nodes, which are not in one ring, was
     quorate."""
     watches = [cluster.nodes[i].watch for i in ids]
@@ -109,7 +114,7 @@ def _lost_s(cluster, ids, start_ns):
     return max(0, round((end_ns - start_ns) / 1e9 - kept_ms / 1000, 6))
 
 
-def _quorate_alone_ns(node, start_ns):
+def _quorate_alone_ns(node: Node, start_ns: int) -> int | None:
     """When the node first became quorate by itself after `start_ns`; None if it has not."""
     return next(
         (
@@ -121,7 +126,7 @@ def _quorate_alone_ns(node, start_ns):
     )
 
 
-def _unplug(lab, seconds, *hosts, net=None):
+def _unplug(lab: Lab, seconds: float, *hosts: str, net: str | None = None) -> int:
     """Cut these hosts off for a while, from one net or from all. Returns when that began."""
     start_ns = now_ns()
     if net:
@@ -141,12 +146,12 @@ def _unplug(lab, seconds, *hosts, net=None):
 # ---- the rows ----
 
 
-def _silence(lab, seconds, algorithm="ffsplit"):
+def _silence(lab: Lab, seconds: float, algorithm: str = "ffsplit") -> Result:
     cluster = _one_node_off(lab, algorithm=algorithm)
     return Result(_lost_s(cluster, [2], _unplug(lab, seconds, "arbiter")))
 
 
-def _reboot(lab, how, seconds=20):
+def _reboot(lab: Lab, how: str, seconds: int = 20) -> Result:
     cluster = _one_node_off(lab)
     start_ns = now_ns()
     if how == "clean":
@@ -157,7 +162,7 @@ def _reboot(lab, how, seconds=20):
     return Result(_lost_s(cluster, [2], start_ns))
 
 
-def _slow_line(lab, round_trip_s, seconds=30):
+def _slow_line(lab: Lab, round_trip_s: float, seconds: int = 30) -> Result:
     cluster = _one_node_off(lab)
     start_ns = now_ns()
     line = lab.bad_line("arb", "arbiter", round_trip_s * 500)
@@ -167,7 +172,7 @@ def _slow_line(lab, round_trip_s, seconds=30):
     return Result(_lost_s(cluster, [2], start_ns))
 
 
-def _pause(lab, seconds):
+def _pause(lab: Lab, seconds: float) -> Result:
     """As a hypervisor does it: the host's kernel does not answer either, and its clock goes on."""
     cluster = _one_node_off(lab)
     host = cluster.nodes[2].host
@@ -178,7 +183,7 @@ def _pause(lab, seconds):
     return Result(_lost_s(cluster, [2], start_ns))
 
 
-def _drop_in_split(lab, host, seconds, late_ms=0):
+def _drop_in_split(lab: Lab, host: str, seconds: float, late_ms: float = 0) -> Result:
     cluster = _healthy(lab)
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
@@ -187,7 +192,7 @@ def _drop_in_split(lab, host, seconds, late_ms=0):
     return Result(lost_s, happened=cluster.quorate() == [2])
 
 
-def _reset(lab, seconds):
+def _reset(lab: Lab, seconds: float) -> Result:
     cluster = _healthy(lab)
     start_ns = now_ns()
     cluster.nodes[1].power_off()
@@ -197,7 +202,7 @@ def _reset(lab, seconds):
     return Result(lost_s, happened=bool(_quorate_alone_ns(cluster.nodes[1], start_ns)))
 
 
-def _switch(lab, late_ms):
+def _switch(lab: Lab, late_ms: float) -> Result:
     """`late_ms` shifts the outage against the daemons' timers. There is no figure: nobody can be quorate during the
     outage."""
     cluster = _healthy(lab)
@@ -213,7 +218,7 @@ def _switch(lab, late_ms):
     return Result(None, happened=any(_quorate_alone_ns(node, start_ns) for node in cluster.nodes.values()))
 
 
-def _cold_start(lab, node_id):
+def _cold_start(lab: Lab, node_id: int) -> Result:
     cluster = _healthy(lab)
     lab.wires.pull_out("n1", "n2", "arbiter")
     for host in (*cluster.nodes.values(), lab.the_arbiter):
@@ -225,7 +230,7 @@ def _cold_start(lab, node_id):
     return Result((quorate_ns - start_ns) / 1e9 if quorate_ns else FOR_GOOD)
 
 
-def _arbiter_then_node(lab, how, node_id):
+def _arbiter_then_node(lab: Lab, how: str, node_id: int) -> Result:
     """Node 1 is the one that gets elected, after a minute without the arbiter."""
     cluster = _healthy(lab, net=_ALWAYS)
     start_ns = now_ns()
@@ -238,7 +243,7 @@ def _arbiter_then_node(lab, how, node_id):
     return Result(_lost_s(cluster, [3 - node_id], start_ns))
 
 
-def _node_then_arbiter(lab, seconds):
+def _node_then_arbiter(lab: Lab, seconds: float) -> Result:
     cluster = _one_node_off(lab, net=_ALWAYS)
     start_ns = now_ns()
     lab.the_arbiter.power_off()
@@ -246,7 +251,7 @@ def _node_then_arbiter(lab, seconds):
     return Result(_lost_s(cluster, [2], start_ns))
 
 
-def _failover(lab, how, late_ms=0):
+def _failover(lab: Lab, how: str, late_ms: float = 0) -> Result:
     """Counts from the survivor's new ring. Totem's detection before that takes 6.6 s, give or take the token's
     phase."""
     cluster = _healthy(lab)
@@ -267,20 +272,20 @@ def _failover(lab, how, late_ms=0):
 # ---- two failures in a row ----
 
 
-def _death_in_silence(lab, seconds, late_ms):
+def _death_in_silence(lab: Lab, seconds: float, late_ms: float) -> Result:
     cluster = _healthy(lab)
     pause_ms(late_ms)
     cluster.nodes[1].power_off()
     return Result(_lost_s(cluster, [2], _unplug(lab, seconds, "arbiter")))
 
 
-def _split_brain(lab, seconds):
+def _split_brain(lab: Lab, seconds: float) -> Result:
     pause_ms(seconds * 1000)
     worst_ms = lab.worst_ms()
     return Result(worst_ms / 1000 if worst_ms > NOISE_MS else 0)
 
 
-def _rejoin(cluster, away_s=0):
+def _rejoin(cluster: Cluster, away_s: float = 0) -> None:
     """Node 2 loses the arbiter, and node 1 returns. After `away_s`, node 1 reaches the arbiter and has the vote."""
     first = cluster.nodes[1]
     cluster.block_arbiter(2)
@@ -297,7 +302,7 @@ def _rejoin(cluster, away_s=0):
     pause_ms(3000)
 
 
-def _rejoin_and_split(lab, role):
+def _rejoin_and_split(lab: Lab, role: str) -> Result:
     slow = {"mode": "sync", "exec_slow": '/bin/sh -c "test ! -e /run/slow || /bin/sleep 10"'}
     elected = {"net": _ALWAYS, "tie_breaker": "highest"} if role == "elected" else {}
     cluster = _one_node_off(lab, heuristics=slow, **elected)
@@ -307,7 +312,7 @@ def _rejoin_and_split(lab, role):
     return _split_brain(lab, 25)
 
 
-def _rejoin_and_leave(lab, how):
+def _rejoin_and_leave(lab: Lab, how: str) -> Result:
     cluster = _one_node_off(lab)
     _rejoin(cluster)
     start_ns = now_ns()
@@ -317,13 +322,13 @@ def _rejoin_and_leave(lab, how):
     return Result(_lost_s(cluster, [1], start_ns))
 
 
-def _records(lab):
+def _records(lab: Lab) -> pathlib.Path:
     directory = lab.the_arbiter.host.path("lib", "corosync-qnetd")
     directory.mkdir(exist_ok=True)
     return directory
 
 
-def _forgetful_arbiter(lab, kind):
+def _forgetful_arbiter(lab: Lab, kind: str) -> Result:
     cluster, arbiter, image = _healthy(lab), lab.the_arbiter, lab.scratch / "image"
     arbiter.stop()
     arbiter.power_off()
@@ -347,7 +352,7 @@ def _forgetful_arbiter(lab, kind):
     return _split_brain(lab, 40)
 
 
-def _ups(lab, arbiter, last_id):
+def _ups(lab: Lab, arbiter: str, last_id: int) -> Result:
     """Each node stops its device after its services, as the units say. Only on one node do they take long."""
     cluster = _healthy(lab, net=_ALWAYS if arbiter == "first" else {})
     start_ns = now_ns()
@@ -363,7 +368,7 @@ def _ups(lab, arbiter, last_id):
     return Result(_lost_s(cluster, [last_id], start_ns))
 
 
-def _after_ups(lab, arbiter, last_id):
+def _after_ups(lab: Lab, arbiter: str, last_id: int) -> Result:
     _ups(lab, arbiter, last_id)
     node = lab.clusters[0].nodes[last_id]
     _shut_down(node)
@@ -374,7 +379,7 @@ def _after_ups(lab, arbiter, last_id):
     return Result((quorate_ns - start_ns) / 1e9 if quorate_ns else FOR_GOOD)
 
 
-def _site_off(lab, nodes, how, seconds, sync_timeout_ms=0):
+def _site_off(lab: Lab, nodes: int, how: str, seconds: float, sync_timeout_ms: float = 0) -> Result:
     cluster = _healthy(lab, nodes=nodes, sync_timeout_ms=sync_timeout_ms)
     survivors = list(cluster.nodes)[nodes // 2 :]
     for node_id in list(cluster.nodes)[: nodes // 2]:
@@ -391,7 +396,7 @@ def _site_off(lab, nodes, how, seconds, sync_timeout_ms=0):
     return Result(max(_lost_s(cluster, [node_id], start_ns) for node_id in survivors))
 
 
-def _confirmed_off(lab, seconds):
+def _confirmed_off(lab: Lab, seconds: float) -> Result:
     cluster, arbiter = _healthy(lab), lab.the_arbiter
     arbiter.power_off()
     cluster.nodes[1].power_off()
@@ -410,7 +415,7 @@ def _confirmed_off(lab, seconds):
     return Result(_lost_s(cluster, [2], start_ns))
 
 
-def _slow_shutdown(lab, seconds):
+def _slow_shutdown(lab: Lab, seconds: float) -> Result:
     cluster = _healthy(lab, net=_ALWAYS)
     start_ns = now_ns()
     lab.the_arbiter.power_off()
@@ -421,7 +426,7 @@ def _slow_shutdown(lab, seconds):
     return Result(_lost_s(cluster, [2], start_ns))
 
 
-def _replaced(lab, new_id):
+def _replaced(lab: Lab, new_id: int) -> Result:
     """The new node then crashes, so that node 1 needs the vote."""
     cluster = _one_node_off(lab, net=_ALWAYS)
     cluster.nodes.pop(2).power_off()
@@ -440,7 +445,7 @@ def _replaced(lab, new_id):
     return Result(_lost_s(cluster, [1], start_ns))
 
 
-def _device_restart(lab, seconds):
+def _device_restart(lab: Lab, seconds: float) -> Result:
     cluster = _healthy(lab, net=_ALWAYS)
     start_ns = now_ns()
     cluster.block_arbiter(2)
@@ -455,7 +460,7 @@ def _device_restart(lab, seconds):
 # ---- a half of several nodes ----
 
 
-def _winners_part(lab, seconds):
+def _winners_part(lab: Lab, seconds: float) -> Result:
     cluster = _healthy(lab, nodes=4)
     cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4])
@@ -466,7 +471,7 @@ def _winners_part(lab, seconds):
     return _split_brain(lab, 0)
 
 
-def _hand_over(lab, nodes):
+def _hand_over(lab: Lab, nodes: int) -> Result:
     """The last node crashes with its lease. The first site takes over from the rest of the second."""
     cluster = _healthy(lab, nodes=nodes)
     first, (*rest, last) = list(cluster.nodes)[: nodes // 2], list(cluster.nodes)[nodes // 2 :]

@@ -1,9 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Debian's Pacemaker on the nodes of a lab, with a resource called db."""
 
+from __future__ import annotations
+
 import re
+from collections.abc import Collection
+from typing import Any
 
 from .admin import root
+from .cluster import Cluster, Node
+from .host import Process
 from .wait import wait_for
 
 WAIT_S = 120
@@ -37,7 +43,7 @@ esac
 """
 
 
-def add_fence_agent(node, seconds, command="true"):
+def add_fence_agent(node: Node, seconds: float, command: str = "true") -> None:
     """The agent of FENCE_DEVICE. It reports success after that time and that shell command, and switches nothing off.
 
     It fails if the device has the parameter password=wrong."""
@@ -46,20 +52,26 @@ def add_fence_agent(node, seconds, command="true"):
     )
 
 
-def meta(owner, **values):
+def meta(owner: str, **values: Any) -> str:
     pairs = "".join(f'<nvpair id="{owner}-{name}" name="{name}" value="{value}"/>' for name, value in values.items())
     return f'<meta_attributes id="{owner}-meta">{pairs}</meta_attributes>'
 
 
-def dummy(name, **values):
+def dummy(name: str, **values: Any) -> str:
     return f'<primitive id="{name}" class="ocf" provider="pacemaker" type="Dummy">{meta(name, **values)}</primitive>'
 
 
-def location(resource, node, score):
+def location(resource: str, node: str, score: int | str) -> str:
     return f'<rsc_location id="{resource}-{node}" rsc="{resource}" node="{node}" score="{score}"/>'
 
 
-def cib(ids, resources="", constraints="", options=None, status=""):
+def cib(
+    ids: Collection[int],
+    resources: str = "",
+    constraints: str = "",
+    options: dict[str, Any] | None = None,
+    status: str = "",
+) -> str:
     """Fencing is off unless `options` enable it. The short dc-deadtime saves 20 s at the start."""
     options = {"stonith-enabled": "false", "startup-fencing": "false", "dc-deadtime": "3s", **(options or {})}
     pairs = "".join(f'<nvpair id="{name}" name="{name}" value="{value}"/>' for name, value in options.items())
@@ -74,7 +86,7 @@ admin_epoch="0" epoch="1" num_updates="0" have-quorum="1"><configuration>
 BOOT_LINK = "/etc/systemd/system/multi-user.target.wants/pacemaker.service"
 
 
-def install(node, text=None):
+def install(node: Node, text: str | None = None) -> None:
     """Make the directories that the package would have made, and perhaps a configuration.
 
     Where systemctl.py stands in for systemd, Pacemaker then looks enabled, although the tests start it by hand."""
@@ -86,34 +98,36 @@ def install(node, text=None):
         node.host.run([*command, "/dev/stdin", f"{_DIRECTORIES[0]}/cib.xml"], stdin=text, ok=True)
 
 
-def start(node, text=None):
+def start(node: Node, text: str | None = None) -> Process:
     install(node, text)
     return node.host.start(["/usr/sbin/pacemakerd"], log="pacemakerd")
 
 
-def tool(node, name, *words):
+def tool(node: Node, name: str, *words: str) -> str:
     return node.host.run([f"/usr/sbin/{name}", *words], ok=True).out
 
 
-def log(node):
+def log(node: Node) -> str:
     return node.host.path("log", "pacemaker", "pacemaker.log").read_text(errors="replace")
 
 
 class Pacemaker:
     """Starts it on all nodes, and waits until db runs, or is promoted, on node `on`."""
 
-    def __init__(self, cluster, on, resources=PLAIN, options=None):
+    def __init__(
+        self, cluster: Cluster, on: int, resources: str = PLAIN, options: dict[str, Any] | None = None
+    ) -> None:
         self.nodes = cluster.nodes
         self.is_promotable = PROMOTABLE in resources
         text = cib(self.nodes, resources, self._preference(on), options)
         self.daemons = {i: start(node, text) for i, node in self.nodes.items()}
         self.wait_settled(on)
 
-    def _preference(self, on):
+    def _preference(self, on: int) -> str:
         what = 'rsc="db-clone" role="Promoted"' if self.is_promotable else 'rsc="db"'
         return f'<rsc_location id="prefer" {what} node="n{on}" score="1000"/>'
 
-    def runs_on(self, i):
+    def runs_on(self, i: int) -> bool:
         """By the resource agent's own state file."""
         try:
             states = [path.read_text() for path in root(self.nodes[i], "/run").glob("*-db.state")]
@@ -121,19 +135,19 @@ class Pacemaker:
             return False
         return any(not self.is_promotable or state.strip() in ("Promoted", "master") for state in states)
 
-    def interruptions(self, i):
+    def interruptions(self, i: int) -> int:
         """How often db has been stopped or demoted there."""
         return len(re.findall(r"Result of (?:stop|demote) operation for db ", log(self.nodes[i])))
 
-    def is_idle(self, ids):
+    def is_idle(self, ids: Collection[int]) -> bool:
         """Whether these nodes have one coordinator, which has nothing left to do."""
         states = [re.findall(r"State transition \w+ -> (\w+)", log(self.nodes[i]))[-1:] for i in ids]
         return sorted(states) == [["S_IDLE"]] + [["S_NOT_DC"]] * (len(states) - 1)
 
-    def wait_settled(self, on, ids=None):
+    def wait_settled(self, on: int, ids: Collection[int] | None = None) -> None:
         ids = ids or list(self.nodes)
         wait_for(f"db on n{on} only", lambda: [i for i in ids if self.runs_on(i)] == [on] and self.is_idle(ids), WAIT_S)
 
-    def move(self, on):
+    def move(self, on: int) -> None:
         tool(self.nodes[on], "cibadmin", "--modify", "--xml-text", self._preference(on))
         self.wait_settled(on)

@@ -14,7 +14,7 @@ sys.dont_write_bytecode = True
 from lab import qnet
 
 
-def main():
+def main() -> None:
     address, cluster = sys.argv[1:3]
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False

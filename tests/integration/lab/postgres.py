@@ -5,14 +5,20 @@ The client has a network of its own. Fencing is a real power cycle, which the la
 `Database.wait`.
 """
 
+from __future__ import annotations
+
 import glob
 import itertools
 import pathlib
 import signal
 import subprocess
 import time
+from collections.abc import Callable, Sequence
+from typing import Any
 
 from . import our_device, pacemaker
+from .cluster import Cluster, Node
+from .host import Result
 from .net import Wires
 from .services import PRIMARY, WAIT_S
 from .wait import check, pause_ms, wait_for
@@ -50,7 +56,7 @@ mv /var/log/victim /var/log/fence; while [ -e /var/log/fence ]; do sleep 0.1; do
 class Database:
     """Returns when the primary is on node `primary`, and the other node could take over."""
 
-    def __init__(self, cluster, primary, resources="", constraints=""):
+    def __init__(self, cluster: Cluster, primary: int, resources: str = "", constraints: str = "") -> None:
         self.lab, self.cluster, self.nodes = cluster.lab, cluster, cluster.nodes
         self.programs = max(glob.glob("/usr/lib/postgresql/*/bin"))
         self.managers = {}
@@ -79,11 +85,11 @@ class Database:
         self.wait(2)
         self.start_s = time.monotonic()
 
-    def _run(self, node, program, *words, **options):
+    def _run(self, node: Node, program: str, *words: str, **options: Any) -> Result:
         user = ["/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"]
         return node.host.run([*user, f"{self.programs}/{program}", *words], **options)
 
-    def _create(self, primary, standby):
+    def _create(self, primary: Node, standby: Node) -> None:
         primary.host.run(["/usr/bin/install", "-d", "-o", "postgres", _HOME], ok=True)
         self._run(primary, "initdb", "--no-sync", "--no-locale", f"{_HOME}/data", ok=True)
         self._run(
@@ -95,18 +101,18 @@ class Database:
         self._run_as_standby(standby)
 
     @staticmethod
-    def _configure(node):
+    def _configure(node: Node) -> None:
         data = node.host.path("lib", "postgresql", "data")
         (data / "postgresql.conf").write_text(_SETTINGS.format(home=_HOME, own=node.id, other=3 - node.id))
         (data / "pg_hba.conf").write_text("local all all trust\nhost all,replication all all trust\n")
 
-    def _run_as_standby(self, standby):
+    def _run_as_standby(self, standby: Node) -> None:
         """Start and stop the database once, because PAF takes one that has never run as a standby for a primary."""
         standby.host.run(["/usr/bin/install", "-o", "postgres", "/dev/null", f"{_HOME}/data/standby.signal"], ok=True)
         for verb in ("start", "stop"):
             self._run(standby, "pg_ctl", verb, "-D", f"{_HOME}/data", "-l", f"{_HOME}/log", ok=True)
 
-    def start_manager(self, node, cib=None):
+    def start_manager(self, node: Node, cib: str | None = None) -> None:
         node.host.path("log", "fence").unlink(missing_ok=True)
         node.host.run(["/usr/bin/mkdir", "/run/resource-agents"], ok=True)
         pacemaker.add_fence_agent(node, 0, _ASK_FOR_FENCING)
@@ -114,21 +120,21 @@ class Database:
 
     # ---- what happens to the nodes ----
 
-    def pull(self, net, i):
+    def pull(self, net: str, i: int) -> None:
         """For good: the cable stays out when the node reboots."""
         self.broken.add((net, i))
         self.lab.wires.unplug(net, f"n{i}")
 
-    def power_off(self, i):
+    def power_off(self, i: int) -> None:
         del self.managers[i]
         self.nodes[i].power_off()
 
-    def shut_down(self, i):
+    def shut_down(self, i: int) -> None:
         self.managers[i].stop()
         self.nodes[i].stop()
         self.power_off(i)
 
-    def stop_all(self, order, interval_s):
+    def stop_all(self, order: Sequence[int], interval_s: float) -> None:
         """As `pcs cluster stop --all` does it: first Pacemaker on all nodes, and then corosync."""
         for manager in self.managers.values():
             manager.signal(signal.SIGTERM)
@@ -140,7 +146,7 @@ class Database:
         for i in order:
             self.power_off(i)
 
-    def stop_units(self, i):
+    def stop_units(self, i: int) -> None:
         """Stop the cluster as systemd would. If Pacemaker cannot stop the database, it fences the node meanwhile."""
         manager = self.managers[i]
         manager.signal(signal.SIGTERM)
@@ -148,7 +154,7 @@ class Database:
         if i in self.managers:
             self.shut_down(i)
 
-    def rebuild(self, i):
+    def rebuild(self, i: int) -> None:
         """Save the data of a node on which the cluster is stopped, and replace it with a copy of the other node's."""
         node = self.nodes[i]
         self._plug_in(i)
@@ -158,19 +164,19 @@ class Database:
         self._configure(node)
         self._run_as_standby(node)
 
-    def _plug_in(self, i):
+    def _plug_in(self, i: int) -> None:
         for net in Wires.NETS:
             if (net, i) not in self.broken:
                 self.lab.wires.heal(net, f"n{i}")
 
-    def boot(self, i, with_manager=True):
+    def boot(self, i: int, with_manager: bool = True) -> None:
         self._plug_in(i)
         self.nodes[i].restart_watcher()
         self.nodes[i].start()
         if with_manager:
             self.start_manager(self.nodes[i])
 
-    def _fence(self):
+    def _fence(self) -> None:
         """A node that is off stays off. Even without quorum, a node fences itself if it cannot stop the database."""
         for i, node in self.nodes.items():
             request = node.host.path("log", "fence")
@@ -185,7 +191,7 @@ class Database:
                 if i not in self.disabled:
                     self.boot(i)
 
-    def wait(self, seconds, condition=lambda: False):
+    def wait(self, seconds: float, condition: Callable[[], object] = lambda: False) -> bool:
         """Let this time pass, or less if the condition comes true. Returns whether it has."""
         end = time.monotonic() + seconds
         while time.monotonic() < end:
@@ -195,7 +201,7 @@ class Database:
             pause_ms(200)
         return False
 
-    def wait_promoted(self, i):
+    def wait_promoted(self, i: int) -> None:
         """Until Pacemaker says so, and has nothing left to do. A crashed primary serves for a moment before that."""
         host = self.nodes[i].host
         is_shown = self.wait(
@@ -206,19 +212,19 @@ class Database:
 
     # ---- what the client has seen ----
 
-    def _acknowledged(self):
+    def _acknowledged(self) -> dict[int, float]:
         return {int(row): float(at) for row, at in map(str.split, self.client.text().splitlines())}
 
-    def serves(self):
+    def serves(self) -> bool:
         return max(self._acknowledged().values(), default=0) > time.monotonic() - _GAP_S
 
-    def wait_replicating(self, i):
+    def wait_replicating(self, i: int) -> None:
         """Wait until this standby has every row that has been acknowledged so far."""
         query = ["-h", _HOME, "-Atc", f"SELECT pg_is_in_recovery() FROM written WHERE id = {max(self._acknowledged())}"]
         has_row = self.wait(pacemaker.WAIT_S, lambda: self._run(self.nodes[i], "psql", *query).out == "t\n")
         assert has_row, f"n{i} does not follow the primary"
 
-    def damage(self):
+    def damage(self) -> tuple[int, float | None]:
         """How many acknowledged rows the primary lacks, and the seconds without service; None if it has not
         returned."""
         has_returned = self.wait(45, self.serves)

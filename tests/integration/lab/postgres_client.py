@@ -12,7 +12,7 @@ import psycopg2
 OPTIONS = "user=postgres target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1"
 
 
-def main():
+def main() -> None:
     connection = None
     for row in itertools.count():
         try:

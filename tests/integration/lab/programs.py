@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Whose programs run. A flavour is "ours", from the directory that Q_BUILD names, or "upstream"."""
 
+from __future__ import annotations
+
 import os
 import pathlib
 import typing
+from collections.abc import Sequence
 
 from .wait import Failure
 
@@ -36,7 +39,7 @@ UPSTREAM = {
 }
 
 
-def program(name, flavour):
+def program(name: str, flavour: str) -> str:
     """Path of a program; flavour is "ours" or "upstream"."""
     if flavour == "upstream":
         return UPSTREAM[name]
@@ -49,7 +52,7 @@ def program(name, flavour):
     return str(path)
 
 
-def is_ours(argv):
+def is_ours(argv: Sequence[object]) -> bool:
     """Whether this command line runs a program of our build, perhaps through a wrapper such as setpriv."""
     build = pathlib.Path(os.environ["Q_BUILD"]).resolve()
     return any(str(word).startswith(f"{build}/") for word in argv)

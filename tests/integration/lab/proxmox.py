@@ -15,13 +15,20 @@
 A thread does the work, so all of this happens a few milliseconds late.
 """
 
+from __future__ import annotations
+
 import contextlib
 import json
+import pathlib
 import re
 import threading
 import time
+from collections.abc import Callable, Iterator
+from typing import Any
 
 from . import doctor
+from .cluster import Cluster, Node
+from .host import Process
 from .wait import POLL_S, wait_for
 from .watch import Watch
 
@@ -31,16 +38,16 @@ _VM = "mkdir -p /run/qemu-server; echo $$ >/run/qemu-server/{}.pid; exec sleep i
 _RELOAD = ["/usr/bin/sh", "-c", "sleep 1; exec /usr/sbin/corosync-cfgtool -R"]
 
 
-def version(text):
+def version(text: str) -> int:
     return int(re.search(r"config_version: (\d+)", text)[1])
 
 
-def _replace(path, text):
+def _replace(path: pathlib.Path, text: str) -> None:
     path.with_suffix(".copying").write_text(text, encoding="ascii")
     path.with_suffix(".copying").replace(path)
 
 
-def _sorted(lines, indent=""):
+def _sorted(lines: Iterator[str], indent: str = "") -> str:
     """Formats the section whose remaining lines come from this iterator."""
     items = []
     for line in lines:
@@ -52,7 +59,7 @@ def _sorted(lines, indent=""):
 
 
 class _Copy:
-    def __init__(self, node, private):
+    def __init__(self, node: Node, private: pathlib.Path) -> None:
         self.node = node
         self.watch = Watch(node.id, node.watch.path)
         self.own = node.host.path("etc", "corosync.conf")
@@ -66,10 +73,10 @@ class _Copy:
         self.mount("--mkdir", "--bind", self.file.parent, "/etc/pve")
         self.mount("--mkdir", "--bind", private, "/etc/pve/priv")
 
-    def mount(self, *words):
+    def mount(self, *words: object) -> None:
         self.node.host.run(["/usr/bin/mount", *words], ok=True)
 
-    def publish(self, files):
+    def publish(self, files: dict[str, Any]) -> None:
         """{name: text, or a value for JSON}"""
         for name, content in files.items():
             if self.published.get(name) != content:
@@ -78,23 +85,23 @@ class _Copy:
                 _replace(path, content if isinstance(content, str) else json.dumps(content))
         self.published = files
 
-    def update_own_file(self):
+    def update_own_file(self) -> None:
         if version(self.text) >= version(self.own.read_text()):
             _replace(self.own, self.text)
 
-    def follow_quorum(self):
+    def follow_quorum(self) -> None:
         if self.watch.update().quorate != self.is_writable:
             for path in ("/etc/pve", "/etc/pve/priv"):
                 self.mount("-o", f"remount,bind,{'ro' if self.is_writable else 'rw'}", path)
             self.is_writable = not self.is_writable
 
-    def notice_write(self):
+    def notice_write(self) -> None:
         if (text := self.file.read_text()) != self.text:
             self.text, self.written_ns = text, time.monotonic_ns()
             self.update_own_file()
             self.node.host.start(_RELOAD, log="pmxcfs")
 
-    def catch_up(self, other):
+    def catch_up(self, other: _Copy) -> None:
         if other.written_ns > self.written_ns and self.node.id in other.watch.members:
             self.text, self.written_ns = other.text, other.written_ns
             _replace(self.file, self.text)
@@ -104,7 +111,7 @@ class _Copy:
 class Proxmox:
     """Gives the nodes of a running cluster /etc/pve. Their file needs a config_version."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster: Cluster) -> None:
         private = cluster.lab.scratch / "pve-priv"
         self.lock = private / "lock" / "file-corosync_conf"
         self.lock_expiry_s = 120
@@ -119,7 +126,7 @@ class Proxmox:
             copy.publish(self._status_files(copy))
         threading.Thread(target=self._serve, daemon=True).start()
 
-    def _serve(self):
+    def _serve(self) -> None:
         free_at = time.monotonic()
         while True:
             for copy in self._copies.values():
@@ -135,7 +142,7 @@ class Proxmox:
                 free_at = time.monotonic()
             time.sleep(POLL_S)
 
-    def _status_files(self, copy):
+    def _status_files(self, copy: _Copy) -> dict[str, Any]:
         members, guests = copy.watch.update().members, list(self._guests)
         nodes = {f"n{i}": {"id": i, "online": int(i in members)} for i in self._copies}
         cluster = {"nodes": len(nodes), "quorate": int(bool(copy.watch.quorate))}
@@ -153,21 +160,21 @@ class Proxmox:
             **self.files,
         }
 
-    def write(self, files):
+    def write(self, files: dict[str, Any]) -> None:
         """Add to `files`, and wait until all nodes have them."""
         self.files.update(files)
         wait_for(
             "the files", lambda: all(files.items() <= copy.published.items() for copy in self._copies.values()), 30
         )
 
-    def start_guest(self, node, name, ha=False):
+    def start_guest(self, node: Node, name: str, ha: bool = False) -> Process:
         """`name` is "vm:100" or "ct:100". Returns the process that stands in for it."""
         directory, disk = ("qemu-server", "scsi0") if name.startswith("vm") else ("lxc", "rootfs")
         self.files[f"nodes/{node.host.name}/{directory}/{name[3:]}.conf"] = f"{disk}: nas:disk,size=8G\n"
         self._guests.append((name, node.host.name, ha))
         return self.start_process(node, name, ha)
 
-    def start_process(self, node, name, ha):
+    def start_process(self, node: Node, name: str, ha: bool) -> Process:
         """Without `start_guest`, this makes the node the target of a live migration."""
         if ha:
             self.arm_watchdog(node)
@@ -176,15 +183,15 @@ class Proxmox:
         return node.host.start(["/usr/bin/sh", "-c", script.format(name[3:])], log="guest")
 
     @staticmethod
-    def arm_watchdog(node):
+    def arm_watchdog(node: Node) -> None:
         """That happens on a node with HA guests, and also on HA's master, although that is not reset without quorum."""
         node.host.run(["/usr/bin/mkdir", "-p", "/run/watchdog-mux.active"], ok=True)
 
-    def text(self, node):
+    def text(self, node: Node) -> str:
         """The shared corosync.conf, as this node sees it."""
         return self._copies[node.id].file.read_text()
 
-    def rewrite(self, node, edit=lambda text: text):
+    def rewrite(self, node: Node, edit: Callable[[str], str] = lambda text: text) -> None:
         """Change the file as pvecm does, and wait until this node's corosync has reloaded it."""
         text = edit(self.text(node))
         raised = version(text) + 1
@@ -194,7 +201,7 @@ class Proxmox:
         wait_for(f"config_version {raised}", lambda: node.host.run(asking).out.endswith(f"= {raised}\n"), 30)
 
     @contextlib.contextmanager
-    def stopped(self, node):
+    def stopped(self, node: Node) -> Iterator[None]:
         self._copies[node.id].mount("-t", "tmpfs", "none", "/etc/pve")
         yield
         node.host.run(["/usr/bin/umount", "--lazy", "/etc/pve"], ok=True)

@@ -9,10 +9,14 @@ A `Probe` sends whatever bytes it is given. TLS runs over memory, so the test de
 and can damage records on their way.
 """
 
+from __future__ import annotations
+
 import enum
 import socket
 import ssl
 import struct
+from collections.abc import Collection
+from typing import Any
 
 from .wait import Failure, check_equal
 
@@ -90,34 +94,34 @@ FFSPLIT, LMS = 1, 3
 CONFIG, CHANGED_CONFIG, MEMBERSHIP, QUORUM = range(4)
 
 
-def tlv(option, value):
+def tlv(option: int, value: bytes) -> bytes:
     """One TLV; the value as bytes."""
     return struct.pack(">HH", option, len(value)) + value
 
 
-def u8(option, value):
+def u8(option: int, value: int) -> bytes:
     return tlv(option, struct.pack(">B", value))
 
 
-def u16(option, value):
+def u16(option: int, value: int) -> bytes:
     return tlv(option, struct.pack(">H", value))
 
 
-def u32(option, value):
+def u32(option: int, value: int) -> bytes:
     return tlv(option, struct.pack(">I", value))
 
 
-def message(kind, *tlvs):
+def message(kind: int, *tlvs: bytes) -> bytes:
     """A message of these TLVs."""
     body = b"".join(tlvs)
     return struct.pack(">HI", kind, len(body)) + body
 
 
-def ring_id(node_id, number):
+def ring_id(node_id: int, number: int) -> bytes:
     return tlv(Option.RING_ID, struct.pack(">IQ", node_id, number))
 
 
-def preinit(cluster, seq=1, can_wait=False):
+def preinit(cluster: str, seq: int = 1, can_wait: bool = False) -> bytes:
     return message(
         Type.PREINIT,
         u32(Option.SEQ, seq),
@@ -126,11 +130,18 @@ def preinit(cluster, seq=1, can_wait=False):
     )
 
 
-def starttls(seq=2):
+def starttls(seq: int = 2) -> bytes:
     return message(Type.STARTTLS, u32(Option.SEQ, seq))
 
 
-def init(node_id, seq=3, algorithm=FFSPLIT, heartbeat_ms=8000, ring=(1, 1), tie_breaker=(1, 0)):
+def init(
+    node_id: int,
+    seq: int = 3,
+    algorithm: int = FFSPLIT,
+    heartbeat_ms: int = 8000,
+    ring: tuple[int, int] = (1, 1),
+    tie_breaker: tuple[int, int] = (1, 0),
+) -> bytes:
     """INIT as the upstream device sends it."""
     return message(
         Type.INIT,
@@ -145,18 +156,18 @@ def init(node_id, seq=3, algorithm=FFSPLIT, heartbeat_ms=8000, ring=(1, 1), tie_
     )
 
 
-def echo(seq=1, padding=0):
+def echo(seq: int = 1, padding: int = 0) -> bytes:
     """ECHO_REQUEST, with an unknown TLV of that many bytes if not 0."""
     return message(Type.ECHO_REQUEST, u32(Option.SEQ, seq), *([tlv(1000, bytes(padding))] if padding else []))
 
 
-def node(node_id, state=None):
+def node(node_id: int, state: int | None = None) -> bytes:
     return tlv(
         Option.NODE_INFO, u32(Option.NODE_ID, node_id) + (b"" if state is None else u8(Option.NODE_STATE, state))
     )
 
 
-def node_list(kind, ids, seq=4, ring=(1, 1)):
+def node_list(kind: int, ids: Collection[int], seq: int = 4, ring: tuple[int, int] = (1, 1)) -> bytes:
     """NODE_LIST of any kind."""
     extra = [ring_id(*ring)] if kind == MEMBERSHIP else [u8(Option.QUORATE, 1)] if kind == QUORUM else []
     states = 1 if kind == QUORUM else None
@@ -165,12 +176,12 @@ def node_list(kind, ids, seq=4, ring=(1, 1)):
     )
 
 
-def lists(ids, ring=(1, 1)):
+def lists(ids: Collection[int], ring: tuple[int, int] = (1, 1)) -> bytes:
     """What a device sends after INIT_REPLY."""
     return node_list(CONFIG, ids, 4) + node_list(MEMBERSHIP, ids, 5, ring) + node_list(QUORUM, ids, 6)
 
 
-def every_request(cluster="alpha", node_id=1):
+def every_request(cluster: str = "alpha", node_id: int = 1) -> dict[Type, bytes]:
     """One good message of every type a client sends: {type: bytes}."""
     return {
         Type.PREINIT: preinit(cluster),
@@ -199,7 +210,7 @@ def every_request(cluster="alpha", node_id=1):
 class Message:
     """A message received: `type`, `raw`, and the last value of each TLV as bytes in `options`."""
 
-    def __init__(self, raw):
+    def __init__(self, raw: bytes) -> None:
         self.raw = raw
         self.type = Type(struct.unpack_from(">H", raw)[0])
         self.options = {}
@@ -209,20 +220,20 @@ class Message:
             self.options[option] = raw[at + 4 : at + 4 + size]
             at += 4 + size
 
-    def number(self, option):
+    def number(self, option: int) -> int | None:
         """An integer value, None if it is not there."""
         value = self.options.get(option)
         return None if value is None else int.from_bytes(value, "big")
 
     @property
-    def error(self):
+    def error(self) -> int | None:
         return self.number(Option.ERROR)
 
     @property
-    def vote(self):
+    def vote(self) -> int | None:
         return self.number(Option.VOTE)
 
-    def __repr__(self):
+    def __repr__(self) -> str:
         return f"{self.type.name}({self.raw[HEADER_SIZE:HEADER_SIZE + 60].hex(' ')})"
 
 
@@ -233,9 +244,16 @@ class Closed(Failure):
 class Probe:
     """One connection. Without `context` it can only speak plain text. `close` or `reset` ends it."""
 
-    def __init__(self, address, context=None, source="", port=PORT, timeout_s=TIMEOUT_S):
+    def __init__(
+        self,
+        address: str,
+        context: ssl.SSLContext | None = None,
+        source: str = "",
+        port: int = PORT,
+        timeout_s: float = TIMEOUT_S,
+    ) -> None:
         self.context = context
-        self.tls = None
+        self.tls: ssl.SSLObject | None = None
         self.incoming = ssl.MemoryBIO()
         self.outgoing = ssl.MemoryBIO()
         self.received = b""
@@ -244,41 +262,41 @@ class Probe:
         self.socket = socket.create_connection((address, port), timeout_s, (source, 0) if source else None)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
-    def __enter__(self):
+    def __enter__(self) -> Probe:
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.close()
 
-    def close(self):
+    def close(self) -> None:
         """FIN, without close_notify."""
         self.socket.close()
 
-    def reset(self):
+    def reset(self) -> None:
         """RST."""
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         self.socket.close()
 
     # ---- bytes ----
 
-    def send_raw(self, data):
+    def send_raw(self, data: bytes) -> None:
         """Send bytes as they are on the wire; a lost connection is noticed when reading."""
         try:
             self.socket.sendall(data)
         except (BrokenPipeError, ConnectionResetError):
             pass
 
-    def seal(self, data):
+    def seal(self, data: bytes) -> bytes:
         """Send bytes as TLS records (in plain text: unchanged)."""
         if self.tls is None:
             return data
         self.tls.write(data)
         return self.outgoing.read()
 
-    def send(self, *data):
+    def send(self, *data: bytes) -> None:
         self.send_raw(self.seal(b"".join(data)))
 
-    def _receive_raw(self):
+    def _receive_raw(self) -> bytes:
         """Bytes from the socket; `Closed` at their end."""
         try:
             data = self.socket.recv(65536)
@@ -290,7 +308,7 @@ class Probe:
             raise Closed("the arbiter closed the connection")
         return data
 
-    def _receive_more(self):
+    def _receive_more(self) -> None:
         if self.tls is None:
             self.received += self._receive_raw()
             return
@@ -307,7 +325,7 @@ class Probe:
             self.received += data
             return
 
-    def receive(self):
+    def receive(self) -> Message:
         """The next message."""
         size = None
         while size is None or len(self.received) < size:
@@ -318,25 +336,25 @@ class Probe:
         raw, self.received = self.received[:size], self.received[size:]
         return Message(raw)
 
-    def receive_until(self, kind):
+    def receive_until(self, kind: int) -> Message:
         """The next message of that type; the others before it are dropped."""
         while True:
             answer = self.receive()
             if answer.type == kind:
                 return answer
 
-    def expect(self, kind):
+    def expect(self, kind: int) -> Message:
         answer = self.receive()
         check_equal(answer.type, kind, f"type of the answer {answer}")
         return answer
 
-    def expect_error(self, error):
+    def expect_error(self, error: int) -> Message:
         """A SERVER_ERROR with that code."""
         answer = self.receive()
         check_equal((answer.type, answer.error), (Type.SERVER_ERROR, error), f"answer {answer}")
         return answer
 
-    def expect_closed(self, what):
+    def expect_closed(self, what: str) -> str:
         """Check that no further message comes and the connection ends. Returns how, in words."""
         try:
             answer = self.receive()
@@ -346,7 +364,7 @@ class Probe:
 
     # ---- conversations ----
 
-    def client_hello(self):
+    def client_hello(self) -> bytes:
         """Begin TLS on this side; returns the ClientHello, which the caller must send."""
         self.tls = self.context.wrap_bio(self.incoming, self.outgoing, server_side=False)
         try:
@@ -355,7 +373,7 @@ class Probe:
             pass
         return self.outgoing.read()
 
-    def handshake(self):
+    def handshake(self) -> None:
         """Continue until TLS is complete on this side; `Closed` if it fails."""
         while True:
             try:
@@ -369,23 +387,23 @@ class Probe:
                 raise Closed(f"TLS handshake: {error}") from None
         self.send_raw(self.outgoing.read())
 
-    def introduce(self, cluster):
+    def introduce(self, cluster: str) -> Message:
         """PREINIT and its reply."""
         self.send(preinit(cluster))
         return self.expect(Type.PREINIT_REPLY)
 
-    def secure(self, cluster):
+    def secure(self, cluster: str) -> None:
         """PREINIT, STARTTLS, handshake."""
         self.introduce(cluster)
         self.send_raw(starttls() + self.client_hello())
         self.handshake()
 
-    def init(self, node_id, **options):
+    def init(self, node_id: int, **options: Any) -> Message:
         """INIT; returns its reply."""
         self.send(init(node_id, **options))
         return self.expect(Type.INIT_REPLY)
 
-    def join(self, cluster, node_id, **options):
+    def join(self, cluster: str, node_id: int, **options: Any) -> Probe:
         """Everything up to a good INIT_REPLY."""
         if self.context is None:
             self.introduce(cluster)
@@ -394,18 +412,18 @@ class Probe:
         check_equal(self.init(node_id, **options).error, Error.NONE, "error in INIT_REPLY")
         return self
 
-    def echo(self):
+    def echo(self) -> None:
         """One echo there and back, with its own number; whatever comes before it is dropped."""
         self.echoes += 1
         self.send(echo(self.echoes))
         while self.receive_until(Type.ECHO_REPLY).number(Option.SEQ) != self.echoes:
             pass
 
-    def confirm(self, vote_info):
+    def confirm(self, vote_info: Message) -> None:
         """Tell the arbiter that this VOTE_INFO has taken effect."""
         self.send(message(Type.VOTE_INFO_REPLY, u32(Option.SEQ, vote_info.number(Option.SEQ))))
 
-    def wait_vote(self, vote):
+    def wait_vote(self, vote: int) -> Message:
         """Wait for VOTE_INFO with this vote, and confirm each one."""
         while True:
             answer = self.receive_until(Type.VOTE_INFO)

@@ -5,17 +5,20 @@
 in the working directory of a run.
 """
 
+from __future__ import annotations
+
 import os
 import pathlib
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Sequence
 
 from build_info import SRC, UPSTREAM, prepare_environment
 
 from . import certs, isolate
 from .cluster import Lab
-from .programs import program
+from .programs import Mix, program
 from .wait import Failure
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -36,7 +39,7 @@ PATHS = {"prefix": "/usr", "sysconfdir": "/etc", "localstatedir": "/var", "runst
 """Paths for which the build must be configured; each host has its own copy of these directories."""
 
 
-def foreign_paths(build):
+def foreign_paths(build: str | pathlib.Path) -> str:
     """Why the programs in the directory `build` cannot be used: with other paths they would change the machine's own
     files. Empty if they can."""
     try:
@@ -52,13 +55,13 @@ def foreign_paths(build):
     return f"a build with Debian's paths, and this one has {wrong}: run `make distclean`, and try again"
 
 
-def _try_network():
+def _try_network() -> None:
     """Make a host with a cable, as every lab does. Call it inside the sandbox."""
     with tempfile.TemporaryDirectory(prefix="qr-") as scratch, Lab(scratch) as lab:
         lab.host("n1", {"lan": 1})
 
 
-def missing(also_unpacked=()):
+def missing(also_unpacked: Sequence[str] = ()) -> str:
     """Return what this machine, or the build in Q_BUILD, lacks, in words that follow "needs"; empty if nothing."""
     namespaces = subprocess.run([SRC / ".ci/namespaces"], stdout=subprocess.PIPE, text=True, check=False)
     if namespaces.returncode != 0:
@@ -80,33 +83,33 @@ def missing(also_unpacked=()):
     return foreign_paths(os.environ["Q_BUILD"]) if "Q_BUILD" in os.environ else ""
 
 
-def make_scratch():
+def make_scratch() -> pathlib.Path:
     """Prepare the environment for a run, and return a new directory for it."""
     prepare_environment()
     return pathlib.Path(tempfile.mkdtemp(prefix="qr-"))
 
 
-def watcher_path(scratch):
+def watcher_path(scratch: pathlib.Path) -> pathlib.Path:
     return scratch / "quorum-watcher"
 
 
-def witness_path(scratch):
+def witness_path(scratch: pathlib.Path) -> pathlib.Path:
     return scratch / "stall-witness"
 
 
-def cpg_client_path(scratch):
+def cpg_client_path(scratch: pathlib.Path) -> pathlib.Path:
     return scratch / "cpg-client"
 
 
-def clock_shift_path(scratch):
+def clock_shift_path(scratch: pathlib.Path) -> pathlib.Path:
     return scratch / "clock-shift.so"
 
 
-def certificates_path(scratch):
+def certificates_path(scratch: pathlib.Path) -> pathlib.Path:
     return scratch / "certificates"
 
 
-def compile_c(source, target, *options):
+def compile_c(source: str, target: pathlib.Path, *options: str) -> None:
     """Compile one file of this directory."""
     done = subprocess.run(
         [os.environ.get("CC", "cc").split()[0], "-std=gnu17", "-O2", "-Wall", "-o", target, HERE / source, *options],
@@ -118,7 +121,7 @@ def compile_c(source, target, *options):
         raise Failure(f"cannot compile {source}: {done.stderr}")
 
 
-def prepare(scratch, flavour="ours"):
+def prepare(scratch: pathlib.Path, flavour: str = "ours") -> None:
     """Compile the tests' own programs and make the certificates, with our tools or upstream's; call it inside the
     sandbox."""
     compile_c("quorum-watcher.c", watcher_path(scratch), "-lvotequorum")
@@ -131,6 +134,6 @@ def prepare(scratch, flavour="ours"):
     shutil.rmtree(scratch / "ca")
 
 
-def make_lab(scratch, name, mix):
+def make_lab(scratch: pathlib.Path, name: str, mix: Mix) -> Lab:
     """A `Lab` that uses what `prepare` has made, with its hosts' files in scratch/name."""
     return Lab(scratch / name, certificates_path(scratch), mix, watcher_path(scratch), witness_path(scratch))

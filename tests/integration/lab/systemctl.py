@@ -11,6 +11,8 @@ A host that has mounted its own /etc/systemd/system gets the links of enabled un
 masks. One that has /var/log/units keeps the logs there.
 """
 
+from __future__ import annotations
+
 import os
 import pathlib
 import shlex
@@ -30,7 +32,7 @@ READY_S = 60
 STOP_S = 10
 
 
-def unit_files():
+def unit_files() -> list[pathlib.Path]:
     """Of all services."""
     return sorted(path for directory in UNITS for path in directory.glob("*.service"))
 
@@ -38,7 +40,7 @@ def unit_files():
 class Unit:
     """A service by its name without ".service"."""
 
-    def __init__(self, name):
+    def __init__(self, name: str) -> None:
         self.name = name.removesuffix(".service")
         self.options = {}
         path = next((path for path in unit_files() if path.stem == self.name), None)
@@ -52,10 +54,10 @@ class Unit:
                 self.options.setdefault(key, []).append(value)
         self.pid_file = STATE / f"{self.name}.pid"
 
-    def one(self, key, default=""):
+    def one(self, key: str, default: str = "") -> str:
         return self.options.get(key, [default])[-1]
 
-    def required(self):
+    def required(self) -> list[str]:
         """Names of the services it requires."""
         return [
             word.removesuffix(".service")
@@ -64,7 +66,7 @@ class Unit:
             if word.endswith(".service")
         ]
 
-    def pid(self):
+    def pid(self) -> int:
         """Of its process, 0 if there is none."""
         try:
             pid = int(self.pid_file.read_text())
@@ -73,7 +75,7 @@ class Unit:
             return 0
         return 0 if state == "Z" else pid
 
-    def environment(self):
+    def environment(self) -> dict[str, str]:
         values = {"PATH": "/usr/sbin:/usr/bin", "LC_ALL": "C"}
         for name in self.options.get("EnvironmentFile", []):
             path = pathlib.Path(name.removeprefix("-"))
@@ -85,14 +87,14 @@ class Unit:
                     values[key] = " ".join(shlex.split(value))
         return values
 
-    def command(self, key, values):
+    def command(self, key: str, values: dict[str, str]) -> list[str]:
         """Its command line; a variable that is not set is nothing, a set one its words."""
         words = []
         for word in shlex.split(self.one(key)):
             words += values.get(word[1:], "").split() if word.startswith("$") else [word]
         return words
 
-    def start(self):
+    def start(self) -> None:
         if self.pid():
             return
         if (ETC / self.path.name).is_char_device():
@@ -132,7 +134,7 @@ class Unit:
             if self.one("Type") == "notify":
                 self._wait_ready(notify, child)
 
-    def _wait_ready(self, notify, child):
+    def _wait_ready(self, notify: socket.socket, child: subprocess.Popen) -> None:
         notify.settimeout(0.1)
         end = time.monotonic() + READY_S
         while time.monotonic() < end and child.poll() is None:
@@ -143,7 +145,7 @@ class Unit:
                 pass
         sys.exit(f"Job for {self.name}.service failed because the control process exited with error code.")
 
-    def stop(self):
+    def stop(self) -> None:
         for path in STATE.glob("*.pid"):
             other = Unit(path.stem)
             if self.name in other.required():
@@ -170,7 +172,7 @@ class Unit:
         self.pid_file.unlink(missing_ok=True)
 
 
-def main(verb, *names):
+def main(verb: str, *names: str) -> int:
     STATE.mkdir(exist_ok=True)
     names = [name for name in names if not name.startswith("-")]
     if verb == "list-unit-files":

@@ -1,17 +1,25 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Prints a timeline: one line per event, with a column for each node's view of quorum."""
 
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:  # cluster.py imports this module
+    from .cluster import Cluster
+
 
 class Timeline:
     """Collects (time, text); `text()` merges in the beliefs of the clusters' nodes."""
 
-    def __init__(self):
+    def __init__(self) -> None:
         self.entries = []
 
-    def add(self, at_ns, text):
+    def add(self, at_ns: int, text: str) -> None:
         self.entries.append((at_ns, text))
 
-    def text(self, clusters):
+    def text(self, clusters: Iterable[Cluster]) -> str:
         """The timeline; times in seconds since the first entry."""
         if not self.entries:
             return ""

@@ -35,11 +35,16 @@ What can happen:
     device-freezes IDS (SIGSTOP)                device-thaws IDS (SIGCONT)
 """
 
+from __future__ import annotations
+
 import contextlib
 import itertools
 import re
 import signal
+from collections.abc import Collection, Iterable, Iterator
+from typing import Any
 
+from .cluster import Cluster, Lab
 from .programs import UPSTREAM
 from .wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
 
@@ -55,11 +60,11 @@ echo ASKED keys; /usr/sbin/corosync-cmapctl runtime.votequorum.
 _FIELDS = {"Quorate": r"(Yes|No)", "Expected votes": r"(\d+)", "Total votes": r"(\d+)", "Quorum": r"(\d+) "}
 
 
-def _ids(text):
+def _ids(text: str) -> list[int]:
     return [int(word) for word in re.findall(r"\d+", text)]
 
 
-def _wanted(text):
+def _wanted(text: str) -> dict[int, tuple]:
     """{node id: (quorate, expected votes, total votes, quorum[, device])} of e.g. "1,2: yes 3 2 2; 3: no 3 1 2
     NA,NV,NMW"."""
     wanted = {}
@@ -69,25 +74,25 @@ def _wanted(text):
     return wanted
 
 
-def _shown(text):
+def _shown(text: str) -> tuple:
     """The same from the output of corosync-quorumtool -s; () if it says something else."""
     found = [re.search(rf"^{name}: +{pattern}", text, re.MULTILINE) for name, pattern in _FIELDS.items()]
     device = re.search(r"^ +\d+ +\d+ +(\S+) \S+ \(local\)$", text, re.MULTILINE)
     return (*(match[1].lower() for match in found), device and device[1]) if all(found) else ()
 
 
-def _even(text):
+def _even(text: str) -> str:
     """The text without what is specific to one moment or one cluster."""
     text = re.sub(r"^Date: .*$", "Date:", text, flags=re.MULTILINE)
     return re.sub(r"^(Ring ID: +[0-9a-f]+)\.[0-9a-f]+$", r"\1.SEQ", text, flags=re.MULTILINE)
 
 
-def _plain(values):
+def _plain(values: dict[str, str]) -> str:
     """An event as text, without the ring's number; the upstream core lists nodes in its own order."""
     return " ".join(f"{what}={','.join(sorted(value.split(',')))}" for what, value in values.items() if what != "id")
 
 
-def _differences(what, upstream, ours):
+def _differences(what: str, upstream: object, ours: object) -> str:
     """The differences in words; empty if there are none."""
     if upstream == ours:
         return ""
@@ -97,7 +102,7 @@ def _differences(what, upstream, ours):
 class Twins:
     """See the module."""
 
-    def __init__(self, lab, **config):
+    def __init__(self, lab: Lab, **config: Any) -> None:
         lab.safety_demanded = False  # two_node without fencing is not safe, nor are some of the others
         self.lab = lab
         ids = range(1, config["nodes"] + 1)
@@ -120,7 +125,7 @@ class Twins:
         self.marks = {(flavour, i): 0 for flavour in FLAVOURS for i in ids}
         self.last = {(flavour, i): {} for flavour in FLAVOURS for i in ids}
 
-    def run(self, steps):
+    def run(self, steps: Iterable[tuple[str, str | None]]) -> None:
         """Run one step after the other."""
         for number, (act, wanted) in enumerate(steps):
             self.lab.note(f"step {number}: {act}")
@@ -138,66 +143,66 @@ class Twins:
 
     # ---- what can happen; each returns what is to be compared ----
 
-    def _boot(self, cluster, rest):
+    def _boot(self, cluster: Cluster, rest: str) -> None:
         for i in _ids(rest):
             cluster.nodes[i].start_corosync()
         self.living |= set(_ids(rest))
         self.booted = set(_ids(rest))
 
-    def _gone(self, cluster, i):
+    def _gone(self, cluster: Cluster, i: int) -> None:
         wait_for(
             f"clients of node {i} to notice its end", lambda: not cluster.nodes[i].watch.update().connected, _SETTLED_S
         )
         self.living.discard(i)
 
-    def _kill(self, cluster, rest):
+    def _kill(self, cluster: Cluster, rest: str) -> None:
         for i in _ids(rest):
             cluster.nodes[i].corosync.kill()
             self._gone(cluster, i)
 
-    def _leave(self, cluster, rest):
+    def _leave(self, cluster: Cluster, rest: str) -> list[int]:
         said = []
         for i in _ids(rest):
             said.append(cluster.nodes[i].corosync.stop())
             self._gone(cluster, i)
         return said
 
-    def _shutdown(self, cluster, rest):
+    def _shutdown(self, cluster: Cluster, rest: str) -> tuple[str, int]:
         i = int(rest)
         result = cluster.nodes[i].host.run(["/usr/sbin/corosync-cfgtool", "-H"])
         status = cluster.nodes[i].corosync.wait(_SETTLED_S)
         self._gone(cluster, i)
         return repr(result), status
 
-    def _order(self, cluster, rest):
+    def _order(self, cluster: Cluster, rest: str) -> tuple[str, int]:
         i, by = _ids(rest)
         result = cluster.nodes[by].host.run(["/usr/sbin/corosync-cfgtool", "-k", str(i)])
         status = cluster.nodes[i].corosync.wait(_SETTLED_S)
         self._gone(cluster, i)
         return repr(result), status
 
-    def _partition(self, cluster, rest):
+    def _partition(self, cluster: Cluster, rest: str) -> None:
         groups = [_ids(group) for group in rest.split("|")]
         cluster.partition(*groups)
         self.groups = [set(group) for group in groups]
 
-    def _heal(self, cluster, _):
+    def _heal(self, cluster: Cluster, _: str) -> None:
         cluster.heal()
         self.groups = [set(cluster.nodes)]
 
     @staticmethod
-    def _tool(cluster, rest):
+    def _tool(cluster: Cluster, rest: str) -> tuple[int, str, str]:
         i, options = rest.split(":")
         result = cluster.nodes[int(i)].host.run([_QUORUMTOOL, *options.split()])
         return result.status, _even(result.out), result.err
 
     @staticmethod
-    def _key(cluster, rest):
+    def _key(cluster: Cluster, rest: str) -> str:
         i, words = rest.split(":")
         return repr(cluster.nodes[int(i)].host.run(["/usr/sbin/corosync-cmapctl", "-s", *words.split()]))
 
     @staticmethod
-    def _edit(cluster, ids, change):
+    def _edit(cluster: Cluster, ids: Collection[int], change: str) -> None:
         old, new = (text.strip() for text in change.split("->"))
         for i in ids:
             path = cluster.nodes[i].host.path("etc", "corosync.conf")
@@ -206,15 +211,15 @@ class Twins:
             path.write_text(text.replace(old, new), encoding="ascii")
 
     @staticmethod
-    def _ask_reload(cluster, i):
+    def _ask_reload(cluster: Cluster, i: str) -> str:
         return repr(cluster.nodes[int(i)].host.run(["/usr/sbin/corosync-cfgtool", "-R"]))
 
-    def _reload(self, cluster, rest):
+    def _reload(self, cluster: Cluster, rest: str) -> str | None:
         by, change = rest.split(":", 1)
         self._edit(cluster, cluster.nodes, change)
         return self._ask_reload(cluster, by) if by else None
 
-    def _reload_late(self, cluster, rest):
+    def _reload_late(self, cluster: Cluster, rest: str) -> tuple[str, str]:
         first, by, change = re.fullmatch(r"([\d ]+) by (\d+):(.*)", rest).groups()
         early = set(_ids(first))
         self._edit(cluster, early, change)
@@ -222,7 +227,7 @@ class Twins:
         self._edit(cluster, set(cluster.nodes) - early, change)
         return said, self._ask_reload(cluster, by)
 
-    def _hold(self, cluster, rest):
+    def _hold(self, cluster: Cluster, rest: str) -> None:
         """Hold once for both."""
         if cluster.config.name == FLAVOURS[0]:
             return
@@ -233,7 +238,7 @@ class Twins:
             pause_ms(200)
 
     @staticmethod
-    def _device(cluster, rest):
+    def _device(cluster: Cluster, rest: str) -> None:
         ids, dash, options = rest.partition("-")
         for i in _ids(ids):
             node = cluster.nodes[i]
@@ -241,36 +246,36 @@ class Twins:
             node.device = node.host.start([UPSTREAM["corosync-qdevice"], "-f", "-d", *(dash + options).split()])
 
     @staticmethod
-    def _device_leaves(cluster, rest):
+    def _device_leaves(cluster: Cluster, rest: str) -> list[int]:
         for i in _ids(rest):
             cluster.nodes[i].device.wait_asleep()
         return [cluster.nodes[i].device.stop() for i in _ids(rest)]
 
     @staticmethod
-    def _device_killed(cluster, rest):
+    def _device_killed(cluster: Cluster, rest: str) -> None:
         for i in _ids(rest):
             cluster.nodes[i].kill_device()
 
     @staticmethod
-    def _device_freezes(cluster, rest):
+    def _device_freezes(cluster: Cluster, rest: str) -> None:
         for i in _ids(rest):
             cluster.nodes[i].device.signal(signal.SIGSTOP)
 
     @staticmethod
-    def _device_thaws(cluster, rest):
+    def _device_thaws(cluster: Cluster, rest: str) -> None:
         for i in _ids(rest):
             cluster.nodes[i].device.signal(signal.SIGCONT)
 
     # ---- what the clusters say ----
 
-    def _shown(self, flavour, i):
+    def _shown(self, flavour: str, i: int) -> tuple:
         return _shown(self.clusters[flavour].nodes[i].host.run([_QUORUMTOOL, "-s"]).out)
 
-    def _all_shown(self):
+    def _all_shown(self) -> dict[tuple[str, int], tuple]:
         """{(flavour, node id): quorate, expected votes, total votes, quorum, device}, for all live nodes."""
         return {(flavour, i): self._shown(flavour, i) for flavour in FLAVOURS for i in sorted(self.living)}
 
-    def _rings_formed(self):
+    def _rings_formed(self) -> bool:
         """Whether all rings are what the network allows."""
         for cluster in self.clusters.values():
             for i in self.living:
@@ -280,7 +285,7 @@ class Twins:
                     return False
         return True
 
-    def _settle(self, what, wanted):
+    def _settle(self, what: str, wanted: dict[int, tuple]) -> None:
         check_equal(set(wanted), self.living, f"{what}: nodes that are spoken of")
         wait_for(f"rings after {what}", self._rings_formed, _SETTLED_S)
         shown = {}
@@ -299,12 +304,12 @@ class Twins:
         except Failure:
             raise Failure(f"{what}: wanted {wanted}, shown are {shown}") from None
 
-    def _asked(self, cluster, i):
+    def _asked(self, cluster: Cluster, i: int) -> dict[str, str]:
         """{question: answer} of one node."""
         text = cluster.nodes[i].host.run(["/bin/sh", "-c", _QUESTIONS.format(other=i % len(cluster.nodes) + 1)]).out
         return dict(answer.split("\n", 1) for answer in _even(text).split("ASKED ")[1:])
 
-    def _told(self, flavour, i):
+    def _told(self, flavour: str, i: int) -> dict[str, Any]:
         """What clients of this node were told since the previous step: {kind: [words]}."""
         told = self.clusters[flavour].nodes[i].watch.update().told
         updates = told[self.marks[flavour, i] :]
@@ -323,7 +328,9 @@ class Twins:
             "others": self._without_repetitions(flavour, i, updates),
         }
 
-    def _without_repetitions(self, flavour, i, updates):
+    def _without_repetitions(
+        self, flavour: str, i: int, updates: list[tuple[str, dict[str, str]]]
+    ) -> list[tuple[str, str]]:
         """Everything except expected votes; without rings that equal the previous one, and what is then repeated."""
         told = []
         last = self.last[flavour, i]
@@ -337,12 +344,12 @@ class Twins:
             told.append((kind, words))
         return told
 
-    def _is_midway(self, flavour, i):
+    def _is_midway(self, flavour: str, i: int) -> bool:
         """Whether the node has reported a ring, but not yet who is quorate there: its device may take its time."""
         kinds = [kind for kind, _ in self.clusters[flavour].nodes[i].watch.update().told]
         return "ring" in kinds and "quorum" not in kinds[len(kinds) - kinds[::-1].index("ring") :]
 
-    def _compare_told(self):
+    def _compare_told(self) -> str:
         wait_for(
             "nodes to say who is quorate in their new ring",
             lambda: not any(self._is_midway(flavour, i) for flavour in FLAVOURS for i in self.living),
@@ -353,13 +360,13 @@ class Twins:
             for i in self.clusters["ours"].nodes
         )
 
-    def _differences_asked(self):
+    def _differences_asked(self) -> Iterator[str]:
         for i in sorted(self.living):
             upstream, ours = (self._asked(self.clusters[flavour], i) for flavour in FLAVOURS)
             for question, answer in upstream.items():
                 yield _differences(f"node {i}, {question}", answer, ours[question])
 
-    def _compare_asked(self):
+    def _compare_asked(self) -> str:
         """A node's own answers have been waited for; the others hear of them when the token comes round."""
         differences = []
 

@@ -17,8 +17,12 @@ unchanged ring and members. The device's next NACK ends it: when its timer fires
 or at once if the arbiter repeats itself.
 """
 
+from __future__ import annotations
+
 import dataclasses
 import itertools
+import pathlib
+from collections.abc import Iterable, Iterator, Sequence
 
 
 @dataclasses.dataclass(frozen=True)
@@ -40,31 +44,31 @@ class Overlap:
     start_ns: int
     end_ns: int
 
-    def __str__(self):
+    def __str__(self) -> str:
         return f"nodes {self.a} and {self.b} both quorate apart for {self.ms:.0f} ms"
 
     @property
-    def ms(self):
+    def ms(self) -> float:
         return (self.end_ns - self.start_ns) / 1e6
 
 
 class Watch:
     """The log of one node's watcher; call `update()` before asking."""
 
-    def __init__(self, node_id, path):
+    def __init__(self, node_id: int, path: pathlib.Path) -> None:
         self.node_id = node_id
         self.path = path
-        self.beliefs = [Belief(0, False, frozenset())]
+        self.beliefs: list[Belief] = [Belief(0, False, frozenset())]
         self.connected = False
-        self.ring = None
-        self.rings = []
-        self.told = []
+        self.ring: str | None = None
+        self.rings: list[tuple[int, frozenset[int]]] = []
+        self.told: list[tuple[str, dict[str, str]]] = []
         """The whole log as (event, {what: value}), without times."""
         self.relapse_within_ms = 3
         """A scenario may raise this only if it checks that the device has had no ACK for the ring."""
         self._read = 0
 
-    def update(self):
+    def update(self) -> Watch:
         """Read what was written since the last call."""
         with open(self.path, encoding="ascii", errors="replace") as file:
             file.seek(self._read)
@@ -75,16 +79,16 @@ class Watch:
                 self._line(line.split())
         return self
 
-    def died(self, at_ns):
+    def died(self, at_ns: int) -> None:
         """The node's corosync was killed at that time; from then on it believes nothing."""
         self._believe(Belief(at_ns, False, frozenset()))
 
-    def continue_in(self, path):
+    def continue_in(self, path: pathlib.Path) -> None:
         """The watcher was killed; its successor writes to this file."""
         self.update()
         self.path, self._read, self.connected = path, 0, False
 
-    def _line(self, words):
+    def _line(self, words: Sequence[str]) -> None:
         at_ns, event = int(words[0]), words[1]
         values = dict(word.split("=", 1) for word in words[2:])
         self.told.append((event, values))
@@ -100,7 +104,7 @@ class Watch:
         elif event == "quorum":
             self._believe(Belief(at_ns, values["quorate"] == "1", _ids(values["members"])))
 
-    def _believe(self, belief):
+    def _believe(self, belief: Belief) -> None:
         last = self.beliefs[-1]
         if (last.quorate, last.members) == (belief.quorate, belief.members):
             return
@@ -117,24 +121,24 @@ class Watch:
         self.beliefs.append(belief)
 
     @property
-    def quorate(self):
+    def quorate(self) -> bool:
         return self.beliefs[-1].quorate
 
     @property
-    def members(self):
+    def members(self) -> frozenset[int]:
         return self.beliefs[-1].members
 
     @property
-    def ring_members(self):
+    def ring_members(self) -> frozenset[int]:
         """Of the newest ring. While they differ from `members`, the belief is frozen."""
         return self.rings[-1][1] if self.rings else frozenset()
 
 
-def _ids(text):
+def _ids(text: str) -> frozenset[int]:
     return frozenset(int(word) for word in text.split(",") if word)
 
 
-def _phases(watch, until_ns):
+def _phases(watch: Watch, until_ns: int) -> Iterator[tuple[int, int, Belief, frozenset[int]]]:
     """The node's life divided where its belief or its ring changes, as (start, end, belief, ring members)."""
     changes = [(belief.since_ns, 1, belief) for belief in watch.beliefs] + [(at, 0, ring) for at, ring in watch.rings]
     belief, ring = watch.beliefs[0], frozenset()
@@ -149,7 +153,7 @@ def _phases(watch, until_ns):
             yield at, end, belief, ring
 
 
-def overlaps(watches, until_ns, frozen=True, relapses=True):
+def overlaps(watches: Sequence[Watch], until_ns: int, frozen: bool = True, relapses: bool = True) -> list[Overlap]:
     """Every period in which two nodes contradicted each other, as `Overlap`s joined where they touch. Without `frozen`,
     only beliefs whose ring is the node's current one count; without `relapses`, relapses do not."""
 
@@ -172,7 +176,7 @@ def overlaps(watches, until_ns, frozen=True, relapses=True):
     return found
 
 
-def _joined(spans):
+def _joined(spans: Iterable[tuple[int, int]]) -> list[list[int]]:
     joined = []
     for start, end in spans:
         if joined and start <= joined[-1][1]:
@@ -182,7 +186,7 @@ def _joined(spans):
     return joined
 
 
-def quorate_ms(watch, start_ns, until_ns, relapses=False):
+def quorate_ms(watch: Watch, start_ns: int, until_ns: int, relapses: bool = False) -> float:
     """How long, in total and since `start_ns`, the node was quorate; relapses count only if asked for."""
     return (
         sum(
@@ -194,6 +198,6 @@ def quorate_ms(watch, start_ns, until_ns, relapses=False):
     )
 
 
-def relapses_ms(watch, until_ns):
+def relapses_ms(watch: Watch, until_ns: int) -> list[float]:
     """How long each relapse of the node lasted."""
     return [(end - start) / 1e6 for start, end, belief, _ in _phases(watch, until_ns) if belief.relapse]
