@@ -187,8 +187,8 @@ static void apply_configuration(const struct cluster *cluster, struct guest *gue
  * Returns the cause that keeps the guest from moving to another node, or NULL if it can move or there is no
  * other node. `is_stopped_first` says that HA would not even try to move it.
  */
-static const char *find_obstacle(const struct cluster *cluster, const char *name, const char *node,
-                                 bool is_stopped_first)
+static const char *find_blocker(const struct cluster *cluster, const char *name, const char *node,
+                                bool is_stopped_first)
 {
     uint64_t others = nodes_in(cluster, NULL) & ~nodes_in(cluster, node);
     struct guest guest = {.name = name, .node = node, .targets = others, .has_disks = others};
@@ -234,7 +234,7 @@ const char *guests_forecast(const void *answer, json_t *issues)
 
         if (json_is_true(json_object_get(service, "unmanaged")))
             continue;
-        cause = find_obstacle(&cluster, name, node, is_stopped_first);
+        cause = find_blocker(&cluster, name, node, is_stopped_first);
         if (cause != NULL)
             issue_add(issues, name, cause, node, false);
     }
