@@ -23,6 +23,7 @@ libcommon_a_SOURCES = \
 	common/base/cause.c \
 	common/base/cert_names.c \
 	common/base/cluster_identity.c \
+	common/base/condition_code.c \
 	common/base/conf_reader.c \
 	common/base/deadline_heap.c \
 	common/base/env_file.c \

@@ -60,7 +60,7 @@ static bool is_condition_key(const void *context, const char *name)
 {
     (void)context;
     for (size_t i = 0; condition_at(i) != NULL; i++) {
-        if (strcmp(name + strlen(CONDITION_KEYS), condition_at(i)->code) == 0)
+        if (strcmp(name + strlen(CONDITION_KEYS), condition_code_name(condition_at(i)->code)) == 0)
             return true;
     }
     return false;
@@ -74,7 +74,7 @@ static void publish_conditions(struct cmap_store *statistics)
     for (size_t i = 0; (condition = condition_at(i)) != NULL; i++) {
         char key[CMAP_NAME_MAX + 1], value[CONDITION_TEXT_SIZE + 64];
 
-        snprintf(key, sizeof(key), CONDITION_KEYS "%s", condition->code);
+        snprintf(key, sizeof(key), CONDITION_KEYS "%s", condition_code_name(condition->code));
         snprintf(value, sizeof(value), "%s %" PRId64 " %s", condition->severity, condition->since_ms / 1000,
                  condition->text);
         (void)cmap_store_set_text(statistics, key, value, NULL);
@@ -184,14 +184,14 @@ static void reload_one(struct node *node)
         free(node->config);
         node->config = next;
         log_line(LOG_NOTICE, "The configuration has been reloaded");
-        condition_clear("config_rejected");
+        condition_clear(CONDITION_CONFIG_REJECTED);
         return;
     }
     event.u.reloaded.reason = why.text;
     node_step(node, &event);
     config_loaded_fini(next);
     free(next);
-    condition_set("config_rejected", LOG_ERR,
+    condition_set(CONDITION_CONFIG_REJECTED, LOG_ERR,
                   "The new configuration was refused: the previous one stays in effect");
 }
 
@@ -289,11 +289,11 @@ static void store_expected(struct node *node, uint64_t number)
     struct q_failure why;
 
     if (ring_store_save_expected(&node->store, (uint32_t)number, &why) != Q_OK)
-        condition_set("expected_votes_not_stored", LOG_ERR,
+        condition_set(CONDITION_EXPECTED_VOTES_NOT_STORED, LOG_ERR,
                       "The highest expected votes (%" PRIu64 ") will be forgotten at a restart: %s", number,
                       why.text);
     else
-        condition_clear("expected_votes_not_stored");
+        condition_clear(CONDITION_EXPECTED_VOTES_NOT_STORED);
 }
 
 static void carry_out_task(struct node *node, const struct outbox_item *item, const char *text)

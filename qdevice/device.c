@@ -101,7 +101,7 @@ static void start_tls(struct device *device, uint64_t conn)
 
 static void note(const struct agent_action *action, const char *text)
 {
-    if (action->condition == NULL)
+    if (action->condition == CONDITION_NONE)
         log_line(action->priority, "%s", text);
     else if (text[0] == '\0')
         condition_clear(action->condition);
@@ -303,7 +303,7 @@ static void report_host(struct device *device)
     int error = ring_dir_error();
 
     condition_update(
-        error != 0, "corosync_state_dir", LOG_CRIT,
+        error != 0, CONDITION_COROSYNC_STATE_DIR, LOG_CRIT,
         "Corosync cannot write to %s: %s. It will exit when any node joins or leaves, so fix this first",
         ring_dir_path(), strerror(error));
     agent_describe_host(device->agent, device->hosts_arbiter, error != 0, device->highest_expected);
@@ -344,7 +344,7 @@ static void on_refused(void *context, const char *why)
 {
     struct device *device = context;
 
-    condition_set("corosync_connection", LOG_CRIT, "%s", why);
+    condition_set(CONDITION_COROSYNC_CONNECTION, LOG_CRIT, "%s", why);
     if (!device->configured)
         give_up(device);
 }
@@ -352,7 +352,7 @@ static void on_refused(void *context, const char *why)
 static void refuse_config(struct device *device, const char *why)
 {
     if (device->configured) {
-        condition_set("config_rejected", LOG_ERR,
+        condition_set(CONDITION_CONFIG_REJECTED, LOG_ERR,
                       "The new configuration is not valid, keeping the previous one: %s. Correct "
                       "corosync.conf and run corosync-cfgtool -R, or the device will not start again",
                       why);
@@ -383,13 +383,13 @@ static void check_node_votes(void *context)
         if (!core_node_votes(device->core, id, &votes) || votes == 1)
             continue;
         condition_set(
-            "unequal_votes", LOG_ERR,
+            CONDITION_UNEQUAL_VOTES, LOG_ERR,
             "Corosync counts %u votes for node %u, but the algorithm %s works only if every node has "
             "exactly 1: a network partition could stop all nodes. Set its votes to 1",
             votes, id, wire_algorithm_name(config->algorithm));
         return;
     }
-    condition_update(device->config.unequal_node != 0, "unequal_votes", LOG_ERR,
+    condition_update(device->config.unequal_node != 0, CONDITION_UNEQUAL_VOTES, LOG_ERR,
                      "corosync.conf does not give node %u exactly 1 vote, so the device will not start "
                      "again. Remove quorum_votes, and run corosync-cfgtool -R",
                      device->config.unequal_node);
@@ -405,9 +405,9 @@ static void take_config(struct device *device, struct device_config *config)
     config->agent.election_delay_ms = device->settings->election_delay_ms;
     device->config = *config;
     event.u.config = &device->config.agent;
-    condition_clear("config_rejected");
-    condition_update(config->warning[0] != '\0', "config_advice", LOG_NOTICE, "%s", config->warning);
-    condition_update(config->mistake[0] != '\0', "config_ignored", LOG_WARNING,
+    condition_clear(CONDITION_CONFIG_REJECTED);
+    condition_update(config->warning[0] != '\0', CONDITION_CONFIG_ADVICE, LOG_NOTICE, "%s", config->warning);
+    condition_update(config->mistake[0] != '\0', CONDITION_CONFIG_IGNORED, LOG_WARNING,
                      "%s. Correct corosync.conf and run corosync-cfgtool -R", config->mistake);
     log_set_debug(config->debug != DEVICE_DEBUG_OFF);
     if (heuristics_configure(device->heuristics, &config->heuristics) != Q_OK)
@@ -496,12 +496,12 @@ static void reload(void *context)
         tls_credentials_unref(device->credentials);
         device->credentials = fresh;
         log_line(LOG_NOTICE, "Reload: new connections use the certificates just read");
-        condition_clear("certificates_unusable");
+        condition_clear(CONDITION_CERTIFICATES_UNUSABLE);
     } else if (device->credentials == NULL) {
         log_line(LOG_ERR, "Reload failed: %s", why.text);
     } else {
         condition_set(
-            "certificates_unusable", LOG_ERR,
+            CONDITION_CERTIFICATES_UNUSABLE, LOG_ERR,
             "Reload failed, still using the previous certificates: %s Fix this before the device restarts",
             why.text);
     }

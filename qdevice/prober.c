@@ -86,9 +86,9 @@ static void deliver(struct prober *prober, const struct result *result)
     struct agent_event event = {.type = AGENT_EV_WEIGHT, .u.measured = {result->weight, result->is_promoted}};
 
     if (result->weight.is_known || result->problem[0] == '\0')
-        condition_clear("services_probe");
+        condition_clear(CONDITION_SERVICES_PROBE);
     else
-        condition_set("services_probe", LOG_NOTICE,
+        condition_set(CONDITION_SERVICES_PROBE, LOG_NOTICE,
                       "%s Until that is fixed, the vote does not follow the services", result->problem);
     prober->on_event(prober->context, &event);
 }
@@ -151,7 +151,7 @@ void prober_start(struct prober *prober, qb_loop_t *loop, uint32_t node_id,
     if (loop_timer_open(&prober->timer, loop, QB_LOOP_LOW, on_timer, prober) == Q_OK)
         on_timer(prober);
     else
-        condition_set("services_probe", LOG_NOTICE, "The services probe cannot be started: %s",
+        condition_set(CONDITION_SERVICES_PROBE, LOG_NOTICE, "The services probe cannot be started: %s",
                       strerror(errno));
 }
 

@@ -82,7 +82,7 @@ void state_file_read(const struct state_file *file, struct agent_event *event)
     event->u.restored.damaged = problem != NULL;
     if (problem != NULL)
         condition_set(
-            "state_file", LOG_ERR,
+            CONDITION_STATE_FILE, LOG_ERR,
             "Cannot read %s: %s. This node may have to wait for the vote while it is alone. The file is "
             "replaced once all nodes and the arbiter are connected",
             path, problem);
@@ -94,7 +94,7 @@ static void on_written(void *context, struct file_writer_tag tag, int error)
     struct agent_event event = {.type = AGENT_EV_STORED, .u.stored.ok = error == 0};
 
     (void)tag;
-    condition_update(error != 0, "state_file", LOG_ERR,
+    condition_update(error != 0, CONDITION_STATE_FILE, LOG_ERR,
                      "Cannot write %s/" FILE_NAME
                      ": %s. Until that works, a node that is left alone loses quorum "
                      "if the arbiter fails. Make the directory writable, or set durable_dir",

@@ -236,7 +236,7 @@ json_t *q_json_conditions(void)
     for (size_t i = 0; (condition = condition_at(i)) != NULL; i++) {
         json_t *object = json_object();
 
-        q_json_set_text(&object, "code", condition->code);
+        q_json_set_text(&object, "code", condition_code_name(condition->code));
         q_json_set_text(&object, "severity", condition->severity);
         q_json_set(&object, "since", q_json_time(condition->since_ms));
         q_json_set_text(&object, "text", condition->text);

@@ -25,10 +25,10 @@ static struct entry {
 } entries[CONDITIONS_MAX];
 static size_t entry_count;
 
-static struct entry *find(const char *code)
+static struct entry *find(enum condition_code code)
 {
     for (size_t i = 0; i < entry_count; i++) {
-        if (strcmp(entries[i].condition.code, code) == 0)
+        if (entries[i].condition.code == code)
             return &entries[i];
     }
     return NULL;
@@ -46,10 +46,10 @@ static void log_if_new(struct entry *entry, int priority)
     if (entry->logged_count == SENTENCES_MAX)
         return;
     entry->logged[entry->logged_count++] = hash;
-    log_line(priority, "%s [%s]", text, entry->condition.code);
+    log_line(priority, "%s [%s]", text, condition_code_name(entry->condition.code));
 }
 
-void condition_set(const char *code, int priority, const char *format, ...)
+void condition_set(enum condition_code code, int priority, const char *format, ...)
 {
     struct entry *entry = find(code), unlisted;
     va_list arguments;
@@ -73,7 +73,7 @@ void condition_set(const char *code, int priority, const char *format, ...)
     log_if_new(entry, priority);
 }
 
-void condition_expire(const char *code, uint64_t after_ms)
+void condition_expire(enum condition_code code, uint64_t after_ms)
 {
     struct entry *entry = find(code);
 
@@ -81,14 +81,14 @@ void condition_expire(const char *code, uint64_t after_ms)
         entry->expires_ms = clock_monotonic_ms() + after_ms;
 }
 
-void condition_clear(const char *code)
+void condition_clear(enum condition_code code)
 {
     struct entry *entry = find(code);
 
     if (entry == NULL)
         return;
     log_line(LOG_NOTICE, "Resolved after %" PRIu64 " s [%s]", (clock_monotonic_ms() - entry->began_ms) / 1000,
-             code);
+             condition_code_name(code));
     ARRAY_REMOVE(entries, entry_count, (size_t)(entry - entries));
 }
 

@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/condition_code.h"
 #include "common/log/log.h"
 
 #define CONDITIONS_MAX 32 /* more than the number of codes in any daemon */
@@ -25,7 +26,7 @@
 #define CONDITION_KEYS "stats.conditions."
 
 struct condition {
-    const char *code;     /* a stable name for programs, such as "config_rejected" */
+    enum condition_code code;
     const char *severity; /* "problem", "warning" or "advice" */
     int64_t since_ms;     /* when the condition began, in ms since 1970 */
     char text[CONDITION_TEXT_SIZE];
@@ -33,17 +34,17 @@ struct condition {
 
 /*
  * Begins a condition, or updates its sentence, which says what is wrong and what to do. The first few
- * different sentences are logged. `code` must be a literal. `priority` is that of syslog(3): LOG_CRIT is
- * a problem, LOG_ERR and LOG_WARNING are warnings, and the rest is advice.
+ * different sentences are logged. `priority` is that of syslog(3): LOG_CRIT is a problem, LOG_ERR and
+ * LOG_WARNING are warnings, and the rest is advice.
  */
-void condition_set(const char *code, int priority, const char *format, ...)
+void condition_set(enum condition_code code, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Ends a condition after that time, unless it is set again. Use it for a problem whose end cannot be seen. */
-void condition_expire(const char *code, uint64_t after_ms);
+void condition_expire(enum condition_code code, uint64_t after_ms);
 
 /* Ends the condition, if it has begun. */
-void condition_clear(const char *code);
+void condition_clear(enum condition_code code);
 
 /*
  * Sets the condition if `holds`, and otherwise clears it. The other arguments are evaluated only if needed.

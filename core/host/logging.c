@@ -110,8 +110,8 @@ enum q_err logging_reopen(void)
             continue;
         fd = open_file(current.paths[i]);
         if (fd < 0) {
-            condition_set("log_file", LOG_ERR, "The log file %s cannot be reopened: %s", current.paths[i],
-                          strerror(errno));
+            condition_set(CONDITION_LOG_FILE, LOG_ERR, "The log file %s cannot be reopened: %s",
+                          current.paths[i], strerror(errno));
             err = Q_ERR_IO;
             continue;
         }
@@ -122,6 +122,6 @@ enum q_err logging_reopen(void)
         log_writer_close(old_fd);
     }
     if (err == Q_OK)
-        condition_clear("log_file");
+        condition_clear(CONDITION_LOG_FILE);
     return err;
 }

@@ -601,7 +601,7 @@ static void on_not_attached(struct core *core, enum q_err err, const struct q_fa
     if (err != Q_ERR_ACCESS)
         core->refusal.text[0] = '\0';
     if (err == Q_ERR_BUSY) { /* the listener is not root, so its configuration cannot be trusted */
-        condition_set("corosync_connection", LOG_ERR, "Not connected to corosync: %s", why->text);
+        condition_set(CONDITION_COROSYNC_CONNECTION, LOG_ERR, "Not connected to corosync: %s", why->text);
     } else if (err != Q_ERR_ACCESS) {
         log_line(LOG_DEBUG, "Cannot connect to corosync yet: %s", why->text);
     } else if (strcmp(core->refusal.text, why->text) != 0) {
@@ -624,8 +624,8 @@ static void try_to_attach(void *data)
     core->attached = true;
     core->refusal.text[0] = '\0';
     log_line(LOG_NOTICE, "Connected to corosync");
-    condition_clear("corosync_connection");
-    condition_clear("not_registered");
+    condition_clear(CONDITION_COROSYNC_CONNECTION);
+    condition_clear(CONDITION_NOT_REGISTERED);
     core->keys_changed = true;
     /*
      * Without a configuration the agent would miss votequorum's report of the ring. Detach, so that the next
@@ -644,7 +644,7 @@ static void core_lose(struct core *core, const char *why)
         return;
     event.u.core_lost.ended = core_votequorum_has_ended(core);
     detach(core, false);
-    condition_set("corosync_connection", LOG_WARNING, "Lost the connection to corosync: %s", why);
+    condition_set(CONDITION_COROSYNC_CONNECTION, LOG_WARNING, "Lost the connection to corosync: %s", why);
     core->config.on_event(core->config.context, &event);
     loop_timer_set_in_ms(&core->retry_timer, RETRY_MS);
 }
@@ -690,19 +690,19 @@ void core_register_again(struct core *core)
 
     if (!core->attached)
         return;
-    condition_set("not_registered", LOG_WARNING,
+    condition_set(CONDITION_NOT_REGISTERED, LOG_WARNING,
                   "Corosync does not count the vote, because the device is no longer registered: "
                   "registering again");
     err = register_device(core, &why);
     if (err == Q_OK) {
         log_line(LOG_NOTICE, "The device is registered again");
-        condition_clear("not_registered");
+        condition_clear(CONDITION_NOT_REGISTERED);
     } else if (err == Q_ERR_ACCESS) {
         /* Give up the vote and leave the arbiter, so that it can vote for another partition. */
         votequorum_qdevice_unregister(core->votequorum, core->config.device_name);
         core_lose(core, why.text);
     } else {
-        condition_set("not_registered", LOG_WARNING,
+        condition_set(CONDITION_NOT_REGISTERED, LOG_WARNING,
                       "The device is still not registered, and will try again: %s", why.text);
     }
 }

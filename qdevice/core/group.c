@@ -177,10 +177,10 @@ static void start_helper(void *data)
         run_helper(group->fd, daemon);
     if (group->pid > 0 &&
         qb_loop_poll_add(group->loop, QB_LOOP_MED, group->fd, POLLIN, group, on_readable) == 0) {
-        condition_clear("group_process");
+        condition_clear(CONDITION_GROUP_PROCESS);
         return;
     }
-    condition_set("group_process", LOG_ERR,
+    condition_set(CONDITION_GROUP_PROCESS, LOG_ERR,
                   "Cannot start the process for the devices' CPG group, trying again: %s", strerror(errno));
     restart_later(group);
 }

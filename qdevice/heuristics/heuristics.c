@@ -178,7 +178,7 @@ static void on_regular_timer(void *data)
 static void end_failure(struct heuristics *h)
 {
     h->logged_failure = 0;
-    condition_clear("heuristics");
+    condition_clear(CONDITION_HEURISTICS);
 }
 
 static void finish(struct heuristics *h, enum wire_heuristics result)
@@ -201,7 +201,8 @@ static void restart_worker(void *data)
     struct heuristics *h = data;
 
     if (start_worker(h) != Q_OK) {
-        condition_set("heuristics", LOG_ERR, "The heuristics worker cannot be started: %s", strerror(errno));
+        condition_set(CONDITION_HEURISTICS, LOG_ERR, "The heuristics worker cannot be started: %s",
+                      strerror(errno));
         loop_timer_set_in_ms(&h->restart_timer, RESTART_MS);
         return;
     }
@@ -285,7 +286,7 @@ static void on_failure(struct heuristics *h, int priority, const char *text)
         log_line(failure != h->logged_failure ? priority : LOG_DEBUG, "%.*s: %s", (int)length, text,
                  text + length + 1);
     h->logged_failure = failure;
-    condition_set("heuristics", priority, "%.*s", (int)length, text);
+    condition_set(CONDITION_HEURISTICS, priority, "%.*s", (int)length, text);
 }
 
 static int32_t on_ready(int32_t fd, int32_t revents, void *data)

@@ -95,7 +95,7 @@ void agent_act_note(struct agent *a, int priority, const char *format, ...)
     va_end(arguments);
 }
 
-void agent_act_condition(struct agent *a, const char *code, int priority, const char *format, ...)
+void agent_act_condition(struct agent *a, enum condition_code code, int priority, const char *format, ...)
 {
     struct agent_action *action = add_action(a, AGENT_ACT_NOTE);
     va_list arguments;
@@ -107,7 +107,7 @@ void agent_act_condition(struct agent *a, const char *code, int priority, const 
     va_end(arguments);
 }
 
-void agent_act_resolved(struct agent *a, const char *code)
+void agent_act_resolved(struct agent *a, enum condition_code code)
 {
     agent_act_condition(a, code, LOG_DEBUG, "%s", "");
 }

@@ -251,7 +251,7 @@ static void on_core_hung(struct agent *a, bool hung)
     a->hung = hung;
     if (hung) {
         without_arbiter_on_hung(a);
-        agent_act_condition(a, "corosync_hung", LOG_WARNING,
+        agent_act_condition(a, CONDITION_COROSYNC_HUNG, LOG_WARNING,
                             "corosync does not answer (it hangs, or the machine is overloaded): leaving the "
                             "arbiter until it does, so that the other nodes need not wait for this one");
         if (a->has_ring)
@@ -259,7 +259,7 @@ static void on_core_hung(struct agent *a, bool hung)
         return;
     }
     agent_act_note(a, LOG_NOTICE, "corosync answers again");
-    agent_act_resolved(a, "corosync_hung");
+    agent_act_resolved(a, CONDITION_COROSYNC_HUNG);
     if (a->has_ring && !a->shutting_down)
         link_return(a);
 }

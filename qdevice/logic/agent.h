@@ -55,6 +55,7 @@
 #include <syslog.h>
 
 #include "common/base/actions.h"
+#include "common/base/condition_code.h"
 #include "common/base/err.h"
 #include "common/base/fields.h"
 #include "common/base/node_set.h"
@@ -278,10 +279,11 @@ struct agent_action {
     const struct agent_stored *stored; /* for STORE: what to write; valid until the answer */
     int priority;                      /* for NOTE: the syslog(3) priority */
     /*
-     * For NOTE: the code of a condition (common/log/condition.h), or NULL for a plain log line. An empty text
+     * For NOTE: the code of a condition (common/log/condition.h), or CONDITION_NONE for a plain log line. An
+     * empty text
      * ends the condition.
      */
-    const char *condition;
+    enum condition_code condition;
 };
 
 struct agent *agent_new(void);

@@ -242,11 +242,11 @@ void agent_act_stop(struct agent *a);
 void agent_act_note(struct agent *a, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Begins or updates a condition, which is a lasting problem (common/log/condition.h). */
-void agent_act_condition(struct agent *a, const char *code, int priority, const char *format, ...)
+void agent_act_condition(struct agent *a, enum condition_code code, int priority, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
 /* Ends the condition with this code. */
-void agent_act_resolved(struct agent *a, const char *code);
+void agent_act_resolved(struct agent *a, enum condition_code code);
 
 /* ---- presence.c: what the arbiter sees of the cluster ---- */
 void presence_on_fields(struct agent *a, struct wire_bytes fields);

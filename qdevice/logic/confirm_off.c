@@ -78,7 +78,7 @@ void confirm_off_on_request(struct agent *a, const struct agent_confirm_off *req
         return;
     a->override.is_forced = true;
     agent_act_condition(
-        a, "vote_forced", LOG_CRIT,
+        a, CONDITION_VOTE_FORCED, LOG_CRIT,
         "An administrator has forced quorum without the arbiter, so nothing prevents split brain. "
         "Keep the other nodes off until they can reach this one, and bring the arbiter back");
 }
@@ -125,7 +125,7 @@ void confirm_off_expire(struct agent *a, const char *why)
         return;
     a->override.is_forced = false;
     agent_act_note(a, LOG_NOTICE, "the vote is no longer forced: %s", why);
-    agent_act_resolved(a, "vote_forced");
+    agent_act_resolved(a, CONDITION_VOTE_FORCED);
 }
 
 /*

@@ -48,10 +48,11 @@ __attribute__((format(printf, 3, 4))) static void note_problem(struct agent *a, 
     va_end(arguments);
     /* A network error already starts with "ADDRESS:PORT", so do not repeat the host if it is that address. */
     if (strncmp(text, host_name(a), length) == 0 && text[length] == ':')
-        agent_act_condition(a, "arbiter_connection", LOG_WARNING, "no connection to the arbiter at %s", text);
+        agent_act_condition(a, CONDITION_ARBITER_CONNECTION, LOG_WARNING,
+                            "no connection to the arbiter at %s", text);
     else
-        agent_act_condition(a, "arbiter_connection", LOG_WARNING, "no connection to the arbiter at %s: %s",
-                            host_name(a), text);
+        agent_act_condition(a, CONDITION_ARBITER_CONNECTION, LOG_WARNING,
+                            "no connection to the arbiter at %s: %s", host_name(a), text);
     a->is_failing = true;
     a->obstacle = obstacle;
     remember_problem(a, text);
@@ -62,7 +63,7 @@ void link_on_answer(struct agent *a)
     if (!a->is_failing || !works(a))
         return;
     a->is_failing = false;
-    agent_act_resolved(a, "arbiter_connection");
+    agent_act_resolved(a, CONDITION_ARBITER_CONNECTION);
 }
 
 /* ---- from one attempt to the next ---- */

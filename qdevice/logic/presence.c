@@ -32,7 +32,7 @@ void presence_on_fields(struct agent *a, struct wire_bytes fields)
         return;
     }
     a->duplicate_until_ms = a->now_ms + DUPLICATE_MS;
-    agent_act_condition(a, "duplicate_node", LOG_CRIT,
+    agent_act_condition(a, CONDITION_DUPLICATE_NODE, LOG_CRIT,
                         "A second machine, at %.*s, tells the arbiter that it is node %u of this cluster. "
                         "Switch off the one that is a copy",
                         (int)strcspn(from, " "), from, fields_number(line, "duplicate"));
@@ -45,6 +45,6 @@ void presence_update(struct agent *a)
         a->about_host_sent = true;
     if (a->duplicate_until_ms != 0 && a->now_ms >= a->duplicate_until_ms) {
         a->duplicate_until_ms = 0;
-        agent_act_resolved(a, "duplicate_node");
+        agent_act_resolved(a, CONDITION_DUPLICATE_NODE);
     }
 }

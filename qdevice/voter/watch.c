@@ -125,10 +125,10 @@ static void step(struct voter_watch *watch, struct supervisor_event event)
     event.now_ms = clock_monotonic_ms();
     act = supervisor_step(&watch->supervisor, &event);
     if (act.shut_out)
-        condition_set("voter", LOG_ERR,
+        condition_set(CONDITION_VOTER, LOG_ERR,
                       "The voter cannot connect to votequorum. Check whether /dev/shm is full");
     else if (!watch->supervisor.core_hung)
-        condition_clear("voter");
+        condition_clear(CONDITION_VOTER);
     if (act.end_successor)
         end_voter(watch, &watch->successor);
     if (act.start_successor && voter_start(&watch->successor, watch->device_name, watch->lock_file) != Q_OK) {

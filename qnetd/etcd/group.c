@@ -99,7 +99,7 @@ static void note_failure(struct etcd_group *group, enum etcd_lane lane, const ch
                  : "Some clusters get no votes because their records cannot be written to etcd",
              error);
     if (!is_known)
-        condition_set("etcd", LOG_ERR, "%s. Check etcd with etcdctl endpoint health --cluster",
+        condition_set(CONDITION_ETCD, LOG_ERR, "%s. Check etcd with etcdctl endpoint health --cluster",
                       view->problem);
 }
 

@@ -115,13 +115,13 @@ static enum q_err start(struct enrolment *enrolment)
     close(fds[1]);
     enrolment->channel = fds[0];
     if (error != 0) {
-        condition_set("enrolment", LOG_ERR,
+        condition_set(CONDITION_ENROLMENT, LOG_ERR,
                       "Nodes cannot enrol: %s cannot be started: %s (to disable enrolment: -S enrolment=off)",
                       enrolment->settings->enrol_program, strerror(error));
         close_channel(enrolment);
         return Q_ERR_IO;
     }
-    condition_clear("enrolment");
+    condition_clear(CONDITION_ENROLMENT);
     return Q_OK;
 }
 

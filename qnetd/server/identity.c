@@ -94,14 +94,14 @@ void identity_reload(struct identity *identity, const struct settings *settings)
     }
     if (load(settings, false, &identity->files, &fresh, &why) != Q_OK) {
         condition_set(
-            "certificates_unusable", LOG_ERR,
+            CONDITION_CERTIFICATES_UNUSABLE, LOG_ERR,
             "Reload failed, still using the previous credentials: %s Fix this before the arbiter restarts",
             why.text);
         return;
     }
     tls_credentials_unref(identity->credentials);
     identity->credentials = fresh;
-    condition_clear("certificates_unusable");
+    condition_clear(CONDITION_CERTIFICATES_UNUSABLE);
     log_line(LOG_NOTICE, "Reload: new connections use the credentials just loaded");
     log_loaded(identity);
 }

@@ -21,14 +21,14 @@ static bool read_list(struct revocation_watch *watch)
 
     if (revoked_read(identity_place(watch->settings, buffer).dir, &fresh, &why) != Q_OK) {
         if (watch->unknown)
-            condition_set("revocations_unreadable", LOG_CRIT,
+            condition_set(CONDITION_REVOCATIONS_UNREADABLE, LOG_CRIT,
                           "TLS: %s Until then clients with certificates are refused", why.text);
         else
-            condition_set("revocations_unreadable", LOG_ERR,
+            condition_set(CONDITION_REVOCATIONS_UNREADABLE, LOG_ERR,
                           "TLS: %s Until then the previous list stays in force", why.text);
         return false;
     }
-    condition_clear("revocations_unreadable");
+    condition_clear(CONDITION_REVOCATIONS_UNREADABLE);
     watch->unknown = false;
     revocations_fini(&watch->list);
     watch->list = fresh;
@@ -45,11 +45,11 @@ static void watch_directory(struct revocation_watch *watch)
     const char *dir = identity_place(watch->settings, buffer).dir;
 
     if (inotify_add_watch(watch->fd, dir, IN_MOVED_TO | IN_MOVED_FROM | IN_CLOSE_WRITE | IN_DELETE) < 0)
-        condition_set("revocations_unwatched", LOG_NOTICE,
+        condition_set(CONDITION_REVOCATIONS_UNWATCHED, LOG_NOTICE,
                       "TLS: %s cannot be watched (%s): after quorate revoke send SIGHUP", dir,
                       strerror(errno));
     else
-        condition_clear("revocations_unwatched");
+        condition_clear(CONDITION_REVOCATIONS_UNWATCHED);
 }
 
 void revocation_reload(struct revocation_watch *watch)
@@ -94,7 +94,7 @@ static void start_watching(struct revocation_watch *watch)
         return;
     }
     condition_set(
-        "revocations_unwatched", LOG_NOTICE,
+        CONDITION_REVOCATIONS_UNWATCHED, LOG_NOTICE,
         "TLS: the list of revoked certificates cannot be watched (%s): after quorate revoke send SIGHUP",
         strerror(errno));
     if (watch->fd >= 0)

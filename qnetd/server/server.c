@@ -481,9 +481,9 @@ static bool start_queued_handshake(struct server *server)
 
 static void refuse(const char *reason)
 {
-    condition_set("out_of_resources", LOG_ERR,
+    condition_set(CONDITION_OUT_OF_RESOURCES, LOG_ERR,
                   "Clients are refused: %s. Raise the limit on open files (LimitNOFILE=)", reason);
-    condition_expire("out_of_resources", 60000);
+    condition_expire(CONDITION_OUT_OF_RESOURCES, 60000);
 }
 
 static void on_accepted(struct server *server, int fd, const struct listener_peer *peer)

@@ -61,7 +61,7 @@ static int take_directory(const char *path)
 
     if (problem == NULL)
         return fd;
-    condition_set("state_dir", LOG_WARNING,
+    condition_set(CONDITION_STATE_DIR, LOG_WARNING,
                   "State directory %s cannot be used (%s): every restart will make clusters wait. Make it "
                   "writable for this daemon's user only, or set state_dir",
                   path, problem);
@@ -218,13 +218,13 @@ static void create_marker(struct state_dir *state)
         return;
     fd = openat(state->fd, MARKER_NAME, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        condition_set("state_dir", LOG_WARNING, "Cannot create %s/%s: %s", state->path, MARKER_NAME,
+        condition_set(CONDITION_STATE_DIR, LOG_WARNING, "Cannot create %s/%s: %s", state->path, MARKER_NAME,
                       strerror(errno));
         return;
     }
     state->marker_fd = fd;
     if (!write_marker(state, false, NULL)) {
-        condition_set("state_dir", LOG_WARNING, "Cannot write %s/%s: %s", state->path, MARKER_NAME,
+        condition_set(CONDITION_STATE_DIR, LOG_WARNING, "Cannot write %s/%s: %s", state->path, MARKER_NAME,
                       strerror(errno));
         unlinkat(state->fd, MARKER_NAME, 0);
         close(fd);
@@ -296,7 +296,7 @@ static void remove_failed(struct state_dir *state, const char name[STATE_DIR_NAM
     state->failed_count--;
     memmove(state->failed_names[i], state->failed_names[state->failed_count], sizeof(*state->failed_names));
     if (state->failed_count == 0 && !state->failed_list_lost) {
-        condition_set("state_dir", LOG_NOTICE, "State directory %s is up to date again", state->path);
+        condition_set(CONDITION_STATE_DIR, LOG_NOTICE, "State directory %s is up to date again", state->path);
         state_dir_touch(state);
     }
 }
@@ -322,7 +322,7 @@ static enum arbiter_persist_result revoke_trust(struct state_dir *state)
     if (state->marker_fd < 0 || write_marker(state, false, NULL) ||
         unlinkat(state->fd, MARKER_NAME, 0) == 0 || errno == ENOENT)
         return ARBITER_PERSIST_VOLATILE;
-    condition_set("state_dir", LOG_ERR,
+    condition_set(CONDITION_STATE_DIR, LOG_ERR,
                   "State directory %s holds outdated grants that can be neither replaced nor removed (%s): "
                   "votes are withheld until this is repaired",
                   state->path, strerror(errno));
@@ -343,8 +343,9 @@ enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wi
         return ARBITER_PERSIST_DONE;
     }
     if (was_working)
-        condition_set("state_dir", LOG_WARNING, "Cannot write %s/%s (%s): a restart will make clusters wait",
-                      state->path, name, strerror(errno));
+        condition_set(CONDITION_STATE_DIR, LOG_WARNING,
+                      "Cannot write %s/%s (%s): a restart will make clusters wait", state->path, name,
+                      strerror(errno));
     add_failed(state, name);
     return revoke_trust(state);
 }
@@ -382,7 +383,7 @@ void state_dir_touch(struct state_dir *state)
         (void)write_marker(state, records_are_complete(state), NULL);
         return;
     }
-    condition_set("state_dir", LOG_WARNING,
+    condition_set(CONDITION_STATE_DIR, LOG_WARNING,
                   "The records in %s have been deleted, so the next restart will make clusters wait. Restart "
                   "the arbiter while all nodes are up",
                   state->path);

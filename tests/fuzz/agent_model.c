@@ -326,7 +326,7 @@ static void check_action(struct agent_model *model, const struct agent_action *a
         model->run_sequence = action->sequence;
         return;
     case AGENT_ACT_NOTE:
-        if (action->condition != NULL && action->data.size == 0) /* the condition has ended */
+        if (action->condition != CONDITION_NONE && action->data.size == 0) /* the condition has ended */
             return;
         assert(strlen((const char *)actions_bytes(&model->actions, action->data)) == action->data.size);
         assert(printable_is_plain(actions_bytes(&model->actions, action->data), action->data.size));

@@ -393,7 +393,7 @@ static enum q_err set_dscp(struct knet *k, uint8_t dscp, struct q_failure *why)
 #else
     (void)k;
     (void)why;
-    condition_set("dscp_ignored", LOG_NOTICE,
+    condition_set(CONDITION_DSCP_IGNORED, LOG_NOTICE,
                   "totem.ip_dscp has no effect: this build's libknet is too old to set it");
 #endif
     return Q_OK;

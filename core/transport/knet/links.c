@@ -221,7 +221,7 @@ static void add_link(struct round *round, struct knet_host *host, size_t link,
     result = knet_link_set_config(handle, id, (uint8_t)link, kind, &source, &destination,
                                   KNET_LINK_FLAG_TRAFFICHIPRIO);
     if (result != 0 && may_leave_out(round, host, link, wanted_host, errno)) {
-        condition_set("link_left_out", LOG_ERR,
+        condition_set(CONDITION_LINK_LEFT_OUT, LOG_ERR,
                       "Link %zu to node %u is not used, because this host cannot open %s port %u on %s: %s. "
                       "Fix that or remove the link, then run corosync-cfgtool -R",
                       link, id, wanted->is_sctp ? "SCTP" : "UDP", wanted->port, wanted->source.text,
@@ -366,7 +366,7 @@ void knet_links_settle(struct knet_links *links, bool accepted)
     if (round.has_failed)
         log_line_for(LOGGING_TOTEM, LOG_ERR, "knet: %s", why.text);
     if (!has_left_out(links))
-        condition_clear("link_left_out");
+        condition_clear(CONDITION_LINK_LEFT_OUT);
     free(links->former);
     free(links->wanted);
     links->former = links->wanted = NULL;

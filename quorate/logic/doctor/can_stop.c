@@ -59,10 +59,10 @@ static void consider_services(const struct facts *facts, const struct node_facts
     }
 }
 
-static bool has_condition(const struct device_facts *device, const char *code)
+static bool has_condition(const struct device_facts *device, enum condition_code code)
 {
     for (uint32_t i = 0; i < device->conditions.count; i++) {
-        if (strcmp(device->conditions.list[i].code, code) == 0)
+        if (condition_code_parse(device->conditions.list[i].code) == code)
             return true;
     }
     return false;
@@ -84,11 +84,12 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
             return "A node that has lost the arbiter may still hold its vote, and the others may have to "
                    "wait.";
     }
-    if (has_condition(&facts->device, "duplicate_node"))
+    if (has_condition(&facts->device, CONDITION_DUPLICATE_NODE))
         return "A copy of a node is running, and may take its place at the arbiter.";
     if (check_node_lists(facts, &(struct finding){0}))
         return "The nodes have different node lists, so the others may need more votes than this one.";
-    if (check_unequal_votes(facts, &(struct finding){0}) || has_condition(&facts->device, "unequal_votes"))
+    if (check_unequal_votes(facts, &(struct finding){0}) ||
+        has_condition(&facts->device, CONDITION_UNEQUAL_VOTES))
         return "The nodes have unequal votes, so one that starts has no device, and may have quorum alone.";
     if (settings_find_short_timeout(facts) != NULL)
         return "A timeout of the device is too short for its vote to count reliably.";
@@ -102,7 +103,7 @@ static const char *find_risk_of_return(const struct facts *facts, const struct n
 
     if (node == NULL || node->id != facts->core.own_id || !node->is_member)
         return NULL;
-    if (has_condition(&facts->device, "config_rejected"))
+    if (has_condition(&facts->device, CONDITION_CONFIG_REJECTED))
         return "this node's device would not start with this configuration";
     if (settings_differ(facts, &difference))
         return "this node would come back with other settings";

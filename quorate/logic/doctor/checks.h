@@ -10,6 +10,7 @@
 
 #include <stdio.h>
 
+#include "common/base/condition_code.h"
 #include "quorate/logic/doctor/finding.h"
 
 /* The remedy of each finding that says that the node has its vote without the arbiter. */
@@ -21,9 +22,9 @@
 
 typedef bool check_function(const struct facts *facts, struct finding *f);
 
-/* Turns a condition of "corosync", "qdevice" or "qnetd" into a finding, with its name and severity. */
-bool check_condition(const struct facts *facts, const char *daemon, const struct condition_facts *condition,
-                     struct finding *f);
+/* Turns a daemon's condition into a finding, with its name and severity. */
+bool check_condition(const struct facts *facts, enum daemon_id daemon,
+                     const struct condition_facts *condition, struct finding *f);
 check_function check_arbiter_on_node, check_other_arbiter, check_second_arbiter, check_neighbour_absent,
     check_neighbour_disk, check_unequal_tokens, check_node_lists, check_short_timeout, check_unproven,
     check_core_boot, check_pacemaker_boot, check_host_name, check_examination;

@@ -11,42 +11,44 @@
 #include "quorate/logic/words/vote.h"
 
 /* Whether the condition's own text asks for an edit of corosync.conf. */
-static bool asks_for_edit(const struct condition_facts *condition)
+static bool asks_for_edit(enum condition_code code)
 {
-    return text_starts_with(condition->code, "config_") || strcmp(condition->code, "unequal_votes") == 0 ||
-           strcmp(condition->code, "not_registered") == 0;
+    return code == CONDITION_CONFIG_ADVICE || code == CONDITION_CONFIG_IGNORED ||
+           code == CONDITION_CONFIG_REJECTED || code == CONDITION_UNEQUAL_VOTES ||
+           code == CONDITION_NOT_REGISTERED;
 }
 
-bool check_condition(const struct facts *facts, const char *daemon, const struct condition_facts *condition,
-                     struct finding *f)
+bool check_condition(const struct facts *facts, enum daemon_id daemon,
+                     const struct condition_facts *condition, struct finding *f)
 {
-    const char *prefix = strcmp(daemon, "corosync") == 0 ? "" : "corosync-";
+    enum condition_code code = condition_code_parse(condition->code);
+    const char *prefix = daemon == DAEMON_CORE ? "" : "corosync-";
     long long minutes = (facts->now - condition->since) / 60;
     size_t length = strlen(condition->text);
 
-    SAY(f->name, "%s.%s", daemon, condition->code);
+    SAY(f->name, "%s.%s", daemon_names[daemon], condition->code);
     /* To keep its log short, the device ends this one only when a connection has lasted for a moment. */
-    if (strcmp(f->name, "qdevice.arbiter_connection") == 0 && facts->device.connected)
+    if (code == CONDITION_ARBITER_CONNECTION && facts->device.connected)
         return false;
     f->severity = SEVERITY_WARNING;
     if (strcmp(condition->severity, "problem") == 0)
         f->severity = SEVERITY_PROBLEM;
     if (strcmp(condition->severity, "advice") == 0)
         f->severity = SEVERITY_ADVICE;
-    SAY(f->what, "%s%s reports: %s%s", prefix, daemon, condition->text,
+    SAY(f->what, "%s%s reports: %s%s", prefix, daemon_names[daemon], condition->text,
         length > 0 && condition->text[length - 1] == '.' ? "" : ".");
     SAY(f->title, "%s", words_title(condition->text).text);
     SAY(f->short_what, "%s", f->what + strcspn(f->what, ":") + strlen(": "));
     if (minutes >= 2)
         SAY(f->evidence, "This began %s ago.", text_duration((uint64_t)minutes * 60).text);
-    if (asks_for_edit(condition))
+    if (asks_for_edit(code))
         remedy_act(facts, REMEDY_EDIT, f);
-    if (strcmp(f->name, "qdevice.vote_forced") == 0)
+    if (code == CONDITION_VOTE_FORCED)
         remedy_add(f, DO_NOT_RESTART);
     else if (facts->arbiter.has_data_dir)
         remedy_add(f, "For details, see the output of quorate arbiter.");
     else
-        remedy_add(f, "For details, run `journalctl -u %s%s -n 30`.", prefix, daemon);
+        remedy_add(f, "For details, run `journalctl -u %s%s -n 30`.", prefix, daemon_names[daemon]);
     return true;
 }
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/doctor/finding.h"
 
+const char *const daemon_names[DAEMON_COUNT] = {
+    [DAEMON_CORE] = "corosync", [DAEMON_DEVICE] = "qdevice", [DAEMON_ARBITER] = "qnetd"};
+
 void remedy_add(struct finding *f, const char *format, ...)
 {
     va_list arguments;

@@ -11,6 +11,11 @@
 /* Advice changes neither the status nor the exit status. */
 enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };
 
+enum daemon_id { DAEMON_CORE, DAEMON_DEVICE, DAEMON_ARBITER, DAEMON_COUNT };
+
+/* The finding for a daemon's condition is named after the daemon and the code: "qdevice.vote_forced". */
+extern const char *const daemon_names[DAEMON_COUNT];
+
 enum subject_kind {
     SUBJECT_NONE,
     SUBJECT_NODE,

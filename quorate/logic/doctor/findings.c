@@ -201,15 +201,26 @@ static bool check_no_reserve(const struct facts *facts, struct finding *f)
 
 /* ---- silenced checks ---- */
 
-/* We need not know its code. */
+/* Returns the CODE of a name that has the form DAEMON.CODE for this daemon, or else NULL. */
+static const char *code_in(const char *name, enum daemon_id daemon)
+{
+    size_t length = strlen(daemon_names[daemon]);
+
+    if (strncmp(name, daemon_names[daemon], length) != 0 || name[length] != '.')
+        return NULL;
+    return name + length + 1;
+}
+
+/* Returns whether this can be the name of a daemon's condition. The code need not be a known one. */
 static bool is_condition(const char *name)
 {
-    char daemon[16], rest;
-    int end = 0;
+    for (enum daemon_id daemon = 0; daemon < DAEMON_COUNT; daemon++) {
+        const char *code = code_in(name, daemon);
 
-    return sscanf(name, "%15[a-z].%*[a-z0-9_]%n%c", daemon, &end, &rest) == 1 && end > 0 &&
-           (strcmp(daemon, "corosync") == 0 || strcmp(daemon, "qdevice") == 0 ||
-            strcmp(daemon, "qnetd") == 0);
+        if (code != NULL)
+            return code[0] != '\0' && code[strspn(code, "abcdefghijklmnopqrstuvwxyz0123456789_")] == '\0';
+    }
+    return false;
 }
 
 /* Returns NULL if there is no such row, as for a condition. */
@@ -251,7 +262,7 @@ struct check_scope findings_scope(const char *name)
     const struct check *check = find_row(name);
 
     if (check == NULL) {
-        bool is_arbiters = text_starts_with(name, "qnetd.");
+        bool is_arbiters = code_in(name, DAEMON_ARBITER) != NULL;
 
         return (struct check_scope){.needs_node = !is_arbiters, .needs_arbiter = is_arbiters};
     }
@@ -389,35 +400,41 @@ static void insert(struct findings *findings, const struct finding *finding)
 
 /* Conditions for which a check has better words. */
 static const struct {
-    const char *condition, *check;
+    enum daemon_id daemon;
+    enum condition_code code;
+    const char *check;
 } explained[] = {
-    {"qdevice.services_probe", "services_unknown"},
-    {"qdevice.arbiter_connection", "arbiter"},
-    {"qdevice.arbiter_connection", "certificate_ended"},
-    {"qdevice.certificates_unusable", "node_store"},
-    {"qdevice.certificate_store", "private_keys"},
-    {"qdevice.corosync_connection", "corosync"},
-    {"qdevice.heuristics", "heuristic_missing"},
-    {"qdevice.corosync_hung", "corosync"},
-    {"qdevice.config_rejected", "unequal_votes"},
-    {"qdevice.unequal_votes", "unequal_votes"},
-    {"qnetd.certificates_unusable", "arbiter_store"},
-    {"qnetd.certificates_unusable", "arbiter_access"},
-    {"qnetd.certificate_store", "private_keys"},
-    {"qnetd.certificate_expiry", "arbiter_expiry"},
-    {"qnetd.ca_expiry", "arbiter_expiry"},
-    {"qnetd.etcd", "arbiter_etcd"},
-    {"qnetd.group", "arbiter_etcd"},
-    {"qnetd.group", "arbiter_group"},
-    {"corosync.link_left_out", "link_down"},
-    {"corosync.config_rejected", "file_not_read"},
+    {DAEMON_DEVICE, CONDITION_SERVICES_PROBE, "services_unknown"},
+    {DAEMON_DEVICE, CONDITION_ARBITER_CONNECTION, "arbiter"},
+    {DAEMON_DEVICE, CONDITION_ARBITER_CONNECTION, "certificate_ended"},
+    {DAEMON_DEVICE, CONDITION_CERTIFICATES_UNUSABLE, "node_store"},
+    {DAEMON_DEVICE, CONDITION_CERTIFICATE_STORE, "private_keys"},
+    {DAEMON_DEVICE, CONDITION_COROSYNC_CONNECTION, "corosync"},
+    {DAEMON_DEVICE, CONDITION_HEURISTICS, "heuristic_missing"},
+    {DAEMON_DEVICE, CONDITION_COROSYNC_HUNG, "corosync"},
+    {DAEMON_DEVICE, CONDITION_CONFIG_REJECTED, "unequal_votes"},
+    {DAEMON_DEVICE, CONDITION_UNEQUAL_VOTES, "unequal_votes"},
+    {DAEMON_ARBITER, CONDITION_CERTIFICATES_UNUSABLE, "arbiter_store"},
+    {DAEMON_ARBITER, CONDITION_CERTIFICATES_UNUSABLE, "arbiter_access"},
+    {DAEMON_ARBITER, CONDITION_CERTIFICATE_STORE, "private_keys"},
+    {DAEMON_ARBITER, CONDITION_CERTIFICATE_EXPIRY, "arbiter_expiry"},
+    {DAEMON_ARBITER, CONDITION_CA_EXPIRY, "arbiter_expiry"},
+    {DAEMON_ARBITER, CONDITION_ETCD, "arbiter_etcd"},
+    {DAEMON_ARBITER, CONDITION_GROUP, "arbiter_etcd"},
+    {DAEMON_ARBITER, CONDITION_GROUP, "arbiter_group"},
+    {DAEMON_CORE, CONDITION_LINK_LEFT_OUT, "link_down"},
+    {DAEMON_CORE, CONDITION_CONFIG_REJECTED, "file_not_read"},
 };
 
 /* The finding that already reports this condition, or NULL. */
 static struct finding *find_explanation(const char *condition, const struct findings *findings)
 {
     for (size_t k = 0; k < ARRAY_COUNT(explained); k++) {
-        for (unsigned i = 0; strcmp(explained[k].condition, condition) == 0 && i < findings->count; i++) {
+        const char *code = code_in(condition, explained[k].daemon);
+
+        if (code == NULL || condition_code_parse(code) != explained[k].code)
+            continue;
+        for (unsigned i = 0; i < findings->count; i++) {
             if (!findings->list[i].silenced && strcmp(findings->list[i].name, explained[k].check) == 0)
                 return &findings->list[i];
         }
@@ -426,7 +443,7 @@ static struct finding *find_explanation(const char *condition, const struct find
 }
 
 /* Each of a daemon's conditions becomes a finding named DAEMON.CODE, or the evidence for another one. */
-static void add_conditions(const struct facts *facts, const char *daemon,
+static void add_conditions(const struct facts *facts, enum daemon_id daemon,
                            const struct conditions_facts *conditions, struct findings *findings)
 {
     for (uint32_t i = 0; i < conditions->count; i++) {
@@ -524,9 +541,9 @@ void findings_find(const struct facts *facts, struct findings *findings)
         if (run_check(facts, check, severity, findings) && check->costs_vote)
             vote_is_missing = true;
     }
-    add_conditions(facts, "corosync", &facts->core.conditions, findings);
-    add_conditions(facts, "qdevice", &facts->device.conditions, findings);
-    add_conditions(facts, "qnetd", &facts->arbiter.conditions, findings);
+    add_conditions(facts, DAEMON_CORE, &facts->core.conditions, findings);
+    add_conditions(facts, DAEMON_DEVICE, &facts->device.conditions, findings);
+    add_conditions(facts, DAEMON_ARBITER, &facts->arbiter.conditions, findings);
     if (findings->has_failed)
         findings_fail(findings);
 }
@@ -564,9 +581,9 @@ static struct check find_check(const char *name)
 
     if (find_row(name) != NULL)
         return *find_row(name);
-    if (text_starts_with(name, "qdevice."))
+    if (code_in(name, DAEMON_DEVICE) != NULL)
         condition.needs = NEEDS_DEVICE;
-    if (text_starts_with(name, "qnetd."))
+    if (code_in(name, DAEMON_ARBITER) != NULL)
         condition.needs = NEEDS_ARBITER;
     return condition;
 }

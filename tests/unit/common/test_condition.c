@@ -13,9 +13,9 @@ static int lines_for_sentences(int count)
 
     assert_true(log != NULL && dup2(fileno(log), STDERR_FILENO) >= 0);
     for (int i = 0; i < 1000; i++)
-        condition_set("code", LOG_WARNING, "problem %d", i % count);
-    condition_clear("code");
-    condition_clear("code");
+        condition_set(CONDITION_VOTER, LOG_WARNING, "problem %d", i % count);
+    condition_clear(CONDITION_VOTER);
+    condition_clear(CONDITION_VOTER);
     assert_true(dup2(saved, STDERR_FILENO) >= 0);
     close(saved);
     rewind(log);
@@ -34,13 +34,22 @@ TEST(only_begin_and_end_are_logged)
 
 TEST(one_expires_unless_it_is_set_again)
 {
-    condition_set("first", LOG_WARNING, "over");
-    condition_set("second", LOG_WARNING, "old");
-    condition_expire("first", 0);
-    condition_expire("second", 0);
-    condition_set("second", LOG_CRIT, "new");
+    condition_set(CONDITION_ETCD, LOG_WARNING, "over");
+    condition_set(CONDITION_GROUP, LOG_WARNING, "old");
+    condition_expire(CONDITION_ETCD, 0);
+    condition_expire(CONDITION_GROUP, 0);
+    condition_set(CONDITION_GROUP, LOG_CRIT, "new");
     conditions_tick();
     assert_string_equal(condition_at(0)->text, "new");
     assert_string_equal(condition_at(0)->severity, "problem");
     assert_null(condition_at(1));
+}
+
+TEST(each_code_has_a_name_that_parses_back_to_the_code)
+{
+    for (enum condition_code code = 0; code < CONDITION_CODE_COUNT; code++) {
+        assert_non_null(condition_code_name(code));
+        assert_int_equal(condition_code_parse(condition_code_name(code)), code);
+    }
+    assert_int_equal(condition_code_parse("from_a_newer_daemon"), CONDITION_NONE);
 }
