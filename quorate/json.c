@@ -285,7 +285,7 @@ static json_t *all_findings(const struct findings *findings, const struct headli
 json_t *json_from_event(const struct event *event)
 {
     return json_pack("{s:o, s:s, s:o, s:o, s:o, s:b}", "time", q_json_time(event->time_ms), "name",
-                     event->name, "node", text(event->node), "text", text(event->text), "cause",
+                     event_names[event->kind], "node", text(event->node), "text", text(event->text), "cause",
                      text(event->cause), "planned", event->is_planned);
 }
 

@@ -124,7 +124,7 @@ static void tell_hooks(const struct event *event)
 {
     struct notice notice = {.time_ms = event->time_ms};
 
-    SAY(notice.event, "%s", event->name);
+    SAY(notice.event, "%s", event_names[event->kind]);
     SAY(notice.host, "%s", event->node);
     SAY(notice.title, "%s", event->text);
     SAY(notice.body, "%s", event->cause);

@@ -15,7 +15,7 @@ struct tally {
     int64_t latest_ms[REPEATED]; /* a ring: the oldest of them is at day % REPEATED */
 };
 
-static struct tally count_events(const struct facts *facts, const char *name)
+static struct tally count_events(const struct facts *facts, enum event_kind kind)
 {
     const struct history *history = facts->history;
     struct tally tally = {0};
@@ -23,7 +23,7 @@ static struct tally count_events(const struct facts *facts, const char *name)
     for (uint64_t i = events_first_of_day(history, facts->now); i < history->count; i++) {
         const struct event *event = events_get(history, i);
 
-        if (strcmp(event->name, name) != 0 || event->is_planned)
+        if (event->kind != kind || event->is_planned)
             continue;
         tally.latest_ms[tally.day++ % REPEATED] = event->time_ms;
         tally.hour += event->time_ms / 1000 > facts->now - HOUR_S;
@@ -40,7 +40,7 @@ static void say_times(unsigned count, struct finding *f)
 }
 
 /* The latest few, oldest first. */
-static void list_losses(const struct facts *facts, const char *lost, const char *back, unsigned count,
+static void list_losses(const struct facts *facts, enum event_kind lost, enum event_kind back, unsigned count,
                         struct finding *f)
 {
     const struct history *history = facts->history;
@@ -50,25 +50,25 @@ static void list_losses(const struct facts *facts, const char *lost, const char 
         const struct event *event = events_get(history, i);
         char time[EVENTS_TIME_SIZE];
 
-        if (strcmp(event->name, lost) == 0 && !event->is_planned && count-- <= SHOWN_MAX) {
+        if (event->kind == lost && !event->is_planned && count-- <= SHOWN_MAX) {
             const char *cause = event->cause[0] != '\0' ? event->cause : "The cause is unknown.";
 
             is_shown = true;
             history->time_text(event->time_ms, time);
             SAY(f->evidence, "%sAt %.8s %s %s", f->evidence[0] != '\0' ? " " : "",
                 time + strlen("2026-12-31T"), event->text, cause);
-        } else if (is_shown && strcmp(event->name, "vote_forced") == 0) {
+        } else if (is_shown && event->kind == EVENT_VOTE_FORCED) {
             SAY(f->evidence, " %s", event->text);
-        } else if (is_shown && (strcmp(event->name, back) == 0 || strcmp(event->name, "node_rebooted") == 0 ||
-                                strcmp(event->name, "node_reset") == 0)) {
+        } else if (is_shown && (event->kind == back || event->kind == EVENT_NODE_REBOOTED ||
+                                event->kind == EVENT_NODE_RESET)) {
             SAY(f->evidence, " %s", event->text);
             is_shown = false;
         }
     }
 }
 
-static bool check_losses(const struct facts *facts, const char *lost, const char *back, const char *what,
-                         struct finding *f)
+static bool check_losses(const struct facts *facts, enum event_kind lost, enum event_kind back,
+                         const char *what, struct finding *f)
 {
     struct tally tally = facts->history != NULL ? count_events(facts, lost) : (struct tally){0};
     bool is_repeated = tally.hour >= REPEATED;
@@ -94,12 +94,12 @@ static bool check_losses(const struct facts *facts, const char *lost, const char
 
 bool check_quorum_losses(const struct facts *facts, struct finding *f)
 {
-    return check_losses(facts, "quorum_lost", "quorum_regained", "quorum", f);
+    return check_losses(facts, EVENT_QUORUM_LOST, EVENT_QUORUM_REGAINED, "quorum", f);
 }
 
 bool check_vote_losses(const struct facts *facts, struct finding *f)
 {
-    return check_losses(facts, "vote_lost", "vote_granted", "the arbiter's vote", f);
+    return check_losses(facts, EVENT_VOTE_LOST, EVENT_VOTE_GRANTED, "the arbiter's vote", f);
 }
 
 /* The latest one. A week is long enough to find one that happened on Friday. */
@@ -112,7 +112,7 @@ bool check_reset(const struct facts *facts, struct finding *f)
     if (history == NULL)
         return false;
     for (uint64_t i = history->count - 1; (event = events_get(history, i)) != NULL; i--) {
-        if (strcmp(event->name, "node_reset") != 0 || event->time_ms / 1000 < facts->now - WEEK_S)
+        if (event->kind != EVENT_NODE_RESET || event->time_ms / 1000 < facts->now - WEEK_S)
             continue;
         history->time_text(event->time_ms, time);
         SAY(f->what, "On %.10s at %.8s: %s", time, time + strlen("2026-12-31T"), event->text);

@@ -40,7 +40,7 @@ static uint32_t count_departures(const struct facts *facts, const struct node_fa
     if (history == NULL)
         return 0;
     for (uint64_t i = history->count - 1; (event = events_get(history, i)) != NULL; i--) {
-        if (event->time_ms / 1000 >= facts->corosync_started && strcmp(event->name, "node_left") == 0)
+        if (event->time_ms / 1000 >= facts->corosync_started && event->kind == EVENT_NODE_LEFT)
             count += strcmp(event->node, node->name) == 0;
     }
     return count;

@@ -25,7 +25,7 @@
 
 enum { QUORUM_LOST, NODE_RESET };
 
-static const char *const event_names[ALERTS_EVENTS] = {"quorum_lost", "node_reset"};
+static const enum event_kind event_kinds[ALERTS_EVENTS] = {EVENT_QUORUM_LOST, EVENT_NODE_RESET};
 
 /* ---- the list ---- */
 
@@ -153,7 +153,7 @@ static const struct event *untold_event(const struct alerts *alerts, const struc
     if (history == NULL)
         return NULL;
     for (uint64_t i = history->count - 1; (event = events_get(history, i)) != NULL; i--) {
-        if (!event->is_planned && strcmp(event->name, event_names[kind]) == 0)
+        if (!event->is_planned && event->kind == event_kinds[kind])
             return event->time_ms > alerts->event_told_ms[kind] ? event : NULL;
     }
     return NULL;
@@ -175,7 +175,7 @@ static void attach_events(struct alerts *alerts, const struct facts *facts)
         if (event == NULL || is_expected(alerts, kind) || (kind == QUORUM_LOST && !facts->core.quorate))
             continue;
         *f = (struct finding){.severity = SEVERITY_PROBLEM};
-        SAY(f->name, "%s", event->name);
+        SAY(f->name, "%s", event_names[event->kind]);
         SAY(f->what, "%s", event->cause);
         if (kind == QUORUM_LOST)
             SAY(f->title, "%s lost quorum, and has it back", event->node);
@@ -190,7 +190,8 @@ static void note_told_events(struct alerts *alerts, const struct facts *facts)
     for (int kind = 0; kind < ALERTS_EVENTS; kind++) {
         const struct event *event = untold_event(alerts, facts->history, kind);
 
-        if (event != NULL && (told_of(alerts, event->name) != PRIORITY_NONE || is_expected(alerts, kind)))
+        if (event != NULL &&
+            (told_of(alerts, event_names[event->kind]) != PRIORITY_NONE || is_expected(alerts, kind)))
             alerts->event_told_ms[kind] = event->time_ms;
     }
 }

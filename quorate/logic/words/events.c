@@ -24,6 +24,32 @@
 #define SAME_CHANGE_MS 1000
 #define LONGEST_LEASE_MS 15000 /* apart from an extended one */
 
+const char *const event_names[EVENT_KIND_COUNT] = {
+    [EVENT_QUORUM_LOST] = "quorum_lost",
+    [EVENT_QUORUM_REGAINED] = "quorum_regained",
+    [EVENT_VOTE_LOST] = "vote_lost",
+    [EVENT_VOTE_GRANTED] = "vote_granted",
+    [EVENT_VOTE_FORCED] = "vote_forced",
+    [EVENT_NODE_JOINED] = "node_joined",
+    [EVENT_NODE_LEFT] = "node_left",
+    [EVENT_NODE_REBOOTED] = "node_rebooted",
+    [EVENT_NODE_RESET] = "node_reset",
+    [EVENT_LINK_DOWN] = "link_down",
+    [EVENT_LINK_UP] = "link_up",
+    [EVENT_CERTIFICATE_EXPIRES] = "certificate_expires",
+    [EVENT_ARBITER_STARTED] = "arbiter_started",
+    [EVENT_ARBITER_STOPPED] = "arbiter_stopped",
+    [EVENT_CLUSTER_HEALTHY] = "cluster_healthy",
+    [EVENT_CLUSTER_DEGRADED] = "cluster_degraded",
+    [EVENT_CLUSTER_SPLIT] = "cluster_split",
+    [EVENT_CLUSTER_SHUT_DOWN] = "cluster_shut_down",
+    [EVENT_CLUSTER_NO_VOTE] = "cluster_no_vote",
+    [EVENT_CLUSTER_VANISHED] = "cluster_vanished",
+    [EVENT_CLUSTER_NODE_JOINED] = "cluster_node_joined",
+    [EVENT_CLUSTER_NODE_LEFT] = "cluster_node_left",
+    [EVENT_CLUSTER_DECISION] = "cluster_decision",
+};
+
 /* ---- the list ---- */
 
 const struct event *events_get(const struct history *history, uint64_t number)
@@ -53,13 +79,12 @@ int64_t events_known_since_ms(const struct history *history)
 }
 
 __attribute__((format(printf, 5, 6))) static struct event *
-add(struct history *history, int64_t time_ms, const char *name, const char *node, const char *format, ...)
+add(struct history *history, int64_t time_ms, enum event_kind kind, const char *node, const char *format, ...)
 {
     struct event *event = &history->ring[history->count++ % EVENTS_MAX];
     va_list args;
 
-    *event = (struct event){.time_ms = time_ms};
-    snprintf(event->name, sizeof(event->name), "%s", name);
+    *event = (struct event){.time_ms = time_ms, .kind = kind};
     snprintf(event->node, sizeof(event->node), "%s", node);
     va_start(args, format);
     vsnprintf(event->text, sizeof(event->text), format, args);
@@ -264,9 +289,9 @@ static void add_member_event(struct history *history, int64_t time_ms, uint32_t 
 
     snprintf(number, sizeof(number), "node %" PRIu32, id);
     if (joined)
-        add(history, time_ms, "node_joined", name, "%s joined the cluster.", name);
+        add(history, time_ms, EVENT_NODE_JOINED, name, "%s joined the cluster.", name);
     else
-        add(history, time_ms, "node_left", name, "%s left the cluster.", name);
+        add(history, time_ms, EVENT_NODE_LEFT, name, "%s left the cluster.", name);
 }
 
 static void read_members(struct history *history, int64_t time_ms, const char *text)
@@ -304,10 +329,10 @@ static struct event *read_quorum(struct history *history, int64_t time_ms, bool 
 
     if (quorate && history->quorum.state == POSSESSION_LACKING) {
         say_how_long(history->after_gap ? NULL : latest_loss(history, &history->quorum), time_ms, after);
-        add(history, time_ms, "quorum_regained", name, "%s %s quorum%s.", name,
+        add(history, time_ms, EVENT_QUORUM_REGAINED, name, "%s %s quorum%s.", name,
             history->quorum.loss != 0 ? "regained" : "gained", after);
     } else if (!quorate && history->quorum.state == POSSESSION_HELD) {
-        loss = add(history, time_ms, "quorum_lost", name, "%s lost quorum%s.", name,
+        loss = add(history, time_ms, EVENT_QUORUM_LOST, name, "%s lost quorum%s.", name,
                    history->after_gap ? " at some time before this, while nothing was recording" : "");
         history->quorum.loss = history->count;
         history->lost_in_gap = history->after_gap;
@@ -332,7 +357,7 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
         why.vote == VOTE_UNREACHABLE && llabs(time_ms - history->closed_ms) < LONGEST_LEASE_MS;
 
     if (history->vote.state == POSSESSION_HELD) {
-        add(history, time_ms, "vote_lost", name, "%s lost the arbiter's vote.", name);
+        add(history, time_ms, EVENT_VOTE_LOST, name, "%s lost the arbiter's vote.", name);
         history->vote.loss = history->count;
     }
     if (history->vote.state != POSSESSION_LACKING)
@@ -365,14 +390,14 @@ static void read_vote_forced(struct history *history, int64_t time_ms)
     for (uint64_t i = history->count - 1; is_same_change(events_get(history, i), time_ms); i--) {
         struct event *event = &history->ring[i % EVENTS_MAX];
 
-        if (!history->vote_is_forced && strcmp(event->name, "vote_granted") == 0) {
-            snprintf(event->name, sizeof(event->name), "vote_forced");
+        if (!history->vote_is_forced && event->kind == EVENT_VOTE_GRANTED) {
+            event->kind = EVENT_VOTE_FORCED;
             snprintf(event->text, sizeof(event->text), FORCED_TEXT, name);
             history->vote_is_forced = true;
         }
     }
     if (!history->vote_is_forced)
-        add(history, time_ms, "vote_forced", name, FORCED_TEXT, name);
+        add(history, time_ms, EVENT_VOTE_FORCED, name, FORCED_TEXT, name);
     history->vote_is_forced = true;
     history->vote.state = POSSESSION_LACKING;
 }
@@ -391,7 +416,7 @@ static void read_vote_granted(struct history *history, int64_t time_ms, const ch
         return;
     if (history->vote.state == POSSESSION_LACKING) {
         say_how_long(latest_loss(history, &history->vote), time_ms, after);
-        add(history, time_ms, "vote_granted", name, "%s got the arbiter's vote%s%s.", name,
+        add(history, time_ms, EVENT_VOTE_GRANTED, name, "%s got the arbiter's vote%s%s.", name,
             history->vote.loss != 0 ? " back" : "", after);
     }
     history->vote_is_forced = false;
@@ -506,9 +531,9 @@ static void note_boot(struct history *history, int64_t time_ms)
 
     if (history->has_ended) {
         excuse_shutdown(history);
-        add(history, time_ms, "node_rebooted", name, "%s was rebooted.", name);
+        add(history, time_ms, EVENT_NODE_REBOOTED, name, "%s was rebooted.", name);
     } else {
-        explain_reset(history, add(history, time_ms, "node_reset", name,
+        explain_reset(history, add(history, time_ms, EVENT_NODE_RESET, name,
                                    "%s started after it was fenced, crashed or lost power.", name)
                                    ->cause);
     }
@@ -576,10 +601,10 @@ static void compare_links(struct history *history, const struct node_facts *node
             continue;
         /* The count also shows an outage that began and ended between two looks. */
         if (went_down)
-            add(history, now_ms, "link_down", node->name, "%s is down.%s", words_link(node, i).text,
+            add(history, now_ms, EVENT_LINK_DOWN, node->name, "%s is down.%s", words_link(node, i).text,
                 when.text);
         if (link->up && (went_down || !was->up))
-            add(history, now_ms, "link_up", node->name, "%s is up again.%s", words_link(node, i).text,
+            add(history, now_ms, EVENT_LINK_UP, node->name, "%s is up again.%s", words_link(node, i).text,
                 when.text);
     }
 }
@@ -593,7 +618,7 @@ static void look_at_certificate(struct history *history, const struct facts *fac
         certificate->not_after - facts->now > CERTIFICATE_DAYS * DAY_S)
         return;
     history->certificate_told = certificate->not_after;
-    add(history, now_ms, "certificate_expires", own_name(history),
+    add(history, now_ms, EVENT_CERTIFICATE_EXPIRES, own_name(history),
         "This node's certificate for the arbiter %s. Run quorate doctor.",
         words_expiry(certificate->not_after - facts->now).text);
 }
@@ -611,6 +636,12 @@ void events_compare(struct history *history, const struct facts *facts, int64_t 
 
 /* ---- the arbiter on this host ---- */
 
+static const enum event_kind kind_of_state[CLUSTER_STATE_COUNT] = {
+    [CLUSTER_WHOLE] = EVENT_CLUSTER_HEALTHY,        [CLUSTER_PARTLY] = EVENT_CLUSTER_DEGRADED,
+    [CLUSTER_SPLIT] = EVENT_CLUSTER_SPLIT,          [CLUSTER_SHUT_DOWN] = EVENT_CLUSTER_SHUT_DOWN,
+    [CLUSTER_WITHOUT_VOTE] = EVENT_CLUSTER_NO_VOTE, [CLUSTER_VANISHED] = EVENT_CLUSTER_VANISHED,
+};
+
 void events_compare_arbiter(struct history *history, const struct arbiter_facts *before,
                             const struct facts *facts, int64_t now_ms)
 {
@@ -619,24 +650,24 @@ void events_compare_arbiter(struct history *history, const struct arbiter_facts 
 
     history->arbiter_compared_ms = now_ms;
     if (before->state == SOURCE_ANSWERS && arbiter->state == SOURCE_ABSENT)
-        add(history, now_ms, "arbiter_stopped", facts->host, "The arbiter stopped.%s", when.text);
+        add(history, now_ms, EVENT_ARBITER_STOPPED, facts->host, "The arbiter stopped.%s", when.text);
     if (before->state == SOURCE_ABSENT && arbiter->state == SOURCE_ANSWERS)
-        add(history, now_ms, "arbiter_started", facts->host, "The arbiter started.%s", when.text);
+        add(history, now_ms, EVENT_ARBITER_STARTED, facts->host, "The arbiter started.%s", when.text);
     /* The worst come last, so that they remain if there are more than EVENTS_MAX. */
     for (uint32_t i = arbiter->cluster_count; i-- > 0;) {
         const struct cluster_facts *cluster = &arbiter->clusters[i],
                                    *former = served_find(before, cluster->name);
-        char name[32], text[FACTS_WHY_SIZE];
+        enum event_kind kind = kind_of_state[cluster->state];
+        char text[FACTS_WHY_SIZE];
 
         if (former != NULL && former->digest == cluster->digest)
             continue;
         text[0] = '\0';
-        snprintf(name, sizeof(name), "cluster_%s", served_state_names[cluster->state]);
         if (cluster->state == CLUSTER_VANISHED)
             SAY(text, "%s: no node is connected.", words_name(cluster->name).text);
         else
             served_describe(cluster, text, sizeof(text));
-        served_reason(cluster, add(history, now_ms, name, cluster->name, "%s%s", text, when.text)->cause,
+        served_reason(cluster, add(history, now_ms, kind, cluster->name, "%s%s", text, when.text)->cause,
                       EVENTS_CAUSE_SIZE);
     }
 }
@@ -649,7 +680,7 @@ uint64_t events_follow_arbiter(struct history *history, const struct facts *fact
         snprintf(history->arbiter_started, sizeof(history->arbiter_started), "%s", arbiter->started_text);
         history->entries_read = 0;
         history->since_ms = arbiter->started * 1000;
-        add(history, history->since_ms, "arbiter_started", facts->host, "The arbiter started.");
+        add(history, history->since_ms, EVENT_ARBITER_STARTED, facts->host, "The arbiter started.");
     }
     return history->entries_read;
 }
@@ -662,13 +693,13 @@ static bool withholds_vote(const struct cause *cause)
     return cause->rule == RULE_DISPUTED || cause->rule == RULE_NO_HALF || cause->rule == RULE_PROMISED;
 }
 
-static const char *name_of_entry(const struct cause *cause)
+static enum event_kind kind_of_entry(const struct cause *cause)
 {
     if (cause->decided == DECIDED_CONNECTED)
-        return "cluster_node_joined";
+        return EVENT_CLUSTER_NODE_JOINED;
     if (cause->decided == DECIDED_STOPPED || cause->decided == DECIDED_LOST)
-        return "cluster_node_left";
-    return withholds_vote(cause) ? "cluster_no_vote" : "cluster_decision";
+        return EVENT_CLUSTER_NODE_LEFT;
+    return withholds_vote(cause) ? EVENT_CLUSTER_NO_VOTE : EVENT_CLUSTER_DECISION;
 }
 
 void events_read_entry(struct history *history, const struct arbiter_facts *arbiter,
@@ -686,7 +717,7 @@ void events_read_entry(struct history *history, const struct arbiter_facts *arbi
     history->entries_read = entry->number;
     if (!served_decision(cluster != NULL ? cluster : &forgotten, &cause, text, sizeof(text)))
         return;
-    event = add(history, entry->time_ms, name_of_entry(&cause), entry->cluster, "%s: %s",
+    event = add(history, entry->time_ms, kind_of_entry(&cause), entry->cluster, "%s: %s",
                 words_name(entry->cluster).text, text);
     event->is_planned = cause.decided == DECIDED_STOPPED;
 }
@@ -694,7 +725,7 @@ void events_read_entry(struct history *history, const struct arbiter_facts *arbi
 /* Returns whether the arbiter's log tells the same as this event, which comes from comparing two looks. */
 static bool is_in_arbiters_log(const struct event *event)
 {
-    return text_starts_with(event->name, "cluster_") || strcmp(event->name, "arbiter_started") == 0;
+    return event->kind >= EVENT_CLUSTER_HEALTHY || event->kind == EVENT_ARBITER_STARTED;
 }
 
 size_t events_list_day(const struct facts *facts, const struct event *list[EVENTS_LISTED_MAX])

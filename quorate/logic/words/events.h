@@ -21,9 +21,40 @@
 #define EVENTS_CAUSE_SIZE 640
 #define EVENTS_TIME_SIZE 40
 
+enum event_kind {
+    EVENT_QUORUM_LOST,
+    EVENT_QUORUM_REGAINED,
+    EVENT_VOTE_LOST,
+    EVENT_VOTE_GRANTED,
+    EVENT_VOTE_FORCED,
+    EVENT_NODE_JOINED,
+    EVENT_NODE_LEFT,
+    EVENT_NODE_REBOOTED,
+    EVENT_NODE_RESET,
+    EVENT_LINK_DOWN,
+    EVENT_LINK_UP,
+    EVENT_CERTIFICATE_EXPIRES,
+    EVENT_ARBITER_STARTED,
+    EVENT_ARBITER_STOPPED,
+    /* All kinds from here on are about a cluster that the arbiter on this host serves. */
+    EVENT_CLUSTER_HEALTHY,
+    EVENT_CLUSTER_DEGRADED,
+    EVENT_CLUSTER_SPLIT,
+    EVENT_CLUSTER_SHUT_DOWN,
+    EVENT_CLUSTER_NO_VOTE,
+    EVENT_CLUSTER_VANISHED,
+    EVENT_CLUSTER_NODE_JOINED,
+    EVENT_CLUSTER_NODE_LEFT,
+    EVENT_CLUSTER_DECISION,
+    EVENT_KIND_COUNT
+};
+
+/* Hooks and scripts get these names, such as "quorum_lost", so they never change. quorate(8) lists them. */
+extern const char *const event_names[EVENT_KIND_COUNT];
+
 struct event {
-    int64_t time_ms;               /* since 1970 */
-    char name[32];                 /* "quorum_lost": for programs, never changed; quorate(8) lists them */
+    int64_t time_ms;
+    enum event_kind kind;
     char node[FACTS_TEXT_SIZE];    /* the subject: this node or another */
     char text[384];                /* a sentence */
     char cause[EVENTS_CAUSE_SIZE]; /* of a loss, in sentences; "": not known */

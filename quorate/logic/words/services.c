@@ -132,7 +132,7 @@ const char *services_consequence(const struct facts *facts)
 }
 
 /* Returns when quorum last changed, if that was such an event and since corosync's start; otherwise 0. */
-static int64_t quorum_changed_at(const struct facts *facts, const char *name)
+static int64_t quorum_changed_at(const struct facts *facts, enum event_kind kind)
 {
     const struct history *history = facts->history;
 
@@ -142,15 +142,15 @@ static int64_t quorum_changed_at(const struct facts *facts, const char *name)
 
         if (event->time_ms / 1000 <= facts->corosync_started)
             break;
-        if (strcmp(event->name, "quorum_regained") == 0 || strcmp(event->name, "quorum_lost") == 0)
-            return strcmp(event->name, name) == 0 ? event->time_ms / 1000 : 0;
+        if (event->kind == EVENT_QUORUM_REGAINED || event->kind == EVENT_QUORUM_LOST)
+            return event->kind == kind ? event->time_ms / 1000 : 0;
     }
     return 0;
 }
 
 int64_t services_quorum_since(const struct facts *facts)
 {
-    int64_t since = quorum_changed_at(facts, "quorum_regained");
+    int64_t since = quorum_changed_at(facts, EVENT_QUORUM_REGAINED);
 
     if (since == 0)
         since = facts->corosync_started;
@@ -174,7 +174,7 @@ static void add_reset(const struct facts *facts, char *text, size_t size)
     const struct ring_facts *ring = &facts->core.ring;
     bool is_sbd = facts->services.watchdog == WATCHDOG_SBD;
     const char *who = is_sbd ? "SBD" : "The watchdog";
-    int64_t lost_at = quorum_changed_at(facts, "quorum_lost"),
+    int64_t lost_at = quorum_changed_at(facts, EVENT_QUORUM_LOST),
             left_s = lost_at + facts->services.watchdog_s - facts->now;
 
     if (!is_sbd)

@@ -56,7 +56,7 @@ static void expect(const char *name, const char *text, const char *cause)
     const struct event *event = events_get(&history, told++);
 
     assert_non_null(event);
-    assert_string_equal(event->name, name);
+    assert_string_equal(event_names[event->kind], name);
     assert_string_equal(event->text, text);
     assert_string_equal(event->cause, cause);
 }
@@ -315,13 +315,13 @@ TEST_WITH(the_arbiters_log_replaces_what_a_late_look_has_noticed, start_arbiter,
     read_entry(2, 30, "decided=stopped node=2");
     assert_int_equal(events_list_day(&facts, list), 4);
     assert_true(list[0]->is_planned);
-    assert_string_equal(list[1]->name, "quorum_lost");
+    assert_string_equal(event_names[list[1]->kind], "quorum_lost");
     assert_string_equal(list[2]->text, "alpha: The arbiter lost a2.");
     assert_int_equal(list[2]->time_ms / 1000, NOW + 10);
-    assert_string_equal(list[3]->name, "arbiter_started");
+    assert_string_equal(event_names[list[3]->kind], "arbiter_started");
     facts.arbiter_history = NULL;
     assert_int_equal(events_list_day(&facts, list), 3);
-    assert_string_equal(list[0]->name, "cluster_healthy");
+    assert_string_equal(event_names[list[0]->kind], "cluster_healthy");
 }
 
 TEST_WITH(the_time_before_lost_entries_or_a_restart_is_unknown, start_arbiter, NULL)

@@ -151,7 +151,7 @@ TEST(fencing_needs_a_device)
 
 TEST(the_time_until_a_reset_counts_down)
 {
-    static struct history history = {.count = 1, .ring = {{.time_ms = 1000000, .name = "quorum_lost"}}};
+    static struct history history = {.count = 1, .ring = {{.time_ms = 1000000, .kind = EVENT_QUORUM_LOST}}};
     static const struct {
         int64_t now, started;
         const char *wanted;
