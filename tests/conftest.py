@@ -18,9 +18,9 @@ sys.pycache_prefix = str(BUILD / "pycache")
 sys.dont_write_bytecode = False
 
 EXPECTED_SKIPS = (
-    r"^skips the_highest_ordinary_priority_is_second_best$",  # where root may not raise its resource limits
+    r"^skips denied_real_time_falls_back_to_the_highest_nice_priority$",  # where root may not raise its resource limits
     r"^formatted with black 23",  # Debian 13's formats differently
-    *([r"^skips the_right_to_lock_is_enough$"] if SANITIZED else []),  # AddressSanitizer ignores mlockall()
+    *([r"^skips memory_is_locked_with_only_cap_ipc_lock$"] if SANITIZED else []),  # AddressSanitizer ignores mlockall()
 )
 """Regular expressions for the reasons why a test may be skipped on a supported system. Any other skip fails."""
 

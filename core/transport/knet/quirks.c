@@ -162,7 +162,7 @@ static void check_hosts(struct knet_quirks *quirks)
 /* ---- crypto_hash without crypto_cipher ---- */
 
 /*
- * Needed with libknet 1.25 and 1.31. Test: test_hash_without_cipher.
+ * Needed with libknet 1.25 and 1.31. Test: hash_without_a_cipher_is_rejected.
  *
  * With a hash but no cipher, libknet uses a value that it has not initialised, and whether a ring forms is a
  * matter of luck. Upstream's corosync happens to be lucky and our core mostly is not. A clear error is better

@@ -150,13 +150,13 @@ static void shrink_in_every_way(void)
                     shrink(count, stay, (enum step)step, partition);
 }
 
-TEST(no_partition_causes_split_brain)
+TEST(removing_nodes_never_causes_split_brain_in_any_partition)
 {
     shrink_in_every_way();
     assert_int_equal(split_brains, 0);
 }
 
-TEST(without_the_wait_two_rings_are_quorate)
+TEST(disabling_the_wait_for_removed_nodes_causes_split_brain)
 {
     mutation_active = MUTATION_shrink_wait;
     shrink_in_every_way();
@@ -165,7 +165,7 @@ TEST(without_the_wait_two_rings_are_quorate)
 }
 
 /* A removed node goes on running, or dies; the ring hears of the reload before they part, or after. */
-TEST(a_cluster_that_shrinks_by_half_stays_quorate)
+TEST(cluster_that_shrinks_by_half_stays_quorate)
 {
     for (uint32_t count = 2; count <= VQ_NODES_MAX; count++)
         for (uint32_t stay = 1; stay < (1u << count) - 1; stay++)
@@ -185,7 +185,7 @@ TEST(a_cluster_that_shrinks_by_half_stays_quorate)
             }
 }
 
-TEST(who_stopped_in_order_is_not_waited_for)
+TEST(cleanly_stopped_nodes_are_not_waited_for_after_removal)
 {
     start(5, 0x3);
     for (uint32_t id = 5; id > 2; id--) {
@@ -201,7 +201,7 @@ TEST(who_stopped_in_order_is_not_waited_for)
 }
 
 /* Three of five have vanished: they may be alive. The log says what to do if they are not. */
-TEST(the_administrator_can_end_the_wait)
+TEST(setting_expected_votes_ends_the_wait_for_removed_nodes)
 {
     const struct vq_request request = {.type = VOTEQUORUM_SET_EXPECTED, .votes = 2};
 
@@ -302,19 +302,19 @@ static unsigned grow_in_every_way(int mutation)
     return split_brains;
 }
 
-TEST(no_new_node_causes_split_brain)
+TEST(adding_a_node_never_causes_split_brain)
 {
     assert_int_equal(grow_in_every_way(MUTATION_none), 0);
 }
 
-TEST(without_either_rule_a_new_node_does)
+TEST(disabling_either_safeguard_for_added_nodes_causes_split_brain)
 {
     assert_int_not_equal(grow_in_every_way(MUTATION_new_nodes), 0);
     assert_int_not_equal(grow_in_every_way(MUTATION_odd_device), 0);
 }
 
 /* Node 1 is left of five, and the administrator says that one more node will do. */
-TEST(nodes_that_the_administrator_gave_up_are_not_expected_again)
+TEST(manually_lowered_expected_votes_survive_a_rejoining_node)
 {
     const struct vq_request request = {.type = VOTEQUORUM_SET_EXPECTED, .votes = 2};
 
@@ -330,7 +330,7 @@ TEST(nodes_that_the_administrator_gave_up_are_not_expected_again)
     vq_cluster_fini(&cluster);
 }
 
-TEST(a_new_node_without_votes_raises_nothing)
+TEST(new_node_without_votes_does_not_raise_the_quorum)
 {
     vq_cluster_init(&cluster, 4);
     cluster.list[3].votes = 0;

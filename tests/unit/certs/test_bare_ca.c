@@ -137,7 +137,7 @@ static bool can_be_imported(const struct test_cert *ca)
     return err == Q_OK;
 }
 
-TEST(an_installed_root_without_extensions_is_accepted)
+TEST(trusted_root_without_extensions_is_accepted_as_ca)
 {
     const struct test_cert *ca = bare("QNet CA", NULL);
 
@@ -146,13 +146,13 @@ TEST(an_installed_root_without_extensions_is_accepted)
     assert_true(accepts(bare(SERVER_NAME, ca), LIST(ca), LIST(bare("Other CA", NULL), ca)));
 }
 
-TEST(a_root_with_only_a_key_identifier_or_key_cert_sign_is_accepted)
+TEST(root_whose_only_extension_is_key_id_or_key_usage_is_accepted_as_ca)
 {
     assert_true(works_as_ca(root_with(NID_subject_key_identifier, "01:02")));
     assert_true(works_as_ca(root_with(NID_key_usage, "keyCertSign")));
 }
 
-TEST(an_intermediate_ca_below_a_bare_root_is_accepted)
+TEST(intermediate_ca_below_a_root_without_extensions_is_accepted)
 {
     const struct test_cert *root = bare("Root", NULL);
     const struct test_cert *ca = make((struct test_cert_params){.common_name = "CA", .is_ca = true}, root);
@@ -160,7 +160,7 @@ TEST(an_intermediate_ca_below_a_bare_root_is_accepted)
     assert_true(accepts(bare(SERVER_NAME, ca), LIST(ca), LIST(root)));
 }
 
-TEST(a_root_whose_extensions_do_not_allow_signing_is_refused)
+TEST(root_whose_extensions_do_not_allow_signing_is_refused)
 {
     const struct test_cert *roots[] = {
         root_with(NID_basic_constraints, "CA:FALSE"),
@@ -176,7 +176,7 @@ TEST(a_root_whose_extensions_do_not_allow_signing_is_refused)
     }
 }
 
-TEST(a_look_alike_root_from_the_peer_is_refused)
+TEST(untrusted_root_with_the_name_of_the_trusted_ca_is_rejected)
 {
     const struct test_cert *ca = bare("QNet CA", NULL);
     const struct test_cert *look_alike = bare("QNet CA", NULL);
@@ -187,7 +187,7 @@ TEST(a_look_alike_root_from_the_peer_is_refused)
     assert_false(accepts(bare(SERVER_NAME, unknown), LIST(unknown), LIST(ca)));
 }
 
-TEST(a_node_is_refused_as_issuer_even_if_it_is_trusted)
+TEST(node_certificate_is_rejected_as_issuer_even_if_trusted)
 {
     const struct test_cert *ca = bare("QNet CA", NULL);
     const struct test_cert *node = bare("alpha", ca);
@@ -202,7 +202,7 @@ TEST(a_node_is_refused_as_issuer_even_if_it_is_trusted)
     assert_false(can_be_imported(node));
 }
 
-TEST(a_trusted_node_with_the_name_of_its_ca_is_refused_as_issuer)
+TEST(node_certificate_named_like_its_ca_is_rejected_as_issuer)
 {
     const struct test_cert *node = bare("QNet CA", bare("QNet CA", NULL));
 
@@ -210,7 +210,7 @@ TEST(a_trusted_node_with_the_name_of_its_ca_is_refused_as_issuer)
     assert_false(can_be_imported(node));
 }
 
-TEST(other_errors_in_a_chain_with_a_bare_root_are_refused)
+TEST(chain_with_an_extensionless_root_still_fails_on_expiry_or_wrong_usage)
 {
     const struct test_cert_params expired = {.common_name = "QNet CA", .not_after_offset_s = -60};
     const struct test_cert_params for_mail = {.common_name = SERVER_NAME,

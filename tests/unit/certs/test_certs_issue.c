@@ -74,7 +74,7 @@ static X509 *client(const struct world *w, const char *name)
             .kind = CERTS_KIND_CLIENT, .common_name = name, .public_key = w->key, .serial = 103, .now = NOW});
 }
 
-TEST(clients_get_client_extensions_only)
+TEST(client_certificate_gets_only_client_extensions)
 {
     X509 *cert = client(*state, "alpha");
 
@@ -86,7 +86,7 @@ TEST(clients_get_client_extensions_only)
     X509_free(cert);
 }
 
-TEST(servers_keep_the_name_that_devices_look_for)
+TEST(server_certificate_with_extra_names_is_valid_as_server_but_not_as_client)
 {
     const struct world *w = *state;
     const char *const names[] = {"DNS:arbiter.example.org", "IP:10.0.0.1", "IP:fd00::1", NULL};
@@ -110,7 +110,7 @@ TEST(servers_keep_the_name_that_devices_look_for)
     X509_free(cert);
 }
 
-TEST(a_server_name_that_is_none_is_refused)
+TEST(issuing_fails_for_a_malformed_alternative_name)
 {
     const struct world *w = *state;
     const struct certs_signer signer = {.cert = w->ca, .key = w->ca_key};
@@ -138,7 +138,7 @@ static X509_REQ *new_request(void)
 }
 
 /* certificates.md, pain point 1: a request for a CA with the arbiter's name gives neither. */
-TEST(of_a_request_only_the_key_is_taken)
+TEST(issuing_ignores_the_subject_and_extensions_of_the_request)
 {
     const struct world *w = *state;
     STACK_OF(X509_EXTENSION) *asked = sk_X509_EXTENSION_new_null();
@@ -170,7 +170,7 @@ TEST(of_a_request_only_the_key_is_taken)
     sk_X509_EXTENSION_pop_free(asked, X509_EXTENSION_free);
 }
 
-TEST(a_request_must_be_signed_with_its_own_key)
+TEST(request_signed_with_another_key_is_rejected)
 {
     const struct world *w = *state;
     X509_REQ *request = new_request();
@@ -183,7 +183,7 @@ TEST(a_request_must_be_signed_with_its_own_key)
     X509_REQ_free(request);
 }
 
-TEST(weak_and_odd_keys_are_refused)
+TEST(weak_keys_and_unsupported_key_types_are_rejected)
 {
     EVP_PKEY *weak = EVP_RSA_gen(1024), *odd = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
     EVP_PKEY *curve = EVP_EC_gen("secp256k1"), *good = EVP_EC_gen("P-256");
@@ -199,7 +199,7 @@ TEST(weak_and_odd_keys_are_refused)
     EVP_PKEY_free(good);
 }
 
-TEST(names_of_any_allowed_length_and_letters_come_out_as_they_went_in)
+TEST(long_common_name_with_special_characters_is_issued_unchanged)
 {
     char name[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
     unsigned char *utf8 = NULL;
@@ -219,7 +219,7 @@ TEST(names_of_any_allowed_length_and_letters_come_out_as_they_went_in)
     X509_free(cert);
 }
 
-TEST(the_identity_of_a_cluster_is_no_name_of_it)
+TEST(cluster_identity_in_a_certificate_does_not_count_as_a_peer_name)
 {
     const struct world *w = *state;
     struct certs_order order = {
@@ -240,7 +240,7 @@ TEST(the_identity_of_a_cluster_is_no_name_of_it)
     }
 }
 
-TEST(a_ca_that_has_ended_signs_nothing)
+TEST(issuing_fails_if_the_ca_has_expired)
 {
     const struct world *w = *state;
     const struct certs_signer signer = {.cert = w->ca, .key = w->ca_key};
@@ -257,7 +257,7 @@ TEST(a_ca_that_has_ended_signs_nothing)
 
 /* --- Checking --------------------------------------------------------------------------------------- */
 
-TEST(a_foreign_ca_is_named_as_the_field_at_fault)
+TEST(chain_check_with_the_wrong_ca_names_the_offending_field)
 {
     const struct world *w = *state;
     struct certs_order order = {.kind = CERTS_KIND_CA, .common_name = "Other CA", .serial = 1, .now = NOW};
@@ -280,7 +280,7 @@ TEST(a_foreign_ca_is_named_as_the_field_at_fault)
     X509_free(other);
 }
 
-TEST(a_client_s_certificate_does_not_pass_for_the_arbiter_s)
+TEST(client_certificate_is_rejected_as_the_arbiter_certificate)
 {
     const struct world *w = *state;
     struct certs_identity identity = {.cert = client(w, "alpha"), .ca_certs = sk_X509_new_null()};
@@ -307,7 +307,7 @@ static int count(const void *bytes, size_t size)
     return number;
 }
 
-TEST(certificates_are_read_in_every_form_that_is_about)
+TEST(certificates_are_decoded_from_der_pem_and_exported_text)
 {
     const struct world *w = *state;
     struct q_buf der, pem, exported;
@@ -333,7 +333,7 @@ TEST(certificates_are_read_in_every_form_that_is_about)
     q_buf_fini(&exported);
 }
 
-TEST(a_wrong_file_is_called_what_it_is)
+TEST(decoding_the_wrong_kind_of_file_reports_what_it_contains)
 {
     const struct world *w = *state;
     X509_REQ *request = NULL, *again = NULL;
@@ -368,7 +368,7 @@ TEST(a_wrong_file_is_called_what_it_is)
     X509_REQ_free(request);
 }
 
-TEST(what_is_packed_can_be_unpacked)
+TEST(pkcs12_round_trip_keeps_key_and_certificates)
 {
     const struct world *w = *state;
     struct certs_identity packed = {
@@ -392,7 +392,7 @@ TEST(what_is_packed_can_be_unpacked)
     X509_free(packed.cert);
 }
 
-TEST(a_clock_in_1970_issues_no_expired_certificate)
+TEST(certificate_issued_with_the_clock_at_1970_is_not_already_expired)
 {
     const struct world *w = *state;
     X509 *cert = issue(w, &(struct certs_order){.kind = CERTS_KIND_CLIENT,

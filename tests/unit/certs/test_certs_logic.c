@@ -9,7 +9,7 @@
 #include "common/base/array.h"
 #include "tests/unit/support/unit.h"
 
-TEST(names_that_clusters_have_are_accepted)
+TEST(ordinary_cluster_names_are_accepted)
 {
     static const char *const good[] = {"alpha", "My Cluster", "a,b", "x=\"y\"+z", "Universit\xc3\xa4t",
                                        "..",    "a.b-c_d",    "1"};
@@ -22,7 +22,7 @@ TEST(names_that_clusters_have_are_accepted)
     assert_null(certs_name_problem(longest));
 }
 
-TEST(names_that_could_be_taken_for_others_are_refused)
+TEST(reserved_or_unsafe_cluster_names_are_rejected)
 {
     static const char *const bad[] = {
         "",      "a/b",           "../x", " a",           "a ",           "a\nb",
@@ -41,7 +41,7 @@ TEST(names_that_could_be_taken_for_others_are_refused)
     assert_null(certs_node_name_problem("node-1.example.org"));
 }
 
-TEST(the_case_of_letters_does_not_tell_names_apart)
+TEST(name_comparison_ignores_ascii_case)
 {
     assert_true(certs_name_same("Alpha", "aLPHA"));
     assert_false(certs_name_same("alpha", "alpha "));
@@ -50,7 +50,7 @@ TEST(the_case_of_letters_does_not_tell_names_apart)
 }
 
 /* So that everything made before a moment can be revoked together, whoever signed it. */
-TEST(a_renewal_keeps_the_time_of_its_predecessor)
+TEST(renewed_serial_number_keeps_the_original_issue_time)
 {
     const int64_t now_ms = 1800000000000;
     const uint64_t of_upstream = certs_serial_renewed(101, now_ms, 0);
@@ -64,7 +64,7 @@ TEST(a_renewal_keeps_the_time_of_its_predecessor)
     assert_int_equal(certs_serial_renewed(of_upstream, now_ms, 1 << 20), of_upstream);
 }
 
-TEST(a_serial_number_tells_when_it_was_made)
+TEST(serial_number_encodes_the_issue_time)
 {
     static const int64_t times_ms[] = {1, 1800000000000, ((int64_t)1 << 43) - 1};
     static const uint64_t randoms[] = {0, 1, UINT64_MAX};
@@ -83,7 +83,7 @@ TEST(a_serial_number_tells_when_it_was_made)
     assert_in_range(certs_serial_made_ms(UINT32_MAX), 0, 5000);
 }
 
-TEST(validity_begins_early_and_ends_with_the_issuer)
+TEST(validity_is_backdated_and_capped_at_the_expiry_of_the_issuer)
 {
     const int64_t now = 1800000000;
     struct certs_validity v;
@@ -107,7 +107,7 @@ static const char conf[] =
     "   tls: on\n   host : arbiter.example\n  }\n }\n}\n"
     "device {\n net {\n  host: elsewhere\n }\n}\n";
 
-TEST(values_are_found_by_their_path)
+TEST(config_value_is_found_by_its_dotted_path)
 {
     char value[CONF_VALUE_SIZE] = "";
 
@@ -123,7 +123,7 @@ TEST(values_are_found_by_their_path)
     assert_false(conf_value("", 0, "a", value));
 }
 
-TEST(broken_configurations_do_no_harm)
+TEST(lookup_in_a_malformed_config_does_not_crash)
 {
     static const char *const texts[] = {
         "}}}}\na: b", "a {\na {\na {\na {\na {\na {\na {\na {\na {\na {\nb: c", "{\n{\n", ":\n::\n", "a:",

@@ -199,7 +199,7 @@ static void trust_more(const struct world *w, int number)
     certs_ca_close(a);
 }
 
-TEST_NSS_AND_PEM(nobody_who_goes_along_is_ever_refused)
+TEST_NSS_AND_PEM(node_that_renews_during_a_ca_rollover_is_never_rejected)
 {
     enum { STAYS, RENEWS, TRUSTS };
     const struct world *w = *state;
@@ -255,7 +255,7 @@ static X509 *signing(const struct world *w)
     return cert;
 }
 
-TEST_NSS_AND_PEM(steps_can_be_repeated)
+TEST_NSS_AND_PEM(rollover_steps_are_idempotent)
 {
     const struct world *w = *state;
     X509 *old = signing(w), *new, *after;
@@ -285,7 +285,7 @@ TEST_NSS_AND_PEM(steps_can_be_repeated)
 }
 
 /* The other form is at the same step. */
-TEST_NSS_AND_PEM(a_change_under_way_survives_conversion)
+TEST_NSS_AND_PEM(rollover_in_progress_survives_conversion_between_nss_and_pem)
 {
     const struct world *w = *state;
     char *other = test_path(w->dir, "qnetd/other"), *list = test_path(w->arbiter_dir, CERTS_REVOKED);
@@ -323,7 +323,7 @@ static void copy_file(const char *dir, const char *from, const char *to)
  * the former cert9.db: everything trusted before is still trusted, unless it is to go, and the step can be
  * repeated.
  */
-TEST_WITH(a_database_is_good_between_its_two_renames, set_up_nss, tear_down)
+TEST_WITH(nss_database_stays_usable_after_a_crash_between_its_two_renames, set_up_nss, tear_down)
 {
     const struct world *w = *state;
     struct certs_identity loaded;
@@ -358,7 +358,7 @@ static bool has_name(X509 *cert, const char *name)
     return X509_check_host(cert, name, 0, 0, NULL) == 1 || X509_check_ip_asc(cert, name, 0) == 1;
 }
 
-TEST_WITH(the_arbiter_s_own_is_renewed_with_its_names, set_up_nss, tear_down)
+TEST_WITH(renewed_arbiter_certificate_keeps_its_names_and_gets_a_new_key, set_up_nss, tear_down)
 {
     static const char *const names[] = {"DNS:arbiter.example", "IP:10.0.0.1", NULL};
     const struct world *w = *state;

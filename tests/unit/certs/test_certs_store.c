@@ -113,7 +113,7 @@ static unsigned mode_of(const char *dir, const char *name)
 
 /* --- The arbiter's ---------------------------------------------------------------------------------- */
 
-TEST_NSS_AND_PEM(an_arbiter_s_store_is_made_once)
+TEST_NSS_AND_PEM(creating_the_arbiter_store_again_fails_and_keeps_the_ca)
 {
     const struct world *w = *state;
     struct certs_ca *a;
@@ -132,7 +132,7 @@ TEST_NSS_AND_PEM(an_arbiter_s_store_is_made_once)
     X509_free(root);
 }
 
-TEST_NSS_AND_PEM(others_read_nothing_and_the_group_writes_nothing)
+TEST_NSS_AND_PEM(new_store_is_not_group_writable_and_its_keys_are_not_world_readable)
 {
     const struct world *w = *state;
     bool pem = w->arbiter.form == CERTS_PEM;
@@ -145,7 +145,7 @@ TEST_NSS_AND_PEM(others_read_nothing_and_the_group_writes_nothing)
     assert_int_equal(mode_of(w->arbiter_dir, ".new"), 0);
 }
 
-TEST_NSS_AND_PEM(what_is_made_is_newer_than_every_revocation)
+TEST_NSS_AND_PEM(new_certificate_is_dated_after_every_revocation)
 {
     const struct world *w = *state;
     char *revoked = test_path(w->arbiter_dir, CERTS_REVOKED);
@@ -171,7 +171,7 @@ TEST_NSS_AND_PEM(what_is_made_is_newer_than_every_revocation)
     free(revoked);
 }
 
-TEST_NSS_AND_PEM(a_daemon_signs_and_leaves_nothing)
+TEST_NSS_AND_PEM(issuing_from_a_read_only_store_writes_no_record)
 {
     const struct world *w = *state;
     EVP_PKEY *key = some_key();
@@ -187,7 +187,7 @@ TEST_NSS_AND_PEM(a_daemon_signs_and_leaves_nothing)
     EVP_PKEY_free(key);
 }
 
-TEST_NSS_AND_PEM(names_that_others_have_in_other_letters_are_refused)
+TEST_NSS_AND_PEM(issuing_rejects_reserved_names_and_names_that_differ_only_in_case)
 {
     const struct world *w = *state;
     EVP_PKEY *key = some_key();
@@ -207,7 +207,7 @@ TEST_NSS_AND_PEM(names_that_others_have_in_other_letters_are_refused)
 }
 
 /* Certificates issued by several processes at the same time are all recorded. */
-TEST_WITH(signers_take_turns, set_up_pem, tear_down)
+TEST_WITH(certificates_issued_concurrently_are_all_recorded, set_up_pem, tear_down)
 {
     enum { SIGNERS = 4, EACH = 3 };
     const struct world *w = *state;
@@ -247,7 +247,7 @@ TEST_WITH(signers_take_turns, set_up_pem, tear_down)
     EVP_PKEY_free(key);
 }
 
-TEST_WITH(a_tool_that_hangs_is_named, set_up_pem, tear_down)
+TEST_WITH(lock_timeout_names_the_process_that_holds_the_lock, set_up_pem, tear_down)
 {
     const struct world *w = *state;
     char *parent = test_path(w->dir, "qnetd");
@@ -270,7 +270,7 @@ TEST_WITH(a_tool_that_hangs_is_named, set_up_pem, tear_down)
 }
 
 /* The process would give up root if another user could change the database. */
-TEST_WITH(files_that_only_root_can_reach_are_opened_as_root, set_up_nss, tear_down)
+TEST_WITH(opening_a_store_that_only_root_can_reach_does_not_drop_privileges, set_up_nss, tear_down)
 {
     const struct world *w = *state;
     char *certs;
@@ -312,7 +312,7 @@ static void create_node(const struct world *w)
     certs_ca_close(a);
 }
 
-TEST_NSS_AND_PEM(a_node_takes_the_answer_to_its_request_and_replaces_the_former)
+TEST_NSS_AND_PEM(node_installs_a_signed_certificate_only_if_it_has_the_matching_key)
 {
     const struct world *w = *state;
     EVP_PKEY *keys[2] = {some_key(), NULL};
@@ -340,7 +340,7 @@ TEST_NSS_AND_PEM(a_node_takes_the_answer_to_its_request_and_replaces_the_former)
     EVP_PKEY_free(keys[1]);
 }
 
-TEST_NSS_AND_PEM(a_node_refuses_what_its_arbiter_did_not_sign)
+TEST_NSS_AND_PEM(node_rejects_a_certificate_from_another_ca_unless_told_to_replace_the_ca)
 {
     const struct world *w = *state;
     struct test_cert foreign_ca = test_cert_ca("QNet CA");
@@ -365,7 +365,7 @@ TEST_NSS_AND_PEM(a_node_refuses_what_its_arbiter_did_not_sign)
     test_cert_free(&foreign_ca);
 }
 
-TEST_NSS_AND_PEM(a_whole_identity_makes_its_store)
+TEST_NSS_AND_PEM(installing_key_certificate_and_ca_creates_the_node_store)
 {
     const struct world *w = *state;
     struct test_cert root = test_cert_ca("Other CA");
@@ -393,7 +393,7 @@ TEST_NSS_AND_PEM(a_whole_identity_makes_its_store)
 /* --- Repair -------------------------------------------------------------------------------------------- */
 
 /* certificates.md, pain point 3: what the upstream script leaves behind when it fails half way. */
-TEST_WITH(a_store_without_ca_is_completed, set_up_nss, tear_down)
+TEST_WITH(create_completes_an_existing_database_that_has_no_ca, set_up_nss, tear_down)
 {
     const struct world *w = *state;
     struct certs_ca *a;
@@ -415,7 +415,7 @@ TEST_WITH(a_store_without_ca_is_completed, set_up_nss, tear_down)
     free(words);
 }
 
-TEST_NSS_AND_PEM(a_lost_ca_that_has_signed_is_not_replaced)
+TEST_NSS_AND_PEM(create_does_not_replace_a_lost_ca_that_has_issued_certificates)
 {
     const struct world *w = *state;
     const char *names[] = {"cert9.db", "key4.db", CERTS_PEM_CA};

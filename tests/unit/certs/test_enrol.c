@@ -35,7 +35,7 @@ static struct q_failure why;
 
 /* ---- codes --------------------------------------------------------------------------------------------- */
 
-TEST_WITH(a_code_is_read_however_it_is_typed, NULL, NULL)
+TEST_WITH(code_parsing_tolerates_lower_case_spaces_and_look_alike_letters, NULL, NULL)
 {
     char code[CODE_SIZE], again[CODE_SIZE], typed[2 * CODE_SIZE] = " ";
 
@@ -56,7 +56,7 @@ TEST_WITH(a_code_is_read_however_it_is_typed, NULL, NULL)
     }
 }
 
-TEST_WITH(a_slip_is_found_before_the_arbiter_hears_of_it, NULL, NULL)
+TEST_WITH(typo_in_a_code_is_detected_locally, NULL, NULL)
 {
     static const char digits[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
     unsigned unnoticed = 0;
@@ -197,7 +197,7 @@ static void assert_refused(enum q_err err, struct ask_answer *answer, const char
     ask_answer_fini(answer);
 }
 
-TEST(a_code_makes_one_certificate)
+TEST(invitation_code_yields_only_one_certificate)
 {
     const struct world *w = *state;
     struct ask_answer answer, again;
@@ -224,7 +224,7 @@ TEST(a_code_makes_one_certificate)
 }
 
 /* The arbiter's user writes these files, and root reads them on a terminal. */
-TEST(an_invitation_that_would_write_to_a_terminal_is_damaged)
+TEST(invitation_with_terminal_escapes_is_rejected_as_damaged)
 {
     const struct world *w = *state;
     struct invitation one = {.id = "0123456789abcdef", .cluster = "alpha", .used_from = "192.0.2.1:5"}, read;
@@ -239,7 +239,7 @@ TEST(an_invitation_that_would_write_to_a_terminal_is_damaged)
     certs_directory_close(&directory);
 }
 
-TEST(an_expired_code_is_told_from_an_unknown_one)
+TEST(expired_and_unknown_codes_give_different_errors)
 {
     const struct world *w = *state;
     struct ask_answer answer;
@@ -253,7 +253,7 @@ TEST(an_expired_code_is_told_from_an_unknown_one)
     assert_int_equal(answer.before_ms, 0);
 }
 
-TEST(what_is_revoked_is_not_granted)
+TEST(code_issued_before_a_revocation_is_rejected)
 {
     const struct world *w = *state;
     char *revoked = test_path(w->store, CERTS_REVOKED), code[CODE_SIZE], older[CODE_SIZE];
@@ -278,7 +278,7 @@ TEST(what_is_revoked_is_not_granted)
 }
 
 /* quorate doctor continues if clocks differ, but not with an arbiter whose CA merely has the same name. */
-TEST(nobody_poses_as_an_arbiter_whose_ca_has_ended)
+TEST(ignoring_expiry_does_not_accept_another_ca_of_the_same_name)
 {
     const struct world *w = *state;
     const struct test_cert_params params = {
@@ -314,7 +314,7 @@ static struct certs_identity member(const struct world *w, int64_t lifetime_s)
 }
 
 /* Even if no node was ever invited: each test has its own arbiter. */
-TEST(a_renewed_certificate_lives_no_longer_than_the_one_before)
+TEST(renewed_certificate_has_the_same_lifetime_as_the_old_one)
 {
     const struct world *w = *state;
     struct certs_identity own = member(w, DAY_S);
@@ -347,7 +347,7 @@ static int64_t made_ms_of(const X509 *cert)
 }
 
 /* The latest renewal replaces the one before, until root's next command adds it to the record. */
-TEST(a_member_cannot_fill_the_disk)
+TEST(repeated_renewals_keep_only_the_latest_certificate_on_disk)
 {
     const struct world *w = *state;
     struct certs_identity own = member(w, DAY_S);
@@ -374,7 +374,7 @@ TEST(a_member_cannot_fill_the_disk)
  * A revoked node can still renew at an arbiter of the group that does not have the new list yet. Nor may a
  * clock that is ahead take a certificate out of a revocation's reach; the list stands in for such a clock.
  */
-TEST(a_renewal_is_no_younger_than_its_predecessor)
+TEST(renewed_certificate_keeps_the_original_issue_time)
 {
     const struct world *w = *state;
     char *revoked = test_path(w->store, CERTS_REVOKED), text[128];
@@ -398,7 +398,7 @@ TEST(a_renewal_is_no_younger_than_its_predecessor)
 }
 
 /* Whatever numbers the CA has used before: NSS makes some of 32 bits. */
-TEST(a_renewed_certificate_can_be_revoked)
+TEST(renewed_certificate_can_be_revoked)
 {
     const struct world *w = *state;
     char *revoked = test_path(w->store, CERTS_REVOKED), text[128];
@@ -419,7 +419,7 @@ TEST(a_renewed_certificate_can_be_revoked)
     free(revoked);
 }
 
-TEST(foreign_certificates_renew_nothing)
+TEST(renewal_with_a_certificate_from_another_ca_is_rejected)
 {
     const struct world *w = *state;
     struct test_cert ca = test_cert_ca("QNet CA"), leaf = test_cert_leaf("gamma", &ca);

@@ -6,7 +6,7 @@
 #include "common/base/array.h"
 #include "tests/unit/support/unit.h"
 
-TEST(a_name_must_mean_this_node_and_no_other)
+TEST(invited_name_must_match_the_enrolling_node_unambiguously)
 {
     static const struct {
         const char *own, *others, *host, *invited;
@@ -63,7 +63,7 @@ static enum enrollee_verdict judge(const char *node, const char *from, const cha
     return enrollee_check(&enrollee, &wanted, flags & VOUCHED, &holders, &identity);
 }
 
-TEST(the_same_cluster_is_recognised)
+TEST(node_of_the_already_enrolled_cluster_is_accepted)
 {
     assert_int_equal(judge("n3", "new", "a/b/c/", "k", 0), ENROLLEE_FITS);
     assert_int_equal(judge("n3", "new", "a/b/c/", "", KEYLESS), ENROLLEE_FITS);
@@ -76,7 +76,7 @@ TEST(the_same_cluster_is_recognised)
     assert_int_equal(judge("n3", "new", "one/new/", "k", UPSTREAM), ENROLLEE_FITS);
 }
 
-TEST(a_second_cluster_is_refused)
+TEST(node_of_a_second_cluster_with_the_same_name_is_rejected)
 {
     assert_int_equal(judge("n2", "new", "x/y/", "k", TOGETHER), ENROLLEE_NAME_TAKEN);
     assert_int_equal(judge("n2", "new", "a/b/", "other", 0), ENROLLEE_NAME_TAKEN);
@@ -89,7 +89,7 @@ TEST(a_second_cluster_is_refused)
     assert_int_equal(judge("n1", "one", "x/y/", "k", UPSTREAM | CONNECTED), ENROLLEE_NAME_TAKEN);
 }
 
-TEST(another_identity_is_only_for_a_successor)
+TEST(new_cluster_identity_is_accepted_only_if_it_replaces_a_disconnected_cluster)
 {
     assert_int_equal(judge("n1", "new", "x/y/", "other", ANOTHER), ENROLLEE_FITS);
     assert_int_equal(judge("n1", "new", "x/y/", "other", ANOTHER | CONNECTED), ENROLLEE_NAME_TAKEN);

@@ -49,7 +49,7 @@ static void assert_there_and_back(const struct revocations *list)
     q_buf_fini(&twice);
 }
 
-TEST(all_that_a_cluster_had)
+TEST(revoking_a_cluster_covers_only_its_earlier_certificates)
 {
     struct revocations list = {0};
 
@@ -62,7 +62,7 @@ TEST(all_that_a_cluster_had)
     revocations_fini(&list);
 }
 
-TEST(all_that_a_node_or_one_of_two_clusters_had)
+TEST(revocation_can_be_limited_to_one_node_or_one_cluster_identity)
 {
     struct revocations list = {0};
 
@@ -78,7 +78,7 @@ TEST(all_that_a_node_or_one_of_two_clusters_had)
     revocations_fini(&list);
 }
 
-TEST(the_list_does_not_grow_by_what_it_covers)
+TEST(redundant_revocations_are_dropped_from_the_list)
 {
     struct revocations list = {0};
 
@@ -101,7 +101,7 @@ TEST(the_list_does_not_grow_by_what_it_covers)
 }
 
 /* Also within the same second, and after a clock that was ahead has been corrected. */
-TEST(what_is_made_after_a_revocation_is_good)
+TEST(certificate_issued_after_a_revocation_is_not_revoked)
 {
     struct revocations list = {0};
 
@@ -116,7 +116,7 @@ TEST(what_is_made_after_a_revocation_is_good)
     revocations_fini(&list);
 }
 
-TEST(there_is_a_limit)
+TEST(adding_to_a_full_revocation_list_fails)
 {
     struct revocation one = {.until_ms = 1, .cluster = "alpha"};
     struct revocations list = {0};
@@ -129,7 +129,7 @@ TEST(there_is_a_limit)
     revocations_fini(&list);
 }
 
-TEST(what_is_not_a_list_is_refused)
+TEST(malformed_revocation_list_is_rejected)
 {
     static const char *const lines[] = {
         "until 05 * /alpha\n",

@@ -5,7 +5,7 @@
 #include "common/base/buf.h"
 #include "tests/unit/support/unit.h"
 
-TEST(an_empty_buffer_owns_nothing)
+TEST(empty_buffer_allocates_no_memory)
 {
     struct q_buf buf;
 
@@ -19,7 +19,7 @@ TEST(an_empty_buffer_owns_nothing)
     q_buf_fini(&buf);
 }
 
-TEST(numbers_are_big_endian)
+TEST(numbers_are_appended_in_big_endian_order)
 {
     static const uint8_t expected[] = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15};
     struct q_buf buf;
@@ -34,7 +34,7 @@ TEST(numbers_are_big_endian)
     q_buf_fini(&buf);
 }
 
-TEST(numbers_are_overwritten_relative_to_the_first_byte_held)
+TEST(put_offsets_are_relative_to_the_first_unconsumed_byte)
 {
     static const uint8_t expected[] = {0, 0xab, 0xcd, 0x11, 0x22, 0x33, 0x44};
     struct q_buf buf;
@@ -50,7 +50,7 @@ TEST(numbers_are_overwritten_relative_to_the_first_byte_held)
 
 /* A queue of counted bytes compared with a plain count: appending and consuming in any mixture keeps the
  * order. */
-TEST(bytes_come_out_in_the_order_they_went_in)
+TEST(random_appends_and_consumes_keep_fifo_order)
 {
     struct q_buf buf;
     uint8_t in = 0;
@@ -81,7 +81,7 @@ TEST(bytes_come_out_in_the_order_they_went_in)
     q_buf_fini(&buf);
 }
 
-TEST(a_queue_that_is_drained_does_not_grow)
+TEST(buffer_that_is_consumed_steadily_does_not_grow)
 {
     struct q_buf buf;
 
@@ -96,7 +96,7 @@ TEST(a_queue_that_is_drained_does_not_grow)
     q_buf_fini(&buf);
 }
 
-TEST(reserved_room_is_held_only_when_committed)
+TEST(reserved_bytes_count_only_after_commit)
 {
     struct q_buf buf;
     uint8_t *room;
@@ -113,7 +113,7 @@ TEST(reserved_room_is_held_only_when_committed)
     q_buf_fini(&buf);
 }
 
-TEST(a_failure_sticks_and_spoils_nothing)
+TEST(failed_buffer_keeps_its_content_and_ignores_appends_until_reset)
 {
     struct q_buf buf;
 
@@ -135,7 +135,7 @@ TEST(a_failure_sticks_and_spoils_nothing)
     q_buf_fini(&buf);
 }
 
-TEST(absurd_sizes_fail)
+TEST(reserving_a_huge_size_fails)
 {
     static const size_t sizes[] = {SIZE_MAX, SIZE_MAX - 1, SIZE_MAX - 63, SIZE_MAX / 2 + 2, SIZE_MAX / 2};
 
@@ -150,7 +150,7 @@ TEST(absurd_sizes_fail)
     }
 }
 
-TEST(released_memory_is_gone)
+TEST(buffer_is_empty_and_reusable_after_fini)
 {
     struct q_buf buf;
 

@@ -13,20 +13,20 @@ static enum cert_names_match match(const char *cluster)
     return cert_names_match(names, ARRAY_COUNT(names), cluster, strlen(cluster));
 }
 
-TEST(the_best_match_counts)
+TEST(exact_match_is_distinguished_from_case_insensitive_match)
 {
     assert_int_equal(match("Alpha"), CERT_NAMES_EXACT);
     assert_int_equal(match("alpha"), CERT_NAMES_SAME);
     assert_int_equal(match("BETA.example"), CERT_NAMES_SAME);
 }
 
-TEST(only_the_first_name_is_a_clusters)
+TEST(only_the_first_certificate_name_can_match_exactly)
 {
     assert_int_equal(match("ALPHA"), CERT_NAMES_SAME);
     assert_int_equal(match("beta.example"), CERT_NAMES_SAME);
 }
 
-TEST(what_is_only_alike_is_another)
+TEST(partial_names_do_not_match)
 {
     assert_int_equal(match(""), CERT_NAMES_OTHER);
     assert_int_equal(match("Alph"), CERT_NAMES_OTHER);

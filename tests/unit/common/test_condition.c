@@ -25,14 +25,14 @@ static int lines_for_sentences(int count)
     return lines;
 }
 
-TEST(only_begin_and_end_are_logged)
+TEST(repeated_condition_does_not_flood_the_log)
 {
     assert_int_equal(lines_for_sentences(1), 2);
     assert_int_equal(lines_for_sentences(2), 3);
     assert_in_range(lines_for_sentences(1000), 3, 20);
 }
 
-TEST(one_expires_unless_it_is_set_again)
+TEST(condition_expires_unless_it_is_set_again)
 {
     condition_set(CONDITION_ETCD, LOG_WARNING, "over");
     condition_set(CONDITION_GROUP, LOG_WARNING, "old");

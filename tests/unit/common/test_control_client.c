@@ -67,7 +67,7 @@ static void ask(const char *reply, struct control_answer *answer)
     assert_int_equal(status, 0);
 }
 
-TEST(an_answer_is_told_from_a_refusal_and_from_nonsense)
+TEST(replies_are_classified_as_ok_refused_or_unknown)
 {
     static const struct {
         const char *reply;
@@ -92,7 +92,7 @@ TEST(an_answer_is_told_from_a_refusal_and_from_nonsense)
     }
 }
 
-TEST(a_daemon_that_hangs_up_has_not_answered)
+TEST(hangup_by_the_daemon_is_reported_as_no_reply)
 {
     struct control_answer answer;
 
@@ -102,7 +102,7 @@ TEST(a_daemon_that_hangs_up_has_not_answered)
     control_answer_fini(&answer);
 }
 
-TEST(a_daemon_that_hangs_is_given_up)
+TEST(request_to_a_hung_daemon_times_out)
 {
     uint64_t start_ms = clock_monotonic_ms();
     struct control_answer answer;

@@ -23,7 +23,7 @@ static const char *words(const char *bytes, size_t size, bool quoting)
     return text;
 }
 
-TEST(blanks_separate_words)
+TEST(request_is_split_into_words_at_whitespace)
 {
     assert_string_equal(words("status \n", 8, true), "<status>");
     assert_string_equal(words(" \tlist\f\vverbose  \n", 18, true), "<list><verbose>");
@@ -33,7 +33,7 @@ TEST(blanks_separate_words)
     assert_string_equal(words("status\nlist\n", 12, true), "<status>");
 }
 
-TEST(quotes_group_at_the_arbiter)
+TEST(arbiter_request_syntax_honours_quotes_and_backslashes)
 {
     assert_string_equal(words("list cluster \"a b\" \n", 20, true), "<list><cluster><a b>");
     assert_string_equal(words("cluster \"a\\\"b\\\\c\\d\"\n", 20, true), "<cluster><a\"b\\c\\d>");
@@ -44,17 +44,17 @@ TEST(quotes_group_at_the_arbiter)
     assert_string_equal(words("a\\\n", 3, true), "<a\\>");
 }
 
-TEST(the_device_has_no_quotes)
+TEST(device_request_syntax_takes_quotes_literally)
 {
     assert_string_equal(words("list \"a b\" \\x\n", 14, false), "<list><\"a><b\"><\\x>");
 }
 
-TEST(a_nul_byte_ends_its_word)
+TEST(nul_byte_truncates_the_word_that_contains_it)
 {
     assert_string_equal(words("a\0b c\n", 6, true), "<a><c>");
 }
 
-TEST(surplus_words_are_ignored)
+TEST(words_beyond_the_limit_are_ignored)
 {
     char line[256];
     struct control_request request;
@@ -67,7 +67,7 @@ TEST(surplus_words_are_ignored)
     control_request_fini(&request);
 }
 
-TEST(quoting_a_name_reads_back)
+TEST(quoted_name_parses_back_unchanged)
 {
     struct q_buf buf;
 
@@ -121,7 +121,7 @@ static const char *answer(const char *request, size_t limit, bool *stop)
     return text;
 }
 
-TEST(replies_are_worded_as_upstream)
+TEST(replies_use_the_same_wording_as_upstream)
 {
     bool stop;
 
@@ -136,7 +136,7 @@ TEST(replies_are_worded_as_upstream)
     assert_true(stop);
 }
 
-TEST(a_text_that_does_not_fit_is_an_error)
+TEST(oversized_reply_becomes_an_error_reply)
 {
     bool stop;
 

@@ -44,7 +44,7 @@ static void connect_next(void *data)
     loop_timer_set_in_ms(&timer, ++connected < CLIENTS ? TIMEOUT_MS / 3 : 60000);
 }
 
-TEST(test_each_silent_client_gets_its_time)
+TEST(each_silent_client_is_disconnected_after_its_own_timeout)
 {
     struct daemon_options options = {.local_socket_file = address.sun_path,
                                      .local_socket_backlog = CLIENTS,

@@ -48,7 +48,7 @@ static void check_places(void)
     assert_ptr_equal(deadline_heap_first(&heap), earliest());
 }
 
-TEST(nothing_set_means_no_deadline)
+TEST(empty_heap_has_no_first_deadline)
 {
     assert_null(deadline_heap_first(&heap));
     deadline_set(&heap, &entries[0], DEADLINE_NEVER);
@@ -57,7 +57,7 @@ TEST(nothing_set_means_no_deadline)
     assert_null(deadline_heap_first(&heap));
 }
 
-TEST(never_takes_a_deadline_out)
+TEST(setting_a_deadline_to_never_removes_it_from_the_heap)
 {
     deadline_set(&heap, &entries[0], 5);
     deadline_set(&heap, &entries[1], 9);
@@ -88,7 +88,7 @@ TEST(setting_the_same_deadline_again_changes_nothing)
 }
 
 /* Thousands of sets, moves and removals, few distinct times so that ties abound. */
-TEST(the_first_entry_is_always_the_earliest)
+TEST(first_entry_is_always_the_earliest)
 {
     uint32_t random = 12345;
 
@@ -111,7 +111,7 @@ TEST(the_first_entry_is_always_the_earliest)
     }
 }
 
-TEST(room_grows_with_what_is_asked_for)
+TEST(heap_grows_to_the_reserved_capacity)
 {
     struct deadline_heap small;
 

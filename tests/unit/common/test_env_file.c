@@ -3,7 +3,7 @@
 #include "common/base/env_file.h"
 #include "tests/unit/support/unit.h"
 
-TEST(values_are_read_as_by_systemd)
+TEST(environment_file_is_parsed_as_systemd_does)
 {
     static const char *const rows[][2] = {
         {"", "unset"},          {"#A=1\nAB=2\nBA=3\nA", "unset"}, {"A=1\nA=\n", ""},

@@ -4,7 +4,7 @@
 #include "common/base/err.h"
 #include "tests/unit/support/unit.h"
 
-TEST(every_value_has_a_text_of_its_own)
+TEST(every_error_code_has_a_distinct_text)
 {
     for (int a = Q_OK; a >= Q_ERR_EXPIRED; a--) {
         assert_string_not_equal(q_err_text((enum q_err)a), "unknown error");
@@ -13,12 +13,12 @@ TEST(every_value_has_a_text_of_its_own)
     }
 }
 
-TEST(a_foreign_value_has_a_text_too)
+TEST(unknown_error_code_has_a_fallback_text)
 {
     assert_string_equal(q_err_text((enum q_err) - 1000), "unknown error");
 }
 
-TEST(a_failure_cannot_steer_a_terminal)
+TEST(terminal_escapes_in_an_error_message_are_replaced)
 {
     struct q_failure why;
 

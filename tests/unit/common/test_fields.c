@@ -5,7 +5,7 @@
 #include "common/os/event_log.h"
 #include "tests/unit/support/unit.h"
 
-TEST(only_whole_keys_and_values_match)
+TEST(lookup_matches_only_whole_keys_and_values)
 {
     const char *line = "revote=no vote=promised_earlier empty= 7 ids=12,3";
 
@@ -16,7 +16,7 @@ TEST(only_whole_keys_and_values_match)
     assert_true(fields_has_id(line, "ids", 3) && !fields_has_id(line, "ids", 1));
 }
 
-TEST(a_full_line_cuts_no_number)
+TEST(adding_ids_to_a_full_line_never_truncates_an_id)
 {
     char line[FIELDS_SIZE] = "";
     const char *list;
@@ -29,7 +29,7 @@ TEST(a_full_line_cuts_no_number)
         assert_int_equal(fields_next_id(&list), id);
 }
 
-TEST(every_code_of_a_cause_is_read_back)
+TEST(every_cause_name_parses_to_its_code)
 {
     for (int code = 1; code < VOTE_OTHER; code++)
         assert_int_equal(cause_read(fields_of("vote=%s", cause_vote_names[code]).line).vote, code);
@@ -44,7 +44,7 @@ TEST(every_code_of_a_cause_is_read_back)
     assert_int_equal(cause_read(EVENT_LOG_FORCED).vote, VOTE_FORCED);
 }
 
-TEST(a_new_code_differs_from_a_missing_one)
+TEST(unknown_cause_name_is_distinguished_from_a_missing_one)
 {
     const struct cause cause = cause_read("vote=undecided wait=full_moon");
 

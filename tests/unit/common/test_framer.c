@@ -110,7 +110,7 @@ static void check_vectors_in_chunks(size_t chunk)
     q_buf_fini(&expected);
 }
 
-TEST(any_chunking_gives_the_same_messages)
+TEST(stream_yields_the_same_messages_for_any_chunk_size)
 {
     for (size_t chunk = 1; chunk < 200; chunk++) {
         check_vectors_in_chunks(chunk);
@@ -118,7 +118,7 @@ TEST(any_chunking_gives_the_same_messages)
     check_vectors_in_chunks(SIZE_MAX);
 }
 
-TEST(a_reader_that_takes_what_is_wanted_never_reads_beyond_a_message)
+TEST(wanted_size_never_reaches_beyond_the_current_message)
 {
     append_all_vectors();
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
@@ -140,7 +140,7 @@ TEST(a_reader_that_takes_what_is_wanted_never_reads_beyond_a_message)
     }
 }
 
-TEST(what_came_behind_a_message_is_told)
+TEST(bytes_after_a_message_are_reported_as_buffered)
 {
     append_message(WIRE_STARTTLS, 8);
     append_hex(&stream, "160301");
@@ -149,7 +149,7 @@ TEST(what_came_behind_a_message_is_told)
     assert_int_equal(wire_framer_buffered(&framer), 3);
 }
 
-TEST(the_largest_body_is_accepted_and_one_byte_more_skipped)
+TEST(message_at_the_size_limit_is_accepted_and_a_larger_one_skipped)
 {
     append_message(WIRE_ECHO_REQUEST, 32762);
     append_message(WIRE_ECHO_REQUEST, 32763);
@@ -161,7 +161,7 @@ TEST(the_largest_body_is_accepted_and_one_byte_more_skipped)
     expect_more();
 }
 
-TEST(a_smaller_limit_holds_from_the_next_message_on)
+TEST(lowered_size_limit_applies_to_the_next_message)
 {
     append_message(WIRE_ECHO_REQUEST, 100);
     append_message(WIRE_ECHO_REQUEST, 100);
@@ -189,7 +189,7 @@ TEST(unknown_types_are_skipped_whatever_their_length)
     expect_message(WIRE_PREINIT, 14);
 }
 
-TEST(an_empty_unknown_message_is_told_at_its_sixth_byte)
+TEST(empty_message_of_unknown_type_is_reported_once_its_header_is_complete)
 {
     append_message(99, 0);
     feed(5);
@@ -200,7 +200,7 @@ TEST(an_empty_unknown_message_is_told_at_its_sixth_byte)
     assert_int_equal(wire_framer_wanted(&framer), WIRE_HEADER_SIZE);
 }
 
-TEST(empty_messages_of_known_types_are_handed_out)
+TEST(empty_message_of_a_known_type_is_delivered)
 {
     append_message(WIRE_STARTTLS, 0);
     feed(SIZE_MAX);
@@ -208,7 +208,7 @@ TEST(empty_messages_of_known_types_are_handed_out)
 }
 
 /* Discards 4 GiB, and finds the message after them. */
-TEST(four_gigabytes_pass_without_being_kept)
+TEST(four_gigabyte_message_is_skipped_without_being_buffered)
 {
     uint64_t left = UINT32_MAX;
     static const uint8_t header[] = {0, WIRE_PREINIT, 0xff, 0xff, 0xff, 0xff};
@@ -238,7 +238,7 @@ TEST(four_gigabytes_pass_without_being_kept)
     expect_message(WIRE_PREINIT, 14);
 }
 
-TEST(an_announced_length_costs_no_memory)
+TEST(memory_grows_with_received_bytes_not_with_the_announced_length)
 {
     size_t room;
 
@@ -253,7 +253,7 @@ TEST(an_announced_length_costs_no_memory)
     expect_message(WIRE_ECHO_REQUEST, 32768);
 }
 
-TEST(an_idle_framer_owns_no_memory)
+TEST(idle_framer_frees_its_buffer)
 {
     size_t room;
 
@@ -268,7 +268,7 @@ TEST(an_idle_framer_owns_no_memory)
     assert_int_equal(framer.buf.capacity, 0);
 }
 
-TEST(without_memory_it_says_so)
+TEST(allocation_failure_is_reported)
 {
     struct wire_frame_message out;
     size_t room;

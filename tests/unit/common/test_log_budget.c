@@ -16,7 +16,7 @@ static unsigned take_many(struct log_budget *budget, unsigned tries, uint64_t no
     return taken;
 }
 
-TEST(a_burst_is_allowed_and_then_a_trickle)
+TEST(log_lines_are_rate_limited_after_a_burst)
 {
     struct log_budget budget = {0};
 
@@ -27,7 +27,7 @@ TEST(a_burst_is_allowed_and_then_a_trickle)
     assert_int_equal(take_many(&budget, 100, 90000), BURST);
 }
 
-TEST(what_was_left_out_is_told_with_the_next_line)
+TEST(count_of_suppressed_lines_is_reported_with_the_next_line)
 {
     struct log_budget budget = {0};
     uint64_t left_out = 77;
@@ -41,7 +41,7 @@ TEST(what_was_left_out_is_told_with_the_next_line)
     assert_int_equal(left_out, 0);
 }
 
-TEST(lines_at_the_allowed_rate_never_run_out)
+TEST(lines_at_the_allowed_rate_are_never_suppressed)
 {
     struct log_budget budget = {0};
 

@@ -15,7 +15,7 @@ static const struct message_stream_limits limits = {
 static const uint8_t message[6] = {0, 1, 0, 0, 0, 0};
 
 /* Closing a socket with unread bytes resets the connection, and the last bytes sent may never arrive. */
-TEST(a_clean_shutdown_over_unread_input_is_no_reset)
+TEST(clean_shutdown_with_unread_input_does_not_reset_the_connection)
 {
     struct message_stream stream;
     uint8_t got[sizeof(message)];
@@ -37,7 +37,7 @@ TEST(a_clean_shutdown_over_unread_input_is_no_reset)
  * So that nobody mistakes a crash for a clean exit: without a clean shutdown nothing is read, and nothing
  * queued is sent.
  */
-TEST(an_end_without_clean_shutdown_sends_nothing_more)
+TEST(abrupt_close_discards_queued_output)
 {
     struct message_stream stream;
     uint8_t got[sizeof(message)];
@@ -55,7 +55,7 @@ TEST(an_end_without_clean_shutdown_sends_nothing_more)
 }
 
 /* It comes as fast as it is read: others still get their turn. */
-TEST(an_endless_message_does_not_prolong_a_turn)
+TEST(receiving_an_endless_message_yields_when_the_step_budget_is_spent)
 {
     static const uint8_t endless[4096] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
     struct message_stream_turn turn = {.steps_left = 3};

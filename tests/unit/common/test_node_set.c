@@ -60,7 +60,7 @@ static uint32_t mask_of(const struct node_set *set)
     return mask;
 }
 
-TEST(a_set_is_ascending_without_duplicates_however_it_was_given)
+TEST(set_is_sorted_and_deduplicated_for_any_input_order)
 {
     for (uint32_t mask = 0; mask < MASKS; mask++) {
         assert_int_equal(mask_of(&sets[mask]), mask);
@@ -71,7 +71,7 @@ TEST(a_set_is_ascending_without_duplicates_however_it_was_given)
     }
 }
 
-TEST(relations_of_two_sets_are_those_of_their_masks)
+TEST(equal_overlap_and_subset_agree_with_a_bit_mask_model)
 {
     for (uint32_t a = 0; a < MASKS; a++)
         for (uint32_t b = 0; b < MASKS; b++) {
@@ -81,7 +81,7 @@ TEST(relations_of_two_sets_are_those_of_their_masks)
         }
 }
 
-TEST(union_intersection_and_copy_leave_the_other_set_alone)
+TEST(union_and_intersection_are_correct_and_leave_the_operand_unchanged)
 {
     struct node_set set;
 
@@ -111,7 +111,7 @@ TEST(adding_an_element_twice_adds_it_once)
     node_set_fini(&set);
 }
 
-TEST(a_moved_set_has_one_owner)
+TEST(move_transfers_the_ids_and_empties_the_source)
 {
     struct node_set from;
     struct node_set to;
@@ -128,7 +128,7 @@ TEST(a_moved_set_has_one_owner)
     node_set_fini(&from);
 }
 
-TEST(the_lowest_and_the_highest_are_compared_unsigned)
+TEST(lowest_and_highest_compare_ids_as_unsigned)
 {
     assert_int_equal(node_set_lowest(&sets[0]), 0);
     assert_int_equal(node_set_highest(&sets[0]), 0);
@@ -137,7 +137,7 @@ TEST(the_lowest_and_the_highest_are_compared_unsigned)
     assert_true(node_set_highest(&sets[MASKS - 1]) == UINT32_MAX);
 }
 
-TEST(text_lists_the_ids_or_says_none)
+TEST(set_is_formatted_as_its_ids_or_as_none)
 {
     char text[64];
 
@@ -151,7 +151,7 @@ TEST(text_lists_the_ids_or_says_none)
 
 /* Whatever the size of the buffer: terminated, never past the end, only whole ids, dots if anything is
  * missing. */
-TEST(text_that_does_not_fit_ends_in_dots)
+TEST(truncated_text_ends_in_an_ellipsis)
 {
     const char *whole = "1,2,7,2147483647,2147483648,4294967295";
 

@@ -85,7 +85,7 @@ static int clear(void **state)
     return 0;
 }
 
-TEST_WITH(a_list_sets_several, NULL, clear)
+TEST_WITH(comma_separated_list_sets_several_options, NULL, clear)
 {
     assert_int_equal(apply("flag=on,number=7,text=a b,choice=green"), Q_OK);
     assert_true(sample.flag);
@@ -95,27 +95,27 @@ TEST_WITH(a_list_sets_several, NULL, clear)
     assert_string_equal(why.text, "");
 }
 
-TEST_WITH(a_text_may_have_limits, NULL, clear)
+TEST_WITH(text_value_outside_its_length_limits_is_rejected, NULL, clear)
 {
     assert_int_equal(apply("label=a"), Q_ERR_INVALID);
     assert_int_equal(apply("label=ab,label=abc"), Q_OK);
     assert_int_equal(apply("label=abcd"), Q_ERR_INVALID);
 }
 
-TEST_WITH(names_and_words_are_read_in_any_case, NULL, clear)
+TEST_WITH(option_names_and_keywords_are_case_insensitive, NULL, clear)
 {
     assert_int_equal(apply("FLAG=Yes,Choice=GREEN"), Q_OK);
     assert_true(sample.flag);
     assert_int_equal(sample.choice, 1);
 }
 
-TEST_WITH(the_last_of_a_name_wins_and_an_empty_item_ends_the_list, NULL, clear)
+TEST_WITH(last_duplicate_wins_and_an_empty_item_ends_the_list, NULL, clear)
 {
     assert_int_equal(apply("number=7,number=8,,nonsense"), Q_OK);
     assert_int_equal(sample.number, 8);
 }
 
-TEST_WITH(unknown_names_and_bad_values_are_told, NULL, clear)
+TEST_WITH(unknown_names_and_bad_values_are_rejected_with_a_message, NULL, clear)
 {
     assert_int_equal(apply("nonsense=1"), Q_ERR_INVALID);
     assert_string_equal(why.text, "Option -S: there is no setting 'nonsense'; see the manual page");
@@ -129,13 +129,13 @@ TEST_WITH(unknown_names_and_bad_values_are_told, NULL, clear)
     assert_int_equal(apply("choice=blue"), Q_ERR_INVALID);
 }
 
-TEST_WITH(an_obsolete_name_only_warns, NULL, clear)
+TEST_WITH(obsolete_option_is_accepted_with_a_warning, NULL, clear)
 {
     assert_int_equal(apply("old=5"), Q_OK);
     assert_string_equal(why.text, "Option 'old' is obsolete and has no effect");
 }
 
-TEST(numbers_do_not_overflow)
+TEST(numbers_that_would_overflow_are_rejected)
 {
     uint64_t value = 0;
 
@@ -148,7 +148,7 @@ TEST(numbers_do_not_overflow)
     assert_false(text_parse_number("-1", 0, UINT64_MAX, &value));
 }
 
-TEST(fractions_have_three_digits)
+TEST(fractions_are_parsed_to_three_decimal_places)
 {
     assert_int_equal(apply("fraction=1.5"), Q_OK);
     assert_int_equal(sample.fraction, 1500);
@@ -165,7 +165,7 @@ TEST(fractions_have_three_digits)
     assert_int_equal(apply("any=99999999999999999999"), Q_ERR_INVALID);
 }
 
-TEST(masks_are_octal)
+TEST(masks_are_parsed_as_octal)
 {
     assert_int_equal(apply("mask="), Q_OK);
     assert_int_equal(sample.mask, -1);
@@ -179,7 +179,7 @@ TEST(masks_are_octal)
     assert_int_equal(apply("mask=007x"), Q_ERR_INVALID);
 }
 
-TEST(groups_are_names_or_numbers)
+TEST(group_is_accepted_by_name_or_by_number)
 {
     assert_int_equal(apply("group="), Q_OK);
     assert_int_equal(sample.group, -1);
@@ -193,7 +193,7 @@ TEST(groups_are_names_or_numbers)
     assert_int_equal(apply("group=no such group"), Q_ERR_INVALID);
 }
 
-TEST(a_row_says_what_its_option_sets)
+TEST(command_line_options_set_the_fields_named_in_the_option_table)
 {
     assert_int_equal(parse("word -ddv --te=here --format JSON -e 60"), Q_OK);
     assert_int_equal(sample.debug_count, 2);
@@ -206,7 +206,7 @@ TEST(a_row_says_what_its_option_sets)
     assert_int_equal(sample.debug_count, 0);
 }
 
-TEST(an_error_names_its_option)
+TEST(error_message_names_the_offending_option)
 {
     assert_int_equal(parse("-e 0"), Q_ERR_INVALID);
     assert_string_equal(why.text, "Option -e: '0' is not a time");
@@ -217,7 +217,7 @@ TEST(an_error_names_its_option)
     assert_string_equal(why.text, ""); /* getopt has reported it */
 }
 
-TEST(help_comes_before_what_follows)
+TEST(help_option_stops_parsing_of_later_options)
 {
     assert_int_equal(parse("-hd --nonsense"), Q_OK);
     assert_int_equal(sample.operation, 'h');

@@ -43,7 +43,7 @@ static const struct service *answer(uint64_t at_s, const char *members)
     return &report.issues[0];
 }
 
-TEST(the_time_runs_until_the_service_works)
+TEST(pending_time_accumulates_until_the_service_runs)
 {
     assert_int_equal(answer(100, ISSUE("starting"))->pending_s, 0);
     assert_int_equal(answer(130, ISSUE("restarting"))->pending_s, 30);
@@ -53,14 +53,14 @@ TEST(the_time_runs_until_the_service_works)
     assert_int_equal(answer(170, ISSUE("starting"))->pending_s, 0);
 }
 
-TEST(a_new_attempt_gets_its_full_time)
+TEST(pending_time_restarts_with_a_new_start_attempt)
 {
     answer(100, ISSUE("starting"));
     answer(110, ISSUE("unplaced"));
     assert_int_equal(answer(900, ISSUE("starting"))->pending_s, 0);
 }
 
-TEST(a_short_time_without_a_manager_counts)
+TEST(short_absence_of_the_resource_manager_counts_as_pending_time)
 {
     answer(100, NO_MANAGER);
     assert_int_equal(answer(190, NO_MANAGER)->pending_s, 90);
@@ -69,7 +69,7 @@ TEST(a_short_time_without_a_manager_counts)
     assert_int_equal(answer(300 + SERVICES_PENDING_S, ISSUE("starting"))->pending_s, 0);
 }
 
-TEST(the_last_node_is_remembered)
+TEST(pending_service_reports_the_node_it_last_ran_on)
 {
     assert_int_equal(answer(90, ISSUE("starting"))->node, 2);
     answer(100, RUNS);

@@ -12,7 +12,7 @@ static const char *shown(const void *bytes, size_t size)
     return text;
 }
 
-TEST(ordinary_names_stay)
+TEST(printable_utf8_is_left_unchanged)
 {
     assert_string_equal(shown("my cluster_1", 12), "my cluster_1");
     assert_string_equal(shown("", 0), "");
@@ -20,14 +20,14 @@ TEST(ordinary_names_stay)
                         "K\303\266ln \342\202\254 \360\237\230\200");
 }
 
-TEST(controls_and_backslashes_are_escaped)
+TEST(control_characters_and_backslashes_are_escaped)
 {
     assert_string_equal(shown("a\nb\0c\x7f\x1b[2J", 10), "a\\x0ab\\x00c\\x7f\\x1b[2J");
     assert_string_equal(shown("a\\x", 3), "a\\\\x");
     assert_string_equal(shown("\302\205", 2), "\\xc2\\x85"); /* a C1 control */
 }
 
-TEST(what_is_not_utf8_is_escaped)
+TEST(invalid_utf8_is_escaped)
 {
     assert_string_equal(shown("\377\200", 2), "\\xff\\x80");
     assert_string_equal(shown("\303", 1), "\\xc3");
@@ -38,7 +38,7 @@ TEST(what_is_not_utf8_is_escaped)
     assert_string_equal(shown("\360\217\277\277", 4), "\\xf0\\x8f\\xbf\\xbf");
 }
 
-TEST(what_does_not_fit_is_cut_off_visibly)
+TEST(truncated_text_ends_in_an_ellipsis)
 {
     char text[8];
 
@@ -54,7 +54,7 @@ TEST(what_does_not_fit_is_cut_off_visibly)
     assert_string_equal(text, "");
 }
 
-TEST(plainness)
+TEST(text_with_control_characters_or_invalid_utf8_is_not_plain)
 {
     assert_true(printable_is_plain("a\\b", 3));
     assert_true(printable_is_plain("", 0));
@@ -62,7 +62,7 @@ TEST(plainness)
     assert_false(printable_is_plain("a\200", 2));
 }
 
-TEST(nothing_that_steers_a_terminal_is_left)
+TEST(terminal_control_characters_are_replaced_by_question_marks)
 {
     char text[] = "a\033]0;x\007\tb\302\233c\233d\303\274\\\n", line[sizeof(text)];
 

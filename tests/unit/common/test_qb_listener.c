@@ -83,19 +83,19 @@ static void check(uid_t uid, int namespaces, enum q_err wanted, const char *word
     assert_int_equal(qb_listener_check(service, &why), Q_ERR_CLOSED);
 }
 
-TEST(root_is_trusted)
+TEST(ipc_socket_owned_by_root_is_trusted)
 {
     if (getuid() != 0)
         skip();
     check(0, 0, Q_OK, "");
 }
 
-TEST(another_user_is_not)
+TEST(ipc_socket_owned_by_another_user_is_rejected)
 {
     check(getuid() == 0 ? NOBODY : getuid(), 0, Q_ERR_BUSY, "which is not root, has taken corosync's place");
 }
 
-TEST(root_of_a_container_is_trusted)
+TEST(ipc_socket_owned_by_root_in_another_pid_namespace_is_trusted)
 {
     if (getenv("Q_EMULATOR") != NULL)
         skip(); /* qemu-user makes no namespaces */

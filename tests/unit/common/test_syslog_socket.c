@@ -63,7 +63,7 @@ static int tear_down(void **state)
 
 FIXTURE(set_up, tear_down);
 
-TEST(lines_arrive)
+TEST(written_lines_reach_the_log_daemon)
 {
     int fd = open_daemon();
 
@@ -74,7 +74,7 @@ TEST(lines_arrive)
     close(fd);
 }
 
-TEST(a_stuck_log_daemon_gets_them_later_in_order)
+TEST(lines_are_queued_in_order_while_the_log_daemon_is_stuck)
 {
     enum { COUNT = 3000 }; /* more than any socket queues */
     int fd = open_daemon();
@@ -100,7 +100,7 @@ TEST(a_stuck_log_daemon_gets_them_later_in_order)
     close(fd);
 }
 
-TEST(what_exceeds_the_queue_is_told)
+TEST(lines_lost_to_queue_overflow_are_counted_and_reported)
 {
     static char text[1024];
     int fd = open_daemon();
@@ -126,7 +126,7 @@ TEST(what_exceeds_the_queue_is_told)
     close(fd);
 }
 
-TEST(without_a_log_daemon_nothing_piles_up)
+TEST(lines_are_dropped_when_there_is_no_log_daemon)
 {
     for (int i = 0; i < 100; i++)
         syslog_socket_write(&log_socket, LOG_INFO, "nobody hears");
@@ -134,7 +134,7 @@ TEST(without_a_log_daemon_nothing_piles_up)
     assert_int_equal(log_socket.lost_count, 100);
 }
 
-TEST(a_restarted_log_daemon_is_found_again)
+TEST(socket_reconnects_after_the_log_daemon_restarts)
 {
     int fd = open_daemon();
 

@@ -29,7 +29,7 @@ static void check_prompt(int fd)
 }
 
 /* The device sets this while it connects, the arbiter only on the listening socket. */
-TEST(both_ends_of_a_connection_are_prompt)
+TEST(low_latency_options_apply_to_both_ends_of_a_connection)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t size = sizeof(address);
@@ -53,7 +53,7 @@ TEST(both_ends_of_a_connection_are_prompt)
     close(listener);
 }
 
-TEST(what_is_no_tcp_socket_is_left_alone)
+TEST(setting_tcp_options_on_a_unix_socket_is_harmless)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM, 0);
 

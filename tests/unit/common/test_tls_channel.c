@@ -98,7 +98,7 @@ static void expect_text(struct tls_channel *ch, const char *expected)
 
 /* --- Plain text ----------------------------------------------------------------------------------- */
 
-TEST(plain_text_passes)
+TEST(plain_text_channel_carries_data_and_reports_a_clean_close)
 {
     struct tls_pair pair;
     size_t count;
@@ -120,7 +120,7 @@ TEST(plain_text_passes)
     tls_pair_fini(&pair);
 }
 
-TEST(plain_text_resets_and_broken_pipes_are_ends)
+TEST(reset_or_broken_pipe_closes_a_plain_text_channel)
 {
     struct tls_channel ch;
     int one, other;
@@ -147,7 +147,7 @@ TEST(plain_text_resets_and_broken_pipes_are_ends)
     close(one);
 }
 
-TEST(plain_text_back_pressure_is_told)
+TEST(plain_text_write_to_a_full_socket_asks_to_retry)
 {
     static const char block[65536];
     struct tls_pair pair;
@@ -183,7 +183,7 @@ TEST(tls_carries_data_both_ways)
 }
 
 /* The ClientHello may be in the socket right after the STARTTLS message. */
-TEST(a_client_hello_in_the_starttls_segment_is_taken)
+TEST(client_hello_sent_together_with_starttls_is_accepted)
 {
     char message[8];
     struct tls_pair pair;
@@ -206,7 +206,7 @@ TEST(a_client_hello_in_the_starttls_segment_is_taken)
     tls_pair_fini(&pair);
 }
 
-TEST(data_in_the_flight_of_the_finished_message_is_read)
+TEST(data_sent_right_after_the_finished_message_is_read)
 {
     struct tls_pair pair;
 
@@ -232,7 +232,7 @@ static void pass_bytes(int from, int to, struct tls_channel *receiver, enum q_er
     }
 }
 
-TEST(bytes_may_come_one_by_one)
+TEST(handshake_and_data_work_when_bytes_arrive_one_at_a_time)
 {
     enum q_err server_err = Q_ERR_AGAIN;
     enum q_err client_err = Q_ERR_AGAIN;
@@ -307,7 +307,7 @@ TEST(garbage_that_begins_like_a_handshake_is_refused)
 
 /* --- Writing -------------------------------------------------------------------------------------- */
 
-TEST(more_than_a_record_arrives_whole)
+TEST(data_larger_than_one_record_arrives_intact)
 {
     static char big[40000];
     static char got[50000];
@@ -329,7 +329,7 @@ TEST(more_than_a_record_arrives_whole)
 }
 
 /* The peer does not read: the writer is told, keeps its bytes, and nothing is lost or repeated later. */
-TEST(a_peer_that_never_reads_only_blocks_itself)
+TEST(blocked_write_resumes_without_losing_or_repeating_data)
 {
     static unsigned char sent[8 << 20], got[8 << 20];
     size_t total = 0, received = 0, count;
@@ -376,7 +376,7 @@ TEST(reading_goes_on_while_writing_is_blocked)
 
 /* --- Reading -------------------------------------------------------------------------------------- */
 
-TEST(what_a_small_read_leaves_is_pending)
+TEST(rest_of_a_partly_read_record_is_reported_as_pending)
 {
     char buf[4];
     struct tls_pair pair;
@@ -397,7 +397,7 @@ TEST(what_a_small_read_leaves_is_pending)
 
 /* --- Ends ----------------------------------------------------------------------------------------- */
 
-TEST(clean_shutdown_is_told_from_silence_and_reset)
+TEST(clean_shutdown_is_distinguished_from_eof_and_reset)
 {
     struct tls_channel server, client;
     struct tls_pair pair;
@@ -441,7 +441,7 @@ TEST(clean_shutdown_is_told_from_silence_and_reset)
 }
 
 /* A close_notify may be unread when writing fails: it must not be lost, because a vote depends on it. */
-TEST(what_a_peer_said_before_it_went_is_read_after_a_failed_write)
+TEST(last_data_of_the_peer_is_still_read_after_a_failed_write)
 {
     struct tls_pair pair;
     enum q_err end;
@@ -463,7 +463,7 @@ TEST(what_a_peer_said_before_it_went_is_read_after_a_failed_write)
     tls_pair_fini(&pair);
 }
 
-TEST(a_peer_that_goes_without_a_word_is_an_end_after_a_failed_write)
+TEST(abrupt_close_by_the_peer_is_read_as_eof_after_a_failed_write)
 {
     struct tls_pair pair;
     size_t count;
@@ -478,7 +478,7 @@ TEST(a_peer_that_goes_without_a_word_is_an_end_after_a_failed_write)
     tls_pair_fini(&pair);
 }
 
-TEST(a_peer_that_goes_during_the_handshake_is_an_end)
+TEST(disconnect_during_the_handshake_is_reported_as_eof)
 {
     struct tls_pair pair;
 

@@ -5,7 +5,7 @@
 #define DAY ((time_t)86400)
 #define NOON_2026_11_22 ((time_t)1795348800) /* a Sunday, 12:00 UTC */
 
-TEST(warnings_begin_thirty_days_before)
+TEST(warning_begins_thirty_days_before_expiry)
 {
     time_t now = NOON_2026_11_22;
 
@@ -17,7 +17,7 @@ TEST(warnings_begin_thirty_days_before)
     assert_int_equal(expiry_check(now + 1, now + DAY, now), EXPIRY_NOT_YET_VALID);
 }
 
-TEST(days_are_whole_and_rounded_down)
+TEST(days_left_are_rounded_down)
 {
     time_t now = NOON_2026_11_22;
 
@@ -37,7 +37,7 @@ static void expect(time_t not_before, time_t not_after, const char *expected)
     assert_string_equal(text, expected);
 }
 
-TEST(the_text_says_date_and_days)
+TEST(expiry_text_shows_the_date_and_the_number_of_days)
 {
     time_t now = NOON_2026_11_22;
 
@@ -50,7 +50,7 @@ TEST(the_text_says_date_and_days)
     expect(now + 32 * DAY, now + 99 * DAY, "not valid before 2026-12-24 (in 32 days)");
 }
 
-TEST(dates_are_right_far_away)
+TEST(distant_dates_and_leap_days_are_formatted_correctly)
 {
     expect(0, (time_t)4951022400, "expires 2126-11-22 (36524 days left)"); /* the upstream 1200 months */
     expect(0, (time_t)0, "expired 1970-01-01 (20779 days ago)");
@@ -61,7 +61,7 @@ TEST(dates_are_right_far_away)
     expect(0, (time_t)4107542400, "expires 2100-03-01 (26761 days left)");
 }
 
-TEST(short_buffers_are_respected)
+TEST(expiry_text_is_truncated_to_the_buffer_size)
 {
     char text[8];
 

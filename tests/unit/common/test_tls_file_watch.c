@@ -71,7 +71,7 @@ static void check_all(struct place *place)
     drop(place);
 }
 
-TEST(databases)
+TEST(changes_to_nss_database_files_are_detected)
 {
     struct place place;
 
@@ -83,7 +83,7 @@ TEST(databases)
     check_all(&place);
 }
 
-TEST(pem_files)
+TEST(changes_to_pem_files_are_detected)
 {
     struct place place;
 

@@ -121,7 +121,7 @@ static int alert_seen(struct bare *b)
 
 /* --- The arbiter's side --------------------------------------------------------------------------- */
 
-TEST(tls_1_2_and_1_3_are_spoken)
+TEST(handshake_succeeds_with_tls_1_2_and_1_3)
 {
     static const struct {
         int version;
@@ -193,7 +193,7 @@ TEST(tls_1_1_is_refused)
     bare_fini(&b);
 }
 
-TEST(a_client_without_certificate_is_refused)
+TEST(client_without_certificate_is_refused)
 {
     struct bare b;
 
@@ -206,7 +206,7 @@ TEST(a_client_without_certificate_is_refused)
     bare_fini(&b);
 }
 
-TEST(without_the_requirement_no_certificate_is_asked_for)
+TEST(client_certificate_is_not_requested_unless_required)
 {
     struct tls_credentials *creds =
         test_credentials(&(struct tls_credentials_source){0}, TLS_ROLE_SERVER, &server_cert, &ca);
@@ -219,7 +219,7 @@ TEST(without_the_requirement_no_certificate_is_asked_for)
     tls_credentials_unref(creds);
 }
 
-TEST(a_foreign_certificate_is_refused)
+TEST(certificate_not_signed_by_the_trusted_ca_is_rejected)
 {
     struct test_cert foreign = test_cert_leaf("alpha", &foreign_ca);
     struct test_cert self_signed = test_cert_leaf("alpha", NULL);
@@ -236,7 +236,7 @@ TEST(a_foreign_certificate_is_refused)
     test_cert_free(&self_signed);
 }
 
-TEST(an_unknown_issuer_is_named)
+TEST(rejection_message_names_the_unknown_issuer)
 {
     struct test_cert other_ca = test_cert_ca("Other CA");
     struct test_cert foreign = test_cert_leaf("alpha", &other_ca);
@@ -268,7 +268,7 @@ TEST(expired_certificates_are_refused)
     test_cert_free(&expired);
 }
 
-TEST(a_leaf_cannot_sign)
+TEST(certificate_signed_by_a_leaf_certificate_is_rejected)
 {
     struct test_cert sub = test_cert_leaf("victim", &client_cert);
     struct bare b;
@@ -280,7 +280,7 @@ TEST(a_leaf_cannot_sign)
     test_cert_free(&sub);
 }
 
-TEST(elliptic_curve_certificates_are_taken)
+TEST(elliptic_curve_certificates_are_accepted)
 {
     struct test_cert_params params = {.common_name = "alpha", .key_kind = TEST_KEY_EC_P256};
     struct test_cert ec = test_cert_make(&params, &ca);
@@ -295,7 +295,7 @@ TEST(elliptic_curve_certificates_are_taken)
     test_cert_free(&ec);
 }
 
-TEST(a_certificate_with_an_impossible_name_is_refused)
+TEST(certificate_with_a_nul_byte_in_its_name_is_rejected)
 {
     struct test_cert_params params = {.common_name = "alpha\0.evil", .common_name_length = 11};
     struct test_cert bad = test_cert_make(&params, &ca);
@@ -348,7 +348,7 @@ TEST(sessions_are_not_resumed)
 }
 
 /* A few key updates are normal, but a stream of them would keep the daemon busy for nothing. */
-TEST(key_updates_without_data_are_limited)
+TEST(endless_key_updates_without_data_fail_the_connection)
 {
     enum q_err err = Q_ERR_AGAIN;
     int updates = 0;
@@ -380,7 +380,7 @@ TEST(key_updates_without_data_are_limited)
 }
 
 /* Each costs more than a message, and hundreds of them fit into what one read of the socket takes. */
-TEST(key_updates_that_come_at_once_are_limited)
+TEST(burst_of_key_updates_fails_the_connection)
 {
     const int updates_per_byte = 4;
     enum q_err err = Q_OK;
@@ -435,7 +435,7 @@ static enum q_err client_meets(const struct test_cert *own, bool accept_expired,
     return err;
 }
 
-TEST(the_device_checks_the_arbiters_name)
+TEST(device_rejects_an_arbiter_certificate_with_the_wrong_name)
 {
     static const char *const good_alternatives[] = {"DNS:arbiter.example", "DNS:qnetd server", NULL};
     static const char *const bad_alternatives[] = {"DNS:arbiter.example", NULL};
@@ -473,7 +473,7 @@ TEST(the_device_checks_the_arbiters_name)
     }
 }
 
-TEST(a_clock_that_is_behind_excuses_only_the_date)
+TEST(not_yet_valid_certificate_is_accepted_only_from_the_trusted_ca)
 {
     struct test_cert_params params = {
         .common_name = "Qnetd Server", .key = server_cert.key, .not_before_offset_s = 9 * DAY_S};
@@ -488,7 +488,7 @@ TEST(a_clock_that_is_behind_excuses_only_the_date)
     test_cert_free(&forged);
 }
 
-TEST(the_device_refuses_expired_arbiters_unless_told)
+TEST(device_rejects_an_expired_arbiter_certificate_unless_allowed)
 {
     struct test_cert_params params = {.common_name = "Qnetd Server",
                                       .key = server_cert.key,
@@ -517,7 +517,7 @@ TEST(the_device_refuses_expired_arbiters_unless_told)
     test_cert_free(&other);
 }
 
-TEST(the_device_learns_that_the_arbiter_refused_it)
+TEST(device_reports_the_alert_when_the_arbiter_rejects_its_certificate)
 {
     struct test_cert other_ca = test_cert_ca("Other CA");
     struct test_cert foreign = test_cert_leaf("alpha", &other_ca);
@@ -544,7 +544,7 @@ TEST(the_device_learns_that_the_arbiter_refused_it)
 
 /* --- Both ----------------------------------------------------------------------------------------- */
 
-TEST(a_channel_outlives_the_reload_of_its_credentials)
+TEST(channel_keeps_working_after_its_credentials_are_released)
 {
     struct tls_credentials *client = test_credentials(
         &(struct tls_credentials_source){.peer_name = "Qnetd Server"}, TLS_ROLE_CLIENT, &client_cert, &ca);
@@ -563,7 +563,7 @@ TEST(a_channel_outlives_the_reload_of_its_credentials)
     tls_pair_fini(&pair);
 }
 
-TEST(intermediate_cas_are_sent_and_followed)
+TEST(handshake_succeeds_through_an_intermediate_ca)
 {
     struct test_cert_params root_params = {.common_name = "Root", .is_ca = true, .path_length = 1};
     struct test_cert_params middle_params = {.common_name = "Middle", .is_ca = true};

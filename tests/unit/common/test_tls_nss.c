@@ -186,7 +186,7 @@ static void check_handshake(const struct world *w, const char *password_file)
         "-k", "ec", "-q", "nistp256", NULL                                                                   \
     }
 
-TEST(databases_with_empty_password_work)
+TEST(handshake_succeeds_with_databases_that_have_an_empty_password)
 {
     struct world w;
 
@@ -201,7 +201,7 @@ TEST(databases_with_empty_password_work)
     remove_world(&w);
 }
 
-TEST(a_password_file_opens_the_database)
+TEST(protected_database_opens_only_with_the_right_password_file)
 {
     struct tls_credentials_source src;
     struct tls_credentials *creds;
@@ -236,7 +236,7 @@ TEST(a_password_file_opens_the_database)
     remove_world(&w);
 }
 
-TEST(an_elliptic_curve_key_works)
+TEST(handshake_succeeds_with_an_elliptic_curve_key)
 {
     struct world w;
 
@@ -248,7 +248,7 @@ TEST(an_elliptic_curve_key_works)
     remove_world(&w);
 }
 
-TEST(several_certificates_of_one_nickname_work)
+TEST(handshake_succeeds_with_several_certificates_under_one_nickname)
 {
     struct world w;
 
@@ -262,7 +262,7 @@ TEST(several_certificates_of_one_nickname_work)
 }
 
 /* The format before 2018, with cert8.db and key3.db. */
-TEST(databases_of_the_old_format_work)
+TEST(handshake_succeeds_with_legacy_dbm_databases)
 {
     struct world w;
 
@@ -274,7 +274,7 @@ TEST(databases_of_the_old_format_work)
     remove_world(&w);
 }
 
-TEST(an_expired_certificate_needs_permission)
+TEST(expired_certificate_is_loaded_only_if_allowed)
 {
     struct tls_credentials_source src;
     struct tls_credentials *creds;
@@ -304,7 +304,7 @@ TEST(an_expired_certificate_needs_permission)
     remove_world(&w);
 }
 
-TEST(intermediate_cas_are_sent_along)
+TEST(intermediate_cas_are_sent_in_the_handshake)
 {
     struct test_cert own = test_cert_leaf("alpha", NULL);
     struct tls_credentials *server, *client;
@@ -344,7 +344,7 @@ TEST(intermediate_cas_are_sent_along)
     remove_world(&w);
 }
 
-TEST(facts_describe_the_database)
+TEST(loaded_credentials_report_subject_issuer_and_source)
 {
     struct tls_credentials_source src;
     const struct tls_facts *facts;
@@ -370,7 +370,7 @@ TEST(facts_describe_the_database)
 }
 
 /* Each load reads the database as it is now, not as an earlier load saw it. */
-TEST(a_reload_sees_a_changed_database)
+TEST(reload_sees_a_changed_database)
 {
     struct tls_credentials_source src;
     struct tls_credentials *before, *after, *none;
@@ -395,7 +395,7 @@ TEST(a_reload_sees_a_changed_database)
     remove_world(&w);
 }
 
-TEST(what_is_missing_is_named)
+TEST(load_error_names_the_missing_certificate_key_or_database)
 {
     struct tls_credentials_source src;
     struct tls_credentials *creds;
@@ -434,7 +434,7 @@ TEST(what_is_missing_is_named)
     remove_world(&w);
 }
 
-TEST(garbage_is_refused)
+TEST(corrupt_database_is_rejected)
 {
     struct tls_credentials_source src;
     struct tls_credentials *creds;

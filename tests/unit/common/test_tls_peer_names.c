@@ -67,7 +67,7 @@ static void expect_refusal(struct test_cert cert, const char *words)
 
 #define ALTERNATIVES(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-TEST(the_cluster_identity_is_found_and_is_no_name)
+TEST(cluster_identity_uri_is_extracted_but_not_listed_as_a_name)
 {
     static const char first[] = "3f2a9c04-5d1e-4b7a-9e02-8c6f1a2b3c4d";
     struct test_cert cert =
@@ -103,7 +103,7 @@ static void expect_number(const char *hex, uint64_t serial)
     test_cert_free(&cert);
 }
 
-TEST(a_serial_number_may_be_too_large_to_be_one_of_ours)
+TEST(oversized_or_negative_serial_number_is_read_as_zero)
 {
     expect_number("69", 105);
     expect_number("FFFFFFFFFFFFFFFF", UINT64_MAX);
@@ -111,7 +111,7 @@ TEST(a_serial_number_may_be_too_large_to_be_one_of_ours)
     expect_number("-05", 0);
 }
 
-TEST(the_common_name_counts_without_alternatives)
+TEST(common_name_is_used_when_there_are_no_dns_alternative_names)
 {
     expect_names(make("alpha", 0, NULL), 1, "alpha");
     expect_names(make("my_cluster 1", 0, NULL), 1, "my_cluster 1");
@@ -121,14 +121,14 @@ TEST(the_common_name_counts_without_alternatives)
     tls_peer_names_free(NULL);
 }
 
-TEST(alternatives_replace_the_common_name)
+TEST(dns_alternative_names_replace_the_common_name)
 {
     expect_names(make("zzz", 0, ALTERNATIVES("DNS:alpha")), 1, "alpha");
     expect_names(make("zzz", 0, ALTERNATIVES("IP:127.0.0.1", "DNS:alpha", "DNS:beta")), 2, "alpha");
     expect_names(make(NULL, 0, ALTERNATIVES("DNS:alpha")), 1, "alpha");
 }
 
-TEST(the_last_common_name_counts)
+TEST(last_of_several_common_names_is_used)
 {
     struct test_cert cert = make("first", 0, NULL);
     X509_NAME *name = X509_NAME_dup(X509_get_subject_name(cert.cert));
@@ -140,7 +140,7 @@ TEST(the_last_common_name_counts)
 }
 
 /* 16-bit text of the old days is the same name. */
-TEST(other_encodings_are_read)
+TEST(bmpstring_common_name_is_decoded)
 {
     struct test_cert cert = make("x", 0, NULL);
     X509_NAME *name = X509_NAME_new();
@@ -152,7 +152,7 @@ TEST(other_encodings_are_read)
     expect_names(cert, 1, "ab");
 }
 
-TEST(names_that_read_two_ways_are_refused)
+TEST(names_with_nul_control_or_invalid_characters_are_rejected)
 {
     expect_refusal(make("alpha\0evil", 10, NULL), "NUL");
     expect_refusal(make("alpha\nevil", 0, NULL), "control character");
@@ -162,7 +162,7 @@ TEST(names_that_read_two_ways_are_refused)
     expect_refusal(make("alpha", 0, ALTERNATIVES("DNS:beta", "DNS:")), "empty");
 }
 
-TEST(lengths_and_counts_are_limited)
+TEST(too_long_or_too_many_names_are_rejected)
 {
     const char *many[TLS_PEER_NAME_COUNT_MAX + 2];
     char longest[TLS_PEER_NAME_LENGTH_MAX + 2];
@@ -181,7 +181,7 @@ TEST(lengths_and_counts_are_limited)
     expect_names(make("alpha", 0, many), TLS_PEER_NAME_COUNT_MAX, "a");
 }
 
-TEST(an_unreadable_extension_is_refused)
+TEST(malformed_alternative_name_extension_is_rejected)
 {
     struct test_cert cert = make("alpha", 0, NULL);
     ASN1_OCTET_STRING *rubbish = ASN1_OCTET_STRING_new();
@@ -195,7 +195,7 @@ TEST(an_unreadable_extension_is_refused)
     expect_refusal(cert, "cannot be read");
 }
 
-TEST(a_second_extension_is_refused)
+TEST(duplicate_alternative_name_extension_is_rejected)
 {
     struct test_cert cert = make("alpha", 0, ALTERNATIVES("DNS:alpha"));
     X509_EXTENSION *extension = X509V3_EXT_conf_nid(NULL, NULL, NID_subject_alt_name, "DNS:beta");

@@ -68,7 +68,7 @@ static void expect(const struct files *f, enum q_err expected, const char *file,
     assert_int_equal(ERR_peek_error(), 0);
 }
 
-TEST(good_files_load)
+TEST(valid_pem_files_are_loaded)
 {
     struct files f = make_files();
     struct tls_credentials *creds;
@@ -90,7 +90,7 @@ TEST(good_files_load)
     remove_files(&f);
 }
 
-TEST(missing_files_are_named)
+TEST(load_error_names_the_missing_file)
 {
     struct files f = make_files();
 
@@ -105,7 +105,7 @@ TEST(missing_files_are_named)
     remove_files(&f);
 }
 
-TEST(files_without_permission_are_named)
+TEST(load_error_names_the_unreadable_file)
 {
     struct files f = make_files();
     uid_t user = geteuid();
@@ -121,7 +121,7 @@ TEST(files_without_permission_are_named)
     remove_files(&f);
 }
 
-TEST(a_key_of_another_certificate_is_refused)
+TEST(key_that_does_not_match_the_certificate_is_rejected)
 {
     struct files f = make_files();
 
@@ -130,7 +130,7 @@ TEST(a_key_of_another_certificate_is_refused)
     remove_files(&f);
 }
 
-TEST(an_encrypted_key_is_refused)
+TEST(encrypted_key_is_refused)
 {
     struct files f = make_files();
     FILE *file = fopen(f.src.pem.key_file, "we");
@@ -143,7 +143,7 @@ TEST(an_encrypted_key_is_refused)
     remove_files(&f);
 }
 
-TEST(an_exposed_key_is_warned_about)
+TEST(world_readable_key_loads_with_a_warning)
 {
     struct files f = make_files();
     struct tls_credentials *creds;
@@ -180,7 +180,7 @@ TEST(files_that_are_not_pem_are_refused)
 }
 
 /* As corosync-qnetd-certutil exports its CA: text first, lines ending CR LF. */
-TEST(text_around_the_certificate_does_not_matter)
+TEST(text_around_a_pem_block_is_ignored)
 {
     struct files f = make_files();
     struct tls_credentials *creds;
@@ -204,7 +204,7 @@ TEST(text_around_the_certificate_does_not_matter)
     remove_files(&f);
 }
 
-TEST(an_expired_certificate_needs_permission)
+TEST(expired_certificate_is_loaded_only_if_allowed)
 {
     struct test_cert_params params = {.common_name = "Qnetd Server",
                                       .key = own.key,
@@ -225,7 +225,7 @@ TEST(an_expired_certificate_needs_permission)
     remove_files(&f);
 }
 
-TEST(a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning)
+TEST(certificate_that_is_not_yet_valid_is_loaded_with_a_warning)
 {
     struct test_cert_params params = {
         .common_name = "Qnetd Server", .key = own.key, .not_before_offset_s = 3 * DAY_S};
@@ -244,7 +244,7 @@ TEST(a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning)
     remove_files(&f);
 }
 
-TEST(cas_that_have_all_expired_are_refused)
+TEST(load_fails_only_if_all_cas_have_expired)
 {
     struct test_cert_params params = {.common_name = "Old CA",
                                       .is_ca = true,
@@ -267,7 +267,7 @@ TEST(cas_that_have_all_expired_are_refused)
 }
 
 /* As in a reload: the caller overwrites its pointer only on success. */
-TEST(a_failed_reload_leaves_the_old_credentials_usable)
+TEST(failed_reload_leaves_the_old_credentials_usable)
 {
     struct files f = make_files();
     struct tls_credentials *current, *fresh;
@@ -281,7 +281,7 @@ TEST(a_failed_reload_leaves_the_old_credentials_usable)
     remove_files(&f);
 }
 
-TEST(the_reason_may_be_ignored)
+TEST(failing_load_accepts_null_for_the_error_message)
 {
     struct files f = make_files();
     struct tls_credentials *creds;

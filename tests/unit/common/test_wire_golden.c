@@ -31,7 +31,7 @@ static void load(const struct wire_vector *vector)
     append_hex(&bytes, vector->hex);
 }
 
-TEST(captured_messages_decode_to_what_they_say)
+TEST(captured_messages_decode_to_the_expected_fields)
 {
     char text[WIRE_TEXT_SIZE];
 
@@ -58,7 +58,7 @@ TEST(captured_messages_encode_to_the_same_bytes)
     }
 }
 
-TEST(captured_messages_have_what_is_required)
+TEST(captured_messages_contain_the_required_tlvs)
 {
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         load(&wire_vectors[i]);
@@ -70,7 +70,7 @@ TEST(captured_messages_have_what_is_required)
 }
 
 /* The bytes left of the body, as a message of their own: valid iff the cut is between two TLVs. */
-TEST(every_truncation_is_checked_by_the_tlv_boundaries)
+TEST(truncated_body_decodes_only_if_cut_at_a_tlv_boundary)
 {
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         size_t boundary = WIRE_HEADER_SIZE;
@@ -95,7 +95,7 @@ TEST(every_truncation_is_checked_by_the_tlv_boundaries)
 
 /* Bytes cut off after an unchanged header: the framer never passes that on, but the decoder must not read
  * beyond them. */
-TEST(a_size_that_differs_from_the_header_is_a_fault)
+TEST(decoding_fails_if_the_size_differs_from_the_header)
 {
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         load(&wire_vectors[i]);
@@ -111,7 +111,7 @@ TEST(a_size_that_differs_from_the_header_is_a_fault)
     }
 }
 
-TEST(a_view_without_data_sends_all_we_know)
+TEST(null_array_is_encoded_as_all_supported_values)
 {
     static const struct wire_bytes all = {NULL, 1};
 
@@ -132,7 +132,7 @@ TEST(a_view_without_data_sends_all_we_know)
     assert_memory_equal(q_buf_bytes(&encoded), q_buf_bytes(&bytes), bytes.size);
 }
 
-TEST(an_empty_array_stays_empty)
+TEST(empty_array_stays_empty_in_a_round_trip)
 {
     decoded = (struct wire_message){.type = WIRE_INIT, .present = WIRE_HAS(WIRE_TLV_SUPPORTED_MESSAGES)};
     wire_encode(&encoded, &decoded);
@@ -143,7 +143,7 @@ TEST(an_empty_array_stays_empty)
     assert_int_equal(decoded.u.init.supported_messages.size, 0);
 }
 
-TEST(encoding_appends_behind_what_is_there)
+TEST(encoding_appends_to_existing_buffer_content)
 {
     static const uint8_t expected[] = {0xee, 0, WIRE_STARTTLS, 0, 0, 0, 8, 0, 0, 0, 4, 0, 0, 0, 9};
 
@@ -155,7 +155,7 @@ TEST(encoding_appends_behind_what_is_there)
     assert_memory_equal(q_buf_bytes(&encoded), expected, sizeof(expected));
 }
 
-TEST(without_memory_encoding_says_so)
+TEST(encoding_into_a_failed_buffer_writes_nothing)
 {
     decoded = (struct wire_message){.type = WIRE_STARTTLS, .present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER)};
     encoded.failed = true;

@@ -48,7 +48,7 @@ static void set_discriminator(struct wire_message *message, int value)
     }
 }
 
-TEST(what_is_required_suffices)
+TEST(message_with_only_the_required_tlvs_is_complete)
 {
     for (size_t i = 0; i < EXPECTED_COUNT; i++) {
         decoded = (struct wire_message){.type = expected[i].type};
@@ -60,7 +60,7 @@ TEST(what_is_required_suffices)
     }
 }
 
-TEST(each_tlv_is_missed_exactly_if_it_is_required)
+TEST(omitting_a_tlv_makes_a_message_incomplete_only_if_it_is_required)
 {
     for (size_t i = 0; i < EXPECTED_COUNT; i++) {
         for (uint32_t slot = 0; slot < WIRE_SLOT_COUNT; slot++) {
@@ -77,14 +77,14 @@ TEST(each_tlv_is_missed_exactly_if_it_is_required)
     }
 }
 
-TEST(everything_required_is_among_what_the_type_carries)
+TEST(required_tlvs_are_a_subset_of_the_tlvs_of_the_message_type)
 {
     for (size_t i = 0; i < wire_required_count; i++) {
         assert_int_equal(wire_required[i].mask & ~wire_type_mask(wire_required[i].type), 0);
     }
 }
 
-TEST(requests_and_replies_are_told_apart)
+TEST(message_types_that_only_the_server_sends_are_identified)
 {
     static const bool server_only[WIRE_TYPE_COUNT] = {
         [1] = true,  [4] = true,  [5] = true,  [7] = true,  [9] = true,
@@ -100,7 +100,7 @@ TEST(requests_and_replies_are_told_apart)
     assert_false(wire_type_is_server_only((enum wire_type)WIRE_TYPE_COUNT));
 }
 
-TEST(every_value_has_a_name_and_others_are_unknown)
+TEST(valid_constants_have_names_and_invalid_ones_are_called_unknown)
 {
     for (unsigned i = 0; i < WIRE_TYPE_COUNT; i++) {
         assert_string_not_equal(wire_type_name((enum wire_type)i), "unknown");
@@ -123,7 +123,7 @@ TEST(every_value_has_a_name_and_others_are_unknown)
     assert_string_equal(wire_node_state_name((enum wire_node_state)4), "unknown");
 }
 
-TEST(rings_and_tie_breakers_compare_as_the_spec_says)
+TEST(equality_of_ring_ids_and_tie_breakers_follows_the_spec)
 {
     struct wire_ring_id ring = {1, UINT64_C(1) << 40};
     struct wire_tie_breaker lowest = {WIRE_TIE_BREAKER_LOWEST, 0};
@@ -140,7 +140,7 @@ TEST(rings_and_tie_breakers_compare_as_the_spec_says)
 
 /* ---- text ---------------------------------------------------------------------------------------- */
 
-TEST(text_is_escaped_and_cut)
+TEST(message_text_is_escaped_and_truncated_to_the_buffer)
 {
     static const uint8_t name[] = {'a', '"', '\\', 0, 0xff, '\n', 'z'};
     static const char whole[] = "PREINIT cluster=\"a\\x22\\x5c\\x00\\xff\\x0az\"";
@@ -161,7 +161,7 @@ TEST(text_is_escaped_and_cut)
     }
 }
 
-TEST(text_knows_every_field)
+TEST(message_text_shows_every_field)
 {
     char text[WIRE_TEXT_SIZE];
     static const struct wire_bytes all = {NULL, 1};

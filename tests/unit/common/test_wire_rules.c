@@ -72,7 +72,7 @@ static void fill_value(uint8_t *value, size_t size)
     }
 }
 
-TEST(every_length_of_every_tlv_is_checked_in_every_message)
+TEST(tlv_of_invalid_length_is_rejected_in_every_message_type)
 {
     uint8_t value[1100];
 
@@ -92,7 +92,7 @@ TEST(every_length_of_every_tlv_is_checked_in_every_message)
     }
 }
 
-TEST(a_cluster_name_may_fill_a_tlv)
+TEST(cluster_name_of_the_maximum_tlv_length_is_decoded)
 {
     static const uint8_t name[UINT16_MAX];
 
@@ -104,7 +104,7 @@ TEST(a_cluster_name_may_fill_a_tlv)
     assert_memory_equal(decoded.u.preinit.cluster_name.data, name, sizeof(name));
 }
 
-TEST(every_first_byte_of_every_limited_value_is_checked_in_every_message)
+TEST(tlv_value_out_of_range_is_rejected_in_every_message_type)
 {
     static const struct {
         uint32_t tlv;
@@ -155,7 +155,7 @@ TEST(unknown_tlvs_are_ignored)
     }
 }
 
-TEST(an_unknown_tlv_must_fit_too)
+TEST(unknown_tlv_that_overruns_the_message_is_rejected)
 {
     for (uint16_t size = 1; size < 300; size++) {
         message_begin(&bytes, WIRE_ECHO_REQUEST);
@@ -169,7 +169,7 @@ TEST(an_unknown_tlv_must_fit_too)
     }
 }
 
-TEST(an_empty_body_is_a_fault)
+TEST(empty_body_is_rejected)
 {
     for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
         message_begin(&bytes, type);
@@ -179,7 +179,7 @@ TEST(an_empty_body_is_a_fault)
     }
 }
 
-TEST(stray_bytes_at_the_end_are_a_fault_with_a_number)
+TEST(trailing_bytes_are_rejected_but_the_sequence_number_is_kept)
 {
     for (size_t stray = 1; stray < WIRE_TLV_HEADER_SIZE; stray++) {
         message_begin(&bytes, WIRE_ECHO_REQUEST);
@@ -194,7 +194,7 @@ TEST(stray_bytes_at_the_end_are_a_fault_with_a_number)
     }
 }
 
-TEST(a_fault_keeps_the_number_only_if_that_came_first)
+TEST(failed_decode_keeps_the_sequence_number_only_if_it_precedes_the_error)
 {
     for (uint32_t slot = 1; slot < WIRE_SLOT_COUNT; slot++) {
         static const uint8_t long_value[2001];
@@ -221,7 +221,7 @@ TEST(a_fault_keeps_the_number_only_if_that_came_first)
     }
 }
 
-TEST(the_last_of_a_repeated_tlv_wins)
+TEST(last_value_of_a_repeated_tlv_wins)
 {
     message_begin(&bytes, WIRE_VOTE_INFO);
     append_tlv_u32(&bytes, WIRE_TLV_MSG_SEQ_NUMBER, 1);
@@ -234,7 +234,7 @@ TEST(the_last_of_a_repeated_tlv_wins)
     assert_int_equal(decoded.u.vote.vote, WIRE_VOTE_NACK);
 }
 
-TEST(all_of_a_repeated_tlv_must_be_right)
+TEST(invalid_tlv_is_rejected_even_if_repeated_with_a_valid_value)
 {
     message_begin(&bytes, WIRE_VOTE_INFO);
     append_tlv_u8(&bytes, WIRE_TLV_VOTE, 9);
@@ -243,7 +243,7 @@ TEST(all_of_a_repeated_tlv_must_be_right)
     assert_false(decode(&bytes));
 }
 
-TEST(a_tlv_of_another_type_leaves_no_trace)
+TEST(tlv_that_belongs_to_another_message_type_is_ignored)
 {
     for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
         uint64_t mask = wire_type_mask((enum wire_type)type);
@@ -259,7 +259,7 @@ TEST(a_tlv_of_another_type_leaves_no_trace)
 }
 
 /* A message with only its first TLV: everything else reads as zero, whatever the struct held before. */
-TEST(absent_fields_are_zero)
+TEST(absent_fields_are_decoded_as_zero)
 {
     static struct wire_message zeros;
     char text[WIRE_TEXT_SIZE], expected[WIRE_TEXT_SIZE];
@@ -280,7 +280,7 @@ TEST(absent_fields_are_zero)
     }
 }
 
-TEST(tie_breaker_node_ids_count_only_in_node_id_mode)
+TEST(tie_breaker_node_id_is_decoded_only_in_node_id_mode)
 {
     for (uint8_t mode = 1; mode <= 3; mode++) {
         uint8_t value[5] = {mode, 0, 0, 0, 9};
@@ -306,7 +306,7 @@ static bool decode_node_info_hex(const char *hex)
     return decode(&bytes);
 }
 
-TEST(node_infos_need_a_node_id)
+TEST(node_info_without_a_node_id_is_rejected)
 {
     assert_false(decode_node_info_hex(""));
     assert_false(decode_node_info_hex("000900040000"
@@ -320,7 +320,7 @@ TEST(node_infos_need_a_node_id)
     assert_int_equal(decoded.u.node_list.nodes[0].state, WIRE_NODE_STATE_NOT_SET);
 }
 
-TEST(node_infos_follow_the_rules_of_a_body)
+TEST(tlvs_nested_in_a_node_info_are_validated_like_top_level_tlvs)
 {
     assert_true(decode_node_info_hex("03e8000212340009000400000001")); /* unknown TLV inside */
     assert_true(decode_node_info_hex("00090004000000010009000400000002"));
@@ -338,7 +338,7 @@ TEST(node_infos_follow_the_rules_of_a_body)
     assert_int_equal(decoded.u.node_list.nodes[0].state, WIRE_NODE_STATE_LEAVING);
 }
 
-TEST(a_node_info_overrunning_its_own_end_does_not_reach_the_next_tlv)
+TEST(nested_tlv_that_overruns_its_node_info_is_rejected)
 {
     message_begin(&bytes, WIRE_NODE_LIST);
     append_hex(&bytes, "00110004"
@@ -349,7 +349,7 @@ TEST(a_node_info_overrunning_its_own_end_does_not_reach_the_next_tlv)
     assert_false(decode(&bytes));
 }
 
-TEST(what_is_nested_stays_inside)
+TEST(nested_tlvs_do_not_set_top_level_fields)
 {
     assert_true(decode_node_info_hex("00090004000000010000000400000063"));
     assert_int_equal(decoded.present, WIRE_HAS(WIRE_TLV_NODE_INFO)); /* no sequence number, no node id */
@@ -357,7 +357,7 @@ TEST(what_is_nested_stays_inside)
 }
 
 /* Like the upstream arbiter: types that do not belong in a node info may contain anything that fits. */
-TEST(other_tlvs_in_a_node_info_are_not_looked_at)
+TEST(unrelated_tlvs_in_a_node_info_are_ignored)
 {
     char hex[64];
 
@@ -378,7 +378,7 @@ TEST(other_tlvs_in_a_node_info_are_not_looked_at)
     assert_int_equal(decoded.u.node_list.nodes[0].node_id, 1);
 }
 
-TEST(a_bad_node_info_is_a_fault_in_every_message)
+TEST(invalid_node_info_is_rejected_in_every_message_type)
 {
     static const uint8_t no_node[] = {0, WIRE_TLV_NODE_STATE, 0, 1, 1};
 
@@ -414,7 +414,7 @@ TEST(node_infos_accumulate_in_order_up_to_the_limit)
 
 /* ---- our extensions ------------------------------------------------------------------------------ */
 
-TEST(a_lease_goes_both_ways)
+TEST(lease_survives_encoding_and_decoding)
 {
     struct q_buf encoded;
     static struct wire_message message;
@@ -433,7 +433,7 @@ TEST(a_lease_goes_both_ways)
     q_buf_fini(&encoded);
 }
 
-TEST(an_instance_goes_both_ways)
+TEST(instance_id_survives_encoding_and_decoding)
 {
     struct q_buf encoded;
     static struct wire_message message;
@@ -451,7 +451,7 @@ TEST(an_instance_goes_both_ways)
     q_buf_fini(&encoded);
 }
 
-TEST(a_node_name_goes_both_ways)
+TEST(node_name_survives_encoding_and_decoding)
 {
     static struct wire_message message = {.type = WIRE_INIT, .present = WIRE_HAS_NODE_NAME};
 
@@ -485,7 +485,7 @@ static size_t reason_size_after(const char *text, size_t size)
     return result;
 }
 
-TEST(a_reason_is_cut_at_a_character)
+TEST(long_reason_is_truncated_at_a_utf8_character_boundary)
 {
     char text[WIRE_REASON_SIZE_MAX + 8];
 

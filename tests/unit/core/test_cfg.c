@@ -143,7 +143,7 @@ static void deliver(uint32_t sender, const uint8_t *bytes, size_t size)
 
 /* ---- nodes and links ---- */
 
-TEST(this_node_is_told)
+TEST(local_node_request_returns_the_own_node_id)
 {
     send_plain(A, LOCAL);
     assert_int_equal(ipc_get_u32(out_answer(&driver, A, 12, 32, CS_ERROR_OK), 24), ME);
@@ -151,7 +151,7 @@ TEST(this_node_is_told)
     (void)out_answer(&driver, A, 1, 24, CS_ERROR_NOT_SUPPORTED);
 }
 
-TEST(links_are_told)
+TEST(ring_status_returns_address_and_state_of_each_link)
 {
     const uint8_t *bytes;
 
@@ -168,7 +168,7 @@ TEST(links_are_told)
     assert_string_equal((const char *)out_answer(&driver, A, 0, 10272, CS_ERROR_OK) + 2080, "OK");
 }
 
-TEST(nothing_is_known_without_a_view)
+TEST(queries_return_no_links_or_addresses_without_a_configuration)
 {
     cfg_set_view(cfg, NULL, NULL, NULL);
     send_plain(A, RING_STATUS);
@@ -177,7 +177,7 @@ TEST(nothing_is_known_without_a_view)
     (void)out_answer(&driver, A, 11, 32, CS_ERROR_NOT_EXIST);
 }
 
-TEST(addresses_are_told)
+TEST(address_request_returns_the_addresses_of_the_node)
 {
     static const uint8_t two[] = {10, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
                                   0,  0, 0, 9, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0};
@@ -208,7 +208,7 @@ static void send_node_status(uint32_t node_id, uint32_t version)
     request_send(&driver, A);
 }
 
-TEST(a_node_is_told)
+TEST(node_status_returns_protocol_versions_and_links)
 {
     const uint8_t *bytes;
 
@@ -236,7 +236,7 @@ TEST(a_node_is_told)
     assert_int_equal(ipc_get_u64(out_answer(&driver, A, 16, 32, CS_ERROR_NOT_SUPPORTED), 24), 0);
 }
 
-TEST(membership_is_all_that_is_known_without_knet)
+TEST(node_status_without_knet_is_derived_from_membership)
 {
     config.transport = CORE_TRANSPORT_UDPU;
     send_node_status(1, 1);
@@ -259,7 +259,7 @@ static void send_kill(uint32_t node_id, const void *reason, uint16_t length)
     request_send(&driver, A);
 }
 
-TEST(a_member_is_killed)
+TEST(kill_request_makes_the_named_member_exit)
 {
     uint8_t bytes[288];
 
@@ -294,7 +294,7 @@ TEST(a_member_is_killed)
         strstr(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE)), "dlm_controld on node 1 asked"));
 }
 
-TEST(reasons_are_what_they_may_be)
+TEST(oversized_or_unterminated_kill_reason_is_truncated)
 {
     static uint8_t reason[256];
     uint8_t bytes[288] = {0};
@@ -376,7 +376,7 @@ static void we_leave(void)
     assert_int_equal(out_count(&driver, OUTBOX_TASK), 0);
 }
 
-TEST(alone_nobody_is_asked)
+TEST(shutdown_needs_no_consent_without_other_clients)
 {
     track(A);
     send_u32(A, TRY_SHUTDOWN, 0);
@@ -388,7 +388,7 @@ TEST(alone_nobody_is_asked)
     assert_int_equal(driver.out.list.count, 1);
 }
 
-TEST(at_once_nobody_is_asked)
+TEST(immediate_shutdown_asks_no_client_for_consent)
 {
     track(B);
     send_u32(A, TRY_SHUTDOWN, 2);
@@ -397,14 +397,14 @@ TEST(at_once_nobody_is_asked)
     we_leave();
 }
 
-TEST(unknown_flags_are_invalid)
+TEST(shutdown_request_with_unknown_flags_is_rejected)
 {
     send_u32(A, TRY_SHUTDOWN, 3);
     (void)out_answer(&driver, A, 9, 24, CS_ERROR_INVALID_PARAM);
     assert_int_equal(driver.out.list.count, 1);
 }
 
-TEST(all_agree)
+TEST(shutdown_proceeds_when_all_clients_consent)
 {
     track(A);
     track(B);
@@ -429,7 +429,7 @@ TEST(all_agree)
     we_leave();
 }
 
-TEST(one_objects)
+TEST(shutdown_is_refused_when_one_client_objects)
 {
     track(B);
     track(C);
@@ -447,7 +447,7 @@ TEST(one_objects)
     assert_int_equal(driver.out.list.count, 2);
 }
 
-TEST(objections_may_be_disregarded)
+TEST(forced_shutdown_proceeds_despite_an_objection)
 {
     track(B);
     send_u32(A, TRY_SHUTDOWN, 1);
@@ -457,7 +457,7 @@ TEST(objections_may_be_disregarded)
     we_leave();
 }
 
-TEST(silence_objects)
+TEST(unanswered_shutdown_query_counts_as_an_objection)
 {
     assert_int_equal(cmap_store_set_number(&keys, "cfg.shutdown_timeout", CMAP_U32, 300, NULL), CS_ERROR_OK);
     track(B);
@@ -476,7 +476,7 @@ TEST(silence_objects)
     we_leave();
 }
 
-TEST(who_goes_agrees)
+TEST(client_that_disconnects_counts_as_consenting_to_shutdown)
 {
     track(B);
     track(C);
@@ -491,7 +491,7 @@ TEST(who_goes_agrees)
     (void)out_answer(&driver, C, 3, 24, CS_ERROR_OK);
 }
 
-TEST(who_comes_is_asked_too)
+TEST(client_that_starts_tracking_during_a_shutdown_vote_is_asked_too)
 {
     track(B);
     send_u32(A, TRY_SHUTDOWN, 0);
@@ -504,7 +504,7 @@ TEST(who_comes_is_asked_too)
     answered(0, A, 9, CS_ERROR_BUSY);
 }
 
-TEST(without_who_has_asked_it_is_off)
+TEST(shutdown_is_cancelled_when_the_requester_disconnects)
 {
     track(B);
     send_u32(A, TRY_SHUTDOWN, 0);
@@ -515,7 +515,7 @@ TEST(without_who_has_asked_it_is_off)
     assert_int_equal(cfg_deadline_ms(cfg), SERVICE_NEVER);
 }
 
-TEST(a_signal_asks_nobody)
+TEST(shutdown_by_signal_does_not_wait_for_consent)
 {
     track(B);
     send_u32(A, TRY_SHUTDOWN, 0);
@@ -526,7 +526,7 @@ TEST(a_signal_asks_nobody)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-TEST(haste_overtakes_a_vote)
+TEST(immediate_shutdown_overrides_a_pending_shutdown_vote)
 {
     track(B);
     send_u32(A, TRY_SHUTDOWN, 0);
@@ -537,7 +537,7 @@ TEST(haste_overtakes_a_vote)
 }
 
 /* The order to leave does not come back: there is no ring. */
-TEST(without_a_ring_leaving_times_out)
+TEST(shutdown_without_a_ring_proceeds_after_a_timeout)
 {
     cfg_shutdown(cfg, fresh());
     (void)message(2, 16);
@@ -554,7 +554,7 @@ TEST(without_a_ring_leaving_times_out)
 
 /* ---- reload ---- */
 
-TEST(reloads_are_answered_one_by_one)
+TEST(concurrent_reload_requests_each_get_their_own_result)
 {
     uint8_t first[32], second[32];
 
@@ -580,7 +580,7 @@ TEST(reloads_are_answered_one_by_one)
     (void)out_answer(&driver, B, 14, 24, CS_ERROR_OK);
 }
 
-TEST(nobody_waits_for_a_reload)
+TEST(reload_proceeds_without_a_reply_if_the_requester_disconnects)
 {
     uint8_t bytes[32];
 
@@ -601,7 +601,7 @@ TEST(nobody_waits_for_a_reload)
 }
 
 /* An order without terminator, or one that we did not give, still counts. */
-TEST(any_order_to_reload_counts)
+TEST(short_or_unsolicited_reload_message_still_triggers_a_reload)
 {
     uint8_t bytes[32];
 
@@ -620,7 +620,7 @@ TEST(any_order_to_reload_counts)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-TEST(logs_are_reopened)
+TEST(reopen_request_reopens_the_log_files)
 {
     send_plain(A, REOPEN_LOGS);
     (void)out_answer(&driver, A, 15, 24, CS_ERROR_OK);
@@ -629,7 +629,7 @@ TEST(logs_are_reopened)
 
 /* ---- invalid requests and messages ---- */
 
-TEST(requests_cut_off_are_invalid)
+TEST(truncated_requests_are_rejected)
 {
     static const struct {
         size_t whole;
@@ -658,7 +658,7 @@ TEST(requests_cut_off_are_invalid)
     }
 }
 
-TEST(unknown_messages_do_nothing)
+TEST(unknown_messages_are_ignored)
 {
     uint8_t bytes[300] = {0};
 

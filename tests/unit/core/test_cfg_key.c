@@ -65,7 +65,7 @@ static void deliver(uint32_t sender, const uint8_t *bytes)
     driver_deliver(&driver, sender, TOTEM_ORDER_OURS, bytes, MESSAGE_SIZE);
 }
 
-TEST(a_new_key_has_two_phases)
+TEST(key_change_first_activates_the_new_key_and_then_discards_the_old)
 {
     uint8_t first[MESSAGE_SIZE], second[MESSAGE_SIZE];
 
@@ -91,7 +91,7 @@ TEST(a_new_key_has_two_phases)
 }
 
 /* A node that uses a key which another member has not loaded is not heard there. */
-TEST(a_new_key_waits_for_all_members)
+TEST(new_key_is_not_used_until_all_members_have_loaded_it)
 {
     uint8_t first[MESSAGE_SIZE];
 
@@ -120,7 +120,7 @@ TEST(a_new_key_waits_for_all_members)
 }
 
 /* The reload may replace the key or take it back, so the node neither announces nor uses it meanwhile. */
-TEST(a_new_key_waits_for_a_reload)
+TEST(new_key_is_not_used_while_a_reload_is_in_progress)
 {
     uint8_t first[MESSAGE_SIZE], reload[MESSAGE_SIZE] = {0};
 
@@ -141,7 +141,7 @@ TEST(a_new_key_waits_for_a_reload)
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
 }
 
-TEST(a_key_that_was_taken_back_is_neither_announced_nor_used)
+TEST(cancelled_key_is_neither_announced_nor_used)
 {
     uint8_t first[MESSAGE_SIZE];
 
@@ -153,7 +153,7 @@ TEST(a_key_that_was_taken_back_is_neither_announced_nor_used)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-TEST(a_key_that_was_replaced_is_not_used)
+TEST(key_replaced_during_a_key_change_is_not_used)
 {
     uint8_t first[MESSAGE_SIZE], second[MESSAGE_SIZE];
 

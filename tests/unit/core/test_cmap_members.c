@@ -57,7 +57,7 @@ static uint64_t number(const char *name, enum cmap_type type)
     return value;
 }
 
-TEST(members_come_and_go)
+TEST(member_keys_are_updated_when_nodes_join_and_leave)
 {
     static struct core_node nodes[] = {{.id = 2, .addresses = {{.family = 4, .text = "10.0.0.2"}}},
                                        {.id = 1, .addresses = {{.family = 4, .text = "10.0.0.1"}}}};
@@ -139,7 +139,7 @@ static void hear_version(uint32_t sender, uint64_t version)
     driver_deliver(&driver, sender, TOTEM_LITTLE_ENDIAN, bytes, sizeof(bytes));
 }
 
-TEST(the_version_is_announced)
+TEST(config_version_is_multicast_during_sync)
 {
     uint8_t expected[336];
 
@@ -162,7 +162,7 @@ TEST(the_version_is_announced)
     assert_memory_equal(sent_message(336), expected, 336);
 }
 
-TEST(a_change_of_the_version_is_announced)
+TEST(changed_config_version_is_multicast)
 {
     struct cmap_changes changes;
     uint64_t version = 8;
@@ -198,7 +198,7 @@ TEST(a_change_of_the_version_is_announced)
     cmap_changes_fini(&changes);
 }
 
-TEST(versions_of_others_are_kept)
+TEST(config_versions_of_other_members_are_stored)
 {
     uint8_t bytes[336];
 
@@ -215,7 +215,7 @@ TEST(versions_of_others_are_kept)
     assert_null(cmap_store_next(&keys, "runtime.members.4", "", &(struct cmap_value){0}));
 }
 
-TEST(a_version_of_another_type_counts_as_none)
+TEST(config_version_of_the_wrong_type_is_stored_as_zero)
 {
     uint8_t bytes[336];
 
@@ -227,7 +227,7 @@ TEST(a_version_of_another_type_counts_as_none)
     assert_int_equal(number("runtime.members.1.config_version", CMAP_U64), 0);
 }
 
-TEST(messages_cut_off_change_nothing)
+TEST(truncated_messages_are_ignored)
 {
     uint8_t bytes[336];
 
@@ -245,7 +245,7 @@ TEST(messages_cut_off_change_nothing)
     }
 }
 
-TEST(the_version_is_found_among_others)
+TEST(config_version_is_found_in_a_message_with_several_keys)
 {
     uint8_t bytes[48 + 288 + 288] = {0};
     uint64_t version = 0;
@@ -267,7 +267,7 @@ TEST(the_version_is_found_among_others)
 }
 
 /* Two nodes, each alone before; the one with the older version leaves. */
-TEST(an_old_configuration_leaves)
+TEST(joining_node_with_an_older_config_version_exits)
 {
     set_version(3);
     ring((uint32_t[]){2}, 1, NULL, 0);
@@ -284,7 +284,7 @@ TEST(an_old_configuration_leaves)
     (void)out_task(&driver, 0, OUTBOX_LEAVE);
 }
 
-TEST(a_newer_configuration_stays)
+TEST(joining_node_with_a_newer_config_version_stays)
 {
     set_version(5);
     ring((uint32_t[]){2}, 1, NULL, 0);
@@ -299,7 +299,7 @@ TEST(a_newer_configuration_stays)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-TEST(without_a_version_nobody_leaves)
+TEST(joining_node_without_a_config_version_stays)
 {
     ring((uint32_t[]){2}, 1, NULL, 0);
     ring((uint32_t[]){1, 2}, 2, (uint32_t[]){2}, 1);

@@ -120,7 +120,7 @@ static const uint8_t *event_is(size_t n, uint64_t conn, uint64_t cookie, uint32_
 
 /* ---- values ---- */
 
-TEST(a_value_is_set_read_and_deleted)
+TEST(client_can_set_read_and_delete_a_key)
 {
     const uint8_t *bytes;
 
@@ -152,14 +152,14 @@ TEST(a_value_is_set_read_and_deleted)
     assert_int_equal(driver.out.list.count, 1);
 }
 
-TEST(room_without_end_is_not_filled)
+TEST(get_with_a_huge_buffer_size_gets_a_bounded_reply)
 {
     set_text(A, "own.key", "abc");
     send_get(A, "own.key", UINT64_MAX);
     (void)out_answer(&driver, A, 2, 40 + 16385, CS_ERROR_OK);
 }
 
-TEST(what_must_not_be_set)
+TEST(set_rejects_read_only_keys_and_invalid_names_or_values)
 {
     static uint8_t large[CMAP_VALUE_MAX + 1];
     char name[257];
@@ -204,7 +204,7 @@ TEST(what_must_not_be_set)
     assert_non_null(name_tree_find(&keys.items, name));
 }
 
-TEST(a_terminator_in_a_name_is_refused)
+TEST(key_name_that_includes_a_nul_byte_is_rejected)
 {
     set_text(A, "abc", "1");
     request_begin(&driver, GET, 288);
@@ -215,7 +215,7 @@ TEST(a_terminator_in_a_name_is_refused)
     is_zero(out_answer(&driver, A, 2, 40, CS_ERROR_INVALID_PARAM), 24, 40);
 }
 
-TEST(integers_are_counted_up_and_down)
+TEST(adjust_increments_and_decrements_only_integer_keys)
 {
     uint8_t number = 255;
 
@@ -237,7 +237,7 @@ TEST(integers_are_counted_up_and_down)
 
 /* ---- walking ---- */
 
-TEST(keys_are_walked_in_order)
+TEST(iteration_returns_keys_in_sorted_order)
 {
     const uint8_t *bytes;
     uint64_t handle, other;
@@ -277,7 +277,7 @@ TEST(keys_are_walked_in_order)
 
 /* ---- tracking ---- */
 
-TEST(changes_are_told_before_the_answer)
+TEST(trackers_are_notified_of_a_change_before_the_reply_is_sent)
 {
     const uint8_t *bytes;
 
@@ -311,7 +311,7 @@ TEST(changes_are_told_before_the_answer)
     assert_int_equal(out_count(&driver, OUTBOX_EVENT), 1);
 }
 
-TEST(a_tracker_ends_with_its_cookie)
+TEST(removing_a_tracker_returns_its_cookie_and_stops_notifications)
 {
     uint64_t handle = track(A, "own.key", CMAP_ON_ADD, 77);
 
@@ -327,7 +327,7 @@ TEST(a_tracker_ends_with_its_cookie)
     is_zero(out_answer(&driver, A, 7, 32, CS_ERROR_INVALID_PARAM), 24, 32);
 }
 
-TEST(who_has_gone_is_told_nothing)
+TEST(disconnected_client_gets_no_notifications)
 {
     (void)track(A, "", CMAP_ON_ADD | CMAP_ON_PREFIX, 1);
     (void)iterate(A, "");
@@ -340,7 +340,7 @@ TEST(who_has_gone_is_told_nothing)
 }
 
 /* Clients are told of the daemon's changes; the daemon is not. */
-TEST(changes_of_the_daemon_are_told)
+TEST(trackers_are_notified_of_changes_made_by_the_daemon)
 {
     struct cmap_changes changes;
 
@@ -364,7 +364,7 @@ static void statistic(const char *name, uint64_t value)
                      CS_ERROR_OK);
 }
 
-TEST(statistics_are_a_map_of_their_own)
+TEST(client_can_switch_to_the_separate_statistics_map)
 {
     const uint8_t *bytes;
     uint64_t handle;
@@ -397,7 +397,7 @@ TEST(statistics_are_a_map_of_their_own)
     set_map(A, 1, CS_ERROR_BUSY);
 }
 
-TEST(statistics_can_only_be_cleared)
+TEST(statistics_map_rejects_all_writes_except_clearing)
 {
     static const struct {
         const char *name, *what;
@@ -432,7 +432,7 @@ TEST(statistics_can_only_be_cleared)
     assert_int_equal(keys.items.count, 0);
 }
 
-TEST(statistics_are_sampled_for_trackers)
+TEST(statistics_are_polled_only_while_a_client_tracks_them)
 {
     uint64_t exact, prefix;
 
@@ -475,7 +475,7 @@ TEST(statistics_are_sampled_for_trackers)
     assert_int_equal(driver.out.list.count, 0);
 }
 
-TEST(clients_of_statistics_are_seen_soon)
+TEST(hasten_brings_the_next_statistics_poll_forward)
 {
     cmap_service_hasten(service);
     assert_int_equal(cmap_service_deadline_ms(service), SERVICE_NEVER);
@@ -496,7 +496,7 @@ TEST(clients_of_statistics_are_seen_soon)
 
 /* ---- invalid requests ---- */
 
-TEST(requests_cut_off_are_invalid)
+TEST(truncated_requests_are_rejected)
 {
     static const struct {
         size_t whole, answer;
@@ -529,7 +529,7 @@ TEST(requests_cut_off_are_invalid)
     }
 }
 
-TEST(a_value_longer_than_its_request_is_invalid)
+TEST(value_length_beyond_the_end_of_the_request_is_rejected)
 {
     for (uint64_t size = 11; size != 0; size *= 3) {
         request_begin(&driver, SET, 296 + 10);
@@ -544,7 +544,7 @@ TEST(a_value_longer_than_its_request_is_invalid)
     assert_int_equal(keys.items.count, 0);
 }
 
-TEST(handles_have_an_end)
+TEST(handles_beyond_the_per_client_limit_are_refused)
 {
     for (unsigned i = 0; i < CMAP_HANDLES_PER_CLIENT_MAX; i++)
         (void)iterate(A, "");

@@ -59,7 +59,7 @@ static void expect(const char *name, enum cmap_type type, const void *bytes, siz
 
 /* ---- values ---- */
 
-TEST(test_every_type_with_every_size)
+TEST(set_accepts_only_sizes_that_fit_the_type)
 {
     static const size_t expected[] = {0, 1, 1, 2, 2, 4, 4, 8, 8, 4, 8};
     static char bytes[CMAP_VALUE_MAX + 2];
@@ -77,7 +77,7 @@ TEST(test_every_type_with_every_size)
         }
 }
 
-TEST(test_text)
+TEST(text_values_are_nul_terminated_and_reject_embedded_nul)
 {
     assert_int_equal(set("key", CMAP_TEXT, NULL, 0), CS_ERROR_OK);
     expect("key", CMAP_TEXT, "", 1);
@@ -99,7 +99,7 @@ TEST(test_text)
     assert_null(cmap_store_text(&store, "bin"));
 }
 
-TEST(test_get_with_little_room)
+TEST(get_into_a_too_small_buffer_fails_but_reports_the_size)
 {
     struct cmap_value value;
 
@@ -123,7 +123,7 @@ static uint64_t narrow(uint64_t number, size_t size)
     return size == 8 ? number : number & (((uint64_t)1 << (size * 8)) - 1);
 }
 
-TEST(test_adjust_of_every_type)
+TEST(adjust_wraps_integers_and_rejects_other_types)
 {
     static const int32_t steps[] = {1, -1, 0, 2, INT32_MAX, INT32_MIN, 300, -70000};
     static const uint64_t starts[] = {0,     1,         127,        128,       255,       32767,
@@ -150,7 +150,7 @@ TEST(test_adjust_of_every_type)
     }
 }
 
-TEST(test_signs)
+TEST(signed_integer_types_are_sign_extended)
 {
     for (int t = CMAP_I8; t <= CMAP_U64; t++) {
         struct cmap_value value = CMAP_INTEGER((enum cmap_type)t, UINT64_MAX);
@@ -159,7 +159,7 @@ TEST(test_signs)
     }
 }
 
-TEST(test_numbers_of_another_type_are_absent)
+TEST(reading_a_number_as_the_wrong_type_fails)
 {
     uint64_t number = 77;
 
@@ -172,7 +172,7 @@ TEST(test_numbers_of_another_type_are_absent)
     assert_null(cmap_store_text(&store, "key"));
 }
 
-TEST(test_every_type_becomes_every_other)
+TEST(changing_the_type_of_a_key_reports_old_and_new_value)
 {
     uint64_t handle;
 
@@ -200,7 +200,7 @@ TEST(test_every_type_becomes_every_other)
 
 /* ---- names ---- */
 
-TEST(test_names)
+TEST(key_names_of_invalid_length_or_characters_are_rejected)
 {
     char name[300];
 
@@ -223,7 +223,7 @@ TEST(test_names)
     assert_int_equal(cmap_client_adjust(&store, "a b", 1, &changes), CS_ERROR_NOT_EXIST);
 }
 
-TEST(test_read_only)
+TEST(clients_cannot_change_read_only_keys)
 {
     static const char *const always[] = {"internal_configuration.service.0.name",
                                          "runtime.services.cfg.0.tx",
@@ -301,7 +301,7 @@ static void expect_next(uint64_t handle, const char *name)
         assert_string_equal(next, name);
 }
 
-TEST(test_iteration_by_prefix_in_byte_order)
+TEST(iteration_returns_keys_with_the_prefix_in_byte_order)
 {
     uint64_t all, ord, ord_dot, none;
 
@@ -334,7 +334,7 @@ TEST(test_iteration_by_prefix_in_byte_order)
     expect_next(all, "ord.10");
 }
 
-TEST(test_iteration_while_keys_come_and_go)
+TEST(iteration_continues_while_keys_are_added_and_deleted)
 {
     uint64_t handle;
     char name[16];
@@ -358,7 +358,7 @@ TEST(test_iteration_while_keys_come_and_go)
     expect_next(handle, NULL);
 }
 
-TEST(test_handles_are_the_clients_own)
+TEST(handle_is_valid_only_for_the_client_that_created_it)
 {
     struct cmap_value value;
     const char *name;
@@ -386,7 +386,7 @@ TEST(test_handles_are_the_clients_own)
 
 /* ---- tracking ---- */
 
-TEST(test_every_combination_of_bits)
+TEST(tracker_is_notified_only_if_its_name_and_flags_match)
 {
     static const char *const tracked[] = {"", "key", "key.a", "key.a.b", "key.b"};
     struct {
@@ -445,7 +445,7 @@ static void track(const char *name, uint32_t bits, uint64_t cookie)
     assert_int_equal(cmap_tracker_add(&store, &one, name, bits, cookie, &handle), CS_ERROR_OK);
 }
 
-TEST(test_order_of_notices)
+TEST(most_specific_tracker_is_notified_first)
 {
     const uint32_t all = CMAP_ON_ADD | CMAP_ON_MODIFY | CMAP_ON_DELETE;
 
@@ -467,7 +467,7 @@ TEST(test_order_of_notices)
     assert_int_equal(changes.notices[6].change_index, 1);
 }
 
-TEST(test_what_is_no_change)
+TEST(failed_or_no_op_writes_notify_no_tracker)
 {
     uint64_t handle, cookie;
 
@@ -493,7 +493,7 @@ TEST(test_what_is_no_change)
 
 /* ---- limits ---- */
 
-TEST(test_limit_of_keys)
+TEST(new_key_beyond_the_key_limit_is_refused)
 {
     char name[32];
 
@@ -507,7 +507,7 @@ TEST(test_limit_of_keys)
     assert_int_equal(set("one.more", CMAP_U8, "x", 1), CS_ERROR_OK);
 }
 
-TEST(test_limit_of_bytes)
+TEST(value_beyond_the_memory_limit_is_refused)
 {
     static char bytes[CMAP_VALUE_MAX];
     char name[32];
@@ -527,7 +527,7 @@ TEST(test_limit_of_bytes)
     assert_int_equal(set("key.x", CMAP_BINARY, bytes, sizeof(bytes) / 2), CS_ERROR_OK);
 }
 
-TEST(test_limit_of_handles)
+TEST(handles_beyond_the_per_client_limit_are_refused)
 {
     uint64_t handle, cookie;
 

@@ -104,7 +104,7 @@ static uint64_t live_u32(const char *key)
     return number;
 }
 
-TEST(test_the_same_again_is_no_change)
+TEST(reloading_an_unchanged_file_changes_no_key)
 {
     uint64_t handle;
 
@@ -113,7 +113,7 @@ TEST(test_the_same_again_is_no_change)
     assert_int_equal(changes.count, 0);
 }
 
-TEST(test_timers)
+TEST(reload_of_the_token_timeout_updates_derived_timeouts)
 {
     load_good(conf("token: 2000\njoin: 60\n", ONE, TWO, ""), 0);
     assert_int_equal(live_u32("totem.token"), 2000);
@@ -123,7 +123,7 @@ TEST(test_timers)
     assert_int_equal(live_u32("totem.token"), 2000);
 }
 
-TEST(test_fixed_keys_keep_their_value)
+TEST(keys_that_cannot_be_reloaded_keep_their_value)
 {
     static const char *const changed[] = {"transport: udpu\n", "ip_version: ipv4\n", "threads: 3\n",
                                           "netmtu: 1200\n",    "rrp_mode: x\n",      "version: 3\n",
@@ -143,7 +143,7 @@ TEST(test_fixed_keys_keep_their_value)
     assert_string_equal(live_text("quorum.provider"), "corosync_votequorum");
 }
 
-TEST(test_a_fixed_key_that_vanishes_stays)
+TEST(key_that_cannot_be_reloaded_survives_removal_from_the_file)
 {
     tear_down(state);
     start(conf("transport: udpu\n", ONE, TWO, ""));
@@ -152,7 +152,7 @@ TEST(test_a_fixed_key_that_vanishes_stays)
     assert_string_equal(live_text("totem.transport"), "udpu");
 }
 
-TEST(test_nodes_come_and_go)
+TEST(reload_can_add_and_remove_nodes)
 {
     load_good(conf("", ONE, TWO "}\nnode {\nnodeid: 7\nname: n7\nring0_addr: n7\n", ""), 0);
     assert_int_equal(live_u32("runtime.config.totem.token"), 3650);
@@ -162,7 +162,7 @@ TEST(test_nodes_come_and_go)
     load_good(conf("", ONE, TWO "quorum_votes: 3\n", ""), 0);
 }
 
-TEST(test_what_is_refused)
+TEST(reload_rejects_address_changes_and_invalid_files)
 {
     load_bad(conf("", ONE, "ring0_addr: 10.4.0.3\n", ""),
              "a reload cannot change nodelist.node.1.ring0_addr from 10.4.0.2 to 10.4.0.3");
@@ -181,7 +181,7 @@ TEST(test_what_is_refused)
 }
 
 /* What a start refuses. */
-TEST(test_contradictions_about_quorum_are_refused)
+TEST(reload_rejects_conflicting_quorum_options)
 {
     load_bad(conf("", ONE, TWO, "quorum {\ntwo_node: 1\ndevice {\nmodel: net\nvotes: 1\n}\n}\n"),
              "quorum.two_node is on, which conflicts");
@@ -197,7 +197,7 @@ TEST(test_contradictions_about_quorum_are_refused)
              "quorum.auto_tie_breaker is on, which conflicts");
 }
 
-TEST(test_udp_groups)
+TEST(reload_rejects_changed_multicast_settings)
 {
     tear_down(state);
     start(conf("transport: udp\n", ONE, TWO, ""));
@@ -210,7 +210,7 @@ TEST(test_udp_groups)
              "cannot change totem.interface.0.mcastaddr");
 }
 
-TEST(test_links)
+TEST(reload_can_add_and_remove_a_link)
 {
     load_good(conf("interface {\nlinknumber: 1\nknet_ping_timeout: 99\n}\n", ONE "ring1_addr: 10.5.0.1\n",
                    TWO "ring1_addr: 10.5.0.2\n", ""),
@@ -225,7 +225,7 @@ TEST(test_links)
     assert_string_equal(live_text("totem.interface.1.bindnetaddr"), "");
 }
 
-TEST(test_what_waits_for_the_next_start)
+TEST(options_that_need_a_restart_are_not_applied_by_a_reload)
 {
     struct votequorum_config quorum;
 
@@ -241,7 +241,7 @@ TEST(test_what_waits_for_the_next_start)
     assert_int_equal(quorum.last_man_standing_window_ms, 10000);
 }
 
-TEST(test_crypto_logging_quorum)
+TEST(reload_accepts_crypto_logging_and_quorum_changes)
 {
     load_good(conf("crypto_hash: sha256\nkeyfile: /key128\n", ONE, TWO, ""), 0);
     load_bad(conf("crypto_hash: sha256\nkeyfile: /missing\n", ONE, TWO, ""), "No such file");
@@ -251,7 +251,7 @@ TEST(test_crypto_logging_quorum)
     load_good(conf("", ONE, TWO, "quorum {\ndevice {\nmodel: net\nvotes: 1\n}\n}\n"), 0);
 }
 
-TEST(test_order_and_kind_of_changes)
+TEST(reload_notifies_trackers_of_key_changes_in_a_fixed_order)
 {
     uint64_t handle;
 

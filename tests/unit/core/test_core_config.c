@@ -70,7 +70,7 @@ static void expect_number(const char *key, enum cmap_type type, uint64_t expecte
 
 /* ---- grammar ---- */
 
-TEST(test_sections_are_always_balanced)
+TEST(parser_emits_balanced_sections_even_for_malformed_input)
 {
     static const char *const texts[] = {"a {\n",
                                         "a {\nb {\nc: d",
@@ -98,7 +98,7 @@ TEST(test_sections_are_always_balanced)
     }
 }
 
-TEST(test_every_error_is_told_with_its_line)
+TEST(every_error_is_reported_with_its_line_number)
 {
     assert_int_equal(
         load("totem {\nversion: x\nfoo\ntoken: 12 ms\nip_version: 4\n}\nuidgid {\nuid: nobody\n}\n}\n"),
@@ -114,14 +114,14 @@ TEST(test_every_error_is_told_with_its_line)
     assert_int_equal(conf_report_exit_status(&loaded.report), 8);
 }
 
-TEST(test_a_key_without_its_colon_does_not_show_its_value)
+TEST(syntax_error_does_not_reveal_the_secret_key)
 {
     load_bad("totem {\nkey secret:rest\n}\n", "\"totem.key...\" cannot be the name of a key");
     load_bad("totem {\nkey=secret:rest\n}\n", "\"totem.key...\" cannot be the name of a key");
     assert_null(strstr(finding(0), "secret"));
 }
 
-TEST(test_too_many_findings_are_counted)
+TEST(errors_beyond_the_report_limit_are_only_counted)
 {
     char text[4000] = "";
 
@@ -133,7 +133,7 @@ TEST(test_too_many_findings_are_counted)
     assert_int_equal(loaded.report.left_out, 50);
 }
 
-TEST(test_a_section_may_not_hold_too_many_keys)
+TEST(section_with_too_many_keys_is_rejected)
 {
     static char text[20000];
 
@@ -146,7 +146,7 @@ TEST(test_a_section_may_not_hold_too_many_keys)
     assert_string_equal(cmap_store_text(&loaded.map.keys, "logging.logger_subsys.CFG.subsys"), "CFG");
 }
 
-TEST(test_what_is_inside_of_an_unusable_section_is_left_alone)
+TEST(keys_inside_an_invalid_section_are_skipped)
 {
     assert_int_equal(load("{\ntoken: x\na {\nb }\n}\nown {\nkey: 1\n}\n"), Q_ERR_INVALID);
     assert_int_equal(loaded.report.error_count, 2); /* the name, and "b }", which is taken for the end of a */
@@ -154,7 +154,7 @@ TEST(test_what_is_inside_of_an_unusable_section_is_left_alone)
     assert_null(cmap_store_text(&loaded.map.keys, "token"));
 }
 
-TEST(test_a_checked_value_names_its_place)
+TEST(invalid_value_is_reported_with_file_and_line)
 {
     load_bad("totem {\nversion: 2\ntoken: 5\n}\n" NODES,
              "/etc/conf:3: totem.token is only 5 ms; set it to 30 or more, or leave it out");
@@ -172,7 +172,7 @@ TEST(test_a_checked_value_names_its_place)
     assert_int_equal(loaded.report.error_count, 3);
 }
 
-TEST(test_where_keys_come_from)
+TEST(each_key_records_its_file_and_line)
 {
     struct conf_place place;
 
@@ -187,7 +187,7 @@ TEST(test_where_keys_come_from)
 
 /* ---- facts ---- */
 
-TEST(test_nothing_is_resolved_that_need_not_be)
+TEST(host_names_are_resolved_only_when_needed)
 {
     load_good("totem {\nversion: 2\n}\n" NODES);
     assert_int_equal(loaded.rounds, 1);
@@ -201,7 +201,7 @@ TEST(test_nothing_is_resolved_that_need_not_be)
     assert_int_equal(loaded.config.nodes[1].id, 0x0a040007);
 }
 
-TEST(test_which_node_is_this_one)
+TEST(local_node_is_found_by_name_or_address)
 {
     static const struct {
         const char *nodes;
@@ -230,7 +230,7 @@ TEST(test_which_node_is_this_one)
 
 /* ---- values ---- */
 
-TEST(test_defaults)
+TEST(minimal_config_gets_the_default_values)
 {
     const struct core_config *c = &loaded.config;
     const struct totem_settings *t = &loaded.config.totem;
@@ -275,7 +275,7 @@ TEST(test_defaults)
     assert_string_equal(c->system.state_dir, "/var/lib/corosync");
 }
 
-TEST(test_token_grows_with_the_nodes)
+TEST(default_token_timeout_grows_with_the_node_count)
 {
     char text[4096] = "totem {\nversion: 2\n}\nnodelist {\n" NODE_1;
 
@@ -290,7 +290,7 @@ TEST(test_token_grows_with_the_nodes)
     }
 }
 
-TEST(test_subsystems_take_over_what_they_do_not_set)
+TEST(logging_subsystems_inherit_unset_options)
 {
     const struct core_logging *logging = &loaded.config.logging;
 
@@ -307,7 +307,7 @@ TEST(test_subsystems_take_over_what_they_do_not_set)
     assert_int_equal(logging->targets[0].syslog_facility, 3);
 }
 
-TEST(test_quorum)
+TEST(quorum_section_is_read_with_default_device_timeouts)
 {
     struct votequorum_config quorum;
 
@@ -321,13 +321,13 @@ TEST(test_quorum)
     assert_int_equal(quorum.device_sync_timeout_ms, 30000);
 }
 
-TEST(test_default_netmtu_of_knet)
+TEST(netmtu_defaults_to_4096_with_knet)
 {
     load_good("totem {\nversion: 2\ncrypto_hash: sha256\nkeyfile: /key256\n}\n" NODES);
     assert_int_equal(loaded.config.totem.netmtu, 4096);
 }
 
-TEST(test_keys_that_are_derived)
+TEST(derived_values_are_published_as_cmap_keys)
 {
     load_good("totem {\nversion: 2\ntransport: udp\ncluster_name: sp4\n}\nnodelist {\nnode {\nring0_addr: "
               "10.4.0.2\n}\n"
@@ -342,7 +342,7 @@ TEST(test_keys_that_are_derived)
     expect_number("runtime.config.totem.token", CMAP_U32, 4300);
 }
 
-TEST(test_more_nodes_than_a_message_can_name)
+TEST(nodelist_with_too_many_nodes_is_rejected)
 {
     static char text[40000];
 
@@ -360,7 +360,7 @@ TEST(test_more_nodes_than_a_message_can_name)
 }
 
 /* What the upstream daemon published for these keys, set one after the other with corosync-cmapctl. */
-TEST(test_derived_timers)
+TEST(derived_timeouts_match_upstream)
 {
     static const struct {
         uint32_t token, retransmits, retransmit, expected_retransmit, expected_hold, expected_consensus;
@@ -398,7 +398,7 @@ TEST(test_derived_timers)
     }
 }
 
-TEST(test_values_below_their_minimum)
+TEST(values_below_their_minimum_are_rejected)
 {
     static const struct {
         const char *lines, *sentence;
@@ -424,7 +424,7 @@ TEST(test_values_below_their_minimum)
     assert_non_null(strstr(finding(0), "totem.netmtu cannot be 100; use 512 to 65536"));
 }
 
-TEST(test_keys_that_clients_change)
+TEST(timeouts_changed_at_run_time_are_applied_only_if_valid)
 {
     struct totem_settings settings;
     struct cmap_store *keys = &loaded.map.keys;
@@ -448,7 +448,7 @@ TEST(test_keys_that_clients_change)
     assert_int_equal(settings.token_ms, 4300);
 }
 
-TEST(test_what_only_a_start_looks_at)
+TEST(startup_check_rejects_settings_that_loading_accepts)
 {
     int32_t number;
 
@@ -474,7 +474,7 @@ TEST(test_what_only_a_start_looks_at)
     assert_false(config_priority_number("max", &number));
 }
 
-TEST(test_names_without_answer_may_be_asked_for_again)
+TEST(dns_timeout_is_a_transient_error_but_an_unknown_name_is_not)
 {
     assert_int_equal(load("totem {\nversion: 2\n}\nnodelist {\nnode {\nring0_addr: n1\nnodeid: 1\n}\n"
                           "node {\nring0_addr: silent2\nnodeid: 2\n}\n}\n"),
@@ -491,7 +491,7 @@ TEST(test_names_without_answer_may_be_asked_for_again)
     assert_int_equal(loaded.report.transient_count, 1);
 }
 
-TEST(test_dscp)
+TEST(ip_dscp_accepts_only_valid_numbers_and_class_names)
 {
     static const struct {
         const char *text;
@@ -511,7 +511,7 @@ TEST(test_dscp)
     }
 }
 
-TEST(test_loopback_beside_other_addresses)
+TEST(loopback_address_among_real_node_addresses_causes_a_warning)
 {
     load_good("totem {\nversion: 2\n}\nnodelist {\nnode {\nname: n1\nring0_addr: 127.0.1.1\nnodeid: 1\n}\n"
               "node {\nname: n2\nring0_addr: n2\nnodeid: 2\n}\n}\n");

@@ -59,7 +59,7 @@ FIXTURE(make_directory, remove_directory);
 
 /* ---- the writer ---- */
 
-TEST_WITH(a_pipe_that_nobody_reads_holds_nobody, NULL, NULL)
+TEST_WITH(logging_to_a_full_pipe_drops_lines_instead_of_blocking, NULL, NULL)
 {
     static const char line[] = "0123456789012345678901234567890123456789012345678901234567890123456789\n";
     const size_t count = 2 * LOG_WRITER_MAX / sizeof(line);
@@ -90,7 +90,7 @@ TEST_WITH(a_pipe_that_nobody_reads_holds_nobody, NULL, NULL)
     log_writer_stop();
 }
 
-TEST(all_is_written_before_the_end)
+TEST(stopping_the_writer_flushes_all_lines)
 {
     char path[128], line[32];
     int fd;
@@ -157,7 +157,7 @@ TEST(lines_go_to_the_file_of_their_subsystem)
     assert_string_equal(text_of("b.log"), expected);
 }
 
-TEST(a_line_is_one_line_whatever_is_in_it)
+TEST(newlines_and_escapes_in_a_log_message_are_replaced)
 {
     const char *text;
 
@@ -169,7 +169,7 @@ TEST(a_line_is_one_line_whatever_is_in_it)
     assert_ptr_equal(strchr(text, '\n'), text + strlen(text) - 1);
 }
 
-TEST(a_file_that_was_renamed_is_opened_again)
+TEST(reopen_creates_a_new_file_after_log_rotation)
 {
     char from[128], to[128];
 
@@ -186,7 +186,7 @@ TEST(a_file_that_was_renamed_is_opened_again)
     assert_non_null(strstr(text_of("a.log"), "after"));
 }
 
-TEST(a_file_that_cannot_be_leaves_all_as_it_was)
+TEST(unopenable_log_file_keeps_the_previous_configuration)
 {
     struct core_log_target target = {
         .to_logfile = true, .logfile = "/nowhere/x.log", .logfile_priority = LOG_INFO};

@@ -29,7 +29,7 @@ static enum q_err parse(const char *line)
     return core_settings_parse(&settings, argc, argv);
 }
 
-TEST(defaults)
+TEST(empty_command_line_gives_the_default_settings)
 {
     assert_int_equal(parse(""), Q_OK);
     assert_int_equal(settings.command, CORE_RUN);
@@ -38,7 +38,7 @@ TEST(defaults)
     assert_string_equal(settings.lock_file, Q_RUNDIR "/corosync.pid");
 }
 
-TEST(upstream_options_and_their_long_names)
+TEST(upstream_options_are_accepted_in_short_and_long_form)
 {
     assert_int_equal(parse("-f -c /a/b.conf -l /c/d.pid"), Q_OK);
     assert_true(settings.foreground);
@@ -59,13 +59,13 @@ TEST(upstream_options_and_their_long_names)
     assert_int_equal(settings.command, CORE_SHOW_HELP);
 }
 
-TEST(words_behind_options_are_ignored)
+TEST(positional_arguments_are_ignored)
 {
     assert_int_equal(parse("-t extra words"), Q_OK);
     assert_int_equal(settings.command, CORE_TEST);
 }
 
-TEST(what_the_upstream_daemon_refuses_is_refused)
+TEST(options_that_upstream_rejects_are_rejected)
 {
     static const char *const lines[] = {"-p", "-r", "-P x", "-c", "--nothing"};
 
@@ -73,7 +73,7 @@ TEST(what_the_upstream_daemon_refuses_is_refused)
         assert_int_equal(parse(lines[i]), Q_ERR_INVALID);
 }
 
-TEST(paths_become_absolute)
+TEST(relative_paths_are_made_absolute)
 {
     char *directory = getcwd(NULL, 0), expected[4096];
 

@@ -19,7 +19,7 @@ static struct cluster *two_nodes(void)
     return cluster;
 }
 
-TEST(joins_and_leaves_are_told_to_the_group_in_one_order)
+TEST(all_members_see_joins_and_leaves_in_the_same_order)
 {
     struct cluster *cluster = two_nodes();
 
@@ -52,7 +52,7 @@ TEST(joins_and_leaves_are_told_to_the_group_in_one_order)
     cluster_free(cluster);
 }
 
-TEST(who_has_left_can_join_again)
+TEST(client_can_join_again_after_its_leave_is_delivered)
 {
     struct cluster *cluster = two_nodes();
 
@@ -68,7 +68,7 @@ TEST(who_has_left_can_join_again)
     cluster_free(cluster);
 }
 
-TEST(requests_follow_the_state_of_the_connection)
+TEST(requests_in_the_wrong_membership_state_are_rejected)
 {
     struct cluster *cluster = two_nodes();
 
@@ -98,7 +98,7 @@ TEST(requests_follow_the_state_of_the_connection)
     cluster_free(cluster);
 }
 
-TEST(a_process_is_in_a_group_once)
+TEST(process_cannot_join_the_same_group_twice)
 {
     struct cluster *cluster = two_nodes();
 
@@ -128,7 +128,7 @@ TEST(a_process_is_in_a_group_once)
     cluster_free(cluster);
 }
 
-TEST(names_are_bytes)
+TEST(group_names_are_compared_as_raw_bytes)
 {
     struct cluster *cluster = two_nodes();
     uint8_t bytes[168] = {0};
@@ -156,7 +156,7 @@ TEST(names_are_bytes)
     cluster_free(cluster);
 }
 
-TEST(the_group_without_a_name_is_one_like_all_others)
+TEST(empty_group_name_works_like_any_other)
 {
     struct cluster *cluster = two_nodes();
 
@@ -168,7 +168,7 @@ TEST(the_group_without_a_name_is_one_like_all_others)
     cluster_free(cluster);
 }
 
-TEST(messages_go_to_the_group_in_one_order)
+TEST(all_members_receive_messages_in_the_same_order)
 {
     struct cluster *cluster = two_nodes();
     static const char said[] = "mcast 1:10 a\nmcast 2:20 x\nmcast 1:10 b\nmcast 2:20 \n";
@@ -190,7 +190,7 @@ TEST(messages_go_to_the_group_in_one_order)
     cluster_free(cluster);
 }
 
-TEST(fragments_are_passed_on)
+TEST(message_fragments_are_delivered_to_all_members)
 {
     struct cluster *cluster = two_nodes();
     static const char said[] =
@@ -214,7 +214,7 @@ TEST(fragments_are_passed_on)
     cluster_free(cluster);
 }
 
-TEST(a_change_of_the_group_interrupts_fragments)
+TEST(membership_change_interrupts_a_fragmented_message)
 {
     struct cluster *cluster = two_nodes();
 
@@ -245,7 +245,7 @@ TEST(a_change_of_the_group_interrupts_fragments)
     cluster_free(cluster);
 }
 
-TEST(who_joins_within_a_message_gets_none_of_it)
+TEST(client_that_joins_during_a_fragmented_message_gets_no_fragment)
 {
     struct cluster *cluster = two_nodes();
 
@@ -262,7 +262,7 @@ TEST(who_joins_within_a_message_gets_none_of_it)
     cluster_free(cluster);
 }
 
-TEST(fragments_must_fit)
+TEST(fragments_of_wrong_order_type_or_length_are_rejected)
 {
     struct cluster *cluster = two_nodes();
 
@@ -282,7 +282,7 @@ TEST(fragments_must_fit)
     cluster_free(cluster);
 }
 
-TEST(the_first_change_is_followed_by_the_ring_if_asked_for)
+TEST(joining_client_gets_the_initial_ring_if_it_asks)
 {
     struct cluster *cluster = two_nodes();
 
@@ -296,7 +296,7 @@ TEST(the_first_change_is_followed_by_the_ring_if_asked_for)
     cluster_free(cluster);
 }
 
-TEST(after_finalize_nothing_is_said)
+TEST(finalized_client_receives_no_more_events)
 {
     struct cluster *cluster = two_nodes();
 
@@ -315,7 +315,7 @@ TEST(after_finalize_nothing_is_said)
     cluster_free(cluster);
 }
 
-TEST(iterations_are_snapshots)
+TEST(iteration_returns_a_snapshot_of_the_groups)
 {
     struct cluster *cluster = two_nodes();
 
@@ -359,7 +359,7 @@ TEST(iterations_are_snapshots)
     cluster_free(cluster);
 }
 
-TEST(questions_are_answered)
+TEST(node_id_and_membership_can_be_queried_without_joining)
 {
     struct cluster *cluster = two_nodes();
 
@@ -370,7 +370,7 @@ TEST(questions_are_answered)
     cluster_free(cluster);
 }
 
-TEST(shared_buffers_are_refused_and_their_files_removed)
+TEST(zero_copy_buffers_are_refused_and_their_files_removed)
 {
     struct cluster *cluster = two_nodes();
     static const char good[] = "/dev/shm/corosync_zerocopy-a1B2c3";
@@ -429,7 +429,7 @@ TEST(requests_that_are_too_short_are_refused)
     cluster_free(cluster);
 }
 
-TEST(messages_that_are_shorter_than_they_say_are_dropped)
+TEST(message_shorter_than_its_declared_length_is_dropped)
 {
     struct cluster *cluster = two_nodes();
     uint8_t bytes[64] = {2};
@@ -453,7 +453,7 @@ TEST(messages_that_are_shorter_than_they_say_are_dropped)
     cluster_free(cluster);
 }
 
-TEST(the_largest_message_is_taken_and_a_larger_one_not)
+TEST(message_at_the_size_limit_is_delivered_and_a_larger_one_dropped)
 {
     struct cluster *cluster = two_nodes();
     size_t size = 40 + CPG_PAYLOAD_MAX + 1;
@@ -473,7 +473,7 @@ TEST(the_largest_message_is_taken_and_a_larger_one_not)
     cluster_free(cluster);
 }
 
-TEST(a_group_has_room_for_as_many_as_libraries_have)
+TEST(join_fails_when_the_group_has_128_members)
 {
     struct cluster *cluster = two_nodes();
 

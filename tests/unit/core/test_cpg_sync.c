@@ -34,7 +34,7 @@ static struct cluster *three_together(void)
     return cluster;
 }
 
-TEST(nodes_that_meet_tell_one_another_their_members)
+TEST(merging_nodes_exchange_their_group_members)
 {
     struct cluster *cluster = nodes_up(2);
 
@@ -54,7 +54,7 @@ TEST(nodes_that_meet_tell_one_another_their_members)
     cluster_free(cluster);
 }
 
-TEST(lost_nodes_leave_all_at_once)
+TEST(members_on_failed_nodes_leave_in_a_single_event)
 {
     struct cluster *cluster = three_together();
 
@@ -67,7 +67,7 @@ TEST(lost_nodes_leave_all_at_once)
     cluster_free(cluster);
 }
 
-TEST(both_partitions_lose_and_find_one_another)
+TEST(both_sides_see_leaves_on_partition_and_joins_on_merge)
 {
     struct cluster *cluster = three_together();
 
@@ -88,7 +88,7 @@ TEST(both_partitions_lose_and_find_one_another)
     cluster_free(cluster);
 }
 
-TEST(who_comes_and_who_goes_in_one_change)
+TEST(ring_change_reports_leaves_before_joins)
 {
     struct cluster *cluster = nodes_up(4);
 
@@ -103,7 +103,7 @@ TEST(who_comes_and_who_goes_in_one_change)
     cluster_free(cluster);
 }
 
-TEST(a_node_that_was_restarted_within_one_change_leaves_and_joins)
+TEST(node_restarted_within_one_ring_change_is_reported_as_leave_and_join)
 {
     struct cluster *cluster = three_together();
 
@@ -121,7 +121,7 @@ TEST(a_node_that_was_restarted_within_one_change_leaves_and_joins)
     cluster_free(cluster);
 }
 
-TEST(a_change_that_comes_to_nothing_is_not_told)
+TEST(aborted_ring_change_is_not_reported_to_clients)
 {
     struct cluster *cluster = three_together();
 
@@ -141,7 +141,7 @@ TEST(a_change_that_comes_to_nothing_is_not_told)
     cluster_free(cluster);
 }
 
-TEST(a_node_restarted_in_a_ring_that_came_to_nothing_is_another)
+TEST(node_restarted_during_an_aborted_ring_change_loses_its_group_members)
 {
     struct cluster *cluster = three_together();
 
@@ -155,7 +155,7 @@ TEST(a_node_restarted_in_a_ring_that_came_to_nothing_is_another)
     cluster_free(cluster);
 }
 
-TEST(a_new_change_needs_no_abort_of_the_last)
+TEST(new_ring_change_supersedes_an_unfinished_one_without_abort)
 {
     struct cluster *cluster = three_together();
 
@@ -166,7 +166,7 @@ TEST(a_new_change_needs_no_abort_of_the_last)
     cluster_free(cluster);
 }
 
-TEST(what_was_asked_before_a_change_comes_after_it)
+TEST(requests_queued_before_a_ring_change_are_delivered_after_it)
 {
     struct cluster *cluster = nodes_up(2);
 
@@ -182,7 +182,7 @@ TEST(what_was_asked_before_a_change_comes_after_it)
     cluster_free(cluster);
 }
 
-TEST(a_client_that_ends_during_a_change_leaves_after_it)
+TEST(client_that_disconnects_during_a_ring_change_leaves_after_it)
 {
     struct cluster *cluster = three_together();
 
@@ -194,7 +194,7 @@ TEST(a_client_that_ends_during_a_change_leaves_after_it)
     cluster_free(cluster);
 }
 
-TEST(a_change_of_nodes_interrupts_fragments)
+TEST(ring_change_interrupts_a_fragmented_message)
 {
     struct cluster *cluster = nodes_up(2);
 
@@ -354,13 +354,13 @@ static void talk_in(enum totem_order order)
     cluster_free(cluster);
 }
 
-TEST(peers_of_either_byte_order_are_understood)
+TEST(messages_of_either_byte_order_are_decoded)
 {
     talk_in(TOTEM_LITTLE_ENDIAN);
     talk_in(TOTEM_BIG_ENDIAN);
 }
 
-TEST(members_that_their_node_does_not_know_any_more_have_ended)
+TEST(members_missing_from_the_join_list_of_their_node_are_removed)
 {
     struct peer_message message;
     struct cluster *cluster = with_peer(TOTEM_ORDER_OURS, &message);
@@ -382,7 +382,7 @@ TEST(members_that_their_node_does_not_know_any_more_have_ended)
     cluster_free(cluster);
 }
 
-TEST(the_last_list_of_a_node_counts_and_only_in_its_time)
+TEST(only_the_last_join_list_received_during_sync_is_used)
 {
     struct peer_message message;
     struct cluster *cluster = with_peer(TOTEM_ORDER_OURS, &message);
@@ -411,7 +411,7 @@ TEST(the_last_list_of_a_node_counts_and_only_in_its_time)
     cluster_free(cluster);
 }
 
-TEST(our_lists_are_those_of_the_wire)
+TEST(sent_member_lists_match_the_wire_format)
 {
     struct cluster *cluster = nodes_up(1);
     struct cluster_node *node = &cluster->nodes[1];
@@ -456,7 +456,7 @@ TEST(our_lists_are_those_of_the_wire)
     cluster_free(cluster);
 }
 
-TEST(our_messages_are_those_of_the_wire)
+TEST(encoded_multicast_matches_an_upstream_capture)
 {
     /* As captured from an upstream node (docs/spec/totem-wire.md section 13 no. 11). */
     static const uint8_t captured[] = {3, 0, 2, 0, 0, 0, 0, 0, 0xcc, 0, 0,    0,    0,    0,
@@ -476,7 +476,7 @@ TEST(our_messages_are_those_of_the_wire)
     assert_int_equal(cpg_message_decode(bytes, sizeof(bytes), TOTEM_ORDER_OURS, &message), Q_ERR_INVALID);
 }
 
-TEST(damaged_messages_of_peers_change_nothing)
+TEST(malformed_peer_messages_are_ignored)
 {
     struct peer_message message;
     struct cluster *cluster = with_peer(TOTEM_ORDER_OURS, &message);
@@ -542,7 +542,7 @@ TEST(damaged_messages_of_peers_change_nothing)
     cluster_free(cluster);
 }
 
-TEST(nobody_speaks_for_other_nodes)
+TEST(forged_joins_and_leaves_are_ignored)
 {
     struct peer_message message;
     struct cluster *cluster = with_peer(TOTEM_ORDER_OURS, &message);
@@ -559,7 +559,7 @@ TEST(nobody_speaks_for_other_nodes)
     cluster_free(cluster);
 }
 
-TEST(nodes_may_have_so_many_members_and_no_more)
+TEST(joins_beyond_the_per_node_member_limit_are_ignored)
 {
     struct peer_message message;
     struct cluster *cluster = with_peer(TOTEM_ORDER_OURS, &message);
@@ -581,7 +581,7 @@ TEST(nodes_may_have_so_many_members_and_no_more)
     cluster_free(cluster);
 }
 
-TEST(more_members_than_libraries_have_room_for_come_in_portions)
+TEST(change_of_more_than_128_members_is_split_into_several_events)
 {
     struct cluster *cluster = nodes_up(4);
     const char *said;
@@ -605,7 +605,7 @@ TEST(more_members_than_libraries_have_room_for_come_in_portions)
 }
 
 /* Only a forged message can name so many. */
-TEST(a_ring_is_cut_to_the_length_that_libraries_have_room_for)
+TEST(ring_event_is_truncated_to_128_nodes)
 {
     struct cluster *cluster = nodes_up(1);
     uint32_t members[130] = {0};
@@ -740,7 +740,7 @@ static void run_seed(uint32_t seed)
     cluster_free(cluster);
 }
 
-TEST(all_nodes_of_a_ring_agree_whatever_happens)
+TEST(all_nodes_agree_on_group_membership_after_random_events)
 {
     for (uint32_t seed = 1; seed <= 50; seed++)
         run_seed(seed);

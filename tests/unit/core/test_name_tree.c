@@ -83,7 +83,7 @@ static void check(void)
     assert_null(name_tree_find(&tree, "a."));
 }
 
-TEST(test_against_an_array)
+TEST(random_adds_and_removes_match_an_array_model)
 {
     uint32_t random = 1;
 
@@ -103,7 +103,7 @@ TEST(test_against_an_array)
     check();
 }
 
-TEST(test_in_order_and_back)
+TEST(removing_each_node_while_iterating_empties_the_tree)
 {
     for (int i = 0; i < THINGS; i++) {
         name_tree_add(&tree, &things[i].node);

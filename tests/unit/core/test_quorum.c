@@ -160,7 +160,7 @@ static const char *report(bool quorate, uint64_t seq, const char *members)
     return told();
 }
 
-TEST(a_client_gets_the_events_of_its_model)
+TEST(client_gets_events_in_the_format_of_its_api_model)
 {
     init(5, "123", "");
     activate();
@@ -187,7 +187,7 @@ TEST(a_client_gets_the_events_of_its_model)
     assert_false(quorum_is_quorate(quorum));
 }
 
-TEST(tracking_is_started_once_and_stopped_as_often_as_one_likes)
+TEST(starting_tracking_twice_fails_but_stopping_is_always_allowed)
 {
     assert_string_equal(ask(OLD, QUORUM_TRACK_STOP, 0), "70: answer 1 value 0");
     assert_string_equal(ask(OLD, QUORUM_TRACK_START, 0), "70: answer 1 value 0");
@@ -203,7 +203,7 @@ TEST(tracking_is_started_once_and_stopped_as_often_as_one_likes)
     assert_string_equal(report(true, 5, "1"), "");
 }
 
-TEST(who_is_gone_is_told_nothing)
+TEST(disconnected_client_gets_no_notifications)
 {
     ask(OLD, QUORUM_TRACK_START, QUORUM_TRACK_CHANGES);
     ask(NEW, QUORUM_TRACK_START, QUORUM_TRACK_CHANGES);
@@ -220,7 +220,7 @@ static void start_model_1(void)
     assert_string_equal(activate(), "71: nodelist ring 1.5 members 1,2,3 joined 1,2,3 left none");
 }
 
-TEST(a_quick_restart_is_joining_and_leaving)
+TEST(quickly_restarted_node_is_reported_as_both_left_and_joined)
 {
     start_model_1();
     init(9, "123", "12");
@@ -229,7 +229,7 @@ TEST(a_quick_restart_is_joining_and_leaving)
     assert_string_equal(activate(), "71: nodelist ring 1.13 members 1,2,3,4 joined 4 left none");
 }
 
-TEST(a_membership_that_was_given_up_is_not_told_but_not_forgotten)
+TEST(node_lost_in_an_aborted_ring_is_reported_with_the_next_ring)
 {
     start_model_1();
     init(9, "12", "12"); /* given up: 3 was lost, and has come back unseen */
@@ -237,7 +237,7 @@ TEST(a_membership_that_was_given_up_is_not_told_but_not_forgotten)
     assert_string_equal(activate(), "71: nodelist ring 1.13 members 1,2,3 joined 3 left 3");
 }
 
-TEST(without_a_provider_the_node_is_quorate_and_has_no_view)
+TEST(node_without_a_quorum_provider_is_always_quorate)
 {
     (void)tear_down(state);
     start(false);

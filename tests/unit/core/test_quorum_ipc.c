@@ -78,7 +78,7 @@ static void refuse_every_length_below(size_t whole)
     request_send_part(&driver, CONN, whole);
 }
 
-TEST(requests_to_quorum_are_whole_or_refused)
+TEST(truncated_quorum_requests_are_rejected)
 {
     static const size_t sizes[] = {16, 20, 16, 16, 20};
     static const int32_t answer_ids[] = {0, 1, 2, 4, 5};
@@ -92,7 +92,7 @@ TEST(requests_to_quorum_are_whole_or_refused)
     }
 }
 
-TEST(requests_to_votequorum_are_whole_or_refused)
+TEST(truncated_votequorum_requests_are_rejected)
 {
     static const size_t sizes[] = {20, 20, 24, 28, 16, 271, 271, 526, 296, 276};
 
@@ -117,7 +117,7 @@ TEST(requests_to_votequorum_are_whole_or_refused)
     }
 }
 
-TEST(names_must_end)
+TEST(unterminated_device_names_are_rejected)
 {
     driver.service = votequorum;
     driver.step = step_votequorum;

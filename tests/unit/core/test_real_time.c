@@ -66,7 +66,7 @@ static void start_core_without_any_right(void)
     scheduling_apply(&settings);
 }
 
-TEST(the_log_does_not_claim_a_priority_that_was_refused)
+TEST(log_reports_that_both_real_time_and_nice_priority_were_denied)
 {
     char text[2048];
 
@@ -106,7 +106,7 @@ static void ask_with_a_right_to_nice_values(void)
     check_child(is_ordinary);
 }
 
-TEST(the_highest_ordinary_priority_is_second_best)
+TEST(denied_real_time_falls_back_to_the_highest_nice_priority)
 {
     char text[2048];
     int status;
@@ -128,7 +128,7 @@ static void ask_with_all_rights(void)
     check_child(is_ordinary);
 }
 
-TEST(children_do_not_run_in_real_time)
+TEST(child_processes_do_not_inherit_real_time_priority)
 {
     char text[2048];
     int status;
@@ -154,7 +154,7 @@ static void exit_from_real_time(void)
     exit(0);
 }
 
-TEST(the_leak_check_does_not_run_in_real_time)
+TEST(real_time_priority_is_dropped_before_the_leak_check_at_exit)
 {
     char text[2048];
     int status = in_child(exit_from_real_time, text, sizeof(text));

@@ -74,7 +74,7 @@ static int remove_directory(void **state)
 
 FIXTURE(make_directory, remove_directory);
 
-TEST(a_new_node_begins_with_0_and_has_a_file)
+TEST(first_load_creates_the_file_with_ring_number_zero)
 {
     struct ring_store store;
     uint64_t seq = 1, stored = 1;
@@ -93,7 +93,7 @@ TEST(a_new_node_begins_with_0_and_has_a_file)
     ring_store_close(&store);
 }
 
-TEST(what_was_saved_is_found_again)
+TEST(saved_ring_number_is_loaded_back)
 {
     struct ring_store store;
     uint64_t seq = 0, stored[2] = {0, 0};
@@ -107,7 +107,7 @@ TEST(what_was_saved_is_found_again)
     ring_store_close(&store);
 }
 
-TEST(a_file_of_another_size_is_reported_and_replaced)
+TEST(file_of_the_wrong_size_is_reported_and_replaced)
 {
     struct ring_store store;
     const uint64_t long_file[2] = {5, 6};
@@ -128,7 +128,7 @@ TEST(a_file_of_another_size_is_reported_and_replaced)
     ring_store_close(&store);
 }
 
-TEST(expected_votes_have_a_file_of_their_own)
+TEST(expected_votes_are_saved_in_a_separate_file)
 {
     struct ring_store store;
     uint32_t stored = 0;
@@ -142,7 +142,7 @@ TEST(expected_votes_have_a_file_of_their_own)
     ring_store_close(&store);
 }
 
-TEST(what_cannot_be_is_said)
+TEST(io_errors_name_the_path)
 {
     struct ring_store store;
     char path[128];
@@ -161,7 +161,7 @@ TEST(what_cannot_be_is_said)
 }
 
 /* A node must be able to form a ring even if it has run out of descriptors. */
-TEST(saving_takes_no_descriptor)
+TEST(saving_works_when_file_descriptors_are_exhausted)
 {
     struct ring_store store;
     struct rlimit before, none;
@@ -179,7 +179,7 @@ TEST(saving_takes_no_descriptor)
     ring_store_close(&store);
 }
 
-TEST(a_deleted_file_comes_back)
+TEST(saving_recreates_a_deleted_file)
 {
     struct ring_store store;
     char path[128];

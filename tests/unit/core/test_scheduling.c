@@ -74,7 +74,7 @@ static enum outcome lock_with(unsigned capability)
     return (enum outcome)WEXITSTATUS(status);
 }
 
-TEST(the_right_to_lock_is_enough)
+TEST(memory_is_locked_with_only_cap_ipc_lock)
 {
     enum outcome outcome;
 
@@ -84,7 +84,7 @@ TEST(the_right_to_lock_is_enough)
     assert_int_equal(outcome, LOCKED);
 }
 
-TEST(without_a_right_nothing_is_locked_below_a_limit)
+TEST(memory_is_not_locked_under_an_rlimit_without_privileges)
 {
     enum outcome outcome;
 

@@ -71,7 +71,7 @@ static bool quorate(uint32_t id)
 
 /* ---- one node ------------------------------------------------------------------------------------------ */
 
-TEST(a_lone_node_is_ready_and_not_quorate)
+TEST(one_of_two_nodes_starts_up_without_quorum)
 {
     stack_cluster_start(&cluster, 1, stack_cluster_config(2, TOTEM, ""));
     stack_cluster_run_until_ready(&cluster, 1);
@@ -79,7 +79,7 @@ TEST(a_lone_node_is_ready_and_not_quorate)
     assert_false(quorate(1));
 }
 
-TEST(nobody_is_let_in_before_it_is_ready)
+TEST(clients_are_not_admitted_before_the_node_is_ready)
 {
     const struct stack *stack;
 
@@ -93,7 +93,7 @@ TEST(nobody_is_let_in_before_it_is_ready)
     assert_int_equal(stack_admits(stack, (enum service_id)4, 0, 0), STACK_NOT_LOADED);
 }
 
-TEST(requests_that_are_none_are_answered)
+TEST(unknown_request_gets_an_error_reply)
 {
     uint64_t conn;
 
@@ -106,7 +106,7 @@ TEST(requests_that_are_none_are_answered)
 
 /* ---- memberships --------------------------------------------------------------------------------------- */
 
-TEST(nodes_form_one_quorate_ring)
+TEST(three_started_nodes_form_one_quorate_ring)
 {
     start_all(3, "");
     for (uint32_t id = 1; id <= 3; id++) {
@@ -115,7 +115,7 @@ TEST(nodes_form_one_quorate_ring)
     }
 }
 
-TEST(the_nodelist_comes_before_the_verdict)
+TEST(nodelist_event_precedes_the_quorum_event)
 {
     uint8_t flags[8] = {QUORUM_TRACK_CHANGES};
     uint8_t model[8] = {1};
@@ -145,7 +145,7 @@ TEST(the_nodelist_comes_before_the_verdict)
     assert_true(quorate(1));
 }
 
-TEST(who_leaves_in_order_is_not_waited_for)
+TEST(clean_shutdown_forms_a_new_ring_without_waiting_for_timeouts)
 {
     start_all(3, "");
     stack_cluster_step(&cluster, 2, &(struct stack_event){.type = STACK_EV_SHUTDOWN});
@@ -156,7 +156,7 @@ TEST(who_leaves_in_order_is_not_waited_for)
     expect_members(3, 2);
 }
 
-TEST(a_node_that_hears_nobody_still_leaves)
+TEST(isolated_node_can_still_shut_down)
 {
     start_all(2, "");
     stack_cluster_partition(&cluster, 1);
@@ -166,7 +166,7 @@ TEST(a_node_that_hears_nobody_still_leaves)
     assert_true(cluster.hosts[1].left);
 }
 
-TEST(partitions_meet_again)
+TEST(healed_partitions_merge_and_regain_quorum)
 {
     start_all(4, "");
     stack_cluster_partition(&cluster, 3);
@@ -207,7 +207,7 @@ static uint32_t poll_device(uint32_t id, uint64_t conn, bool casts)
 
 /* The requirement after a LAN partition: once the device has answered for the new ring, its vote counts at
  * once, not only after the token's hold time. */
-TEST(a_vote_settles_a_partition_at_once)
+TEST(device_vote_gives_a_partition_quorum_without_delay)
 {
     uint64_t conn[3];
     uint64_t polled_us;
@@ -253,7 +253,7 @@ static uint64_t live_on_vote(void)
     return conn;
 }
 
-TEST(a_vote_that_waited_beyond_its_timeout_does_not_count)
+TEST(device_votes_queued_during_a_long_pause_are_not_counted)
 {
     uint64_t conn = live_on_vote();
 
@@ -269,7 +269,7 @@ TEST(a_vote_that_waited_beyond_its_timeout_does_not_count)
     assert_true(quorate(1));
 }
 
-TEST(a_shorter_pause_does_not_cost_the_vote)
+TEST(pause_shorter_than_the_device_timeout_keeps_quorum)
 {
     uint64_t conn = live_on_vote();
 
@@ -305,7 +305,7 @@ static void expect_key(uint32_t id, const char *name, enum cmap_type type, uint6
     assert_int_equal(number, expected);
 }
 
-TEST(members_have_addresses)
+TEST(member_addresses_are_published_in_cmap)
 {
     start_all(2, "");
     assert_string_equal(cmap_store_text(stack_keys(cluster.hosts[1].stack), "runtime.members.2.ip"),
@@ -327,7 +327,7 @@ static uint64_t got(uint32_t id, uint64_t conn, const char *name)
     return ipc_get_u64(answer->bytes, 40);
 }
 
-TEST(the_ring_is_counted)
+TEST(ring_statistics_are_counted_and_can_be_cleared)
 {
     uint32_t map = 1;
     uint64_t conn;
@@ -381,7 +381,7 @@ static float sleep_shown(unsigned index)
     return delay_ms;
 }
 
-TEST(who_was_not_scheduled_for_long_says_so)
+TEST(long_scheduling_pause_is_logged_and_recorded)
 {
     static const char note[] =
         "Corosync main process was not scheduled (@1795385160987) for 900.0000 ms (threshold is 800.0000 ms)";
@@ -416,7 +416,7 @@ TEST(who_was_not_scheduled_for_long_says_so)
 }
 
 /* An idle node wakes up no more often than its timeouts demand; shorter ones take effect at once. */
-TEST(a_shorter_token_makes_nobody_a_sleeper)
+TEST(lowering_the_token_timeout_causes_no_false_pause_warning)
 {
     uint32_t token = 10000;
     uint64_t conn;
@@ -436,7 +436,7 @@ TEST(a_shorter_token_makes_nobody_a_sleeper)
 }
 
 /* corosync-blackbox sets this key and then shows the resulting file. */
-TEST(who_wants_the_black_box_is_told_that_there_is_none)
+TEST(black_box_dump_request_logs_that_there_is_none)
 {
     uint64_t conn;
 
@@ -448,7 +448,7 @@ TEST(who_wants_the_black_box_is_told_that_there_is_none)
     assert_non_null(strstr(cluster.hosts[1].notes, "There is no black box to write"));
 }
 
-TEST(timers_follow_keys)
+TEST(setting_the_token_key_changes_the_timeout_if_valid)
 {
     uint32_t token = 2000;
     struct totem_status status;
@@ -467,7 +467,7 @@ TEST(timers_follow_keys)
     assert_non_null(strstr(cluster.hosts[1].notes, "the ring keeps its settings"));
 }
 
-TEST(votes_follow_keys)
+TEST(raising_the_expected_votes_key_removes_quorum)
 {
     uint32_t expected = 5;
     uint64_t conn;
@@ -482,7 +482,7 @@ TEST(votes_follow_keys)
 }
 
 /* Clients that track the key are told of the 1 and then of the 0. */
-TEST(waiting_is_cancelled_under_a_tracker)
+TEST(cancel_wait_for_all_works_while_a_client_tracks_the_key)
 {
     const char *key = "quorum.cancel_wait_for_all";
     uint8_t track[296 - IPC_REQUEST_SIZE] = {0};
@@ -504,7 +504,7 @@ TEST(waiting_is_cancelled_under_a_tracker)
 }
 
 /* The key belongs to the configuration, which is reloaded first: values set by clients are forgotten. */
-TEST(expected_votes_set_at_run_time_end_when_waiting_is_cancelled)
+TEST(cancelling_wait_for_all_resets_expected_votes_set_at_run_time)
 {
     const char *config = stack_cluster_config(3, TOTEM, "wait_for_all: 1\n");
     uint8_t votes[4] = {0};
@@ -528,7 +528,7 @@ TEST(expected_votes_set_at_run_time_end_when_waiting_is_cancelled)
     assert_true(quorate(2));
 }
 
-TEST(a_membership_can_be_forced)
+TEST(force_gather_key_forms_a_new_ring)
 {
     struct totem_status before, after;
     uint64_t conn;
@@ -544,7 +544,7 @@ TEST(a_membership_can_be_forced)
     expect_members(2, 2);
 }
 
-TEST(counters_are_fresh)
+TEST(service_message_counters_are_up_to_date_when_read)
 {
     uint8_t get[288 - IPC_REQUEST_SIZE] = {0};
     const char *key = "runtime.services.votequorum.0.rx";
@@ -564,7 +564,7 @@ TEST(counters_are_fresh)
 
 /* ---- reload -------------------------------------------------------------------------------------------- */
 
-TEST(guests_change_nothing_that_programs_go_by)
+TEST(non_root_clients_cannot_change_votes_or_configuration)
 {
     static const struct {
         enum service_id service;
@@ -595,7 +595,7 @@ TEST(guests_change_nothing_that_programs_go_by)
             fail_msg("guests may change %s", name);
 }
 
-TEST(guests_leave_room_for_keys_of_root)
+TEST(root_can_still_add_keys_after_a_non_root_client_fills_its_quota)
 {
     static uint8_t body[296 - IPC_REQUEST_SIZE + 16000];
     uint64_t conn;
@@ -616,7 +616,7 @@ TEST(guests_leave_room_for_keys_of_root)
     set_key(1, stack_cluster_connect(&cluster, 1, SERVICE_CMAP), "uidgid.gid.5", CMAP_U8, "\1", 1);
 }
 
-TEST(a_reload_is_ordered_everywhere_and_takes_effect)
+TEST(reload_requested_on_one_node_is_applied_on_all)
 {
     uint64_t conn;
 
@@ -636,7 +636,7 @@ TEST(a_reload_is_ordered_everywhere_and_takes_effect)
     assert_true(quorate(1));
 }
 
-TEST(a_reload_takes_back_what_clients_have_set)
+TEST(reload_reverts_keys_that_clients_have_set)
 {
     uint32_t expected = 5, token = 2000;
     struct totem_status status;
@@ -659,7 +659,7 @@ TEST(a_reload_takes_back_what_clients_have_set)
     assert_true(quorate(1));
 }
 
-TEST(a_reload_that_fails_says_so)
+TEST(failed_reload_reports_its_status_and_reason)
 {
     uint64_t conn;
 

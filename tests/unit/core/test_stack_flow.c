@@ -69,7 +69,7 @@ static uint32_t fill_queue(uint32_t most)
 }
 
 /* cpg messages get no answer, so one that does not fit would be lost unnoticed. */
-TEST(a_client_that_may_send_has_room_for_the_largest_message)
+TEST(flow_control_leaves_room_for_the_largest_message)
 {
     uint32_t count;
 
@@ -83,7 +83,7 @@ TEST(a_client_that_may_send_has_room_for_the_largest_message)
     assert_true(multicast(LARGEST));
 }
 
-TEST(a_full_queue_stops_only_cpg)
+TEST(full_send_queue_blocks_only_cpg_requests)
 {
     start();
     (void)fill_queue(UINT32_MAX);
@@ -94,7 +94,7 @@ TEST(a_full_queue_stops_only_cpg)
     assert_true(is_served(SERVICE_CFG));
 }
 
-TEST(a_busy_application_does_not_delay_a_shutdown)
+TEST(busy_application_does_not_delay_a_shutdown)
 {
     uint64_t start_us;
 

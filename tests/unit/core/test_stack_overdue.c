@@ -100,7 +100,7 @@ static void expect_limit(uint64_t limit_ms)
     expect_quorate(false);
 }
 
-TEST(endless_gathering_suspends_the_quorum_until_the_next_ring)
+TEST(quorum_is_suspended_when_no_ring_forms_in_time)
 {
     start(2, "token: 1000\n", "");
     for (int round = 0; round < 2; round++) {
@@ -119,7 +119,7 @@ TEST(endless_gathering_suspends_the_quorum_until_the_next_ring)
     }
 }
 
-TEST(the_limit_grows_with_the_timeouts)
+TEST(time_until_quorum_is_suspended_grows_with_the_token_timeout)
 {
     start(2, "token: 10000\n", "");
     expect_limit(88000);
@@ -128,7 +128,7 @@ TEST(the_limit_grows_with_the_timeouts)
     expect_limit(44000);
 }
 
-TEST(a_suspension_does_not_restart_wait_for_all)
+TEST(suspending_quorum_does_not_restart_wait_for_all)
 {
     start(2, "token: 1000\n", "two_node: 1\n");
     expect_limit(30000);
@@ -178,7 +178,7 @@ static void keep_voting(uint32_t id, bool yes, uint32_t seconds)
     }
 }
 
-TEST(a_node_may_wait_for_its_own_device)
+TEST(quorum_is_kept_while_sync_waits_for_the_local_device)
 {
     split_evenly();
     stack_cluster_run_ms(&cluster, 55000);
@@ -191,7 +191,7 @@ TEST(a_node_may_wait_for_its_own_device)
     assert_null(strstr(cluster.hosts[2].notes, WARNING));
 }
 
-TEST(only_a_node_with_the_vote_may_wait_for_another_device)
+TEST(waiting_for_a_remote_device_keeps_quorum_only_with_the_vote)
 {
     for (int yes = 0; yes < 2; yes++) {
         split_evenly();
@@ -229,7 +229,7 @@ static bool loses_tokens_too(uint32_t from, uint32_t to, const uint8_t *bytes, s
 }
 
 /* Someone on the path lets the token pass, but stops the synchronisation at each of its messages in turn. */
-TEST(lost_messages_keep_only_the_winner_quorate)
+TEST(stalled_sync_keeps_quorum_only_on_the_side_with_the_vote)
 {
     bool is_stuck = true;
 
@@ -265,7 +265,7 @@ static bool was_ever_told_quorate(size_t first_message)
  * Node 2 lacks the end of a synchronisation of four nodes when they split. Much later, node 1 hands it those
  * messages as they form their own ring. Node 2 has lost its quorum by then, or was alone before.
  */
-TEST(a_ring_that_is_gone_makes_nobody_quorate)
+TEST(late_sync_messages_of_a_former_ring_do_not_grant_quorum)
 {
     bool is_stuck = true;
 
@@ -323,7 +323,7 @@ static void interrupt_ring(uint32_t before, uint32_t after)
 }
 
 /* Only the other partition learns that the ring is a majority, which moves auto_tie_breaker's node. */
-TEST(an_interrupted_ring_does_not_let_both_partitions_win_the_tie)
+TEST(interrupted_ring_does_not_let_both_partitions_win_the_tie)
 {
     static const uint32_t sides[] = {3, 5, 6, 9, 10, 12};
 
@@ -338,7 +338,7 @@ TEST(an_interrupted_ring_does_not_let_both_partitions_win_the_tie)
 }
 
 /* Of three votes, one is not half: the other two are a majority as soon as they meet. */
-TEST(an_odd_cluster_has_no_ties)
+TEST(tie_breaker_does_not_make_one_of_three_nodes_quorate)
 {
     start(3, "token: 1000\n", "auto_tie_breaker: 1\nwait_for_all: 1\n");
     stack_cluster_partition(&cluster, 3);
@@ -353,7 +353,7 @@ TEST(an_odd_cluster_has_no_ties)
  * The arbiter waits 30 s for a loser, and does not know that a ring with enough votes has formed in between.
  * So that time counts once the ring is gone again.
  */
-TEST(a_stuck_synchronisation_does_not_prolong_a_losers_quorum)
+TEST(stalled_sync_does_not_extend_the_quorum_of_the_losing_side)
 {
     start(2, "token: 1000\n", DEVICE);
     add_device(2, false);
@@ -370,7 +370,7 @@ TEST(a_stuck_synchronisation_does_not_prolong_a_losers_quorum)
 }
 
 /* The device has not been told of the new ring, so its NO names another. The arbiter's wait begins. */
-TEST(a_no_for_the_former_ring_ends_the_wait)
+TEST(no_vote_for_the_previous_ring_starts_the_quorum_timeout)
 {
     uint8_t body[296 - IPC_REQUEST_SIZE] = "Qdevice";
 
@@ -396,7 +396,7 @@ static bool loses_later_tokens(uint32_t from, uint32_t to, const uint8_t *bytes,
 }
 
 /* Each ring adds the first message of its synchronisation to the queue, which holds 64 frames here. */
-TEST(rings_that_send_nothing_may_fill_the_queue)
+TEST(node_recovers_after_failed_rings_have_filled_its_send_queue)
 {
     struct totem_status status;
 
@@ -414,7 +414,7 @@ TEST(rings_that_send_nothing_may_fill_the_queue)
 }
 
 /* With a window of 10 s, nodes 1 and 2 would lower the quorum for a ring of three that no longer exists. */
-TEST(a_ring_that_is_gone_does_not_lower_the_quorum)
+TEST(last_man_standing_does_not_lower_quorum_for_a_broken_ring)
 {
     start(4, "token: 1000\ntoken_coefficient: 0\n", "last_man_standing: 1\n");
     stack_cluster_partition(&cluster, 8);
@@ -441,7 +441,7 @@ TEST(new_rings_do_not_prolong_the_wait_for_the_device)
     expect_quorate(false);
 }
 
-TEST(a_ring_that_does_not_synchronise_does_not_reset_the_clock)
+TEST(ring_that_fails_to_sync_does_not_reset_the_quorum_timeout)
 {
     start(2, "token: 1000\n", DEVICE);
     add_device(2, false);
@@ -469,7 +469,7 @@ static void stall_synchronisation(uint32_t count)
     }
 }
 
-TEST(a_slow_synchronisation_counts_only_without_a_majority)
+TEST(slow_sync_suspends_quorum_only_without_a_majority)
 {
     stall_synchronisation(3);
     expect_quorate(true);
@@ -489,7 +489,7 @@ static void pause_ms(uint64_t ms)
     (void)stack_cluster_connect(&cluster, 2, SERVICE_QUORUM);
 }
 
-TEST(a_long_pause_ends_the_quorum_before_any_answer)
+TEST(node_reports_no_quorum_right_after_a_long_pause)
 {
     start(3, PAUSE_TOTEM, "");
     pause_ms(2200);
@@ -498,7 +498,7 @@ TEST(a_long_pause_ends_the_quorum_before_any_answer)
     expect_quorate(true);
 }
 
-TEST(a_shorter_pause_costs_nothing_if_the_others_answer)
+TEST(short_pause_keeps_quorum_if_the_other_nodes_answer)
 {
     size_t told;
 
@@ -511,7 +511,7 @@ TEST(a_shorter_pause_costs_nothing_if_the_others_answer)
 }
 
 /* Their next ring forms only after the consensus timeout for node 3. */
-TEST(a_majority_that_was_paused_together_keeps_its_quorum)
+TEST(majority_that_was_paused_together_keeps_its_quorum)
 {
     start(3, PAUSE_TOTEM, "");
     stack_cluster_kill(&cluster, 3);
@@ -523,7 +523,7 @@ TEST(a_majority_that_was_paused_together_keeps_its_quorum)
     assert_int_equal(ring_of(2).members->count, 2);
 }
 
-TEST(a_shorter_pause_does_not_delay_the_detection_of_a_partition)
+TEST(short_pause_does_not_delay_the_detection_of_a_partition)
 {
     start(3, PAUSE_TOTEM, "");
     stack_cluster_partition(&cluster, 2);
@@ -534,7 +534,7 @@ TEST(a_shorter_pause_does_not_delay_the_detection_of_a_partition)
     expect_quorate(false);
 }
 
-TEST(a_node_that_needs_no_other_keeps_its_quorum_after_a_pause)
+TEST(node_that_is_quorate_on_its_own_keeps_quorum_after_a_pause)
 {
     static const char *const options[] = {"two_node: 1\n",
                                           "auto_tie_breaker: 1\nauto_tie_breaker_node: highest\n"};

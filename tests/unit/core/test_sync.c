@@ -23,7 +23,7 @@ static void check_same(const struct sync_message *a, const struct sync_message *
     assert_true(a->services == b->services);
 }
 
-TEST(messages_are_as_upstream_nodes_send_them)
+TEST(encoded_messages_match_upstream_captures)
 {
     /* docs/spec/totem-wire.md section 13, captures 8 and 9. */
     static const uint8_t start[] = {1, 0, 0, 0, 0, 0, 0, 0, 0x28, 2, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0,
@@ -44,7 +44,7 @@ TEST(messages_are_as_upstream_nodes_send_them)
     assert_memory_equal(bytes, barrier, sizeof(barrier));
 }
 
-TEST(both_orders_are_read_and_damage_is_refused)
+TEST(both_byte_orders_decode_and_malformed_messages_are_rejected)
 {
     static const struct sync_message samples[] = {
         {SYNC_BARRIER, {0x01020304, 0x1122334455667788}, 0},
@@ -280,7 +280,7 @@ static void run_seed(uint32_t seed)
         sync_fini(&nodes[id].sync);
 }
 
-TEST(any_nodes_in_any_order_walk_through_the_same_services)
+TEST(all_nodes_sync_the_same_services_under_random_schedules)
 {
     for (uint32_t seed = 0; seed < 5000; seed++)
         run_seed(seed);
@@ -288,7 +288,7 @@ TEST(any_nodes_in_any_order_walk_through_the_same_services)
 
 /* ---- details ------------------------------------------------------------------------------------------- */
 
-TEST(what_is_not_of_this_ring_is_not_heard)
+TEST(messages_from_another_ring_or_a_non_member_are_ignored)
 {
     static const uint32_t members[] = {1, 2};
     static const uint32_t came_along[] = {1, 7};
@@ -325,7 +325,7 @@ TEST(what_is_not_of_this_ring_is_not_heard)
     sync_fini(&sync);
 }
 
-TEST(without_any_service_it_is_complete_when_all_have_said_so)
+TEST(sync_without_services_completes_after_the_service_lists_arrive)
 {
     static const uint32_t members[] = {1};
     struct sync_event event = {.type = SYNC_EV_BEGIN, .u.begin = {{1, 9}, members, 1, members, 1}};

@@ -20,7 +20,7 @@ static void be_two(void)
 }
 
 /* A client that answers its own messages need not wait for the token while nobody else sends. */
-TEST(the_token_stays_for_an_answer)
+TEST(token_is_held_briefly_so_that_a_client_can_send_again)
 {
     be_two();
     send_text("one");
@@ -55,7 +55,7 @@ TEST(the_token_stays_for_an_answer)
 }
 
 /* The others get their turn, however fast the answers come. */
-TEST(the_token_does_not_stay_for_ever)
+TEST(token_is_passed_on_even_if_a_client_keeps_sending)
 {
     unsigned answers = 0;
 
@@ -72,7 +72,7 @@ TEST(the_token_does_not_stay_for_ever)
 }
 
 /* However many answers leave during one visit: nobody sends so much that a later start would be better. */
-TEST(who_answers_goes_on_being_answered)
+TEST(client_that_sent_during_a_hold_is_served_at_once_on_the_next_visit)
 {
     unsigned answers = 0;
 
@@ -93,7 +93,7 @@ TEST(who_answers_goes_on_being_answered)
 }
 
 /* Only a misbehaving node or an outsider sends such a token: it ends the stay of the one before. */
-TEST(a_newer_token_ends_the_stay)
+TEST(newer_token_cancels_the_hold_of_the_previous_one)
 {
     bool was_held = false;
 
@@ -124,7 +124,7 @@ TEST(a_newer_token_ends_the_stay)
     assert_true(was_held);
 }
 
-TEST(the_token_does_not_stay_where_others_speak)
+TEST(token_is_not_held_when_other_nodes_are_sending)
 {
     be_two();
     send_text("one");
@@ -147,7 +147,7 @@ static void be_talkative(uint32_t token_seq)
 }
 
 /* Much was sent since its last visit, but not so much that the next one is full anyway. */
-TEST(the_token_waits_for_talkative_clients)
+TEST(token_is_delayed_to_batch_messages_from_busy_clients)
 {
     static char large[1400];
 
@@ -170,7 +170,7 @@ TEST(the_token_waits_for_talkative_clients)
     decode_sent(sent_count - 1, TOTEM_TOKEN);
 }
 
-TEST(a_kept_token_waits_no_longer_than_there_is_room)
+TEST(delayed_token_is_released_when_enough_data_is_queued)
 {
     static char large[1400];
     int count = 0;
@@ -188,7 +188,7 @@ TEST(a_kept_token_waits_no_longer_than_there_is_room)
 }
 
 /* Repeated because nobody has been heard for long. */
-TEST(a_kept_token_that_comes_again_is_taken_once)
+TEST(retransmitted_token_is_forwarded_only_once_during_a_delay)
 {
     be_two();
     be_talkative(13);
@@ -200,7 +200,7 @@ TEST(a_kept_token_that_comes_again_is_taken_once)
     assert_int_equal(sent_count, 0);
 }
 
-TEST(a_kept_token_is_lost_with_its_time)
+TEST(delayed_token_is_not_used_after_the_token_timeout)
 {
     static char large[1400];
 
@@ -215,7 +215,7 @@ TEST(a_kept_token_is_lost_with_its_time)
 }
 
 /* The process slept while it had the token: the others may have formed their own ring. */
-TEST(a_token_that_stayed_too_long_takes_nothing_along)
+TEST(token_held_across_a_process_pause_sends_no_messages)
 {
     be_two();
     send_text("one");
@@ -232,7 +232,7 @@ TEST(a_token_that_stayed_too_long_takes_nothing_along)
 }
 
 /* A kept token that is passed on for another reason has left: nothing may be sent with it any more. */
-TEST(a_kept_token_that_is_asked_for_is_gone)
+TEST(no_messages_are_sent_after_a_timer_forwards_the_held_token)
 {
     be_two();
     send_text("one");

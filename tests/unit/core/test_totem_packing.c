@@ -104,7 +104,7 @@ TEST(small_messages_share_a_frame)
 }
 
 /* docs/spec/totem-wire.md section 13, example 10: a downlist of 1573 bytes goes in frames of 1400 and 173. */
-TEST(a_downlist_is_cut_as_the_upstream_daemon_cuts_it)
+TEST(large_message_is_fragmented_like_upstream)
 {
     struct totem_frame frame;
 
@@ -122,7 +122,7 @@ TEST(a_downlist_is_cut_as_the_upstream_daemon_cuts_it)
     assert_true(delivered_right);
 }
 
-TEST(a_frame_ends_one_message_and_begins_the_next)
+TEST(one_frame_can_end_a_message_and_begin_the_next)
 {
     add(3000);
     add(2000);
@@ -135,7 +135,7 @@ TEST(a_frame_ends_one_message_and_begins_the_next)
     assert_true(delivered_right);
 }
 
-TEST(exactly_full_frames_leave_at_once)
+TEST(exactly_full_frame_is_queued_without_a_flush)
 {
     add(1400);
     assert_int_equal(queue.count, 1);
@@ -148,7 +148,7 @@ TEST(exactly_full_frames_leave_at_once)
     assert_true(delivered_right);
 }
 
-TEST(the_largest_message_passes_with_its_numbers_wrapping)
+TEST(largest_message_is_reassembled_although_fragment_numbers_wrap)
 {
     struct datagram *datagram;
     uint8_t last = 0;
@@ -171,7 +171,7 @@ TEST(the_largest_message_passes_with_its_numbers_wrapping)
     assert_true(delivered_right);
 }
 
-TEST(all_sizes_around_the_frame_pass_in_all_company)
+TEST(mixed_messages_of_all_sizes_are_reassembled_intact)
 {
     struct datagram *datagram;
     size_t count = 0;
@@ -194,7 +194,7 @@ TEST(all_sizes_around_the_frame_pass_in_all_company)
     assert_true(delivered_right);
 }
 
-TEST(only_what_lost_its_beginning_is_dropped)
+TEST(lost_first_fragment_drops_only_that_message)
 {
     add(3000);
     add(100);
@@ -215,7 +215,7 @@ TEST(only_what_lost_its_beginning_is_dropped)
 
 /* Sent while the services synchronised, between the pieces of a message that the ring's change has cut in
  * two. */
-TEST(whole_messages_between_the_pieces_of_another_do_no_harm)
+TEST(whole_message_between_fragments_does_not_disturb_reassembly)
 {
     struct totem_frame frame;
     struct datagram *between = datagram_new(64);
@@ -237,7 +237,7 @@ TEST(whole_messages_between_the_pieces_of_another_do_no_harm)
     datagram_unref(between);
 }
 
-TEST(a_sender_that_begins_anew_is_understood)
+TEST(reassembly_recovers_when_a_sender_abandons_a_message)
 {
     struct totem_nodes left;
 
@@ -261,7 +261,7 @@ TEST(a_sender_that_begins_anew_is_understood)
     assert_int_equal(delivered_count, 1);
 }
 
-TEST(a_full_queue_says_so_before)
+TEST(has_room_turns_false_before_the_queue_overflows)
 {
     size_t taken = 0;
 
@@ -352,7 +352,7 @@ static void pass_a_new_member(size_t first_size, const size_t *sizes, size_t cou
     }
 }
 
-TEST(a_message_under_way_reaches_new_members_too)
+TEST(partly_sent_message_is_resent_whole_for_new_members)
 {
     static const size_t followers[] = {100, 2000, 1500, 1400, 50, 3000, 20};
     const size_t count = ARRAY_COUNT(followers);
@@ -364,7 +364,7 @@ TEST(a_message_under_way_reaches_new_members_too)
 }
 
 /* The numbers of a message's frames restart with 1 after 255. */
-TEST(numbers_that_wrap_confuse_nobody)
+TEST(resending_for_new_members_works_when_fragment_numbers_wrap)
 {
     static const size_t followers[] = {1000, 2000, 1500};
 
@@ -373,7 +373,7 @@ TEST(numbers_that_wrap_confuse_nobody)
             pass_a_new_member(1400 * frames - 100, followers, 3, sent);
 }
 
-TEST(what_begins_with_a_message_is_left_as_it_is)
+TEST(resend_is_a_no_op_if_no_message_is_partly_sent)
 {
     struct datagram_queue sent = {0};
 

@@ -73,7 +73,7 @@ static uint32_t visit_node_2(void)
     return token.seq;
 }
 
-TEST(a_recovery_can_resend_more_than_the_store_holds)
+TEST(recovery_can_resend_more_messages_than_the_store_holds)
 {
     struct totem_status status;
     uint32_t seq = 0;
@@ -88,7 +88,7 @@ TEST(a_recovery_can_resend_more_than_the_store_holds)
     assert_int_equal(status.high_delivered, seq);
 }
 
-TEST(a_recovery_that_is_abandoned_keeps_what_it_has_released)
+TEST(aborted_recovery_still_delivers_the_recovered_messages)
 {
     struct totem_status status;
 
@@ -105,7 +105,7 @@ TEST(a_recovery_that_is_abandoned_keeps_what_it_has_released)
 }
 
 /* Both members would resend all of them in a recovery, and an upstream one must store every copy. */
-TEST(messages_behind_a_gap_fill_only_a_share_of_the_store)
+TEST(messages_after_a_sequence_gap_fill_at_most_half_of_the_store)
 {
     struct totem_status status = {0};
 
@@ -121,7 +121,7 @@ TEST(messages_behind_a_gap_fill_only_a_share_of_the_store)
 }
 
 /* An upstream member fills the whole store. */
-TEST(a_node_that_is_left_alone_with_a_full_store_forms_a_ring)
+TEST(node_left_alone_with_a_full_message_store_still_forms_a_ring)
 {
     be_the_captured_node();
     join_node_2();

@@ -14,7 +14,7 @@
 
 FIXTURE(set_up, tear_down);
 
-TEST(a_lone_node_is_a_ring_at_once)
+TEST(single_node_forms_a_ring_immediately)
 {
     start();
     assert_string_equal(happened, "persist 5; transitional 1.5 [] -[] +[]; regular 1.5 [1] -[] +[1]; ");
@@ -27,7 +27,7 @@ TEST(a_lone_node_is_a_ring_at_once)
     assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
 }
 
-TEST(an_upstream_node_gets_what_an_upstream_node_would_send)
+TEST(ring_formation_sends_the_same_datagrams_as_upstream)
 {
     be_the_captured_node();
     receive("70c00303000200000000000000020000000100000000000000010000000000000002000000");
@@ -75,7 +75,7 @@ TEST(an_upstream_node_gets_what_an_upstream_node_would_send)
     assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
 }
 
-TEST(messages_are_delivered_in_order_and_missing_ones_asked_for)
+TEST(messages_are_delivered_in_order_and_gaps_are_requested_again)
 {
     be_the_captured_node();
     join_node_2();
@@ -102,7 +102,7 @@ TEST(messages_are_delivered_in_order_and_missing_ones_asked_for)
     assert_int_equal(sent_count, 0);
 }
 
-TEST(own_messages_go_with_the_token_and_come_back_in_order)
+TEST(queued_messages_are_sent_and_delivered_when_the_token_arrives)
 {
     be_the_captured_node();
     join_node_2();
@@ -155,7 +155,7 @@ static bool heeds_report(uint64_t ring_seq)
     return sent_count > 0;
 }
 
-TEST(late_reports_are_ignored)
+TEST(connectivity_reports_for_an_older_ring_are_ignored)
 {
     be_the_captured_node();
     join_node_2();
@@ -179,7 +179,7 @@ static void give_up_2_and_3(void)
     synced();
 }
 
-TEST(a_node_that_was_left_out_synchronises_before_it_answers)
+TEST(excluded_node_ignores_joins_until_it_has_synchronised)
 {
     uint8_t bytes[512];
 
@@ -198,7 +198,7 @@ TEST(a_node_that_was_left_out_synchronises_before_it_answers)
 }
 
 /* The commit token shows that all candidates who are not given up agree. */
-TEST(who_was_given_up_already_is_not_waited_for_again)
+TEST(node_already_declared_failed_is_not_waited_for_again)
 {
     be_the_captured_node();
     give_up_2_and_3();
@@ -208,7 +208,7 @@ TEST(who_was_given_up_already_is_not_waited_for_again)
     assert_int_equal(message.u.commit.member_count, 2);
 }
 
-TEST(who_was_heard_since_is_waited_for)
+TEST(failed_node_is_waited_for_again_once_it_has_been_heard)
 {
     be_the_captured_node();
     give_up_2_and_3();
@@ -271,7 +271,7 @@ static uint32_t known_up_to(void)
 }
 
 /* A ring that never forms because its messages do not arrive here: the previous ring is not forgotten. */
-TEST_WITH(failure_to_receive_ends_a_recovery, set_up_as_2, tear_down)
+TEST_WITH(recovery_is_aborted_when_its_messages_never_arrive, set_up_as_2, tear_down)
 {
     uint32_t aru;
 
@@ -291,7 +291,7 @@ TEST_WITH(failure_to_receive_ends_a_recovery, set_up_as_2, tear_down)
 }
 
 /* A stale message from a member of my ring: it dates from when I had given it up, too. */
-TEST_WITH(who_is_in_the_ring_is_not_given_up_again, set_up_as_2, tear_down)
+TEST_WITH(stale_join_does_not_mark_a_current_member_as_failed, set_up_as_2, tear_down)
 {
     start();
     synced();
@@ -327,12 +327,12 @@ static uint64_t alone_after_ms(uint64_t ring_seq_of_2)
     return now_ms - began_ms;
 }
 
-TEST(an_attempt_without_one_who_is_back_ends_soon)
+TEST(ring_attempt_is_abandoned_early_when_an_excluded_node_returns)
 {
     assert_in_range(alone_after_ms(60), 0, 200);
 }
 
-TEST(an_attempt_without_one_who_is_late_is_waited_for)
+TEST(old_join_from_an_excluded_node_does_not_abort_a_ring_attempt)
 {
     assert_in_range(alone_after_ms(40), 1000, 1300);
 }
@@ -381,7 +381,7 @@ static void start_again(uint64_t stored)
     assert_int_equal(step((struct totem_event){.type = TOTEM_EV_START, .u.ring_seq = stored}), Q_OK);
 }
 
-TEST(a_huge_ring_number_leaves_room_for_the_next_ring)
+TEST(huge_ring_number_from_a_peer_does_not_block_later_rings)
 {
     static const uint64_t stray[] = {(UINT64_C(1) << 62) - 1, (UINT64_C(1) << 62) + 1,
                                      (UINT64_C(1) << 63) - 5, (UINT64_C(1) << 63) - 2,
@@ -407,7 +407,7 @@ TEST(a_huge_ring_number_leaves_room_for_the_next_ring)
 
 /* Any eight bytes: the resulting number must neither keep the node from starting nor keep it out of a
  * ring. */
-TEST(a_damaged_ring_number_is_reported_and_replaced)
+TEST(damaged_ring_number_is_reported_and_replaced)
 {
     static const uint64_t damaged[] = {UINT64_MAX, UINT64_MAX - 1, UINT64_MAX - 4};
 
@@ -422,7 +422,7 @@ TEST(a_damaged_ring_number_is_reported_and_replaced)
 }
 
 /* Foreign traffic in the name of a node, every 0.9 s, is no reason to ignore that node. */
-TEST(a_stray_merge_keeps_nobody_out)
+TEST(bogus_merge_message_does_not_block_a_later_join)
 {
     uint8_t bytes[TOTEM_MERGE_SIZE];
     const struct totem_nodes nodes = {2, {1, 2}};
@@ -440,7 +440,7 @@ TEST(a_stray_merge_keeps_nobody_out)
     assert_int_equal(message.u.commit.member_count, 2);
 }
 
-TEST(a_stray_join_keeps_nobody_out)
+TEST(bogus_join_with_a_high_ring_number_does_not_block_a_later_join)
 {
     const struct totem_nodes stray = {3, {1, 2, 9}};
     const struct totem_nodes nodes = {3, {1, 2, 3}};
@@ -455,7 +455,7 @@ TEST(a_stray_join_keeps_nobody_out)
 }
 
 /* A late duplicate of a member's old JOIN, however long the ring has lasted, does not separate the others. */
-TEST(an_old_join_sent_again_gives_nobody_up)
+TEST(replayed_old_join_marks_no_node_as_failed)
 {
     const struct totem_nodes nodes = {3, {1, 2, 3}};
     const struct totem_nodes third = {1, {3}};
@@ -496,7 +496,7 @@ TEST(an_old_join_sent_again_gives_nobody_up)
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
-TEST(an_idle_ring_is_held_and_woken)
+TEST(idle_ring_holds_the_token_until_a_message_is_sent)
 {
     uint32_t token_seq = 9;
 
@@ -521,7 +521,7 @@ TEST(an_idle_ring_is_held_and_woken)
     assert_int_equal(sent[1].target, 2);
 }
 
-TEST(a_lost_token_costs_token_and_consensus_timeout)
+TEST(new_ring_forms_after_token_plus_consensus_timeout_on_token_loss)
 {
     uint64_t began_ms;
 
@@ -538,7 +538,7 @@ TEST(a_lost_token_costs_token_and_consensus_timeout)
     assert_string_equal(happened, "persist 13; transitional 1.13 [1] -[2] +[]; regular 1.13 [1] -[] +[]; ");
 }
 
-TEST(a_leave_costs_nothing)
+TEST(leave_message_forms_a_new_ring_immediately)
 {
     be_the_captured_node();
     join_node_2();
@@ -547,7 +547,7 @@ TEST(a_leave_costs_nothing)
     assert_string_equal(happened, "persist 13; transitional 1.13 [1] -[2] +[]; regular 1.13 [1] -[] +[]; ");
 }
 
-TEST(leaving_names_oneself_last_and_ends_everything)
+TEST(leaving_node_announces_its_leave_and_then_stays_silent)
 {
     be_the_captured_node();
     join_node_2();
@@ -602,7 +602,7 @@ TEST(late_and_random_datagrams_do_not_disturb_a_ring)
     }
 }
 
-TEST(a_full_queue_and_impossible_messages_are_refused)
+TEST(sending_fails_for_a_full_queue_or_an_invalid_size)
 {
     static uint8_t large[TOTEM_MESSAGE_MAX + 1];
     struct totem_part part = {large, TOTEM_MESSAGE_MAX};
@@ -624,7 +624,7 @@ TEST(a_full_queue_and_impossible_messages_are_refused)
     assert_int_equal(step(event), Q_ERR_INVALID);
 }
 
-TEST(a_join_after_a_pause_drains_what_arrived)
+TEST(first_join_after_a_pause_discards_the_stale_socket_backlog)
 {
     be_the_captured_node();
     now_ms += 600;
@@ -636,7 +636,7 @@ TEST(a_join_after_a_pause_drains_what_arrived)
 }
 
 /* By the time it is read the others have missed it too, and may have a ring without us. */
-TEST(a_token_that_lay_in_the_socket_for_too_long_is_none)
+TEST(token_read_after_the_token_timeout_counts_as_lost)
 {
     be_the_captured_node();
     join_node_2();
@@ -649,7 +649,7 @@ TEST(a_token_that_lay_in_the_socket_for_too_long_is_none)
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
-TEST(the_token_number_wraps_around)
+TEST(token_is_accepted_when_its_sequence_number_wraps)
 {
     static const uint32_t numbers[] = {0x40000000, 0xc0000000, UINT32_MAX, 1, 0x20000};
 
@@ -665,7 +665,7 @@ TEST(the_token_number_wraps_around)
     assert_int_equal(sent_count, 0);
 }
 
-TEST(frames_of_non_members_are_not_assembled)
+TEST(messages_from_non_members_are_not_delivered)
 {
     be_the_captured_node();
     join_node_2();

@@ -3,7 +3,7 @@
 #include "tests/unit/core/support/ring_settings.h"
 #include "tests/unit/support/unit.h"
 
-TEST(the_heartbeat_is_off_unless_it_is_faster_than_the_token)
+TEST(heartbeat_is_disabled_unless_it_expires_before_the_token)
 {
     struct totem_settings s = ring_settings(3000);
 
@@ -14,7 +14,7 @@ TEST(the_heartbeat_is_off_unless_it_is_faster_than_the_token)
     assert_int_equal(totem_settings_heartbeat_ms(&s), 0);
 }
 
-TEST(flow_is_limited_per_visit_and_per_rotation)
+TEST(flow_control_limits_messages_per_token_visit_and_per_rotation)
 {
     struct totem_settings s = ring_settings(3000);
 

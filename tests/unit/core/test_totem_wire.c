@@ -50,7 +50,7 @@ static enum totem_wire_error decode_exactly(const uint8_t *from, size_t size, st
     return error;
 }
 
-TEST(every_vector_decodes_and_encodes_to_the_same_bytes)
+TEST(captured_datagrams_decode_and_encode_to_the_same_bytes)
 {
     for (size_t i = 0; i < TOTEM_VECTOR_COUNT; i++) {
         size_t size = load(totem_vectors[i].hex);
@@ -64,7 +64,7 @@ TEST(every_vector_decodes_and_encodes_to_the_same_bytes)
     }
 }
 
-TEST(every_vector_survives_the_other_byte_order)
+TEST(captured_datagrams_round_trip_through_big_endian)
 {
     for (size_t i = 0; i < TOTEM_VECTOR_COUNT; i++) {
         size_t size = load(totem_vectors[i].hex);
@@ -84,7 +84,7 @@ TEST(every_vector_survives_the_other_byte_order)
 }
 
 /* A shorter MCAST is still an MCAST, as long as its header is complete. */
-TEST(every_truncation_is_refused)
+TEST(truncated_datagrams_are_rejected)
 {
     for (size_t i = 0; i < TOTEM_VECTOR_COUNT; i++) {
         size_t size = load(totem_vectors[i].hex);
@@ -96,7 +96,7 @@ TEST(every_truncation_is_refused)
     }
 }
 
-TEST(bytes_behind_a_message_are_ignored)
+TEST(trailing_bytes_are_ignored)
 {
     for (size_t i = 0; i < TOTEM_VECTOR_COUNT; i++) {
         size_t size = load(totem_vectors[i].hex);
@@ -108,7 +108,7 @@ TEST(bytes_behind_a_message_are_ignored)
     }
 }
 
-TEST(fields_are_where_the_upstream_daemon_puts_them)
+TEST(captured_datagrams_decode_to_the_expected_fields)
 {
     size_t size = load_named("udpu: commit token");
 
@@ -177,7 +177,7 @@ static enum totem_wire_error decode_changed(const char *name, size_t offset, siz
     return totem_decode(bytes, size, &message);
 }
 
-TEST(impossible_fields_are_refused)
+TEST(invalid_field_values_are_rejected)
 {
     assert_int_equal(decode_changed("udpu: merge", 0, 2, 0xC071), TOTEM_WIRE_MAGIC);
     assert_int_equal(decode_changed("udpu: merge", 2, 1, 2), TOTEM_WIRE_VERSION);
@@ -206,7 +206,7 @@ TEST(impossible_fields_are_refused)
         assert_true(strlen(totem_wire_error_text((enum totem_wire_error)error)) > 0);
 }
 
-TEST(limits_are_the_upstream_ones)
+TEST(datagram_size_limits_match_upstream)
 {
     static uint8_t large[TOTEM_DATAGRAM_MAX + 1];
     size_t size = load_named("udpu: first token");
@@ -221,7 +221,7 @@ TEST(limits_are_the_upstream_ones)
     assert_int_equal(totem_decode(large, TOTEM_DATAGRAM_MAX + 1, &message), TOTEM_WIRE_LONG);
 }
 
-TEST(the_largest_lists_fit)
+TEST(member_lists_of_maximum_length_round_trip)
 {
     memset(&message, 0, sizeof(message));
     message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_COMMIT, TOTEM_NOT_MCAST, 1, 2};
@@ -248,7 +248,7 @@ TEST(the_largest_lists_fit)
     assert_int_equal(again.u.join.failed[TOTEM_NODES_MAX - 1], TOTEM_NODES_MAX);
 }
 
-TEST(sequence_numbers_wrap_around)
+TEST(sequence_number_comparison_handles_wraparound)
 {
     assert_true(totem_seq_before(1, 2));
     assert_false(totem_seq_before(2, 1));
@@ -271,7 +271,7 @@ static size_t make_frame(const uint16_t *sizes, uint16_t count, size_t size)
     return TOTEM_FRAME_SIZE + 2 * (size_t)count + size;
 }
 
-TEST(frames_must_add_up)
+TEST(frame_is_rejected_unless_its_item_sizes_match_its_length)
 {
     static const uint16_t sizes[] = {5, 0, 300};
     struct totem_frame frame;
@@ -292,7 +292,7 @@ TEST(frames_must_add_up)
     assert_int_equal(frame.items_size, 0);
 }
 
-TEST(the_captured_frame_names_its_group)
+TEST(group_name_is_decoded_from_a_captured_frame)
 {
     struct totem_frame frame;
     struct totem_groups groups;
@@ -311,7 +311,7 @@ TEST(the_captured_frame_names_its_group)
         assert_false(totem_groups_decode(frame.items, cut, frame.order, &groups));
 }
 
-TEST(a_group_prefix_is_read_back)
+TEST(group_prefix_survives_encoding_and_decoding)
 {
     struct totem_groups groups;
 
@@ -323,7 +323,7 @@ TEST(a_group_prefix_is_read_back)
     assert_int_equal(groups.body_size, 2);
 }
 
-TEST(a_report_is_read_back_and_checked)
+TEST(connectivity_report_round_trips_and_malformed_ones_are_rejected)
 {
     const size_t rows_end = TOTEM_REPORT_SIZE + 2 * TOTEM_REPORT_ROW_SIZE;
     const struct totem_report *report = &message.u.hold_cancel.report;

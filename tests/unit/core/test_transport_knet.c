@@ -112,7 +112,7 @@ static void drain_while_hearing(void)
 }
 
 /* One start for all of them, because libknet takes its time. */
-TEST(test_datagrams)
+TEST(unicast_and_broadcast_datagrams_of_all_sizes_are_delivered)
 {
     lab_start_all(3);
     to_all_and_to_one();
@@ -145,7 +145,7 @@ static bool has_lost_node(void *context)
     return !is_linked(1, 2, 0) && !is_linked(1, 2, 1);
 }
 
-TEST(test_links)
+TEST(link_status_follows_a_peer_that_stops_and_restarts)
 {
     const struct link_status_table *table;
     struct conf_address address;
@@ -180,7 +180,7 @@ TEST(test_links)
     assert_true(lab_wait(has_both_links, NULL));
 }
 
-TEST(test_nodes_come_and_go)
+TEST(reconfigure_adds_and_removes_nodes)
 {
     lab_set_list(&lab_nodes[1], (const uint32_t[]){1, 2}, 2);
     lab_start_all(3);
@@ -209,7 +209,7 @@ static bool has_third_link(void *context)
     return is_linked(1, 2, 2) && is_linked(2, 1, 2);
 }
 
-TEST(test_links_come_and_go)
+TEST(reconfigure_adds_and_removes_links)
 {
     const uint32_t ids[] = {1, 2, 3};
 
@@ -242,7 +242,7 @@ TEST(test_links_come_and_go)
 
 /* ---- keys ---- */
 
-TEST(test_keys)
+TEST(only_nodes_with_the_same_key_can_communicate)
 {
     encrypt(1, "nss", "aes256", "sha256");
     encrypt(2, "openssl", "aes256", "sha256");
@@ -301,7 +301,7 @@ static void change(uint32_t number)
     }
 }
 
-TEST(test_key_change)
+TEST(traffic_continues_across_key_and_cipher_changes)
 {
     encrypt(1, "nss", "aes256", "sha256");
     encrypt(2, "nss", "aes256", "sha256");
@@ -332,7 +332,7 @@ TEST(test_key_change)
 }
 
 /* See knet/quirks.c. */
-TEST(test_hash_without_cipher)
+TEST(hash_without_a_cipher_is_rejected)
 {
     const struct transport_handlers handlers = {0};
     struct transport *transport = NULL;
@@ -344,7 +344,7 @@ TEST(test_hash_without_cipher)
     assert_non_null(strstr(why.text, "Set crypto_cipher"));
 }
 
-TEST(test_key_text)
+TEST(nodes_connect_with_a_key_given_inline)
 {
     static char text[200];
 
@@ -370,7 +370,7 @@ static void expect_failure(uint32_t id, enum q_err err, const char *words)
     assert_null(transport);
 }
 
-TEST(test_what_cannot_be)
+TEST(bad_key_file_or_cipher_fails_with_a_clear_message)
 {
     struct q_failure why;
 
@@ -419,7 +419,7 @@ static bool has_counted_100(void *context)
     return statistic(statistics, "stats.knet.node2.link0.tx_data_packets", CMAP_U64) >= 100;
 }
 
-TEST(test_statistics)
+TEST(link_statistics_count_the_packets_sent)
 {
     struct cmap_store statistics;
     uint64_t number;
@@ -459,7 +459,7 @@ static bool has(const char *const *names, const char *name)
     return false;
 }
 
-TEST_WITH(test_plugins, NULL, NULL)
+TEST_WITH(installed_crypto_and_compression_plugins_are_listed, NULL, NULL)
 {
     assert_true(has(transport_crypto_models(), "nss"));
     assert_true(has(transport_crypto_models(), "openssl"));

@@ -26,7 +26,7 @@ static int tear_down(void **state)
 
 FIXTURE(set_up, tear_down);
 
-TEST(test_to_all_and_to_one)
+TEST(unicast_and_broadcast_reach_only_their_recipients)
 {
     lab_start_all(3);
     lab_send(1, 0, 1, 100);
@@ -44,7 +44,7 @@ TEST(test_to_all_and_to_one)
     assert_int_equal(lab_nodes[1].heard_count, 1);
 }
 
-TEST(test_node_that_is_not_listed_is_no_target)
+TEST(datagram_for_an_unlisted_node_is_dropped)
 {
     lab_start_all(3);
     lab_send(1, 4, 1, 100);
@@ -54,7 +54,7 @@ TEST(test_node_that_is_not_listed_is_no_target)
     assert_int_equal(lab_nodes[2].heard_count, 1);
 }
 
-TEST(test_large_datagrams)
+TEST(largest_udp_datagram_is_delivered_and_a_larger_one_dropped)
 {
     lab_start_all(2);
     lab_send(1, 0, 1, 65507);
@@ -68,7 +68,7 @@ TEST(test_large_datagrams)
     assert_int_equal(lab_heard(2, 1, 3), 0);
 }
 
-TEST(test_many_in_one_batch)
+TEST(large_batch_of_datagrams_arrives_in_order)
 {
     static uint8_t bytes[500][200];
 
@@ -114,7 +114,7 @@ static uint8_t unknown_host(void)
     return (uint8_t)(own.bytes[3] ^ 0x80);
 }
 
-TEST(test_unlisted_source)
+TEST(unlisted_sender_is_dropped_only_with_block_unlisted_ips)
 {
     lab_start_all(2);
     unknown_host_sends(unknown_host(), 1);
@@ -135,7 +135,7 @@ TEST(test_unlisted_source)
     assert_int_equal(lab_heard(1, 2, 4), 0);
 }
 
-TEST(test_own_address_is_nobody_else)
+TEST(datagram_from_the_own_address_is_dropped)
 {
     struct conf_address own;
 
@@ -148,7 +148,7 @@ TEST(test_own_address_is_nobody_else)
     assert_int_equal(lab_nodes[1].heard_count, 1);
 }
 
-TEST(test_drain)
+TEST(drain_discards_waiting_datagrams)
 {
     lab_start_all(3);
     for (uint32_t i = 0; i < 100; i++)
@@ -161,7 +161,7 @@ TEST(test_drain)
     assert_int_equal(lab_nodes[3].heard_count, 101);
 }
 
-TEST(test_drain_while_hearing)
+TEST(drain_from_the_receive_callback_discards_the_remaining_datagrams)
 {
     lab_start_all(2);
     lab_nodes[2].drains = true;
@@ -173,7 +173,7 @@ TEST(test_drain_while_hearing)
     assert_int_equal(lab_nodes[2].heard_count, 2);
 }
 
-TEST(test_nodes_come_and_go)
+TEST(reconfigure_adds_and_removes_nodes)
 {
     lab_set_list(&lab_nodes[1], (const uint32_t[]){1, 2}, 2);
     lab_start_all(3);
@@ -204,7 +204,7 @@ TEST(test_nodes_come_and_go)
     assert_int_equal(lab_heard(2, 1, 7), 0);
 }
 
-TEST(test_links)
+TEST(link_table_lists_one_link_per_node)
 {
     const struct link_status_table *table;
     struct conf_address address;
@@ -225,7 +225,7 @@ TEST(test_links)
     }
 }
 
-TEST(test_address_in_use)
+TEST(start_fails_if_the_address_is_in_use)
 {
     const struct transport_handlers none = {0};
     struct transport *transport;
@@ -237,7 +237,7 @@ TEST(test_address_in_use)
     assert_non_null(strstr(why.text, "Address already in use"));
 }
 
-TEST(test_interface_is_down)
+TEST(transport_starts_disconnected_if_its_address_is_missing)
 {
     struct conf_address elsewhere = {.family = 4, .bytes = {203, 0, 113, 1}, .text = "203.0.113.1"};
     const struct link_status_table *table;
@@ -251,7 +251,7 @@ TEST(test_interface_is_down)
     assert_false(table->nodes[1].links[0].connected);
 }
 
-TEST(test_ipv6)
+TEST(datagrams_are_delivered_over_ipv6)
 {
     struct conf_address here = {.family = 6, .bytes = {[15] = 1}, .text = "::1"};
 

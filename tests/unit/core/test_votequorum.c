@@ -77,7 +77,7 @@ static enum cs_error track(uint32_t id, uint32_t flags)
 
 /* ---- membership ---------------------------------------------------------------------------------------- */
 
-TEST(a_majority_is_quorate_and_the_rest_is_not)
+TEST(only_the_majority_partition_is_quorate)
 {
     bring_up(3, NULL);
     assert_int_equal(vq_cluster_quorate(&cluster), 7);
@@ -93,7 +93,7 @@ TEST(a_majority_is_quorate_and_the_rest_is_not)
 }
 
 /* Spec 6.3: the trace of a tracker on node 1 of three, node 3 cut off and back. */
-TEST(clients_are_told_of_every_change_in_the_order_of_the_upstream_daemon)
+TEST(clients_get_events_in_the_same_order_as_upstream)
 {
     bring_up(3, NULL);
     vq_cluster_told(&cluster, 1);
@@ -109,7 +109,7 @@ TEST(clients_are_told_of_every_change_in_the_order_of_the_upstream_daemon)
     assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.highest_node_id"), 3);
 }
 
-TEST(tracking_twice_is_refused_after_the_present_state_was_told)
+TEST(second_track_start_sends_the_state_and_then_fails)
 {
     struct vq_request stop = {.type = VOTEQUORUM_TRACK_STOP};
 
@@ -135,7 +135,7 @@ TEST(tracking_twice_is_refused_after_the_present_state_was_told)
     assert_string_equal(vq_cluster_told(&cluster, 1), "PASS; REPORT 1 1.9 [1 2]; ");
 }
 
-TEST(a_node_that_is_not_known_is_told_so_with_an_empty_answer)
+TEST(info_request_for_an_unknown_node_fails_with_an_empty_reply)
 {
     static const struct vq_info nothing;
     size_t without_padding = offsetof(struct vq_info, device_name) + sizeof(nothing.device_name);
@@ -148,7 +148,7 @@ TEST(a_node_that_is_not_known_is_told_so_with_an_empty_answer)
 }
 
 /* An aborted synchronisation decides nothing, and leaves the earlier state unchanged. */
-TEST(a_synchronisation_that_is_given_up_is_not_seen)
+TEST(aborted_sync_leaves_quorum_unchanged)
 {
     bring_up(3, NULL);
     vq_cluster_device(&cluster, 1, VOTEQUORUM_REGISTER, 0);
@@ -183,7 +183,7 @@ static void wait_for_all(struct votequorum_config *config)
 }
 
 /* The rows of docs/spec/votequorum.md section 9.1 about two_node. */
-TEST(two_nodes_wait_for_one_another_once_and_survive_alone)
+TEST(two_node_waits_for_both_nodes_at_start_and_then_survives_alone)
 {
     vq_cluster_init(&cluster, 2);
     for_all(two_node);
@@ -204,7 +204,7 @@ TEST(two_nodes_wait_for_one_another_once_and_survive_alone)
     assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.wait_for_all_status"), 1);
 }
 
-TEST(two_node_without_wait_for_all_is_quorate_from_its_start)
+TEST(two_node_without_wait_for_all_is_quorate_at_startup)
 {
     vq_cluster_init(&cluster, 2);
     for_all(two_node_without_wait);
@@ -215,7 +215,7 @@ TEST(two_node_without_wait_for_all_is_quorate_from_its_start)
 }
 
 /* Spec 4.2 and 9.1. */
-TEST(who_has_lost_quorum_waits_for_all_again)
+TEST(wait_for_all_applies_again_after_quorum_is_lost)
 {
     vq_cluster_init(&cluster, 3);
     for_all(wait_for_all);
@@ -236,7 +236,7 @@ TEST(who_has_lost_quorum_waits_for_all_again)
     assert_int_equal(vq_cluster_quorate(&cluster), 7);
 }
 
-TEST(who_joins_a_quorate_partition_does_not_wait)
+TEST(node_that_joins_a_quorate_partition_skips_wait_for_all)
 {
     vq_cluster_init(&cluster, 5);
     for_all(wait_for_all);
@@ -249,7 +249,7 @@ TEST(who_joins_a_quorate_partition_does_not_wait)
     assert_int_equal(vq_cluster_quorate(&cluster), 15);
 }
 
-TEST(waiting_can_be_cancelled_everywhere_by_one)
+TEST(cancelling_wait_for_all_on_one_node_applies_to_all)
 {
     vq_cluster_init(&cluster, 3);
     for_all(wait_for_all);
@@ -288,7 +288,7 @@ static void tie_breaker_list(struct votequorum_config *config)
     config->auto_tie_breaker_node = "2 1";
 }
 
-TEST(after_the_window_expected_votes_follow_the_survivors)
+TEST(last_man_standing_lowers_expected_votes_after_its_window)
 {
     bring_up(3, last_man);
     track(1, VOTEQUORUM_TRACK_CHANGES);
@@ -309,7 +309,7 @@ TEST(after_the_window_expected_votes_follow_the_survivors)
     assert_string_equal(shown(1), "3 3 3 2 0xe");
 }
 
-TEST(with_a_tie_breaker_the_last_man_stands)
+TEST(last_man_standing_with_tie_breaker_keeps_quorum_down_to_one_node)
 {
     bring_up(4, last_man_and_tie_breaker);
     for (uint32_t left = 3; left > 0; left--) {
@@ -323,7 +323,7 @@ TEST(with_a_tie_breaker_the_last_man_stands)
 
 /* If a window ended while a new membership is being found, it would count the votes of half a
  * synchronisation. */
-TEST(the_window_does_not_end_in_a_synchronisation)
+TEST(last_man_standing_does_not_lower_quorum_during_a_ring_change)
 {
     bring_up(3, last_man);
     split(3, 4);
@@ -336,7 +336,7 @@ TEST(the_window_does_not_end_in_a_synchronisation)
 }
 
 /* Nor is a timer asked for before it is over. */
-TEST(in_a_synchronisation_the_window_is_no_deadline)
+TEST(last_man_standing_timer_is_suspended_during_sync)
 {
     uint32_t ids[] = {1};
     struct node_set members = {ids, 1};
@@ -364,7 +364,7 @@ static void all_wait(struct votequorum_config *config)
 }
 
 /* Node 3 has too few votes until node 1 has reported its own. */
-TEST(a_node_that_changes_sides_does_not_wait_in_a_quorate_ring)
+TEST(node_that_moves_to_another_majority_is_quorate_at_once)
 {
     for (int i = 0; i < 2; i++) {
         vq_cluster_fini(&cluster);
@@ -375,7 +375,7 @@ TEST(a_node_that_changes_sides_does_not_wait_in_a_quorate_ring)
     }
 }
 
-TEST(nodes_that_were_given_up_do_not_outvote_the_last_ones)
+TEST(nodes_dropped_by_last_man_standing_cannot_form_a_second_quorum)
 {
     static const struct {
         uint32_t count, rest, last;
@@ -396,7 +396,7 @@ TEST(nodes_that_were_given_up_do_not_outvote_the_last_ones)
     }
 }
 
-TEST(last_man_standing_needs_equal_nodes)
+TEST(last_man_standing_is_disabled_if_votes_are_unequal)
 {
     vq_cluster_init(&cluster, 3);
     for_all(last_man);
@@ -411,7 +411,7 @@ TEST(last_man_standing_needs_equal_nodes)
     assert_int_equal(vq_cluster_info(&cluster, 1, 0)->expected_votes, 4);
 }
 
-TEST(of_two_equal_partitions_the_tie_breakers_is_quorate)
+TEST(even_split_is_won_by_the_partition_with_the_tie_breaker_node)
 {
     bring_up(2, tie_breaker);
     split(1, 2);
@@ -427,7 +427,7 @@ TEST(of_two_equal_partitions_the_tie_breakers_is_quorate)
 
 /* The upstream daemon's node 1 becomes quorate here, beside node 2 (auto_tie_breaker_node "2 1",
  * runtime.force_gather). */
-TEST(a_partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again)
+TEST(partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again)
 {
     bring_up(2, tie_breaker_list);
     split(1, 2);
@@ -443,7 +443,7 @@ TEST(a_partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again)
 /* ---- expected votes and votes at run time -------------------------------------------------------------- */
 
 /* With the upstream daemon's answers. */
-TEST(expected_votes_are_set_for_everybody_if_they_keep_quorum)
+TEST(setting_expected_votes_succeeds_only_if_quorum_is_kept)
 {
     static const enum cs_error wanted[] = {7, 7, 7, 1, 1, 1, 7};
 
@@ -467,7 +467,7 @@ static void tracked(struct votequorum_config *config)
 }
 
 /* With the numbers of the upstream daemon, which also reports what was asked for. */
-TEST(tracked_expected_votes_rise_only)
+TEST(tracked_expected_votes_never_decrease)
 {
     bring_up(3, tracked);
     track(2, VOTEQUORUM_TRACK_CHANGES);
@@ -485,7 +485,7 @@ TEST(tracked_expected_votes_rise_only)
     assert_string_equal(shown(2), "5 5 2 3 0");
 }
 
-TEST(who_is_not_quorate_anyway_may_expect_more)
+TEST(inquorate_node_may_raise_expected_votes)
 {
     bring_up(3, NULL);
     split(3, 4);
@@ -495,7 +495,7 @@ TEST(who_is_not_quorate_anyway_may_expect_more)
 }
 
 /* Node 4 starts with its configured values. */
-TEST(who_joins_a_quorate_partition_expects_what_it_expects)
+TEST(joining_node_adopts_the_expected_votes_of_a_quorate_partition)
 {
     bring_up(4, NULL);
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_EXPECTED, 0, 5), CS_ERROR_OK);
@@ -509,7 +509,7 @@ TEST(who_joins_a_quorate_partition_expects_what_it_expects)
     assert_int_equal(vq_cluster_info(&cluster, 1, 4)->expected_votes, 5); /* what 4 said, nobody believes */
 }
 
-TEST(votes_are_set_for_one_node_if_the_cluster_still_makes_sense)
+TEST(setting_node_votes_succeeds_only_if_quorum_is_kept)
 {
     bring_up(3, NULL);
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_VOTES, 9, 1), CS_ERROR_NAME_NOT_FOUND);
@@ -523,7 +523,7 @@ TEST(votes_are_set_for_one_node_if_the_cluster_still_makes_sense)
     assert_int_equal(vq_cluster_info(&cluster, 3, 0)->device_votes, 3);
 }
 
-TEST(what_cannot_be_sent_is_refused)
+TEST(request_fails_if_its_multicast_cannot_be_queued)
 {
     struct vq_request request = {.votes = 3, .node_id = 1, .name = "D"};
     uint8_t bytes[VQ_REQUEST_SIZE_MAX];
@@ -564,7 +564,7 @@ static void leave(uint32_t id, uint32_t rest)
 }
 
 /* With the numbers of the upstream daemon, allow_downscale and wait_for_all. */
-TEST(who_leaves_in_order_is_not_expected_any_more)
+TEST(allow_downscale_lowers_expected_votes_on_a_clean_leave)
 {
     bring_up(3, downscale);
     track(1, VOTEQUORUM_TRACK_CHANGES);
@@ -588,7 +588,7 @@ TEST(who_leaves_in_order_is_not_expected_any_more)
 }
 
 /* Three are in everybody's list, two more only in their own. */
-TEST(who_came_on_top_of_the_list_may_leave_again)
+TEST(allow_downscale_lowers_quorum_when_unlisted_nodes_leave)
 {
     vq_cluster_init(&cluster, 5);
     for_all(downscale);
@@ -603,7 +603,7 @@ TEST(who_came_on_top_of_the_list_may_leave_again)
     assert_string_equal(shown(1), "3 3 3 2 0x26");
 }
 
-TEST(expected_votes_that_were_set_are_the_barrier_for_leaving)
+TEST(downscale_keeps_the_quorum_of_manually_set_expected_votes)
 {
     bring_up(4, downscale);
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_EXPECTED, 0, 6), CS_ERROR_OK);
@@ -627,7 +627,7 @@ static void expect_four(struct votequorum_config *config)
 }
 
 /* Spec 4.7: n events for n nodes; only nodes for which something changes announce it. */
-TEST(a_reload_announces_what_it_changes)
+TEST(reload_announces_votes_only_if_they_changed)
 {
     bring_up(3, NULL);
     track(1, VOTEQUORUM_TRACK_CHANGES);
@@ -652,7 +652,7 @@ static void expect_five(struct votequorum_config *config)
 /* Node 1 reads a lower number before the others do. What they send about themselves, a moment later, counts
  * for them and for it: no node lowers its quorum for good, and none keeps the old one when all have read the
  * new number. */
-TEST(a_reload_that_some_read_late_lowers_expected_votes_in_the_end)
+TEST(expected_votes_drop_only_after_all_nodes_have_reloaded)
 {
     bring_up(3, expect_five);
     assert_string_equal(shown(1), "5 5 3 3 0x2");
@@ -678,7 +678,7 @@ static void not_two_node(struct votequorum_config *config)
     config->two_node = false;
 }
 
-TEST(when_two_node_goes_so_does_the_waiting_it_implied)
+TEST(disabling_two_node_also_disables_the_implied_wait_for_all)
 {
     vq_cluster_init(&cluster, 2);
     for_all(two_node);
@@ -693,7 +693,7 @@ TEST(when_two_node_goes_so_does_the_waiting_it_implied)
     assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.two_node"), 0);
 }
 
-TEST(a_reload_without_this_node_changes_nothing)
+TEST(reload_of_a_nodelist_without_the_local_node_is_ignored)
 {
     bring_up(3, NULL);
     cluster.nodes[3].config.node_count = 2;
@@ -705,7 +705,7 @@ TEST(a_reload_without_this_node_changes_nothing)
 }
 
 /* One node that is a majority is quorate before it has a ring, and does not invent one. */
-TEST(a_ring_that_is_not_there_yet_is_not_named)
+TEST(log_shows_no_ring_id_before_the_first_ring)
 {
     bring_up(1, NULL);
     assert_non_null(strstr(cluster.nodes[1].notes,

@@ -69,7 +69,7 @@ static void with_device(bool has_votes, uint32_t votes)
 
 /* ---- votes --------------------------------------------------------------------------------------------- */
 
-TEST(expected_votes_are_the_sum_unless_they_are_set)
+TEST(expected_votes_default_to_the_sum_of_node_votes)
 {
     nodes[1].votes = 3;
     check_started();
@@ -80,7 +80,7 @@ TEST(expected_votes_are_the_sum_unless_they_are_set)
     assert_int_equal(settings.own_expected_votes, 9);
 }
 
-TEST(without_a_node_list_votes_and_expected_votes_are_said)
+TEST(expected_votes_are_required_without_a_nodelist)
 {
     config.node_count = 0;
     check_refused("this node is missing from the nodelist, and quorum.expected_votes is not set");
@@ -91,13 +91,13 @@ TEST(without_a_node_list_votes_and_expected_votes_are_said)
     assert_int_equal(settings.own_expected_votes, 5);
 }
 
-TEST(a_node_that_is_not_in_the_list_needs_expected_votes)
+TEST(node_missing_from_the_nodelist_requires_expected_votes)
 {
     config.node_id = 3;
     check_refused("this node is missing from the nodelist, and quorum.expected_votes is not set");
 }
 
-TEST(a_device_counts_its_votes_itself_unless_they_are_set)
+TEST(device_votes_default_to_the_node_count_minus_one)
 {
     config.node_count = 3;
     with_device(false, 0);
@@ -116,7 +116,7 @@ TEST(a_device_counts_its_votes_itself_unless_they_are_set)
     assert_int_equal(settings.device_votes, 0);
 }
 
-TEST(tracked_expected_votes_do_not_fall_at_a_start)
+TEST(stored_expected_votes_are_a_lower_bound_at_startup)
 {
     config.expected_votes_tracking = true;
     config.stored_expected_votes = 5;
@@ -135,7 +135,7 @@ TEST(tracked_expected_votes_do_not_fall_at_a_start)
 }
 
 /* Four damaged bytes would leave the node without quorum for good. */
-TEST(damaged_tracked_votes_are_reported_and_replaced)
+TEST(implausible_stored_expected_votes_are_reported_and_ignored)
 {
     config.expected_votes_tracking = true;
     config.stored_expected_votes = 2000;
@@ -148,7 +148,7 @@ TEST(damaged_tracked_votes_are_reported_and_replaced)
     assert_non_null(strstr(complaints.texts[0], "ev_tracking"));
 }
 
-TEST(wait_for_all_follows_two_node_unless_it_is_set)
+TEST(two_node_implies_wait_for_all_unless_set_explicitly)
 {
     config.two_node = true;
     check_started();
@@ -167,7 +167,7 @@ TEST(wait_for_all_follows_two_node_unless_it_is_set)
 #define CONFLICTS " is on, which conflicts with quorum.device"
 
 /* All at once, then one less each time: which is reported first. */
-TEST(contradictions_with_a_device_are_refused_in_order)
+TEST(options_that_conflict_with_a_device_are_rejected_one_by_one)
 {
     with_device(false, 0);
     config.two_node = true;
@@ -191,7 +191,7 @@ TEST(contradictions_with_a_device_are_refused_in_order)
     check_started();
 }
 
-TEST(expected_votes_leave_two_to_the_nodes)
+TEST(expected_votes_must_exceed_device_votes_by_at_least_two)
 {
     static const char text[] =
         "quorum.expected_votes minus quorum.device.votes leaves the nodes fewer than 2 votes";
@@ -212,7 +212,7 @@ TEST(expected_votes_leave_two_to_the_nodes)
     check_started();
 }
 
-TEST(a_tie_breaker_in_an_odd_cluster_waits_for_all_or_is_off)
+TEST(tie_breaker_with_an_odd_vote_total_requires_wait_for_all)
 {
     config.auto_tie_breaker = true;
     nodes[0].votes = 2;
@@ -231,7 +231,7 @@ TEST(a_tie_breaker_in_an_odd_cluster_waits_for_all_or_is_off)
     assert_non_null(strstr(complaints.texts[0], "auto_tie_breaker has no effect"));
 }
 
-TEST(a_tie_breaker_switches_two_node_off)
+TEST(auto_tie_breaker_disables_two_node)
 {
     config.auto_tie_breaker = true;
     config.two_node = true;
@@ -257,7 +257,7 @@ static void check_list(const char *text, size_t count, const uint32_t *ids, bool
         assert_memory_equal(settings.options.tie_breaker_nodes, ids, count * sizeof(*ids));
 }
 
-TEST(tie_breaker_nodes_are_read_as_far_as_they_are_numbers)
+TEST(tie_breaker_node_list_is_parsed_up_to_the_first_invalid_entry)
 {
     static const uint32_t ids[] = {2, 7, UINT32_MAX};
 
@@ -283,7 +283,7 @@ TEST(tie_breaker_nodes_are_read_as_far_as_they_are_numbers)
 
 /* ---- read again ---------------------------------------------------------------------------------------- */
 
-TEST(what_is_read_at_start_stays)
+TEST(reload_does_not_change_startup_only_options)
 {
     check_started();
     config.has_wait_for_all = true;
@@ -299,7 +299,7 @@ TEST(what_is_read_at_start_stays)
     assert_int_equal(settings.options.tie_breaker, VOTEQUORUM_TIE_BREAKER_NONE);
 }
 
-TEST(two_node_and_the_waiting_it_implies_come_and_go)
+TEST(reload_toggles_two_node_together_with_wait_for_all)
 {
     check_started();
     config.two_node = true;
@@ -311,7 +311,7 @@ TEST(two_node_and_the_waiting_it_implies_come_and_go)
 }
 
 /* With two_node and without the device, a partition would cause split brain. */
-TEST(later_two_node_gives_way_to_a_device)
+TEST(adding_a_device_by_reload_disables_two_node)
 {
     config.two_node = true;
     check_started();
@@ -322,7 +322,7 @@ TEST(later_two_node_gives_way_to_a_device)
     assert_true(settings.device_can_operate);
 }
 
-TEST(later_a_device_without_votes_gives_way_to_expected_votes)
+TEST(reload_disables_a_device_without_votes_if_expected_votes_is_set)
 {
     check_started();
     with_device(false, 0);
@@ -339,7 +339,7 @@ TEST(later_a_device_without_votes_gives_way_to_expected_votes)
     assert_true(settings.device_can_operate);
 }
 
-TEST(later_a_device_gives_way_to_what_was_started_with)
+TEST(device_added_by_reload_is_disabled_under_last_man_standing)
 {
     config.last_man_standing = true;
     check_started();
@@ -349,7 +349,7 @@ TEST(later_a_device_gives_way_to_what_was_started_with)
     assert_false(settings.device_can_operate);
 }
 
-TEST(a_reading_without_this_node_leaves_everything_as_it_is)
+TEST(reload_without_the_local_node_keeps_all_settings)
 {
     struct votequorum_settings before;
 

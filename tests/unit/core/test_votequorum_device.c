@@ -86,7 +86,7 @@ static const char *shown(uint32_t id)
 
 /* ---- registration -------------------------------------------------------------------------------------- */
 
-TEST(without_registration_a_device_may_do_nothing)
+TEST(requests_of_an_unregistered_device_are_rejected)
 {
     bring_up(2, with_device);
     assert_string_equal(shown(1), "3 3 2 2 0x2");
@@ -96,7 +96,7 @@ TEST(without_registration_a_device_may_do_nothing)
     assert_int_equal(ask_name(1, VOTEQUORUM_MASTER_WINS, "D"), CS_ERROR_NOT_EXIST);
 }
 
-TEST(one_name_is_known_in_the_whole_cluster)
+TEST(all_nodes_must_register_the_same_device_name)
 {
     bring_up(2, with_device);
     assert_int_equal(ask_name(1, VOTEQUORUM_REGISTER, "D"), CS_ERROR_OK);
@@ -115,7 +115,7 @@ TEST(one_name_is_known_in_the_whole_cluster)
     assert_int_equal(vq_cluster_info(&cluster, 1, 2)->flags, 0x42);
 }
 
-TEST(the_name_is_forgotten_with_the_last_registration)
+TEST(device_name_is_cleared_when_the_last_node_unregisters)
 {
     bring_up(2, with_device);
     register_all();
@@ -127,7 +127,7 @@ TEST(the_name_is_forgotten_with_the_last_registration)
     assert_int_equal(ask_name(1, VOTEQUORUM_REGISTER, "E"), CS_ERROR_OK);
 }
 
-TEST(a_device_is_renamed_for_everybody)
+TEST(device_rename_applies_on_all_nodes)
 {
     struct vq_request request = {.type = VOTEQUORUM_RENAME, .name = "D", .new_name = ""};
 
@@ -141,7 +141,7 @@ TEST(a_device_is_renamed_for_everybody)
     assert_int_equal(ask_name(2, VOTEQUORUM_POLL, "D"), CS_ERROR_INVALID_PARAM);
 }
 
-TEST(names_have_their_limits)
+TEST(empty_or_too_long_device_name_is_rejected)
 {
     char name[300];
 
@@ -156,7 +156,7 @@ TEST(names_have_their_limits)
 }
 
 /* The answer comes when the registration has been delivered; meanwhile nobody else registers here. */
-TEST(a_registration_is_answered_when_it_comes_back)
+TEST(registration_is_answered_only_after_the_ring_delivers_it)
 {
     bring_up(2, with_device);
     vq_cluster_lose_token(&cluster, 3);
@@ -177,7 +177,7 @@ TEST(a_registration_is_answered_when_it_comes_back)
 
 /* ---- polls --------------------------------------------------------------------------------------------- */
 
-TEST(a_poll_makes_the_device_alive_and_casts_its_vote)
+TEST(poll_marks_the_device_alive_and_casts_its_vote)
 {
     struct vq_request old = {.type = VOTEQUORUM_POLL, .name = "X", .ring_id = {1, 1}};
 
@@ -201,7 +201,7 @@ TEST(a_poll_makes_the_device_alive_and_casts_its_vote)
     assert_string_equal(shown(1), "3 3 2 2 0x242"); /* contact lost: registered, and master wins as before */
 }
 
-TEST(the_device_is_in_quorum_events_of_the_node_where_it_is_registered)
+TEST(quorum_events_list_the_device_only_where_it_is_registered)
 {
     struct vq_request track = {.type = VOTEQUORUM_TRACK_START, .flags = VOTEQUORUM_TRACK_CURRENT};
 
@@ -215,7 +215,7 @@ TEST(the_device_is_in_quorum_events_of_the_node_where_it_is_registered)
     assert_non_null(strstr(vq_cluster_told(&cluster, 2), "QUORUM 1 [1/1 2/1]; "));
 }
 
-TEST(the_vote_counts_on_the_node_whose_device_casts_it)
+TEST(device_vote_counts_only_on_the_node_that_casts_it)
 {
     bring_up(2, with_device);
     register_all();
@@ -229,7 +229,7 @@ TEST(the_vote_counts_on_the_node_whose_device_casts_it)
 }
 
 /* Spec 9.1: three nodes, V 2, the vote on node 1 only, and master wins. */
-TEST(where_master_wins_one_vote_is_enough_for_the_partition)
+TEST(master_wins_makes_a_partition_quorate_with_one_voting_device)
 {
     bring_up(3, with_strong_device);
     assert_string_equal(shown(1), "5 5 3 3 0x2");
@@ -250,7 +250,7 @@ TEST(where_master_wins_one_vote_is_enough_for_the_partition)
     assert_int_equal(vq_cluster_quorate(&cluster), 0);
 }
 
-TEST(when_master_wins_is_withdrawn_the_own_vote_must_do)
+TEST(node_without_the_vote_loses_quorum_when_master_wins_is_cleared)
 {
     bring_up(3, with_strong_device);
     register_all();
@@ -268,7 +268,7 @@ TEST(when_master_wins_is_withdrawn_the_own_vote_must_do)
 
 /* ---- the synchronisation ------------------------------------------------------------------------------- */
 
-TEST(a_synchronisation_waits_for_a_device_that_is_alive)
+TEST(sync_waits_for_the_poll_of_a_live_device)
 {
     bring_up(2, with_device);
     register_all();
@@ -286,7 +286,7 @@ TEST(a_synchronisation_waits_for_a_device_that_is_alive)
     assert_string_equal(vq_cluster_told(&cluster, 2), "PASS; ANSWER 1; REPORT 0 2.13 [2]; ");
 }
 
-TEST(a_silent_device_is_waited_for_until_the_timeout_of_synchronisations)
+TEST(sync_waits_for_a_silent_device_until_sync_timeout)
 {
     bring_up(2, with_device);
     register_all();
@@ -301,7 +301,7 @@ TEST(a_silent_device_is_waited_for_until_the_timeout_of_synchronisations)
     assert_string_equal(shown(2), "3 3 1 2 0x40");
 }
 
-TEST(who_has_no_device_alive_is_not_waited_for)
+TEST(sync_does_not_wait_for_a_device_that_never_polled)
 {
     bring_up(2, with_device);
     ask_name(1, VOTEQUORUM_REGISTER, "D");
@@ -310,7 +310,7 @@ TEST(who_has_no_device_alive_is_not_waited_for)
     assert_string_equal(vq_cluster_told(&cluster, 1), "PASS; REPORT 0 1.9 [1]; ");
 }
 
-TEST(everybody_waits_for_the_slowest_device)
+TEST(sync_completes_only_after_all_devices_have_polled)
 {
     bring_up(3, with_device);
     register_all();
@@ -324,7 +324,7 @@ TEST(everybody_waits_for_the_slowest_device)
     assert_string_equal(vq_cluster_told(&cluster, 1), "REPORT 1 1.9 [1 2]; ");
 }
 
-TEST(a_device_that_unregisters_is_not_waited_for_any_more)
+TEST(sync_stops_waiting_for_a_device_that_unregisters)
 {
     bring_up(2, with_device);
     register_all();
@@ -335,7 +335,7 @@ TEST(a_device_that_unregisters_is_not_waited_for_any_more)
     assert_string_equal(vq_cluster_told(&cluster, 1), "PASS; ANSWER 1; REPORT 0 1.9 [1]; ");
 }
 
-TEST(a_vote_for_the_ring_before_is_none)
+TEST(poll_with_the_previous_ring_id_is_rejected)
 {
     struct vq_request request = {.type = VOTEQUORUM_POLL, .name = "D", .value = true};
 
@@ -373,7 +373,7 @@ static void check_no_relapse(bool keeps_stale)
     assert_string_equal(shown(2), "3 3 1 2 0xc0");
 }
 
-TEST(a_withdrawn_vote_is_not_turned_on_by_an_old_broadcast)
+TEST(stale_broadcast_does_not_restore_a_withdrawn_vote)
 {
     check_no_relapse(false);
     vq_cluster_fini(&cluster);
@@ -381,7 +381,7 @@ TEST(a_withdrawn_vote_is_not_turned_on_by_an_old_broadcast)
 }
 
 /* Peers believe an old broadcast until they get a new one. */
-TEST(peers_do_not_keep_an_old_vote_either)
+TEST(stale_broadcast_does_not_leave_peers_with_a_withdrawn_vote)
 {
     bring_up(3, with_device);
     cluster.keeps_stale = true;
@@ -397,7 +397,7 @@ TEST(peers_do_not_keep_an_old_vote_either)
 }
 
 /* docs/spec/observed.md, "a confirmed NACK is not a withdrawn vote": here it is, without a token. */
-TEST(a_withdrawn_vote_is_gone_although_the_ring_delivers_nothing)
+TEST(vote_withdrawal_takes_effect_even_without_the_token)
 {
     bring_up(4, with_device);
     register_all();
@@ -413,7 +413,7 @@ TEST(a_withdrawn_vote_is_gone_although_the_ring_delivers_nothing)
     assert_string_equal(vq_cluster_told(&cluster, 1), "REPORT 0 1.9 [1 2]; ANSWER 1; ");
 }
 
-TEST(a_vote_that_is_given_counts_when_the_ring_has_heard_of_it)
+TEST(new_vote_counts_only_after_the_ring_delivers_it)
 {
     bring_up(2, with_device);
     register_all();
@@ -429,7 +429,7 @@ TEST(a_vote_that_is_given_counts_when_the_ring_has_heard_of_it)
     assert_string_equal(vq_cluster_told(&cluster, 1), "REPORT 1 1.9 [1]; ");
 }
 
-TEST(a_device_that_dies_takes_its_vote_along_without_a_token)
+TEST(device_timeout_removes_the_vote_even_without_the_token)
 {
     bring_up(2, with_device);
     register_all();
@@ -452,7 +452,7 @@ static void reload_all(void)
 }
 
 /* A client has set the key. If the device gave way, a partition would cause split brain. */
-TEST(two_node_gives_way_to_a_device_registered_or_not)
+TEST(two_node_is_ignored_while_a_device_is_configured)
 {
     bring_up(3, with_device);
     ask_name(1, VOTEQUORUM_REGISTER, "D");
@@ -467,7 +467,7 @@ TEST(two_node_gives_way_to_a_device_registered_or_not)
 }
 
 /* With the upstream daemon's answers. */
-TEST(a_device_that_contradicts_expected_votes_is_disabled)
+TEST(device_that_conflicts_with_expected_votes_is_disabled)
 {
     bring_up(3, with_device);
     cluster.nodes[2].config.expected_votes = 4;
@@ -480,7 +480,7 @@ TEST(a_device_that_contradicts_expected_votes_is_disabled)
     assert_int_equal(ask_name(2, VOTEQUORUM_MASTER_WINS, "D"), CS_ERROR_ACCESS);
 }
 
-TEST(a_device_can_be_added_and_removed)
+TEST(reload_can_add_and_remove_the_device)
 {
     vq_cluster_init(&cluster, 3);
     vq_cluster_start_all(&cluster, 7);
@@ -517,7 +517,7 @@ static void lower_votes_behind_old_messages(uint32_t senders, uint32_t votes)
     }
 }
 
-TEST_WITH(an_old_message_does_not_undo_a_reload, NULL, NULL)
+TEST_WITH(stale_message_does_not_undo_votes_lowered_by_a_reload, NULL, NULL)
 {
     for (uint32_t senders = 0; senders <= ALL(3); senders++) {
         for (uint32_t votes = 0; votes <= 1; votes++) {
@@ -527,7 +527,7 @@ TEST_WITH(an_old_message_does_not_undo_a_reload, NULL, NULL)
     }
 }
 
-TEST_WITH(the_highest_device_votes_win_if_configurations_differ, NULL, NULL)
+TEST_WITH(highest_device_votes_win_if_configurations_differ, NULL, NULL)
 {
     for (uint32_t edited = 1; edited < ALL(3); edited++) {
         bring_up(3, with_strong_device);
@@ -549,7 +549,7 @@ static void all_wait_with_device(struct votequorum_config *config)
 }
 
 /* The wait for the device keeps the synchronisation open. */
-TEST(a_quorum_lost_in_an_aborted_synchronisation_starts_the_wait_for_all)
+TEST(quorum_lost_in_an_aborted_sync_restarts_wait_for_all)
 {
     bring_up(4, all_wait_with_device);
     register_all();

@@ -247,7 +247,7 @@ static bool is_valid(const struct combination *c)
     return c->tie_breaker == NULL || c->n % 2 == 0 || c->wait_for_all;
 }
 
-TEST(every_partition_of_every_cluster_ends_as_the_rules_say)
+TEST(quorum_matches_the_rules_for_every_partition_and_option_set)
 {
     static const char *const tie_breakers[] = {NULL, "lowest", "highest", LIST};
     unsigned combinations = 0;
@@ -308,7 +308,7 @@ TEST(no_series_of_partitions_lets_both_sides_win_the_tie)
 }
 
 /* The other site is down, and the second node of this one is restarted. */
-TEST(a_partition_whose_rival_cannot_win_gets_the_tie_back)
+TEST(half_regains_quorum_by_tie_breaker_after_one_of_its_nodes_restarts)
 {
     const struct combination c = {.n = 4, .tie_breaker = "lowest"};
 
@@ -400,7 +400,7 @@ static void check_votes(const struct device_case *c, uint32_t part, uint32_t cas
     vq_cluster_fini(&cluster);
 }
 
-TEST(every_vote_of_a_device_counts_as_the_rules_say)
+TEST(quorum_matches_the_rules_for_every_combination_of_device_votes)
 {
     for (uint32_t n = 2; n <= 4; n++)
         for (uint32_t bits = 0; bits < 8; bits++) {

@@ -411,14 +411,14 @@ static void for_each_partition(void (*check_one)(struct rule_case *c))
                 }
 }
 
-TEST(every_partition_without_a_device_follows_the_rules)
+TEST(quorum_without_a_device_matches_the_rules_in_every_partition)
 {
     case_count = 0;
     for_each_partition(check_options_without_device);
     print_message("# %lu cases\n", case_count);
 }
 
-TEST(every_partition_with_a_device_follows_the_rules)
+TEST(quorum_with_a_device_matches_the_rules_in_every_partition)
 {
     case_count = 0;
     for_each_partition(check_devices);
@@ -470,7 +470,7 @@ static void check_partition(struct rule_case *c)
     }
 }
 
-TEST(of_two_sides_of_a_whole_cluster_at_most_one_is_quorate)
+TEST(at_most_one_side_of_a_partition_is_quorate)
 {
     for_each_partition(check_partition);
 }
@@ -505,14 +505,14 @@ static void check_window(struct rule_case *c)
             }
 }
 
-TEST(the_window_starts_after_a_loss_that_is_survived)
+TEST(last_man_standing_window_starts_if_quorum_survives_a_node_loss)
 {
     for_each_partition(check_window);
 }
 
 /* ---- large numbers ------------------------------------------------------------------------------------- */
 
-TEST(votes_do_not_wrap)
+TEST(vote_sums_do_not_overflow)
 {
     struct votequorum_options options = {.two_node = false};
     struct votequorum_voter voters[2] = {{1, UINT32_MAX, 2, 0}, {2, UINT32_MAX, UINT32_MAX, 0}};

@@ -82,7 +82,7 @@ static void check_encoded(const char *hex, const struct votequorum_message *mess
     assert_memory_equal(got, wanted, size);
 }
 
-TEST(node_infos_are_read_and_written_as_upstream_nodes_send_them)
+TEST(node_info_encoding_matches_upstream_captures)
 {
     struct votequorum_message message = decode(node_info);
 
@@ -97,7 +97,7 @@ TEST(node_infos_are_read_and_written_as_upstream_nodes_send_them)
     check_encoded(device_info, &message, 32);
 }
 
-TEST(announcements_are_read_and_written_as_upstream_nodes_send_them)
+TEST(announcement_encoding_matches_upstream_captures)
 {
     struct votequorum_message message = decode(expected_4);
 
@@ -116,7 +116,7 @@ TEST(announcements_are_read_and_written_as_upstream_nodes_send_them)
     check_encoded(cancel_wait, &message, 25);
 }
 
-TEST(registrations_and_renames_are_read_and_written_as_upstream_nodes_send_them)
+TEST(registration_and_rename_encoding_matches_upstream_captures)
 {
     struct votequorum_message message = decode(registers);
     uint8_t bytes[BYTES_MAX];
@@ -155,7 +155,7 @@ static const struct votequorum_message samples[] = {
 
 static const enum totem_order orders[] = {TOTEM_LITTLE_ENDIAN, TOTEM_BIG_ENDIAN};
 
-TEST(what_is_written_in_either_order_is_read_back_in_that_order)
+TEST(messages_round_trip_in_both_byte_orders)
 {
     for (size_t i = 0; i < SAMPLE_COUNT; i++)
         for (size_t order = 0; order < 2; order++) {
@@ -171,7 +171,7 @@ TEST(what_is_written_in_either_order_is_read_back_in_that_order)
         }
 }
 
-TEST(big_endian_bytes_are_where_they_belong)
+TEST(big_endian_encoding_has_the_expected_bytes)
 {
     static const uint8_t wanted[32] = {0, 5, 0, 0, 0,  0,  0,  0,  0,  0,  0,  32, 0,  0,  0,  0,
                                        1, 2, 3, 4, 17, 18, 19, 20, 33, 34, 35, 36, 49, 50, 51, 52};
@@ -195,7 +195,7 @@ static enum q_err decode_cut(const uint8_t *bytes, size_t size)
     return err;
 }
 
-TEST(a_message_that_is_cut_off_anywhere_is_refused)
+TEST(truncated_messages_are_rejected)
 {
     for (size_t i = 0; i < SAMPLE_COUNT; i++) {
         uint8_t bytes[VOTEQUORUM_MESSAGE_SIZE_MAX];
@@ -216,7 +216,7 @@ TEST(a_message_that_is_cut_off_anywhere_is_refused)
     }
 }
 
-TEST(what_newer_releases_append_is_ignored)
+TEST(trailing_fields_from_newer_releases_are_ignored)
 {
     uint8_t bytes[VOTEQUORUM_MESSAGE_SIZE_MAX + 8] = {0};
     struct votequorum_message message;
@@ -257,7 +257,7 @@ TEST(fields_out_of_range_are_refused)
     check_refused(7, 271, 0, 1, Q_ERR_INVALID);
 }
 
-TEST(names_fill_their_field_but_for_the_terminator)
+TEST(longest_device_name_is_accepted_only_with_its_terminator)
 {
     struct votequorum_message message = {.type = VOTEQUORUM_DEVICE_RENAME};
     struct votequorum_message back;

@@ -59,13 +59,13 @@ static void expect_yes_for(uint64_t ms)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-TEST(it_runs_from_the_newest_answered_request)
+TEST(extended_lease_runs_from_the_last_answered_request)
 {
     agent_driver_pass_answered(&d, 400000);
     expect_yes_for(300000);
 }
 
-TEST(answers_in_a_new_session_do_not_renew_it)
+TEST(echo_replies_after_a_reconnect_do_not_renew_the_extended_lease)
 {
     uint64_t end_ms = d.now_ms + 300000;
 
@@ -74,20 +74,20 @@ TEST(answers_in_a_new_session_do_not_renew_it)
     expect_yes_for(end_ms - d.now_ms);
 }
 
-TEST(it_is_never_longer_than_the_setting)
+TEST(extended_lease_is_capped_by_the_configured_duration)
 {
     offer(WIRE_FOREVER_S, 12);
     expect_yes_for(300000);
 }
 
-TEST(a_lower_setting_shortens_it)
+TEST(lowering_the_setting_shortens_a_running_extended_lease)
 {
     d.config.without_arbiter_s = 20;
     agent_driver_config(&d);
     expect_yes_for(20000);
 }
 
-TEST(an_ordinary_ack_ends_it_before_it_is_confirmed)
+TEST(plain_ack_ends_the_extended_lease_before_the_device_confirms)
 {
     d.hold_casts = true;
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_ACK, 12),
@@ -98,7 +98,7 @@ TEST(an_ordinary_ack_ends_it_before_it_is_confirmed)
 }
 
 /* The arbiter takes the confirmation for the end of the lease, whichever ring it meant. */
-TEST(a_vote_for_an_earlier_ring_ends_it_too)
+TEST(vote_for_an_earlier_ring_also_ends_the_extended_lease)
 {
     agent_driver_nodelist(&d, "1", 16);
     assert_non_null(strstr(agent_driver_vote(&d, WIRE_VOTE_ACK, 12), "VOTE_INFO_REPLY"));
@@ -107,14 +107,14 @@ TEST(a_vote_for_an_earlier_ring_ends_it_too)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-TEST(a_nack_ends_it)
+TEST(nack_ends_the_extended_lease)
 {
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 12),
                         "NO; SEND VOTE_INFO_REPLY; STORE 0/0 promise 0; SEND SET_OPTION");
     assert_int_equal(agent_driver_status(&d).extended_until_ms, 0);
 }
 
-TEST(only_another_node_list_ends_it)
+TEST(reload_ends_the_extended_lease_only_if_the_node_list_changes)
 {
     agent_driver_pass(&d, 10000);
     d.config.has_config_version = true;
@@ -125,7 +125,7 @@ TEST(only_another_node_list_ends_it)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-TEST(an_upstream_arbiter_ends_it)
+TEST(connecting_to_an_upstream_arbiter_ends_the_extended_lease)
 {
     d.ours = false;
     agent_driver_reconnect(&d);
@@ -133,14 +133,14 @@ TEST(an_upstream_arbiter_ends_it)
     assert_int_not_equal(d.cast, AGENT_CAST_YES);
 }
 
-TEST(it_ends_with_the_core)
+TEST(extended_lease_ends_when_corosync_exits)
 {
     agent_driver_core_ended(&d);
     agent_driver_nodelist(&d, "1", 16);
     assert_int_not_equal(d.cast, AGENT_CAST_YES);
 }
 
-TEST(a_short_pause_costs_nothing_and_a_long_one_a_single_no)
+TEST(only_a_long_pause_makes_the_device_cast_no_before_resuming_yes)
 {
     d.now_ms += 8000;
     assert_null(strstr(agent_driver_event(&d, AGENT_EV_TIME), "NO"));
@@ -148,7 +148,7 @@ TEST(a_short_pause_costs_nothing_and_a_long_one_a_single_no)
     assert_non_null(strstr(agent_driver_event(&d, AGENT_EV_TIME), "NO; YES until"));
 }
 
-TEST(a_core_that_hung_for_long_hears_a_single_no)
+TEST(only_a_long_corosync_hang_makes_the_device_cast_no_before_resuming_yes)
 {
     agent_driver_pass_answered(&d, 10000);
     agent_driver_core_hung(&d, true);
@@ -163,7 +163,7 @@ TEST(a_core_that_hung_for_long_hears_a_single_no)
     assert_int_equal(d.cast, AGENT_CAST_YES);
 }
 
-TEST(an_agreement_is_reported_when_it_is_on_the_disk)
+TEST(lease_agreement_is_confirmed_only_after_it_is_stored_on_disk)
 {
     assert_string_equal(propose(0xa), "STORE a/300 promise 0");
     assert_string_equal(propose(0xb), "");
@@ -172,7 +172,7 @@ TEST(an_agreement_is_reported_when_it_is_on_the_disk)
     assert_non_null(strstr(agent_driver_stored(&d, true), "SEND SET_OPTION"));
 }
 
-TEST(it_lasts_only_while_the_node_stays_alone)
+TEST(extended_lease_ends_when_another_node_joins)
 {
     agent_driver_pass(&d, 10000);
     assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "YES until"));
@@ -181,7 +181,7 @@ TEST(it_lasts_only_while_the_node_stays_alone)
     assert_null(strstr(agent_driver_nodelist(&d, "1", 24), "YES"));
 }
 
-TEST(one_that_has_ended_is_not_accepted_again)
+TEST(ended_extended_lease_is_not_accepted_again)
 {
     agent_driver_nodelist(&d, "1,2", 16);
     agent_driver_nodelist(&d, "1", 20);
@@ -189,7 +189,7 @@ TEST(one_that_has_ended_is_not_accepted_again)
     expect_yes_for(2500);
 }
 
-TEST(in_a_larger_half_any_new_ring_ends_it)
+TEST(any_new_ring_ends_the_extended_lease_of_a_multi_node_partition)
 {
     agent_driver_list_nodes(&d, 4);
     agent_driver_nodelist(&d, "1,2", 16);
@@ -202,7 +202,7 @@ TEST(in_a_larger_half_any_new_ring_ends_it)
 }
 
 /* The voter's own limit, for the case that the agent is blocked when the ring changes. */
-TEST(a_larger_half_holds_up_a_new_ring_only_during_the_ordinary_lease)
+TEST(multi_node_partition_delays_a_new_ring_only_within_the_ordinary_lease)
 {
     assert_int_equal(d.next_ring_until_ms, 0); /* a lone node keeps its lease in a new ring */
     agent_driver_list_nodes(&d, 4);
@@ -214,7 +214,7 @@ TEST(a_larger_half_holds_up_a_new_ring_only_during_the_ordinary_lease)
     assert_in_range(d.next_ring_until_ms, 1, d.now_ms);
 }
 
-TEST(only_an_exact_half_accepts_it)
+TEST(extended_lease_is_accepted_only_by_exactly_half_of_the_nodes)
 {
     static const char *const rings[] = {"1", "1,2", "1,2,3", "1,2,3,4"};
 
@@ -228,7 +228,7 @@ TEST(only_an_exact_half_accepts_it)
     }
 }
 
-TEST(only_an_ack_that_names_this_node_is_an_offer)
+TEST(extended_lease_is_accepted_only_in_an_ack_that_names_this_node)
 {
     agent_driver_vote_extended(&d, WIRE_VOTE_NACK, 12, (struct wire_extended){1, 300, 8});
     assert_int_equal(d.cast, AGENT_CAST_NO);
@@ -236,14 +236,14 @@ TEST(only_an_ack_that_names_this_node_is_an_offer)
     expect_yes_for(2500);
 }
 
-TEST(a_longer_ordinary_lease_counts_only_for_its_own_ring)
+TEST(only_the_extended_lease_carries_over_into_a_new_ring)
 {
     offer(1, 12);
     assert_int_equal(d.until_ms, d.now_ms + 2500);
     assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "YES until +1000"));
 }
 
-TEST(a_core_that_hung_during_one_lease_does_not_interrupt_the_next)
+TEST(corosync_hang_during_one_lease_does_not_interrupt_the_next)
 {
     agent_driver_core_hung(&d, true);
     agent_driver_pass(&d, 300000);
@@ -256,7 +256,7 @@ TEST(a_core_that_hung_during_one_lease_does_not_interrupt_the_next)
 }
 
 /* The process group is how they tell each other that a lease has ended. */
-TEST(four_nodes_join_the_group_once_they_have_an_agreement)
+TEST(device_in_a_four_node_cluster_joins_cpg_after_storing_the_lease_agreement)
 {
     tear_down(state);
     agent_driver_init(&d, true);
@@ -280,7 +280,7 @@ static void force(void)
     assert_int_equal(d.cast, AGENT_CAST_YES);
 }
 
-TEST(a_forced_vote_ends_when_the_members_change)
+TEST(forced_vote_ends_when_the_membership_changes)
 {
     force();
     assert_non_null(strstr(agent_driver_nodelist(&d, "1", 16), "YES until"));
@@ -289,7 +289,7 @@ TEST(a_forced_vote_ends_when_the_members_change)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-TEST(a_forced_vote_ends_with_the_first_verdict)
+TEST(forced_vote_ends_with_the_first_decision_of_the_arbiter)
 {
     force();
     agent_driver_reconnect(&d);

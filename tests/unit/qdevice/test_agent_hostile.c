@@ -13,7 +13,7 @@
 static struct agent_driver d; /* large */
 
 /* docs/design/safety.md, several hosts: it casts NO, then introduces itself. */
-TEST(the_voter_hears_of_another_arbiter_first)
+TEST(vote_is_withdrawn_before_init_is_sent_to_another_arbiter)
 {
     agent_driver_init(&d, true);
     d.config.hosts[1] = "b";
@@ -41,7 +41,7 @@ TEST(the_voter_hears_of_another_arbiter_first)
 
 /* The arbiter's reasons go into the log and to the terminal: no control characters, no half characters, no
  * overflow. */
-TEST(an_arbiters_words_are_shown_printable)
+TEST(reason_text_from_the_arbiter_is_escaped_and_truncated)
 {
     static uint8_t words[WIRE_REASON_SIZE_MAX] = "a\n\x1b[2J\xff";
     struct agent_status status;
@@ -65,7 +65,7 @@ TEST(an_arbiters_words_are_shown_printable)
 
 /* Without a ring the device does not reconnect; the next arbiter to be tried must be one that is still
  * configured. */
-TEST(a_host_that_is_gone_is_not_referred_to)
+TEST(host_index_is_reset_when_the_host_is_removed_from_the_config)
 {
     struct agent_status status;
 
@@ -83,7 +83,7 @@ TEST(a_host_that_is_gone_is_not_referred_to)
     agent_driver_fini(&d);
 }
 
-TEST(an_answer_to_an_echo_that_was_never_sent_means_nothing)
+TEST(reply_to_an_echo_that_was_never_sent_does_not_renew_the_lease)
 {
     agent_driver_ready(&d, true);
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);

@@ -11,7 +11,7 @@
 
 static struct agent_driver d; /* large */
 
-TEST(pauses_grow_and_differ)
+TEST(reconnect_delay_backs_off_with_jitter)
 {
     uint64_t last = 0;
 
@@ -35,7 +35,7 @@ TEST(pauses_grow_and_differ)
 }
 
 /* An arbiter that vanished is found again within a second of its return. */
-TEST(silence_is_pause_enough)
+TEST(connect_timeout_is_followed_by_a_retry_without_backoff)
 {
     agent_driver_ready(&d, OURS); /* it has been reached before: 600 ms are enough to tell */
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
@@ -48,7 +48,7 @@ TEST(silence_is_pause_enough)
 }
 
 /* After a power cut all arbiters are silent for minutes, and the first one may never return. */
-TEST(a_silent_address_never_uses_up_the_time_of_the_next)
+TEST(second_address_is_tried_even_if_the_first_never_answers)
 {
     agent_driver_init(&d, OURS);
     agent_driver_config(&d);
@@ -64,7 +64,7 @@ TEST(a_silent_address_never_uses_up_the_time_of_the_next)
     agent_driver_fini(&d);
 }
 
-TEST(what_ends_a_session_is_always_warned_of)
+TEST(every_lost_session_logs_a_warning)
 {
     agent_driver_ready(&d, OURS);
     for (uint32_t i = 1; i <= 3; i++) {
@@ -100,7 +100,7 @@ static void granted_at(bool ours, uint32_t address_count)
     agent_driver_pass_answered(&d, 1000);
 }
 
-TEST(half_of_the_lease_is_for_the_next_address)
+TEST(device_tries_the_next_address_after_half_a_lease_of_silence)
 {
     granted_at(OURS, 3);
     for (uint32_t next = 1; next <= 4; next++) {
@@ -119,7 +119,7 @@ TEST(half_of_the_lease_is_for_the_next_address)
     agent_driver_fini(&d);
 }
 
-TEST(without_another_address_the_whole_lease_is_waited_for)
+TEST(device_waits_the_whole_lease_if_it_cannot_fail_over)
 {
     granted_at(OURS, 1);
     assert_null(strstr(agent_driver_pass(&d, 2499), "CLOSE"));
@@ -143,7 +143,7 @@ static void decided_by_group(uint64_t group, const char *members, enum wire_vote
     agent_driver_pass_answered(&d, 1000);
 }
 
-TEST(the_vote_goes_along_to_another_host_of_the_group)
+TEST(vote_is_kept_on_failover_within_an_arbiter_group)
 {
     decided_by_group(7, "1", WIRE_VOTE_ACK);
     assert_null(strstr(agent_driver_pass(&d, 1249), "CLOSE"));
@@ -175,7 +175,7 @@ static bool next_attempt_reports(void)
     return strstr(agent_driver_init_reply(&d, WIRE_ERROR_NONE), "NODE_LIST") != NULL;
 }
 
-TEST(an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdrawn)
+TEST(node_list_is_not_sent_to_an_unrelated_arbiter_until_the_vote_is_withdrawn)
 {
     for (uint64_t other = 0; other <= 1; other++) {
         decided_by_group(7, "1", WIRE_VOTE_ACK);
@@ -190,7 +190,7 @@ TEST(an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdrawn)
     }
 }
 
-TEST(a_claim_that_is_no_longer_true_is_not_followed_by_a_report)
+TEST(node_list_is_not_sent_if_the_lease_expires_during_the_handshake)
 {
     decided_by_group(7, "1", WIRE_VOTE_ACK);
     next_attempt();
@@ -202,7 +202,7 @@ TEST(a_claim_that_is_no_longer_true_is_not_followed_by_a_report)
     agent_driver_fini(&d);
 }
 
-TEST(only_a_node_that_does_not_depend_on_the_vote_can_wait)
+TEST(preinit_offers_to_wait_only_if_the_node_does_not_need_the_vote)
 {
     static const struct {
         uint64_t group;
@@ -224,7 +224,7 @@ TEST(only_a_node_that_does_not_depend_on_the_vote_can_wait)
     }
 }
 
-TEST(slow_heuristics_do_not_cost_the_vote_at_a_reconnect)
+TEST(reconnect_within_the_lease_does_not_wait_for_heuristics)
 {
     granted_at(OURS, 1);
     d.config.heuristics_active = true;
@@ -238,7 +238,7 @@ TEST(slow_heuristics_do_not_cost_the_vote_at_a_reconnect)
     agent_driver_fini(&d);
 }
 
-TEST(a_device_that_was_kept_from_running_reads_its_answers_first)
+TEST(paused_device_reads_pending_replies_before_failing_over)
 {
     granted_at(OURS, 2);
     d.now_ms += 1400;
@@ -250,7 +250,7 @@ TEST(a_device_that_was_kept_from_running_reads_its_answers_first)
 }
 
 /* Something else may listen there, or drop all but the first packets. */
-TEST(an_address_that_connects_and_fails_is_followed_by_the_next)
+TEST(next_address_is_tried_when_a_handshake_fails)
 {
     agent_driver_init(&d, OURS);
     agent_driver_config(&d);
@@ -265,7 +265,7 @@ TEST(an_address_that_connects_and_fails_is_followed_by_the_next)
     agent_driver_fini(&d);
 }
 
-TEST(incompatible_tls_is_refused_and_retried)
+TEST(tls_mode_mismatch_closes_the_connection_and_retries)
 {
     agent_driver_init(&d, OURS);
     d.config.tls = DEVICE_TLS_REQUIRED;
@@ -280,7 +280,7 @@ TEST(incompatible_tls_is_refused_and_retried)
 
 /* An impostor between node and arbiter could say that there is no TLS, and grant each side of a split cluster
  * the vote. */
-TEST(a_node_with_a_certificate_takes_no_plain_text)
+TEST(node_with_a_certificate_refuses_plain_text_unless_tls_is_off)
 {
     static const enum device_tls settings[] = {DEVICE_TLS_OFF, DEVICE_TLS_ON, DEVICE_TLS_REQUIRED};
 
@@ -302,7 +302,7 @@ TEST(a_node_with_a_certificate_takes_no_plain_text)
     }
 }
 
-TEST(a_lookup_that_never_ends_is_given_up)
+TEST(hanging_dns_lookup_times_out_and_the_next_host_is_tried)
 {
     agent_driver_init(&d, OURS);
     d.config.hosts[1] = "b";
@@ -324,7 +324,7 @@ static const char *why(void)
 }
 
 /* The arbiter is still where it was: a name service that fails at the wrong moment does not cost the vote. */
-TEST(what_a_name_was_resolved_to_last_is_good_enough)
+TEST(last_known_address_is_used_when_dns_fails)
 {
     for (int silent = 0; silent < 2; silent++) {
         granted_at(OURS, 1);
@@ -362,7 +362,7 @@ TEST(what_a_name_was_resolved_to_last_is_good_enough)
 
 /* If a certificate is refused, the arbiter says nothing: the device names the cause, so that nobody looks for
  * a broken cable. */
-TEST(an_arbiter_that_refuses_the_node_is_not_called_unreachable)
+TEST(status_distinguishes_a_refusing_arbiter_from_an_unreachable_one)
 {
     agent_driver_init(&d, OURS);
     agent_driver_config(&d);
@@ -401,7 +401,7 @@ static uint64_t lookup_is_waited_for_ms(void)
 }
 
 /* With no vote to lose, every other attempt waits for the name service: it may have a new address. */
-TEST(a_slow_name_service_is_heard_out_when_there_is_no_hurry)
+TEST(slow_dns_gets_more_time_once_the_vote_is_lost)
 {
     uint64_t first_ms;
     uint64_t second_ms;
@@ -421,7 +421,7 @@ TEST(a_slow_name_service_is_heard_out_when_there_is_no_hurry)
 }
 
 /* The port is part of an address. */
-TEST(other_hosts_have_no_address_yet)
+TEST(changing_the_port_discards_the_cached_address)
 {
     granted_at(OURS, 1);
     d.config.port++;
@@ -431,7 +431,7 @@ TEST(other_hosts_have_no_address_yet)
 }
 
 /* An arbiter without records serves a sole holder at once, so a false claim could cause split brain. */
-TEST(only_a_half_that_casts_the_vote_claims_to_be_the_sole_holder)
+TEST(device_claims_to_be_sole_holder_only_while_voting_in_an_exact_half)
 {
     static const struct {
         uint32_t node_count;
@@ -466,7 +466,7 @@ TEST(only_a_half_that_casts_the_vote_claims_to_be_the_sole_holder)
 }
 
 /* Neither leaves a lease that slow heuristics could outlast. */
-TEST(heuristics_run_first_for_another_arbiter_and_after_corosync_restarts)
+TEST(heuristics_run_again_after_an_arbiter_change_or_a_corosync_restart)
 {
     granted_at(OURS, 1);
     d.config.heuristics_active = true;
@@ -486,7 +486,7 @@ TEST(heuristics_run_first_for_another_arbiter_and_after_corosync_restarts)
     agent_driver_fini(&d);
 }
 
-TEST(a_node_without_the_vote_has_time_for_a_slow_name_service)
+TEST(node_without_the_vote_waits_longer_for_slow_dns)
 {
     granted_at(OURS, 1);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
@@ -496,7 +496,7 @@ TEST(a_node_without_the_vote_has_time_for_a_slow_name_service)
     agent_driver_fini(&d);
 }
 
-TEST(the_host_is_described_again_after_corosync_restarts)
+TEST(host_information_is_resent_after_corosync_restarts)
 {
     agent_driver_ready(&d, OURS);
     agent_describe_host(d.agent, true, false, 3);

@@ -45,7 +45,7 @@ static void expect_report_of_end(void)
     assert_string_equal(agent_driver_pass(&d, 60000), "");
 }
 
-TEST(corosync_exits_slowly)
+TEST(lease_end_is_reported_when_corosync_exits_slowly)
 {
     agent_driver_event(&d, AGENT_EV_CORE_LOST);
     assert_true(wire_numbers_have(&d.ended, LEASE_NUMBER));
@@ -53,7 +53,7 @@ TEST(corosync_exits_slowly)
     expect_report_of_end();
 }
 
-TEST(corosync_hangs_and_is_killed)
+TEST(lease_end_is_reported_only_after_a_hung_corosync_is_killed)
 {
     agent_driver_core_hung(&d, true);
     agent_driver_pass(&d, 30000);
@@ -62,7 +62,7 @@ TEST(corosync_hangs_and_is_killed)
     expect_report_of_end();
 }
 
-TEST(corosync_exits_while_the_arbiter_is_away)
+TEST(lease_end_is_reported_on_reconnect_if_corosync_exited_meanwhile)
 {
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
     agent_driver_core_ended(&d);
@@ -70,7 +70,7 @@ TEST(corosync_exits_while_the_arbiter_is_away)
     expect_report_of_end();
 }
 
-TEST(corosync_exits_slowly_while_the_device_stops)
+TEST(lease_end_is_reported_if_corosync_exits_during_device_shutdown)
 {
     d.hold_casts = true;
     agent_driver_event(&d, AGENT_EV_SHUTDOWN);
@@ -79,7 +79,7 @@ TEST(corosync_exits_slowly_while_the_device_stops)
     assert_true(wire_numbers_have(&d.ended, LEASE_NUMBER));
 }
 
-TEST(corosync_is_back_before_the_arbiter_has_answered)
+TEST(device_regains_the_vote_if_corosync_returns_while_reporting_its_exit)
 {
     agent_driver_event(&d, AGENT_EV_CORE_LOST);
     agent_driver_reconnect(&d);
@@ -89,20 +89,20 @@ TEST(corosync_is_back_before_the_arbiter_has_answered)
     assert_int_equal(d.cast, AGENT_CAST_YES);
 }
 
-TEST(a_clean_shutdown_needs_no_further_connection)
+TEST(device_does_not_reconnect_after_reporting_a_corosync_exit)
 {
     assert_null(strstr(agent_driver_core_ended(&d), "RESOLVE"));
     assert_string_equal(agent_driver_pass(&d, 60000), "");
 }
 
-TEST(a_new_token_timeout_is_told_at_once)
+TEST(changed_token_timeout_is_sent_to_the_arbiter_immediately)
 {
     d.config.timing.ring_change_ms = 22000;
     agent_driver_config(&d);
     assert_int_equal(d.state.ring_change_ms, 22000);
 }
 
-TEST(heuristics_are_announced_only_while_they_hold_up_a_report)
+TEST(heuristics_timeout_is_announced_only_while_heuristics_are_running)
 {
     d.config.heuristics_active = true;
     d.config.heuristics_ms = 16000;
@@ -118,7 +118,7 @@ TEST(heuristics_are_announced_only_while_they_hold_up_a_report)
     assert_int_equal(d.state.heuristics_ms, 0);
 }
 
-TEST(a_reload_tells_stale_node)
+TEST(changed_stale_node_setting_is_sent_to_the_arbiter)
 {
     assert_false(d.state.stale_waits);
     d.config.stale_waits = true;

@@ -45,7 +45,7 @@ static void offer(uint32_t seconds)
     agent_driver_vote_extended(&d, WIRE_VOTE_ACK, 12, (struct wire_extended){1, seconds, 7});
 }
 
-TEST(a_verdict_is_logged_once_and_shown_only_for_its_ring)
+TEST(arbiter_decision_is_logged_once_and_shown_only_for_its_ring)
 {
     decide(WIRE_VOTE_ACK, 12, "alone");
     for (unsigned repeats = 0; repeats <= 1; repeats++) {
@@ -57,7 +57,7 @@ TEST(a_verdict_is_logged_once_and_shown_only_for_its_ring)
     assert_why("No: the arbiter has not decided yet (no reason given)");
 }
 
-TEST(the_wait_for_the_lease_of_another_node_is_counted_down)
+TEST(status_counts_down_the_extended_lease_of_another_node)
 {
     decide(WIRE_VOTE_NACK, 12, "n2 may be running");
     agent_driver_vote_extended(&d, WIRE_VOTE_NACK, 12, (struct wire_extended){2, 30, 7});
@@ -69,7 +69,7 @@ TEST(the_wait_for_the_lease_of_another_node_is_counted_down)
     assert_why("No: n2 may be running");
 }
 
-TEST(an_extended_lease_is_counted_down_only_while_it_is_not_renewed)
+TEST(status_counts_down_the_extended_lease_only_while_it_is_not_renewed)
 {
     offer(100);
     assert_int_equal(agent_driver_logged(&d, "keeps the vote for 100 seconds"), 1);
@@ -86,7 +86,7 @@ TEST(an_extended_lease_is_counted_down_only_while_it_is_not_renewed)
     assert_outlook("This node keeps the vote indefinitely without the arbiter.");
 }
 
-TEST(the_status_says_whether_there_would_be_an_extended_lease)
+TEST(status_explains_whether_an_extended_lease_is_available)
 {
     assert_non_null(strstr(agent_driver_status(&d).without_arbiter, "the nodes have not agreed"));
     d.message.type = WIRE_SET_OPTION_REPLY;

@@ -20,7 +20,7 @@ static void granted(bool ours)
     assert_int_equal(d.cast, AGENT_CAST_YES);
 }
 
-TEST(the_introduction_follows_the_protocol)
+TEST(connection_handshake_sends_its_messages_in_protocol_order)
 {
     agent_driver_init(&d, OURS);
     assert_string_equal(agent_driver_config(&d), "");
@@ -35,14 +35,14 @@ TEST(the_introduction_follows_the_protocol)
     agent_driver_fini(&d);
 }
 
-TEST(a_grant_is_cast_until_the_lease_of_the_introduction)
+TEST(ack_casts_yes_for_the_duration_of_the_lease)
 {
     agent_driver_ready(&d, OURS);
     assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_ACK, 8), "YES until +2500; SEND VOTE_INFO_REPLY");
     agent_driver_fini(&d);
 }
 
-TEST(answered_echoes_move_the_lease_on)
+TEST(echo_replies_renew_the_lease)
 {
     granted(OURS);
     agent_driver_pass_answered(&d, 60000);
@@ -52,7 +52,7 @@ TEST(answered_echoes_move_the_lease_on)
 }
 
 /* The lease counts from when the echo was sent, not from when its answer came. */
-TEST(a_late_answer_brings_little)
+TEST(lease_is_counted_from_the_echo_request_not_from_its_reply)
 {
     granted(OURS);
     agent_driver_pass(&d, 2400);
@@ -60,7 +60,7 @@ TEST(a_late_answer_brings_little)
     agent_driver_fini(&d);
 }
 
-TEST(without_answers_the_vote_ends_with_the_lease)
+TEST(vote_is_withdrawn_when_the_lease_expires_without_replies)
 {
     granted(OURS);
     agent_driver_pass(&d, 2499);
@@ -71,7 +71,7 @@ TEST(without_answers_the_vote_ends_with_the_lease)
     agent_driver_fini(&d);
 }
 
-TEST(a_nack_is_confirmed_only_when_it_was_cast)
+TEST(nack_is_confirmed_only_after_no_has_been_cast)
 {
     granted(OURS);
     d.hold_casts = true;
@@ -81,7 +81,7 @@ TEST(a_nack_is_confirmed_only_when_it_was_cast)
 }
 
 /* docs/spec/observed.md: votequorum may have turned the vote on again. */
-TEST(a_repeated_nack_is_cast_again)
+TEST(repeated_nack_casts_no_again)
 {
     granted(OURS);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
@@ -89,7 +89,7 @@ TEST(a_repeated_nack_is_cast_again)
     agent_driver_fini(&d);
 }
 
-TEST(a_vote_for_a_former_ring_changes_nothing_and_is_confirmed)
+TEST(ack_for_a_previous_ring_is_confirmed_but_not_cast)
 {
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
@@ -100,7 +100,7 @@ TEST(a_vote_for_a_former_ring_changes_nothing_and_is_confirmed)
 
 /* Meanwhile votequorum shows the former ring's answer: the voter of a stopped agent must end "nothing",
  * too. */
-TEST(nothing_is_cast_no_longer_than_the_lease_of_the_former_verdict)
+TEST(wait_for_a_decision_on_a_new_ring_is_bounded_by_the_lease)
 {
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
@@ -115,7 +115,7 @@ TEST(nothing_is_cast_no_longer_than_the_lease_of_the_former_verdict)
     agent_driver_fini(&d);
 }
 
-TEST(nothing_is_cast_no_longer_than_the_verdict_timeout)
+TEST(wait_for_a_decision_on_a_new_ring_is_bounded_despite_echo_replies)
 {
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
@@ -127,7 +127,7 @@ TEST(nothing_is_cast_no_longer_than_the_verdict_timeout)
 
 /* The arbiter takes a confirmation for the end of the vote, whichever ring it knows from the list: heuristics
  * may be slow. */
-TEST(a_nack_for_a_former_ring_ends_the_wait_for_the_present_one)
+TEST(nack_for_a_previous_ring_casts_no_in_the_current_ring)
 {
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
@@ -137,7 +137,7 @@ TEST(a_nack_for_a_former_ring_ends_the_wait_for_the_present_one)
 }
 
 /* Votequorum no longer accepted it for the former ring. */
-TEST(a_nack_that_a_new_ring_overtakes_is_cast_there_and_then_confirmed)
+TEST(nack_interrupted_by_a_ring_change_is_cast_again_before_confirming)
 {
     uint64_t former;
 
@@ -157,7 +157,7 @@ TEST(a_nack_that_a_new_ring_overtakes_is_cast_there_and_then_confirmed)
 
 /* The synchronisation that NO should have ended waited for another member, and shows the answer from
  * before. */
-TEST(a_no_that_has_not_shown_yet_is_cast_for_the_next_ring_too)
+TEST(no_vote_is_repeated_in_new_rings_until_votequorum_reports_quorum_loss)
 {
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
@@ -168,7 +168,7 @@ TEST(a_no_that_has_not_shown_yet_is_cast_for_the_next_ring_too)
     agent_driver_fini(&d);
 }
 
-TEST(an_ack_that_a_new_ring_overtakes_is_forgotten)
+TEST(ack_interrupted_by_a_ring_change_is_discarded)
 {
     granted(OURS);
     d.hold_casts = true;
@@ -179,7 +179,7 @@ TEST(an_ack_that_a_new_ring_overtakes_is_forgotten)
 }
 
 /* The arbiter is about to decide again; echoes do not renew an old answer. */
-TEST(an_arbiter_that_asks_to_wait_does_not_prolong_what_it_granted)
+TEST(lease_is_not_renewed_after_the_arbiter_defers_its_decision)
 {
     enum wire_vote asks[] = {WIRE_VOTE_ASK_LATER, WIRE_VOTE_WAIT_FOR_REPLY};
 
@@ -201,7 +201,7 @@ TEST(an_arbiter_that_asks_to_wait_does_not_prolong_what_it_granted)
     }
 }
 
-TEST(an_arbiter_that_changes_nothing_prolongs_as_before)
+TEST(lease_is_still_renewed_after_a_no_change_reply)
 {
     granted(OURS);
     agent_driver_vote(&d, WIRE_VOTE_NO_CHANGE, 8);
@@ -211,7 +211,7 @@ TEST(an_arbiter_that_changes_nothing_prolongs_as_before)
 }
 
 /* quorum.device.timeout: 10 s by default, now 2.5 s; H is the same. */
-TEST(another_pace_is_taken_up_at_once)
+TEST(changed_device_timeout_takes_effect_immediately)
 {
     granted(OURS);
     assert_string_equal(agent_driver_config(&d), "");
@@ -220,7 +220,7 @@ TEST(another_pace_is_taken_up_at_once)
     agent_driver_fini(&d);
 }
 
-TEST(a_new_ring_waits_for_its_verdict)
+TEST(device_casts_nothing_in_a_new_ring_until_the_arbiter_decides)
 {
     granted(OURS);
     assert_string_equal(agent_driver_nodelist(&d, "1", 12), "SEND NODE_LIST 2; NOTHING");
@@ -230,7 +230,7 @@ TEST(a_new_ring_waits_for_its_verdict)
     agent_driver_fini(&d);
 }
 
-TEST(the_wait_for_an_arbiter_that_does_not_decide_is_bounded)
+TEST(device_casts_no_if_the_arbiter_does_not_decide_in_time)
 {
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
@@ -243,7 +243,7 @@ TEST(the_wait_for_an_arbiter_that_does_not_decide_is_bounded)
 
 /* The voter may report its own NO before the timer fires: the arbiter must still be told of the end, because
  * it does not repeat a grant. */
-TEST(silence_that_shows_at_another_event_ends_the_session)
+TEST(lease_expiry_noticed_before_its_timer_fires_closes_the_connection)
 {
     granted(OURS);
     d.now_ms += 2600;
@@ -252,7 +252,7 @@ TEST(silence_that_shows_at_another_event_ends_the_session)
     agent_driver_fini(&d);
 }
 
-TEST(a_silent_arbiter_ends_the_wait_with_the_lease)
+TEST(silent_arbiter_in_a_new_ring_leads_to_no_at_lease_expiry)
 {
     granted(OURS);
     agent_driver_nodelist(&d, "1", 12);
@@ -261,7 +261,7 @@ TEST(a_silent_arbiter_ends_the_wait_with_the_lease)
     agent_driver_fini(&d);
 }
 
-TEST(a_lost_connection_to_our_arbiter_is_ridden_through)
+TEST(vote_outlasts_a_disconnect_from_our_arbiter_until_the_lease_expires)
 {
     granted(OURS);
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
@@ -273,7 +273,7 @@ TEST(a_lost_connection_to_our_arbiter_is_ridden_through)
     agent_driver_fini(&d);
 }
 
-TEST(a_lost_connection_to_an_upstream_arbiter_costs_the_vote_at_once)
+TEST(disconnect_from_an_upstream_arbiter_withdraws_the_vote_at_once)
 {
     granted(UPSTREAM);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "NO");
@@ -292,7 +292,7 @@ static void reconnect(void)
 }
 
 /* The arbiter may have counted down the old lease: only a verdict of the new session starts a new one. */
-TEST(a_new_session_does_not_prolong_an_old_grant)
+TEST(reconnect_does_not_extend_the_lease_until_a_new_ack)
 {
     granted(OURS);
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
@@ -312,7 +312,7 @@ TEST(a_new_session_does_not_prolong_an_old_grant)
 
 /* A shorter timeout: by the new session's lease, the arbiter may give the vote away before the old lease
  * ends. */
-TEST(the_lease_of_a_new_session_bounds_an_old_grant)
+TEST(shorter_lease_of_a_new_session_also_limits_the_old_grant)
 {
     for (int again = 0; again < 2; again++) {
         granted(OURS);
@@ -338,7 +338,7 @@ TEST(the_lease_of_a_new_session_bounds_an_old_grant)
     }
 }
 
-TEST(a_new_ring_while_riding_is_answered_by_the_end_of_the_lease)
+TEST(new_ring_while_disconnected_casts_no_at_lease_expiry)
 {
     granted(OURS);
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
@@ -352,7 +352,7 @@ TEST(a_new_ring_while_riding_is_answered_by_the_end_of_the_lease)
 
 /* The lease ends with the very message that brings a verdict: its session is over, and the next one starts
  * new numbers. */
-TEST(nothing_of_an_ended_session_is_confirmed_in_the_next)
+TEST(vote_from_a_closed_session_is_not_confirmed_in_the_next)
 {
     granted(OURS);
     d.hold_casts = true;
@@ -363,7 +363,7 @@ TEST(nothing_of_an_ended_session_is_confirmed_in_the_next)
     agent_driver_fini(&d);
 }
 
-TEST(another_arbiter_is_only_met_without_the_vote_of_the_first)
+TEST(vote_is_withdrawn_before_switching_to_another_arbiter)
 {
     agent_driver_init(&d, OURS);
     d.config.hosts[1] = "b";
@@ -403,7 +403,7 @@ TEST(another_arbiter_is_only_met_without_the_vote_of_the_first)
 }
 
 /* Its lease ended, so a rival may have the vote by now. */
-TEST(a_quorate_node_without_the_vote_does_not_hold_up_a_new_ring)
+TEST(node_whose_lease_expired_casts_no_at_once_in_a_new_ring)
 {
     agent_driver_ready(&d, OURS);
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
@@ -417,7 +417,7 @@ TEST(a_quorate_node_without_the_vote_does_not_hold_up_a_new_ring)
 }
 
 /* It waits for its first verdict, which someone withholds. The arbiter knows of no vote to wait for. */
-TEST(a_quorate_node_without_a_verdict_does_not_hold_up_a_new_ring)
+TEST(quorate_node_that_never_got_a_vote_casts_no_at_once_in_a_new_ring)
 {
     agent_driver_ready(&d, OURS);
     agent_driver_quorum(&d, true);
@@ -426,7 +426,7 @@ TEST(a_quorate_node_without_a_verdict_does_not_hold_up_a_new_ring)
 }
 
 /* The majority gets its vote at once, whether or not this node's report arrives. */
-TEST(a_minority_does_not_wait_for_the_verdict_of_ffsplit)
+TEST(ffsplit_minority_casts_no_without_waiting_for_the_arbiter)
 {
     for (uint32_t count = 2; count <= 4; count++) {
         agent_driver_ready(&d, OURS);
@@ -439,7 +439,7 @@ TEST(a_minority_does_not_wait_for_the_verdict_of_ffsplit)
     }
 }
 
-TEST(heuristics_come_before_the_list)
+TEST(heuristics_run_before_the_membership_is_reported)
 {
     agent_driver_init(&d, OURS);
     d.config.heuristics_active = true;
@@ -458,7 +458,7 @@ TEST(heuristics_come_before_the_list)
     agent_driver_fini(&d);
 }
 
-TEST(sessions_that_end_at_once_are_failures)
+TEST(sessions_that_close_immediately_increase_the_reconnect_backoff)
 {
     uint64_t first_ms = 0, last_ms = 0;
 
@@ -485,7 +485,7 @@ TEST(sessions_that_end_at_once_are_failures)
     agent_driver_fini(&d);
 }
 
-TEST(another_port_is_another_arbiter)
+TEST(changing_the_port_reconnects_and_withdraws_the_vote)
 {
     granted(OURS);
     d.config.port = 5999;
@@ -498,7 +498,7 @@ TEST(another_port_is_another_arbiter)
     agent_driver_fini(&d);
 }
 
-TEST(results_of_heuristics_end_with_them_whatever_else_has_changed)
+TEST(disabling_heuristics_discards_their_last_result)
 {
     agent_driver_init(&d, OURS);
     d.config.heuristics_active = true;
@@ -518,7 +518,7 @@ TEST(results_of_heuristics_end_with_them_whatever_else_has_changed)
     agent_driver_fini(&d);
 }
 
-TEST(the_end_withdraws_the_vote_before_the_clean_shutdown)
+TEST(shutdown_withdraws_the_vote_before_disconnecting)
 {
     granted(OURS);
     d.hold_casts = true;
@@ -528,7 +528,7 @@ TEST(the_end_withdraws_the_vote_before_the_clean_shutdown)
     agent_driver_fini(&d);
 }
 
-TEST(the_end_does_not_wait_for_a_dead_voter_for_ever)
+TEST(shutdown_times_out_if_the_voter_does_not_respond)
 {
     granted(OURS);
     d.hold_casts = true;
@@ -537,7 +537,7 @@ TEST(the_end_does_not_wait_for_a_dead_voter_for_ever)
     agent_driver_fini(&d);
 }
 
-TEST(the_end_waits_for_the_ring_that_overtakes_it)
+TEST(shutdown_waits_until_no_is_cast_in_the_newest_ring)
 {
     uint64_t former;
 
@@ -553,7 +553,7 @@ TEST(the_end_waits_for_the_ring_that_overtakes_it)
     agent_driver_fini(&d);
 }
 
-TEST(the_end_does_not_wait_for_a_core_that_has_gone)
+TEST(shutdown_completes_at_once_if_corosync_is_gone)
 {
     granted(OURS);
     d.hold_casts = true;
@@ -562,7 +562,7 @@ TEST(the_end_does_not_wait_for_a_core_that_has_gone)
     agent_driver_fini(&d);
 }
 
-TEST(the_core_takes_the_vote_with_it)
+TEST(losing_corosync_disconnects_from_the_arbiter_until_it_returns)
 {
     granted(OURS);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_CORE_LOST), "CLOSE; NOTHING");
@@ -574,7 +574,7 @@ TEST(the_core_takes_the_vote_with_it)
 
 /* When a core's process has ended, its vote and its clients' answers have ended, too: nobody need wait for
  * either. */
-TEST(a_core_that_has_ended_is_a_clean_shutdown)
+TEST(corosync_exit_disconnects_cleanly_from_the_arbiter)
 {
     granted(OURS);
     agent_driver_quorum(&d, false);
@@ -589,7 +589,7 @@ TEST(a_core_that_has_ended_is_a_clean_shutdown)
 
 /* Nobody can withdraw its vote, so there is no clean shutdown; and while it hangs, nobody is told its old
  * membership. */
-TEST(a_core_that_hangs_is_no_business_of_the_arbiter)
+TEST(device_stays_disconnected_while_corosync_hangs)
 {
     struct agent_status status;
 
@@ -605,7 +605,7 @@ TEST(a_core_that_hangs_is_no_business_of_the_arbiter)
 }
 
 /* The core was only slow: the vote has not been lost meanwhile. */
-TEST(a_core_that_answers_again_within_the_lease_keeps_the_vote)
+TEST(corosync_hang_shorter_than_the_lease_keeps_the_vote)
 {
     granted(OURS);
     agent_driver_core_hung(&d, true);
@@ -615,7 +615,7 @@ TEST(a_core_that_answers_again_within_the_lease_keeps_the_vote)
     agent_driver_fini(&d);
 }
 
-TEST(yes_is_repeated_when_votequorum_is_not_quorate)
+TEST(yes_is_cast_again_when_votequorum_reports_no_quorum)
 {
     agent_driver_ready(&d, OURS);
     agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
@@ -625,7 +625,7 @@ TEST(yes_is_repeated_when_votequorum_is_not_quorate)
 }
 
 /* Votequorum may have turned the vote on again since the NACK (docs/spec/observed.md). */
-TEST(a_clean_shutdown_repeats_an_earlier_no)
+TEST(shutdown_casts_no_again_even_after_a_nack)
 {
     granted(OURS);
     agent_driver_vote(&d, WIRE_VOTE_NACK, 8);
@@ -634,7 +634,7 @@ TEST(a_clean_shutdown_repeats_an_earlier_no)
 }
 
 /* The arbiter would take the confirmation for the end of a vote that is still cast. */
-TEST(a_nack_that_an_ack_overtakes_is_not_confirmed)
+TEST(nack_superseded_by_an_ack_is_not_confirmed)
 {
     granted(OURS);
     d.hold_casts = true;
@@ -646,7 +646,7 @@ TEST(a_nack_that_an_ack_overtakes_is_not_confirmed)
     agent_driver_fini(&d);
 }
 
-TEST(an_arbiter_that_decides_again_in_time_leaves_no_gap)
+TEST(ack_soon_after_ask_later_keeps_the_vote_without_a_gap)
 {
     granted(OURS);
     agent_driver_vote(&d, WIRE_VOTE_ASK_LATER, 8);

@@ -35,7 +35,7 @@ static int reported(void)
     return d.list_weight.is_known ? (int)d.list_weight.value : UNKNOWN;
 }
 
-TEST(a_ring_has_the_newest_weight_unless_the_probe_has_just_failed)
+TEST(new_ring_reports_the_latest_weight_ignoring_a_recent_probe_failure)
 {
     static const struct {
         int first, second, age_ms, wanted;
@@ -56,7 +56,7 @@ TEST(a_ring_has_the_newest_weight_unless_the_probe_has_just_failed)
     }
 }
 
-TEST(rings_in_a_row_share_one_weight)
+TEST(weight_is_frozen_across_consecutive_ring_changes)
 {
     begin(true);
     measure(5);
@@ -72,7 +72,7 @@ TEST(rings_in_a_row_share_one_weight)
     agent_driver_fini(&d);
 }
 
-TEST(only_the_first_measurement_changes_the_report_of_a_ring)
+TEST(only_the_first_measured_weight_updates_the_current_ring)
 {
     begin(true);
     agent_driver_nodelist(&d, "1", 12);
@@ -84,7 +84,7 @@ TEST(only_the_first_measurement_changes_the_report_of_a_ring)
     agent_driver_fini(&d);
 }
 
-TEST(a_probe_that_keeps_failing_gives_no_weight)
+TEST(weight_becomes_unknown_if_the_probe_keeps_failing)
 {
     begin(true);
     measure(5);
@@ -96,7 +96,7 @@ TEST(a_probe_that_keeps_failing_gives_no_weight)
     agent_driver_fini(&d);
 }
 
-TEST(a_node_is_promoted_until_the_probe_says_otherwise)
+TEST(promoted_flag_survives_a_failed_probe)
 {
     begin(true);
     assert_string_equal(measure(5), "SEND SET_OPTION");
@@ -110,7 +110,7 @@ TEST(a_node_is_promoted_until_the_probe_says_otherwise)
     agent_driver_fini(&d);
 }
 
-TEST(an_upstream_arbiter_is_told_nothing)
+TEST(weight_is_not_sent_to_an_upstream_arbiter)
 {
     begin(false);
     assert_string_equal(measure(5), "");

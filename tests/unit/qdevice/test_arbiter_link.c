@@ -64,7 +64,7 @@ static void connect_to_listener(void)
 
 /* An arbiter that says PREINIT_REPLY and resets the connection: STARTTLS cannot be sent, and START_TLS
  * follows it. */
-TEST(a_connection_that_failed_in_the_same_step_starts_no_tls)
+TEST(starting_tls_on_a_failed_connection_is_a_no_op)
 {
     static const uint8_t starttls[] = {0, 2, 0, 0, 0, 8, 0, 0, 0, 4, 0, 0, 0, 1};
     const struct linger at_once = {.l_onoff = 1};
@@ -84,7 +84,7 @@ TEST(a_connection_that_failed_in_the_same_step_starts_no_tls)
 }
 
 /* A lookup process would have to wait for its turn on a busy machine. */
-TEST(an_address_is_not_looked_up)
+TEST(numeric_address_is_resolved_without_a_lookup_process)
 {
     static const char *const addresses[] = {"192.0.2.1", "2001:db8::1"};
     struct q_failure why;
@@ -100,7 +100,7 @@ TEST(an_address_is_not_looked_up)
     }
 }
 
-TEST(an_answer_that_is_no_longer_wanted_does_not_come)
+TEST(result_of_a_superseded_lookup_is_discarded)
 {
     struct q_failure why;
 

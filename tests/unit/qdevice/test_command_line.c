@@ -32,13 +32,13 @@ static const char *parsed(const char *text)
     return result;
 }
 
-TEST(blanks_separate_and_a_newline_ends)
+TEST(command_is_split_at_blanks_and_ends_at_a_newline)
 {
     assert_string_equal(parsed("  /bin/ping\t-c 1  10.0.0.1 "), "[/bin/ping][-c][1][10.0.0.1]");
     assert_string_equal(parsed("/bin/true\n/bin/false"), "[/bin/true]");
 }
 
-TEST(quotes_group)
+TEST(quotes_and_backslashes_group_words_as_in_a_shell)
 {
     assert_string_equal(parsed("sh -c \"a b\" 'c d'"), "[sh][-c][a b][c d]");
     assert_string_equal(parsed("x\"y z\"'1 2'w"), "[xy z1 2w]");
@@ -48,18 +48,18 @@ TEST(quotes_group)
 }
 
 /* The upstream device loses it and everything after it. */
-TEST(an_empty_argument_is_an_argument)
+TEST(empty_quoted_argument_is_preserved)
 {
     assert_string_equal(parsed("a \"\" '' b"), "[a][][][b]");
 }
 
-TEST(nothing_is_expanded)
+TEST(shell_variables_and_metacharacters_are_not_expanded)
 {
     assert_string_equal(parsed("a $HOME * `b` $(c) ; d | e > f"),
                         "[a][$HOME][*][`b`][$(c)][;][d][|][e][>][f]");
 }
 
-TEST(what_is_left_open_is_refused)
+TEST(empty_command_or_unterminated_quote_is_rejected)
 {
     static const char *const malformed[] = {"",    "  \t ", "\n/bin/true", "a \"b",     "a 'b",
                                             "a\\", "\"\"",  "'' a",        "a \"b\n\"", "a \\\nb"};
@@ -85,7 +85,7 @@ TEST(too_many_arguments_are_refused)
 }
 
 /* Every text of up to six of these characters: no access outside its memory (the sanitizers check). */
-TEST(every_short_text_is_taken_or_refused)
+TEST(parser_is_memory_safe_for_all_short_inputs)
 {
     static const char letters[] = "a \"'\\\n";
     char text[7];

@@ -87,7 +87,7 @@ static void expect(enum agent_off_outcome outcome, enum agent_cast cast)
 
 /* ---- with the arbiter ---- */
 
-TEST(a_promise_stands_while_the_arbiter_knows_that_the_node_is_running)
+TEST(confirm_off_is_refused_while_the_arbiter_sees_the_node_running)
 {
     start_with_promise();
     assert_string_equal(confirm(NODE(2)), "");
@@ -102,7 +102,7 @@ TEST(a_promise_stands_while_the_arbiter_knows_that_the_node_is_running)
     expect(AGENT_OFF_DONE, AGENT_CAST_YES);
 }
 
-TEST(only_the_answer_to_the_newest_request_counts)
+TEST(reply_to_an_older_confirm_off_request_is_ignored)
 {
     uint32_t earlier;
 
@@ -115,7 +115,7 @@ TEST(only_the_answer_to_the_newest_request_counts)
     expect(AGENT_OFF_PENDING, AGENT_CAST_NO);
 }
 
-TEST(an_arbiter_that_does_not_know_the_request_confirms_nothing)
+TEST(confirm_off_fails_if_the_arbiter_does_not_support_it)
 {
     start_with_promise();
     confirm(NODE(2));
@@ -123,7 +123,7 @@ TEST(an_arbiter_that_does_not_know_the_request_confirms_nothing)
     expect(AGENT_OFF_UNANSWERED, AGENT_CAST_NO);
 }
 
-TEST(a_request_ends_with_its_connection)
+TEST(confirm_off_request_is_not_resent_after_a_reconnect)
 {
     start_with_promise();
     confirm(NODE(2));
@@ -133,7 +133,7 @@ TEST(a_request_ends_with_its_connection)
     expect(AGENT_OFF_UNANSWERED, AGENT_CAST_NO);
 }
 
-TEST(an_answer_is_void_if_the_node_has_been_back_meanwhile)
+TEST(confirm_off_reply_is_ignored_if_the_node_rejoined_meanwhile)
 {
     start_with_promise();
     confirm(NODE(2));
@@ -145,7 +145,7 @@ TEST(an_answer_is_void_if_the_node_has_been_back_meanwhile)
 }
 
 /* Node 5 was elected, and has since been removed from the node list. */
-TEST(naming_other_nodes_does_not_end_a_promise)
+TEST(confirm_off_restores_the_vote_only_if_it_names_the_elected_node)
 {
     start(4, "1,2", 5);
     assert_non_null(strstr(force(NODES(3, 4)), "not among those named"));
@@ -159,7 +159,7 @@ TEST(naming_other_nodes_does_not_end_a_promise)
     expect(AGENT_OFF_DONE, AGENT_CAST_YES);
 }
 
-TEST(an_unlisted_node_is_accepted_only_if_the_arbiter_waits_for_it)
+TEST(confirm_off_accepts_an_unlisted_node_only_if_the_arbiter_waits_for_it)
 {
     start(4, "1,2", 0);
     agent_driver_reconnect(&d);
@@ -177,7 +177,7 @@ TEST(an_unlisted_node_is_accepted_only_if_the_arbiter_waits_for_it)
     assert_string_equal(confirm(NODES(5, 6)), "");
 }
 
-TEST(a_confirmation_does_not_overrule_an_upstream_arbiter)
+TEST(confirm_off_does_not_override_a_nack_from_an_upstream_arbiter)
 {
     start(2, "1", 0);
     d.ours = false;
@@ -189,7 +189,7 @@ TEST(a_confirmation_does_not_overrule_an_upstream_arbiter)
 
 /* ---- by force ---- */
 
-TEST(nothing_is_forced_while_corosync_hangs_or_is_gone)
+TEST(vote_cannot_be_forced_while_corosync_hangs_or_is_down)
 {
     start(2, "1", 0);
     agent_driver_core_hung(&d, true);
@@ -200,7 +200,7 @@ TEST(nothing_is_forced_while_corosync_hangs_or_is_gone)
     assert_false(agent_is_forced(d.agent));
 }
 
-TEST(force_needs_exactly_the_missing_nodes)
+TEST(forcing_the_vote_requires_naming_exactly_the_missing_nodes)
 {
     start(4, "1,2", 0);
     assert_non_null(strstr(force(NODE(3)), "all missing nodes"));
@@ -213,7 +213,7 @@ TEST(force_needs_exactly_the_missing_nodes)
     assert_int_equal(d.cast, AGENT_CAST_NO);
 }
 
-TEST(every_new_session_names_the_nodes_until_there_is_a_verdict)
+TEST(nodes_confirmed_off_are_resent_on_reconnect_until_the_arbiter_decides)
 {
     start(4, "1,2", 0);
     force(NODES(3, 4));
@@ -228,7 +228,7 @@ TEST(every_new_session_names_the_nodes_until_there_is_a_verdict)
     assert_int_equal(d.off.count, 0);
 }
 
-TEST(a_forced_vote_outlasts_the_lease_without_another_warning)
+TEST(forced_vote_survives_lease_expiry_without_a_warning)
 {
     start_with_promise();
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
@@ -238,7 +238,7 @@ TEST(a_forced_vote_outlasts_the_lease_without_another_warning)
     assert_int_equal(agent_driver_logged(&d, "lease ends"), 0);
 }
 
-TEST(a_forced_node_says_so_until_its_verdict)
+TEST(forced_flag_is_reported_until_the_arbiter_decides)
 {
     start(2, "1", 0);
     assert_string_equal(force(NODE(2)), "");

@@ -77,7 +77,7 @@ static void remove_key(const char *name)
             keys.items[i].name[0] = '!';
 }
 
-TEST(the_least_that_is_needed_gives_the_defaults)
+TEST(minimal_config_gets_the_default_values)
 {
     accept();
     assert_string_equal(config.agent.cluster_name, "C");
@@ -101,7 +101,7 @@ TEST(the_least_that_is_needed_gives_the_defaults)
     device_config_fini(&config);
 }
 
-TEST(what_is_needed_is_missed_by_name)
+TEST(error_names_each_missing_required_key)
 {
     static const char *const needed[] = {"totem.cluster_name", NET "host", "quorum.device.votes",
                                          "runtime.votequorum.this_node_id"};
@@ -116,7 +116,7 @@ TEST(what_is_needed_is_missed_by_name)
 
 /* Also reported when the section is removed under a running device: this is not a wrong value that must be
  * corrected. */
-TEST(no_device_at_all_is_said_plainly)
+TEST(missing_device_section_has_its_own_error_message)
 {
     remove_key("quorum.device.model");
     refuse(
@@ -131,7 +131,7 @@ struct value {
 };
 
 /* The daemon must come up with every good value and refuse every bad one, whatever else is configured. */
-TEST(every_text_key_has_its_values)
+TEST(each_key_accepts_valid_values_and_rejects_invalid_ones)
 {
     static const struct value values[] = {
         {NET "port", {"1", "5403", "65535"}, {"0", "65536", "-1", "", "x", "5403 ", "0x10"}},
@@ -171,7 +171,7 @@ TEST(every_text_key_has_its_values)
     }
 }
 
-TEST(a_key_of_another_type_counts_as_absent)
+TEST(key_of_the_wrong_type_is_treated_as_absent)
 {
     number(NET "port", KEY_U16, 77);
     number(NET "algorithm", KEY_U8, 3);
@@ -181,7 +181,7 @@ TEST(a_key_of_another_type_counts_as_absent)
     device_config_fini(&config);
 }
 
-TEST(several_hosts_keep_their_order)
+TEST(host_list_keeps_its_order)
 {
     remove_key(NET "host");
     text(NET "host", "a, 10.0.0.9 ,c");
@@ -192,14 +192,14 @@ TEST(several_hosts_keep_their_order)
     device_config_fini(&config);
 }
 
-TEST(more_hosts_than_fit_are_refused)
+TEST(too_many_hosts_are_rejected)
 {
     remove_key(NET "host");
     text(NET "host", "1,2,3,4,5,6,7,8,9");
     refuse(NET "host");
 }
 
-TEST(the_lease_follows_the_token)
+TEST(lease_and_heartbeat_are_derived_from_the_token_timeout)
 {
     static const struct {
         uint32_t token, consensus, timeout, sync_timeout; /* 0: not set */
@@ -241,7 +241,7 @@ TEST(the_lease_follows_the_token)
     }
 }
 
-TEST(without_arbiter_takes_seconds_or_always)
+TEST(without_arbiter_option_accepts_seconds_or_always)
 {
     static const struct {
         const char *text;
@@ -273,7 +273,7 @@ static void expect_hint(bool wanted)
     device_config_fini(&config);
 }
 
-TEST(those_who_outlived_the_arbiter_are_pointed_to_always)
+TEST(lms_with_wait_for_all_and_2nodelms_suggest_without_arbiter_always)
 {
     text(NET "algorithm", "lms");
     expect_hint(false);
@@ -287,7 +287,7 @@ TEST(those_who_outlived_the_arbiter_are_pointed_to_always)
     expect_hint(false);
 }
 
-TEST(lms_needs_no_device_votes)
+TEST(lms_does_not_require_the_device_votes_key)
 {
     remove_key("quorum.device.votes");
     text(NET "algorithm", "lms");
@@ -295,7 +295,7 @@ TEST(lms_needs_no_device_votes)
     device_config_fini(&config);
 }
 
-TEST(ffsplit_needs_one_vote_on_every_node)
+TEST(ffsplit_requires_exactly_one_vote_per_node)
 {
     number("nodelist.node.0.quorum_votes", KEY_U32, 1);
     accept();
@@ -311,7 +311,7 @@ TEST(ffsplit_needs_one_vote_on_every_node)
     device_config_fini(&config);
 }
 
-TEST(lms_with_no_device_votes_is_warned_about)
+TEST(lms_with_zero_device_votes_causes_a_warning)
 {
     remove_key("quorum.device.votes");
     number("quorum.device.votes", KEY_U32, 0);
@@ -321,7 +321,7 @@ TEST(lms_with_no_device_votes_is_warned_about)
     device_config_fini(&config);
 }
 
-TEST(nodes_are_taken_once_in_their_order)
+TEST(node_list_is_read_in_order_without_duplicates)
 {
     text("nodelist.node.2.name", "again");
     number("nodelist.node.2.nodeid", KEY_U32, 1);
@@ -334,7 +334,7 @@ TEST(nodes_are_taken_once_in_their_order)
     device_config_fini(&config);
 }
 
-TEST(the_high_bit_of_a_derived_id_can_be_cleared)
+TEST(clear_node_high_bit_applies_to_ids_derived_from_addresses)
 {
     text("nodelist.node.2.ring0_addr", "192.0.2.1");
     text("totem.clear_node_high_bit", "yes");
@@ -343,20 +343,20 @@ TEST(the_high_bit_of_a_derived_id_can_be_cleared)
     device_config_fini(&config);
 }
 
-TEST(a_node_without_an_id_is_refused_by_position)
+TEST(node_without_an_id_is_rejected_with_its_list_position)
 {
     text("nodelist.node.7.ring0_addr", "node7.example");
     refuse("nodelist.node.7");
 }
 
-TEST(without_nodes_there_is_no_device)
+TEST(empty_nodelist_is_rejected)
 {
     remove_key("nodelist.node.0.ring0_addr");
     remove_key("nodelist.node.1.ring0_addr");
     refuse("nodelist");
 }
 
-TEST(heuristics_need_a_mode_and_a_command)
+TEST(heuristics_are_active_only_with_a_mode_and_a_command)
 {
     text(HEURISTICS "mode", "sync");
     accept();
@@ -371,7 +371,7 @@ TEST(heuristics_need_a_mode_and_a_command)
     device_config_fini(&config);
 }
 
-TEST(commands_that_cannot_be_run_are_refused)
+TEST(malformed_heuristics_command_is_rejected)
 {
     static const char *const bad[] = {"'/bin/false", "/bin/echo \"a", "/bin/true \\", "   "};
 
@@ -386,7 +386,7 @@ TEST(commands_that_cannot_be_run_are_refused)
     }
 }
 
-TEST(odd_commands_are_ignored_and_named)
+TEST(heuristics_command_with_an_invalid_key_name_is_ignored_with_a_warning)
 {
     text(HEURISTICS "exec_a.b", "/bin/true");
     accept();
@@ -395,7 +395,7 @@ TEST(odd_commands_are_ignored_and_named)
     device_config_fini(&config);
 }
 
-TEST(too_many_commands_are_refused)
+TEST(too_many_heuristics_commands_are_rejected)
 {
     for (int i = 0; i < 33; i++) {
         char name[64];
@@ -406,7 +406,7 @@ TEST(too_many_commands_are_refused)
     refuse("exec_NAME");
 }
 
-TEST(debug_follows_the_subsystem_before_the_rest)
+TEST(subsystem_debug_level_overrides_the_global_one)
 {
     text("logging.debug", "on");
     accept();
@@ -419,7 +419,7 @@ TEST(debug_follows_the_subsystem_before_the_rest)
 }
 
 /* The log takes lines as they are. */
-TEST(values_are_shown_printable)
+TEST(invalid_values_are_escaped_in_messages)
 {
     text("logging.debug", "\x1b[31m\n");
     accept();
@@ -429,7 +429,7 @@ TEST(values_are_shown_printable)
     refuse(NET "tls is \"o\\x07n\\xff\"");
 }
 
-TEST(a_host_is_a_name)
+TEST(overlong_or_unprintable_host_name_is_rejected)
 {
     char longer[300];
 
@@ -444,7 +444,7 @@ TEST(a_host_is_a_name)
 }
 
 /* No arbiter would accept a message with this value. */
-TEST(a_cluster_name_fits_into_a_message)
+TEST(cluster_name_too_long_for_a_message_is_rejected)
 {
     static char longer[60000];
 
@@ -454,7 +454,7 @@ TEST(a_cluster_name_fits_into_a_message)
     refuse("totem.cluster_name");
 }
 
-TEST(a_node_has_an_id)
+TEST(node_id_zero_is_rejected)
 {
     remove_key("runtime.votequorum.this_node_id");
     number("runtime.votequorum.this_node_id", KEY_U32, 0);
@@ -462,7 +462,7 @@ TEST(a_node_has_an_id)
 }
 
 /* Nothing may be due again at the moment it is done. */
-TEST(no_timeout_is_so_short_that_the_device_spins)
+TEST(zero_timeouts_are_raised_to_a_minimum)
 {
     limits.heartbeat_ms_min = 1;
     number("quorum.device.timeout", KEY_U32, 0);
@@ -475,7 +475,7 @@ TEST(no_timeout_is_so_short_that_the_device_spins)
     device_config_fini(&config);
 }
 
-TEST(the_arbiter_waits_for_heuristics_but_less_than_sync_timeout)
+TEST(announced_heuristics_time_stays_below_sync_timeout)
 {
     text("quorum.device.heuristics.mode", "sync");
     text("quorum.device.heuristics.exec_ping", "/bin/true");
@@ -485,7 +485,7 @@ TEST(the_arbiter_waits_for_heuristics_but_less_than_sync_timeout)
     device_config_fini(&config);
 }
 
-TEST(stale_node_takes_wait_or_vote)
+TEST(stale_node_option_accepts_only_wait_or_vote)
 {
     accept();
     assert_false(config.agent.stale_waits);

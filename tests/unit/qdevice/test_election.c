@@ -10,7 +10,7 @@ FIXTURE(set_up, tear_down);
 
 /* ---- the election ---- */
 
-TEST(it_starts_after_the_delay_and_survives_the_other_node)
+TEST(node_is_elected_after_the_delay_and_keeps_the_vote_when_left_alone)
 {
     pass(DELAY_MS - 1);
     settle();
@@ -29,7 +29,7 @@ TEST(it_starts_after_the_delay_and_survives_the_other_node)
     assert_non_null(strstr(status(2).why, "quorate confirm-off 1"));
 }
 
-TEST(the_elected_node_gives_the_other_time_to_notice_a_partition)
+TEST(elected_node_delays_its_vote_until_the_peer_can_notice_the_partition)
 {
     d[1].config.timing.skew_ms = 15000; /* longer than quorum.device.timeout */
     agent_driver_config(&d[1]);
@@ -52,7 +52,7 @@ TEST(the_elected_node_gives_the_other_time_to_notice_a_partition)
     assert_elected(1);
 }
 
-TEST(it_does_not_start_while_one_node_has_the_arbiter)
+TEST(no_election_starts_while_one_node_reaches_the_arbiter)
 {
     reach_arbiter(2);
     pass(10 * DELAY_MS);
@@ -66,7 +66,7 @@ TEST(it_does_not_start_while_one_node_has_the_arbiter)
     assert_elected(1);
 }
 
-TEST(the_tie_breaker_chooses)
+TEST(tie_breaker_decides_which_node_is_elected)
 {
     static const struct {
         struct wire_tie_breaker of[3];
@@ -90,7 +90,7 @@ TEST(the_tie_breaker_chooses)
     }
 }
 
-TEST(it_moves_only_to_a_node_whose_heuristics_alone_pass)
+TEST(election_moves_to_the_peer_only_if_its_heuristics_are_better)
 {
     set_heuristics(1, WIRE_HEURISTICS_FAIL);
     set_heuristics(2, WIRE_HEURISTICS_PASS);
@@ -104,7 +104,7 @@ TEST(it_moves_only_to_a_node_whose_heuristics_alone_pass)
     assert_elected(1);
 }
 
-TEST(two_proposals_at_once_end_with_one_elected_node)
+TEST(simultaneous_proposals_elect_only_one_node)
 {
     for (uint32_t id = 1; id <= 2; id++)
         set_heuristics(id, WIRE_HEURISTICS_FAIL);
@@ -117,7 +117,7 @@ TEST(two_proposals_at_once_end_with_one_elected_node)
     assert_elected(2);
 }
 
-TEST(it_ends_when_the_other_node_has_the_arbiter)
+TEST(election_ends_when_the_unelected_node_reaches_the_arbiter)
 {
     wait_for_election();
     reach_arbiter(1);
@@ -131,7 +131,7 @@ TEST(it_ends_when_the_other_node_has_the_arbiter)
         assert_int_equal(d[id].cast, AGENT_CAST_YES);
 }
 
-TEST(the_arbiter_releases_nobody_in_a_partition)
+TEST(reaching_the_arbiter_during_a_partition_does_not_end_the_election)
 {
     wait_for_election();
     set_ring(false);
@@ -141,7 +141,7 @@ TEST(the_arbiter_releases_nobody_in_a_partition)
     assert_elected(1);
 }
 
-TEST(the_holder_of_a_lease_is_elected_as_soon_as_the_other_node_returns)
+TEST(extended_lease_holder_is_elected_as_soon_as_the_peer_returns)
 {
     set_ring(false);
     reach_arbiter(2);
@@ -158,7 +158,7 @@ TEST(the_holder_of_a_lease_is_elected_as_soon_as_the_other_node_returns)
     assert_elected(1);
 }
 
-TEST(a_former_holder_that_the_arbiter_has_served_again_waits_for_the_delay)
+TEST(former_lease_holder_is_not_elected_early_after_a_normal_ack)
 {
     set_ring(false);
     reach_arbiter(2);
@@ -170,7 +170,7 @@ TEST(a_former_holder_that_the_arbiter_has_served_again_waits_for_the_delay)
     assert_no_election();
 }
 
-TEST(a_promise_is_not_sent_before_the_voter_knows_it)
+TEST(promise_not_to_vote_is_sent_only_after_the_voter_confirms)
 {
     agent_driver_resolved(&d[2], 0);
     pass(DELAY_MS);
@@ -184,7 +184,7 @@ TEST(a_promise_is_not_sent_before_the_voter_knows_it)
     assert_elected(1);
 }
 
-TEST(it_ends_with_the_core)
+TEST(node_stops_being_elected_when_its_corosync_exits)
 {
     wait_for_election();
     agent_driver_core_ended(&d[1]);
@@ -194,7 +194,7 @@ TEST(it_ends_with_the_core)
 
 /* ---- stopping ---- */
 
-TEST(an_elected_node_hands_over_before_it_stops)
+TEST(elected_node_hands_over_to_the_peer_before_shutting_down)
 {
     wait_for_election();
     d[1].hold_casts = true;
@@ -210,7 +210,7 @@ TEST(an_elected_node_hands_over_before_it_stops)
     assert_elected(2);
 }
 
-TEST(a_node_hands_over_even_before_the_delay)
+TEST(shutdown_elects_the_peer_without_waiting_for_the_election_delay)
 {
     agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
     settle();
@@ -218,7 +218,7 @@ TEST(a_node_hands_over_even_before_the_delay)
     assert_elected(2);
 }
 
-TEST(nobody_waits_if_there_is_nothing_to_hand_over)
+TEST(shutdown_is_immediate_if_no_handover_is_needed)
 {
     wait_for_election();
     agent_driver_event(&d[2], AGENT_EV_SHUTDOWN);
@@ -244,7 +244,7 @@ TEST(nobody_waits_if_there_is_nothing_to_hand_over)
     assert_true(d[1].stopped && d[2].stopped);
 }
 
-TEST(the_hand_over_is_bounded)
+TEST(handover_at_shutdown_times_out)
 {
     wait_for_election();
     agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
@@ -254,7 +254,7 @@ TEST(the_hand_over_is_bounded)
     assert_true(d[1].stopped);
 }
 
-TEST(the_only_node_that_has_the_arbiter_hands_over)
+TEST(shutdown_of_the_only_node_that_reaches_the_arbiter_elects_the_peer)
 {
     reach_arbiter(1);
     settle();
@@ -263,7 +263,7 @@ TEST(the_only_node_that_has_the_arbiter_hands_over)
     assert_elected(2);
 }
 
-TEST(a_node_whose_core_hangs_does_not_wait_to_hand_over)
+TEST(shutdown_skips_the_handover_if_corosync_hangs)
 {
     wait_for_election();
     d[1].hold_casts = true;
@@ -275,7 +275,7 @@ TEST(a_node_whose_core_hangs_does_not_wait_to_hand_over)
 
 /* ---- settings ---- */
 
-TEST(another_setting_means_no_election)
+TEST(no_election_takes_place_if_the_settings_of_the_nodes_differ)
 {
     start(2, 300, false);
     wait_for_election();
@@ -283,7 +283,7 @@ TEST(another_setting_means_no_election)
     assert_non_null(strstr(status(1).without_arbiter, "No pre-election: the other node has a different"));
 }
 
-TEST(a_node_that_restarts_with_another_setting_releases_the_promise)
+TEST(restart_with_a_different_setting_ends_the_election)
 {
     wait_for_election();
     assert_elected(1);
@@ -292,7 +292,7 @@ TEST(a_node_that_restarts_with_another_setting_releases_the_promise)
     assert_no_election();
 }
 
-TEST(a_reload_on_either_node_ends_it)
+TEST(reload_of_the_setting_or_node_list_on_either_node_ends_the_election)
 {
     for (uint32_t id = 1; id <= 2; id++) {
         set_up(state);
@@ -311,7 +311,7 @@ TEST(a_reload_on_either_node_ends_it)
     }
 }
 
-TEST(a_reload_in_a_partition_does_not_end_the_promise)
+TEST(reload_during_a_partition_does_not_end_the_election)
 {
     wait_for_election();
     set_ring(false);
@@ -327,7 +327,7 @@ TEST(a_reload_in_a_partition_does_not_end_the_promise)
 }
 
 /* While it waited for the verdict, votequorum would go on counting the YES. */
-TEST(a_node_that_is_no_longer_elected_casts_no_until_its_ring_has_a_verdict)
+TEST(node_that_loses_its_elected_status_casts_no_immediately)
 {
     wait_for_election();
     reach_arbiter(1);
@@ -338,7 +338,7 @@ TEST(a_node_that_is_no_longer_elected_casts_no_until_its_ring_has_a_verdict)
     assert_int_equal(d[1].cast, AGENT_CAST_NO);
 }
 
-TEST(a_node_whose_list_is_corrected_asks_for_the_state_of_the_other)
+TEST(correcting_the_node_list_unblocks_the_election)
 {
     d[2].nodes[0].node_id = 3;
     agent_driver_config(&d[2]);
@@ -350,7 +350,7 @@ TEST(a_node_whose_list_is_corrected_asks_for_the_state_of_the_other)
     assert_false(status(2).election_is_blocked);
 }
 
-TEST(it_ends_if_the_other_node_votes_without_taking_part)
+TEST(election_ends_if_the_peer_votes_without_taking_part)
 {
     wait_for_election();
     assert_int_equal(agent_watched_node(d[1].agent), 0);
@@ -369,7 +369,7 @@ TEST(it_ends_if_the_other_node_votes_without_taking_part)
 
 /* ---- the disk ---- */
 
-TEST(a_promise_that_cannot_be_written_elects_nobody)
+TEST(no_node_is_elected_if_the_peer_cannot_store_its_promise)
 {
     disk_fails[2] = true;
     wait_for_election();
@@ -387,7 +387,7 @@ TEST(a_promise_that_cannot_be_written_elects_nobody)
     assert_elected(1);
 }
 
-TEST(a_slow_disk_is_not_reported_as_failing)
+TEST(slow_disk_is_not_reported_as_failing)
 {
     pass(DELAY_MS);
     while (advance(1))
@@ -396,7 +396,7 @@ TEST(a_slow_disk_is_not_reported_as_failing)
     assert_int_equal(agent_driver_logged(&d[2], "cannot be written"), 0);
 }
 
-TEST(a_damaged_file_counts_as_a_promise_until_it_is_released)
+TEST(damaged_state_file_blocks_voting_until_the_peer_returns)
 {
     set_ring(false);
     start(2, WIRE_FOREVER_S, true);
@@ -407,7 +407,7 @@ TEST(a_damaged_file_counts_as_a_promise_until_it_is_released)
     assert_no_election();
 }
 
-TEST(a_damaged_file_is_not_released_by_an_elected_node)
+TEST(node_with_a_damaged_state_file_stays_blocked_while_the_peer_is_elected)
 {
     wait_for_election();
     start(2, WIRE_FOREVER_S, true);
@@ -422,7 +422,7 @@ TEST(a_damaged_file_is_not_released_by_an_elected_node)
 
 /* ---- the override ---- */
 
-TEST(the_override_ends_the_promise_and_elects_nobody)
+TEST(confirm_off_lets_the_unelected_node_vote_again)
 {
     wait_for_election();
     assert_non_null(strstr(confirm_off(2, 1), "member of the ring"));
@@ -442,7 +442,7 @@ TEST(the_override_ends_the_promise_and_elects_nobody)
 }
 
 /* The disk still has the same promise, but the write that erases it is under way. */
-TEST(a_promise_that_was_ended_by_mistake_counts_only_when_it_is_written_again)
+TEST(election_after_a_mistaken_confirm_off_waits_for_the_new_disk_write)
 {
     pass(DELAY_MS);
     while (disk[2].promise == 0)
@@ -461,7 +461,7 @@ TEST(a_promise_that_was_ended_by_mistake_counts_only_when_it_is_written_again)
 
 /* ---- messages ---- */
 
-TEST(bad_messages_are_ignored_and_logged_once)
+TEST(malformed_election_messages_are_ignored_and_logged_once)
 {
     uint8_t proposal[43] = {2, 0x03, 0, 0, 0, 2, 0, 0, 0, 1, 0x80, 0, 0, 0, 0, 0, 0, 7};
     uint32_t warnings = d[2].warning_count;
@@ -485,7 +485,7 @@ TEST(bad_messages_are_ignored_and_logged_once)
 }
 
 /* Every message of an election and its hand-over comes again, at each step of the next election. */
-TEST(old_messages_neither_elect_nor_release)
+TEST(replayed_messages_never_make_an_election_unsafe)
 {
     struct agent_driver_multicast old[64];
     uint32_t senders[64];
@@ -556,7 +556,7 @@ static bool run_case(unsigned first_at, unsigned first, unsigned second_at, unsi
     return was_busy;
 }
 
-TEST(any_two_accidents_at_any_steps_are_safe_and_end_with_an_election)
+TEST(election_completes_safely_after_any_two_failures)
 {
     unsigned length = 0;
 
@@ -570,7 +570,7 @@ TEST(any_two_accidents_at_any_steps_are_safe_and_end_with_an_election)
                     continue;
 }
 
-TEST(a_promise_to_a_replaced_node_ends_when_all_listed_nodes_are_in_the_ring)
+TEST(promise_to_a_replaced_node_ends_when_all_configured_nodes_join)
 {
     wait_for_election();
     set_ring(false);
@@ -582,7 +582,7 @@ TEST(a_promise_to_a_replaced_node_ends_when_all_listed_nodes_are_in_the_ring)
     assert_false(status(2).promised);
 }
 
-TEST(the_end_of_a_lease_is_passed_on_after_a_restart)
+TEST(restarted_device_tells_the_peer_that_its_extended_lease_has_ended)
 {
     disk[2].lease_number = 7;
     restart(2);

@@ -137,7 +137,7 @@ static enum wire_heuristics run(struct fixture *f, uint32_t timeout_ms)
 #define LONG_COMMAND_SIZE 4000
 
 /* More than the worker's socket takes at once. */
-TEST(many_long_commands)
+TEST(command_list_larger_than_the_socket_buffer_is_run_completely)
 {
     static struct heuristics_exec execs[MANY_COMMANDS];
     static char names[MANY_COMMANDS][8];
@@ -265,7 +265,7 @@ static void marked_command(struct fixture *f, const char *format)
 
 /* ---- tests ---- */
 
-TEST(all_pass)
+TEST(run_passes_when_all_commands_succeed)
 {
     struct fixture *f = *state;
 
@@ -276,7 +276,7 @@ TEST(all_pass)
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
 }
 
-TEST(one_fails)
+TEST(one_failing_command_fails_the_run_and_kills_the_others)
 {
     struct fixture *f = *state;
 
@@ -288,7 +288,7 @@ TEST(one_fails)
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
-TEST(cannot_be_executed)
+TEST(run_fails_if_a_command_cannot_be_executed)
 {
     struct fixture *f = *state;
 
@@ -297,7 +297,7 @@ TEST(cannot_be_executed)
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_FAIL);
 }
 
-TEST(killed_by_signal)
+TEST(run_fails_if_a_command_dies_from_a_signal)
 {
     struct fixture *f = *state;
 
@@ -306,7 +306,7 @@ TEST(killed_by_signal)
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_FAIL);
 }
 
-TEST(times_out)
+TEST(command_that_times_out_fails_the_run_and_is_killed)
 {
     struct fixture *f = *state;
     uint64_t start_ms = clock_monotonic_ms();
@@ -318,7 +318,7 @@ TEST(times_out)
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
-TEST(ignores_sigterm)
+TEST(command_that_ignores_sigterm_is_still_killed)
 {
     struct fixture *f = *state;
 
@@ -328,7 +328,7 @@ TEST(ignores_sigterm)
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
-TEST(grandchildren_are_killed)
+TEST(background_children_of_a_command_are_killed_after_the_run)
 {
     struct fixture *f = *state;
 
@@ -338,7 +338,7 @@ TEST(grandchildren_are_killed)
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
-TEST(grandchildren_of_other_sessions_are_killed)
+TEST(children_that_call_setsid_are_killed_after_the_run)
 {
     struct fixture *f = *state;
 
@@ -350,7 +350,7 @@ TEST(grandchildren_of_other_sessions_are_killed)
     assert_true(wait_for(f, none_left, DEADLINE_MS));
 }
 
-TEST(endless_output_is_no_excuse)
+TEST(command_with_endless_output_still_times_out)
 {
     struct fixture *f = *state;
 
@@ -361,7 +361,7 @@ TEST(endless_output_is_no_excuse)
 }
 
 /* Until the log is opened, warnings go to stderr. */
-TEST(last_words_are_logged)
+TEST(last_output_line_of_a_failed_command_is_logged)
 {
     struct fixture *f = *state;
     char text[4096];
@@ -385,7 +385,7 @@ TEST(last_words_are_logged)
     assert_non_null(strstr(text, "exec_a exited with status 3: the disk is gone"));
 }
 
-TEST(newer_run_voids_the_former)
+TEST(new_run_cancels_the_previous_run)
 {
     struct fixture *f = *state;
 
@@ -400,7 +400,7 @@ TEST(newer_run_voids_the_former)
     assert_int_equal(f->results, 1);
 }
 
-TEST(turning_off_during_a_run_leaves_no_condition)
+TEST(disabling_heuristics_during_a_run_leaves_no_warning)
 {
     struct fixture *f = *state;
 
@@ -414,7 +414,7 @@ TEST(turning_off_during_a_run_leaves_no_condition)
     assert_null(condition_at(0));
 }
 
-TEST(regular_runs_come_by_themselves)
+TEST(mode_on_runs_the_commands_periodically)
 {
     struct fixture *f = *state;
 
@@ -467,7 +467,7 @@ TEST(stopped_worker_is_replaced)
     assert_int_not_equal(worker(f), former);
 }
 
-TEST(nothing_is_inherited)
+TEST(commands_inherit_no_extra_file_descriptors)
 {
     struct fixture *f = *state;
 
@@ -477,7 +477,7 @@ TEST(nothing_is_inherited)
     assert_int_equal(run(f, 0), WIRE_HEURISTICS_PASS);
 }
 
-TEST(all_end_with_the_daemon)
+TEST(shutdown_kills_all_running_commands)
 {
     struct fixture *f = *state;
 

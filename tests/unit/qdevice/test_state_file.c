@@ -67,7 +67,7 @@ static void expect_example(void)
     assert_true(wire_numbers_equal(&event.u.restored.stored.ended, &example.ended));
 }
 
-TEST(a_missing_file_is_empty_and_a_written_one_is_read_back)
+TEST(missing_file_reads_as_empty_and_stored_state_is_read_back)
 {
     struct agent_event event;
 
@@ -78,7 +78,7 @@ TEST(a_missing_file_is_empty_and_a_written_one_is_read_back)
     expect_example();
 }
 
-TEST(every_truncation_and_changed_byte_is_noticed)
+TEST(any_truncation_or_changed_byte_is_detected_as_damage)
 {
     struct agent_event event;
     struct stat status;
@@ -105,7 +105,7 @@ TEST(every_truncation_and_changed_byte_is_noticed)
     close(fd);
 }
 
-TEST(a_failed_write_is_reported_and_the_next_may_work)
+TEST(failed_write_is_reported_and_a_later_write_can_succeed)
 {
     close(open(directory, O_CREAT | O_WRONLY | O_CLOEXEC, 0600)); /* a file is in the way */
     assert_false(store());

@@ -79,7 +79,7 @@ static struct world casting_yes(void)
     return w;
 }
 
-TEST(a_silent_voter_is_replaced)
+TEST(unresponsive_voter_is_replaced)
 {
     struct world w = casting_yes();
     uint64_t asked_ms;
@@ -94,7 +94,7 @@ TEST(a_silent_voter_is_replaced)
     assert_true(w.sent.poll && w.sent.cast == AGENT_CAST_NO);
 }
 
-TEST(a_stall_is_waited_out_unless_a_no_is_due)
+TEST(stalled_voter_is_replaced_early_only_if_a_no_vote_is_pending)
 {
     struct world w = casting_yes();
 
@@ -110,7 +110,7 @@ TEST(a_stall_is_waited_out_unless_a_no_is_due)
     assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + 1500);
 }
 
-TEST(a_no_is_due_until_votequorum_has_accepted_it)
+TEST(short_deadline_applies_until_votequorum_accepts_the_no_vote)
 {
     struct world w = casting_yes();
 
@@ -120,7 +120,7 @@ TEST(a_no_is_due_until_votequorum_has_accepted_it)
     assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + TIMING_HOLD_MS / 2);
 }
 
-TEST(a_slow_voter_stays)
+TEST(slow_voter_is_kept_if_it_answers_before_its_replacement_is_ready)
 {
     struct world w = casting_yes();
 
@@ -130,7 +130,7 @@ TEST(a_slow_voter_stays)
     assert_false(pass_time(&w).start_successor);
 }
 
-TEST(the_core_hangs_if_no_successor_connects)
+TEST(corosync_counts_as_hung_if_no_replacement_voter_can_connect)
 {
     for (enum agent_cast cast = AGENT_CAST_NOTHING; cast <= AGENT_CAST_YES; cast++) {
         struct world w = casting_yes();
@@ -146,7 +146,7 @@ TEST(the_core_hangs_if_no_successor_connects)
     }
 }
 
-TEST(the_core_hangs_while_it_refuses_the_voter)
+TEST(corosync_counts_as_hung_while_it_refuses_the_voter)
 {
     struct world w = casting_yes();
     uint64_t since_ms = w.now_ms;
@@ -161,7 +161,7 @@ TEST(the_core_hangs_while_it_refuses_the_voter)
     assert_int_equal(supervisor_deadline_ms(&w.supervisor), VOTING_NEVER);
 }
 
-TEST(a_refused_device_is_registered_again_once_a_second)
+TEST(refused_device_registers_again_at_most_once_a_second)
 {
     struct world w = casting_yes();
     struct voting_report report = {.number = w.sent.number, .attached = true, .refused = true};
@@ -200,7 +200,7 @@ static void explore(const struct world *before, unsigned depth)
     }
 }
 
-TEST(in_any_order_the_voter_has_the_newest_command_and_is_watched)
+TEST(voter_has_the_latest_command_after_any_sequence_of_events)
 {
     struct world w = casting_yes();
 

@@ -70,7 +70,7 @@ static void tell(struct voting_command what)
     assert_int_equal(voter_tell(&voter, &what), Q_OK);
 }
 
-TEST(nothing_is_confirmed_without_a_poll)
+TEST(command_to_cast_nothing_is_confirmed_without_polling)
 {
     struct voting_report report;
 
@@ -83,7 +83,7 @@ TEST(nothing_is_confirmed_without_a_poll)
 }
 
 /* It is alive, but nothing is carried out. */
-TEST(a_poll_that_cannot_be_made_is_reported)
+TEST(failed_poll_is_reported_as_not_accepted)
 {
     struct voting_report report;
 
@@ -96,7 +96,7 @@ TEST(a_poll_that_cannot_be_made_is_reported)
     assert_int_not_equal(report.result, 1); /* CS_OK */
 }
 
-TEST(yes_becomes_no_when_its_time_has_passed)
+TEST(yes_vote_turns_into_no_at_its_deadline)
 {
     struct voting_command yes = command(1, AGENT_CAST_YES);
     uint64_t start_ms = clock_monotonic_ms();
@@ -111,7 +111,7 @@ TEST(yes_becomes_no_when_its_time_has_passed)
     assert_true(clock_monotonic_ms() >= start_ms + 300);
 }
 
-TEST(yes_that_comes_too_late_is_no)
+TEST(already_expired_yes_command_casts_no)
 {
     struct voting_command yes = command(1, AGENT_CAST_YES);
 
@@ -120,7 +120,7 @@ TEST(yes_that_comes_too_late_is_no)
     assert_int_equal(hear().cast, AGENT_CAST_NO);
 }
 
-TEST(more_time_moves_the_end_without_a_poll)
+TEST(extending_the_deadline_causes_no_extra_poll)
 {
     struct voting_command yes = command(1, AGENT_CAST_YES);
     uint64_t polled_ms;
@@ -141,7 +141,7 @@ TEST(more_time_moves_the_end_without_a_poll)
     assert_true(clock_monotonic_ms() >= yes.until_ms);
 }
 
-TEST(time_that_comes_late_is_used_at_once)
+TEST(extension_after_expiry_casts_yes_again_immediately)
 {
     struct voting_command yes = command(1, AGENT_CAST_YES);
 
@@ -155,7 +155,7 @@ TEST(time_that_comes_late_is_used_at_once)
     assert_int_equal(hear().cast, AGENT_CAST_YES);
 }
 
-TEST(votes_are_repeated)
+TEST(vote_is_repeated_at_the_poll_interval)
 {
     struct voting_command no = command(1, AGENT_CAST_NO);
 
@@ -165,7 +165,7 @@ TEST(votes_are_repeated)
         assert_int_equal(hear().cast, AGENT_CAST_NO);
 }
 
-TEST(the_newest_of_several_counts)
+TEST(latest_of_several_queued_commands_wins)
 {
     struct voting_report report = {0};
 
@@ -176,14 +176,14 @@ TEST(the_newest_of_several_counts)
     assert_int_equal(report.cast, AGENT_CAST_NO);
 }
 
-TEST(it_ends_when_told)
+TEST(voter_exits_on_the_end_command)
 {
     tell((struct voting_command){.end = true});
     assert_int_equal(waitpid(voter.pid, NULL, 0), voter.pid);
     assert_int_equal(voter_tell(&voter, &(struct voting_command){.sequence = 1}), Q_ERR_CLOSED);
 }
 
-TEST(it_ends_with_its_agent)
+TEST(voter_exits_when_the_device_closes_its_socket)
 {
     tell(command(1, AGENT_CAST_YES));
     hear();
@@ -194,7 +194,7 @@ TEST(it_ends_with_its_agent)
     assert_int_equal(voter_start(&voter, "Test", "/nonexistent/lock"), Q_OK);
 }
 
-TEST(its_death_is_noticed)
+TEST(death_of_the_voter_is_reported_as_a_closed_connection)
 {
     struct voting_report report;
 
@@ -204,7 +204,7 @@ TEST(its_death_is_noticed)
     assert_int_equal(voter_tell(&voter, &(struct voting_command){.sequence = 1}), Q_ERR_CLOSED);
 }
 
-TEST(signals_for_the_daemon_do_not_end_it)
+TEST(voter_ignores_sigterm_sigint_and_sighup)
 {
     tell(command(1, AGENT_CAST_NO));
     hear(); /* it has set itself up */
@@ -234,7 +234,7 @@ static bool disable_close_range(void)
  * A voter that kept the daemon's descriptors would keep its connections open after the daemon's death.
  * This case must stay the last one, because its seccomp filter cannot be removed.
  */
-TEST_WITH(it_keeps_no_descriptor_without_close_range, NULL, teardown)
+TEST_WITH(voter_closes_inherited_descriptors_even_without_close_range, NULL, teardown)
 {
     struct pollfd other_end = {.events = POLLIN};
     int ends[2], high;

@@ -127,14 +127,14 @@ static int teardown(void **state)
 
 FIXTURE(setup, teardown);
 
-TEST(what_is_carried_out_is_told)
+TEST(completed_command_is_reported_to_the_caller)
 {
     tell(3, AGENT_CAST_NOTHING);
     run_until(has_answered);
     assert_int_equal(carried_out, 3);
 }
 
-TEST(what_votequorum_has_not_taken_is_not_told)
+TEST(vote_not_accepted_by_votequorum_is_not_reported_as_cast)
 {
     tell(3, AGENT_CAST_NO);
     run_until(has_answered);
@@ -143,7 +143,7 @@ TEST(what_votequorum_has_not_taken_is_not_told)
     assert_int_equal(carried_out, 0);
 }
 
-TEST(a_voter_that_dies_is_replaced)
+TEST(voter_that_dies_is_replaced)
 {
     tell(3, AGENT_CAST_YES);
     run_until(has_answered);
@@ -154,7 +154,7 @@ TEST(a_voter_that_dies_is_replaced)
     assert_true(has_ended(former));
 }
 
-TEST(a_stopped_voter_does_not_outlive_the_end)
+TEST(shutdown_kills_a_voter_frozen_by_sigstop)
 {
     pid_t pid = watch.voter.pid;
 
@@ -192,7 +192,7 @@ static bool is_not_hung(void)
     return !core_hung;
 }
 
-TEST_WITH(a_core_that_keeps_every_voter_waiting_hangs, setup_beside_hung_core, teardown)
+TEST_WITH(corosync_counts_as_hung_if_it_blocks_every_voter, setup_beside_hung_core, teardown)
 {
     if (hung_core < 0)
         skip(); /* needs root */
@@ -211,7 +211,7 @@ static bool orphan_has_ended(void)
 }
 
 /* The core hangs, then the agent and the core are killed. A successor that survived would keep casting NO. */
-TEST_WITH(an_orphaned_successor_ends, setup_beside_hung_core, teardown)
+TEST_WITH(orphaned_replacement_voter_exits, setup_beside_hung_core, teardown)
 {
     if (hung_core < 0)
         skip(); /* needs root */
@@ -228,7 +228,7 @@ TEST_WITH(an_orphaned_successor_ends, setup_beside_hung_core, teardown)
     run_until(orphan_has_ended);
 }
 
-TEST(a_core_that_refuses_the_voter_counts_as_hung)
+TEST(corosync_counts_as_hung_if_it_refuses_the_voter)
 {
     tell(3, AGENT_CAST_YES);
     run_until(is_hung);

@@ -71,7 +71,7 @@ static bool carried_out(void)
     return voting.done == sequence;
 }
 
-TEST(what_is_told_is_polled_and_repeated)
+TEST(commanded_vote_is_cast_and_repeated_periodically)
 {
     assert_string_equal(tell(AGENT_CAST_NO, 8, true, VOTING_ACCEPTED), "NO 8");
     assert_true(carried_out());
@@ -80,7 +80,7 @@ TEST(what_is_told_is_polled_and_repeated)
     assert_string_equal(wait_ms(POLL_MS, VOTING_ACCEPTED), "NO 8");
 }
 
-TEST(yes_ends_with_its_time)
+TEST(yes_vote_turns_into_no_at_its_deadline)
 {
     assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED), "YES 8");
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 8");
@@ -88,7 +88,7 @@ TEST(yes_ends_with_its_time)
 }
 
 /* The agent was stopped before the LAN was partitioned. */
-TEST(yes_for_a_ring_that_has_passed_ends_as_no_for_the_newest)
+TEST(expired_yes_casts_no_in_the_newest_ring)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(ring(12, VOTING_ACCEPTED), "");
@@ -98,7 +98,7 @@ TEST(yes_for_a_ring_that_has_passed_ends_as_no_for_the_newest)
 }
 
 /* The ring forms after the lease has ended. */
-TEST(the_newest_ring_may_come_after_the_end)
+TEST(ring_that_forms_after_lease_expiry_gets_no_at_once)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 8");
@@ -106,7 +106,7 @@ TEST(the_newest_ring_may_come_after_the_end)
 }
 
 /* The agent was stopped while it waited for a verdict. */
-TEST(nothing_ends_as_no)
+TEST(undecided_vote_turns_into_no_at_its_deadline)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     ring(12, VOTING_ACCEPTED);
@@ -115,14 +115,14 @@ TEST(nothing_ends_as_no)
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 12");
 }
 
-TEST(no_leaves_a_new_ring_time_too)
+TEST(no_vote_is_not_carried_into_a_new_ring_before_the_deadline)
 {
     tell(AGENT_CAST_NO, 8, true, VOTING_ACCEPTED);
     assert_string_equal(ring(12, VOTING_ACCEPTED), "");
     assert_string_equal(wait_ms(LEASE_MS, VOTING_ACCEPTED), "NO 12");
 }
 
-TEST(an_agent_that_has_gone_leaves_no_time)
+TEST(vote_is_withdrawn_at_once_when_the_device_process_dies)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     ring(12, VOTING_ACCEPTED);
@@ -136,13 +136,13 @@ TEST(an_agent_that_has_gone_leaves_no_time)
     assert_string_equal(wait_ms(20, VOTING_ACCEPTED), "NO 16");
 }
 
-TEST(a_voter_that_was_never_told_has_nothing_to_say)
+TEST(voter_without_any_command_casts_nothing)
 {
     voting_on_agent_gone(&voting);
     assert_string_equal(ring(12, VOTING_ACCEPTED), "");
 }
 
-TEST(what_must_be_tried_again_is_not_carried_out)
+TEST(poll_answered_with_try_again_is_retried_before_confirming)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(tell(AGENT_CAST_NO, 8, true, VOTING_TRY_AGAIN), "NO 8");
@@ -156,7 +156,7 @@ TEST(what_must_be_tried_again_is_not_carried_out)
 }
 
 /* The ring has changed: votequorum uses the old vote until it has one for the new ring. */
-TEST(a_vote_for_a_former_ring_is_not_carried_out)
+TEST(vote_rejected_for_an_old_ring_is_not_confirmed)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(tell(AGENT_CAST_NO, 8, true, VOTING_FORMER_RING), "NO 8");
@@ -166,7 +166,7 @@ TEST(a_vote_for_a_former_ring_is_not_carried_out)
     assert_true(carried_out());
 }
 
-TEST(a_new_pace_counts_from_now)
+TEST(changed_poll_interval_takes_effect_immediately)
 {
     struct voting_command command = {.sequence = 1,
                                      .cast = AGENT_CAST_YES,
@@ -186,7 +186,7 @@ TEST(a_new_pace_counts_from_now)
 }
 
 /* It cast NO unasked before the agent was heard again: the device must stay alive for votequorum. */
-TEST(nothing_after_no_goes_on_with_no)
+TEST(voter_keeps_repeating_no_when_told_to_cast_nothing)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     now_ms += LEASE_MS;
@@ -196,7 +196,7 @@ TEST(nothing_after_no_goes_on_with_no)
     assert_string_equal(wait_ms(POLL_MS, VOTING_ACCEPTED), "NO 12");
 }
 
-TEST(a_refused_vote_is_repeated_until_the_device_is_registered)
+TEST(refused_vote_is_repeated_until_the_device_is_registered)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_REFUSED), "YES 8");
@@ -206,7 +206,7 @@ TEST(a_refused_vote_is_repeated_until_the_device_is_registered)
     assert_true(carried_out() && !voting.refused);
 }
 
-TEST(an_orphan_without_a_registration_has_nothing_to_withdraw)
+TEST(orphaned_voter_stops_polling_if_the_device_is_not_registered)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     voting_on_agent_gone(&voting);
@@ -225,7 +225,7 @@ static bool wakes_ring(enum voting_result result)
     return poll.wakes_ring;
 }
 
-TEST(the_first_accepted_no_wakes_each_ring)
+TEST(idle_ring_is_woken_only_until_its_first_no_vote_is_accepted)
 {
     assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED), "YES 8");
     assert_false(wakes_ring(VOTING_ACCEPTED)); /* the lease ends, and a changed vote is broadcast anyway */
@@ -235,7 +235,7 @@ TEST(the_first_accepted_no_wakes_each_ring)
     assert_false(wakes_ring(VOTING_ACCEPTED));
 }
 
-TEST(a_command_can_end_early_with_its_ring)
+TEST(yes_vote_limited_to_one_ring_turns_into_no_on_a_ring_change)
 {
     tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
     voting.command.next_ring_until_ms = now_ms;
@@ -245,7 +245,7 @@ TEST(a_command_can_end_early_with_its_ring)
     assert_string_equal(polls(VOTING_ACCEPTED), "NO 12");
 }
 
-TEST(only_the_voters_own_no_is_retried_early)
+TEST(failed_poll_is_retried_early_only_when_withdrawing_an_expired_vote)
 {
     assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_FORMER_RING), "YES 8");
     assert_string_equal(wait_ms(LEASE_MS, VOTING_FAILED), "NO 8");

@@ -26,7 +26,7 @@ static void drop(uint64_t id)
     assert_null(connection_table_get(&table, id));
 }
 
-TEST(an_id_finds_its_connection_only)
+TEST(stale_id_does_not_find_the_connection_that_reuses_its_slot)
 {
     uint64_t first = add(), again;
 
@@ -39,7 +39,7 @@ TEST(an_id_finds_its_connection_only)
     drop(again);
 }
 
-TEST(it_grows_and_keeps_slots_small)
+TEST(table_grows_while_slot_numbers_stay_compact)
 {
     enum { COUNT = 500 };
     uint64_t ids[COUNT];

@@ -70,8 +70,8 @@ static void split_evenly(enum wire_algorithm algorithm, enum wire_heuristics heu
 
 /* ---- safety ---- */
 
-/* Upstream's: ACK to node 2 after 1.5 H, while node 1 keeps its own until 2 H. */
-TEST(u01_the_other_partition_waits_until_the_silent_holder_has_given_up)
+/* Defect U1. Upstream's: ACK to node 2 after 1.5 H, while node 1 keeps its own until 2 H. */
+TEST(other_partition_waits_until_the_vote_of_a_silent_holder_expires)
 {
     whole_cluster(FF, 2, U);
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
@@ -80,9 +80,11 @@ TEST(u01_the_other_partition_waits_until_the_silent_holder_has_given_up)
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-/* S26: the link of one of the holders dies; the upstream arbiter ACKs the other partition while node 2 holds
- * its ACK. */
-TEST(u07_lms_grants_exclude_one_another_when_a_holder_leaves)
+/*
+ * Defect U7. S26: the link of one of the holders dies; the upstream arbiter ACKs the other partition while
+ * node 2 holds its ACK.
+ */
+TEST(lms_revokes_before_granting_when_a_holder_disconnects)
 {
     split_evenly(LMS, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO NACK 1.12");
@@ -92,8 +94,8 @@ TEST(u07_lms_grants_exclude_one_another_when_a_holder_leaves)
     assert_non_null(strstr(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12"));
 }
 
-/* S27: heuristics fail at the holder; upstream's ACKs the other side while it still casts. */
-TEST(u07_lms_grants_exclude_one_another_when_heuristics_change)
+/* Defect U7. S27: heuristics fail at the holder; upstream's ACKs the other side while it still casts. */
+TEST(lms_revokes_before_granting_when_heuristics_change)
 {
     whole_cluster(LMS, 2, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -106,8 +108,11 @@ TEST(u07_lms_grants_exclude_one_another_when_heuristics_change)
     assert_string_equal(driver_confirm(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-/* S33: node 2, compared with what node 1 had reported before, gets an ACK, then node 1 gets one too. */
-TEST(u08_2nodelms_decides_once_for_both)
+/*
+ * Defect U8. S33: node 2, compared with what node 1 had reported before, gets an ACK, then node 1 gets one
+ * too.
+ */
+TEST(two_node_lms_never_acks_both_sides_of_a_split)
 {
     whole_cluster(TWO, 2, U);
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, PASS), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
@@ -116,7 +121,8 @@ TEST(u08_2nodelms_decides_once_for_both)
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
-TEST(u21_a_killed_device_is_waited_for)
+/* Defect U21. */
+TEST(vote_of_a_killed_device_is_not_reassigned_before_it_expires)
 {
     whole_cluster(FF, 2, U);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -127,8 +133,8 @@ TEST(u21_a_killed_device_is_waited_for)
 
 /* ---- which clients count ---- */
 
-/* S17 on the whole machine: the partner's candidate sees the new value at once. */
-TEST(u02_heuristics_count_for_all_from_the_moment_they_are_reported)
+/* Defect U2. S17 on the whole machine: the partner's candidate sees the new value at once. */
+TEST(heuristics_change_immediately_affects_the_whole_partition)
 {
     split_evenly(FF, PASS);
     assert_string_equal(
@@ -138,17 +144,19 @@ TEST(u02_heuristics_count_for_all_from_the_moment_they_are_reported)
     assert_string_equal(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12");
 }
 
-/* S7b. */
-TEST(u03_who_leaves_does_not_count_any_more)
+/* Defect U3. S7b. */
+TEST(disconnected_node_no_longer_counts_for_its_partition)
 {
     split_evenly(FF, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO NACK 1.12");
     assert_string_equal(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12");
 }
 
-/* S16: node 2 withholds its confirmation of a NACK when it is about to win; nobody may lose an ACK because of
- * that. */
-TEST(u04_a_late_confirmation_swallows_no_ack)
+/*
+ * Defect U4. S16: node 2 withholds its confirmation of a NACK when it is about to win; nobody may lose an ACK
+ * because of that.
+ */
+TEST(late_nack_confirmation_does_not_suppress_a_later_ack)
 {
     uint32_t late;
 
@@ -162,8 +170,8 @@ TEST(u04_a_late_confirmation_swallows_no_ack)
     assert_string_equal(driver_confirm(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-/* S24: with the sender's old data a healthy rejoin gets NACK, then ACK. */
-TEST(u11_a_healthy_rejoin_is_never_told_nack)
+/* Defect U11. S24: with the sender's old data a healthy rejoin gets NACK, then ACK. */
+TEST(no_node_gets_a_nack_when_partitions_merge)
 {
     whole_cluster(LMS, 3, U);
     driver_membership(&d, 1, "1", 1, 12, U);
@@ -176,8 +184,8 @@ TEST(u11_a_healthy_rejoin_is_never_told_nack)
         assert_int_equal(driver_grant(&d, node), GRANT_HELD);
 }
 
-/* S26 step 1, S31: the winners leave, and the losers are told without asking. */
-TEST(u12_losers_are_told_when_the_winner_has_left)
+/* Defect U12. S26 step 1, S31: the winners leave, and the losers are told without asking. */
+TEST(loser_gets_an_ack_when_the_winner_shuts_down)
 {
     static const enum wire_algorithm algorithms[] = {LMS, TWO};
 
@@ -223,7 +231,8 @@ static void check_any_order(enum wire_algorithm algorithm, bool keep_active, con
     }
 }
 
-TEST(u07_u11_the_order_of_arrival_does_not_matter)
+/* Defects U7 and U11. */
+TEST(decision_is_independent_of_the_order_of_reports)
 {
     static const char *const splits[][4] = {{"1,2", "1,2", "3,4", "3,4"},
                                             {"1", "2,3,4", "2,3,4", "2,3,4"},
@@ -243,7 +252,8 @@ TEST(u07_u11_the_order_of_arrival_does_not_matter)
 
 /* ---- half-initialised clients: U13, P1, P8, P11 ---- */
 
-TEST(u13_p08_a_client_that_reports_nothing_holds_nobody_up)
+/* Defects U13 and P8. */
+TEST(client_that_reports_no_membership_does_not_block_the_decision)
 {
     driver_connect(&d, 3);
     driver_preinit(&d, 3, "C");
@@ -255,7 +265,8 @@ TEST(u13_p08_a_client_that_reports_nothing_holds_nobody_up)
     assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 8, U), "2<VOTE_INFO ACK 1.8"));
 }
 
-TEST(p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_leave)
+/* Defects P1 and P11. */
+TEST(client_without_a_membership_is_unaffected_when_another_disconnects)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_TEST, FF, TWO, LMS};
 
@@ -285,8 +296,8 @@ TEST(p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_leave)
 
 /* ---- lists ---- */
 
-/* [1,1,1] of four is one node, and [1,7,8] is one configured node. */
-TEST(u14_only_configured_nodes_count_and_each_of_them_once)
+/* Defect U14. [1,1,1] of four is one node, and [1,7,8] is one configured node. */
+TEST(duplicate_and_unconfigured_ids_in_a_membership_are_not_counted)
 {
     static const char *const lists[] = {"1,1,1", "1,7,8", "1,7,7,8,1"};
 
@@ -303,7 +314,8 @@ TEST(u14_only_configured_nodes_count_and_each_of_them_once)
     }
 }
 
-TEST(u14_a_configuration_with_duplicates_is_no_larger)
+/* Defect U14. */
+TEST(duplicate_ids_in_the_configured_list_are_counted_once)
 {
     driver_join(&d, 1, 1, FF, "1,2,2,2,2,1");
     driver_join(&d, 2, 2, FF, "1,2");
@@ -313,9 +325,11 @@ TEST(u14_a_configuration_with_duplicates_is_no_larger)
 
 /* ---- waiting ---- */
 
-/* Node 1 keeps reporting that all are together; the rest is two of three. Decided after 2 H, and delivered at
- * once. */
-TEST(u15_disagreement_is_decided_after_two_heartbeats_and_stays_decided)
+/*
+ * Defect U15. Node 1 keeps reporting that all are together; the rest is two of three. Decided after 2 H, and
+ * delivered at once.
+ */
+TEST(conflicting_memberships_are_decided_after_two_heartbeats)
 {
     whole_cluster(LMS, 3, U);
     driver_membership(&d, 2, "2,3", 2, 12, U);
@@ -325,8 +339,8 @@ TEST(u15_disagreement_is_decided_after_two_heartbeats_and_stays_decided)
     assert_string_equal(driver_confirm(&d, 1), "2<VOTE_INFO ACK 2.12; 3<VOTE_INFO ACK 2.12");
 }
 
-/* Messages other than a new list do not restart the wait, however often they come. */
-TEST(u15_talk_does_not_prolong_the_wait)
+/* Defect U15. Messages other than a new list do not restart the wait, however often they come. */
+TEST(repeated_messages_do_not_extend_the_wait_for_matching_memberships)
 {
     whole_cluster(LMS, 3, U);
     driver_membership(&d, 2, "2,3", 2, 12, U);
@@ -343,7 +357,8 @@ TEST(u15_talk_does_not_prolong_the_wait)
     assert_string_equal(driver_heuristics(&d, 2, PASS), "2<HEURISTICS_CHANGE_REPLY NO_CHANGE 2.12");
 }
 
-TEST(u15_a_new_membership_gets_a_new_wait)
+/* Defect U15. */
+TEST(new_membership_restarts_the_wait_for_matching_reports)
 {
     whole_cluster(FF, 4, U);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -355,8 +370,8 @@ TEST(u15_a_new_membership_gets_a_new_wait)
     assert_non_null(strstr(driver_membership(&d, 1, "1,3,4", 1, 16, U), "4<VOTE_INFO ACK 1.16"));
 }
 
-/* S10: the holders of the vote keep it while the configuration is changing. */
-TEST(u16_a_configuration_change_stops_nobody)
+/* Defect U16. S10: the holders of the vote keep it while the configuration is changing. */
+TEST(nodes_keep_the_vote_during_a_node_list_change)
 {
     whole_cluster(FF, 2, U);
     assert_string_equal(driver_list(&d, 1, WIRE_LIST_CHANGED_CONFIG, "1,2,3,4"),
@@ -370,8 +385,8 @@ TEST(u16_a_configuration_change_stops_nobody)
 
 /* ---- keep active partition ---- */
 
-/* Chosen is not granted: a side that had to wait and then lost was never active. */
-TEST(u17_active_is_who_was_given_the_vote)
+/* Defect U17. Chosen is not granted: a side that had to wait and then lost was never active. */
+TEST(partition_becomes_active_only_when_it_actually_gets_the_vote)
 {
     whole_cluster(FF, 2, U);
     for (int node = 1; node <= 2; node++)
@@ -385,8 +400,8 @@ TEST(u17_active_is_who_was_given_the_vote)
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
 }
 
-/* It is remembered while there is no winner. */
-TEST(u17_active_is_remembered_when_nobody_wins)
+/* Defect U17. It is remembered while there is no winner. */
+TEST(active_partition_is_remembered_while_no_partition_wins)
 {
     split_evenly(FF, U);
     for (int node = 1; node <= 4; node++)
@@ -405,7 +420,8 @@ TEST(u17_active_is_remembered_when_nobody_wins)
 
 /* ---- warnings: U20, U23 ---- */
 
-TEST(u20_an_odd_cluster_under_ffsplit_is_warned_about_once)
+/* Defect U20. */
+TEST(odd_node_count_under_ffsplit_causes_one_warning)
 {
     driver_join(&d, 1, 1, FF, "1,2,3");
     driver_membership(&d, 1, "1,2,3", 1, 8, U);
@@ -415,7 +431,8 @@ TEST(u20_an_odd_cluster_under_ffsplit_is_warned_about_once)
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
 }
 
-TEST(u23_a_tie_breaker_that_is_no_node_is_warned_about)
+/* Defect U23. */
+TEST(unknown_tie_breaker_node_causes_a_warning)
 {
     d.tie_breaker = (struct wire_tie_breaker){WIRE_TIE_BREAKER_NODE_ID, 9};
     driver_join(&d, 1, 1, FF, "1,2");
@@ -425,7 +442,8 @@ TEST(u23_a_tie_breaker_that_is_no_node_is_warned_about)
 
 /* ---- sending: U19, P5 ---- */
 
-TEST(u19_p05_a_failed_send_costs_whom_it_was_for)
+/* Defects U19 and P5. */
+TEST(send_failure_disconnects_only_the_recipient)
 {
     whole_cluster(FF, 2, U);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -436,7 +454,8 @@ TEST(u19_p05_a_failed_send_costs_whom_it_was_for)
     assert_int_equal(d.closed, 0);
 }
 
-TEST(p05_a_message_too_large_for_its_receiver_ends_that_one_alone)
+/* Defect P5. */
+TEST(oversized_reply_closes_only_the_affected_connection)
 {
     struct arbiter_settings settings;
 

@@ -27,7 +27,7 @@ static void two_nodes(enum wire_algorithm algorithm)
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
 }
 
-TEST(a_client_that_has_not_reported_holds_nobody_up)
+TEST(client_that_reports_no_membership_does_not_block_the_ack)
 {
     driver_join(&d, 1, 1, FF, "1,2");
     driver_join(&d, 2, 2, FF, "1,2");
@@ -35,7 +35,7 @@ TEST(a_client_that_has_not_reported_holds_nobody_up)
                         "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8; 1<VOTE_INFO ACK 1.8");
 }
 
-TEST(loser_confirms_before_winner_is_told)
+TEST(winner_gets_its_ack_only_after_the_loser_confirms_its_nack)
 {
     two_nodes(FF);
     assert_string_equal(driver_membership(&d, 2, "2", 2, 12, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.12");
@@ -46,7 +46,7 @@ TEST(loser_confirms_before_winner_is_told)
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
 }
 
-TEST(a_wrong_confirmation_releases_nobody)
+TEST(confirmation_with_a_wrong_sequence_number_is_ignored)
 {
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -59,7 +59,7 @@ TEST(a_wrong_confirmation_releases_nobody)
 }
 
 /* The client confirms and ignores a vote for a ring it has left: such a confirmation proves nothing. */
-TEST(a_confirmation_for_a_former_ring_releases_nobody)
+TEST(confirmation_for_a_previous_ring_is_ignored)
 {
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -73,7 +73,7 @@ TEST(a_confirmation_for_a_former_ring_releases_nobody)
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
-TEST(a_killed_holder_is_waited_for_as_long_as_it_can_vote)
+TEST(vote_of_a_killed_holder_is_reassigned_only_after_it_expires)
 {
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -86,7 +86,7 @@ TEST(a_killed_holder_is_waited_for_as_long_as_it_can_vote)
 }
 
 /* Its votequorum does not wait for the device as long as the arbiter does for the dead node's vote. */
-TEST(a_winner_that_loses_its_quorum_in_the_wait_is_told_of)
+TEST(warning_is_logged_if_the_winner_loses_quorum_while_waiting_for_the_vote)
 {
     two_nodes(FF);
     driver_quorum(&d, 2, "1,2", true);
@@ -105,7 +105,7 @@ TEST(a_winner_that_loses_its_quorum_in_the_wait_is_told_of)
     assert_non_null(strstr(driver_cluster(&d)->warning, "node 2")); /* for whoever looks later */
 }
 
-TEST(a_loser_and_a_node_that_starts_are_no_reason_to_warn)
+TEST(inquorate_loser_or_starting_node_causes_no_warning)
 {
     two_nodes(FF);
     driver_quorum(&d, 1, "1,2", true);
@@ -122,21 +122,21 @@ TEST(a_loser_and_a_node_that_starts_are_no_reason_to_warn)
     assert_string_equal(driver_cluster(&d)->warning, "");
 }
 
-TEST(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_ffsplit)
+TEST(clean_shutdown_over_tls_ends_the_grant_at_once_under_ffsplit)
 {
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO ACK 2.12");
 }
 
-TEST(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_lms)
+TEST(clean_shutdown_over_tls_ends_the_grant_at_once_under_lms)
 {
     two_nodes(WIRE_ALGORITHM_LMS);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO ACK 2.12");
 }
 
-TEST(a_clean_shutdown_proves_nothing_under_2nodelms)
+TEST(clean_shutdown_does_not_end_the_grant_under_2nodelms)
 {
     two_nodes(WIRE_ALGORITHM_2NODELMS);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -144,7 +144,7 @@ TEST(a_clean_shutdown_proves_nothing_under_2nodelms)
     assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
 }
 
-TEST(upstream_timing_waits_for_no_expiring_grant)
+TEST(upstream_timing_mode_reassigns_the_vote_without_waiting)
 {
     struct arbiter_settings settings;
 
@@ -157,7 +157,7 @@ TEST(upstream_timing_waits_for_no_expiring_grant)
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_EOF), "2<VOTE_INFO ACK 2.12");
 }
 
-TEST(a_silent_holder_is_dropped_and_waited_for)
+TEST(silent_holder_is_disconnected_and_its_grant_expires_later)
 {
     two_nodes(FF);
     driver_pass(&d, 4000);
@@ -168,7 +168,7 @@ TEST(a_silent_holder_is_dropped_and_waited_for)
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-TEST(a_loser_that_never_confirms_is_given_up)
+TEST(loser_that_never_confirms_its_nack_is_disconnected)
 {
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -184,7 +184,7 @@ TEST(a_loser_that_never_confirms_is_given_up)
     assert_non_null(strstr(driver_pass(&d, 9000), "1<VOTE_INFO ACK 1.12"));
 }
 
-TEST(a_majority_does_not_wait)
+TEST(majority_gets_the_vote_without_waiting_for_old_grants)
 {
     for (int node = 1; node <= 4; node++)
         driver_join(&d, node, (uint32_t)node, FF, "1,2,3,4");
@@ -201,7 +201,7 @@ TEST(a_majority_does_not_wait)
  * Node 1 got the vote as half of two nodes; on the other side a third node was added. Two of three are a
  * majority, but node 1 goes by the old number: alone with its vote it is quorate.
  */
-TEST(a_majority_of_a_changed_configuration_waits)
+TEST(majority_under_a_changed_node_list_waits_for_the_old_grant)
 {
     for (int gone = 0; gone < 2; gone++) {
         driver_init(&d);
@@ -233,7 +233,7 @@ TEST(a_majority_of_a_changed_configuration_waits)
     }
 }
 
-TEST(a_returning_holder_is_served_and_its_rival_waits)
+TEST(holder_that_reconnects_gets_its_vote_back_at_once)
 {
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -246,7 +246,7 @@ TEST(a_returning_holder_is_served_and_its_rival_waits)
     assert_non_null(strstr(driver_membership(&d, 1, "1", 1, 12, U), "1<VOTE_INFO ACK 1.12"));
 }
 
-TEST(no_ack_before_the_grant_is_recorded)
+TEST(ack_is_sent_only_after_the_grant_is_persisted)
 {
     d.hold_persist = true;
     driver_join(&d, 1, 1, FF, "1,2");
@@ -254,7 +254,7 @@ TEST(no_ack_before_the_grant_is_recorded)
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "1<VOTE_INFO ACK 1.8");
 }
 
-TEST(no_ack_while_the_record_cannot_be_written)
+TEST(ack_is_withheld_while_the_grant_cannot_be_persisted)
 {
     d.persist_result = ARBITER_PERSIST_FAILED;
     driver_join(&d, 1, 1, FF, "1,2");
@@ -264,7 +264,7 @@ TEST(no_ack_while_the_record_cannot_be_written)
     assert_string_equal(driver_pass(&d, 1000), "1<VOTE_INFO ACK 1.8");
 }
 
-TEST(an_outdated_answer_to_a_record_releases_nobody)
+TEST(completion_of_an_outdated_write_does_not_release_the_ack)
 {
     d.hold_persist = true;
     driver_join(&d, 1, 1, FF, "1,2");
@@ -280,7 +280,7 @@ TEST(an_outdated_answer_to_a_record_releases_nobody)
 }
 
 /* Start with a record naming node 1 as the only holder; node 2 returns first. */
-TEST(the_old_holder_is_served_first_after_a_restart)
+TEST(previous_holder_gets_the_vote_back_after_an_arbiter_restart)
 {
     struct arbiter_settings settings;
     struct grant_holder holder = {1, 19000};
@@ -303,7 +303,7 @@ TEST(the_old_holder_is_served_first_after_a_restart)
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
-TEST(without_records_half_a_cluster_waits_after_the_start)
+TEST(half_of_a_cluster_waits_for_the_grace_period_if_records_are_missing)
 {
     struct arbiter_settings settings;
 
@@ -318,7 +318,7 @@ TEST(without_records_half_a_cluster_waits_after_the_start)
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
 }
 
-TEST(without_records_a_whole_cluster_does_not_wait)
+TEST(whole_cluster_gets_the_vote_at_once_if_records_are_missing)
 {
     struct arbiter_settings settings;
 
@@ -329,7 +329,7 @@ TEST(without_records_a_whole_cluster_does_not_wait)
     assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 12, U), "2<VOTE_INFO ACK 1.12"));
 }
 
-TEST(contradicting_reports_are_waited_out_within_a_bound)
+TEST(wait_on_conflicting_memberships_times_out)
 {
     two_nodes(FF);
     /* Node 1 insists on a membership that node 2 has left, and both stay connected. */
@@ -343,7 +343,7 @@ TEST(contradicting_reports_are_waited_out_within_a_bound)
     assert_string_equal(driver_pass(&d, 1000), "1<VOTE_INFO NACK 1.8");
 }
 
-TEST(a_configuration_under_way_costs_nobody_the_vote)
+TEST(nodes_keep_the_vote_during_a_node_list_change)
 {
     two_nodes(FF);
     assert_string_equal(driver_config(&d, 1, "1,2,3,4"), "1<NODE_LIST_REPLY NO_CHANGE 1.8");
@@ -353,7 +353,7 @@ TEST(a_configuration_under_way_costs_nobody_the_vote)
 }
 
 /* docs/spec/observed.md: votequorum brings a withdrawn vote back. */
-TEST(a_loser_that_says_it_is_quorate_is_told_again)
+TEST(loser_that_reports_quorum_gets_another_nack)
 {
     two_nodes(FF);
     driver_membership(&d, 2, "2", 2, 12, U);
@@ -366,7 +366,7 @@ TEST(a_loser_that_says_it_is_quorate_is_told_again)
 }
 
 /* docs/spec/observed.md: without a token votequorum cannot withdraw what the device has withdrawn. */
-TEST(a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not)
+TEST(winner_waits_until_the_loser_reports_loss_of_quorum)
 {
     two_nodes(FF);
     driver_quorum(&d, 1, "1,2", true);
@@ -379,7 +379,7 @@ TEST(a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not)
     assert_int_equal(driver_grant(&d, 2), GRANT_NONE);
 }
 
-TEST(a_loser_that_says_nothing_is_not_waited_for_longer_than_a_ring_can_take)
+TEST(wait_for_the_loser_to_report_loss_of_quorum_times_out)
 {
     two_nodes(FF);
     driver_quorum(&d, 2, "1,2", true);
@@ -394,7 +394,7 @@ TEST(a_loser_that_says_nothing_is_not_waited_for_longer_than_a_ring_can_take)
     assert_string_equal(driver_pass(&d, 1000), "1<VOTE_INFO ACK 1.12");
 }
 
-TEST(a_device_of_ours_takes_its_own_place)
+TEST(reconnect_with_the_same_instance_id_replaces_the_old_connection)
 {
     d.instance = 77;
     two_nodes(FF);
@@ -411,7 +411,7 @@ TEST(a_device_of_ours_takes_its_own_place)
     assert_string_equal(driver_init_message(&d, 4, 1, FF), "4<INIT_REPLY 17");
 }
 
-TEST(a_device_of_ours_is_waited_for_no_longer_than_it_says)
+TEST(grant_of_our_device_expires_after_its_announced_lease)
 {
     d.instance = 77;
     two_nodes(FF);
@@ -421,7 +421,7 @@ TEST(a_device_of_ours_is_waited_for_no_longer_than_it_says)
     assert_non_null(strstr(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12"));
 }
 
-TEST(a_cluster_is_forgotten_with_its_last_vote)
+TEST(cluster_is_removed_when_its_last_grant_expires)
 {
     two_nodes(FF);
     driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY);

@@ -46,7 +46,7 @@ static enum q_err pass_on(void)
     return enrolment_pass_on(&enrolment, STDIN_FILENO, "a peer", 1);
 }
 
-TEST(one_program_takes_all_until_it_is_told_to_end)
+TEST(enrolment_helper_is_reused_and_never_blocks_the_arbiter)
 {
     int channel;
 
@@ -64,7 +64,7 @@ TEST(one_program_takes_all_until_it_is_told_to_end)
     enrolment_end(&enrolment);
 }
 
-TEST(one_that_dies_is_not_started_at_once)
+TEST(crashed_enrolment_helper_is_restarted_only_after_a_delay)
 {
     static char dying[] = "/bin/false";
     enum q_err err;
@@ -82,7 +82,7 @@ TEST(one_that_dies_is_not_started_at_once)
     enrolment_end(&enrolment);
 }
 
-TEST(one_that_is_not_there_is_said_once)
+TEST(missing_enrolment_helper_is_reported)
 {
     static char missing[] = "/nowhere/program";
 

@@ -43,7 +43,7 @@ static void assert_conditions(json_t *txn, const char *text)
     json_decref(txn);
 }
 
-TEST(test_conditions)
+TEST(transactions_carry_the_expected_compare_conditions)
 {
     struct owner_action write = {.made = 3, .revision = 5, .owner = 1, .absent = 2};
     struct actions list;
@@ -61,7 +61,7 @@ TEST(test_conditions)
     actions_fini(&list);
 }
 
-TEST(test_answers_to_writes)
+TEST(write_responses_are_parsed_and_malformed_ones_count_as_unanswered)
 {
     static const struct {
         const char *text;
@@ -103,7 +103,7 @@ static void assert_group(const char *txn, uint64_t wanted)
     json_decref(answer);
 }
 
-TEST(test_group)
+TEST(group_id_is_parsed_from_the_etcd_response)
 {
     assert_group("{'succeeded':true}", 5);
     assert_group("{'responses':[{'response_range':{'kvs':[{'value':<00000000000000ff>}]}}]}", 255);

@@ -222,7 +222,7 @@ static void expect_refusal(int node, uint32_t because_of)
 
 /* ---- the agreement ---- */
 
-TEST(the_smaller_setting_is_agreed_and_written_once)
+TEST(shorter_lease_setting_is_agreed_and_persisted_once)
 {
     uint32_t saves;
 
@@ -242,7 +242,7 @@ TEST(the_smaller_setting_is_agreed_and_written_once)
     assert_int_equal(leave_2_alone(), 40);
 }
 
-TEST(an_upstream_device_agrees_to_nothing)
+TEST(no_extended_lease_is_agreed_with_an_upstream_device)
 {
     nodes[1].is_upstream = true;
     together();
@@ -250,7 +250,7 @@ TEST(an_upstream_device_agrees_to_nothing)
     assert_int_equal(leave_2_alone(), 0);
 }
 
-TEST(a_change_to_the_upstream_device_ends_the_agreement)
+TEST(switching_to_the_upstream_device_ends_the_lease_agreement)
 {
     together();
     leave(1, ARBITER_GONE_CLOSE_NOTIFY);
@@ -264,14 +264,14 @@ TEST(a_change_to_the_upstream_device_ends_the_agreement)
     assert_int_equal(leave_2_alone(), 0);
 }
 
-TEST(nodes_without_certificates_agree_to_nothing)
+TEST(no_extended_lease_is_agreed_without_client_certificates)
 {
     nodes[1].has_no_certificate = true;
     together();
     assert_int_equal(leave_2_alone(), 0);
 }
 
-TEST(nothing_is_proposed_while_the_disk_fails)
+TEST(no_extended_lease_is_proposed_while_the_disk_fails)
 {
     disk_state = DISK_FAILS;
     together();
@@ -282,7 +282,7 @@ TEST(nothing_is_proposed_while_the_disk_fails)
     assert_int_equal(leave_2_alone(), 300);
 }
 
-TEST(one_node_alone_makes_no_agreement)
+TEST(extended_lease_requires_both_nodes_to_store_the_agreement)
 {
     nodes[1].cannot_store = true;
     together();
@@ -290,7 +290,7 @@ TEST(one_node_alone_makes_no_agreement)
     assert_int_equal(leave_2_alone(), 0);
 }
 
-TEST(a_node_stores_a_shorter_length_only_when_the_old_id_is_dead)
+TEST(shorter_lease_is_stored_only_after_all_nodes_drop_the_old_agreement)
 {
     uint64_t old_id;
 
@@ -309,7 +309,7 @@ TEST(a_node_stores_a_shorter_length_only_when_the_old_id_is_dead)
     assert_int_equal(nodes[2].state.stored.seconds, 20);
 }
 
-TEST(a_new_node_list_ends_the_agreement_and_the_lease)
+TEST(node_list_change_ends_the_extended_lease)
 {
     together();
     assert_int_equal(leave_2_alone(), 300);
@@ -324,7 +324,7 @@ TEST(a_new_node_list_ends_the_agreement_and_the_lease)
 
 /* ---- the extended lease ---- */
 
-TEST(it_begins_ten_seconds_after_a_crash_and_at_once_after_a_shutdown)
+TEST(extended_lease_starts_ten_seconds_after_a_crash_but_at_once_after_a_shutdown)
 {
     together();
     leave(1, ARBITER_GONE_EOF);
@@ -343,7 +343,7 @@ TEST(it_begins_ten_seconds_after_a_crash_and_at_once_after_a_shutdown)
     assert_int_equal(d.extended[2].seconds, 300);
 }
 
-TEST(it_is_on_the_disk_before_it_is_offered)
+TEST(extended_lease_is_persisted_before_it_is_offered)
 {
     together();
     disk_state = DISK_HANGS;
@@ -357,7 +357,7 @@ TEST(it_is_on_the_disk_before_it_is_offered)
     assert_non_null(strstr(disk, "extended 2 300 "));
 }
 
-TEST(nobody_waits_for_a_lease_that_was_never_offered)
+TEST(extended_lease_that_was_never_offered_does_not_delay_the_other_node)
 {
     together();
     disk_state = DISK_FAILS;
@@ -368,7 +368,7 @@ TEST(nobody_waits_for_a_lease_that_was_never_offered)
     assert_int_equal(d.vote[1], ACK);
 }
 
-TEST(the_rival_is_refused_until_it_has_run_out)
+TEST(other_node_is_refused_until_the_extended_lease_expires)
 {
     together();
     leave_2_alone();
@@ -380,7 +380,7 @@ TEST(the_rival_is_refused_until_it_has_run_out)
     expect_vote_after(1, EXTENDED_MS);
 }
 
-TEST(a_clean_shutdown_ends_it)
+TEST(clean_shutdown_of_the_holder_ends_the_extended_lease)
 {
     together();
     leave_2_alone();
@@ -391,7 +391,7 @@ TEST(a_clean_shutdown_ends_it)
     expect_vote_after(1, NEW_MS);
 }
 
-TEST(it_is_counted_until_the_newest_request_is_confirmed)
+TEST(extended_lease_stays_in_force_until_its_revocation_is_confirmed)
 {
     uint32_t offer_seq;
 
@@ -410,7 +410,7 @@ TEST(it_is_counted_until_the_newest_request_is_confirmed)
 
 /* ---- after a reboot ---- */
 
-TEST(the_record_names_the_holder)
+TEST(extended_lease_is_still_honoured_after_an_arbiter_reboot)
 {
     together();
     leave_2_alone();
@@ -420,7 +420,7 @@ TEST(the_record_names_the_holder)
     expect_vote_after(1, EXTENDED_MS);
 }
 
-TEST(a_lost_or_old_record_makes_the_rival_wait_once)
+TEST(lost_or_outdated_record_makes_a_lone_node_wait_one_extended_lease)
 {
     char old[sizeof(disk)];
 
@@ -442,7 +442,7 @@ TEST(a_lost_or_old_record_makes_the_rival_wait_once)
     }
 }
 
-TEST(a_running_arbiter_is_suspicious_again_of_a_newer_agreement)
+TEST(lone_node_with_an_unknown_lease_agreement_must_wait)
 {
     together();
     leave(1, ARBITER_GONE_CLOSE_NOTIFY);
@@ -452,7 +452,7 @@ TEST(a_running_arbiter_is_suspicious_again_of_a_newer_agreement)
     expect_refusal(1, 2);
 }
 
-TEST(the_rival_is_told_when_its_wait_gets_longer)
+TEST(waiting_node_is_notified_when_its_wait_gets_longer)
 {
     together();
     boot("");
@@ -463,13 +463,13 @@ TEST(the_rival_is_told_when_its_wait_gets_longer)
     assert_int_equal(d.extended[1].seconds, WIRE_FOREVER_S);
 }
 
-TEST(a_node_that_never_agreed_waits_for_ordinary_leases_only)
+TEST(node_without_a_lease_agreement_waits_only_for_the_ordinary_lease)
 {
     join(1, "1");
     expect_vote_after(1, 19000);
 }
 
-TEST(the_holder_is_served_at_once_with_or_without_the_record)
+TEST(extended_lease_holder_gets_the_vote_at_once_after_an_arbiter_reboot)
 {
     together();
     leave_2_alone();
@@ -489,7 +489,7 @@ TEST(the_holder_is_served_at_once_with_or_without_the_record)
 }
 
 /* With several arbiters, that INIT may be older than the other node's lease. */
-TEST(a_claim_ends_a_recorded_lease_only_with_a_report)
+TEST(sole_holder_claim_overrides_a_recorded_lease_only_after_a_membership_report)
 {
     together();
     leave_2_alone();
@@ -507,7 +507,7 @@ TEST(a_claim_ends_a_recorded_lease_only_with_a_report)
     assert_int_equal(d.vote[1], ACK);
 }
 
-TEST(a_cold_start_waits_only_for_leases_that_can_exist)
+TEST(cold_start_without_a_recorded_extended_lease_waits_only_the_ordinary_lease)
 {
     together();
     boot(disk);
@@ -515,7 +515,7 @@ TEST(a_cold_start_waits_only_for_leases_that_can_exist)
     expect_vote_after(2, ORDINARY_MS);
 }
 
-TEST(an_unknown_holder_may_be_an_upstream_device_with_a_long_timeout)
+TEST(grace_period_grows_with_the_reported_device_timeout)
 {
     nodes[1].state.device_timeout_ms = 30000;
     join(1, "1");
@@ -524,7 +524,7 @@ TEST(an_unknown_holder_may_be_an_upstream_device_with_a_long_timeout)
 
 /* ---- the override, and promises ---- */
 
-TEST(an_administrator_can_end_the_grant_of_a_node_that_is_off)
+TEST(confirm_off_ends_the_extended_lease_of_an_absent_node)
 {
     const struct wire_bytes name = {(const uint8_t *)"C", 1};
     struct arbiter_event event = {.type = ARBITER_EV_NODE_OFF, .u.node_off = {name, 2}};
@@ -547,7 +547,7 @@ TEST(an_administrator_can_end_the_grant_of_a_node_that_is_off)
     assert_null(strstr(disk, "extended 2"));
 }
 
-TEST(a_node_that_has_promised_is_never_chosen)
+TEST(node_that_promised_not_to_vote_never_gets_the_vote)
 {
     nodes[1].state.promised = true;
     together();
@@ -561,7 +561,7 @@ TEST(a_node_that_has_promised_is_never_chosen)
 
 /* ---- who comes first ---- */
 
-TEST(the_last_holder_gets_time_to_return)
+TEST(last_holder_wins_if_it_reconnects_shortly_after_the_other_node)
 {
     boot("");
     nodes[1].has_no_certificate = nodes[2].has_no_certificate = true; /* so that the cluster is forgotten */
@@ -578,7 +578,7 @@ TEST(the_last_holder_gets_time_to_return)
     assert_int_equal(d.vote[1], NACK);
 }
 
-TEST(the_vote_is_not_sent_to_a_loser_that_is_silent_too)
+TEST(vote_does_not_move_to_a_loser_that_has_also_gone_silent)
 {
     together();
     report(2, "2");
@@ -595,7 +595,7 @@ TEST(the_vote_is_not_sent_to_a_loser_that_is_silent_too)
     expect_vote_after(2, NEW_MS); /* the line is back, but node 1 is not */
 }
 
-TEST(single_nodes_wait_for_the_ring_to_merge)
+TEST(separately_reconnecting_nodes_get_time_to_merge_before_a_decision)
 {
     together();
     leave(1, ARBITER_GONE_EOF);
@@ -607,7 +607,7 @@ TEST(single_nodes_wait_for_the_ring_to_merge)
 }
 
 /* An upstream device sleeps for up to 4.5 s before it reconnects. That must not decide the vote. */
-TEST(upstream_devices_that_reconnect_in_any_order_tie)
+TEST(reconnect_order_of_upstream_devices_does_not_decide_the_vote)
 {
     boot("");
     nodes[1].is_upstream = nodes[2].is_upstream = true;
@@ -631,7 +631,7 @@ static void send_number(int node, uint64_t field, uint64_t value)
     settle();
 }
 
-TEST(a_lease_ends_by_its_number_and_not_by_a_ring_report)
+TEST(extended_lease_ends_only_when_its_number_is_reported_as_ended)
 {
     uint64_t number;
 
@@ -648,7 +648,7 @@ TEST(a_lease_ends_by_its_number_and_not_by_a_ring_report)
     assert_int_equal(d.vote[1], ACK);
 }
 
-TEST(an_interrupted_renewal_permits_no_lease_and_causes_no_wait)
+TEST(unfinished_agreement_renewal_gives_no_extended_lease_and_no_extra_wait)
 {
     together();
     nodes[1].cannot_store = true;
@@ -662,7 +662,7 @@ TEST(an_interrupted_renewal_permits_no_lease_and_causes_no_wait)
     }
 }
 
-TEST(an_arbiter_that_checks_no_certificates_waits_too_until_all_have_come)
+TEST(lone_node_waits_for_a_possible_extended_lease_even_without_certificates)
 {
     together();
     nodes[1].has_no_certificate = nodes[2].has_no_certificate = true;
@@ -674,7 +674,7 @@ TEST(an_arbiter_that_checks_no_certificates_waits_too_until_all_have_come)
 }
 
 /* That node would not wait if the arbiter lost its disk again. */
-TEST(there_is_no_lease_if_the_node_that_is_off_has_never_agreed)
+TEST(no_extended_lease_is_offered_if_the_absent_node_never_agreed)
 {
     nodes[2].cannot_store = true;
     together();
@@ -703,7 +703,7 @@ static void lose_second_site(void)
     pass(10000);
 }
 
-TEST(each_lease_of_a_half_ends_separately)
+TEST(each_extended_lease_holder_must_be_confirmed_off_separately)
 {
     lose_second_site();
     join(1, "1,2");
@@ -714,7 +714,7 @@ TEST(each_lease_of_a_half_ends_separately)
     assert_int_equal(d.vote[1], ACK);
 }
 
-TEST(a_half_that_has_to_wait_does_not_take_the_vote_from_its_rival)
+TEST(waiting_partition_does_not_displace_a_returning_lease_holder)
 {
     lose_second_site();
     join(1, "1,2");
@@ -724,7 +724,7 @@ TEST(a_half_that_has_to_wait_does_not_take_the_vote_from_its_rival)
     assert_int_equal(d.vote[3], ACK);
 }
 
-TEST(a_confirmation_does_not_cover_a_later_stay_with_a_spare_host)
+TEST(confirm_off_does_not_cover_a_later_agreement_with_another_arbiter)
 {
     together();
     leave_2_alone();
@@ -735,7 +735,7 @@ TEST(a_confirmation_does_not_cover_a_later_stay_with_a_spare_host)
     expect_refusal(2, 1);
 }
 
-TEST(a_holder_that_reconnects_without_reporting_prolongs_nothing)
+TEST(reconnect_without_a_membership_report_does_not_extend_a_grant)
 {
     together();
     leave(1, ARBITER_GONE_EOF);

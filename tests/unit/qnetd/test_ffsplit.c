@@ -127,7 +127,7 @@ static void check_heuristics(struct split *split)
     split_each_heuristics(split, check_histories);
 }
 
-TEST(every_split_is_decided_by_the_rules)
+TEST(winner_of_every_possible_split_matches_the_spec)
 {
     struct split split;
 
@@ -141,7 +141,7 @@ TEST(every_split_is_decided_by_the_rules)
     }
 }
 
-TEST(every_split_after_a_restart_is_decided_by_the_rules)
+TEST(winner_of_every_split_after_an_arbiter_restart_matches_the_spec)
 {
     struct split split;
 
@@ -153,7 +153,7 @@ TEST(every_split_after_a_restart_is_decided_by_the_rules)
 }
 
 /* Defect U15: if nodes cannot agree, there is a decision anyway, but only where it is beyond doubt. */
-TEST(u15_without_agreement_only_a_strict_majority_wins)
+TEST(only_a_strict_majority_wins_when_memberships_conflict)
 {
     struct split split;
 
@@ -201,7 +201,7 @@ static void check_mirror_of_heuristics(struct split *split)
     split_each_heuristics(split, check_mirror);
 }
 
-TEST(the_numbering_of_nodes_matters_to_the_tie_breaker_only)
+TEST(node_ids_affect_only_the_tie_breaker)
 {
     struct split split;
 
@@ -249,7 +249,7 @@ static void check_lines(const struct line *lines, size_t count)
     }
 }
 
-TEST(table_7_1_by_sizes)
+TEST(majority_always_wins_and_less_than_half_never_does)
 {
     static const struct line lines[] = {
         {"UUU|U", WIRE_TIE_BREAKER_HIGHEST, 0, false, 7}, /* more than half, whatever speaks for the rest */
@@ -272,7 +272,7 @@ TEST(table_7_1_by_sizes)
     check_lines(lines, ARRAY_COUNT(lines));
 }
 
-TEST(table_7_2_exact_halves)
+TEST(even_split_is_decided_by_score_then_active_partition_then_tie_breaker)
 {
     static const struct line lines[] = {
         {"UP|UU", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3}, /* score */
@@ -296,7 +296,7 @@ TEST(table_7_2_exact_halves)
 
 /* "UU=2, UD=1, PP=4, PU=3, PF=2, FF=0, PD=2, FD=0, FU=1. So PF ties with UU, PD loses to UU by active
  * count." */
-TEST(table_7_2_scores)
+TEST(half_with_the_higher_heuristics_score_wins)
 {
     static const struct {
         const char *half;
@@ -326,7 +326,7 @@ TEST(table_7_2_scores)
 
 /* U2, S17: a partition's score counts everybody's newest heuristics. U3, S7b: clients that have left do not
  * count. */
-TEST(u02_u03_scores_count_who_is_there_as_it_is_now)
+TEST(score_uses_the_current_heuristics_of_connected_nodes_only)
 {
     static const struct line lines[] = {
         {"*FP|PP", WIRE_TIE_BREAKER_LOWEST, 0, false, 12},
@@ -337,7 +337,7 @@ TEST(u02_u03_scores_count_who_is_there_as_it_is_now)
 }
 
 /* U6: "{1,2,3} (only 1 connected) vs {3,4} (only 4 connected), highest -> n4 wins". */
-TEST(u06_a_majority_beats_a_half_whoever_is_looked_at_first)
+TEST(majority_beats_a_half_in_either_evaluation_order)
 {
     uint32_t left[] = {1, 2, 3};
     uint32_t right[] = {3, 4};
@@ -372,7 +372,7 @@ TEST(u06_a_majority_beats_a_half_whoever_is_looked_at_first)
 }
 
 /* U18: the partition that held the vote is kept, whichever of its nodes is looked at. */
-TEST(u18_one_former_holder_among_them_is_enough_to_be_kept)
+TEST(one_former_holder_makes_a_partition_the_active_partition)
 {
     static const struct line lines[] = {
         {"UU|*UU", WIRE_TIE_BREAKER_LOWEST, 0, true, 12}, {"UU|U*U", WIRE_TIE_BREAKER_LOWEST, 0, true, 12},
@@ -384,7 +384,7 @@ TEST(u18_one_former_holder_among_them_is_enough_to_be_kept)
 }
 
 /* U20: an odd cluster still gets its votes. */
-TEST(u20_a_bare_majority_of_an_odd_cluster_gets_the_vote)
+TEST(smallest_majority_of_an_odd_cluster_gets_the_vote)
 {
     static const struct line lines[] = {
         {"UU|U", WIRE_TIE_BREAKER_HIGHEST, 0, false, 3},
@@ -398,7 +398,7 @@ TEST(u20_a_bare_majority_of_an_odd_cluster_gets_the_vote)
 
 /* ---- messages ---- */
 
-TEST(the_reason_says_who_and_why)
+TEST(reason_text_names_winners_losers_and_the_deciding_rule)
 {
     static const struct {
         const char *split;
@@ -432,7 +432,7 @@ TEST(the_reason_says_who_and_why)
 }
 
 /* Node lists of any length are truncated, never written past the end. */
-TEST(a_reason_never_outgrows_its_place)
+TEST(long_reason_text_is_truncated)
 {
     static uint32_t ids[4][500];
     static uint32_t all[2000];

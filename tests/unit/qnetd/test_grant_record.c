@@ -68,7 +68,7 @@ static void check_round_trip(const struct grant_record *record)
     q_buf_fini(&buf);
 }
 
-TEST(what_was_written_is_read_back)
+TEST(record_survives_encoding_and_decoding)
 {
     struct grant_record record = sample();
     uint8_t every_byte[256];
@@ -88,7 +88,7 @@ TEST(what_was_written_is_read_back)
     check_round_trip(&record);
 }
 
-TEST(the_largest_record_the_arbiter_can_write_can_be_read)
+TEST(largest_possible_record_can_be_decoded)
 {
     static uint8_t name[32767];
     struct grant_record record = {.name = {name, sizeof(name)}};
@@ -110,7 +110,7 @@ TEST(the_largest_record_the_arbiter_can_write_can_be_read)
     free(holders);
 }
 
-TEST(the_format_is_the_documented_one)
+TEST(encoded_record_matches_the_documented_format)
 {
     uint32_t ids[] = {1, 2, 3};
     struct grant_holder holders[] = {{1, 19000}};
@@ -130,7 +130,7 @@ TEST(the_format_is_the_documented_one)
     q_buf_fini(&buf);
 }
 
-TEST(no_truncation_is_believed)
+TEST(truncated_record_is_rejected)
 {
     struct grant_record record = sample();
     struct grant_record back;
@@ -143,7 +143,7 @@ TEST(no_truncation_is_believed)
     q_buf_fini(&buf);
 }
 
-TEST(no_single_wrong_byte_is_believed)
+TEST(record_with_any_changed_byte_is_rejected)
 {
     struct grant_record record = sample();
     struct grant_record back;
@@ -169,7 +169,7 @@ TEST(no_single_wrong_byte_is_believed)
     q_buf_fini(&buf);
 }
 
-TEST(a_missing_or_added_byte_is_not_believed)
+TEST(record_with_a_missing_or_extra_byte_is_rejected)
 {
     struct grant_record record = sample();
     struct grant_record back;
@@ -216,7 +216,7 @@ static enum q_err decode_closed(struct grant_record *record, const char *body)
 }
 
 /* The checksums are correct here, but the contents are not allowed. */
-TEST(a_rightly_closed_record_must_still_make_sense)
+TEST(invalid_content_is_rejected_despite_a_correct_checksum)
 {
     static const char *const bodies[] = {
         "quorate-grants 2\ncluster 6c\nactive -\n", /* another version */
@@ -250,7 +250,7 @@ TEST(a_rightly_closed_record_must_still_make_sense)
     }
 }
 
-TEST(too_long_a_record_is_refused_unread)
+TEST(oversized_record_is_rejected)
 {
     struct grant_record record;
     uint8_t *bytes = calloc(1, GRANT_RECORD_SIZE_MAX + 1);
@@ -260,7 +260,7 @@ TEST(too_long_a_record_is_refused_unread)
     free(bytes);
 }
 
-TEST(more_holders_than_there_may_be_are_refused)
+TEST(record_with_too_many_holders_is_rejected)
 {
     static char body[GRANT_RECORD_HOLDERS_MAX * 20];
     struct grant_record record;
@@ -273,7 +273,7 @@ TEST(more_holders_than_there_may_be_are_refused)
 
 /* For example, clients with disjoint lists can produce a configuration of any size: it must not affect other
  * clusters. */
-TEST(what_does_not_fit_is_written_as_not_known)
+TEST(oversized_node_list_is_recorded_as_unknown)
 {
     static uint32_t ids[GRANT_RECORD_HOLDERS_MAX + 1];
     struct grant_record record = sample();
@@ -310,7 +310,7 @@ static int compare_names(const void *a, const void *b)
 }
 
 /* Every name of one or two bytes, so that an escape cannot be mistaken for a name that looks the same. */
-TEST(short_names_have_file_names_of_their_own)
+TEST(distinct_short_cluster_names_get_distinct_file_names)
 {
     const size_t count = 256 + 256 * 256;
     char(*names)[GRANT_RECORD_FILE_NAME_SIZE] = calloc(count, GRANT_RECORD_FILE_NAME_SIZE);
@@ -335,7 +335,7 @@ TEST(short_names_have_file_names_of_their_own)
     free(names);
 }
 
-TEST(a_name_reads_as_it_is_where_it_can)
+TEST(file_name_escapes_only_unsafe_characters)
 {
     char name[GRANT_RECORD_FILE_NAME_SIZE];
 
@@ -347,7 +347,7 @@ TEST(a_name_reads_as_it_is_where_it_can)
 
 /* Around the length from which a hash is used, and far beyond: names that differ only at the end stay
  * distinct. */
-TEST(long_names_are_told_apart_by_a_hash)
+TEST(distinct_long_cluster_names_get_distinct_file_names)
 {
     static uint8_t bytes[4096];
     char one[GRANT_RECORD_FILE_NAME_SIZE];
@@ -369,7 +369,7 @@ TEST(long_names_are_told_apart_by_a_hash)
 }
 
 /* Not a hidden file, and not another name's: otherwise an underscore is always followed by two digits. */
-TEST(the_empty_name_has_a_file_name_too)
+TEST(empty_cluster_name_gets_a_valid_file_name)
 {
     char name[GRANT_RECORD_FILE_NAME_SIZE];
 
@@ -377,7 +377,7 @@ TEST(the_empty_name_has_a_file_name_too)
     assert_string_equal(name, "_.grants");
 }
 
-TEST(the_agreement_and_extended_leases_are_read_back)
+TEST(agreement_and_extended_leases_survive_encoding_and_decoding)
 {
     uint32_t nodes[] = {1, 2};
     struct extended_holder extended[] = {{1, 300, 7, {nodes, 2}, 10460},

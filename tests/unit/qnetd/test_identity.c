@@ -86,7 +86,7 @@ static bool joins(int slot, uint32_t node_id, unsigned identity)
 
 static const char sample[] = "3f2a9c04-5d1e-4b7a-9e02-8c6f1a2b3c4d";
 
-TEST(text_is_read_back_and_nothing_else_is_one)
+TEST(identity_parser_accepts_only_canonical_uuids)
 {
     static const char *const wrong[] = {"",
                                         "3f2a9c04",
@@ -120,7 +120,7 @@ TEST(text_is_read_back_and_nothing_else_is_one)
 
 /* ---- who is served ------------------------------------------------------------------------------------- */
 
-TEST(of_two_clusters_of_one_name_the_first_is_served)
+TEST(second_cluster_with_the_same_name_is_refused)
 {
     start();
     assert_true(joins(1, 1, A));
@@ -138,7 +138,7 @@ TEST(of_two_clusters_of_one_name_the_first_is_served)
     driver_fini(&d);
 }
 
-TEST(an_unauthenticated_client_does_not_replace_a_connection)
+TEST(client_with_another_cluster_identity_cannot_replace_a_connection)
 {
     start();
     assert_non_null(strstr(join_as(1, 1, A, true), "INIT_REPLY 0"));
@@ -147,7 +147,7 @@ TEST(an_unauthenticated_client_does_not_replace_a_connection)
     driver_fini(&d);
 }
 
-TEST(a_certificate_without_identity_takes_part_in_either)
+TEST(certificate_without_a_cluster_identity_can_always_join)
 {
     start();
     assert_true(joins(1, 1, NONE));
@@ -161,7 +161,7 @@ TEST(a_certificate_without_identity_takes_part_in_either)
     driver_fini(&d);
 }
 
-TEST(the_name_is_free_when_nobody_is_left)
+TEST(cluster_name_is_released_when_its_last_node_disconnects)
 {
     start();
     assert_true(joins(1, 1, A));
@@ -172,7 +172,7 @@ TEST(the_name_is_free_when_nobody_is_left)
     driver_fini(&d);
 }
 
-TEST(a_vote_left_behind_keeps_the_name)
+TEST(cluster_name_stays_reserved_until_its_grants_expire)
 {
     start();
     assert_true(joins(1, 1, A));
@@ -188,7 +188,7 @@ TEST(a_vote_left_behind_keeps_the_name)
     driver_fini(&d);
 }
 
-TEST(a_name_bound_late_is_put_on_record)
+TEST(cluster_identity_learned_after_the_first_grant_is_persisted)
 {
     start();
     assert_true(joins(1, 1, NONE));
@@ -203,7 +203,7 @@ TEST(a_name_bound_late_is_put_on_record)
     driver_fini(&d);
 }
 
-TEST(a_restart_does_not_give_the_name_away)
+TEST(cluster_name_stays_reserved_across_an_arbiter_restart)
 {
     struct node_set active = {0};
     struct grant_holder holder = {1, 19000};
@@ -260,7 +260,7 @@ static void toggle(bool present[NODES], unsigned *bound, int node)
     arbiter_check(d.arbiter);
 }
 
-TEST(in_no_order_are_two_clusters_served_at_once)
+TEST(two_clusters_of_the_same_name_are_never_served_together)
 {
     int orders = 1;
 

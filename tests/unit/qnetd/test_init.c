@@ -94,7 +94,7 @@ static int expected_code(bool preinit)
     return code;
 }
 
-TEST(every_combination_of_errors_gets_the_upstream_code)
+TEST(invalid_init_gets_the_same_error_code_as_from_upstream)
 {
     static const uint32_t heartbeats[] = {0, 999, 1000, 120000, 120001, UINT32_MAX};
     static const uint32_t algorithms[] = {0, 1, 2, 3, 4, 65535};
@@ -121,7 +121,7 @@ TEST(every_combination_of_errors_gets_the_upstream_code)
 }
 
 /* An upstream client exits without them, even if the answer is no (protocol section 11). */
-TEST(the_reply_carries_what_was_asked_for_whatever_the_code)
+TEST(init_reply_includes_the_requested_arrays_even_on_error)
 {
     for (int good = 0; good < 2; good++)
         for (int arrays = 0; arrays < 4; arrays++) {
@@ -161,7 +161,7 @@ TEST(node_id_zero_is_accepted_and_does_no_harm)
 
 /* ---- agreeing with the cluster ---- */
 
-TEST(tie_breaker_then_algorithm_then_node_id_must_fit)
+TEST(init_is_refused_for_another_tie_breaker_or_algorithm_or_a_duplicate_id)
 {
     static const struct wire_tie_breaker theirs[] = {
         {WIRE_TIE_BREAKER_LOWEST, 0}, {WIRE_TIE_BREAKER_HIGHEST, 0}, {WIRE_TIE_BREAKER_NODE_ID, 2}};
@@ -187,7 +187,7 @@ TEST(tie_breaker_then_algorithm_then_node_id_must_fit)
         }
 }
 
-TEST(the_existing_connection_of_a_node_wins_until_it_is_gone)
+TEST(duplicate_node_id_is_refused_until_the_first_connection_closes)
 {
     reset_message();
     assert_int_equal(init_code(1, true), 0);
@@ -199,7 +199,7 @@ TEST(the_existing_connection_of_a_node_wins_until_it_is_gone)
 }
 
 /* ISOL: names are bytes; case, length and NULs make them different. */
-TEST(clusters_of_different_names_do_not_meet)
+TEST(cluster_names_that_differ_in_any_byte_are_separate_clusters)
 {
     static const struct wire_bytes names[] = {{(const uint8_t *)"C", 1},   {(const uint8_t *)"c", 1},
                                               {(const uint8_t *)"C\0", 2}, {(const uint8_t *)"\0C", 2},
@@ -228,7 +228,7 @@ TEST(clusters_of_different_names_do_not_meet)
 
 /* ---- coming and going ---- */
 
-TEST(a_cluster_is_forgotten_when_the_last_leaves)
+TEST(cluster_is_removed_when_its_last_node_disconnects)
 {
     reset_message();
     assert_int_equal(init_code(1, true), 0);
@@ -241,7 +241,7 @@ TEST(a_cluster_is_forgotten_when_the_last_leaves)
 }
 
 /* Only expiring grants are left: the next client defines the cluster, and waits for them. */
-TEST(expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for)
+TEST(client_with_a_new_algorithm_still_waits_for_expiring_grants)
 {
     driver_join(&d, 1, 1, FF, "1,2");
     driver_membership(&d, 1, "1", 1, 8, U);
@@ -251,7 +251,7 @@ TEST(expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for)
     assert_string_equal(driver_membership(&d, 2, "2", 2, 8, U), "2<NODE_LIST_REPLY WAIT_FOR_REPLY 2.8");
 }
 
-TEST(the_default_of_keep_active_partition_is_a_setting)
+TEST(keep_active_partition_defaults_to_the_arbiter_setting)
 {
     struct arbiter_settings settings;
 
@@ -269,7 +269,8 @@ TEST(the_default_of_keep_active_partition_is_a_setting)
 
 /* ---- limits ---- */
 
-TEST(p10_a_cluster_has_a_largest_size)
+/* Defect P10. */
+TEST(node_beyond_the_cluster_size_limit_is_disconnected)
 {
     struct arbiter_settings settings;
 
@@ -293,8 +294,8 @@ TEST(p10_a_cluster_has_a_largest_size)
     assert_int_equal(init_code(4, true), 0);
 }
 
-/* One member after the other gets the vote and vanishes: its expiring grants must not pile up. */
-TEST(p10_expiring_grants_count_as_nodes)
+/* Defect P10. One member after the other gets the vote and vanishes: its expiring grants must not pile up. */
+TEST(expiring_grants_count_towards_the_cluster_size_limit)
 {
     struct arbiter_settings settings;
     uint32_t members = 0;
@@ -321,7 +322,7 @@ TEST(p10_expiring_grants_count_as_nodes)
 
 /* ---- our extension ---- */
 
-TEST(the_bounds_a_device_states_come_back_as_they_are_honoured)
+TEST(init_reply_returns_the_requested_lease_capped_to_the_limit)
 {
     static const struct {
         struct wire_lease stated;
@@ -344,7 +345,7 @@ TEST(the_bounds_a_device_states_come_back_as_they_are_honoured)
 }
 
 /* 49 days stated, minutes waited. */
-TEST(no_device_can_make_its_cluster_wait_for_weeks)
+TEST(huge_requested_lease_expires_after_the_configured_maximum)
 {
     reset_message();
     m->present |= WIRE_HAS_LEASE;

@@ -43,7 +43,7 @@ static uint64_t ends(const struct member *member, enum arbiter_disconnect how)
     return lease_expiry_ms(member, &settings, WIRE_ALGORITHM_FFSPLIT, how, NOW);
 }
 
-TEST(an_upstream_device_can_vote_for_two_and_a_quarter_heartbeats)
+TEST(upstream_device_lease_is_two_and_a_quarter_heartbeats_plus_a_margin)
 {
     struct member m;
 
@@ -56,7 +56,7 @@ TEST(an_upstream_device_can_vote_for_two_and_a_quarter_heartbeats)
 }
 
 /* SET_OPTION can shorten H; that does not shorten a vote given under the longer one. */
-TEST(the_longest_heartbeat_of_the_connection_counts)
+TEST(lease_is_based_on_the_longest_heartbeat_of_the_connection)
 {
     struct member m = upstream(1000, NOW);
 
@@ -64,7 +64,7 @@ TEST(the_longest_heartbeat_of_the_connection_counts)
     assert_int_equal(lease_bound_ms(&m, &settings), 19000);
 }
 
-TEST(a_device_of_ours_is_taken_at_its_word_and_a_little_more)
+TEST(lease_of_our_device_is_its_announced_time_plus_a_margin)
 {
     struct member m = ours(4000, 1000, NOW);
 
@@ -78,7 +78,7 @@ TEST(a_device_of_ours_is_taken_at_its_word_and_a_little_more)
  * cannot have received earlier. U21: if the device is killed, its vote stays 1.25 H after its last poll.
  * Whatever the arbiter saw, and when: it waits longer than either.
  */
-TEST(u01_u21_the_wait_is_longer_than_any_vote_can_last)
+TEST(grant_expires_later_than_an_upstream_device_can_keep_voting)
 {
     for (size_t i = 0; i < HEARTBEATS; i++) {
         uint64_t h = heartbeats[i];
@@ -93,7 +93,7 @@ TEST(u01_u21_the_wait_is_longer_than_any_vote_can_last)
     }
 }
 
-TEST(the_wait_is_not_longer_than_that_and_the_margin)
+TEST(grant_expires_exactly_one_margin_after_the_last_possible_vote)
 {
     struct member m;
 
@@ -110,7 +110,7 @@ TEST(the_wait_is_not_longer_than_that_and_the_margin)
     assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 4100);
 }
 
-TEST(a_clean_shutdown_is_believed_where_the_vote_is_gone_before_it)
+TEST(clean_shutdown_ends_the_grant_except_for_upstream_2nodelms)
 {
     struct member m = upstream(8000, NOW);
 
@@ -125,7 +125,7 @@ TEST(a_clean_shutdown_is_believed_where_the_vote_is_gone_before_it)
 }
 
 /* quorum.device.timeout unset: 8 s in an upstream device, 2 s in ours. Set: the same in both. */
-TEST(an_unknown_holder_may_be_upstream_and_have_its_default_heartbeat)
+TEST(unknown_holder_is_assumed_to_have_the_upstream_default_heartbeat)
 {
     struct member m = ours(2500, 200, NOW);
 
@@ -139,7 +139,7 @@ TEST(an_unknown_holder_may_be_upstream_and_have_its_default_heartbeat)
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), 3250);
 }
 
-TEST(upstream_timing_waits_for_nothing)
+TEST(grants_end_at_disconnect_in_upstream_timing_mode)
 {
     struct member m = upstream(8000, NOW);
 
@@ -150,7 +150,7 @@ TEST(upstream_timing_waits_for_nothing)
 }
 
 /* Settings allow intervals of up to 2^32 - 1 ms: the sum saturates instead of wrapping around. */
-TEST(bounds_saturate)
+TEST(lease_arithmetic_saturates_instead_of_overflowing)
 {
     struct member m = upstream(UINT32_MAX, NOW);
 
@@ -160,7 +160,7 @@ TEST(bounds_saturate)
     assert_true(ends(&m, ARBITER_GONE_EOF) == NOW + UINT32_MAX);
 }
 
-TEST(sane_bounds_are_honoured_as_they_are)
+TEST(lease_within_the_limit_is_accepted_unchanged)
 {
     struct wire_lease lease = lease_honoured((struct wire_lease){4000, 1000}, &settings);
 
@@ -172,7 +172,7 @@ TEST(sane_bounds_are_honoured_as_they_are)
 }
 
 /* With a lease of 49 days, one member could keep its cluster waiting for that long after its end. */
-TEST(a_hostile_lease_is_cut_to_what_settings_allow)
+TEST(excessive_lease_is_capped_to_the_configured_limit)
 {
     static const uint32_t values[] = {0,      1,          70000,          269999,    270000,
                                       270001, 0x7fffffff, UINT32_MAX - 1, UINT32_MAX};

@@ -136,7 +136,7 @@ static void check_heuristics(struct split *split)
     split_each_heuristics(split, check_histories);
 }
 
-TEST(every_split_is_decided_by_the_rules)
+TEST(winner_of_every_possible_split_matches_the_lms_rules)
 {
     struct split split;
 
@@ -150,7 +150,7 @@ TEST(every_split_is_decided_by_the_rules)
     }
 }
 
-TEST(two_nodes_are_decided_by_the_same_rules)
+TEST(two_node_lms_picks_the_same_winners_as_lms)
 {
     struct split split;
 
@@ -161,7 +161,7 @@ TEST(two_nodes_are_decided_by_the_same_rules)
     split_each(&split, check_heuristics);
 }
 
-TEST(every_split_after_a_restart_is_decided_by_the_rules)
+TEST(winner_of_every_split_after_an_arbiter_restart_matches_the_lms_rules)
 {
     struct split split;
 
@@ -172,7 +172,8 @@ TEST(every_split_after_a_restart_is_decided_by_the_rules)
     }
 }
 
-TEST(u15_without_agreement_only_a_strict_majority_wins)
+/* Defect U15. */
+TEST(only_a_strict_majority_wins_when_memberships_conflict)
 {
     struct split split;
 
@@ -206,7 +207,7 @@ static void check_lines(enum wire_algorithm algorithm, const struct line *lines,
     }
 }
 
-TEST(table_7_3_groups_with_known_rings)
+TEST(partitions_are_ranked_by_score_then_size_then_tie_breaker)
 {
     static const struct line lines[] = {
         {"U", WIRE_TIE_BREAKER_LOWEST, 0, 1}, /* one group: ACK everyone */
@@ -224,7 +225,7 @@ TEST(table_7_3_groups_with_known_rings)
 
 /* All nine pairs of heuristics with all tie-breakers: pass before undefined before fail, else the
  * tie-breaker. */
-TEST(table_7_4_two_nodes)
+TEST(two_node_split_is_decided_by_heuristics_then_tie_breaker)
 {
     static const char order[] = "FUP";
 
@@ -244,7 +245,7 @@ TEST(table_7_4_two_nodes)
 }
 
 /* The upstream arbiter then sends both NACK (U23): nobody is served, and there is no message. */
-TEST(u23_a_tie_breaker_that_is_no_node_falls_to_the_lowest_id)
+TEST(unknown_tie_breaker_node_falls_back_to_the_lowest_id)
 {
     static const struct line lines[] = {
         {"U|U", WIRE_TIE_BREAKER_NODE_ID, 9, 1},
@@ -258,7 +259,8 @@ TEST(u23_a_tie_breaker_that_is_no_node_falls_to_the_lowest_id)
 
 /* ---- defects of the upstream arbiter ---- */
 
-TEST(u09_the_whole_partition_of_the_tie_break_node_wins)
+/* Defect U9. */
+TEST(whole_partition_of_the_tie_breaker_node_gets_the_vote)
 {
     static const struct line lines[] = {
         {"UU|UU", WIRE_TIE_BREAKER_NODE_ID, 3, 12},
@@ -276,7 +278,8 @@ TEST(u09_the_whole_partition_of_the_tie_break_node_wins)
     assert_int_equal(split_decide(&split, &verdict), 2);
 }
 
-TEST(u10_only_the_groups_that_are_tied_are_compared_further)
+/* Defect U10. */
+TEST(tie_breaker_considers_only_the_tied_partitions)
 {
     static const struct line lines[] = {
         {"P|P|FFF", WIRE_TIE_BREAKER_LOWEST, 0, 1}, /* scores 2,2,0: size of the third does not matter */
@@ -291,7 +294,7 @@ TEST(u10_only_the_groups_that_are_tied_are_compared_further)
 }
 
 /* U14 without agreement: three unknown nodes do not make one node of four a majority. */
-TEST(u14_only_configured_nodes_make_a_majority)
+TEST(only_configured_nodes_count_towards_a_majority)
 {
     uint32_t padded[] = {1, 7, 8, 9};
     uint32_t real[] = {2, 3, 4, 7};
@@ -320,7 +323,7 @@ TEST(u14_only_configured_nodes_make_a_majority)
 
 /* ---- messages ---- */
 
-TEST(the_reason_says_who_and_why)
+TEST(reason_text_names_winners_losers_and_the_deciding_rule)
 {
     static const struct {
         enum wire_algorithm algorithm;

@@ -148,7 +148,7 @@ static void own(void)
     assert_string_equal(written(OWNER_DONE, 12, 0, ""), "ours []");
 }
 
-TEST(test_record)
+TEST(record_updates_are_written_to_etcd_one_at_a_time)
 {
     own();
     assert_string_equal(persist("a", 1), "write@12 owner 1 [a]");
@@ -169,7 +169,7 @@ static unsigned flood(uint64_t *revision)
     return count;
 }
 
-TEST(test_cluster_cannot_fill_the_store)
+TEST(etcd_writes_are_rate_limited_per_cluster)
 {
     uint64_t revision = 12;
     uint64_t forgotten_ms;
@@ -196,7 +196,7 @@ TEST(test_cluster_cannot_fill_the_store)
 }
 
 /* What was not answered, or refused, says nothing about what is in force. */
-TEST(test_uncertain_record)
+TEST(unanswered_write_is_retried_until_it_is_confirmed)
 {
     own();
     persist("a", 1);
@@ -206,7 +206,7 @@ TEST(test_uncertain_record)
     assert_string_equal(written(OWNER_DONE, 14, 0, ""), "persisted 1");
 }
 
-TEST(test_living_owner)
+TEST(cluster_is_not_taken_from_a_live_arbiter)
 {
     step((struct owner_event){.type = OWNER_EV_ACQUIRE});
     assert_string_equal(written(OWNER_REFUSED, 5, OTHER, "x"), "keep-alive@10");
@@ -215,7 +215,7 @@ TEST(test_living_owner)
     assert_string_equal(keepalive_done(15, 14), "another's");
 }
 
-TEST(test_dead_owner)
+TEST(dead_arbiter_is_evicted_and_its_cluster_taken_over)
 {
     step((struct owner_event){.type = OWNER_EV_ACQUIRE});
     written(OWNER_REFUSED, 5, OTHER, "x");
@@ -228,7 +228,7 @@ TEST(test_dead_owner)
 }
 
 /* The former record may still be on its way when the next node comes. */
-TEST(test_given_back)
+TEST(cluster_can_be_reacquired_while_its_release_is_in_flight)
 {
     own();
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET, .record = bytes("-")}),
@@ -240,7 +240,7 @@ TEST(test_given_back)
 }
 
 /* A keep-alive proves what was said before it left. */
-TEST(test_proof)
+TEST(keepalive_proves_ownership_only_up_to_the_time_it_was_sent)
 {
     uint64_t first = owner_next_keepalive(owner);
     uint64_t second;
@@ -254,7 +254,7 @@ TEST(test_proof)
     assert_true(proven >= second);
 }
 
-TEST(test_eviction)
+TEST(arbiter_stops_when_etcd_refuses_its_keepalive)
 {
     now_ms += OWNER_KEEPALIVE_MS;
     step((struct owner_event){.type = OWNER_EV_TIME});
@@ -267,19 +267,19 @@ TEST(test_eviction)
 }
 
 /* A copy of the store from yesterday. */
-TEST(test_old_store)
+TEST(arbiter_stops_when_the_etcd_revision_goes_backwards)
 {
     assert_string_equal(next_keepalive(9, 0), "end");
 }
 
-TEST(test_taken_away)
+TEST(arbiter_stops_when_another_arbiter_has_taken_its_cluster)
 {
     own();
     persist("a", 1);
     assert_string_equal(written(OWNER_REFUSED, 20, OTHER, "x"), "end");
 }
 
-TEST(test_evicted_writer)
+TEST(arbiter_stops_when_a_refused_write_shows_that_it_was_evicted)
 {
     own();
     persist("a", 1);
@@ -318,14 +318,14 @@ static const char *report(int slot)
     return driver_membership(&d, slot, slot == 1 ? "1" : "2", (uint32_t)slot, 8, U);
 }
 
-TEST_WITH(test_anothers_cluster, begin_arbiter, finish_arbiter)
+TEST_WITH(client_is_disconnected_if_another_arbiter_owns_its_cluster, begin_arbiter, finish_arbiter)
 {
     assert_string_equal(driver_acquired_without(&d, false), "1<CLOSE");
     assert_null(driver_cluster(&d));
 }
 
 /* Node 2 holds a vote on record: node 1 gets it when that has passed, and not before. */
-TEST_WITH(test_take_over, begin_arbiter, finish_arbiter)
+TEST_WITH(takeover_waits_for_recorded_grants_to_expire, begin_arbiter, finish_arbiter)
 {
     assert_string_equal(driver_acquired(&d, "2", 5000), "1<INIT_REPLY 0");
     assert_null(strstr(report(1), "ACK 1.8"));
@@ -335,7 +335,7 @@ TEST_WITH(test_take_over, begin_arbiter, finish_arbiter)
 }
 
 /* Without a record there may be any number of votes; the next arbiter has to know that, too. */
-TEST_WITH(test_new_cluster, begin_arbiter, finish_arbiter)
+TEST_WITH(cluster_without_a_record_waits_and_is_recorded_as_incomplete, begin_arbiter, finish_arbiter)
 {
     assert_string_equal(driver_acquired_without(&d, true), "1<INIT_REPLY 0");
     assert_null(strstr(report(1), "ACK 1.8"));
@@ -346,7 +346,7 @@ TEST_WITH(test_new_cluster, begin_arbiter, finish_arbiter)
 }
 
 /* Both nodes report, so both get the vote at once; the record is completed when the time has passed. */
-TEST_WITH(test_record_is_completed, begin_arbiter, finish_arbiter)
+TEST_WITH(incomplete_flag_is_cleared_after_the_grace_period, begin_arbiter, finish_arbiter)
 {
     driver_acquired_without(&d, true);
     driver_join(&d, 2, 2, FF, "1,2");
@@ -364,7 +364,7 @@ TEST_WITH(test_record_is_completed, begin_arbiter, finish_arbiter)
 }
 
 /* The node disconnected while the store was asked. */
-TEST_WITH(test_nobody_waits, begin_arbiter, finish_arbiter)
+TEST_WITH(acquired_cluster_is_released_if_its_client_has_already_left, begin_arbiter, finish_arbiter)
 {
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
     assert_string_equal(driver_acquired_without(&d, true), "");
@@ -373,7 +373,7 @@ TEST_WITH(test_nobody_waits, begin_arbiter, finish_arbiter)
 }
 
 /* Each keep-alive is a write, and any member can ask for one. */
-TEST(test_urgent_keepalives_are_limited)
+TEST(urgent_keepalives_are_rate_limited)
 {
     unsigned count = 0;
 

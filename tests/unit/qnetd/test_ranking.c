@@ -37,7 +37,7 @@ static struct ranking_result best_of(const char *text, enum wire_tie_breaker_mod
     return ranking_best(&view.view, anybody);
 }
 
-TEST(each_criterion_decides_where_all_before_it_are_equal)
+TEST(each_criterion_applies_only_when_all_earlier_ones_tie)
 {
     static const struct {
         const char *split;
@@ -70,7 +70,7 @@ TEST(each_criterion_decides_where_all_before_it_are_equal)
 }
 
 /* The old holder goes first, even against a better score, until all holders are back. */
-TEST(after_a_restart_the_old_holder_goes_before_everything)
+TEST(previous_holder_outranks_a_better_score_after_an_arbiter_restart)
 {
     struct split split;
     struct split_view view;
@@ -84,7 +84,7 @@ TEST(after_a_restart_the_old_holder_goes_before_everything)
     assert_int_equal(ranking_best(&view.view, anybody).winner, 0);
 }
 
-TEST(nobody_wins_if_nobody_may)
+TEST(there_is_no_winner_if_no_partition_is_eligible)
 {
     struct split split;
     struct split_view view;
@@ -139,7 +139,7 @@ static void check_heuristics(struct split *split)
 }
 
 /* Defects U6, U18: the upstream arbiter's answer depends on which client it examines first. */
-TEST(the_winner_does_not_depend_on_the_order_of_looking)
+TEST(winner_is_independent_of_partition_order)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_FFSPLIT, WIRE_ALGORITHM_LMS};
     struct split split;
@@ -156,7 +156,7 @@ TEST(the_winner_does_not_depend_on_the_order_of_looking)
     }
 }
 
-TEST(the_text_says_what_decided)
+TEST(ranking_text_names_the_deciding_criterion)
 {
     static const struct {
         const char *split;

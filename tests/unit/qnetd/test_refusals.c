@@ -21,7 +21,7 @@ static void assert_state(uint64_t now_ms, unsigned expected, const char *host)
         assert_string_equal(newest->host, host);
 }
 
-TEST(an_address_counts_once_whatever_its_port)
+TEST(refused_address_is_counted_once_regardless_of_port)
 {
     memset(&refusals, 0, sizeof(refusals));
     assert_state(0, 0, NULL);
@@ -33,7 +33,7 @@ TEST(an_address_counts_once_whatever_its_port)
     assert_state(4000, 3, "[fe80::1]");
 }
 
-TEST(it_ends_when_the_client_is_let_in_or_stays_away)
+TEST(refusal_is_dropped_on_admission_or_after_a_timeout)
 {
     memset(&refusals, 0, sizeof(refusals));
     refusals_add(&refusals, "10.0.0.1:4000", "unknown CA", 1000);
@@ -44,7 +44,7 @@ TEST(it_ends_when_the_client_is_let_in_or_stays_away)
     assert_state(1000 + REFUSALS_KEPT_MS, 0, NULL);
 }
 
-TEST(the_oldest_makes_room)
+TEST(oldest_refusal_is_evicted_when_the_list_is_full)
 {
     char peer[32];
 

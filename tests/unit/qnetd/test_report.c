@@ -61,7 +61,7 @@ static void check_votes(int slot, const struct votes *votes, const char *nodes, 
         assert_string_equal(driver_membership(&d, slot, nodes, (uint32_t)slot, 1, PASS), votes->membership);
 }
 
-TEST(votes_before_anything_was_reported)
+TEST(replies_before_any_membership_report_match_the_spec)
 {
     static const struct votes test = {"NO_CHANGE", NULL, "NO_CHANGE", "NO_CHANGE", "ACK"};
     static const struct votes ff = {"ASK_LATER", NULL, "NO_CHANGE", "ASK_LATER", NULL};
@@ -77,7 +77,7 @@ TEST(votes_before_anything_was_reported)
 }
 
 /* The first report is answered "wait" because the grant must be recorded first; the ACK follows at once. */
-TEST(the_first_membership_of_a_lone_client)
+TEST(first_membership_report_of_a_single_client_gets_an_ack)
 {
     static const char *const expected[] = {
         "1<NODE_LIST_REPLY ACK 1.8",
@@ -94,7 +94,7 @@ TEST(the_first_membership_of_a_lone_client)
     }
 }
 
-TEST(votes_of_a_winner)
+TEST(replies_to_a_winning_node_match_the_spec)
 {
     static const struct votes test = {"NO_CHANGE", "1<NODE_LIST_REPLY ACK 1.1", "NO_CHANGE", "NO_CHANGE",
                                       "ACK"};
@@ -115,7 +115,7 @@ TEST(votes_of_a_winner)
     }
 }
 
-TEST(votes_of_a_loser)
+TEST(replies_to_a_losing_node_match_the_spec)
 {
     static const struct votes ff = {"NO_CHANGE", "2<VOTE_INFO NACK 2.1; 2<NODE_LIST_REPLY NO_CHANGE 2.1",
                                     "NO_CHANGE", "NO_CHANGE", NULL};
@@ -139,7 +139,7 @@ TEST(votes_of_a_loser)
 }
 
 /* Undecided: the client is told to wait, but a reply does not withdraw a vote already in force. */
-TEST(votes_while_the_reports_contradict)
+TEST(conflicting_memberships_get_wait_replies_and_change_no_vote)
 {
     static const char *const asked[] = {NULL, "2<SERVER_ERROR 14", "2<ASK_FOR_VOTE_REPLY ASK_LATER 2.12",
                                         "2<ASK_FOR_VOTE_REPLY WAIT_FOR_REPLY 2.12"};
@@ -160,7 +160,7 @@ TEST(votes_while_the_reports_contradict)
     }
 }
 
-TEST(ffsplit_waits_for_both_lists_in_either_order)
+TEST(ffsplit_decides_only_after_both_config_and_membership_arrive)
 {
     ready(1, FF);
     assert_string_equal(driver_membership(&d, 1, "1,2", 1, 8, U), "1<NODE_LIST_REPLY ASK_LATER 1.8");
@@ -168,7 +168,7 @@ TEST(ffsplit_waits_for_both_lists_in_either_order)
                         "1<NODE_LIST_REPLY WAIT_FOR_REPLY 1.8; 1<VOTE_INFO ACK 1.8");
 }
 
-TEST(lms_needs_no_configuration)
+TEST(lms_grants_the_vote_without_a_configured_node_list)
 {
     static const char *const configs[] = {NULL, "", "2,3", "1,1"};
 
@@ -182,7 +182,7 @@ TEST(lms_needs_no_configuration)
 }
 
 /* S34: no safety at all, and nothing is remembered, recorded or waited for. */
-TEST(algorithm_test_votes_for_everybody)
+TEST(every_partition_gets_an_ack_under_the_test_algorithm)
 {
     for (int node = 1; node <= 2; node++) {
         ready(node, WIRE_ALGORITHM_TEST);
@@ -198,7 +198,7 @@ TEST(algorithm_test_votes_for_everybody)
 
 /* ---- what is refused ---- */
 
-TEST(ffsplit_refuses_lists_without_the_node_itself)
+TEST(ffsplit_rejects_node_lists_that_omit_the_sender)
 {
     static const char *const lists[] = {"", "2", "2,3,2"};
 
@@ -222,7 +222,7 @@ TEST(ffsplit_refuses_lists_without_the_node_itself)
     }
 }
 
-TEST(two_node_lms_refuses_other_numbers_of_nodes)
+TEST(two_node_lms_rejects_a_config_without_exactly_two_nodes)
 {
     static const struct {
         const char *config;
@@ -237,7 +237,8 @@ TEST(two_node_lms_refuses_other_numbers_of_nodes)
     }
 }
 
-TEST(u14_the_node_itself_is_always_a_member_under_lms)
+/* Defect U14. */
+TEST(lms_adds_the_sender_to_its_reported_membership)
 {
     ready(1, LMS);
     driver_config(&d, 1, "1,2");
@@ -248,7 +249,7 @@ TEST(u14_the_node_itself_is_always_a_member_under_lms)
     assert_int_equal(driver_cluster(&d)->members->reported.membership.count, 2);
 }
 
-TEST(lists_longer_than_a_cluster_may_be_are_refused)
+TEST(node_list_beyond_the_cluster_size_limit_is_rejected)
 {
     struct arbiter_settings settings;
 
@@ -265,7 +266,7 @@ TEST(lists_longer_than_a_cluster_may_be_are_refused)
 }
 
 /* Required TLVs left out one by one (spec section 3). */
-TEST(messages_without_what_they_need_are_refused)
+TEST(messages_without_required_tlvs_are_rejected)
 {
     static const struct {
         enum wire_type type;
@@ -304,7 +305,7 @@ TEST(messages_without_what_they_need_are_refused)
 
 /* ---- options ---- */
 
-TEST(set_option_out_of_range_applies_nothing)
+TEST(set_option_with_an_invalid_heartbeat_changes_nothing)
 {
     static const uint32_t bad[] = {0, 999, 120001, UINT32_MAX};
     struct wire_message *m = calloc(1, sizeof(*m));
@@ -331,7 +332,7 @@ TEST(set_option_out_of_range_applies_nothing)
  * A reply with HEARTBEAT_INTERVAL makes an upstream client restart its echoes: only the client that asked
  * gets it.
  */
-TEST(set_option_reply_has_the_options_of_the_request_only)
+TEST(set_option_reply_contains_only_the_requested_options)
 {
     ready(1, FF);
     driver_keep_active(&d, 1, true);
@@ -343,7 +344,7 @@ TEST(set_option_reply_has_the_options_of_the_request_only)
     assert_int_equal(d.message.u.set_option.heartbeat_ms, 5000);
 }
 
-TEST(keep_active_partition_alone_decides_nothing_anew)
+TEST(enabling_keep_active_partition_triggers_no_new_decision)
 {
     for (int node = 1; node <= 2; node++) {
         driver_join(&d, node, (uint32_t)node, FF, "1,2");
@@ -383,7 +384,7 @@ TEST(one_reporting_client_can_switch_keep_active_partition_off)
 /* ---- heuristics ---- */
 
 /* The latest of either kind counts; a membership list without the TLV means "undefined" again. */
-TEST(a_membership_without_heuristics_resets_them)
+TEST(membership_report_without_heuristics_resets_them_to_undefined)
 {
     for (int node = 1; node <= 2; node++) {
         driver_join(&d, node, (uint32_t)node, FF, "1,2");
@@ -403,7 +404,7 @@ TEST(a_membership_without_heuristics_resets_them)
 /* ---- no unnecessary messages ---- */
 
 /* An unchanged decision is not sent again, unless a client has reported again. */
-TEST(nobody_is_told_twice)
+TEST(unchanged_decision_is_resent_only_after_a_new_membership_report)
 {
     for (int algorithm = FF; algorithm <= LMS; algorithm++) {
         driver_init(&d);
@@ -422,7 +423,7 @@ TEST(nobody_is_told_twice)
 }
 
 /* RING: a vote only ever names the ring that its client reported last. */
-TEST(a_vote_names_the_ring_its_receiver_is_in)
+TEST(vote_carries_the_ring_id_last_reported_by_its_recipient)
 {
     for (int node = 1; node <= 3; node++)
         driver_join(&d, node, (uint32_t)node, FF, "1,2,3,4");
@@ -437,7 +438,7 @@ TEST(a_vote_names_the_ring_its_receiver_is_in)
 
 /* ---- our extension ---- */
 
-TEST(only_our_devices_are_told_the_reason)
+TEST(reason_text_is_not_sent_to_upstream_devices)
 {
     driver_join(&d, 1, 1, FF, "1,2");
     d.instance = 77;

@@ -44,8 +44,8 @@ static const char *pass_alive(uint64_t ms, const char *slots)
 
 /* ---- with records ---- */
 
-/* S8: the first partition to return must not get what the other may still hold. */
-TEST(u05_u22_a_restart_does_not_flip_the_active_side)
+/* Defects U5 and U22. S8: the first partition to return must not get what the other may still hold. */
+TEST(arbiter_restart_does_not_move_the_vote_to_the_other_partition)
 {
     start(true);
     driver_restore(&d, "1,2", 19000);
@@ -65,7 +65,7 @@ TEST(u05_u22_a_restart_does_not_flip_the_active_side)
     assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 12, U), "2<VOTE_INFO ACK 1.12"));
 }
 
-TEST(the_old_holders_win_even_against_the_tie_breaker_until_all_are_back)
+TEST(recorded_holders_win_against_the_tie_breaker_after_a_restart)
 {
     start(true);
     driver_restore(&d, "3,4", 19000);
@@ -81,7 +81,7 @@ TEST(the_old_holders_win_even_against_the_tie_breaker_until_all_are_back)
     assert_true(d.closed == 0);
 }
 
-TEST(a_rival_waits_for_exactly_what_the_record_says)
+TEST(other_partition_waits_exactly_the_recorded_lease_time)
 {
     start(true);
     driver_restore(&d, "1", 19000);
@@ -92,7 +92,7 @@ TEST(a_rival_waits_for_exactly_what_the_record_says)
 }
 
 /* What the record does not name was not granted: other clusters, other nodes. */
-TEST(records_delay_nobody_else)
+TEST(restored_grants_do_not_delay_other_clusters)
 {
     start(true);
     driver_restore(&d, "1,2", 19000);
@@ -103,7 +103,7 @@ TEST(records_delay_nobody_else)
     assert_non_null(strstr(driver_membership(&d, 5, "1", 1, 8, U), "5<VOTE_INFO ACK 1.8"));
 }
 
-TEST(a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended)
+TEST(restored_cluster_is_removed_when_its_grants_expire)
 {
     start(true);
     driver_restore(&d, "1,2", 19000);
@@ -116,7 +116,7 @@ TEST(a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended)
     assert_true(arbiter_deadline_ms(d.arbiter) == ARBITER_NEVER);
 }
 
-TEST(a_record_without_holders_leaves_nothing_behind)
+TEST(record_without_holders_creates_no_cluster)
 {
     start(true);
     driver_restore(&d, "", 0);
@@ -124,7 +124,7 @@ TEST(a_record_without_holders_leaves_nothing_behind)
     assert_true(arbiter_deadline_ms(d.arbiter) == ARBITER_NEVER);
 }
 
-TEST(a_record_read_twice_counts_once)
+TEST(restoring_a_record_twice_keeps_one_cluster_with_the_longer_lease)
 {
     start(true);
     driver_restore(&d, "1,2", 1000);
@@ -136,7 +136,7 @@ TEST(a_record_read_twice_counts_once)
 }
 
 /* The former algorithm is not on record: expiring grants count under the cluster's present one. */
-TEST(a_cluster_may_come_back_with_another_algorithm)
+TEST(restored_grants_also_apply_under_another_algorithm)
 {
     start(true);
     driver_restore(&d, "1", 19000);
@@ -162,7 +162,7 @@ TEST(keep_active_partition_survives_a_restart)
     assert_int_equal(driver_grant(&d, 2), GRANT_HELD);
 }
 
-TEST(with_upstream_timing_records_are_not_asked)
+TEST(records_are_ignored_in_upstream_timing_mode)
 {
     struct arbiter_settings settings;
 
@@ -178,7 +178,7 @@ TEST(with_upstream_timing_records_are_not_asked)
 
 /* The holder from before the restart may still have a configuration of two nodes, and then be quorate with
  * its vote. */
-TEST(a_majority_of_a_changed_configuration_waits_after_a_restart_too)
+TEST(majority_under_a_changed_node_list_waits_for_restored_grants)
 {
     uint32_t two[] = {1, 2};
     struct grant_holder holder = {1, 19000};
@@ -206,7 +206,7 @@ TEST(a_majority_of_a_changed_configuration_waits_after_a_restart_too)
 
 /* ---- what is kept on record ---- */
 
-TEST(the_record_names_winner_and_holders_before_an_ack_leaves)
+TEST(winner_and_holders_are_persisted_before_an_ack_is_sent)
 {
     start(true);
     d.hold_persist = true;
@@ -220,7 +220,7 @@ TEST(the_record_names_winner_and_holders_before_an_ack_leaves)
     assert_string_equal(driver_persisted(&d, ARBITER_PERSIST_DONE), "2<VOTE_INFO ACK 1.8");
 }
 
-TEST(an_expiring_grant_stays_on_record)
+TEST(expiring_grant_stays_in_the_persisted_record)
 {
     start(true);
     for (int node = 1; node <= 4; node++)
@@ -234,7 +234,7 @@ TEST(an_expiring_grant_stays_on_record)
 }
 
 /* Messages that arrive while the disk is busy must not make the arbiter write, and so wait, for ever. */
-TEST(a_record_on_its_way_is_not_written_again_for_the_same)
+TEST(unchanged_record_is_not_rewritten_while_its_write_is_pending)
 {
     start(true);
     d.hold_persist = true;
@@ -247,7 +247,7 @@ TEST(a_record_on_its_way_is_not_written_again_for_the_same)
 }
 
 /* The answer comes while the decision is waiting for something else: it is remembered. */
-TEST(a_record_that_is_written_meanwhile_is_used)
+TEST(write_completed_during_a_membership_conflict_is_not_repeated)
 {
     start(true);
     d.hold_persist = true;
@@ -262,7 +262,7 @@ TEST(a_record_that_is_written_meanwhile_is_used)
 }
 
 /* Its vote lasts longer now than the record says. */
-TEST(a_longer_heartbeat_is_put_on_record)
+TEST(longer_heartbeat_updates_the_persisted_lease_time)
 {
     start(true);
     driver_join(&d, 1, 1, FF, "1,2");
@@ -276,7 +276,7 @@ TEST(a_longer_heartbeat_is_put_on_record)
 }
 
 /* Whether or not the disk has answered: no record may stay behind for a cluster that is gone. */
-TEST(a_cluster_that_is_gone_is_gone_from_the_disk)
+TEST(record_is_deleted_when_its_cluster_is_removed)
 {
     for (int answered = 0; answered < 2; answered++) {
         start(true);
@@ -292,7 +292,7 @@ TEST(a_cluster_that_is_gone_is_gone_from_the_disk)
 
 /* ---- without records ---- */
 
-TEST(without_records_the_first_partition_to_come_waits)
+TEST(half_of_a_cluster_waits_for_the_startup_grace_period)
 {
     start(false);
     for (int node = 3; node <= 4; node++) {
@@ -304,7 +304,7 @@ TEST(without_records_the_first_partition_to_come_waits)
 }
 
 /* All are connected, so all can be asked to withdraw what they may hold: no need to wait. */
-TEST(without_records_everybody_reporting_ends_the_grace_period)
+TEST(grace_period_ends_when_all_nodes_have_reported)
 {
     start(false);
     driver_join(&d, 2, 2, FF, "1,2");
@@ -315,7 +315,7 @@ TEST(without_records_everybody_reporting_ends_the_grace_period)
     assert_string_equal(driver_confirm(&d, 2), "1<VOTE_INFO ACK 1.12");
 }
 
-TEST(without_records_a_majority_does_not_wait)
+TEST(majority_gets_the_vote_during_the_grace_period)
 {
     start(false);
     driver_join(&d, 2, 2, FF, "1,2,3,4");
@@ -323,7 +323,7 @@ TEST(without_records_a_majority_does_not_wait)
 }
 
 /* Quorate only with the vote, and the other holder may have another configuration. */
-TEST(without_records_a_bare_majority_of_an_odd_number_waits)
+TEST(two_of_three_nodes_wait_for_the_grace_period)
 {
     start(false);
     driver_join(&d, 2, 2, FF, "1,2,3");
@@ -336,7 +336,7 @@ TEST(without_records_a_bare_majority_of_an_odd_number_waits)
  * Our device with a short lease connected first; the one that may still vote can be an upstream one. Where no
  * timeout is set, our device has H = 2 s, and an unknown upstream one 8 s.
  */
-TEST(without_records_the_unknown_holder_is_taken_for_an_upstream_device)
+TEST(grace_period_assumes_the_lease_of_an_upstream_device)
 {
     start(false);
     d.instance = 77;
@@ -348,7 +348,7 @@ TEST(without_records_the_unknown_holder_is_taken_for_an_upstream_device)
 }
 
 /* A client with a long heartbeat makes its own cluster wait, and proves nothing about others. */
-TEST(without_records_each_cluster_has_its_own_grace_period)
+TEST(each_cluster_has_its_own_grace_period)
 {
     uint64_t start_ms;
 
@@ -367,7 +367,7 @@ TEST(without_records_each_cluster_has_its_own_grace_period)
     assert_int_equal(arbiter_quarantine_end_ms(d.arbiter), 0);
 }
 
-TEST(without_records_lms_waits_with_anything_less_than_the_whole_cluster)
+TEST(incomplete_lms_cluster_waits_for_the_grace_period)
 {
     start(false);
     driver_join(&d, 2, 2, LMS, "1,2,3");
@@ -377,7 +377,7 @@ TEST(without_records_lms_waits_with_anything_less_than_the_whole_cluster)
 }
 
 /* No node can be outside it, so none can hold a vote against it. */
-TEST(without_records_the_whole_cluster_does_not_wait_under_lms_either)
+TEST(complete_lms_cluster_gets_the_vote_during_the_grace_period)
 {
     start(false);
     driver_join(&d, 2, 2, LMS, "1,2,3");
@@ -385,7 +385,7 @@ TEST(without_records_the_whole_cluster_does_not_wait_under_lms_either)
 }
 
 /* Lms accepts a node list of any kind, or none: then it is never certain that all nodes are connected. */
-TEST(without_records_a_cluster_of_unknown_size_waits)
+TEST(cluster_of_unknown_size_waits_for_the_grace_period)
 {
     static const char *const configs[] = {"", "1"}; /* empty; without the node itself */
 
@@ -416,7 +416,7 @@ static void start_without_records_and_have_all_report(enum wire_algorithm algori
 }
 
 /* From then on every vote is known: nodes that vanish are waited for as at any other time. */
-TEST(without_records_who_has_reported_is_known)
+TEST(grace_period_does_not_resume_when_a_known_node_disconnects)
 {
     static const enum wire_algorithm algorithms[] = {FF, LMS};
 
@@ -433,7 +433,7 @@ TEST(without_records_who_has_reported_is_known)
     }
 }
 
-TEST(without_records_one_report_does_not_speak_for_all)
+TEST(report_from_only_one_node_does_not_end_the_grace_period)
 {
     start(false);
     driver_join(&d, 2, 2, FF, "1,2");
@@ -446,7 +446,7 @@ TEST(without_records_one_report_does_not_speak_for_all)
 
 /* A node that was not configured when all reported: nothing is known about it, nor about other changes made
  * with it. */
-TEST(without_records_a_node_configured_later_brings_the_grace_period_back)
+TEST(adding_a_node_to_the_config_resumes_the_grace_period)
 {
     uint64_t start_ms;
 
@@ -461,7 +461,7 @@ TEST(without_records_a_node_configured_later_brings_the_grace_period_back)
     assert_non_null(strstr(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12"));
 }
 
-TEST(without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_again)
+TEST(only_nodes_not_seen_since_startup_are_assumed_to_hold_a_vote)
 {
     start_without_records_and_have_all_report(LMS);
     driver_membership(&d, 2, "2", 2, 12, U);

@@ -80,7 +80,7 @@ static void assert_reason(const char *words)
         assert_non_null(reason != NULL ? strstr(reason, words) : NULL);
 }
 
-TEST(no_file_revokes_nobody)
+TEST(missing_revocation_list_revokes_nothing)
 {
     unlink(list_file);
     revocation_open(&watch, loop, &settings, on_change, NULL);
@@ -88,7 +88,7 @@ TEST(no_file_revokes_nobody)
     revocation_close(&watch);
 }
 
-TEST(a_damaged_list_leaves_the_former_one_in_force)
+TEST(damaged_revocation_list_keeps_the_previous_list_in_force)
 {
     put(GOOD);
     revocation_open(&watch, loop, &settings, on_change, NULL);
@@ -108,7 +108,7 @@ TEST(a_damaged_list_leaves_the_former_one_in_force)
     revocation_close(&watch);
 }
 
-TEST(at_the_start_a_damaged_list_lets_nobody_in_until_it_is_fixed)
+TEST(damaged_revocation_list_at_startup_rejects_clients_until_fixed)
 {
     put(DAMAGED);
     revocation_open(&watch, loop, &settings, on_change, NULL);
@@ -134,7 +134,7 @@ static void on_awaited_change(void *data)
 }
 
 /* As the log tells the administrator to do it, with nothing but rm or cp. */
-TEST(what_is_done_about_a_damaged_list_is_seen_at_once)
+TEST(removing_or_replacing_the_list_is_detected_without_a_reload)
 {
     qb_loop_timer_handle timer;
 

@@ -112,7 +112,7 @@ static struct roster_cluster *cluster_c(void)
     return roster_find(&roster, bytes_of("C"));
 }
 
-TEST(a_vanished_cluster_outlives_a_restart_until_it_is_forgotten)
+TEST(vanished_cluster_is_remembered_across_restarts_until_forgotten)
 {
     const struct roster_node *last;
 
@@ -132,7 +132,7 @@ TEST(a_vanished_cluster_outlives_a_restart_until_it_is_forgotten)
     assert_null(cluster_c());
 }
 
-TEST(a_restart_to_which_all_nodes_return_writes_nothing)
+TEST(roster_is_not_rewritten_when_all_nodes_return_after_a_restart)
 {
     driver_join(&driver, 1, 1, WIRE_ALGORITHM_FFSPLIT, "1,2");
     driver_join(&driver, 2, 2, WIRE_ALGORITHM_FFSPLIT, "1,2");
@@ -145,7 +145,7 @@ TEST(a_restart_to_which_all_nodes_return_writes_nothing)
     }
 }
 
-TEST(flapping_nodes_cause_few_writes_and_no_false_time)
+TEST(flapping_nodes_cause_a_bounded_number_of_writes)
 {
     struct roster_node *nodes[2];
 
@@ -163,7 +163,7 @@ TEST(flapping_nodes_cause_few_writes_and_no_false_time)
     assert_true(cluster_c()->nodes->is_before_restart && cluster_c()->nodes->next->is_before_restart);
 }
 
-TEST(a_removed_node_is_dropped_when_it_leaves)
+TEST(node_removed_from_the_config_is_dropped_when_it_disconnects)
 {
     driver_join(&driver, 1, 1, WIRE_ALGORITHM_FFSPLIT, "1,2");
     driver_join(&driver, 3, 3, WIRE_ALGORITHM_FFSPLIT, "1,2,3");
@@ -172,14 +172,14 @@ TEST(a_removed_node_is_dropped_when_it_leaves)
     assert_null(cluster_c()->nodes->next->next);
 }
 
-TEST(a_client_without_a_node_list_leaves_no_trace)
+TEST(client_that_sent_no_node_list_is_not_remembered)
 {
     leave(arrive("C", 1, true), 1000);
     assert_null(cluster_c());
     assert_int_equal(writes, 0);
 }
 
-TEST(only_so_many_clusters_without_a_certificate_are_remembered)
+TEST(number_of_remembered_unauthenticated_clusters_is_limited)
 {
     for (int i = 0; i < ROSTER_UNVERIFIED_MAX; i++) {
         char name[16];

@@ -182,7 +182,7 @@ static void check_types(enum position position, enum wire_tls_supported tls)
     }
 }
 
-TEST(every_message_in_every_state_is_answered_by_the_table)
+TEST(every_message_gets_the_specified_reply_in_every_session_state)
 {
     for_each_position(check_types);
 }
@@ -204,7 +204,7 @@ static void check_undecodable(enum position position, enum wire_tls_supported tl
 }
 
 /* ... before state and TLS are looked at, and it costs nobody the connection. */
-TEST(what_cannot_be_decoded_is_answered_alike_in_every_state)
+TEST(undecodable_message_gets_an_error_reply_outside_the_tls_handshake)
 {
     for_each_position(check_undecodable);
 }
@@ -216,12 +216,12 @@ static void check_skipped(enum position position, enum wire_tls_supported tls)
         assert_string_equal(driver_skipped(&d, 1, WIRE_ERROR_MESSAGE_TOO_LONG), "1<CLOSE");
 }
 
-TEST(nothing_in_plain_text_is_taken_behind_starttls)
+TEST(oversized_plain_text_after_starttls_closes_the_connection)
 {
     for_each_position(check_skipped);
 }
 
-TEST(preinit_reply_states_the_policy)
+TEST(preinit_reply_states_the_tls_policy)
 {
     for (int tls = WIRE_TLS_UNSUPPORTED; tls <= WIRE_TLS_REQUIRED; tls++)
         for (int cert_required = 0; cert_required < 2; cert_required++) {
@@ -235,7 +235,7 @@ TEST(preinit_reply_states_the_policy)
         }
 }
 
-TEST(a_preinit_without_name_may_be_corrected)
+TEST(preinit_without_a_cluster_name_fails_and_can_be_retried)
 {
     struct wire_message *m = calloc(1, sizeof(*m));
 
@@ -261,7 +261,8 @@ static const struct member *only_member(void)
     return cluster->members;
 }
 
-TEST(p02_a_second_init_changes_nothing)
+/* Defect P2. */
+TEST(second_init_does_not_change_the_session)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_TEST, FF, WIRE_ALGORITHM_2NODELMS,
                                                      WIRE_ALGORITHM_LMS};
@@ -286,7 +287,8 @@ TEST(p02_a_second_init_changes_nothing)
         }
 }
 
-TEST(p02_a_refused_init_leaves_no_trace)
+/* Defect P2. */
+TEST(refused_init_creates_no_cluster_and_can_be_retried)
 {
     driver_connect(&d, 1);
     driver_preinit(&d, 1, "C");
@@ -299,8 +301,10 @@ TEST(p02_a_refused_init_leaves_no_trace)
     assert_int_equal(only_member()->node_id, 1);
 }
 
-/* A certificate for cluster C must not become one for cluster D by sending PREINIT again. */
-TEST(p03_p09_a_second_preinit_changes_nothing)
+/*
+ * Defects P3 and P9. A certificate for cluster C must not become one for cluster D by sending PREINIT again.
+ */
+TEST(second_preinit_cannot_change_the_cluster_name)
 {
     for (int when = 0; when < 3; when++) { /* before the handshake, after it, after INIT */
         start(WIRE_TLS_REQUIRED, true);
@@ -321,7 +325,8 @@ TEST(p03_p09_a_second_preinit_changes_nothing)
     }
 }
 
-TEST(p03_a_second_starttls_changes_nothing)
+/* Defect P3. */
+TEST(second_starttls_is_rejected)
 {
     start(WIRE_TLS_REQUIRED, true);
     assert_true(go_to(READY_SECURED, WIRE_TLS_REQUIRED));
@@ -342,7 +347,8 @@ static const char *present(const char *cluster, const char *const *names, size_t
     return driver_tls_names(&d, 1, names, count);
 }
 
-TEST(p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not)
+/* Defect P12. */
+TEST(certificate_for_another_cluster_is_rejected_and_logged)
 {
     static const struct {
         const char *cluster;
@@ -386,7 +392,7 @@ TEST(p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not)
 /*
  * Otherwise it could report as node 1 and shut down cleanly, and node 2 would get the vote that node 1 holds.
  */
-TEST(a_certificate_must_spell_the_name_exactly)
+TEST(certificate_name_that_differs_in_case_is_rejected)
 {
     start(WIRE_TLS_REQUIRED, true);
     driver_restore(&d, "1", 19000);
@@ -396,7 +402,7 @@ TEST(a_certificate_must_spell_the_name_exactly)
 }
 
 /* A cluster's name may contain any byte; a C string that ends early must not be mistaken for it. */
-TEST(a_name_with_a_nul_is_not_what_comes_before_it)
+TEST(cluster_name_with_a_nul_byte_does_not_match_its_prefix)
 {
     struct wire_message *m = calloc(1, sizeof(*m));
 
@@ -412,7 +418,7 @@ TEST(a_name_with_a_nul_is_not_what_comes_before_it)
     free(m);
 }
 
-TEST(without_the_policy_no_certificate_is_needed)
+TEST(client_certificate_is_not_checked_unless_required)
 {
     for (int with = 0; with < 2; with++) {
         start(WIRE_TLS_REQUIRED, false);
@@ -423,7 +429,7 @@ TEST(without_the_policy_no_certificate_is_needed)
 }
 
 /* P4: "on" accepts plain text without any check, which is the upstream default. Ours is to require TLS. */
-TEST(p04_tls_is_required_unless_somebody_says_otherwise)
+TEST(tls_and_client_certificates_are_required_by_default)
 {
     struct arbiter_settings settings;
 
@@ -443,7 +449,7 @@ TEST(p04_tls_is_required_unless_somebody_says_otherwise)
 
 /* ---- deadlines ---- */
 
-TEST(init_must_be_done_within_a_minute_of_the_connection)
+TEST(connection_without_init_is_closed_after_one_minute)
 {
     for (int said = 0; said < 3; said++) {
         driver_init(&d);
@@ -462,7 +468,7 @@ TEST(init_must_be_done_within_a_minute_of_the_connection)
     }
 }
 
-TEST(a_silent_client_is_dropped_after_one_and_a_half_heartbeats)
+TEST(silent_client_is_dropped_after_one_and_a_half_heartbeats)
 {
     static const struct {
         uint32_t heartbeat_ms;
@@ -488,7 +494,7 @@ TEST(a_silent_client_is_dropped_after_one_and_a_half_heartbeats)
 }
 
 /* A whole message of a known type is a sign of life, whatever its contents; a discarded one is not. */
-TEST(what_counts_as_a_sign_of_life)
+TEST(only_messages_of_known_types_reset_the_dead_peer_timer)
 {
     for (int kind = 0; kind < 5; kind++) {
         driver_init(&d);
@@ -511,7 +517,7 @@ TEST(what_counts_as_a_sign_of_life)
 }
 
 /* However many echoes there are, the heap is not touched before the old deadline expires. */
-TEST(an_echo_costs_no_timer_work)
+TEST(echo_does_not_reschedule_the_dead_peer_timer_until_it_fires)
 {
     uint64_t deadline_ms;
 
@@ -535,7 +541,7 @@ TEST(set_option_changes_the_dead_peer_interval_at_once)
     assert_string_equal(driver_pass(&d, 1), "1<CLOSE");
 }
 
-TEST(without_dead_peer_detection_nobody_is_dropped_for_silence)
+TEST(silent_client_stays_connected_if_dead_peer_detection_is_off)
 {
     struct arbiter_settings settings;
 
@@ -551,7 +557,7 @@ TEST(without_dead_peer_detection_nobody_is_dropped_for_silence)
 }
 
 /* Closing takes the shell time, in which it answers nobody. */
-TEST(a_crowd_without_init_is_closed_in_batches)
+TEST(many_timed_out_connections_are_closed_in_batches)
 {
     for (int slot = 1; slot <= 60; slot++)
         driver_connect(&d, slot);
@@ -563,7 +569,8 @@ TEST(a_crowd_without_init_is_closed_in_batches)
 
 /* ---- limits ---- */
 
-TEST(p10_clients_beyond_the_limit_are_closed_without_a_word)
+/* Defect P10. */
+TEST(client_limit_closes_connections_without_init_but_never_members)
 {
     struct arbiter_settings settings;
 
@@ -586,7 +593,7 @@ TEST(p10_clients_beyond_the_limit_are_closed_without_a_word)
     assert_string_equal(driver_connect(&d, 4), "");
 }
 
-TEST(a_flood_from_one_address_pushes_out_only_itself)
+TEST(connection_flood_from_one_address_evicts_only_that_address)
 {
     struct arbiter_settings settings;
 
@@ -603,7 +610,7 @@ TEST(a_flood_from_one_address_pushes_out_only_itself)
         assert_string_equal(driver_connect(&d, 2), "2<CLOSE");
 }
 
-TEST(the_oldest_connection_without_init_is_the_one_to_sacrifice)
+TEST(oldest_connection_without_init_is_chosen_for_eviction)
 {
     assert_int_equal(arbiter_oldest_uninitialised(d.arbiter), 0);
     for (int slot = 1; slot <= 4; slot++)
@@ -621,7 +628,7 @@ TEST(the_oldest_connection_without_init_is_the_one_to_sacrifice)
 }
 
 /* Data still under way from a closed connection must not reach its successor in the same slot. */
-TEST(events_of_a_former_connection_are_ignored)
+TEST(events_for_a_closed_connection_do_not_reach_its_reused_slot)
 {
     driver_join(&d, 1, 1, FF, "1,2");
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);

@@ -27,7 +27,7 @@ static enum q_err parse(const char *line)
     return settings_parse(&settings, argc, argv, &why);
 }
 
-TEST(defaults_are_the_upstream_ones_but_strict)
+TEST(defaults_match_upstream_except_for_required_tls_and_strict_leases)
 {
     struct arbiter_settings logic;
 
@@ -53,7 +53,7 @@ TEST(defaults_are_the_upstream_ones_but_strict)
     assert_false(logic.keep_active_partition);
 }
 
-TEST(both_spellings_of_required_are_taken)
+TEST(tls_option_accepts_req_required_on_and_off)
 {
     assert_int_equal(parse("-s req"), Q_OK);
     assert_int_equal(settings.logic.tls, WIRE_TLS_REQUIRED);
@@ -66,7 +66,7 @@ TEST(both_spellings_of_required_are_taken)
     assert_int_equal(parse("-s maybe"), Q_ERR_INVALID);
 }
 
-TEST(simple_options)
+TEST(short_options_are_parsed_and_range_checked)
 {
     assert_int_equal(parse("-4 -d -d -f -l 10.0.0.1 -p 6000 -c no -m 12"), Q_OK);
     assert_int_equal(settings.family, SETTINGS_FAMILY_IPV4);
@@ -83,7 +83,7 @@ TEST(simple_options)
     assert_int_equal(parse("-c perhaps"), Q_ERR_INVALID);
 }
 
-TEST(help_and_version_come_before_what_follows)
+TEST(help_and_version_stop_parsing_of_later_options)
 {
     assert_int_equal(parse("-h -p nonsense"), Q_OK);
     assert_int_equal(settings.daemon.command, SETTINGS_SHOW_HELP);
@@ -95,7 +95,7 @@ TEST(help_and_version_come_before_what_follows)
     assert_int_equal(settings.daemon.command, SETTINGS_SHOW_VERSION);
 }
 
-TEST(advanced_settings_have_the_upstream_ranges)
+TEST(advanced_settings_accept_the_same_ranges_as_upstream)
 {
     static const char *const good[] = {
         "listen_backlog=1",
@@ -161,20 +161,20 @@ TEST(advanced_settings_have_the_upstream_ranges)
     }
 }
 
-TEST(an_obsolete_setting_leaves_a_warning)
+TEST(obsolete_setting_is_accepted_with_a_warning)
 {
     assert_int_equal(parse("-S dpd_interval=1,dpd_enabled=off"), Q_OK);
     assert_string_not_equal(why.text, "");
     assert_false(settings.logic.dpd_enabled);
 }
 
-TEST(the_state_lies_beside_the_lock_file)
+TEST(state_directory_is_derived_from_the_lock_file_path)
 {
     assert_int_equal(parse("-S lock_file=/a/b/c.pid"), Q_OK);
     assert_string_equal(settings.state_dir, "/a/b/state");
 }
 
-TEST(etcd_needs_urls_and_strict_settings)
+TEST(etcd_option_requires_valid_urls_tls_and_strict_leases)
 {
     static const char *const bad[] = {
         "-S etcd=",

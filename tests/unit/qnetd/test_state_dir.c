@@ -113,7 +113,7 @@ static enum arbiter_persist_result persist(struct wire_bytes name)
     return result;
 }
 
-TEST(the_first_life_knows_nothing)
+TEST(first_start_reports_its_records_as_incomplete)
 {
     assert_false(begin_life());
     assert_non_null(state_dir.start_reason);
@@ -121,7 +121,7 @@ TEST(the_first_life_knows_nothing)
     end_life();
 }
 
-TEST(a_directory_that_another_user_can_change_is_not_trusted)
+TEST(directory_that_another_user_can_change_is_not_trusted)
 {
     begin_knowing_life();
     crash();
@@ -138,7 +138,7 @@ TEST(a_directory_that_another_user_can_change_is_not_trusted)
 }
 
 /* corosync-keygen writes its key in the same way. */
-TEST(whoever_holds_the_temporary_file_reads_nothing)
+TEST(file_replace_does_not_write_into_a_planted_temporary_file)
 {
     int directory = open(top, O_RDONLY | O_DIRECTORY);
     int planted = openat(directory, "key.new", O_RDWR | O_CREAT, 0666);
@@ -150,7 +150,7 @@ TEST(whoever_holds_the_temporary_file_reads_nothing)
     close(directory);
 }
 
-TEST(records_survive_a_crash_and_a_stop)
+TEST(records_survive_both_a_crash_and_a_clean_stop)
 {
     begin_knowing_life();
     assert_int_equal(persist(name_a), ARBITER_PERSIST_DONE);
@@ -168,7 +168,7 @@ TEST(records_survive_a_crash_and_a_stop)
 }
 
 /* vote_lease=upstream: ACKs leave unrecorded, so earlier records of strict arbiters are out of date. */
-TEST(nobody_trusts_records_after_a_life_that_did_not_write_them)
+TEST(records_are_not_trusted_after_a_run_in_upstream_timing_mode)
 {
     for (int i = 0; i < 2; i++) {
         begin_knowing_life();
@@ -185,7 +185,7 @@ TEST(nobody_trusts_records_after_a_life_that_did_not_write_them)
     }
 }
 
-TEST(ignorance_is_inherited_with_its_date)
+TEST(incomplete_state_keeps_its_start_time_across_a_restart)
 {
     uint64_t since_ms;
 
@@ -217,7 +217,7 @@ static void visit_lock_directory(void)
     } while (after.st_mtim.tv_nsec == before.st_mtim.tv_nsec);
 }
 
-TEST(another_arbiter_in_between_is_noticed)
+TEST(records_are_not_trusted_if_another_arbiter_ran_in_between)
 {
     FILE *file;
 
@@ -237,7 +237,7 @@ TEST(another_arbiter_in_between_is_noticed)
     end_life();
 }
 
-TEST(a_damaged_record_makes_knowledge_incomplete)
+TEST(damaged_record_is_deleted_and_the_state_reported_as_incomplete)
 {
     char path[160];
     FILE *file;
@@ -257,7 +257,7 @@ TEST(a_damaged_record_makes_knowledge_incomplete)
     end_life();
 }
 
-TEST(a_record_that_cannot_be_written_is_never_trusted)
+TEST(records_are_not_trusted_after_a_failed_write)
 {
     char path[160];
 
@@ -274,7 +274,7 @@ TEST(a_record_that_cannot_be_written_is_never_trusted)
     end_life();
 }
 
-TEST(a_deleted_directory_is_noticed_before_the_next_grant)
+TEST(deleted_directory_is_noticed_before_the_next_grant)
 {
     char command[160];
 
@@ -289,7 +289,7 @@ TEST(a_deleted_directory_is_noticed_before_the_next_grant)
     end_life();
 }
 
-TEST(a_later_success_restores_trust)
+TEST(records_are_trusted_again_once_the_failed_write_is_repeated)
 {
     char path[160];
 
@@ -307,7 +307,7 @@ TEST(a_later_success_restores_trust)
     end_life();
 }
 
-TEST(a_directory_that_vanished_is_not_trusted)
+TEST(records_are_not_trusted_after_the_directory_was_deleted)
 {
     char command[160];
 
@@ -322,7 +322,7 @@ TEST(a_directory_that_vanished_is_not_trusted)
     end_life();
 }
 
-TEST(a_directory_that_cannot_be_used_is_no_obstacle)
+TEST(arbiter_runs_without_persistence_if_the_directory_is_unusable)
 {
     snprintf(state_path, sizeof(state_path), "/proc/nowhere");
     assert_false(begin_life());
@@ -332,7 +332,7 @@ TEST(a_directory_that_cannot_be_used_is_no_obstacle)
     end_life();
 }
 
-TEST(the_lock_keeps_a_second_instance_out)
+TEST(second_instance_cannot_take_the_lock)
 {
     struct q_failure why;
     struct pid_lock second;

@@ -31,7 +31,7 @@ static const char *doubt(const struct state_marker *marker, const struct pid_loc
     return state_marker_doubt(marker, BOOT, 101000, 19000, lock);
 }
 
-TEST(what_is_written_is_read)
+TEST(marker_survives_encoding_and_decoding)
 {
     struct state_marker marker, again;
     struct pid_lock lock;
@@ -53,7 +53,7 @@ TEST(what_is_written_is_read)
     assert_int_equal(state_marker_encode(&marker, text), size);
 }
 
-TEST(a_damaged_marker_is_refused)
+TEST(damaged_marker_is_refused)
 {
     struct state_marker marker, again;
     struct pid_lock lock;
@@ -68,7 +68,7 @@ TEST(a_damaged_marker_is_refused)
     assert_false(state_marker_decode(text, sizeof(text), &again));
 }
 
-TEST(a_quick_restart_is_trusted)
+TEST(records_are_trusted_after_a_quick_restart)
 {
     struct state_marker marker;
     struct pid_lock lock;
@@ -79,7 +79,7 @@ TEST(a_quick_restart_is_trusted)
     assert_null(doubt(&marker, &lock));
 }
 
-TEST(another_boot_is_not)
+TEST(records_are_not_trusted_after_a_reboot)
 {
     struct state_marker marker;
     struct pid_lock lock;
@@ -91,7 +91,7 @@ TEST(another_boot_is_not)
     assert_non_null(state_marker_doubt(&marker, "", 101000, 19000, &lock));
 }
 
-TEST(another_arbiter_in_between_is_noticed)
+TEST(records_are_not_trusted_if_another_arbiter_ran_in_between)
 {
     struct state_marker marker;
     struct pid_lock lock;
@@ -116,7 +116,7 @@ TEST(another_arbiter_in_between_is_noticed)
     assert_non_null(doubt(&marker, &lock));
 }
 
-TEST(a_long_absence_is_not_trusted)
+TEST(records_are_not_trusted_after_a_long_downtime)
 {
     struct state_marker marker;
     struct pid_lock lock;
@@ -129,7 +129,7 @@ TEST(a_long_absence_is_not_trusted)
     assert_non_null(state_marker_doubt(&marker, BOOT, 99999, 270000, &lock));
 }
 
-TEST(a_writer_that_could_not_write_is_not_trusted)
+TEST(records_are_not_trusted_if_the_marker_notes_a_write_failure)
 {
     struct state_marker marker;
     struct pid_lock lock;

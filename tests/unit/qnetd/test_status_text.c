@@ -82,7 +82,7 @@ static void two_nodes_with_votes(void)
     source.now_ms = driver.now_ms;
 }
 
-TEST(status_of_an_idle_arbiter)
+TEST(idle_status_matches_the_upstream_format)
 {
     assert_string_equal(status(false), "QNetd address:\t\t\t*:5403\n"
                                        "TLS:\t\t\t\tRequired (client certificate required)\n"
@@ -90,7 +90,7 @@ TEST(status_of_an_idle_arbiter)
                                        "Connected clusters:\t\t0\n");
 }
 
-TEST(status_counts_and_names_its_address)
+TEST(status_shows_listen_address_and_client_counts)
 {
     two_nodes_with_votes();
     driver_connect(&driver, 3);
@@ -104,7 +104,7 @@ TEST(status_counts_and_names_its_address)
                                        "Connected clusters:\t\t1\n");
 }
 
-TEST(verbose_status_begins_like_the_upstream_one)
+TEST(verbose_status_starts_with_the_upstream_lines)
 {
     static const char expected[] = "QNetd address:\t\t\t*:5403\n"
                                    "TLS:\t\t\t\tUnsupported\n"
@@ -119,7 +119,7 @@ TEST(verbose_status_begins_like_the_upstream_one)
     assert_non_null(strstr(shown, "Warning:\t\t\tTLS is off (-s off)"));
 }
 
-TEST(list_of_two_nodes)
+TEST(list_shows_cluster_and_nodes_in_the_upstream_format)
 {
     two_nodes_with_votes();
     list(false, NULL);
@@ -152,7 +152,7 @@ TEST(verbose_list_adds_the_upstream_lines_in_their_order)
     assert_non_null(strstr(shown, "    Decision:\t\tffsplit: 2 of 2 nodes"));
 }
 
-TEST(heuristics_show_once_there_are_any)
+TEST(list_shows_heuristics_once_a_node_reports_them)
 {
     two_nodes_with_votes();
     driver_heuristics(&driver, 1, WIRE_HEURISTICS_FAIL);
@@ -161,7 +161,7 @@ TEST(heuristics_show_once_there_are_any)
         strstr(list(true, NULL), "        Heuristics:\t\tFail (membership: Undefined, regular: Fail)\n"));
 }
 
-TEST(the_keep_active_suffix_needs_all_nodes)
+TEST(list_shows_keep_active_partition_only_if_all_nodes_enable_it)
 {
     two_nodes_with_votes();
     driver_keep_active(&driver, 1, true);
@@ -170,14 +170,14 @@ TEST(the_keep_active_suffix_needs_all_nodes)
     assert_non_null(strstr(list(false, NULL), "    Algorithm:\t\tFifty-Fifty split (KAP Tie-breaker)\n"));
 }
 
-TEST(the_filter_is_exact)
+TEST(cluster_filter_is_case_sensitive)
 {
     two_nodes_with_votes();
     assert_string_equal(list(false, "c"), "");
     assert_string_not_equal(list(false, "C"), "");
 }
 
-TEST(a_cluster_of_expiring_grants_is_not_listed_as_connected)
+TEST(disconnected_nodes_with_expiring_grants_are_not_listed_as_connected)
 {
     two_nodes_with_votes();
     driver_disconnect(&driver, 1, ARBITER_GONE_EOF);
@@ -199,7 +199,7 @@ static json_t *load(struct q_buf *buf)
     return value;
 }
 
-TEST(json_tells_votes_and_reasons)
+TEST(json_list_includes_votes_and_reasons)
 {
     struct q_buf buf;
     json_t *root, *cluster, *node;
@@ -222,7 +222,7 @@ TEST(json_tells_votes_and_reasons)
     json_decref(root);
 }
 
-TEST(the_overview_lists_nodes)
+TEST(json_overview_lists_the_nodes_of_each_cluster)
 {
     struct roster_arrival arrival = {{(const uint8_t *)"C", 1}, 2, "n2", "10.0.0.2:1", .is_verified = true};
     json_t *root, *cluster, *nodes;
@@ -249,7 +249,7 @@ TEST(the_overview_lists_nodes)
     roster_fini(&roster);
 }
 
-TEST(json_comes_in_pages)
+TEST(json_list_is_paginated)
 {
     struct q_buf buf;
     json_t *root;
@@ -269,7 +269,7 @@ TEST(json_comes_in_pages)
     json_decref(root);
 }
 
-TEST(json_tells_decisions)
+TEST(json_decision_log_can_be_filtered_by_cluster)
 {
     static const struct wire_bytes name = {(const uint8_t *)"a\xff", 2};
     struct q_buf buf;
@@ -293,7 +293,7 @@ TEST(json_tells_decisions)
     json_decref(root);
 }
 
-TEST(a_reader_gets_only_the_departure_that_it_lacks)
+TEST(decision_log_returns_only_entries_after_the_given_sequence_number)
 {
     static const struct wire_bytes name = {(const uint8_t *)"a", 1};
     struct q_buf buf = {0};
@@ -310,7 +310,7 @@ TEST(a_reader_gets_only_the_departure_that_it_lacks)
     json_decref(root);
 }
 
-TEST(the_oldest_decisions_give_way)
+TEST(full_decision_log_drops_its_oldest_entries)
 {
     static const struct wire_bytes name = {(const uint8_t *)"C", 1};
     const struct decision *oldest;

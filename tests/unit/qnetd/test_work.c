@@ -38,7 +38,7 @@ static void crowd_step(struct arbiter_event event)
 }
 
 /* Serving a crowd takes about as much work as its arrival, not hundreds of times as much. */
-TEST(test_crowd_of_nodes)
+TEST(admitting_many_waiting_nodes_takes_linear_work)
 {
     static struct wire_message preinit = {.type = WIRE_PREINIT, .present = WIRE_HAS(WIRE_TLV_CLUSTER_NAME)};
     static const struct wire_message init = {
@@ -97,7 +97,7 @@ static uint64_t for_all_clusters(struct owner *owner, enum owner_event_type type
     return blocks - start;
 }
 
-TEST(test_crowd_of_claims)
+TEST(acquiring_many_clusters_takes_linear_work)
 {
     struct owner *owner = owner_new(1, 1000);
     struct owner_peer self = {1, 10};
@@ -123,7 +123,7 @@ static uint64_t work_of_view(const struct cluster *cluster, bool forced)
 }
 
 /* If all these nodes time out together, the view is built for each while no other cluster is served. */
-TEST(overlapping_reports_are_settled_cheaply)
+TEST(resolving_many_overlapping_memberships_takes_bounded_work)
 {
     enum { COUNT = 128 };
     static struct member members[COUNT];

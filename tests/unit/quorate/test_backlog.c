@@ -66,12 +66,12 @@ static void answer(char letter, enum attempt result)
     record(result, now_ms);
 }
 
-TEST(a_message_that_was_not_sent_is_retried_within_a_minute)
+TEST(unsent_message_is_retried_at_least_once_a_minute)
 {
     assert_string_equal(run_until(200, ATTEMPT_UNSENT), "A0 A1 A3 A7 A15 A31 A63 A123 A183");
 }
 
-TEST(a_message_that_may_have_arrived_is_retried_ever_more_slowly)
+TEST(refused_or_failed_message_is_retried_with_growing_backoff)
 {
     for (enum attempt result = ATTEMPT_REFUSED; result <= ATTEMPT_FAILED; result++) {
         start(state);
@@ -94,7 +94,7 @@ TEST(any_mix_of_failures_is_reported_within_seven_seconds)
     }
 }
 
-TEST(a_new_message_is_tried_at_once_and_ends_each_round)
+TEST(new_message_is_tried_at_once_and_last_in_each_retry_round)
 {
     run_until(100, ATTEMPT_REFUSED);
     add('B');
@@ -102,7 +102,7 @@ TEST(a_new_message_is_tried_at_once_and_ends_each_round)
     assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "A2260 B2260");
 }
 
-TEST(the_newest_message_waits_for_only_one_timeout)
+TEST(after_a_timeout_the_newest_message_is_tried_next)
 {
     add('B');
     add('C');
@@ -110,14 +110,14 @@ TEST(the_newest_message_waits_for_only_one_timeout)
     assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "A5 B5 C5");
 }
 
-TEST(a_message_that_has_overtaken_another_is_repeated_after_it)
+TEST(message_delivered_out_of_order_is_resent_after_the_older_one)
 {
     run_until(400, ATTEMPT_FAILED);
     add('B');
     assert_string_equal(run_until(9000, ATTEMPT_ARRIVED), "B400 A1260 B1260");
 }
 
-TEST(a_refused_message_is_given_up_when_the_next_arrives)
+TEST(refused_message_is_dropped_once_a_newer_one_is_delivered)
 {
     add('B');
     answer('A', ATTEMPT_REFUSED);
@@ -125,7 +125,7 @@ TEST(a_refused_message_is_given_up_when_the_next_arrives)
     assert_string_equal(given_up, "A");
 }
 
-TEST(a_failing_message_is_given_up_when_overtaken_twice)
+TEST(failing_message_is_dropped_after_two_newer_deliveries)
 {
     add('B');
     answer('A', ATTEMPT_FAILED);
@@ -135,7 +135,7 @@ TEST(a_failing_message_is_given_up_when_overtaken_twice)
     assert_string_equal(given_up, "A");
 }
 
-TEST(only_the_newest_message_outlasts_a_day_of_failures)
+TEST(only_the_newest_message_is_kept_after_a_day_of_failures)
 {
     for (enum attempt result = ATTEMPT_UNSENT; result <= ATTEMPT_FAILED; result++) {
         start(state);
@@ -149,7 +149,7 @@ TEST(only_the_newest_message_outlasts_a_day_of_failures)
     }
 }
 
-TEST(a_full_backlog_gives_up_its_oldest_message)
+TEST(full_backlog_drops_its_oldest_message)
 {
     for (int i = 0; i < BACKLOG_MAX; i++)
         add('B');

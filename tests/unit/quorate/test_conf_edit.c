@@ -42,7 +42,7 @@ static void expect_both_ways(const char *before, const char *after)
     assert_string_equal(edited(after, &leave, Q_OK), before);
 }
 
-TEST(two_node_and_expected_votes_are_replaced)
+TEST(join_replaces_two_node_and_expected_votes_with_a_device_section)
 {
     assert_string_equal(
         edited("# two_node: 1\n" TWO_NODES QUORUM("  # why\n  expected_votes: 2\n  two_node: 1\n"), &join,
@@ -50,7 +50,7 @@ TEST(two_node_and_expected_votes_are_replaced)
         "# two_node: 1\n" TWO_NODES QUORUM("  # why\n" DEVICE("", AT_ARB)));
 }
 
-TEST(leaving_sets_two_node_only_on_request)
+TEST(leave_sets_two_node_only_on_request)
 {
     const struct conf_request request = {CONF_LEAVE, .two_node = true};
 
@@ -62,7 +62,7 @@ TEST(leaving_sets_two_node_only_on_request)
     edited("nodelist {\n" NODE NODE NODE "}\n" QUORUM(DEVICE("", AT_ARB)), &request, Q_ERR_NOT_FOUND);
 }
 
-TEST(a_section_without_an_arbiter_is_completed)
+TEST(join_completes_a_device_section_that_has_no_host)
 {
     assert_string_equal(edited(TWO_NODES QUORUM("  device {\n    sync_timeout: 4000\n  }\n"), &join, Q_OK),
                         TWO_NODES QUORUM(DEVICE("    sync_timeout: 4000\n", AT_ARB)));
@@ -72,7 +72,7 @@ TEST(a_section_without_an_arbiter_is_completed)
                          "      tls: required\n    }\n    model: net\n  }\n"));
 }
 
-TEST(tabs_line_ends_and_an_open_last_line_are_kept)
+TEST(edits_preserve_tabs_crlf_and_a_missing_final_newline)
 {
     expect_both_ways("nodelist {\n" NODE NODE NODE "}\nquorum {\r\n\tprovider: corosync_votequorum\r\n}",
                      "nodelist {\n" NODE NODE NODE "}\nquorum {\r\n\tprovider: corosync_votequorum\r\n"
@@ -80,7 +80,7 @@ TEST(tabs_line_ends_and_an_open_last_line_are_kept)
                      "\t\t\talgorithm: lms\r\n\t\t}\r\n\t}\r\n}");
 }
 
-TEST(the_version_is_raised_only_with_a_change)
+TEST(config_version_is_raised_only_if_the_file_changes)
 {
     static const char after[] = TWO_NODES QUORUM(DEVICE("", AT_ARB)) "totem {\n  config_version: 10\n}\n";
     const struct conf_request shared = {CONF_JOIN, .host = "arb", .port = ARBITER_PORT_DEFAULT,
@@ -92,7 +92,7 @@ TEST(the_version_is_raised_only_with_a_change)
     assert_non_null(strstr(edited(TWO_NODES QUORUM(""), &shared, Q_ERR_INVALID), "config_version"));
 }
 
-TEST(another_arbiter_is_replaced_only_on_request)
+TEST(join_replaces_another_arbiter_only_on_request)
 {
     static const char old[] = TWO_NODES QUORUM(DEVICE("", "      port: 99\n      host: old\n"));
     const struct conf_request replace = {CONF_JOIN, .host = "arb", .port = ARBITER_PORT_DEFAULT,
@@ -112,7 +112,7 @@ static const char *set(const char *text, const char *key, const char *value, enu
     return edited(text, &(struct conf_request){CONF_SET, .key = key, .value = value}, expected);
 }
 
-TEST(the_votes_follow_the_algorithm)
+TEST(changing_the_algorithm_adjusts_the_device_votes)
 {
     static const char lms[] = TWO_NODES SECTION("", USES("lms"), "");
     static const char ffsplit[] = TWO_NODES SECTION("", USES("ffsplit"), "    votes: 1\n");
@@ -125,7 +125,7 @@ TEST(the_votes_follow_the_algorithm)
     set(TWO_NODES QUORUM(""), "without_arbiter", "0", Q_ERR_NOT_FOUND);
 }
 
-TEST(an_undo_outranks_the_edit)
+TEST(revert_gets_a_higher_config_version_than_the_edit)
 {
     const struct conf_request revert = {CONF_REVERT, .raise_version = true};
 
@@ -133,7 +133,7 @@ TEST(an_undo_outranks_the_edit)
                         QUORUM("") "totem {\n  config_version: 11\n}\n");
 }
 
-TEST(joining_keeps_the_algorithm_and_the_votes)
+TEST(join_keeps_an_existing_algorithm_and_votes)
 {
     static const char *const cases[] = {
         TWO_NODES SECTION("", USES("lms"), ""),
@@ -148,7 +148,7 @@ TEST(joining_keeps_the_algorithm_and_the_votes)
         assert_string_equal(edited(cases[i], &join, Q_OK), cases[i]);
 }
 
-TEST(a_text_that_is_in_doubt_is_refused)
+TEST(ambiguous_or_malformed_config_is_not_edited)
 {
     static const char *const cases[][2] = {
         {"", "provider"},
@@ -164,7 +164,7 @@ TEST(a_text_that_is_in_doubt_is_refused)
         assert_non_null(strstr(edited(cases[i][0], &join, Q_ERR_INVALID), cases[i][1]));
 }
 
-TEST(a_cluster_that_cannot_have_an_arbiter_is_refused)
+TEST(join_is_refused_if_the_config_is_incompatible_with_an_arbiter)
 {
     static const char *const cases[][2] = {
         {QUORUM(""), "fewer than two"},
@@ -178,7 +178,7 @@ TEST(a_cluster_that_cannot_have_an_arbiter_is_refused)
         assert_non_null(strstr(edited(cases[i][0], &join, Q_ERR_NOT_FOUND), cases[i][1]));
 }
 
-TEST(a_host_cannot_smuggle_in_other_lines)
+TEST(host_name_that_could_inject_config_lines_is_rejected)
 {
     assert_true(conf_edit_is_host("arb-1.example") && conf_edit_is_host("fe80::1%eth0"));
     assert_false(conf_edit_is_host("") || conf_edit_is_host("a\n}") || conf_edit_is_host("a {") ||

@@ -66,7 +66,7 @@ static void expect_no_more(void)
     assert_int_equal(history.count, told);
 }
 
-TEST(a_brief_loss_has_its_cause)
+TEST(brief_quorum_loss_is_reported_with_cause_and_duration)
 {
     log_line(5000, "members 2");
     log_line(10, REFUSED);
@@ -83,14 +83,14 @@ TEST(a_brief_loss_has_its_cause)
     expect_no_more();
 }
 
-TEST(a_loss_to_the_services_says_so)
+TEST(vote_lost_to_the_side_with_more_services_names_that_cause)
 {
     log_line(5000, "vote 0 vote=refused rule=services winners=1 losers=2");
     expect("vote_lost", "n2 lost the arbiter's vote.",
            "The cluster was split, and the other side ran more of the services.");
 }
 
-TEST(two_writers_make_one_event)
+TEST(same_change_logged_twice_becomes_one_event)
 {
     log_line(5000, "vote 0 ");
     log_line(0, "quorum 0");
@@ -101,7 +101,7 @@ TEST(two_writers_make_one_event)
     expect_no_more();
 }
 
-TEST(an_old_cause_is_not_used_again)
+TEST(cause_of_an_earlier_vote_loss_is_not_reused)
 {
     log_line(5000, REFUSED);
     log_line(5000, "vote 1 ");
@@ -111,7 +111,7 @@ TEST(an_old_cause_is_not_used_again)
 }
 
 /* Device and recorder log a forced vote in either order. It ends with a new ring, or with a real grant. */
-TEST(a_forced_vote_is_not_the_arbiters)
+TEST(forced_vote_is_not_reported_as_granted_by_the_arbiter)
 {
     log_line(5000, "vote 0 vote=unreachable obstacle=network");
     log_line(5000, "vote 1 ");
@@ -127,7 +127,7 @@ TEST(a_forced_vote_is_not_the_arbiters)
     expect_no_more();
 }
 
-TEST(a_gap_is_admitted)
+TEST(quorum_loss_during_a_recording_gap_is_reported_without_a_time)
 {
     log_line(9000, "begin");
     log_line(0, "members 2");
@@ -139,7 +139,7 @@ TEST(a_gap_is_admitted)
     assert_int_equal(events_known_since_ms(&history), 0);
 }
 
-TEST(quorum_ends_with_corosync)
+TEST(corosync_stop_is_reported_as_quorum_loss)
 {
     log_line(5000, "stopped");
     log_line(0, "vote 0 vote=no_ring");
@@ -147,7 +147,7 @@ TEST(quorum_ends_with_corosync)
     expect_no_more();
 }
 
-TEST(nonsense_is_ignored)
+TEST(malformed_log_lines_are_ignored)
 {
     static const char *const lines[] = {
         "",          "5",         "x quorum 0",  "-5 quorum 0",
@@ -158,7 +158,7 @@ TEST(nonsense_is_ignored)
     expect_no_more();
 }
 
-TEST(links_and_certificates_are_compared)
+TEST(link_changes_and_certificate_expiry_produce_events)
 {
     struct link_facts *link = &facts.core.nodes[0].links[1];
 
@@ -184,7 +184,7 @@ TEST(links_and_certificates_are_compared)
     expect_no_more();
 }
 
-TEST(a_late_look_does_not_date_a_change)
+TEST(link_change_found_after_a_long_gap_has_an_unknown_time)
 {
     struct link_facts *link = &facts.core.nodes[0].links[1];
 
@@ -219,7 +219,7 @@ static void lose_quorum(unsigned times)
     }
 }
 
-TEST(the_doctor_remembers_for_a_day)
+TEST(doctor_reports_quorum_losses_for_one_day)
 {
     assert_null(losses());
     lose_quorum(1);
@@ -237,7 +237,7 @@ TEST(the_doctor_remembers_for_a_day)
     assert_null(losses());
 }
 
-TEST(old_events_make_room)
+TEST(full_history_drops_its_oldest_events)
 {
     lose_quorum(EVENTS_MAX);
     assert_null(events_get(&history, EVENTS_MAX - 1));
@@ -245,7 +245,7 @@ TEST(old_events_make_room)
     assert_int_equal(events_known_since_ms(&history), events_get(&history, EVENTS_MAX)->time_ms);
 }
 
-TEST(a_shutdown_is_no_failure)
+TEST(doctor_does_not_count_a_clean_shutdown_as_quorum_loss)
 {
     log_line(5000, "stopped");
     assert_non_null(losses());
@@ -265,7 +265,7 @@ TEST(a_shutdown_is_no_failure)
     assert_non_null(losses());
 }
 
-TEST(earlier_boots_are_read_despite_damage)
+TEST(events_of_earlier_boots_are_read_from_a_damaged_log)
 {
     static const char saved[] = "\n1000 1000 quorum 1\n1000 2000 end"
                                 "\n3000 3000 members 2\n3000 3000 quorum 1\n3000 4000 quorum 0\n30\0\0\0"
@@ -304,7 +304,7 @@ static int start_arbiter(void **state)
     return 0;
 }
 
-TEST_WITH(the_arbiters_log_replaces_what_a_late_look_has_noticed, start_arbiter, NULL)
+TEST_WITH(arbiter_log_entries_replace_events_inferred_by_polling, start_arbiter, NULL)
 {
     static const struct arbiter_facts before = {.state = SOURCE_ABSENT};
     const struct event *list[EVENTS_LISTED_MAX];
@@ -324,7 +324,7 @@ TEST_WITH(the_arbiters_log_replaces_what_a_late_look_has_noticed, start_arbiter,
     assert_string_equal(event_names[list[0]->kind], "cluster_healthy");
 }
 
-TEST_WITH(the_time_before_lost_entries_or_a_restart_is_unknown, start_arbiter, NULL)
+TEST_WITH(history_is_known_only_since_the_last_log_gap_or_arbiter_restart, start_arbiter, NULL)
 {
     read_entry(1, 10, "decided=connected node=2");
     assert_int_equal(events_known_since_ms(&arbiter_history) / 1000, NOW);

@@ -84,7 +84,7 @@ static void assert_says(const char *text, const char *words, bool wanted)
 }
 
 /* /health is 503 exactly if the status is 2. */
-TEST(the_exit_status_follows_the_manual)
+TEST(exit_status_for_each_cluster_state_matches_the_manual)
 {
     static const struct {
         uint32_t nodes, online;
@@ -113,7 +113,7 @@ TEST(the_exit_status_follows_the_manual)
     }
 }
 
-TEST(effects_are_left_out)
+TEST(findings_caused_by_another_finding_are_suppressed)
 {
     cluster(2, 2, GONE);
     facts.certificate.not_after = NOW - 1;
@@ -137,7 +137,7 @@ TEST(effects_are_left_out)
     assert_null(found("odd_with_ffsplit"));
 }
 
-TEST(what_the_arbiter_sees_counts)
+TEST(node_problems_seen_by_the_arbiter_become_findings)
 {
     static const struct {
         const char *presence;
@@ -166,7 +166,7 @@ TEST(what_the_arbiter_sees_counts)
     }
 }
 
-TEST(every_key_is_compared)
+TEST(difference_between_file_and_running_config_is_reported)
 {
     static const char text[] = "totem {\ntoken: 1\ntoken: 03000\ninterface {\nttl: 2\nlinknumber: 1\n}\n}\n"
                                "nodelist {\nnode {\n}\nnode {\nname: b\n}\n}\nlogging {\ndebug: on\n}\n";
@@ -192,7 +192,7 @@ TEST(every_key_is_compared)
     }
 }
 
-TEST(the_last_node_is_not_told_to_restart)
+TEST(remedies_never_advise_restarting_the_last_running_node)
 {
     cluster(2, 1, VOTES);
     facts.corosync_started = NOW - 600;

@@ -101,7 +101,7 @@ static void assert_contains(const char *whole, const char *part)
 
 /* ---- the outlook ---- */
 
-TEST(all_failures_in_short)
+TEST(summary_says_which_failures_the_cluster_survives)
 {
     with_device(2);
     assert_string_equal(summary(),
@@ -120,7 +120,7 @@ TEST(all_failures_in_short)
     assert_string_equal(summary(), "");
 }
 
-TEST(the_doctor_agrees_with_the_outlook)
+TEST(missing_arbiter_finding_names_the_node_whose_failure_stops_the_cluster)
 {
     without_device(2);
     facts.core.auto_tie_breaker = true;
@@ -136,7 +136,7 @@ TEST(the_doctor_agrees_with_the_outlook)
     assert_string_equal(finding("even_without_device"), "");
 }
 
-TEST(a_lease_that_ends_is_said_to_end)
+TEST(outlook_shows_the_remaining_time_of_the_extended_lease)
 {
     with_device(2);
     facts.device.extended_left_s = 299;
@@ -158,7 +158,7 @@ TEST(a_lease_that_ends_is_said_to_end)
     assert_int_equal(outlook_countdown_s(&facts), 0);
 }
 
-TEST(what_cannot_be_known_is_unknown)
+TEST(unpredictable_outcome_is_reported_as_unknown)
 {
     struct stop_advice advice;
 
@@ -225,7 +225,7 @@ static const char *refusal(struct view view, uint32_t passes)
     return why;
 }
 
-TEST(a_decision_becomes_sentences)
+TEST(split_decision_is_explained_with_the_winner_and_the_reason)
 {
     static const struct {
         struct wire_tie_breaker tie_breaker;
@@ -260,7 +260,7 @@ TEST(a_decision_becomes_sentences)
     }
 }
 
-TEST(other_reasons_become_sentences)
+TEST(each_reason_for_a_missing_vote_is_explained_in_a_sentence)
 {
     static const char *const samples[][2] = {
         {"vote=refused rule=majority winners=2,3,4 losers=1",
@@ -292,7 +292,7 @@ TEST(other_reasons_become_sentences)
 
 /* ---- the screen ---- */
 
-TEST(the_losing_side_of_a_split)
+TEST(status_of_the_losing_side_explains_the_split_within_the_screen_width)
 {
     static struct findings findings;
     struct headline headline;

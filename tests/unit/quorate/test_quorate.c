@@ -5,7 +5,7 @@
 #include "quorate/logic/words/words.h"
 #include "tests/unit/support/unit.h"
 
-TEST(durations)
+TEST(durations_are_formatted_in_rounded_readable_units)
 {
     assert_string_equal(text_duration(1).text, "1 second");
     assert_string_equal(text_duration(119).text, "119 seconds");
@@ -15,7 +15,7 @@ TEST(durations)
     assert_string_equal(text_duration(400 * 86400 + 3600).text, "400 days");
 }
 
-TEST(paragraphs)
+TEST(long_text_is_wrapped_at_word_boundaries)
 {
     struct q_buf out;
 
@@ -30,7 +30,7 @@ TEST(paragraphs)
 
 /* ---- the device's answer ---- */
 
-TEST(an_upstream_answer)
+TEST(status_output_of_the_upstream_device_is_parsed)
 {
     struct device_facts device = {0};
 

@@ -19,7 +19,7 @@ static const char *redacted(const char *text)
     return (const char *)q_buf_bytes(&out);
 }
 
-TEST(test_no_spelling_leaks)
+TEST(secrets_are_redacted_however_the_config_is_formatted)
 {
     static const char *const texts[] = {
         "totem {\nkey: Sesame\n}\n",
@@ -49,7 +49,7 @@ TEST(test_no_spelling_leaks)
     }
 }
 
-TEST(test_the_rest_stays)
+TEST(settings_without_secrets_are_kept)
 {
     const char *plain = "key {\n}\ntotem {\n    keyfile: /etc/a\n    token: 3000\n}\na.ring0_addr: fd00::1\n";
 
@@ -57,7 +57,7 @@ TEST(test_the_rest_stays)
     assert_string_equal(redacted("a.exec_b: /bin/c d\n"), "a.exec_b: /bin/c (arguments left out)\n");
 }
 
-TEST(test_an_error_hides_everything)
+TEST(config_with_a_syntax_error_is_omitted_entirely)
 {
     assert_string_equal(redacted("a: b\n}\nc: d\n"),
                         "# Left out, because of an error in line 2: this '}' closes no section\n");

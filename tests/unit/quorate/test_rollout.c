@@ -187,7 +187,7 @@ static void reset(void)
     }
 }
 
-TEST(one_failure_is_undone_everywhere)
+TEST(after_one_failure_all_nodes_have_the_old_config_or_all_the_new)
 {
     unsigned undone = 0;
 
@@ -202,7 +202,7 @@ TEST(one_failure_is_undone_everywhere)
 }
 
 /* A run reports its failure a moment before it reports that it undoes. */
-TEST(a_peer_that_has_failed_is_not_ready)
+TEST(rollout_does_not_proceed_after_a_peer_reports_failure)
 {
     static struct rollout rollout = {.own_id = 1, .own.needs_all = true, .is_delivered = true};
     struct rollout_peer *peer = rollout_peer(&rollout, 2);
@@ -216,7 +216,7 @@ TEST(a_peer_that_has_failed_is_not_ready)
     assert_int_equal(rollout_next(&rollout), ROLLOUT_WAIT);
 }
 
-TEST(one_repeated_command_finishes_after_a_kill)
+TEST(rerunning_the_command_completes_a_killed_rollout)
 {
     for (seed = 0; seed < SEEDS; seed++) {
         reset();
@@ -228,7 +228,7 @@ TEST(one_repeated_command_finishes_after_a_kill)
     }
 }
 
-TEST(several_faults_are_safe_and_can_be_repaired)
+TEST(rerunning_the_command_completes_a_rollout_after_several_failures)
 {
     for (seed = 0; seed < SEEDS; seed++) {
         reset();

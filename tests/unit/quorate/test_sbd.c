@@ -38,7 +38,7 @@ static struct table read_table(const char *path)
     return table;
 }
 
-TEST(the_manual_page_follows_the_rule)
+TEST(sbd_timeouts_in_the_manual_page_match_the_computed_values)
 {
     struct table manual = read_table(SOURCE_DIR "/docs/man/corosync-qnetd.8");
 
@@ -48,7 +48,7 @@ TEST(the_manual_page_follows_the_rule)
     }
 }
 
-TEST(the_how_to_has_the_same_table)
+TEST(sbd_table_in_the_how_to_matches_the_manual_page)
 {
     struct table manual = read_table(SOURCE_DIR "/docs/man/corosync-qnetd.8");
     struct table how_to = read_table(SOURCE_DIR "/docs/howto/sbd.md");
@@ -58,7 +58,7 @@ TEST(the_how_to_has_the_same_table)
 }
 
 /* crmsh 5.1 wants a watchdog of 15 s or more, and sets the wait to exactly twice that. */
-TEST(crmsh_leaves_its_row_alone)
+TEST(documented_sbd_timeouts_for_crmsh_meet_its_constraints)
 {
     FILE *file = fopen(SOURCE_DIR "/docs/howto/sbd.md", "re");
     struct row row = {0};

@@ -10,7 +10,7 @@
 
 /* ---- snapshots ---- */
 
-TEST(a_snapshot_arrives_in_any_pieces)
+TEST(snapshot_is_decoded_only_when_completely_received)
 {
     static const char *const texts[SNAPSHOT_PARTS] = {"{}", "", "all is well\n"};
     struct snapshot sent = {.version = 0x123456789abcdef, .problem = true}, got;
@@ -63,7 +63,7 @@ static const struct {
     {{.method = "GET", .path = "/", .host = "localhost.example.com"}, SITE_HOST},
 };
 
-TEST(requests_and_their_answers)
+TEST(http_requests_are_routed_to_the_expected_content)
 {
     struct site_state site = {.is_up_to_date = true, .etag = "\"7\""};
 
@@ -73,7 +73,7 @@ TEST(requests_and_their_answers)
     }
 }
 
-TEST(nothing_stale_is_served)
+TEST(stale_status_is_never_served)
 {
     struct site_state site = {.etag = "\"7\""};
 
@@ -85,7 +85,7 @@ TEST(nothing_stale_is_served)
     }
 }
 
-TEST(problem_and_names_of_this_host)
+TEST(health_endpoint_returns_503_when_there_is_a_problem)
 {
     struct site_state site = {.is_up_to_date = true, .problem = true, .any_host = true, .etag = "\"7\""};
     struct site_request request = {.method = "GET", .path = "/health", .host = "n1.example.com"};

@@ -59,7 +59,7 @@ static const struct finding *finding(const char *name)
     return &none;
 }
 
-TEST(an_invalid_answer_leaves_only_a_problem)
+TEST(invalid_probe_output_is_discarded_and_reported)
 {
     static const char *const answers[] = {
         "",
@@ -90,7 +90,7 @@ TEST(an_invalid_answer_leaves_only_a_problem)
     assert_null(strchr(facts.services.manager, '\033'));
 }
 
-TEST(can_stop_needs_a_place_for_each_service)
+TEST(can_stop_says_no_if_a_service_cannot_run_elsewhere)
 {
     static const struct {
         const char *db, *wanted;
@@ -122,7 +122,7 @@ static void assert_can_stop(uint32_t id, enum can_stop wanted)
     assert_int_equal(advice.answer, wanted);
 }
 
-TEST(can_stop_does_not_guess)
+TEST(can_stop_says_unknown_when_information_is_missing)
 {
     given("{'weight': 0}");
     assert_can_stop(1, CAN_STOP_YES);
@@ -139,7 +139,7 @@ TEST(can_stop_does_not_guess)
     assert_can_stop(2, CAN_STOP_UNKNOWN);
 }
 
-TEST(fencing_needs_a_device)
+TEST(fencing_enabled_without_a_fence_device_is_reported)
 {
     given("{'fencing': {'enabled': true, 'device': false}}");
     assert_false(facts.services.has_fencing);
@@ -149,7 +149,7 @@ TEST(fencing_needs_a_device)
     assert_string_equal(finding("no_fence_device")->what, "");
 }
 
-TEST(the_time_until_a_reset_counts_down)
+TEST(time_until_the_watchdog_reset_counts_down)
 {
     static struct history history = {.count = 1, .ring = {{.time_ms = 1000000, .kind = EVENT_QUORUM_LOST}}};
     static const struct {
@@ -170,7 +170,7 @@ TEST(the_time_until_a_reset_counts_down)
     }
 }
 
-TEST(nothing_outlives_the_last_node)
+TEST(stopping_the_only_node_is_predicted_to_stop_the_services)
 {
     struct stop_advice advice;
     char text[OUTLOOK_TEXT_SIZE];
@@ -183,7 +183,7 @@ TEST(nothing_outlives_the_last_node)
     assert_contains(text, "services stop");
 }
 
-TEST(no_service_is_said_to_stop_while_it_runs)
+TEST(service_still_running_without_quorum_is_reported_as_running)
 {
     static const struct {
         const char *policy, *db, *wanted;

@@ -4,7 +4,7 @@
 #include "quorate/logic/notify/target.h"
 #include "tests/unit/support/unit.h"
 
-TEST(answers_have_no_secrets)
+TEST(url_secrets_are_masked_in_server_responses)
 {
     char answer[] = "Cannot POST /hook/abc?token=xy: the token 0123456789 is not valid";
     struct target target;
@@ -14,7 +14,7 @@ TEST(answers_have_no_secrets)
     assert_string_equal(answer, "Cannot POST /****/***?token=**: the token ********** is not valid");
 }
 
-TEST(labels_have_no_secrets)
+TEST(target_label_omits_the_secret_parts_of_the_url)
 {
     static const char *const good[][2] = {
         {"https://ntfy.sh/secret", "ntfy at ntfy.sh"},
