@@ -91,6 +91,6 @@ TEST(missing_enrolment_helper_is_reported)
     settings.enrol_program = missing;
     enrolment_init(&enrolment, &settings);
     assert_int_equal(pass_on(), Q_ERR_IO);
-    assert_string_equal(condition_at(0)->code, "enrolment");
+    assert_int_equal(condition_at(0)->code, CONDITION_ENROLMENT);
     enrolment_end(&enrolment);
 }
