@@ -18,13 +18,15 @@
 #include "core/host/scheduling.h"
 #include "core/host/watchdog.h"
 
-#define TICK_MS 1000            /* short, so that a new token timeout soon takes effect */
-#define WATCHDOG_LIMIT_MS 30000 /* the least limit for a hang, unless the unit's WatchdogSec sets another */
+#define TICK_MS 1000 /* short, so that a new token timeout soon takes effect */
+/* The main loop may block for at least this long, unless the unit's WatchdogSec sets another limit. */
+#define WATCHDOG_LIMIT_MS 30000
 
-/* While names cannot be resolved. */
+/* While the name service does not answer, the configuration is read again at this interval. */
 #define ATTEMPT_INTERVAL_MS 1000
 #define ATTEMPTS_PER_LINE 60
-#define NAMES_TIMEOUT_S 600 /* for one attempt: each name may take the resolver ten seconds or more */
+/* The time that systemd is asked to allow for one attempt. Each name may take ten seconds or more. */
+#define NAMES_TIMEOUT_S 600
 
 /* The upstream daemon's exit statuses (docs/spec/corosync-conf.md section 1); conf_report.h has more. */
 #define EXIT_LOGGING 9
@@ -38,7 +40,7 @@ static void on_tick(void *data)
 {
     struct core_daemon *daemon = data;
     const struct totem_settings *ring = stack_ring_settings(daemon->node.stack);
-    /* Until then the other nodes have not formed a ring without this one, so it must not be killed. */
+    /* The other nodes wait this long before they drop a silent node, so no watchdog may kill it sooner. */
     uint64_t tolerated_ms = (uint64_t)ring->token_ms + ring->consensus_ms;
     uint64_t unit_limit_ms = 2 * systemd_watchdog_interval_ms();
 
@@ -59,7 +61,7 @@ static int32_t on_stop_signal(int32_t signal_number, void *data)
     return 0;
 }
 
-/* This signal ends the upstream daemon. */
+/* Reopens the log files. Upstream's daemon exits on this signal instead. */
 static int32_t on_reopen_signal(int32_t signal_number, void *data)
 {
     (void)signal_number;
@@ -68,7 +70,7 @@ static int32_t on_reopen_signal(int32_t signal_number, void *data)
     return 0;
 }
 
-/* sos sends SIGUSR2 before it collects the logs. */
+/* Logs the ring and its members. The support tool sos sends SIGUSR2 before it collects the logs. */
 static int32_t on_report_signal(int32_t signal_number, void *data)
 {
     const struct core_daemon *daemon = data;
@@ -105,7 +107,7 @@ static int fail(int status, const char *why)
     return status;
 }
 
-/* Memory errors are not in the report. */
+/* Returns the exit status after a failed load. The report has no error if memory ran out. */
 static int exit_status_of(const struct config_loaded *loaded)
 {
     int status = conf_report_exit_status(&loaded->report);
@@ -114,8 +116,9 @@ static int exit_status_of(const struct config_loaded *loaded)
 }
 
 /*
- * At boot the name service may start later than this daemon. It waits, because it would not be started again;
- * the administrator may also correct the file meanwhile.
+ * Loads the configuration, and retries while the only problem is that the name service does not answer. At
+ * boot that service may start later than this daemon, which would not be restarted if it exited. Each attempt
+ * reads the file again, so the administrator may also correct it meanwhile.
  */
 static enum q_err load_when_names_resolve(const struct core_settings *settings, struct config_loaded *loaded)
 {
@@ -149,7 +152,7 @@ static int read_configuration(const struct core_settings *settings, struct confi
     if (logging_configure(&loaded->config.logging, &why) != Q_OK)
         return fail(EXIT_LOGGING, why.text);
     log_line(LOG_NOTICE, "Corosync Cluster Engine (Quorate %s) starting up", PACKAGE_VERSION);
-    node_log_findings(&loaded->report); /* warnings */
+    node_log_findings(&loaded->report); /* only warnings are left here */
     if (strcmp(loaded->config.crypto_hash, "none") == 0)
         log_line(LOG_WARNING,
                  "The ring is not encrypted: anyone on its network, and any user of a node, can pose as a "
@@ -181,7 +184,8 @@ int core_daemon_start(struct core_daemon *daemon, const struct core_settings *se
 
     *daemon = (struct core_daemon){.settings = settings, .lock.fd = -1};
     signal(SIGPIPE, SIG_IGN);
-    signal(SIGUSR2, SIG_IGN); /* until the loop handles it: the start can wait long for the name service */
+    /* Ignore SIGUSR2 until the loop can handle it. Startup may wait a long time for the name service. */
+    signal(SIGUSR2, SIG_IGN);
     if (loaded == NULL)
         return fail(NODE_EXIT_FATAL, "Out of memory");
     status = read_configuration(settings, loaded);

@@ -20,13 +20,16 @@ struct core_daemon {
     bool node_started;
 };
 
-/* Opens everything and logs any error. 0, or the exit status. core_daemon_stop is needed in any case. */
+/*
+ * Opens all parts of the daemon, and logs any error. Returns 0, or the exit status after a failure. Call
+ * core_daemon_stop() in either case.
+ */
 int core_daemon_start(struct core_daemon *daemon, const struct core_settings *settings);
-/* Runs until the ring has been left. The exit status. */
+/* Runs the event loop until the node has left the ring. Returns the exit status. */
 int core_daemon_run(struct core_daemon *daemon);
 void core_daemon_stop(struct core_daemon *daemon);
 
-/* -t: reads the configuration and prints errors on standard error. The exit status. */
+/* Implements -t: reads the configuration, and prints its problems on stderr. Returns the exit status. */
 int core_daemon_test_configuration(const struct core_settings *settings);
 
 #endif

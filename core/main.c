@@ -36,8 +36,9 @@ static void show_version(void)
 }
 
 /*
- * pcs, sos and many scripts look for a process with upstream's name. killall and pgrep compare the kernel's
- * name of the process; pidof compares the last component of argv[0].
+ * Renames the process to "corosync", because pcs, sos and many scripts look for a process with upstream's
+ * name. killall and pgrep compare the kernel's name of the process; pidof compares the last component of
+ * argv[0].
  */
 static void take_upstream_name(char *argv0)
 {

@@ -42,8 +42,9 @@ static void on_out_of_memory(void)
 /* ---- the timer ---- */
 
 /*
- * The deadline moves with every token, mostly to a later time. In a busy ring it is cheaper to let the timer
- * fire early and set it again than to set it with every token; an idle ring should not be woken in vain.
+ * Sets the timer for the stack's deadline. The deadline moves with every token, mostly to a later time. In a
+ * busy ring it is cheaper to let the timer fire early and set it again than to set it with every token; an
+ * idle ring should not be woken in vain.
  */
 static void set_timer(struct node *node, uint64_t now_ms)
 {
@@ -144,7 +145,10 @@ static enum q_err apply_config(struct node *node, const struct core_config *next
     return err;
 }
 
-/* Q_ERR_INVALID, Q_ERR_IO: refused, `why` is for the administrator and has been logged. */
+/*
+ * Reads and checks the new configuration, and applies it to the log and the transport. Q_ERR_INVALID or
+ * Q_ERR_IO means that it was refused; `why` then has the reason, which has been logged.
+ */
 static enum q_err load_next(struct node *node, struct config_loaded *next, struct q_failure *why)
 {
     enum q_err err =
@@ -175,7 +179,8 @@ static void reload_one(struct node *node)
     enum q_err err = load_next(node, next, &why);
 
     q_require_memory(err != Q_ERR_NO_MEMORY);
-    event.u.reloaded.has_new_key = transport_has_new_key(node->transport); /* even if refused */
+    /* The transport may have a new key even if this reload was refused. */
+    event.u.reloaded.has_new_key = transport_has_new_key(node->transport);
     if (err == Q_OK) {
         event.u.reloaded.map = &next->map;
         event.u.reloaded.next = &next->config;
@@ -300,7 +305,7 @@ static void carry_out_task(struct node *node, const struct outbox_item *item, co
 {
     switch (item->task) {
     case OUTBOX_RELOAD:
-        node->reloads_due++; /* node_step does it next */
+        node->reloads_due++; /* node_step() reloads after this step */
         break;
     case OUTBOX_REOPEN_LOGS:
         (void)logging_reopen();
@@ -348,7 +353,7 @@ static const enum log_subsystem subsystems[] = {
 static void carry_out_service(struct node *node, const struct outbox_item *item)
 {
     const uint8_t *head = outbox_head_of(&node->actions.services, item);
-    const char *text = (const char *)head; /* NOTE, TASK */
+    const char *text = (const char *)head; /* valid for OUTBOX_NOTE and OUTBOX_TASK */
 
     switch (item->type) {
     case OUTBOX_ANSWER:
@@ -371,8 +376,8 @@ static void carry_out_service(struct node *node, const struct outbox_item *item)
 }
 
 /*
- * Datagrams to other nodes go first, since the ring waits for them; but if the token stays here, it waits for
- * a client, which should get its message first.
+ * Carries out the actions of a step. Datagrams are normally sent first, because the whole ring waits for
+ * them. But if this node delays the token for a local client's reply, the clients get their messages first.
  */
 static void node_carry_out(struct node *node)
 {
@@ -394,7 +399,7 @@ static void node_carry_out(struct node *node)
 
 /* ---- steps ---- */
 
-/* xorshift64. The values only have to differ from node to node. */
+/* Returns a pseudo-random number (xorshift64). The values only have to differ from node to node. */
 static uint32_t next_random(struct node *node)
 {
     node->random ^= node->random << 13;
@@ -421,8 +426,8 @@ static void node_step(struct node *node, struct stack_event *event)
     ipc_server_update_flow(node->ipc);
     set_timer(node, event->now_ms);
     /*
-     * Done before anything else: when the token has gone round after a reload, all nodes are assumed to have
-     * loaded the new key (docs/spec/totem-protocol.md section 15.5).
+     * Reload before handling any other event: when the token has gone round after a reload, all nodes are
+     * assumed to have loaded the new key (docs/spec/totem-protocol.md section 15.5).
      */
     if (node->reloads_due > 0 && !node->reloading)
         node_reload(node);

@@ -33,7 +33,7 @@
 struct node {
     qb_loop_t *loop;
     const char *config_file;
-    struct config_loaded *config; /* in effect; replaced by a reload */
+    struct config_loaded *config; /* the configuration in effect; a reload replaces it */
     uint32_t id;
     struct stack *stack;
     struct transport *transport;
@@ -47,7 +47,7 @@ struct node {
     bool reloading;
     struct loop_timer timer; /* never set for later than the stack's deadline */
     uint64_t timer_set_ms;
-    struct loop_timer token_delay; /* TOTEM_ACT_DELAY */
+    struct loop_timer token_delay; /* ends the delay that TOTEM_ACT_DELAY asks for */
     int exit_status;
 };
 
@@ -57,14 +57,14 @@ struct node {
  */
 enum q_err node_start(struct node *node, qb_loop_t *loop, struct config_loaded *config,
                       const char *config_file, struct q_failure *why);
-/* The first step: from here on the node is in the loop. */
+/* Loads the stored ring sequence number, and starts the stack. The event loop drives the node afterwards. */
 void node_run(struct node *node);
 void node_stop(struct node *node);
 
 /* Starts a clean shutdown. */
 void node_shut_down(struct node *node);
 
-/* The plug-ins that a configuration may name. */
+/* Returns the plug-ins that a configuration may name. */
 const struct config_plugins *node_plugins(void);
 
 /* Logs the findings about a configuration. */

@@ -7,7 +7,7 @@
 #include "common/os/kept_text.h"
 #include "common/os/options.h"
 
-/* The daemon leaves the directory that it is started in. */
+/* Makes a path absolute, because the daemon later changes its working directory. */
 static const char *absolute_path(const char *path)
 {
     char directory[PATH_MAX];

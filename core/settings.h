@@ -20,13 +20,13 @@ enum core_command { CORE_RUN = 0, CORE_TEST = 't', CORE_SHOW_HELP = 'h', CORE_SH
 struct core_settings {
     int command; /* enum core_command */
     bool foreground;
-    const char *config_file; /* absolute */
-    const char *lock_file;   /* absolute */
+    const char *config_file; /* an absolute path */
+    const char *lock_file;   /* an absolute path */
 };
 
 /*
- * Q_ERR_INVALID: getopt has said on stderr what is wrong. Words after the options are ignored, as in the
- * upstream daemon.
+ * Parses the command line. On Q_ERR_INVALID, getopt has printed the problem on stderr. Arguments after the
+ * options are ignored, as in the upstream daemon.
  */
 enum q_err core_settings_parse(struct core_settings *settings, int argc, char **argv);
 

@@ -35,7 +35,7 @@ static bool add_notice(struct cmap_changes *changes, const struct cmap_handle *t
     return true;
 }
 
-/* Notifies those that track `name` as a whole key, or those that track it as a prefix. */
+/* Adds a notice for each tracker of the key `name` or, with `as_prefix`, of the prefix `name`. */
 static bool add_notices(const struct cmap_store *store, struct cmap_changes *changes, const char *name,
                         enum cmap_track event, bool as_prefix)
 {
@@ -51,7 +51,10 @@ static bool add_notices(const struct cmap_store *store, struct cmap_changes *cha
     return true;
 }
 
-/* The exact key first, then prefixes from the longest to the shortest (section 5.7). */
+/*
+ * Adds the notices for a change: first for the trackers of the exact key, then for the trackers of its
+ * prefixes, from the longest to the shortest (docs/spec/corosync-ipc.md section 5.7).
+ */
 static bool collect_notices(const struct cmap_store *store, struct cmap_changes *changes, const char *name,
                             enum cmap_track event)
 {

@@ -8,7 +8,7 @@
 
 /* ---- the handles of a client ---- */
 
-/* NO_RESOURCES, NO_MEMORY. */
+/* Creates a handle for the client. Fails with NO_RESOURCES if it has too many, or with NO_MEMORY. */
 static enum cs_error handle_add(struct cmap_store *store, struct cmap_client *client,
                                 enum cmap_handle_kind kind, struct cmap_handle **handle)
 {

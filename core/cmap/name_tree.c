@@ -153,7 +153,7 @@ static struct name_node *remove_node(struct name_node *top, struct name_node *no
         top->right = take_first(top->right, &next);
         next->left = top->left;
         next->right = top->right;
-        /* the part that take_first unbalanced is one level down and has been balanced */
+        /* take_first() has already rebalanced the right subtree. */
         return balance(next);
     }
     return balance(top);

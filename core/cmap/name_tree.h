@@ -12,24 +12,26 @@
 
 struct name_node {
     struct name_node *left, *right;
-    const char *name; /* terminated */
+    const char *name;
     int height;
 };
 
 struct name_tree {
-    struct name_node *root; /* all zero: empty */
+    struct name_node *root; /* NULL if the tree is empty */
     size_t count;
 };
 
-/* NULL: there is none. */
+/* Returns the node with this name, or NULL. */
 struct name_node *name_tree_find(const struct name_tree *tree, const char *name);
-/* The first whose name is at or after `name`; the first that is after it. NULL: there is none. */
+/* Returns the first node whose name is equal to `name` or sorts after it, or NULL. */
 struct name_node *name_tree_from(const struct name_tree *tree, const char *name);
+
+/* Returns the first node whose name sorts after `name`, or NULL. */
 struct name_node *name_tree_after(const struct name_tree *tree, const char *name);
 
-/* Nothing of that name may be in the tree. */
+/* Adds a node. Its name must not be in the tree yet. */
 void name_tree_add(struct name_tree *tree, struct name_node *node);
-/* The node must be in the tree. */
+/* Removes a node, which must be in the tree. */
 void name_tree_remove(struct name_tree *tree, struct name_node *node);
 
 #endif

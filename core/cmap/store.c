@@ -12,7 +12,7 @@
 #include "core/cmap/store_internal.h"
 
 struct item {
-    struct name_node node;   /* first: removing returns the entry */
+    struct name_node node;   /* must be first, because nodes are cast to items */
     struct cmap_value value; /* owns its bytes */
     char name[];
 };
@@ -50,7 +50,7 @@ void cmap_store_fini(struct cmap_store *store)
 
 /* ---- setting ---- */
 
-/* A copy of the bytes as stored: text with exactly one terminator. */
+/* Replaces the value's bytes with an allocated copy. Text gets exactly one terminator. */
 static enum cs_error copy_bytes(struct cmap_value *value)
 {
     size_t size = value->size;
@@ -80,7 +80,7 @@ static bool has_room(const struct cmap_store *store, const struct item *item, co
     return store->byte_count - freed + added <= CMAP_BYTES_MAX;
 }
 
-/* item: NULL for a new key. On success the map owns the value's bytes. */
+/* Stores the value in `item`, or in a new item if that is NULL. On success the map owns the value's bytes. */
 static enum cs_error put_item(struct cmap_store *store, struct item *item, const char *name,
                               struct cmap_value value, struct cmap_changes *changes)
 {
@@ -175,7 +175,8 @@ enum cs_error cmap_store_adjust(struct cmap_store *store, const char *name, int3
 
 void cmap_write(struct cmap_writer *writer, struct cmap_value value, const char *format, ...)
 {
-    char name[CMAP_NAME_MAX + 2]; /* a name that is too long must stay too long */
+    /* One spare byte keeps an overlong name from being truncated to a valid length. */
+    char name[CMAP_NAME_MAX + 2];
     enum cs_error error;
     va_list arguments;
 

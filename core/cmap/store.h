@@ -30,17 +30,19 @@
 /* Beyond these limits the answer is CS_ERROR_NO_RESOURCES; the upstream daemon grows until memory runs
  * out. */
 #define CMAP_KEYS_MAX 65536
-#define CMAP_BYTES_MAX (32u << 20)       /* of all names and values */
+/* The limit on the total size of all names and values. */
+#define CMAP_BYTES_MAX (32u << 20)
 #define CMAP_HANDLES_PER_CLIENT_MAX 4096 /* iterators and trackers */
 
-/* Bits of a tracker; an event is one of the first three. */
+/* The flags that say what a tracker follows. DELETE, MODIFY and ADD also name the kind of a change. */
 enum cmap_track { CMAP_ON_DELETE = 1, CMAP_ON_MODIFY = 2, CMAP_ON_ADD = 4, CMAP_ON_PREFIX = 8 };
 
 struct cmap_change {
-    enum cmap_track event;       /* DELETE, MODIFY or ADD */
-    char *name;                  /* one allocation, owned by the changes, with both values behind the name */
-    struct cmap_value new_value; /* CMAP_NONE: deleted */
-    struct cmap_value old_value; /* CMAP_NONE: new */
+    enum cmap_track event; /* DELETE, MODIFY or ADD */
+    /* The key's name. The same allocation, which the list of changes owns, also holds both values. */
+    char *name;
+    struct cmap_value new_value; /* of type CMAP_NONE if the key was deleted */
+    struct cmap_value old_value; /* of type CMAP_NONE if the key is new */
 };
 
 struct cmap_notice {
@@ -67,60 +69,69 @@ struct cmap_client {
 struct cmap_store {
     struct name_tree items;
     size_t byte_count;
-    bool votequorum_runs;                          /* makes some keys of quorum. read-only for clients */
-    struct name_tree tracked;                      /* names that are tracked */
-    uint32_t tracked_by_length[CMAP_NAME_MAX + 1]; /* how many of them have that length */
-    size_t handle_count;                           /* of all clients */
-    uint64_t last_handle;                          /* the number that was given out last */
+    /* While votequorum runs, some of the keys quorum.* are read-only for clients. */
+    bool votequorum_runs;
+    struct name_tree tracked; /* names that are tracked */
+    /* The number of tracked names of each length. */
+    uint32_t tracked_by_length[CMAP_NAME_MAX + 1];
+    size_t handle_count;  /* the total over all clients */
+    uint64_t last_handle; /* the number that was given out last */
 };
 
 void cmap_changes_init(struct cmap_changes *changes);
 void cmap_changes_fini(struct cmap_changes *changes);
-/* Empties it for the next use. */
+/* Empties the list of changes for its next use. */
 void cmap_changes_reset(struct cmap_changes *changes);
 
 void cmap_store_init(struct cmap_store *store);
-/* All clients must have left. */
+/* Frees the map. All its clients must have been released with cmap_client_fini(). */
 void cmap_store_fini(struct cmap_store *store);
 
 /* ---- for the daemon, which may change every key; changes may be NULL if there are no trackers ---- */
 
 /*
- * Text is stored up to its terminator or its size. Setting the same value changes nothing. INVALID_PARAM,
- * NAME_TOO_LONG (any fault of a new name), NO_RESOURCES, NO_MEMORY.
+ * Sets a key. Text is stored up to its terminator or its size. Setting the same value changes nothing. Fails
+ * with INVALID_PARAM for an invalid value, NAME_TOO_LONG for any invalid name, NO_RESOURCES or NO_MEMORY.
  */
 enum cs_error cmap_store_set(struct cmap_store *store, const char *name, struct cmap_value value,
                              struct cmap_changes *changes);
 enum cs_error cmap_store_set_text(struct cmap_store *store, const char *name, const char *text,
                                   struct cmap_changes *changes);
-/* The low bytes of `number` in an integer type. */
+/* Sets a key to `number`, truncated to the integer type `type`. */
 enum cs_error cmap_store_set_number(struct cmap_store *store, const char *name, enum cmap_type type,
                                     uint64_t number, struct cmap_changes *changes);
-/* NOT_EXIST. */
+/* Deletes a key. Fails with NOT_EXIST if there is no such key. */
 enum cs_error cmap_store_delete(struct cmap_store *store, const char *name, struct cmap_changes *changes);
-/* Adds in the width of the type, wrapping around. NOT_EXIST; INVALID_PARAM: not an integer. */
+/*
+ * Adds `step` to an integer key, wrapping around on overflow. Fails with NOT_EXIST, or with INVALID_PARAM if
+ * the key is not an integer.
+ */
 enum cs_error cmap_store_adjust(struct cmap_store *store, const char *name, int32_t step,
                                 struct cmap_changes *changes);
 
-/* The view is valid until the next change. NOT_EXIST. */
+/* Gets a key's value, whose bytes are valid until the map changes. Fails with NOT_EXIST. */
 enum cs_error cmap_store_get(const struct cmap_store *store, const char *name, struct cmap_value *value);
-/* A key of another type counts as absent. NULL, false: absent. */
+/* Returns a key's text, or NULL if the key is missing or has another type. */
 const char *cmap_store_text(const struct cmap_store *store, const char *name);
+
+/* Gets a key's number. Returns false if the key is missing or has another type. */
 bool cmap_store_number(const struct cmap_store *store, const char *name, enum cmap_type type,
                        uint64_t *number);
 
 /*
- * Iterates without a handle, even while the map changes: the first key after `after` ("": from the start)
- * that begins with `prefix`. NULL: the end. The view is valid until the next change.
+ * Returns the first key after `after` ("" to start) that begins with `prefix`, or NULL at the end. The name
+ * and value are valid until the map changes. Needs no handle, and the map may change between calls.
  */
 const char *cmap_store_next(const struct cmap_store *store, const char *prefix, const char *after,
                             struct cmap_value *value);
 
-/* Deletes the keys with this prefix, except those for which `stays` (may be NULL) is true. NO_MEMORY. */
+/*
+ * Deletes the keys with this prefix, except where `stays` (may be NULL) returns true. Fails with NO_MEMORY.
+ */
 enum cs_error cmap_store_prune(struct cmap_store *store, const char *prefix,
                                bool (*stays)(const void *context, const char *name), const void *context,
                                struct cmap_changes *changes);
-/* A `stays` whose context is another map: whether that map has the key. */
+/* Returns whether the map has the key. Can be passed to cmap_store_prune() as `stays`. */
 bool cmap_store_has(const void *store, const char *name);
 
 /* Sets several keys, named by printf formats, so that the caller checks for errors only once. */
@@ -136,7 +147,7 @@ void cmap_write(struct cmap_writer *writer, struct cmap_value value, const char 
 /* ---- for clients ---- */
 
 void cmap_client_init(struct cmap_client *client, uint64_t id);
-/* Removes its iterators and trackers. */
+/* Removes the client's iterators and trackers. */
 void cmap_client_fini(struct cmap_store *store, struct cmap_client *client);
 
 /*
@@ -145,34 +156,49 @@ void cmap_client_fini(struct cmap_store *store, struct cmap_client *client);
  * set other keys.
  */
 bool cmap_is_for_root(const char *name);
-/* If so, guests (service.h) may add nothing more: the rest is for the daemon and for root. */
+/*
+ * Returns whether half of the map's keys or bytes are used. Clients other than root may then add nothing, so
+ * that room is left for root and the daemon.
+ */
 bool cmap_store_is_half_full(const struct cmap_store *store);
-/* ACCESS for read-only keys (section 5.8), else as above. */
+/* Returns whether clients are forbidden to change the key (docs/spec/corosync-ipc.md section 5.8). */
 bool cmap_store_is_read_only(const struct cmap_store *store, const char *name);
+
+/* Like cmap_store_set(), but fails with ACCESS for a read-only key. */
 enum cs_error cmap_client_set(struct cmap_store *store, const char *name, struct cmap_value value,
                               struct cmap_changes *changes);
+
+/* Like cmap_store_delete(), but fails with ACCESS for a read-only key. */
 enum cs_error cmap_client_delete(struct cmap_store *store, const char *name, struct cmap_changes *changes);
+
+/* Like cmap_store_adjust(), but fails with ACCESS for a read-only key. */
 enum cs_error cmap_client_adjust(struct cmap_store *store, const char *name, int32_t step,
                                  struct cmap_changes *changes);
-/* room: bytes the client has for the value, 0: it wants type and size only. INVALID_PARAM: too little
- * room. */
+/*
+ * Like cmap_store_get(), but fails with INVALID_PARAM if the value exceeds the client's buffer of `room`
+ * bytes. A `room` of 0 means that the client wants only the type and the size.
+ */
 enum cs_error cmap_client_get(const struct cmap_store *store, const char *name, uint64_t room,
                               struct cmap_value *value);
 
-/* NO_RESOURCES, NO_MEMORY. */
+/* Creates an iterator over the keys with this prefix. Fails with NO_RESOURCES or NO_MEMORY. */
 enum cs_error cmap_iterator_add(struct cmap_store *store, struct cmap_client *client, const char *prefix,
                                 uint64_t *handle);
-/* BAD_HANDLE; NO_SECTIONS: the end, also on further calls. The views are valid until the next change or
- * call. */
+/*
+ * Gets the iterator's next key. The name and value are valid until the next call, or until the map changes.
+ * Fails with BAD_HANDLE, or with NO_SECTIONS if there are no more keys.
+ */
 enum cs_error cmap_iterator_next(struct cmap_store *store, struct cmap_client *client, uint64_t handle,
                                  const char **name, struct cmap_value *value);
 enum cs_error cmap_iterator_remove(struct cmap_store *store, struct cmap_client *client, uint64_t handle);
 
-/* bits of enum cmap_track; an empty name with PREFIX tracks all keys, without it none. INVALID_PARAM: another
- * bit. */
+/*
+ * Creates a tracker. `bits` are from enum cmap_track; any other bit fails with INVALID_PARAM. An empty name
+ * matches all keys with CMAP_ON_PREFIX, and no key without it.
+ */
 enum cs_error cmap_tracker_add(struct cmap_store *store, struct cmap_client *client, const char *name,
                                uint32_t bits, uint64_t cookie, uint64_t *handle);
-/* BAD_HANDLE. */
+/* Removes a tracker, and stores its cookie in *cookie. Fails with BAD_HANDLE. */
 enum cs_error cmap_tracker_remove(struct cmap_store *store, struct cmap_client *client, uint64_t handle,
                                   uint64_t *cookie);
 

@@ -21,12 +21,12 @@ struct cmap_tracked {
 
 struct cmap_handle {
     enum cmap_handle_kind kind;
-    uint64_t number; /* identifies it to the client; never 0 */
+    uint64_t number; /* identifies the handle to the client; never 0 */
     struct cmap_client *client;
-    /* iterator */
+    /* For iterators only. */
     char *prefix;
-    char last[CMAP_NAME_MAX + 1]; /* what was given out last; "": nothing yet */
-    /* tracker */
+    char last[CMAP_NAME_MAX + 1]; /* the key that was returned last, or "" */
+    /* For trackers only. */
     struct cmap_tracked *tracked;
     TAILQ_ENTRY(cmap_handle) in_tracked;
     uint32_t bits;

@@ -15,7 +15,7 @@
 #define CMAP_NAME_MAX 255
 #define CMAP_VALUE_MAX 16384 /* bytes, as submitted */
 
-/* The numbers are those of the library and of the wire. */
+/* The types of values. libcmap and the IPC messages use the same numbers. */
 enum cmap_type {
     CMAP_NONE = 0, /* no value: before a key is created, and after it is deleted */
     CMAP_I8 = 1,
@@ -38,13 +38,14 @@ struct cmap_value {
     const void *bytes; /* may be NULL if size is 0 */
 };
 
-/* 3 to 255 characters out of A-Z a-z 0-9 . _ - / : */
+/* Returns whether the name has 3 to 255 characters, all out of A-Z a-z 0-9 . _ - / : */
 bool cmap_name_is_valid(const char *name);
 
-/* Size of a value of that type; 0 for text, binary and unknown types. */
+/* Returns the size of a value of this type, or 0 for text, binary and unknown types. */
 size_t cmap_type_size(enum cmap_type type);
 bool cmap_type_is_integer(enum cmap_type type);
-bool cmap_type_is_signed(enum cmap_type type); /* and an integer */
+/* Returns whether the type is a signed integer. */
+bool cmap_type_is_signed(enum cmap_type type);
 
 /*
  * Whether a submitted value may be stored: a known type, the exact size for numbers, for text no terminator
@@ -63,13 +64,13 @@ union cmap_number {
     double dbl;
 };
 
-/* The low bytes of `number` as a value of an integer type, stored in `room`. */
+/* Returns the low bytes of `number` as a value of an integer type, stored in `room`. */
 struct cmap_value cmap_integer(union cmap_number *room, enum cmap_type type, uint64_t number);
-/* The same, valid until the end of the enclosing block. */
+/* Like cmap_integer(), with storage that lasts until the end of the enclosing block. */
 #define CMAP_INTEGER(type, number) cmap_integer(&(union cmap_number){0}, type, number)
-/* A view of a text, without its terminator. */
+/* Returns a value that points to `text`. Its size does not count the terminator. */
 struct cmap_value cmap_text(const char *text);
-/* The number of a value of an integer type, with its sign for the types that have one. */
+/* Returns the number in an integer value, sign-extended if its type is signed. */
 int64_t cmap_value_signed(const struct cmap_value *value);
 uint64_t cmap_value_unsigned(const struct cmap_value *value);
 

@@ -5,10 +5,10 @@
 #include <string.h>
 
 struct fact_entry {
-    struct name_node node; /* first */
+    struct name_node node; /* must be first, because nodes are cast to entries */
     bool known;
     struct conf_fact fact; /* owns its text and addresses */
-    char name[];           /* kind, then what was asked for */
+    char name[];           /* the kind's letter, followed by the text to look up */
 };
 
 bool conf_address_equal(const struct conf_address *a, const struct conf_address *b)

@@ -22,29 +22,32 @@
 struct conf_address {
     int family; /* 4 or 6; 0: none */
     uint8_t bytes[16];
-    char text[CONF_ADDRESS_TEXT_SIZE]; /* numeric */
+    char text[CONF_ADDRESS_TEXT_SIZE]; /* the address in numeric form */
 };
 
 bool conf_address_equal(const struct conf_address *a, const struct conf_address *b);
 
 enum conf_fact_kind {
-    CONF_FACT_ADDRESSES = 'a', /* of a host name or numeric address, in the resolver's order */
+    /* The addresses of a host name or numeric address, in the resolver's order. */
+    CONF_FACT_ADDRESSES = 'a',
     CONF_FACT_HOST_NAME = 'h', /* the name that a numeric address of this host resolves to */
     CONF_FACT_USER = 'u',      /* numeric id of a user given by name or number */
     CONF_FACT_GROUP = 'g',
-    CONF_FACT_KEY_FILE = 'k',  /* size in bytes, read up to CORE_KEY_SIZE_MAX */
-    CONF_FACT_DIRECTORY = 'd', /* whether it can be entered */
-    CONF_FACT_LOG_FILE = 'l'   /* whether it can be opened for writing */
+    /* The size of a key file in bytes, counted up to CORE_KEY_SIZE_MAX. */
+    CONF_FACT_KEY_FILE = 'k',
+    CONF_FACT_DIRECTORY = 'd', /* whether a directory can be entered */
+    CONF_FACT_LOG_FILE = 'l'   /* whether a log file can be opened for writing */
 };
 
-#define CONF_FACT_ADDRESSES_MAX 64 /* of one name; more are left out */
+#define CONF_FACT_ADDRESSES_MAX 64 /* per name; further addresses are left out */
 #define CONF_FACT_TEXT_SIZE 2048
 
 struct conf_fact {
     bool found;
     bool no_answer;  /* not found because the name service did not answer */
-    uint64_t number; /* id or size */
-    char *text;      /* found: the host name; otherwise the reason, as the upstream daemon words it; or "" */
+    uint64_t number; /* the ID of a user or group, or the size of a key file */
+    /* The host name that was found, or the reason why the lookup failed, or "". */
+    char *text;
     struct conf_address *addresses;
     size_t address_count;
 };
@@ -53,31 +56,32 @@ struct conf_facts {
     struct name_tree tree;
     size_t wanted_count;
     bool no_memory;
-    bool no_answer; /* to some question about a name */
-    /* the directory that the service manager has created for the daemon; NULL: none; not owned */
+    bool no_answer; /* the name service did not answer at least one lookup */
+    /* The directory that the service manager has created for the daemon, or NULL. Borrowed. */
     const char *state_dir;
-    char node_name[256];        /* of uname */
+    char node_name[256];        /* the host's name, from uname() */
     struct conf_address *local; /* addresses of this host's interfaces, in the system's order */
     size_t local_count;
-    const char *const *crypto_models; /* of the installed libknet, NULL-terminated; not owned */
+    /* The plug-ins of the installed libknet. Both lists are NULL-terminated and borrowed. */
+    const char *const *crypto_models;
     const char *const *compression_models;
 };
 
 void conf_facts_init(struct conf_facts *facts);
 void conf_facts_fini(struct conf_facts *facts);
-/* Call this, and set node_name, before anything is read. */
+/* Adds an address of this host. Do this, and set node_name, before reading a configuration. */
 enum q_err conf_facts_add_local(struct conf_facts *facts, const struct conf_address *address);
 
-/* ---- for the reading ---- */
+/* ---- for the code that reads a configuration ---- */
 
-/* NULL: not known yet, it is wanted now. */
+/* Returns a fact. If the fact is not known yet, marks it as wanted and returns NULL. */
 const struct conf_fact *conf_facts_ask(struct conf_facts *facts, enum conf_fact_kind kind, const char *text);
 
 /* ---- for the shell ---- */
 
 /* Looks `name` up. `fact` starts as not found, with room for the longest text and list of addresses. */
 typedef void conf_lookup_fn(enum conf_fact_kind kind, const char *name, struct conf_fact *fact);
-/* Makes all wanted facts known. Without memory it sets no_memory. */
+/* Looks up all wanted facts. Sets facts->no_memory if memory runs out. */
 void conf_facts_resolve(struct conf_facts *facts, conf_lookup_fn *look_up);
 
 #endif

@@ -11,17 +11,19 @@
 #include "core/config/conf_values.h"
 
 #define DEPTH_MAX (CONF_PATH_MAX / 2 + 2)
-#define HELD_MAX 1024 /* keys of a section that is only stored at its end; each is compared with all others */
-#define NAME_SIZE 1024 /* of any name put together here, before its length is checked */
+/* The most keys that one section may hold back (struct held). Each key is compared with all the others. */
+#define HELD_MAX 1024
+/* The buffer size of any name put together here, before its length is checked. */
+#define NAME_SIZE 1024
 
 struct origin {
-    struct name_node node; /* first */
+    struct name_node node; /* must be first, because nodes are cast to origins */
     const char *file;      /* one of the map's file_names */
     uint32_t line;
     char name[];
 };
 
-/* A key of a section whose keys get their name only at its end. */
+/* A key that is held back until its section ends, because its full name depends on other keys there. */
 struct held {
     const char *key, *value; /* both point into text */
     uint32_t line;
@@ -31,7 +33,7 @@ struct held {
 
 struct frame {
     enum conf_section section;
-    size_t path_length; /* of the path of the section around it */
+    size_t path_length; /* the length of the enclosing section's path */
 };
 
 struct map_reading {
@@ -41,11 +43,12 @@ struct map_reading {
     struct conf_reader reader;
     const char *file;
     bool is_uidgid_file, no_memory;
-    struct frame frames[DEPTH_MAX]; /* [0]: the file */
+    struct frame frames[DEPTH_MAX]; /* the open sections; frames[0] is the file itself */
     size_t depth;
-    uint32_t ignored_depth;       /* nesting depth inside an unusable section, itself included */
-    char path[CONF_PATH_MAX + 1]; /* of the innermost section; "": top */
-    struct held *held;            /* newest first, the order in which the upstream daemon stores them */
+    uint32_t ignored_depth; /* nesting depth inside an unusable section, itself included */
+    /* The path of the innermost open section, or "" at the top level. */
+    char path[CONF_PATH_MAX + 1];
+    struct held *held; /* newest first, the order in which the upstream daemon stores them */
     size_t held_count;
     uint8_t link; /* linknumber of the interface section */
     uint32_t node_position;
@@ -101,7 +104,7 @@ static bool note_origin(struct map_reading *r, const char *name, uint32_t line)
 
 /* ---- findings ---- */
 
-/* An error in the current line. */
+/* Reports an error in the current line. */
 #define fail(r, advice, ...)                                                                                 \
     conf_report_add((r)->report, LOG_ERR, CONF_STAGE_READ, (struct conf_place){(r)->file, (r)->reader.line}, \
                     advice, __VA_ARGS__)
@@ -134,7 +137,7 @@ static void store_value(struct map_reading *r, const char *name, struct cmap_val
         fail_about_name(r, name);
 }
 
-/* Text or number, as `type` says; a number has been checked before. */
+/* Stores `text` as a value of this type. The caller has already checked that a number is valid. */
 static void store(struct map_reading *r, const char *name, enum cmap_type type, const char *text,
                   uint32_t line)
 {
@@ -179,7 +182,7 @@ static void drop_held(struct map_reading *r)
     }
 }
 
-/* The value given last. */
+/* Returns the last value that the current section gave to `key`, or NULL. */
 static const char *held_value(const struct map_reading *r, const char *key)
 {
     for (const struct held *held = r->held; held != NULL; held = held->next)
@@ -288,7 +291,7 @@ static void read_interface_key(struct map_reading *r, const char *key, const cha
     }
 }
 
-/* Parses a number. False: it is not a number, or out of the type's range. */
+/* Checks a value against the key's allowed words or integer range. If it fails, reports why. */
 static bool check_value(struct map_reading *r, enum conf_section section, const char *key, const char *value,
                         const char *name)
 {
@@ -308,7 +311,7 @@ static bool check_value(struct map_reading *r, enum conf_section section, const 
     return false;
 }
 
-/* The key's whole name for messages and, mostly, in cmap. False: too long. */
+/* Builds the key's full name, for messages and in most cases for cmap. Fails if the name is too long. */
 static bool name_key(struct map_reading *r, enum conf_section section, const char *key, char name[NAME_SIZE])
 {
     if (section == CONF_NODE)
@@ -379,7 +382,7 @@ static bool check_section(struct map_reading *r, enum conf_section outer, const 
 {
 
     if (name[0] == '\0')
-        return false; /* the grammar has reported it */
+        return false; /* the reader has already reported the syntax error */
     if (r->is_uidgid_file && strcmp(name, "uidgid") != 0) {
         fail(r, "move it to corosync.conf", "section \"%s\" does not belong in uidgid.d", name);
         return false;

@@ -17,7 +17,8 @@
 #include "core/config/conf_facts.h"
 #include "core/config/conf_report.h"
 
-#define CONF_PATH_MAX 254 /* the path of a section, a dot (also where there is no path) and a name inside */
+/* The longest full name, "SECTION_PATH.NAME". The dot counts even if the path is empty. */
+#define CONF_PATH_MAX 254
 
 struct conf_map {
     struct cmap_store keys;
@@ -30,14 +31,17 @@ void conf_map_init(struct conf_map *map);
 void conf_map_fini(struct conf_map *map);
 
 /*
- * Adds the keys of one file. Errors go into the report (at stage parser), and the key concerned is left out.
- * Q_ERR_AGAIN: facts are missing; start again with an empty map and report when they are known.
+ * Adds the keys of one file. Errors go into the report (as CONF_STAGE_READ), and the key concerned is left
+ * out. Q_ERR_AGAIN: facts are missing; start again with an empty map and report when they are known.
  * Q_ERR_NO_MEMORY.
  */
 enum q_err conf_map_read(struct conf_map *map, const char *file_name, const void *text, size_t size,
                          bool is_uidgid_file, struct conf_facts *facts, struct conf_report *report);
 
-/* Where a key was last set; no file if it did not come from one, or if `map` or `key` is NULL. */
+/*
+ * Returns the file and line where a key was last set. The file is NULL if the key came from no file, or if
+ * `map` or `key` is NULL.
+ */
 struct conf_place conf_map_place(const struct conf_map *map, const char *key);
 
 #endif

@@ -28,7 +28,7 @@ void conf_report_fini(struct conf_report *report)
     conf_report_init(report);
 }
 
-/* False: no memory. */
+/* Duplicates `from`, unless it is NULL. Returns false if memory runs out. */
 static bool copy(char **to, const char *from)
 {
     if (from == NULL)
@@ -93,7 +93,7 @@ int conf_report_exit_status(const struct conf_report *report)
     return report->error_count > 0 || report->no_memory ? 8 : 0;
 }
 
-/* Appends; a text that does not fit is cut. */
+/* Appends formatted text, and truncates what does not fit. */
 static void append(char *text, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 static void append(char *text, size_t size, const char *format, ...)

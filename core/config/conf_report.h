@@ -13,37 +13,37 @@
 #include <stdint.h>
 #include <syslog.h>
 
-#define CONF_FINDINGS_MAX 100 /* more are only counted */
+#define CONF_FINDINGS_MAX 100 /* further findings are only counted */
 #define CONF_FINDING_TEXT_SIZE 2048
 
 /* The part of the start that fails, which decides the exit status (docs/spec/corosync-conf.md section 1). */
 enum conf_stage {
-    CONF_STAGE_LOGGING, /* 7: the logging settings */
-    CONF_STAGE_READ,    /* 8: the syntax, and most settings */
-    CONF_STAGE_STATE,   /* 16: the state directory */
-    CONF_STAGE_SERVICE  /* 20: the quorum settings */
+    CONF_STAGE_LOGGING, /* the logging settings: status 7 */
+    CONF_STAGE_READ,    /* the syntax, and most settings: status 8 */
+    CONF_STAGE_STATE,   /* the state directory: status 16 */
+    CONF_STAGE_SERVICE  /* the quorum settings: status 20 */
 };
 
 /* A position in the configuration. */
 struct conf_place {
-    const char *file; /* NULL: nowhere in particular */
-    uint32_t line;    /* 0: not in one line */
+    const char *file; /* NULL if no particular file is meant */
+    uint32_t line;    /* 0 if no particular line is meant */
 };
 
 struct conf_finding {
     int severity; /* LOG_ERR or LOG_WARNING */
     enum conf_stage stage;
     uint32_t line;
-    char *file; /* or NULL */
+    char *file; /* may be NULL */
     char *text;
-    char *advice; /* or NULL */
+    char *advice; /* may be NULL */
 };
 
 struct conf_report {
     struct conf_finding *items;
     size_t count, capacity;
     size_t error_count, left_out;
-    /* an error came from the name service, which did not answer: the next attempt may succeed */
+    /* How many errors arose because the name service did not answer. They may vanish at the next attempt. */
     size_t transient_count;
     bool no_memory; /* a finding was lost; the configuration must not be used */
 };
@@ -55,9 +55,9 @@ void conf_report_fini(struct conf_report *report);
 void conf_report_add(struct conf_report *report, int severity, enum conf_stage stage, struct conf_place place,
                      const char *advice, const char *format, ...) __attribute__((format(printf, 6, 7)));
 
-/* NULL: no error. */
+/* Returns the first error, or NULL if there is none. */
 const struct conf_finding *conf_report_first_error(const struct conf_report *report);
-/* 0 without an error. */
+/* Returns the exit status for the first error, or 0 if there is none. */
 int conf_report_exit_status(const struct conf_report *report);
 
 /*

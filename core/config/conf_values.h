@@ -31,19 +31,19 @@ enum conf_section {
     CONF_PLAIN      /* anything else: all values are text */
 };
 
-/* The kind of a section with that name inside another one. */
+/* Returns the kind of the section called `name` inside a section of the kind `outer`. */
 enum conf_section conf_section_inside(enum conf_section outer, const char *name);
-/* Whether it may contain sections. */
+/* Returns whether this kind of section may contain other sections. */
 bool conf_section_may_nest(enum conf_section section);
 
-/* CMAP_TEXT, or the integer type of a key. */
+/* Returns the key's integer type, or CMAP_TEXT if the key is not a number. */
 enum cmap_type conf_value_type(enum conf_section section, const char *key);
 /* Whether a key of totem.interface is kept per link. */
 bool conf_interface_key_is_known(const char *key);
 
-/* Decimal with an optional sign, in the range of the type. */
+/* Parses a decimal number with an optional sign. Fails if it is out of the type's range. */
 bool conf_parse_integer(const char *text, enum cmap_type type, uint64_t *number);
-/* A DSCP of 0 to 63 as a number or by its name in lower case (RFC 2474, 2597, 3246). */
+/* Parses a DSCP, given as a number from 0 to 63 or as a lower-case name (RFC 2474, 2597, 3246). */
 bool conf_parse_dscp(const char *text, uint8_t *dscp);
 /* Writes the range of the type, such as "-128 to 127". */
 void conf_integer_range(enum cmap_type type, char *text, size_t size);

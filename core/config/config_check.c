@@ -35,8 +35,8 @@ static void fail_without_own_address(struct config_reading *r, size_t link)
 }
 
 /*
- * libknet accepts shorter timeouts, but then declares healthy links dead, because its own thread does not
- * run that often.
+ * Refuses a ping timeout below the minimum. libknet accepts shorter timeouts, but then declares healthy links
+ * dead, because its own thread does not run that often.
  */
 static void check_ping_timeout(struct config_reading *r, size_t link)
 {

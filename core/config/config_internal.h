@@ -10,22 +10,27 @@
 
 struct config_reading {
     struct core_config *config;
-    const struct conf_map *map;    /* NULL: live keys, which come from no file */
-    const struct cmap_store *keys; /* the map's */
+    const struct conf_map *map;    /* NULL when the running daemon's keys are read */
+    const struct cmap_store *keys; /* the keys that are being read */
     struct conf_facts *facts;
     struct conf_report *report;
     bool no_memory;
-    bool link_is_too_high; /* a ringL_addr or interface beyond the last link */
+    /* Some ringL_addr key or interface section has a link number of CORE_LINKS_MAX or more. */
+    bool link_is_too_high;
     uint32_t highest_link;
-    bool section_is_used[CORE_LINKS_MAX]; /* there are keys totem.interface.L. */
+    /* For each link L, whether its keys totem.interface.L.* are to be read. */
+    bool section_is_used[CORE_LINKS_MAX];
 };
 
-/* Keeps a text for the config's life. NULL in, NULL out; NULL also without memory, which is noted. */
+/*
+ * Returns a copy of `text` that the configuration owns. Returns NULL if `text` is NULL, or if memory runs
+ * out, which also sets r->no_memory.
+ */
 const char *config_keep(struct config_reading *r, const char *text);
-/* The key's text, kept; NULL: not set. */
+/* Returns a copy of the key's text that the configuration owns, or NULL if the key is not set. */
 const char *config_text(struct config_reading *r, const char *key);
 
-/* An error about a key, whose place is looked up in the map. key: NULL if it is not about a single key. */
+/* Reports an error at the file and line of `key`. Pass NULL if the error is not about a single key. */
 #define config_fail(r, stage, key, advice, ...)                                                              \
     conf_report_add((r)->report, LOG_ERR, stage, conf_map_place((r)->map, key), advice, __VA_ARGS__)
 #define config_warn(r, key, advice, ...)                                                                     \
@@ -33,8 +38,8 @@ const char *config_text(struct config_reading *r, const char *key);
                     __VA_ARGS__)
 
 /*
- * The first address of a name that ip_version allows. NULL: none, or not known yet (the facts then want it;
- * *is_wanted tells which).
+ * Returns the first address of a name that totem.ip_version allows, or NULL. *is_wanted says whether the name
+ * has yet to be looked up.
  */
 const struct conf_address *config_resolve(struct config_reading *r, const char *text, bool *is_wanted);
 

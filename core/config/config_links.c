@@ -56,7 +56,7 @@ void config_read_local_addresses(struct config_reading *r)
 
 /* ---- interface sections ---- */
 
-/* Links that have keys of their own; with udp only if they also have an address to bind to. */
+/* Finds the links that have keys in an interface section. With udp, a link also needs a bind address. */
 static void find_sections(struct config_reading *r)
 {
     struct cmap_value value;
@@ -135,7 +135,7 @@ void config_read_interfaces(struct config_reading *r)
 
 /* ---- defaults ---- */
 
-/* The multicast group that udp derives from the cluster's name (docs/spec/totem-wire.md). */
+/* Sets the multicast group that udp derives from the cluster's name (docs/spec/totem-wire.md). */
 static void generate_multicast(struct config_reading *r, size_t link)
 {
     struct core_link *l = &r->config->links[link];

@@ -29,7 +29,7 @@ static const struct word priorities[] = {{"emerg", 0},  {"alert", 1}, {"crit", 2
                                          {"err", 3},    {"error", 3}, {"warning", 4},
                                          {"notice", 5}, {"info", 6},  {"debug", 7}};
 
-/* One key of a target; *number stays as it is if the key is not there. */
+/* A logging key, and the words that are allowed as its value. */
 struct rule {
     const char *key;
     const struct word *words;
@@ -147,14 +147,15 @@ static struct core_log_target *add_target(struct config_reading *r, const char *
                                         ? larger[0]
                                         : (struct core_log_target){.to_stderr = true,
                                                                    .to_syslog = true,
-                                                                   .syslog_facility = 3, /* daemon */
-                                                                   .syslog_priority = 6, /* info */
+                                                                   /* LOG_DAEMON, unshifted. */
+                                                                   .syslog_facility = 3,
+                                                                   .syslog_priority = 6, /* LOG_INFO */
                                                                    .logfile_priority = 6};
     larger[logging->target_count].subsystem = config_keep(r, subsystem);
     return &larger[logging->target_count++];
 }
 
-/* Each logger_subsys has a key .subsys, which repeats its name. */
+/* Reads the logger_subsys sections. Each is found by its key "subsys", which holds the subsystem's name. */
 static void read_subsystems(struct config_reading *r)
 {
     struct cmap_value value;

@@ -11,7 +11,7 @@
 
 /* ---- the list ---- */
 
-/* Splits "nodelist.node.N.KEY". NULL: it is not of that form. */
+/* Splits "nodelist.node.N.KEY": stores N and returns KEY. Returns NULL for any other name. */
 static const char *split_key(const char *name, uint32_t *position)
 {
     const char *at = name + strlen(PREFIX);
@@ -30,7 +30,7 @@ static const char *split_key(const char *name, uint32_t *position)
     return at + 1;
 }
 
-/* L of "ringL_addr", as the upstream daemon reads it (with a sign, even). False: another key. */
+/* Parses the link number L in "ringL_addr". Like upstream, accepts a minus sign. False for any other key. */
 static bool split_ring(const char *key, uint32_t *link)
 {
     bool is_negative;
@@ -48,7 +48,10 @@ static bool split_ring(const char *key, uint32_t *link)
     return key > digits && strcmp(key, "_addr") == 0;
 }
 
-/* The node of that position, which is the last one: keys are sorted. NULL: no memory, or too many. */
+/*
+ * Returns the node with this position, and adds it if it is new. Keys are read in sorted order, so only the
+ * last node can match. Returns NULL if there are too many nodes, or if memory runs out.
+ */
 static struct core_node *node_at(struct config_reading *r, uint32_t position)
 {
     struct core_config *config = r->config;
@@ -109,9 +112,9 @@ void config_read_nodes(struct config_reading *r)
                     "the nodelist has more than %d nodes", CORE_NODES_MAX);
 }
 
-/* ---- which of them is this host (docs/spec/corosync-conf.md section 5.1) ---- */
+/* ---- finding this host in the node list (docs/spec/corosync-conf.md section 5.1) ---- */
 
-/* Compares the first `length` characters of a name with a whole text, which may be cut at its first dot. */
+/* Compares the first `length` characters of `name` with `text`; with `cut_text`, only up to its first dot. */
 static bool matches(const char *text, const char *name, size_t length, bool cut_text)
 {
     size_t text_length = text == NULL ? 0 : cut_text ? strcspn(text, ".") : strlen(text);
@@ -132,7 +135,7 @@ static bool find_by_name(struct config_reading *r, const char *name, size_t leng
     return false;
 }
 
-/* Steps 1 to 3: the host's name, shortened step by step. */
+/* Looks for the host's name in the node list, dropping one domain label at a time (steps 1 to 3). */
 static bool find_by_node_name(struct config_reading *r)
 {
     const char *name = r->facts->node_name;
@@ -150,7 +153,7 @@ static bool find_by_node_name(struct config_reading *r)
     return find_by_name(r, name, strcspn(name, "."), true);
 }
 
-/* Step 4: the names and numbers of this host's addresses. */
+/* Looks for this host's addresses in the node list, by their names and in numeric form (step 4). */
 static bool find_by_local_addresses(struct config_reading *r)
 {
     size_t wanted_count = r->facts->wanted_count;
@@ -181,7 +184,7 @@ static bool is_local(const struct conf_facts *facts, const struct conf_fact *fac
     return false;
 }
 
-/* Step 5: the addresses of the list's names. */
+/* Resolves the names in the node list, and picks the first node with an address of this host (step 5). */
 static void find_by_listed_names(struct config_reading *r)
 {
     struct core_config *config = r->config;
@@ -316,8 +319,8 @@ static bool is_loopback(const struct conf_address *address)
 }
 
 /*
- * Debian's installer writes "127.0.1.1 HOST" into /etc/hosts. If all nodes are on loopback, the cluster is a
- * test.
+ * Warns of nodes with a loopback address. This happens because Debian's installer writes "127.0.1.1 HOST"
+ * into /etc/hosts. If all nodes are on loopback, the cluster is taken for a test, and there is no warning.
  */
 static void warn_of_loopback(struct config_reading *r, size_t link)
 {

@@ -7,11 +7,11 @@
 #include "common/base/array.h"
 #include "core/config/config_start.h"
 
-#define ERROR_MESSAGE "config.reload_error_message" /* as corosync 3.1.9 and later have it */
+#define ERROR_MESSAGE "config.reload_error_message" /* the same key as in corosync 3.1.9 and later */
 
 #define RECREATE "restart corosync on all nodes, or with knet add a new link and then remove this one"
 
-/* Read at start only. */
+/* These keys are read only at startup, so a reload cannot change them. */
 static const char *const fixed_keys[] = {
     "totem.version",
     "totem.threads",
@@ -40,10 +40,7 @@ static const char *const fixed_keys[] = {
     "system.state_dir",
 };
 
-/*
- * Keys with these prefixes are deleted when they are no longer in the files; those of the last prefix are
- * derived from such keys.
- */
+/* A reload deletes keys with these prefixes if they are no longer in the files, or derived from them. */
 static const char *const swept_prefixes[] = {
     "logging.",
     "totem.",
@@ -91,7 +88,7 @@ enum q_err config_reload_keep_fixed(struct conf_map *map, const struct cmap_stor
 
 /* ---- what is refused ---- */
 
-/* A node that stays keeps its address on a link that stays. */
+/* Refuses to change the address of an existing node on an existing link. */
 static void check_addresses(const struct core_config *now, const struct core_config *next,
                             const struct conf_map *map, struct conf_report *report)
 {
@@ -132,7 +129,7 @@ static void check_link_number(struct conf_report *report, const struct conf_map 
     fail(report, map, name, RECREATE, "a reload cannot change %s from %u to %u", name, before, after);
 }
 
-/* A link that stays keeps its sockets. */
+/* Refuses changes for which an existing link would need new sockets. */
 static void check_links(const struct core_config *now, const struct core_config *next,
                         const struct conf_map *map, struct conf_report *report)
 {

@@ -25,26 +25,34 @@
 
 #include "core/config/core_config.h"
 
-/* Resets fixed keys to the value that is in effect, with a warning for each. Q_ERR_NO_MEMORY. */
+/*
+ * Resets the keys that a reload cannot change to their values in effect, with a warning for each. Fails with
+ * Q_ERR_NO_MEMORY.
+ */
 enum q_err config_reload_keep_fixed(struct conf_map *map, const struct cmap_store *live,
                                     struct conf_report *report);
 
-/* Q_ERR_INVALID: refused, the errors say why. Includes what would be refused at start (config_start.h). */
+/*
+ * Checks whether a reload may replace `now` with `next`. This includes the checks of config_start.h. On
+ * Q_ERR_INVALID, the report says why not.
+ */
 enum q_err config_reload_check(const struct core_config *now, const struct core_config *next,
                                const struct conf_map *next_map, struct conf_report *report);
 
 /*
- * Makes the live keys those of the map and those that the daemon derives: first deletions, then new and
- * changed ones. A failure half way (memory) leaves a mixture, which the next reload repairs.
+ * Updates the running daemon's keys from the new files, including the derived keys. Deletions come first. If
+ * memory runs out half way, old and new keys stay mixed until the next reload.
  */
 enum cs_error config_reload_apply(struct cmap_store *live, struct conf_map *map,
                                   const struct core_config *next, struct cmap_changes *changes);
 
-/*
- * The keys by which clients follow a reload; `begin` before config_reload_apply. result: OK or INVALID_PARAM,
- * with the reason for the administrator, else NULL.
- */
+/* Sets the keys that tell clients that a reload is in progress. Call it before config_reload_apply(). */
 enum cs_error config_reload_begin(struct cmap_store *live, struct cmap_changes *changes);
+
+/*
+ * Sets the keys that tell clients how a reload ended. `result` is OK with a NULL `reason`, or INVALID_PARAM
+ * with a reason for the administrator.
+ */
 enum cs_error config_reload_end(struct cmap_store *live, enum cs_error result, const char *reason,
                                 struct cmap_changes *changes);
 

@@ -13,7 +13,7 @@ bool config_priority_number(const char *priority, int32_t *number)
     uint64_t value;
 
     if (priority[0] == '\0') {
-        *number = 0; /* as the upstream daemon reads it */
+        *number = 0; /* upstream also reads an empty value as 0 */
         return true;
     }
     if (!conf_parse_integer(priority, CMAP_I32, &value))
@@ -35,8 +35,7 @@ static void check_priority(const struct core_config *config, const struct conf_m
                     "use max, min or a nice value", "system.priority cannot be \"%s\"", priority);
 }
 
-/* Where the ring is stricter: the upstream daemon fails with a netmtu of 1 but starts with 100, or with
- * 70000. */
+/* Checks the range of netmtu. This is stricter than upstream's daemon, which starts with 100 or 70000. */
 static void check_netmtu(const struct core_config *config, const struct conf_map *map,
                          struct conf_report *report)
 {

@@ -18,7 +18,7 @@
 void config_start_check(const struct core_config *config, const struct conf_map *map,
                         struct conf_report *report);
 
-/* priority: a nice value as a decimal number. False: it is max, min or not valid. */
+/* Parses `priority` as a decimal nice value. Returns false for "max", "min" and invalid text. */
 bool config_priority_number(const char *priority, int32_t *number);
 
 /*

@@ -120,7 +120,7 @@ static bool read_transport(struct config_reading *r)
     return r->report->error_count == 0;
 }
 
-/* Length and presence of the key; the shell reads the key itself. */
+/* Checks that the key file can be read and is long enough. The secret itself is read by the shell. */
 static void check_key_file(struct config_reading *r, const char *key)
 {
     const char *path = r->config->key_file;
@@ -180,7 +180,7 @@ static void read_crypto(struct config_reading *r)
                     "totem.crypto_cipher is %s, but totem.crypto_hash is none", config->crypto_cipher);
 }
 
-/* The word itself is checked later, in the upstream daemon's order. */
+/* Reads totem.link_mode. An unknown mode is reported later, so that errors come in upstream's order. */
 static void read_link_mode(struct config_reading *r)
 {
     const char *mode = cmap_store_text(r->keys, "totem.link_mode");
@@ -215,9 +215,8 @@ static void read_ip_version(struct config_reading *r)
 }
 
 /*
- * The nodes that token_coefficient counts. The upstream daemon counts one twice if its section has an address
- * and nothing else, so that its id is generated; all nodes of a ring must have the same timeouts, so this
- * does the same.
+ * Counts the nodes for token_coefficient. Upstream counts a node twice if its section has only an address, so
+ * that its ID is generated. We do the same, because all nodes of a ring need the same timeouts.
  */
 static size_t count_for_token(const struct core_config *config)
 {
@@ -276,10 +275,12 @@ static void check_state_dir(struct config_reading *r)
                     "system.state_dir %s cannot be entered: %s", r->config->system.state_dir, fact->text);
 }
 
-/* ---- all of it ---- */
+/* ---- the whole configuration ---- */
 
-/* Each step relies on what those before it found; the first errors are those that the upstream daemon would
- * report. */
+/*
+ * Reads all sections. The order matters: each step uses the results of earlier steps, and the first error
+ * must be the same as in upstream's daemon.
+ */
 static void read_all(struct config_reading *r)
 {
     read_system(r);

@@ -34,8 +34,8 @@ enum core_ip_version { CORE_IPV4, CORE_IPV6, CORE_IPV4_6, CORE_IPV6_4 };
 struct core_node {
     uint32_t position; /* N of nodelist.node.N */
     uint32_t id;
-    bool id_is_generated; /* from its address: udp and udpu only */
-    uint32_t key_count;   /* in its section */
+    bool id_is_generated; /* the ID was derived from the address (udp and udpu only) */
+    uint32_t key_count;   /* the number of keys in the node's section */
     const char *name;     /* NULL: none */
     uint32_t votes;
     const char *address_texts[CORE_LINKS_MAX]; /* ringL_addr as written; NULL: none */
@@ -44,11 +44,12 @@ struct core_node {
 
 struct core_link {
     bool exists;
-    struct conf_address local; /* family 0: this node is not on it */
-    const char *local_text;    /* ringL_addr of this node, or bindnetaddr; NULL: none */
-    size_t member_count;       /* nodes with an address on it */
+    /* This node's address on the link. Its family is 0 if the node has none. */
+    struct conf_address local;
+    const char *local_text; /* ringL_addr of this node, or bindnetaddr; NULL: none */
+    size_t member_count;    /* the nodes that have an address on this link */
     uint16_t port;
-    struct conf_address multicast; /* udp */
+    struct conf_address multicast; /* for the udp transport only */
     const char *multicast_text;    /* as published in cmap; NULL: none */
     bool is_broadcast;
     uint8_t ttl;
@@ -60,12 +61,13 @@ struct core_link {
 
 enum core_debug { CORE_DEBUG_OFF, CORE_DEBUG_ON, CORE_DEBUG_TRACE };
 
-/* For the whole daemon, or for one subsystem, which has inherited what it does not set itself. */
+/* The log settings of the whole daemon or of one subsystem. A subsystem inherits what it does not set. */
 struct core_log_target {
-    const char *subsystem; /* NULL: the daemon */
+    const char *subsystem; /* NULL for the daemon as a whole */
     bool to_stderr, to_syslog, to_logfile;
     const char *logfile; /* NULL: none */
-    int syslog_facility; /* numbers of syslog(3), without the shift of facilities */
+    /* The facility of syslog(3) as a plain number, not shifted left like LOG_DAEMON. */
+    int syslog_facility;
     int syslog_priority, logfile_priority;
     enum core_debug debug;
 };
@@ -73,7 +75,7 @@ struct core_log_target {
 enum core_timestamp { CORE_TIMESTAMP_OFF, CORE_TIMESTAMP_ON, CORE_TIMESTAMP_HIRES };
 
 struct core_logging {
-    struct core_log_target *targets; /* [0]: the daemon */
+    struct core_log_target *targets; /* targets[0] is for the daemon as a whole */
     size_t target_count;
     enum core_timestamp timestamp;
 };
@@ -92,28 +94,33 @@ struct core_config {
     const char *cluster_name; /* NULL: none */
     uint64_t config_version;
     enum core_ip_version ip_version;
-    const char *crypto_model, *crypto_cipher, *crypto_hash; /* never NULL; "none" */
-    const char *key_file; /* to be read if crypto_hash is not none and key_text is NULL */
-    /* totem.key: the key is its characters and its terminator, as in the upstream daemon */
+    const char *crypto_model, *crypto_cipher, *crypto_hash; /* never NULL, but may be "none" */
+    /* The file with the secret key. It is read if crypto_hash is not "none" and key_text is NULL. */
+    const char *key_file;
+    /* The value of totem.key. As in the upstream daemon, the terminator is part of the secret key. */
     const char *key_text;
     enum core_link_mode link_mode;
     uint8_t ip_dscp; /* 0: left to the transport */
     struct totem_settings totem;
-    size_t token_node_count; /* the argument for totem_config_read when keys change at run time */
-    struct core_node *nodes; /* by their place in sorted keys: 0, 1, 10, 11, 2 */
+    /* The number of nodes for token_coefficient, which totem_config_read() needs when keys change later. */
+    size_t token_node_count;
+    /* The nodes, in the alphabetical order of their keys: positions 0, 1, 10, 11, 2 and so on. */
+    struct core_node *nodes;
     size_t node_count;
-    size_t local_index; /* into nodes; SIZE_MAX: this host is not one of them */
+    /* The index of this host in `nodes`, or SIZE_MAX if it is not listed. */
+    size_t local_index;
     struct core_link links[CORE_LINKS_MAX];
-    const char *quorum_provider; /* NULL: no quorum service; its settings are votequorum_config.h's */
+    /* The value of quorum.provider, or NULL. votequorum_config.h has the other quorum settings. */
+    const char *quorum_provider;
     struct core_logging logging;
     struct core_system system;
-    char **texts; /* all texts above */
+    char **texts; /* owns the strings that the other fields point to */
     size_t text_count, text_capacity;
 };
 
 void core_config_init(struct core_config *config);
 void core_config_fini(struct core_config *config);
-/* NULL: the node is not listed, or `config` is NULL. */
+/* Returns the node with this ID, or NULL if it is not listed or `config` is NULL. */
 const struct core_node *core_config_node(const struct core_config *config, uint32_t node_id);
 
 /*
@@ -125,8 +132,8 @@ enum q_err core_config_read(struct core_config *config, const struct conf_map *m
                             struct conf_report *report);
 
 /*
- * Only `logging`, from live keys that a client has changed. Q_ERR_INVALID: the report says why; keep the
- * settings in effect. Q_ERR_NO_MEMORY.
+ * Reads only config->logging, after a client has changed the running daemon's keys. On Q_ERR_INVALID, the
+ * report says why, and the caller keeps the settings in effect. May also fail with Q_ERR_NO_MEMORY.
  */
 enum q_err core_config_read_logging(struct core_config *config, const struct cmap_store *keys,
                                     struct conf_report *report);

@@ -11,9 +11,9 @@
 #define TOKEN_MS_DEFAULT 3000
 #define TOKEN_COEFFICIENT_MS_DEFAULT 650
 #define TIMEOUT_MS_MIN 30
-#define HOLD_MS_MIN 14 /* what 30 ms of token_retransmit give */
+#define HOLD_MS_MIN 14 /* the default hold time for the shortest token_retransmit, 30 ms */
 
-/* 0: not set. */
+/* Returns the key's value, or 0 if it is not set. */
 static uint32_t number_of(const struct cmap_store *keys, const char *name)
 {
     uint64_t number;
@@ -28,7 +28,7 @@ static uint32_t number_or(const struct cmap_store *keys, const char *name, uint3
     return number != 0 ? number : otherwise;
 }
 
-/* Keys whose 0 is a value. */
+/* Like number_or(), for keys where 0 is a real value and does not select the default. */
 static uint32_t number_if_set(const struct cmap_store *keys, const char *name, uint32_t otherwise)
 {
     uint64_t number;
@@ -47,7 +47,7 @@ static bool yes_or_no(const struct cmap_store *keys, const char *name, bool othe
     return otherwise;
 }
 
-/* The result of the upstream daemon's conversion: truncated towards 0, and this value if it does not fit. */
+/* Converts to an integer as upstream's daemon does: truncates towards 0, and gives 0x80000000 on overflow. */
 static uint32_t whole(double number)
 {
     if (number >= 2147483648.0 || number <= -2147483649.0)
@@ -124,7 +124,7 @@ static void check_minimum(const struct checking *c, const char *key, uint32_t va
                     "%s is only %u ms", key, value_ms);
 }
 
-/* token_retransmit as given or as derived. */
+/* Checks token_retransmit, whether it was set explicitly or derived from the token timeout. */
 static void check_retransmit(const struct checking *c, const struct totem_settings *s,
                              const struct cmap_store *keys)
 {
@@ -142,7 +142,7 @@ static void check_retransmit(const struct checking *c, const struct totem_settin
 static void check_consensus(const struct checking *c, const struct totem_settings *s,
                             const struct cmap_store *keys)
 {
-    /* consequences of a wrong token have been reported */
+    /* The default is derived from the token timeout. If that is too short, it has been reported already. */
     if (s->token_ms < TIMEOUT_MS_MIN && number_of(keys, "totem.consensus") == 0)
         return;
     check_minimum(c, "totem.consensus", s->consensus_ms, TIMEOUT_MS_MIN);
@@ -197,7 +197,7 @@ enum q_err totem_config_update(struct totem_settings *settings, const struct cma
     }
 
 struct setting {
-    const char *name; /* of runtime.config.totem. */
+    const char *name; /* the key's name after "runtime.config.totem." */
     size_t offset;
 };
 

@@ -10,7 +10,7 @@
 
 /* The nodes' minimum share of the expected votes, not counting the device. */
 #define NODE_VOTES_MIN 2
-/* No cluster shrinks to less than a thousandth. */
+/* Stored expected votes count as damaged if they exceed the configured votes by more than this factor. */
 #define STORED_FACTOR_MAX 1000
 
 void votequorum_config_default(struct votequorum_config *config)
@@ -113,7 +113,7 @@ static bool counts_device_itself(const struct votequorum_config *config)
     return config->has_device && !config->has_device_votes;
 }
 
-/* Votes and expected votes, once no contradiction is left. */
+/* Computes the votes of this node and the device, and the expected votes. Conflicts are settled by now. */
 static void take_votes(struct votequorum_settings *settings, const struct votequorum_config *config,
                        const struct sum *sum, struct votequorum_complaints *complaints)
 {
@@ -121,13 +121,14 @@ static void take_votes(struct votequorum_settings *settings, const struct votequ
     uint64_t device_votes = config->has_device && config->has_device_votes ? config->device_votes : 0;
 
     if (counts_device_itself(config) && sum->all_one && config->expected_votes == 0) {
-        /* As many as all nodes but one, so that the device can keep the last node quorate. */
+        /* The device gets as many votes as all nodes but one, so that it can keep the last node quorate. */
         device_votes = sum->votes > 0 ? sum->votes - 1 : 0;
         expected += device_votes;
     } else if (device_votes == 1 && expected % 2 == 1) {
         /*
-         * The upstream daemon expects this vote only after it has seen all nodes. Until then a bare majority
-         * is quorate without it, even beside one half of the previous, even node list that still holds it.
+         * Expect the device's vote from the start. Upstream does so only after it has seen all nodes. Until
+         * then a bare majority would be quorate without that vote, while half of the nodes of an earlier,
+         * even node list could be quorate with it.
          */
         expected += device_votes;
     }
@@ -164,7 +165,7 @@ struct conflict {
 #define ODD_WITH_LMS                                                                                         \
     "quorum.auto_tie_breaker and quorum.last_man_standing are both on, and the sum of votes is odd"
 
-/* Settings that conflict with a device, except two_node. `options` are those in effect. */
+/* Returns the first setting, other than two_node, that conflicts with a device. `options` are in effect. */
 static struct conflict device_conflict(const struct votequorum_config *config,
                                        const struct votequorum_options *options, const struct sum *sum)
 {
@@ -204,8 +205,8 @@ static void settle_two_node(struct votequorum_settings *settings, const struct v
 }
 
 /*
- * With an odd sum there is no exact half: without wait_for_all the tie-breaker could mistake a minority for a
- * half.
+ * Returns whether the tie-breaker is unsafe because wait_for_all is off. With an odd sum there is no exact
+ * half: without wait_for_all the tie-breaker could mistake a minority for a half.
  */
 static bool tie_breaker_needs_all(const struct votequorum_settings *settings, const struct sum *sum)
 {
@@ -221,7 +222,7 @@ static void drop_tie_breaker(struct votequorum_settings *settings, struct votequ
 
 /* ---- the list of the tie-breaker ----------------------------------------------------------------------- */
 
-/* Node ids separated by blanks, up to the first invalid one. */
+/* Parses the tie-breaker's node IDs, which are separated by blanks. Stops at the first invalid ID. */
 static enum q_err read_list(const char *text, struct votequorum_settings *settings,
                             struct votequorum_complaints *complaints)
 {
@@ -276,7 +277,7 @@ static enum q_err read_tie_breaker(const struct votequorum_config *config,
     return Q_OK;
 }
 
-/* ---- the two readings ---------------------------------------------------------------------------------- */
+/* ---- at startup, and at run time ---- */
 
 static enum q_err refuse(struct votequorum_complaints *complaints, const char *text, const char *remedy)
 {
@@ -339,8 +340,7 @@ enum q_err votequorum_settings_update(struct votequorum_settings *settings,
     if (config->has_device) {
         struct conflict conflict = device_conflict(config, &settings->options, &sum);
 
-        /* Never the other way around: with two_node and without the device both sides of a partition are
-         * quorate. */
+        /* Switch off two_node, never the device: two_node alone makes both sides of a partition quorate. */
         if (settings->options.two_node) {
             settings->options.two_node = false;
             if (settings->wait_for_all_is_implied)

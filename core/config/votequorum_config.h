@@ -38,13 +38,14 @@ struct votequorum_config_node {
     uint32_t votes; /* nodelist.node.N.quorum_votes, 1 if it is not set */
 };
 
-/* One reading of the keys. Strings and arrays belong to the caller. */
+/* The quorum keys as they were read, before any checks. Strings and arrays belong to the caller. */
 struct votequorum_config {
-    uint32_t node_id;                           /* this node */
-    const struct votequorum_config_node *nodes; /* nodelist */
+    uint32_t node_id; /* this node */
+    const struct votequorum_config_node *nodes;
     size_t node_count;
     uint32_t expected_votes; /* 0: not set */
-    uint32_t votes;          /* of this node, if it is not in the node list */
+    /* The votes of this node, if it is not in the node list. */
+    uint32_t votes;
     bool two_node;
     bool has_wait_for_all;
     bool wait_for_all;
@@ -54,8 +55,9 @@ struct votequorum_config {
     const char *auto_tie_breaker_node; /* NULL: not set */
     bool allow_downscale;
     bool expected_votes_tracking;
-    uint32_t stored_expected_votes; /* expected_votes_tracking: what was kept on disk; 0: nothing */
-    bool has_device;                /* quorum.device.model is not empty */
+    /* The value that expected_votes_tracking has stored on disk, or 0. */
+    uint32_t stored_expected_votes;
+    bool has_device; /* quorum.device.model is not empty */
     bool has_device_votes;
     uint32_t device_votes;
     uint32_t device_timeout_ms;
@@ -82,45 +84,50 @@ struct votequorum_options {
     bool allow_downscale;
     bool expected_votes_tracking;
     enum votequorum_tie_breaker tie_breaker;
-    const uint32_t *tie_breaker_nodes; /* LIST: in order of preference */
+    /* For VOTEQUORUM_TIE_BREAKER_LIST: the nodes in order of preference. */
+    const uint32_t *tie_breaker_nodes;
     size_t tie_breaker_node_count;
 };
 
 struct votequorum_settings {
-    struct votequorum_options options; /* its list points to tie_breaker_nodes */
+    /* The options in effect. options.tie_breaker_nodes points to the array below, which this struct owns. */
+    struct votequorum_options options;
     uint32_t *tie_breaker_nodes;
     uint32_t last_man_standing_window_ms;
-    bool wait_for_all_is_implied; /* by two_node: it comes and goes with it */
-    bool has_device;              /* configured */
-    bool device_can_operate;      /* false: it is configured, but contradicts something */
+    /* wait_for_all is not set explicitly, so it is switched on and off together with two_node. */
+    bool wait_for_all_is_implied;
+    bool has_device;         /* a quorum device is configured */
+    bool device_can_operate; /* false if the device conflicts with another setting */
     uint32_t device_votes;
     uint32_t device_timeout_ms;
     uint32_t device_sync_timeout_ms;
     uint32_t own_votes;
     uint32_t own_expected_votes;
-    uint32_t stored_expected_votes; /* as in the configuration; 0 if the file is damaged */
+    /* A copy of votequorum_config.stored_expected_votes, or 0 if that value is implausibly high. */
+    uint32_t stored_expected_votes;
 };
 
 /* Messages for the administrator, ended by NULL. The texts are constant. */
 #define VOTEQUORUM_COMPLAINTS_MAX 8
 struct votequorum_complaints {
     const char *texts[VOTEQUORUM_COMPLAINTS_MAX + 1];
-    const char *remedy; /* of a refusal: what to change; else NULL */
+    const char *remedy; /* what to change if the settings were refused; may be NULL */
 };
 
 void votequorum_settings_init(struct votequorum_settings *settings);
 void votequorum_settings_fini(struct votequorum_settings *settings);
 
 /*
- * At start. Q_ERR_INVALID: refused, the first complaint says why. `settings` is initialised and empty.
+ * Derives the settings at startup. `settings` must be initialised and empty. On Q_ERR_INVALID, the first
+ * complaint says why the configuration is refused.
  */
 enum q_err votequorum_settings_start(struct votequorum_settings *settings,
                                      const struct votequorum_config *config,
                                      struct votequorum_complaints *complaints);
 
 /*
- * At run time. Options keep their value from the start, except two_node and what it implies. Q_ERR_INVALID:
- * everything stays as it is, the first complaint says why.
+ * Updates the settings while the daemon runs. Options keep their value from the start, except two_node and
+ * what it implies. Q_ERR_INVALID: everything stays as it is, the first complaint says why.
  */
 enum q_err votequorum_settings_update(struct votequorum_settings *settings,
                                       const struct votequorum_config *config,

@@ -41,7 +41,7 @@ static enum q_err read_into_map(struct config_loaded *loaded, const char *path, 
     return err;
 }
 
-/* Regular files in the order of their names; the directory need not exist. */
+/* Reads uidgid.d's regular files in the order of their names; the directory need not exist. */
 static enum q_err read_uidgid_dir(struct config_loaded *loaded, const char *config_path,
                                   struct conf_facts *facts)
 {

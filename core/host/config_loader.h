@@ -13,8 +13,9 @@
 #define CONFIG_FILE_SIZE_MAX (4u << 20)
 
 struct config_plugins {
-    const char *const *crypto_models;      /* NULL-terminated, of the installed libknet */
-    const char *const *compression_models; /* likewise */
+    /* The plug-ins of the installed libknet. Both lists are NULL-terminated. */
+    const char *const *crypto_models;
+    const char *const *compression_models;
 };
 
 struct config_loaded {
@@ -24,9 +25,9 @@ struct config_loaded {
 };
 
 /*
- * `live`: the keys of the running daemon, whose fixed ones keep their value (core/config/config_reload.h);
- * `running`: its configuration (host_facts.h). Both are NULL at start.
- * Q_ERR_INVALID: the report has errors; Q_ERR_NO_MEMORY.
+ * Reads and validates the configuration. At a reload, `live` and `running` are the daemon's current keys and
+ * configuration; at startup both are NULL. Keys that a reload cannot change keep their values from `live`.
+ * Fails with Q_ERR_INVALID if the report has errors, or with Q_ERR_NO_MEMORY.
  */
 enum q_err config_load(struct config_loaded *loaded, const char *path, const struct config_plugins *plugins,
                        const struct cmap_store *live, const struct core_config *running);

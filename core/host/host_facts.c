@@ -22,8 +22,10 @@
 #include "core/transport/ip_address.h"
 #include "core/transport/key_file.h"
 
-static const struct core_config *running; /* at a reload; otherwise NULL */
-static uint64_t deadline_ms;              /* for its host names, on the monotonic clock */
+/* During a reload, the configuration in effect. NULL at startup. */
+static const struct core_config *running;
+/* When a reload stops waiting for the name service, on the monotonic clock. */
+static uint64_t deadline_ms;
 
 /* A lookup cannot be interrupted, so it may outlive its caller. The thread owns this until it is joined. */
 static struct {
@@ -36,7 +38,7 @@ static struct {
     char text[CONF_FACT_TEXT_SIZE];
 } lookup;
 
-/* False: neither IPv4 nor IPv6. */
+/* Converts a socket address, and fills in its text. Returns false unless it is IPv4 or IPv6. */
 static bool from_sockaddr(const struct sockaddr *sockaddr, struct conf_address *address)
 {
     if (!ip_address_from_sockaddr(sockaddr, address))
@@ -102,7 +104,7 @@ static bool find_host_in_time(enum conf_fact_kind kind, const char *name, struct
     const struct timespec until = {.tv_sec = (time_t)(deadline_ms / 1000),
                                    .tv_nsec = (long)(deadline_ms % 1000) * 1000000};
 
-    /* Several reloads in a row wait only once. */
+    /* Give up at once if an earlier lookup still hangs, so that several reloads in a row wait only once. */
     if (clock_monotonic_ms() >= deadline_ms ||
         (lookup.is_started && pthread_tryjoin_np(lookup.thread, NULL) != 0))
         return false;
@@ -131,7 +133,10 @@ static bool needs_name_service(enum conf_fact_kind kind, const char *name)
     return false;
 }
 
-/* A link's address cannot change while it runs, so a name that gets no answer keeps the one it has. */
+/*
+ * Looks up a host during a reload. If the name service does not answer, a node's name keeps its current
+ * address, which a reload could not change anyway.
+ */
 static void find_host_at_reload(enum conf_fact_kind kind, const char *name, struct conf_fact *fact)
 {
     if (!find_host_in_time(kind, name, fact)) {
@@ -184,7 +189,7 @@ static void find_key_file(const char *path, struct conf_fact *fact)
     explicit_bzero(key, sizeof(key));
 }
 
-/* These two return 0 or an error number. */
+/* Tries to open a log file for appending. Returns 0 or an error number. */
 static int try_log_file(const char *path)
 {
     int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
@@ -192,6 +197,7 @@ static int try_log_file(const char *path)
     return fd >= 0 && close(fd) == 0 ? 0 : errno;
 }
 
+/* Checks that a directory can be entered. Returns 0 or an error number. */
 static int try_directory(const char *path)
 {
     struct stat st;

@@ -12,7 +12,10 @@
 
 struct log_setup {
     struct log_routes routes;
-    char *paths[LOGGING_SUBSYSTEM_COUNT]; /* set for the first subsystem that uses a file, which owns it */
+    /*
+     * The paths of the open log files. Only the first subsystem that uses a file has its path, and owns it.
+     */
+    char *paths[LOGGING_SUBSYSTEM_COUNT];
 };
 
 static struct log_setup current;

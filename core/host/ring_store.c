@@ -35,7 +35,7 @@ void ring_store_close(struct ring_store *store)
     store->fd = store->ring_fd = -1;
 }
 
-/* False if there is no file of exactly this size; if there is another one, `why` says so. */
+/* Reads a file of exactly `size` bytes. Returns false if it is missing, or damaged, which also sets `why`. */
 static bool read_file(int directory_fd, const char *name, void *bytes, size_t size, struct q_failure *why)
 {
     int fd = openat(directory_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);

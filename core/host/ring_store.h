@@ -22,26 +22,29 @@
 #include "common/base/err.h"
 
 struct ring_store {
-    int fd;      /* of the directory; -1: not open */
-    int ring_fd; /* of the ring's file, once it has been loaded or saved; -1: not open */
+    int fd;      /* the state directory, or -1 */
+    int ring_fd; /* the file ringid_<node id>, or -1 until it has been loaded or saved */
     char ring_name[32];
     char ring_name_new[40];
 };
 
-/* Q_ERR_IO: `why` is a sentence. */
+/* Opens the state directory. On Q_ERR_IO, `why` has the message. */
 enum q_err ring_store_open(struct ring_store *store, const char *directory, uint32_t node_id,
                            struct q_failure *why);
 void ring_store_close(struct ring_store *store);
 
 /*
- * 0 if there is no file, or a damaged one; a file with 0 is then written. Q_ERR_IO: it cannot be written.
- * Q_OK: `why` is empty, or a sentence for the log about the damaged file. Any 8 bytes are a number;
- * core/totem decides whether it is plausible.
+ * Loads the ring's sequence number; core/totem decides whether it is plausible. If the file is missing or
+ * damaged, the number is 0, and a new file is written; Q_ERR_IO means that this failed. On Q_OK, `why` is
+ * empty, or has a message for the log about the damaged file.
  */
 enum q_err ring_store_load(struct ring_store *store, uint64_t *ring_seq, struct q_failure *why);
 enum q_err ring_store_save(struct ring_store *store, uint64_t ring_seq, struct q_failure *why);
 
-/* 0: nothing is stored, or the file is damaged; `why` as above. The next one to be saved replaces it. */
+/*
+ * Returns the stored expected votes, or 0 if the file is missing or damaged. `why` is empty, or has a message
+ * for the log about the damaged file, which the next save replaces.
+ */
 uint32_t ring_store_load_expected(struct ring_store *store, struct q_failure *why);
 enum q_err ring_store_save_expected(struct ring_store *store, uint32_t expected_votes, struct q_failure *why);
 

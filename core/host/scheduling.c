@@ -38,7 +38,7 @@ static void set_nice(const char *priority)
 void scheduling_apply(const struct core_system *settings)
 {
     struct real_time_params params = {.priority = sched_get_priority_max(SCHED_RR),
-                                      .is_inherited = true, /* by libknet's threads */
+                                      .is_inherited = true, /* libknet's threads need it too */
                                       .may_change_group = settings->move_to_root_cgroup == CORE_CGROUP_AUTO,
                                       .consequence = "on a busy machine tokens may come late"};
 
@@ -51,8 +51,8 @@ void scheduling_apply(const struct core_system *settings)
 }
 
 /*
- * With this capability there is no limit. Without it, a process that reaches its limit could not map any more
- * memory.
+ * Returns whether the process has CAP_IPC_LOCK, which lifts the limit on locked memory. Without it, a process
+ * that locks all its memory could not map any more once it reaches the limit.
  */
 static bool may_lock_all(void)
 {

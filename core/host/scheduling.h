@@ -10,7 +10,7 @@
 
 #include "core/config/core_config.h"
 
-/* priority: checked by config_start_check. */
+/* Sets the process's priority and control group. The settings must have passed config_start_check(). */
 void scheduling_apply(const struct core_system *settings);
 
 /* Existing mappings are loaded and locked; later ones are locked on first use. */

@@ -15,8 +15,11 @@
 #define SECOND_MS 1000
 
 static int status;
-/* The thread counts its wake-ups, not the time, so a pause of the whole process counts only once. */
-static atomic_uint seconds, seconds_max; /* since the last feeding */
+/*
+ * The seconds since the last watchdog_feed(), and their limit. The thread counts its wake-ups instead of
+ * reading the clock, so a pause of the whole process counts as only one second.
+ */
+static atomic_uint seconds, seconds_max;
 
 /* Only clients and their listeners have stream sockets. */
 void watchdog_disconnect_clients(void)

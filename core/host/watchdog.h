@@ -15,12 +15,15 @@
 /* Starts the thread, which lives until the process exits. False: the thread cannot be created. */
 bool watchdog_start(int exit_status);
 
-/* The loop runs, and will call this again within `limit_ms`. There is no limit before the first call. */
+/*
+ * Tells the watchdog that the loop is alive, and will call again within `limit_ms`. The first call arms it.
+ */
 void watchdog_feed(uint64_t limit_ms);
 
 /*
- * Call this before exiting abruptly. Exiting alone is not enough: while any thread waits for a hung disk, the
- * process cannot finish exiting, its sockets stay open, and its clients notice nothing.
+ * Shuts down all client sockets. Call this before exiting abruptly. Exiting alone is not enough: while any
+ * thread waits for a hung disk, the process cannot finish exiting, its sockets stay open, and its clients
+ * notice nothing.
  */
 void watchdog_disconnect_clients(void);
 

@@ -23,39 +23,45 @@
 #include "core/services/ipc_wire.h"
 #include "core/services/message_queue.h"
 
-#define RETRY_MS_MIN 1 /* a ring of 1 MiB each: as fast as any client reads */
+/* Each retry can fill a client's 1 MiB ring buffer, so this interval keeps up with the fastest reader. */
+#define RETRY_MS_MIN 1
 #define RETRY_MS_MAX 16
-/* A stuck client may also be waiting for the answer to a request that was deferred with all the others. */
+/*
+ * A client that reads nothing for this long is stuck, and no longer throttles its service. It may itself be
+ * waiting for the answer to a throttled request.
+ */
 #define STUCK_MS 100
-#define USER_BUFFER_MAX (2 << 20) /* for users other than root; twice what libcpg and the others ask for */
+/* The largest buffer for users other than root. It is twice what libcpg and the other libraries ask for. */
+#define USER_BUFFER_MAX (2 << 20)
 
 /*
- * A connection's id is a serial number, never used twice, above the index of its slot. So it leads to the
- * connection directly, and ascends with time.
+ * The low bits of a connection's ID are the index of its slot, for a direct lookup. The high bits are a
+ * serial number, so IDs ascend and are never reused.
  */
 #define IPC_SLOT_BITS 16
 #define IPC_CONNECTIONS_MAX ((1u << IPC_SLOT_BITS) - 1)
 
 struct ipc_connection {
-    uint64_t id;       /* 0: it has ended */
-    bool is_announced; /* the daemon knows of it */
+    uint64_t id;       /* 0 once the connection has ended */
+    bool is_announced; /* STACK_EV_CONNECT has been reported */
     enum service_id service;
     qb_ipcs_connection_t *qb;
     uid_t uid;
     uint32_t pid;
     int fd;                         /* watched by the loop */
     bool is_closing;                /* to be disconnected from the loop */
-    bool is_stuck;                  /* it has not read anything for a while */
-    uint64_t taken_ms;              /* when it last read something, or began to fall behind */
-    struct message_queue queues[2]; /* by enum ipc_message */
+    bool is_stuck;                  /* the client has read nothing for STUCK_MS */
+    uint64_t taken_ms;              /* when the client last read, or began to fall behind */
+    struct message_queue queues[2]; /* indexed by enum ipc_message */
     uint64_t events_sent, invalid_requests, overloads;
     char process_name[16];
 };
 
 struct ipc_service {
     qb_ipcs_service_t *qb; /* NULL: not open */
-    enum stack_flow flow;  /* in effect: the stack's, or off while its clients are behind */
-    size_t backlog;        /* bytes in queues of its clients */
+    /* The request rate in effect: what the stack allows, or STACK_FLOW_OFF while `is_behind`. */
+    enum stack_flow flow;
+    size_t backlog; /* bytes queued for the service's clients, except stuck clients */
     bool is_behind;
 };
 
@@ -70,7 +76,7 @@ struct ipc_server {
     uint64_t serial;
     uint64_t active_count, closed_count;
     size_t blocked_count; /* connections with something in a queue */
-    uint64_t retry_ms;    /* until the next attempt */
+    uint64_t retry_ms;    /* the delay before the queues are tried again */
     struct loop_timer retry;
     bool job_is_set, closing;
     uint8_t *request; /* copy of the request that is passed on */
@@ -82,7 +88,7 @@ static const char *const service_names[SERVICE_COUNT] = {[SERVICE_CMAP] = "cmap"
                                                          [SERVICE_QUORUM] = "quorum",
                                                          [SERVICE_VOTEQUORUM] = "votequorum"};
 
-/* Section 1.7. */
+/* Services are closed in upstream's order (docs/spec/corosync-ipc.md section 1.7). */
 static const enum service_id closing_order[] = {SERVICE_VOTEQUORUM, SERVICE_CMAP, SERVICE_CFG, SERVICE_CPG,
                                                 SERVICE_QUORUM};
 
@@ -148,7 +154,7 @@ static bool assign_id(struct ipc_server *server, struct ipc_connection *connecti
     return true;
 }
 
-/* `size`: of the request in server->request, otherwise 0. */
+/* Passes a client's event to the daemon. `size` is the size of the request in server->request, or 0. */
 static void report(const struct ipc_connection *connection, uint64_t id, enum stack_event_type type,
                    size_t size)
 {
@@ -163,7 +169,7 @@ static void report(const struct ipc_connection *connection, uint64_t id, enum st
     the_server->on_event(the_server->context, &event);
 }
 
-/* It has ended; libqb may still use it, but this file no longer does. */
+/* Releases the slot of a closed connection, and tells the daemon. libqb may still refer to the struct. */
 static void forget(struct ipc_server *server, struct ipc_connection *connection)
 {
     uint64_t id = connection->id;
@@ -207,10 +213,11 @@ static void on_disconnect_job(void *data)
         if (server->slots[i] != NULL && server->slots[i]->is_closing)
             qb_ipcs_disconnect(server->slots[i]->qb);
     }
-    malloc_trim(0); /* free their queues, which would otherwise stay locked in memory */
+    /* Return the freed queues to the system. They would otherwise stay locked in memory. */
+    malloc_trim(0);
 }
 
-/* Later, since libqb may be working on this connection now. */
+/* Disconnects a client from a later job of the loop, because libqb may be using the connection now. */
 static void disconnect_later(struct ipc_server *server, struct ipc_connection *connection, const char *why)
 {
     log_line(LOG_WARNING, "Client %s (process %" PRIu32 ") of service %s is disconnected: %s",
@@ -237,7 +244,7 @@ static bool is_full(ssize_t result)
     return result == -EAGAIN || result == -ETIMEDOUT;
 }
 
-/* Whether anything could be sent. */
+/* Sends queued messages until the client's buffer is full. Returns whether any message left the queue. */
 static bool flush_queue(struct ipc_connection *connection, enum ipc_message kind)
 {
     struct message_queue *queue = &connection->queues[kind];
@@ -248,7 +255,8 @@ static bool flush_queue(struct ipc_connection *connection, enum ipc_message kind
 
         if (is_full(send_now(connection, kind, &part, 1)))
             return any;
-        any = true; /* another failure: the client is about to disconnect */
+        /* Any other error also drops the message, because the client is about to disconnect. */
+        any = true;
         if (!connection->is_stuck)
             the_server->services[connection->service].backlog -= queue->first->size;
         message_queue_remove_first(queue);
@@ -295,7 +303,7 @@ static void set_retry(struct ipc_server *server)
         loop_timer_set(&server->retry, clock_monotonic_ms() + server->retry_ms);
 }
 
-/* Whether anything could be sent. */
+/* Tries to send both queues of a connection, and updates is_stuck. Returns whether anything was sent. */
 static bool retry(struct ipc_connection *connection, uint64_t now_ms)
 {
     bool answers = flush_queue(connection, IPC_ANSWER);
@@ -440,7 +448,10 @@ static void refuse(struct ipc_connection *connection)
     ipc_server_send(the_server, connection->id, IPC_ANSWER, answer, sizeof(answer), NULL, 0);
 }
 
-/* libqb trusts the size that the client has written; the shared memory bounds what it can be. */
+/*
+ * Checks a request, and passes on a copy. libqb trusts the size that the client has written, so the size is
+ * checked against the shared buffer here.
+ */
 static int32_t on_request(qb_ipcs_connection_t *qb, void *data, size_t size)
 {
     struct ipc_server *server = the_server;
@@ -455,7 +466,7 @@ static int32_t on_request(qb_ipcs_connection_t *qb, void *data, size_t size)
     }
     memcpy(server->request, data, size);
     report(connection, connection->id, STACK_EV_REQUEST, size);
-    /* -1: this client's turn is over; the rest waits for the next one */
+    /* Returning -1 ends this client's turn. Its other requests wait for the next turn. */
     return ipc_watch_spend(size) ? 0 : -1;
 }
 

@@ -38,16 +38,16 @@
 
 struct ipc_server;
 
-/* Receives STACK_EV_CONNECT, STACK_EV_REQUEST and STACK_EV_GONE, without their time. */
+/* The handler for STACK_EV_CONNECT, STACK_EV_REQUEST and STACK_EV_GONE. It must set the event's time. */
 typedef void ipc_event_fn(void *context, struct stack_event *event);
 
-/* The stack decides who may connect, and must outlive the server. NULL without memory. */
+/* Creates the server; NULL if that fails. The stack decides who may connect, and must outlive the server. */
 struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct stack *stack, ipc_event_fn *on_event,
                                   void *context);
 /* Disconnects the remaining clients, in the upstream order of services; the handler is not called. */
 void ipc_server_free(struct ipc_server *server);
 
-/* Opens the listening socket of a service. Q_ERR_IO: `why` is a sentence. */
+/* Opens the listening socket of a service. On failure, `why` has the message. */
 enum q_err ipc_server_listen(struct ipc_server *server, enum service_id service, struct q_failure *why);
 
 enum ipc_message { IPC_ANSWER, IPC_EVENT };

@@ -14,12 +14,13 @@
 
 #define PRIORITY QB_LOOP_MED
 
-/* About 30 small requests, or one large, at a time: well below a millisecond. */
+/* A client's budget per turn: about 30 small requests or one large request, well below a millisecond. */
 #define TURN_BYTES (32u << 10)
 #define REQUEST_BYTES 1024 /* what a request costs whatever its size */
 
 #define USER_MAX 128
-#define DAEMON_RESERVE 64 /* descriptors; more than a reload and new logs need */
+/* The number of descriptors that no client may take. It is more than a reload and new log files need. */
+#define DAEMON_RESERVE 64
 #define ROOT_RESERVE 128
 
 struct ipc_watch {
@@ -33,7 +34,7 @@ struct ipc_watch {
 
 static struct {
     qb_loop_t *loop;
-    struct ipc_watch *watches; /* by descriptor */
+    struct ipc_watch *watches; /* indexed by descriptor */
     int count;
     size_t spent;
     bool accepting; /* a listener is being dispatched: the next descriptor added is a new connection */
@@ -88,7 +89,10 @@ static int connections_of(uid_t uid)
     return count;
 }
 
-/* The system gives the lowest free number: all below it are in use. */
+/*
+ * Returns whether enough descriptors are left for this user. The kernel hands out the lowest free number, so
+ * `fd` tells how many are in use.
+ */
 static bool has_descriptors(int fd, uid_t uid)
 {
     struct rlimit limit;
@@ -140,7 +144,7 @@ static int32_t on_add(enum qb_loop_priority priority, int32_t fd, int32_t events
 
     (void)priority;
     if (state.accepting && !may_stay(fd, uid))
-        return -EMFILE; /* libqb closes it */
+        return -EMFILE; /* libqb then closes the descriptor */
     if (fd >= state.count) {
         int count = fd + 64;
         struct ipc_watch *larger = realloc(state.watches, (size_t)count * sizeof(*larger));

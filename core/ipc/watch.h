@@ -19,12 +19,12 @@
 void ipc_watch_init(qb_loop_t *loop);
 void ipc_watch_fini(void);
 
-/* The handlers that each server is given. */
+/* Returns the poll handlers to pass to each of libqb's IPC servers. */
 struct qb_ipcs_poll_handlers *ipc_watch_handlers(void);
 
-/* The descriptor that libqb watches for this connection; -1: none. */
+/* Returns the descriptor that libqb watches for this connection; -1: none. */
 int ipc_watch_find(const qb_ipcs_connection_t *connection);
-/* A paused descriptor only reports that the client hangs up. */
+/* Pauses or resumes a client. A paused descriptor only reports that the client hangs up. */
 void ipc_watch_pause(int fd, bool paused);
 
 /* Charges a request to the current turn; false: the turn is over. */

@@ -14,8 +14,10 @@
 #include "core/cmap/cs_error.h"
 #include "core/totem/wire.h"
 
-#define IPC_REQUEST_SIZE 16 /* header of a request: id at 0, size at 8 */
-#define IPC_ANSWER_SIZE 24  /* header of an answer or an event: and error at 16 */
+/* The size of a request's header, which has the ID at offset 0 and the size at offset 8. */
+#define IPC_REQUEST_SIZE 16
+/* The size of the header of an answer or event, which also has the error code at offset 16. */
+#define IPC_ANSWER_SIZE 24
 #define IPC_RING_ID_SIZE 16
 #define IPC_MESSAGE_MAX 1048576
 
@@ -68,7 +70,7 @@ static inline uint64_t ipc_get_u64(const uint8_t *bytes, size_t offset)
     return value;
 }
 
-/* The header of an answer or event, into zeroed bytes. */
+/* Writes the header of an answer or event. The bytes must be zeroed. */
 static inline void ipc_put_answer(uint8_t *bytes, int32_t id, size_t size, enum cs_error error)
 {
     ipc_put_u32(bytes, 0, (uint32_t)id);
@@ -87,13 +89,13 @@ static inline struct totem_ring_id ipc_get_ring_id(const uint8_t *bytes, size_t 
     return (struct totem_ring_id){ipc_get_u32(bytes, offset), ipc_get_u64(bytes, offset + 8)};
 }
 
-/* The size that a client claims to have sent. */
+/* Returns the size that a client claims to have sent. */
 static inline uint32_t ipc_request_size(const uint8_t *bytes)
 {
     return ipc_get_u32(bytes, 8);
 }
 
-/* Whether the `size` bytes that have arrived are all of it, and contain the `needed` ones. */
+/* Returns whether the request's claimed size is at least `needed`, and at most the `size` that arrived. */
 static inline bool ipc_request_is_whole(const uint8_t *bytes, size_t size, size_t needed)
 {
     return ipc_request_size(bytes) <= size && ipc_request_size(bytes) >= needed;

@@ -15,12 +15,12 @@
 #define LINK_STATUS_ADDRESS_SIZE 256
 
 struct link_status {
-    bool exists; /* configured to that node */
+    bool exists; /* this link to the node is configured */
     bool enabled;
     bool connected;
     bool dynconnected;
     uint32_t mtu;
-    char source[LINK_STATUS_ADDRESS_SIZE]; /* numeric, terminated */
+    char source[LINK_STATUS_ADDRESS_SIZE]; /* the local address in numeric form */
     char destination[LINK_STATUS_ADDRESS_SIZE];
 };
 
@@ -29,7 +29,7 @@ struct node_link_status {
     bool reachable;
     bool remote;
     bool external;
-    uint8_t onwire_min, onwire_max, onwire_version; /* 0: the transport does not know */
+    uint8_t onwire_min, onwire_max, onwire_version; /* knet's protocol versions; 0 if unknown */
     struct link_status links[LINK_STATUS_LINKS];
 };
 

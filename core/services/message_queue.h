@@ -28,7 +28,7 @@ bool message_queue_add(struct message_queue *queue, const void *head, size_t hea
                        size_t body_size, bool for_this_ring);
 void message_queue_remove_first(struct message_queue *queue);
 void message_queue_clear(struct message_queue *queue);
-/* The membership has changed. */
+/* Removes the messages that are marked for_this_ring. Call it when the membership changes. */
 void message_queue_drop_obsolete(struct message_queue *queue);
 
 #endif

@@ -24,7 +24,7 @@ struct quorum {
     size_t client_count;
     size_t client_capacity;
 
-    /* The newest report. */
+    /* The arguments of the latest quorum_report(). */
     bool quorate;
     struct totem_ring_id view_ring_id;
     struct node_set view;
@@ -38,7 +38,8 @@ struct quorum {
     /* The membership that is being synchronised. */
     struct totem_ring_id next_ring_id;
     struct node_set next_members;
-    struct node_set carried; /* the `members` that have been in the ring ever since */
+    /* The nodes in `members` that have stayed in the ring since the last nodelist event. */
+    struct node_set carried;
 };
 
 struct quorum *quorum_new(bool has_provider)
@@ -74,7 +75,7 @@ bool quorum_is_quorate(const struct quorum *quorum)
 #define ONLY_FIELD IPC_ANSWER_SIZE
 
 /* Lists begin before the padded end of the fixed part, so these messages end with four unused bytes. */
-#define QUORUM_0_ID 3 /* of model 0 */
+#define QUORUM_0_ID 3 /* the quorum event for clients of model 0 */
 #define QUORUM_0_SEQ 32
 #define QUORUM_0_COUNT 40
 #define QUORUM_0_NODES 44
@@ -92,7 +93,7 @@ bool quorum_is_quorate(const struct quorum *quorum)
 #define NODELIST_NODES 60
 #define NODELIST_SIZE 64
 
-/* Returns the offset after the list. */
+/* Writes the node IDs. Returns the offset after the list. */
 static size_t put_nodes(uint8_t *bytes, size_t offset, const struct node_set *set)
 {
     for (uint32_t i = 0; i < set->count; i++)
@@ -152,7 +153,10 @@ static void subtract(struct node_set *to, const struct node_set *all, const stru
             node_set_add(to, all->ids[i]);
 }
 
-/* These lines, and those about the primary component, are upstream's: support tools search for them. */
+/*
+ * Logs a list of nodes. Like the lines about the primary component, it has upstream's wording, because
+ * support tools search for it.
+ */
 static void log_nodes(const char *label, const struct node_set *nodes, struct outbox *out)
 {
     char text[400];
@@ -176,8 +180,8 @@ static void log_sync(const struct quorum *quorum, struct outbox *out)
 }
 
 /*
- * An aborted synchronisation is not reported, but nodes that were lost in it do not count as present all the
- * time.
+ * Notes the new membership. Clients are not told of an aborted synchronisation, but a node that was missing
+ * from it leaves `carried`, so that it is later reported as having left.
  */
 static void on_sync_init(struct quorum *quorum, const struct service_event *event, struct outbox *out)
 {
@@ -267,12 +271,14 @@ static enum cs_error start_tracking(const struct quorum *quorum, struct quorum_c
     return CS_ERROR_OK;
 }
 
-#define PARAMETER 16 /* TRACK_START flags, MODEL_GET_TYPE model */
+/* The offset of a request's only parameter: the flags of TRACK_START, or the model of MODEL_GET_TYPE. */
+#define PARAMETER 16
 #define ANSWER_VALUE_SIZE 32
 #define REQUEST_COUNT (ARRAY_COUNT(messages))
 
 static const struct {
-    size_t request_size; /* up to the end of the last field; anything after it is padding */
+    /* The size of the request up to the end of the last field; anything after it is padding. */
+    size_t request_size;
     int32_t answer_id;
 } messages[] = {
     [QUORUM_GET_QUORATE] = {IPC_REQUEST_SIZE, 0}, [QUORUM_TRACK_START] = {PARAMETER + 4, 1},
@@ -308,7 +314,7 @@ static void on_request(struct quorum *quorum, const struct service_event *event,
     case QUORUM_TRACK_START:
         error = start_tracking(quorum, client, ipc_get_u32(bytes, PARAMETER), out);
         break;
-    case QUORUM_TRACK_STOP: /* whether it tracks or not */
+    case QUORUM_TRACK_STOP: /* succeeds even if the client was not tracking */
         client->tracks = false;
         break;
     case QUORUM_GET_TYPE:

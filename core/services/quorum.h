@@ -36,14 +36,13 @@ enum quorum_track { QUORUM_TRACK_CURRENT = 1, QUORUM_TRACK_CHANGES = 2, QUORUM_T
 struct quorum;
 
 struct quorum *quorum_new(bool has_provider);
-/* NULL is allowed. */
+/* Frees the service. Accepts NULL. */
 void quorum_free(struct quorum *quorum);
 
 /* Applies one event, and appends what must be done to `out`. */
 void quorum_step(struct quorum *quorum, const struct service_event *event, struct outbox *out);
 
-/* The provider's verdict on the membership of a ring, at the end of each synchronisation and when it
- * changes. */
+/* Publishes whether votequorum finds a ring quorate. Called after each synchronisation, and on a change. */
 void quorum_report(struct quorum *quorum, bool quorate, struct totem_ring_id ring_id,
                    const struct node_set *members, struct outbox *out);
 /* Repeats the last report as "not quorate". */

@@ -35,8 +35,9 @@ enum service_id {
     SERVICE_CPG = 2,
     SERVICE_QUORUM = 3,
     SERVICE_VOTEQUORUM = 5,
-    SERVICE_COUNT = 6, /* 4 was the load generator */
-    SERVICE_TOTEM = 6, /* in notes only, as the next two */
+    SERVICE_COUNT = 6, /* ID 4, upstream's load generator, is unused */
+    /* The remaining IDs are not services. They only name the source of a log line. */
+    SERVICE_TOTEM = 6,
     SERVICE_SYNC = 7,
     SERVICE_MAIN = 8
 };
@@ -61,27 +62,33 @@ struct service_event {
     union {
         struct {
             struct totem_ring_id ring_id;
-            const struct node_set *members;      /* this node among them */
-            const struct node_set *transitional; /* those that were also in the last membership */
+            const struct node_set *members; /* includes this node */
+            /* The members that were also in the previous membership. */
+            const struct node_set *transitional;
         } init;
         struct {
             uint32_t sender;
-            enum totem_order order; /* of the sender */
-            const uint8_t *bytes;   /* from the exec header on; they stay until the outbox is reset */
+            enum totem_order order; /* the sender's byte order */
+            /* The message with its header. The bytes stay valid until the outbox is reset. */
+            const uint8_t *bytes;
             size_t size;
         } delivered;
         struct {
             uint64_t conn;
-            uint32_t pid;         /* CONNECT: of the peer, according to the kernel */
-            const uint8_t *bytes; /* REQUEST */
+            uint32_t pid;         /* for CONNECT: the client's PID, according to the kernel */
+            const uint8_t *bytes; /* for REQUEST: the request with its header */
             size_t size;
-            bool is_guest; /* REQUEST */
-            bool can_send; /* REQUEST: the ring has room for a message; always, except for votequorum's */
+            bool is_guest; /* for REQUEST: the client is not root */
+            /* For REQUEST: the ring has room for a message. Only votequorum gets requests when it has not. */
+            bool can_send;
         } client;
     } u;
 };
 
-/* The exec header: service << 16 | function at 0, size at 8, in the sender's order. */
+/*
+ * The size of the "exec header" of a message between nodes. It has service << 16 | function at offset 0, and
+ * the message's size at offset 8, in the sender's byte order.
+ */
 #define SERVICE_MESSAGE_HEADER_SIZE 16
 
 static inline uint32_t service_message_id(enum service_id service, uint32_t function)
@@ -95,7 +102,7 @@ static inline void service_header_put(uint8_t *bytes, uint32_t id, size_t size, 
     totem_put_u32(bytes + 8, (uint32_t)size, order);
 }
 
-/* The size in the header; 0 if it is more than the `arrived` bytes, or less than the layout needs. */
+/* Returns the size in the header; 0 if it is more than the `arrived` bytes, or less than the layout needs. */
 static inline size_t service_header_size(const uint8_t *bytes, size_t arrived, size_t needed,
                                          enum totem_order order)
 {

@@ -52,8 +52,7 @@ static void enter_barrier(struct sync *sync, struct actions *out)
     send(sync, out, SYNC_BARRIER);
 }
 
-/* Calls the first service of the union at or after `from`; if there is none, the synchronisation is
- * complete. */
+/* Starts the next service that any member has, at or after `from`. If none is left, reports completion. */
 static void enter_process(struct sync *sync, struct actions *out, uint32_t from)
 {
     node_set_fini(&sync->heard);
@@ -95,7 +94,7 @@ static void on_begin(struct sync *sync, const struct sync_event *event, struct a
         call(sync, out, SYNC_ACT_INIT, service);
 }
 
-/* A node has sent the expected message; true: all have. */
+/* Notes that a node has sent the expected message. Returns true once all members have. */
 static bool mark_received(struct sync *sync, uint32_t sender)
 {
     node_set_add(&sync->heard, sender);
@@ -111,7 +110,10 @@ static void on_services(struct sync *sync, uint32_t sender, uint64_t services, s
         enter_process(sync, out, 0);
 }
 
-/* This node's own message is expected too, so no node continues before it has finished with the service. */
+/*
+ * Counts a barrier message. This node's own message is expected too, so no node continues before it has
+ * finished with the service.
+ */
 static void on_barrier(struct sync *sync, uint32_t sender, struct actions *out)
 {
     if (sync->state != SYNC_PROCESS && sync->state != SYNC_BARRIER_WAIT)

@@ -42,23 +42,24 @@ struct sync_event {
     union {
         struct {
             struct totem_ring_id ring_id;
-            const uint32_t *members; /* this node among them */
+            const uint32_t *members; /* includes this node */
             uint32_t member_count;
-            const uint32_t *transitional; /* members of the transitional configuration before */
+            /* The members of the preceding transitional configuration. */
+            const uint32_t *transitional;
             uint32_t transitional_count;
         } begin;
         struct {
             uint32_t sender;
-            enum totem_order order; /* of the sender */
-            const uint8_t *bytes;   /* from the header on */
+            enum totem_order order; /* the sender's byte order */
+            const uint8_t *bytes;   /* the message with its header */
             size_t size;
         } delivered;
     } u;
 };
 
 enum sync_action_type {
-    SYNC_ACT_SEND, /* bytes, to the group "sync" */
-    SYNC_ACT_INIT, /* of a service, with sync_members and sync_transitional */
+    SYNC_ACT_SEND, /* multicast `bytes` to the group "sync" */
+    SYNC_ACT_INIT, /* tell `service` the new membership, which is in struct sync */
     SYNC_ACT_PROCESS,
     SYNC_ACT_ACTIVATE,
     SYNC_ACT_ABORT,
@@ -68,21 +69,21 @@ enum sync_action_type {
 
 struct sync_action {
     enum sync_action_type type;
-    uint32_t service;  /* INIT to ABORT */
+    uint32_t service;  /* for INIT, PROCESS, ACTIVATE and ABORT */
     uint32_t node_id;  /* IGNORED: the sender */
-    struct span bytes; /* SEND */
+    struct span bytes; /* for SEND: the message */
 };
 
-/* Embedded; owns its node sets. */
+/* The state of the synchronisation. The caller embeds it, and it owns its node sets. */
 struct sync {
-    enum totem_order order; /* this machine's */
-    uint64_t services;      /* ours */
+    enum totem_order order; /* this host's byte order */
+    uint64_t services;      /* bit i is set if this node has service i */
     enum sync_state state;
     struct totem_ring_id ring_id;
     struct node_set members;
-    struct node_set transitional; /* those that were also in the previous ring */
-    uint64_t all_services;        /* of all members */
-    uint32_t current;             /* PROCESS, BARRIER_WAIT */
+    struct node_set transitional; /* the members that were also in the previous ring */
+    uint64_t all_services;        /* the union of all members' services */
+    uint32_t current;             /* in PROCESS and BARRIER_WAIT: whose turn it is */
     struct node_set heard;        /* the nodes that have sent the expected message */
 };
 

@@ -20,23 +20,26 @@
 #define SYNC_SERVICES_MAX 64
 #define SYNC_MESSAGE_SIZE_MAX 552
 
-/* The values are ids. */
+/* The values are the message IDs on the wire. */
 enum sync_message_type {
     SYNC_BARRIER = 0,
-    SYNC_SERVICES = 1 /* "service build": who takes part in what */
+    SYNC_SERVICES = 1 /* lists the sender's services; upstream's "service build" */
 };
 
 struct sync_message {
     enum sync_message_type type;
-    struct totem_ring_id ring_id; /* that is being synchronised */
+    struct totem_ring_id ring_id; /* the ring that is being synchronised */
     uint64_t services;            /* SERVICES: bit i is service i */
 };
 
-/* The number of bytes written; padding is zero. */
+/* Encodes a message, with zeros as padding. Returns the number of bytes written. */
 size_t sync_message_encode(const struct sync_message *message, enum totem_order order,
                            uint8_t bytes[SYNC_MESSAGE_SIZE_MAX]);
 
-/* Q_ERR_NOT_FOUND: neither of the two. Q_ERR_INVALID: damaged, or with a service id out of range. */
+/*
+ * Decodes a message. Fails with Q_ERR_NOT_FOUND for an unknown type, and with Q_ERR_INVALID if the message is
+ * damaged or has a service ID out of range.
+ */
 enum q_err sync_message_decode(const uint8_t *bytes, size_t size, enum totem_order order,
                                struct sync_message *message);
 

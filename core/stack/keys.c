@@ -9,7 +9,7 @@
 
 static const struct {
     const char *name, *full_name;
-    uint32_t functions; /* exec messages */
+    uint32_t functions; /* how many types of message the service sends between nodes */
 } services[SERVICE_COUNT] = {
     [SERVICE_CMAP] = {"cmap", "corosync_cmap", 1},
     [SERVICE_CFG] = {"cfg", "corosync_cfg", 5},
@@ -110,8 +110,9 @@ static void on_force_gather(struct stack *stack)
 }
 
 /*
- * Whatever the key, the whole configuration is read again, and settings made at run time are lost. Waiting is
- * cancelled only after that: with the previous expected votes it might start again at once.
+ * Handles a client's change of any key quorum.*. All quorum keys are read again, which discards votes that
+ * were set at run time. Only then is wait_for_all cancelled, because the previous expected votes might
+ * restart it at once.
  */
 static void on_quorum_key(struct stack *stack, const char *name)
 {
@@ -144,7 +145,7 @@ void keys_on_changed(struct stack *stack, const char *name)
 static enum cs_error take_over(struct stack *stack, const struct stack_event *event)
 {
     const struct core_config *next = event->u.reloaded.next;
-    /* Compared with what is in effect: a client may have set keys of the ring that the files now set back. */
+    /* Compare with the settings in effect, not the old files: a client may have changed the ring's keys. */
     bool ring_differs = !totem_config_equal(&stack->settings, &next->totem);
     enum cs_error error = config_reload_apply(&stack->keys, event->u.reloaded.map, next, &stack->changes);
 
@@ -156,7 +157,7 @@ static enum cs_error take_over(struct stack *stack, const struct stack_event *ev
     if (ring_differs)
         apply_ring_settings(stack);
     if (stack->votequorum != NULL)
-        keys_configure_votequorum(stack); /* also what clients have set until now */
+        keys_configure_votequorum(stack); /* this also discards votes that clients have set */
     return error;
 }
 

@@ -8,7 +8,10 @@
 
 #include "core/stack/stack_internal.h"
 
-/* The arbiter waits this long for a loser, and starts at least two heartbeats later. */
+/*
+ * The shortest time that a new ring is allowed. The arbiter waits this long for a losing partition, and
+ * starts its wait at least two heartbeats later.
+ */
 #define LIMIT_MS_MIN 30000
 
 static bool has_device(const struct stack *stack)
@@ -17,8 +20,9 @@ static bool has_device(const struct stack *stack)
 }
 
 /*
- * With a device, the limit must stay within the arbiter's wait for as many clusters as possible. That wait
- * begins when the device has withdrawn its vote; until then, a slow verdict must not cost the quorum.
+ * Returns how long a new ring may take. With a device, the limit must stay within the arbiter's wait for as
+ * many clusters as possible. That wait begins when the device has withdrawn its vote; until then, a slow
+ * verdict must not cost the quorum.
  */
 static uint64_t limit_ms(const struct stack *stack)
 {
@@ -28,7 +32,10 @@ static uint64_t limit_ms(const struct stack *stack)
     return (ms > LIMIT_MS_MIN ? ms : LIMIT_MS_MIN) + votequorum_device_wait_ms(stack->votequorum);
 }
 
-/* The services hear of a ring's end only when the next has formed, and get its last messages before that. */
+/*
+ * Returns whether the ring that the services know has ended. They learn of that only when the next ring has
+ * formed, after they have received the old ring's last messages.
+ */
 static bool ring_is_gone(const struct stack *stack)
 {
     struct totem_status status;
@@ -43,7 +50,10 @@ static bool is_forming(const struct stack *stack)
     return ring_is_gone(stack) || (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum));
 }
 
-/* The arbiter may be waiting for this node to lose its quorum, and its wait does not stand still. */
+/*
+ * Returns whether the ring is synchronising without the device's vote. The arbiter may then be waiting for
+ * this node to lose its quorum, so this time must count towards the limit too.
+ */
 static bool may_be_loser(const struct stack *stack)
 {
     return stack->synchronising && has_device(stack) && votequorum_device_wait_ms(stack->votequorum) == 0;
@@ -66,9 +76,10 @@ uint64_t overdue_deadline_ms(const struct stack *stack)
 }
 
 /*
- * Steps follow each other within a fraction of the token timeout, so a longer gap was a pause, and it has
- * broken the ring. The other members drop this node token + consensus after the pause began. Its own
- * consensus timeout only starts now, and until that ends it would show its old quorum beside theirs.
+ * Suspends the quorum after a long pause of this process. Steps follow each other within a fraction of the
+ * token timeout, so a longer gap was a pause, and it has broken the ring. The other members drop this node
+ * token + consensus after the pause began. Its own consensus timeout only starts now, and until that ends it
+ * would show its old quorum beside theirs.
  *
  * After a shorter pause there is time to hear the others again. Those that answer have not dropped this node.
  */

@@ -17,7 +17,7 @@ static bool shares_an_address(const struct core_node *a, const struct core_node 
     return false;
 }
 
-/* The entry that a running node will take for its own: it looks for its name first. NULL: there is none. */
+/* Returns the entry in `next` that a running member will take for itself, by name or address; or NULL. */
 static const struct core_node *find_entry(const struct core_config *next, const struct core_node *member)
 {
     for (size_t i = 0; i < next->node_count && member->name != NULL; i++)

@@ -11,16 +11,19 @@
 #define BIT(id) (1u << (id))
 
 static const struct {
-    uint32_t count;  /* request ids are below it */
-    uint32_t always; /* the requests that do not need the ring */
-    uint32_t roots;  /* the requests that guests may not make (service.h); for cmap this depends on the key */
+    uint32_t count;  /* the number of request IDs */
+    uint32_t always; /* a bit for each request that does not need the ring */
+    /*
+     * A bit for each request that only root may make. cmap checks this itself, because it depends on the key.
+     */
+    uint32_t roots;
 } rules[SERVICE_COUNT] = {
     [SERVICE_CMAP] = {10, UINT32_MAX, 0},
-    /* Kill a node, shut down, reload, reopen logs. */
+    /* Only root may kill a node, shut down, reload, or reopen the logs. */
     [SERVICE_CFG] = {12, BIT(5) | BIT(6) | BIT(8) | BIT(9), BIT(2) | BIT(3) | BIT(7) | BIT(8)},
     [SERVICE_CPG] = {13, BIT(3) | BIT(4) | BIT(5) | BIT(6) | BIT(7), 0},
     [SERVICE_QUORUM] = {5, UINT32_MAX, 0},
-    /* Set expected votes and votes; be the quorum device. */
+    /* Only root may set votes and expected votes, or act as the quorum device. */
     [SERVICE_VOTEQUORUM] = {10, UINT32_MAX, BIT(1) | BIT(2) | BIT(5) | BIT(6) | BIT(7) | BIT(8) | BIT(9)},
 };
 
@@ -116,7 +119,7 @@ void requests_on_request(struct stack *stack, const struct stack_event *event)
         execute(stack, event);
 }
 
-/* Connections are among the statistics, so their trackers are told soon. */
+/* Each connection has keys among the statistics, so the next sample of those is brought forward. */
 void requests_on_client(struct stack *stack, const struct stack_event *event, enum service_event_type type)
 {
     cmap_service_hasten(stack->cmap);

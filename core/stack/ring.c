@@ -34,7 +34,7 @@ void ring_synced(struct stack *stack)
 
 /* ---- to the ring --------------------------------------------------------------------------------------- */
 
-/* Q_ERR_AGAIN: no room. */
+/* Queues a message in the ring. Returns Q_ERR_AGAIN if there is no room. */
 static enum q_err send(struct stack *stack, const char *group, struct totem_part head, struct totem_part body)
 {
     uint8_t prefix[PREFIX_SIZE_MAX];
@@ -62,7 +62,7 @@ static void send_queued(struct stack *stack, const char *group, struct message_q
     }
 }
 
-/* Rings in which this node never got to send may have filled Totem's queue. */
+/* Even these messages need a backlog: Totem's queue may be full from rings in which this node never sent. */
 void ring_send_sync(struct stack *stack, const uint8_t *bytes, size_t size)
 {
     q_require_memory(message_queue_add(&stack->sync_backlog, bytes, size, NULL, 0, true));
@@ -83,8 +83,8 @@ void ring_multicast(struct stack *stack, const struct outbox_item *item)
     enum q_err err = Q_ERR_AGAIN;
 
     /*
-     * This node leaves before the synchronisation has ended, and upstream nodes would keep its processes in
-     * their groups.
+     * An outdated node sends no CPG join list. It leaves before the synchronisation ends, and upstream nodes
+     * would keep its processes in their groups.
      */
     if (stack->is_outdated && ipc_get_u32(head.bytes, 0) == service_message_id(SERVICE_CPG, CPG_JOIN_LIST))
         return;
@@ -177,6 +177,6 @@ void ring_carry_out(struct stack *stack, const struct totem_action *action)
     case TOTEM_ACT_DELAY:
     case TOTEM_ACT_DRAIN:
     case TOTEM_ACT_NOTE:
-        break; /* for the shell */
+        break; /* the shell carries these out */
     }
 }

@@ -75,7 +75,7 @@ static void on_shutdown(struct stack *stack)
     stack->leave_deadline_ms = stack->now_ms + status.settings->token_ms + status.settings->consensus_ms;
 }
 
-/* The others have been told that this node leaves, or know it. */
+/* Handles OUTBOX_LEAVE: the node sends what is still queued, and then leaves the ring. */
 static void on_leave_decided(struct stack *stack, bool is_outdated)
 {
     on_shutdown(stack);
@@ -116,12 +116,14 @@ static void carry_out(struct stack *stack, const struct outbox_item *item)
     case OUTBOX_ANSWER:
     case OUTBOX_EVENT:
     case OUTBOX_NOTE:
-        break; /* for the shell */
+        break; /* the shell carries these out */
     }
 }
 
-/* Repeats until nothing is left for this machine. Messages from services come before the ring's next action,
- * and the ring is told that they have synchronised when they have sent everything. */
+/*
+ * Passes actions between the ring and the services until none are left. The services' actions go first. The
+ * ring is told that the synchronisation has ended only after they have sent everything.
+ */
 static void settle(struct stack *stack)
 {
     const struct stack_actions *out = stack->out;
@@ -154,7 +156,7 @@ static void leave(struct stack *stack)
     outbox_task(&stack->out->services, OUTBOX_EXIT, 0, NULL);
 }
 
-/* True: something was done that has further consequences. */
+/* Advances a shutdown to its next stage, if that is due. Returns true if there are new actions to handle. */
 static bool go_on_leaving(struct stack *stack)
 {
     struct totem_status status;
@@ -179,9 +181,9 @@ static bool go_on_leaving(struct stack *stack)
 /* ---- flow ---------------------------------------------------------------------------------------------- */
 
 /*
- * Between the bands the level stays as it is (docs/spec/corosync-ipc.md section 1.5). While clients may send,
- * there is room for the largest message: cpg messages get no answer, so one that does not fit would be lost
- * unnoticed.
+ * Sets cpg's request rate by how full the ring's queue is. The gaps between the ranges give hysteresis
+ * (docs/spec/corosync-ipc.md section 1.5). While clients may send, there is room for the largest message: cpg
+ * messages get no answer, so one that does not fit would be lost unnoticed.
  */
 static void update_flow(struct stack *stack)
 {

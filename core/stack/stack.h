@@ -42,24 +42,25 @@ struct stack;
 #define STACK_NEVER UINT64_MAX
 
 enum stack_event_type {
-    STACK_EV_START, /* ring_seq: as persisted last, 0 if nothing */
+    STACK_EV_START, /* u.ring_seq is the stored ring number, or 0 */
     STACK_EV_DATAGRAM,
-    STACK_EV_CONNECT, /* a client, which has been admitted */
+    STACK_EV_CONNECT, /* an admitted client has connected */
     STACK_EV_REQUEST,
     STACK_EV_GONE,
-    STACK_EV_DELAY_ENDED, /* TOTEM_EV_DELAY_ENDED */
+    STACK_EV_DELAY_ENDED, /* the time of a TOTEM_ACT_DELAY is over */
     STACK_EV_LINK_UP,     /* udp, udpu: the interface has come back */
     STACK_EV_REACHABLE,   /* knet: some node has become reachable */
-    STACK_EV_RELOADED,    /* the files have been read again; next NULL: they are refused */
-    STACK_EV_SHUTDOWN,    /* a signal: leave cleanly, whatever clients say */
+    /* The files have been read again. u.reloaded.next is NULL if they were refused. */
+    STACK_EV_RELOADED,
+    STACK_EV_SHUTDOWN, /* a signal: leave cleanly, whatever clients say */
     STACK_EV_TIME
 };
 
 struct stack_event {
     enum stack_event_type type;
     uint64_t now_ms;
-    uint64_t wall_ms;   /* time of day, for people only */
-    uint32_t random;    /* any value */
+    uint64_t wall_ms;   /* the time of day, only for display */
+    uint32_t random;    /* a random number; its quality does not matter */
     const char *source; /* DATAGRAM: the sender's address, for the log; NULL: the transport does not say */
     union {
         uint64_t ring_seq;
@@ -71,16 +72,19 @@ struct stack_event {
             uint64_t conn;
             enum service_id service;
             bool is_guest;        /* CONNECT, REQUEST: a user who was admitted and is not root (service.h) */
-            uint32_t pid;         /* CONNECT */
+            uint32_t pid;         /* for CONNECT: the client's PID */
             const uint8_t *bytes; /* REQUEST: the bytes that have arrived, whatever their size field says */
             size_t size;
             struct link_status_table links; /* REQUEST to cfg: how the transport sees the nodes */
         } client;
         struct {
             struct conf_map *map;
-            const struct core_config *next; /* checked (config_reload.h); the stack keeps the pointer */
-            bool has_new_key;               /* transport_has_new_key() */
-            const char *reason;             /* why they are refused, for the administrator */
+            /*
+             * The new configuration, already checked, or NULL if it was refused. The stack keeps the pointer.
+             */
+            const struct core_config *next;
+            bool has_new_key;   /* the result of transport_has_new_key() */
+            const char *reason; /* why the files were refused, for the administrator */
         } reloaded;
     } u;
 };
@@ -95,10 +99,10 @@ void stack_actions_fini(struct stack_actions *actions);
 void stack_actions_reset(struct stack_actions *actions);
 
 struct stack_start {
-    /* read without errors and checked for a start; stays until RELOADED or the end */
+    /* A configuration that has passed config_start_check(). It must stay valid until a reload replaces it. */
     const struct core_config *config;
-    struct conf_map *map;           /* the keys of its files */
-    uint32_t stored_expected_votes; /* OUTBOX_STORE_EXPECTED of a former run, 0: none */
+    struct conf_map *map;           /* the keys from the configuration files */
+    uint32_t stored_expected_votes; /* what OUTBOX_STORE_EXPECTED saved before the restart, or 0 */
 };
 
 /* Creates the stack. Returns Q_ERR_INVALID if the configuration has more keys than the map takes. */
@@ -116,18 +120,21 @@ void stack_check(const struct stack *stack);
 
 /* ---- what the shell asks ------------------------------------------------------------------------------- */
 
-/* Spec corosync-ipc.md section 1.3. */
+/* Whether a client may connect, and the error it gets if not (docs/spec/corosync-ipc.md section 1.3). */
 enum stack_admission {
     STACK_ADMIT,
     STACK_NOT_YET,    /* the first synchronisation has not ended: -EAGAIN */
-    STACK_NOT_LOADED, /* -ENOSYS */
-    STACK_REFUSE      /* -EACCES */
+    STACK_NOT_LOADED, /* the service is not running: -ENOSYS */
+    STACK_REFUSE      /* the user is not allowed: -EACCES */
 };
 enum stack_admission stack_admits(const struct stack *stack, enum service_id service, uint32_t uid,
                                   uint32_t gid);
 bool stack_has_service(const struct stack *stack, enum service_id service);
 
-/* How fast clients of a service may send requests (section 1.5); asked after each step. */
+/*
+ * How fast a service's clients may send (docs/spec/corosync-ipc.md section 1.5). The shell asks after each
+ * step.
+ */
 enum stack_flow { STACK_FLOW_OFF, STACK_FLOW_SLOW, STACK_FLOW_NORMAL, STACK_FLOW_FAST };
 enum stack_flow stack_flow(const struct stack *stack, enum service_id service);
 
@@ -138,9 +145,9 @@ enum stack_flow stack_flow(const struct stack *stack, enum service_id service);
 enum q_err stack_check_reload(struct stack *stack, const struct core_config *next, const struct conf_map *map,
                               struct conf_report *report);
 
-/* The live map. */
+/* Returns the running daemon's map of keys. */
 const struct cmap_store *stack_keys(const struct stack *stack);
-/* The ring's settings from the keys, as far as they could be applied. */
+/* Returns the ring's settings in effect. Invalid values that clients have set in the keys are not applied. */
 const struct totem_settings *stack_ring_settings(const struct stack *stack);
 
 /*
@@ -152,7 +159,7 @@ struct cmap_store *stack_statistics(struct stack *stack);
 
 void stack_get_ring(const struct stack *stack, struct totem_status *status);
 bool stack_is_quorate(const struct stack *stack);
-/* The next ring has not formed yet, or synchronises and may lack the votes for a quorum. */
+/* Returns whether the next ring has yet to form, or is synchronising and may lack the votes for a quorum. */
 bool stack_ring_is_forming(const struct stack *stack);
 
 #endif

@@ -15,14 +15,14 @@
 #include "core/services/votequorum/votequorum.h"
 #include "core/stack/stack.h"
 
-#define STACK_FUNCTIONS_MAX 8 /* exec messages per service */
+#define STACK_FUNCTIONS_MAX 8 /* the most message types that a service may have */
 
 /* The stages of leaving the ring. */
 enum stack_leaving {
     STACK_STAYING,
-    STACK_ASKED,    /* to leave, waiting for the end of a synchronisation */
-    STACK_TELLING,  /* cfg tells the others */
-    STACK_FLUSHING, /* the others have been told: what is queued is sent */
+    STACK_ASKED,    /* a shutdown was requested, and waits for a synchronised ring */
+    STACK_TELLING,  /* cfg is announcing the shutdown to the other nodes */
+    STACK_FLUSHING, /* the queued messages are being sent */
     STACK_GONE
 };
 
@@ -34,19 +34,19 @@ struct stall {
 
 #define STALLS_MAX 10
 
-/* More than any service adds to what a client has sent. */
+/* An upper bound on the bytes that a service adds to a client's message. */
 #define ENVELOPE_SIZE 4096
 
 struct stack {
     uint32_t me;
     const struct core_config *config;
-    struct totem_settings settings; /* of the ring, as the live keys have them */
+    struct totem_settings settings; /* the ring's settings in effect */
     uint32_t stored_expected_votes;
     uint64_t now_ms;
     uint32_t random;
-    struct stack_actions *out; /* of the step that is going on */
+    struct stack_actions *out; /* the actions of the current step */
     size_t ring_done;          /* items of out->ring that have been handled */
-    size_t services_done;      /* likewise of out->services */
+    size_t services_done;      /* items of out->services that have been handled */
 
     struct cmap_store keys;
     struct cmap_changes changes;
@@ -54,22 +54,23 @@ struct stack {
     struct totem *totem;
     struct sync sync;
     struct actions sync_actions;
-    struct node_set transitional; /* of the last transitional change */
-    bool synchronising;           /* from a change to the end of the synchronisation */
-    bool synced_is_due;           /* the ring is to be told so */
+    struct node_set transitional; /* the members in the last transitional change */
+    bool synchronising;           /* from a membership change until its synchronisation ends */
+    bool synced_is_due;           /* the ring has yet to get TOTEM_EV_SYNCED */
     bool was_ready;
-    uint64_t forming_ms; /* spent on new rings since a synchronisation last ended (overdue.c) */
+    /* The time spent on new rings since a synchronisation last ended (overdue.c). */
+    uint64_t forming_ms;
     uint64_t dropped_ms; /* after a pause: when the others drop this node (overdue.c); or STACK_NEVER */
 
     struct cmap_service *cmap;
     struct cfg *cfg;
     struct cpg *cpg;
     struct quorum *quorum;
-    struct votequorum *votequorum; /* NULL: no provider */
+    struct votequorum *votequorum; /* NULL if quorum.provider is not set */
 
-    bool is_outdated;                  /* its configuration is older than that of the others, so it leaves */
+    bool is_outdated;                  /* this node leaves because another has a higher config_version */
     struct message_queue backlog;      /* messages that the ring has no room for yet */
-    struct message_queue sync_backlog; /* the same for those that drive a synchronisation */
+    struct message_queue sync_backlog; /* like `backlog`, for the messages of sync.h */
     struct link_status_table links;    /* borrowed from the current request */
     struct {
         uint64_t sent, received;
@@ -81,17 +82,17 @@ struct stack {
 
     enum stack_leaving leaving;
     uint64_t leave_deadline_ms;
-    enum stack_flow flow; /* of cpg, by how full the ring's queue is */
+    enum stack_flow flow; /* cpg's request rate, which depends on the ring's queue */
 };
 
 /* ---- ring.c: between the ring and the services ---- */
 
 void ring_step(struct stack *stack, struct totem_event *event);
 void ring_carry_out(struct stack *stack, const struct totem_action *action);
-/* A message of the services in the outbox: to the ring, or into the backlog if the ring has no room. */
+/* Sends a service's OUTBOX_MULTICAST to the ring, or adds it to the backlog if the ring has no room. */
 void ring_multicast(struct stack *stack, const struct outbox_item *item);
 void ring_send_backlog(struct stack *stack);
-/* In the group of the synchronisation. */
+/* Sends a message of the synchronisation itself, in the Totem group "sync". */
 void ring_send_sync(struct stack *stack, const uint8_t *bytes, size_t size);
 void ring_synced(struct stack *stack);
 
@@ -110,7 +111,7 @@ enum q_err keys_start(struct stack *stack, const struct stack_start *start);
 void keys_tell(struct stack *stack);
 void keys_on_changed(struct stack *stack, const char *name);
 void keys_on_reloaded(struct stack *stack, const struct stack_event *event);
-/* Counters of messages into the map. */
+/* Writes the message counters to the keys runtime.services.*, if they have changed. */
 void keys_refresh_counters(struct stack *stack);
 /* Passes the configuration and the live keys to votequorum; the first call starts it. */
 void keys_configure_votequorum(struct stack *stack);
@@ -118,34 +119,34 @@ void keys_configure_votequorum(struct stack *stack);
 /* ---- statistics.c: the ring's part of the map of statistics ---- */
 
 void statistics_refresh(struct stack *stack);
-/* Text of OUTBOX_CLEAR_STATS. */
+/* Resets the statistics that `what`, the text of an OUTBOX_CLEAR_STATS, names. */
 void statistics_clear(struct stack *stack, const char *what);
 
 /* ---- stall.c: pauses of this process ---- */
 
-/* At the beginning of a step, before stack->now_ms is updated. */
+/* Logs and records a pause since the last step. Call it before stack->now_ms is updated. */
 void stall_notice(struct stack *stack, uint64_t now_ms, uint64_t wall_ms);
 void stall_clear(struct stack *stack);
 
 /* ---- overdue.c: a new ring takes too long ---- */
 
-/* At the beginning of a step, before stack->now_ms is updated. */
+/* Suspends the quorum after a long pause, or if a ring is overdue. Call it before stack->now_ms changes. */
 void overdue_check(struct stack *stack, uint64_t now_ms);
-/* The synchronisation of a new ring has begun. */
+/* Notes that the synchronisation of a new ring has begun. */
 void overdue_on_ring(struct stack *stack);
-/* Before votequorum reports the result of a synchronisation. */
+/* Ends a suspension, unless the ring is gone again. Call it before votequorum reports a synchronisation. */
 void overdue_on_votes_counted(struct stack *stack);
 uint64_t overdue_deadline_ms(const struct stack *stack);
 
 /* ---- requests.c: clients ---- */
 
-/* SERVICE_EV_CONNECT, SERVICE_EV_GONE. */
+/* Tells a service that a client has connected or gone. `type` is SERVICE_EV_CONNECT or SERVICE_EV_GONE. */
 void requests_on_client(struct stack *stack, const struct stack_event *event, enum service_event_type type);
 void requests_on_request(struct stack *stack, const struct stack_event *event);
 
 /* ---- stack.c ---- */
 
-/* Nothing happens for a service that is not loaded. */
+/* Passes an event to a service. Nothing happens for a service that is not loaded. */
 void stack_service_step(struct stack *stack, enum service_id service, struct service_event *event);
 
 #endif

@@ -11,7 +11,7 @@
 
 #include "core/stack/stack_internal.h"
 
-/* Fraction of the token timeout: after a longer pause the others may have missed the token. */
+/* A pause is reported if it exceeds this fraction of the token timeout. */
 #define THRESHOLD 0.8
 #define PREFIX "stats.schedmiss."
 

@@ -10,12 +10,12 @@
 #include "core/stack/stack_internal.h"
 
 struct statistic {
-    const char *name; /* behind "stats." */
+    const char *name; /* the key's name after "stats." */
     enum cmap_type type;
     uint64_t value;
 };
 
-/* Since they were cleared. */
+/* Subtracts the values that the counters had when a client last cleared them. */
 static void subtract(struct totem_counters *counters, const struct totem_counters *cleared)
 {
     for (unsigned type = 0; type <= TOTEM_HOLD_CANCEL; type++) {

@@ -16,7 +16,7 @@
 #include "core/tools/tool.h"
 
 #define PROGRAM "corosync-blackbox"
-#define NEWEST Q_STATEDIR "/corosync/fdata" /* a link */
+#define NEWEST Q_STATEDIR "/corosync/fdata" /* a symbolic link to the newest file */
 #define EXIT_NO_PRINTER 127
 
 static const char help[] =
@@ -30,7 +30,7 @@ static const char help[] =
     "\n"
     "Exit status: 0 success, 1 no black box, 127 qb-blackbox (package libqb-tools) is missing.\n";
 
-/* Any change of these keys is a request. */
+/* Asks the core to write its black box. Any change of these two keys triggers that. */
 static cs_error_t request_dump(void)
 {
     char now[24];
@@ -45,7 +45,7 @@ static cs_error_t request_dump(void)
     return error;
 }
 
-/* When the newest black box was written, in ns; 0: there is none. Its name changes only once a second. */
+/* Returns the newest black box's mtime in ns, or 0. The file's name would change only once a second. */
 static uint64_t written_ns(void)
 {
     struct stat file;

@@ -54,11 +54,11 @@ enum {
 };
 
 struct cfgtool_options {
-    int operation; /* key of the last option that selects one */
+    int operation; /* the letter of the last option that selects an operation */
     bool json;
     bool brief;
     bool force;
-    const char *interface; /* NULL: all */
+    const char *interface; /* the argument of -i, or NULL for all links */
     uint64_t node_id;
 };
 
@@ -111,8 +111,8 @@ static bool read_nodes(struct cfgtool *connection, struct nodes *nodes)
 }
 
 /*
- * This node's address on a link, which is found in the status of the nodes at its other end; without knet,
- * where links have no other end, and on a single node, in its own. NULL: there is no such link.
+ * Returns this node's address on a link, or NULL if there is no such link. With knet, the address is in the
+ * status of the other nodes. Without knet, or without other nodes, it is in this node's own status.
  */
 static const char *link_address(const struct cfgtool *connection, const struct nodes *nodes, size_t link)
 {
@@ -136,7 +136,7 @@ static bool is_wanted(const struct cfgtool_options *options, size_t link, const 
            (address != NULL && strcmp(options->interface, address) == 0);
 }
 
-/* "udp" or "sctp"; "" without knet. */
+/* Writes a link's protocol: "udp" or "sctp"; "" without knet. */
 static void link_transport(struct cfgtool *connection, size_t link, char text[16])
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -318,7 +318,7 @@ static int show_addresses(struct cfgtool *connection, const struct cfgtool_optio
 
 /* ---- control ---- */
 
-/* The request travels through the ring, so it reaches only the members. */
+/* Warns of nodes that will miss a reload. The request travels through the ring, so only members get it. */
 static void warn_of_absent_nodes(cmap_handle_t cmap)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -340,7 +340,7 @@ static void warn_of_absent_nodes(cmap_handle_t cmap)
     }
 }
 
-/* The core puts the reason for a failure in a key; Debian 12's only logs it. */
+/* Requests a reload. Our core puts the reason for a failure in a key; Debian 12's corosync only logs it. */
 static int reload(struct cfgtool *connection)
 {
     bool has_cmap = core_tool_connected("cmap", cmap_initialize(&connection->cmap)) == CS_OK;
@@ -369,7 +369,7 @@ static int reload(struct cfgtool *connection)
     return (int)error;
 }
 
-/* While a ring forms, the core asks to try again. */
+/* Requests a shutdown. Retries, because the core answers TRY_AGAIN while a ring forms. */
 static int shut_down(struct cfgtool *connection, bool force)
 {
     corosync_cfg_shutdown_flags_t how =

@@ -66,14 +66,14 @@ enum {
 static const char *const kinds[] = {"knet", "totem", "ipc", "schedmiss", "all", NULL};
 
 struct cmapctl_options {
-    int operation; /* key of the last option that selects one */
+    int operation; /* the letter of the last option that selects an operation */
     bool json;
     const char *file;
     int kind; /* index into kinds */
     bool binary;
     bool quiet;
     int map;
-    json_t *keys; /* those found so far, for JSON */
+    json_t *keys; /* the keys found so far, for JSON output */
 };
 
 /* ---- types ---- */
@@ -87,7 +87,7 @@ static const char *type_name(cmap_value_types_t type)
     return type < TYPE_COUNT ? type_names[type] : "unknown";
 }
 
-/* 0: there is no such type. */
+/* Returns the type with this name, or 0. */
 static cmap_value_types_t type_of_name(const char *name)
 {
     for (unsigned i = 1; i < TYPE_COUNT; i++) {
@@ -102,7 +102,7 @@ static struct cmap_value view(const struct cmap_notify_value *value)
     return (struct cmap_value){(enum cmap_type)value->type, value->len, value->data};
 }
 
-/* A value of type flt or dbl. */
+/* Returns the number in a value of type flt or dbl. */
 static double real(const struct cmap_notify_value *value)
 {
     union cmap_number number;
@@ -113,7 +113,10 @@ static double real(const struct cmap_notify_value *value)
 
 /* ---- text and JSON ---- */
 
-/* Admitted users may have written it: it must neither control root's terminal nor look like another key. */
+/*
+ * Prints a string value without its control characters. A user other than root may have set it, and must not
+ * be able to control root's terminal or fake another key's line.
+ */
 static void print_text(const struct cmap_notify_value *value)
 {
     char text[CMAP_VALUE_MAX + 1] = "";
@@ -177,7 +180,7 @@ static json_t *key_json(const char *key, const struct cmap_notify_value *value)
 
 /* ---- reading ---- */
 
-/* A key's value; `bytes` has room for any. */
+/* Reads a key's value into `bytes`, which has room for CMAP_VALUE_MAX bytes. */
 static cs_error_t read_value(cmap_handle_t map, const char *key, struct cmap_notify_value *value, void *bytes)
 {
     value->len = CMAP_VALUE_MAX;
@@ -207,7 +210,7 @@ static cs_error_t list_prefix(cmap_handle_t map, const struct cmapctl_options *o
         struct cmap_notify_value value;
 
         if (read_value(map, key, &value, bytes) != CS_OK)
-            continue; /* deleted since */
+            continue; /* the key was deleted meanwhile */
         show(options, key, &value);
         *any = true;
     }
@@ -281,7 +284,7 @@ static void on_change(cmap_handle_t map, cmap_track_handle_t tracker, int32_t ev
     fflush(stdout);
 }
 
-/* Until the input ends or is "q", or the core ends. */
+/* Dispatches changes until stdin ends, the user types "q", or the core exits. */
 static cs_error_t follow(cmap_handle_t map)
 {
     struct pollfd wanted[2] = {{.fd = STDIN_FILENO, .events = POLLIN}, {.events = POLLIN}};
@@ -322,7 +325,7 @@ static int track(cmap_handle_t map, struct cmapctl_options *options, char **name
 
 /* ---- changing ---- */
 
-/* A number's text as bytes; false: it is not a number, or too large for its type. */
+/* Parses a number of this type. Returns false if the text is not a number, or is out of range. */
 static bool parse_number(enum cmap_type type, const char *text, union cmap_number *number)
 {
     uint64_t integer;
@@ -350,7 +353,7 @@ static int set_bytes(cmap_handle_t map, const char *key, cmap_value_types_t type
     return error == CS_OK ? CORE_TOOL_OK : core_tool_fail(error, "Cannot set %s", key);
 }
 
-/* The value is in a file. */
+/* Sets a binary key to the contents of a file, or of stdin for "-". */
 static int set_binary(cmap_handle_t map, const char *key, const char *path)
 {
     int fd = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY);
@@ -410,7 +413,7 @@ static int delete_prefix(cmap_handle_t map, const char *prefix)
                : core_tool_fail(error, "Can't read the keys. Error %s", cs_strerror(error));
 }
 
-/* The next word of a line, which is cut off there; "" at its end. */
+/* Returns the next word of *line, terminated in place, and advances *line. Returns "" at the end. */
 static char *next_word(char **line)
 {
     char *word = *line + strspn(*line, " \t");
@@ -421,7 +424,10 @@ static char *next_word(char **line)
     return word;
 }
 
-/* "TYPE VALUE", or "(TYPE) = VALUE" as print_key has it; text is all that follows. False: incomplete. */
+/*
+ * Splits "TYPE VALUE", or "(TYPE) = VALUE" as print_key() writes it. A string value is the whole rest of the
+ * line. Returns false if the line is incomplete.
+ */
 static bool split_value(char *line, const char **type, const char **value)
 {
     char *word = next_word(&line);
@@ -446,7 +452,8 @@ static int load_line(cmap_handle_t map, char *line)
         return CORE_TOOL_OK;
     if (key[0] == '^' && key[1] == '^')
         return delete_prefix(map, key + 2);
-    if (key[0] == '^') /* it succeeds, with a message, if there is no such key */
+    /* Deleting a missing key prints a message, but counts as a success. */
+    if (key[0] == '^')
         return delete_key(map, key + 1) == CORE_TOOL_OK ||
                        cmap_get(map, key + 1, NULL, NULL, NULL) == CS_ERR_NOT_EXIST
                    ? CORE_TOOL_OK
@@ -457,7 +464,7 @@ static int load_line(cmap_handle_t map, char *line)
     return CORE_TOOL_FAILED;
 }
 
-/* Stops at the first line that fails, unless that line is a deletion. */
+/* Applies the changes in a file. Stops at the first line that fails, unless that line is a deletion. */
 static int load(cmap_handle_t map, const char *path)
 {
     FILE *file = fopen(path, "r");

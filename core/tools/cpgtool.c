@@ -32,7 +32,7 @@ struct cpgtool_options {
     bool json;
     bool names_only;
     bool raw;
-    const char *delimiter; /* NULL: a table */
+    const char *delimiter; /* NULL to print a table */
 };
 
 /* Handles, and the groups found so far, for JSON. */
@@ -84,7 +84,7 @@ static void add_json(json_t *groups, const struct cpg_iteration_description_t *m
         json_pack("{s:I, s:I}", "node_id", (json_int_t)member->nodeid, "pid", (json_int_t)member->pid));
 }
 
-/* Members arrive sorted by group. */
+/* Prints all groups and their members. The iterator returns the members sorted by group. */
 static cs_error_t show_members(const struct cpgtool *connection, const struct cpgtool_options *options,
                                cpg_iteration_handle_t iterator)
 {

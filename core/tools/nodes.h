@@ -14,19 +14,18 @@
 #include <corosync/cmap.h>
 
 #define NODE_LINKS_MAX 8
-#define NODE_ADDRESS_SIZE 1025 /* a number, or the name that it resolves to */
+#define NODE_ADDRESS_SIZE 1025 /* for a numeric address or a host name */
 
 struct node_addresses {
     size_t count;
     char text[NODE_LINKS_MAX][NODE_ADDRESS_SIZE];
 };
 
-/* The addresses of a node, one for each link; as names, where they resolve, unless `numeric`. Fails as
- * libcfg does. */
+/* Gets a node's address on each link, resolved to a name unless `numeric`. Returns libcfg's result. */
 cs_error_t node_addresses_get(corosync_cfg_handle_t cfg, uint32_t node_id, bool numeric,
                               struct node_addresses *addresses);
 
-/* nodelist.node.N.name of that node; false: it has none. */
+/* Gets a node's name from the node list. Returns false if it has none. */
 bool node_name_get(cmap_handle_t cmap, uint32_t node_id, char *name, size_t size);
 
 #endif

@@ -65,8 +65,10 @@ bool quorum_connect(struct quorum_connection *connection)
     return false;
 }
 
-/* The node's name in the configuration, or what its first address is called; with all links also those of the
- * others. */
+/*
+ * Sets a member's name: its configured name, or else the name of its first address. With view->all_links,
+ * appends its other links.
+ */
 static void read_name(struct quorum_connection *connection, const struct quorum_view *view,
                       struct quorum_member *member)
 {

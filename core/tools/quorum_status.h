@@ -33,7 +33,7 @@ struct quorum_member {
 };
 
 struct quorum_status {
-    bool known; /* the core has reported */
+    bool known; /* a quorum notification has arrived */
     bool quorate;
     struct quorum_ring_id ring_id;
     struct votequorum_info own;
@@ -46,14 +46,16 @@ enum quorum_order { QUORUM_AS_THEY_COME, QUORUM_BY_NAME, QUORUM_BY_ID };
 /* How members are shown. */
 struct quorum_view {
     int order;        /* enum quorum_order */
-    bool hexadecimal; /* node ids */
-    bool numeric;     /* addresses, no names */
+    bool hexadecimal; /* print node IDs in hexadecimal */
+    bool numeric;     /* print addresses instead of names */
     bool all_links;   /* the names or addresses of all links */
-    bool device;      /* the column of the device even if there is none */
+    bool device;      /* show the Qdevice column even if there is no device */
 };
 
-/* False: no core answers, or it counts no votes; the reason has been printed. `connection` ends with the
- * process. */
+/*
+ * Connects to the core's services; there is no call to disconnect. If no core answers, or it has no quorum
+ * provider, prints the reason and returns false.
+ */
 bool quorum_connect(struct quorum_connection *connection);
 
 /*

@@ -48,7 +48,7 @@ enum {
 };
 
 struct quorumtool_options {
-    int operation; /* key of the last option that selects one */
+    int operation; /* the letter of the last option that selects an operation */
     bool json;
     struct quorum_view view;
     uint64_t expected;

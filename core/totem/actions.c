@@ -101,7 +101,7 @@ void act_change(struct totem *m, enum totem_change_kind kind, const struct totem
     }
     holder = datagram_new(sizeof(uint32_t) * count);
     hold(m, holder);
-    /* Behind two 32-bit numbers in a block from malloc: aligned. */
+    /* The cast is aligned, because `bytes` follows two 32-bit fields in a block from malloc(). */
     ids = (uint32_t *)(void *)holder->bytes;
     for (size_t i = 0; i < 3; i++) {
         if (lists[i] != NULL)

@@ -11,10 +11,11 @@
 
 struct assembly {
     uint32_t node_id;
-    uint8_t fragment;         /* number of the last frame's unfinished message; 0: none */
-    bool beginning_lost;      /* of that message: its pieces are dropped */
+    /* The fragment number that the sender's next frame should continue, or 0 if no message is unfinished. */
+    uint8_t fragment;
+    bool beginning_lost;      /* the unfinished message is incomplete, so its pieces are dropped */
     struct datagram *partial; /* the part received so far; NULL: nothing yet */
-    size_t capacity;          /* of partial, whose size is what is filled */
+    size_t capacity;          /* the bytes allocated for `partial`; partial->size are used */
 };
 
 static void forget_partial(struct assembly *assembly)
@@ -108,9 +109,9 @@ static void append_piece(struct assembly *assembly, const uint8_t *piece, size_t
 }
 
 /*
- * Whole messages of a sender between the pieces of another of its messages: it sent them while its services
- * synchronised; they overtook the rest of a message that a change of the ring had cut in two, and arrived
- * after the end of the synchronisation. The pieces continue afterwards.
+ * Returns whether a frame has whole messages that arrive between the fragments of another message from the
+ * same sender. They were sent during a synchronisation, and so overtook the rest of a message that the
+ * membership change had interrupted. That message continues afterwards.
  */
 static bool stands_between(const struct assembly *assembly, const struct totem_frame *frame)
 {

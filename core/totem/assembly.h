@@ -23,7 +23,7 @@ struct assembly_table {
     size_t capacity;
 };
 
-/* A message of `sender` is whole: `size` bytes at `bytes`, inside of `holder`. */
+/* Receives a complete message from `sender`. Its bytes lie inside `holder`. */
 typedef void assembly_deliver_fn(void *context, uint32_t sender, struct datagram *holder,
                                  const uint8_t *bytes, size_t size);
 

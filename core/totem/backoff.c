@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A half-deaf network in which some nodes do not report, above all upstream ones: parting.c cannot choose, so
- * the membership protocol does. If attempts to merge keep failing, the next one is put off, for longer each
- * time:
+ * Handles a network with broken paths when some nodes, usually upstream's, send no survey reports. parting.c
+ * then cannot choose which nodes stay together, so the membership protocol does. If attempts to merge keep
+ * failing, the next one is put off, for longer each time:
  *  - a ring with the majority that keeps leaving out an audible node ignores that node;
  *  - a node that the majority keeps leaving out withdraws: it ignores the majority and sends nothing but
  *    reports, because upstream nodes would answer.
@@ -12,13 +12,13 @@
  */
 #include "core/totem/machine.h"
 
-/* Futile attempts in a row before anything is put off. */
+/* The backoff begins after this many failed attempts to merge in a row. */
 #define FUTILE_MIN 3
-/* The first delay in consensus timeouts; it doubles this many times. */
+/* The first backoff lasts DELAY_TIMEOUTS consensus timeouts, and doubles at most DOUBLINGS_MAX times. */
 #define DELAY_TIMEOUTS 8
 #define DOUBLINGS_MAX 2
 
-/* Of the nodes that this one has ever heard of. */
+/* Returns whether `count` is more than half of the nodes that this node has ever heard. */
 static bool is_majority(const struct totem *m, uint32_t count)
 {
     return 2 * count > m->heard_count;
@@ -29,13 +29,16 @@ static bool is_surveyed(const struct survey *s, uint32_t node_id)
     return !(s->flags & TOTEM_ROW_INCOMPLETE) && (survey_find(s, node_id) & (s->live | s->ignored)) != 0;
 }
 
-/* One attempt of a node can cause many JOINs and many short-lived rings. They count once. */
+/*
+ * Returns whether the attempt to merge that was counted at `counted_ms` is still going on. One attempt can
+ * cause many JOINs and many short-lived rings.
+ */
 static bool is_same_attempt(const struct totem *m, uint64_t counted_ms)
 {
     return m->now_ms - counted_ms < m->settings.consensus_ms / 2;
 }
 
-/* An attempt has failed for the `count`th time. */
+/* Starts a backoff if `count`, the number of failed attempts to merge, is high enough. */
 static void put_off(struct totem *m, uint32_t count, bool withdraws)
 {
     uint32_t doublings;
@@ -109,7 +112,10 @@ void backoff_on_join(struct totem *m, const struct totem_join *join, const struc
     totem_nodes_subtract(&others, proc, failed);
     totem_nodes_remove(&others, m->me);
     if (!is_majority(m, others.count) || !totem_nodes_has(proc, m->me)) {
-        /* This is not the majority dealing with this node's last attempt: it may have lost a member. */
+        /*
+         * This JOIN is not the majority's reaction to our last attempt. The majority may have lost a member,
+         * so stop withdrawing.
+         */
         if (backoff_is_silent(m))
             backoff_end(m);
     } else if (totem_nodes_has(failed, m->me) && !backoff_is_active(m) &&

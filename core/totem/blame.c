@@ -12,7 +12,10 @@
  */
 #include "core/totem/machine.h"
 
-/* A turn must be longer than a datagram takes. */
+/*
+ * Our nodes take turns to accuse. Each turn, this fraction of the consensus timeout, must be longer than a
+ * datagram's transit time.
+ */
 #define TURNS_PER_TIMEOUT 64
 
 /* ---- latecomers: healthy members answer as soon as the ring breaks ---- */
@@ -51,7 +54,7 @@ void blame_on_answer(struct totem *m, uint32_t sender)
 
     if (!totem_nodes_has(&m->members, sender) || totem_nodes_has(&b->answered, sender))
         return;
-    /* The first link is back: the others get a whole timeout to follow. */
+    /* This isolated node's first link is back. Give its other links a whole timeout to follow. */
     if (was_isolated(m) && b->answered.count == 1 && timer_armed(m, TIMER_CONSENSUS))
         timer_arm(m, TIMER_CONSENSUS, m->settings.consensus_ms);
     totem_nodes_add(&b->answered, sender);
@@ -76,7 +79,7 @@ static bool reports(const struct totem *m, uint32_t node_id)
     return (survey_find(&m->survey, node_id) & m->survey.live) != 0;
 }
 
-/* Does a member that sends no reports agree with this node, and was it heard lately? */
+/* Returns whether an upstream member (which sends no reports) agrees with our lists, and was heard lately. */
 static bool has_upstream_witness(const struct totem *m)
 {
     for (uint32_t i = 0; i < m->heard_count; i++) {
@@ -105,8 +108,8 @@ bool blame_misses_member(const struct totem *m)
 }
 
 /*
- * Is this the only node that misses an upstream member, which another upstream one hears? That one would
- * invite it for ever, so the ring can settle only without this node.
+ * Returns whether only this node cannot hear some upstream member, while a second upstream member, the
+ * witness, can. The witness would invite that member for ever, so the ring can settle only without this node.
  */
 static bool is_in_the_way(const struct totem *m)
 {
@@ -123,7 +126,10 @@ static bool is_in_the_way(const struct totem *m)
            has_upstream_witness(m);
 }
 
-/* Upstream nodes speak first, with time for one repetition. Ours follow, from the highest id down. */
+/*
+ * Returns how long this node waits before it accuses. Upstream nodes go first, with time to repeat their JOIN
+ * once. Our nodes follow, from the highest ID down.
+ */
 static uint32_t turn_ms(const struct totem *m)
 {
     uint32_t turn = 0;
@@ -170,7 +176,7 @@ static bool has_third_upstream(const struct totem *m)
     return count > 2;
 }
 
-/* ---- who goes ---- */
+/* ---- which node is expelled ---- */
 
 enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
@@ -191,7 +197,7 @@ enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct t
     return 2 * believers.count > m->members.count ? BLAME_ME : BLAME_SENDER;
 }
 
-/* A dead node is given up as early as ever, because an upstream member does not wait. */
+/* Taking turns does not delay the expulsion of a dead node, because upstream members do not wait. */
 enum blamed blame_on_timeout(struct totem *m)
 {
     struct blame *b = &m->blame;

@@ -19,7 +19,7 @@ static void save_old_ring(struct totem *m)
     m->saved = true;
 }
 
-/* Members of this node's old ring that have less than another member did not receive everything. */
+/* Clears received_flag for each member of our old ring that has fewer messages than another member. */
 static void mark_who_is_behind(const struct totem *m, struct totem_commit *commit, uint32_t count)
 {
     uint32_t highest = m->old_aru;
@@ -62,7 +62,7 @@ static void enter(struct totem *m, struct totem_commit *commit)
     m->ring = commit->ring;
     m->ring_seq_max = m->ring.seq;
     m->commit_token_seq = ++commit->token_seq;
-    /* Stored before the token tells any other node of the ring: its number must never be used again. */
+    /* Store the ring's number before any other node learns of it, so that it is never used again. */
     act_persist(m, m->ring.seq);
     m->state = TOTEM_COMMITTING;
     m->counters.entered[TOTEM_COMMITTING]++;
@@ -96,7 +96,10 @@ void commit_create(struct totem *m)
     enter(m, commit);
 }
 
-/* On its first pass: is it for exactly the agreed ring, is that newer, and is it this node's turn? */
+/*
+ * Returns whether a commit token on its first pass has exactly the agreed members, is for a newer ring, and
+ * is to be filled in by this node next.
+ */
 static bool is_for_me(const struct totem *m, const struct totem_commit *commit)
 {
     struct totem_nodes members;
@@ -123,8 +126,8 @@ void commit_on_token(struct totem *m, struct totem_commit *commit)
         break;
     case TOTEM_RECOVERY:
         /*
-         * Whether it is back from its second pass, and not a late copy from the first, which is older than
-         * what this node has sent since.
+         * The representative creates the regular token when the commit token returns from its second pass. A
+         * late copy from the first pass is recognised by its lower token_seq.
          */
         if (is_mine && i_am_representative(m) && !m->first_token_sent &&
             totem_seq_not_after(m->commit_token_seq, commit->token_seq))

@@ -20,10 +20,10 @@ struct datagram {
 /* Allocates a datagram with one reference. Its bytes are not initialised. */
 struct datagram *datagram_new(size_t size);
 struct datagram *datagram_ref(struct datagram *datagram);
-/* Gives one reference back; NULL is fine. */
+/* Drops a reference, and frees the datagram if it was the last. Accepts NULL. */
 void datagram_unref(struct datagram *datagram);
 
-/* First in, first out. */
+/* A FIFO queue of datagrams. */
 struct datagram_queue {
     struct datagram **items;
     size_t first;
@@ -35,10 +35,10 @@ void datagram_queue_fini(struct datagram_queue *queue);
 void datagram_queue_clear(struct datagram_queue *queue);
 /* Appends a datagram, and takes over the caller's reference. */
 void datagram_queue_push(struct datagram_queue *queue, struct datagram *datagram);
-/* The caller gets the reference; NULL if the queue is empty. */
+/* Removes the oldest datagram, and passes its reference to the caller. Returns NULL if the queue is empty. */
 struct datagram *datagram_queue_pop(struct datagram_queue *queue);
 
-/* The caller gets no reference; 0 is the one that is popped next. */
+/* Returns the datagram at `index`, where 0 is the oldest. The queue keeps the reference. */
 static inline struct datagram *datagram_queue_at(const struct datagram_queue *queue, size_t index)
 {
     return queue->items[(queue->first + index) & (queue->capacity - 1)];

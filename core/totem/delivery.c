@@ -15,11 +15,11 @@
 
 struct delivery {
     struct delivery *next;
-    struct datagram *mcast; /* NULL: a change */
+    struct datagram *mcast; /* NULL for a configuration change */
     enum totem_change_kind kind;
     struct totem_ring_id ring;
     struct totem_nodes members;
-    struct totem_nodes others; /* left or joined */
+    struct totem_nodes others; /* the nodes that left (transitional) or joined (regular) */
 };
 
 static void deliver_message(void *context, uint32_t sender, struct datagram *holder, const uint8_t *bytes,

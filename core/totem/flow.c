@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "core/totem/machine.h"
 
-/* All in wrapping 32-bit arithmetic, like the other nodes: if more was sent in a rotation than the window
- * allows, the difference is huge and only max_messages limits. */
+/*
+ * This uses wrapping 32-bit arithmetic, like the other nodes: if more was sent in a rotation than the window
+ * allows, the difference is huge and only max_messages limits.
+ */
 uint32_t flow_allowance(const struct totem_settings *settings, uint32_t fcc, uint32_t backlog,
                         uint32_t backlog_now, uint32_t backlog_last)
 {
@@ -24,7 +26,8 @@ uint32_t flow_allowance(const struct totem_settings *settings, uint32_t fcc, uin
 uint32_t flow_window_guard(const struct totem_settings *settings, uint32_t shares, uint32_t released,
                            uint32_t seq, uint32_t allowed)
 {
-    uint64_t least = 4 * (uint64_t)settings->window_size + settings->max_messages; /* for full speed */
+    /* A smaller share of the store than this would slow the ring down. */
+    uint64_t least = 4 * (uint64_t)settings->window_size + settings->max_messages;
     uint32_t share = TOTEM_WINDOW / shares, safe;
 
     if (share < least)

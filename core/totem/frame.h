@@ -13,11 +13,11 @@
 
 #include "core/totem/octets.h"
 
-#define TOTEM_FRAME_SIZE 8        /* before the lengths */
-#define TOTEM_FRAME_ITEM_SIZE 2   /* each length */
+#define TOTEM_FRAME_SIZE 8        /* the frame's header, which precedes the items' lengths */
+#define TOTEM_FRAME_ITEM_SIZE 2   /* the length field of one item */
 #define TOTEM_MESSAGE_MAX 1048576 /* largest message, groups included */
 
-/* A message may be given in pieces, which are put together. */
+/* One piece of an outgoing message. The pieces are concatenated, as with struct iovec. */
 struct totem_part {
     const uint8_t *bytes;
     size_t size;
@@ -26,21 +26,24 @@ struct totem_part {
 struct totem_frame {
     enum totem_order order;
     uint8_t fragmented; /* 0: the last item is complete; else it continues in this sender's next frame */
-    /* 0, or `fragmented` of this sender's previous frame: the first item continues that one */
+    /*
+     * If the first item continues a message, the value of `fragmented` in the sender's previous frame. Else
+     * 0.
+     */
     uint8_t continuation;
     uint16_t item_count;
     const uint8_t *sizes;
-    const uint8_t *items; /* one behind the other */
+    const uint8_t *items; /* the items' bytes, without gaps */
     size_t items_size;
 };
 
-/* False if the lengths do not add up to `size` (such a frame is dropped whole). */
+/* Decodes a frame. Returns false if the lengths do not add up to `size` (such a frame is dropped whole). */
 bool totem_frame_decode(const uint8_t *bytes, size_t size, enum totem_order order, struct totem_frame *frame);
-/* Only the fields before `sizes`. */
+/* Decodes only a frame's header, which sets the fields up to item_count. */
 void totem_frame_decode_header(const uint8_t *bytes, enum totem_order order, struct totem_frame *frame);
 uint16_t totem_frame_item_size(const struct totem_frame *frame, uint16_t index);
 
-/* The bytes before the lengths; version and type are zero. */
+/* Writes a frame's header. Its version and type are zero. */
 void totem_frame_encode_header(uint8_t *out, uint8_t fragmented, uint8_t continuation, uint16_t item_count);
 
 /* The groups a message is for, and what follows them. */
@@ -53,13 +56,15 @@ struct totem_groups {
     size_t body_size;
 };
 
-/* False if the message ends before its body begins. */
+/* Decodes a message's groups. Returns false if the message ends before its body begins. */
 bool totem_groups_decode(const uint8_t *message, size_t size, enum totem_order order,
                          struct totem_groups *groups);
 bool totem_groups_has(const struct totem_groups *groups, const char *name);
 
-/* The prefix of a message to one group: 4 bytes more than the name, in our byte order. */
+/* Returns the size of the prefix that addresses a message to one group. */
 size_t totem_group_prefix_size(const char *name);
+
+/* Writes the prefix that addresses a message to one group, in this host's byte order. */
 void totem_group_prefix_encode(uint8_t *out, const char *name);
 
 #endif

@@ -52,46 +52,50 @@ enum timer {
  * treated as the upstream daemon treats all nodes (membership.c). */
 struct heard {
     uint32_t node_id;
-    uint64_t ring_seq; /* the ring that it named last */
+    uint64_t ring_seq; /* the ring number in the node's latest datagram */
     uint64_t at_ms;
-    uint64_t shared_seq;   /* the newest ring that both of us were in */
-    uint64_t shared_ms;    /* when the next ring replaced it, or the node last used that count */
-    bool given_up;         /* for its silence, and not heard since */
-    uint64_t given_up_seq; /* ring_seq when it was last given up, for whatever reason */
-    bool is_avoided;       /* while a backoff lasts */
+    uint64_t shared_seq; /* the newest ring that had both that node and this node */
+    /* When the ring `shared_seq` was replaced, or the node last sent a ring number at least that high. */
+    uint64_t shared_ms;
+    bool given_up;         /* the node was declared failed for its silence, and is still silent */
+    uint64_t given_up_seq; /* ring_seq when the node was last declared failed, for any reason */
+    bool is_avoided;       /* the node is ignored while a backoff lasts */
 };
 
-/* Attempts to merge are put off (backoff.c). */
+/* The state of backoff.c, which postpones further attempts to merge after several have failed. */
 struct backoff {
     uint64_t until_ms;
-    bool withdraws;        /* until then this node is silent, too */
-    uint32_t futile_rings; /* with the same members in a row, that left out an audible node */
-    uint64_t futile_ms;    /* when the last of them was counted */
-    uint32_t exclusions;   /* of this node by a majority, since it was last in a ring with others */
-    uint64_t excluded_seq; /* the ring number in the JOIN that announced the last one */
+    bool withdraws; /* during the backoff, this node also stays silent */
+    /* How many rings in a row had the same members, and left out a node that we can hear. */
+    uint32_t futile_rings;
+    uint64_t futile_ms; /* when futile_rings was last incremented */
+    /* How often a majority has excluded this node since it was last in a ring with others. */
+    uint32_t exclusions;
+    uint64_t excluded_seq; /* the ring number in the JOIN that announced the last exclusion */
     uint64_t excluded_ms;
 };
 
 /* What TIMER_CONSENSUS is running for. */
 enum blame_wait { WAIT_CONSENSUS, WAIT_TURN, WAIT_WITNESS };
 
-/* Which node goes if members accuse each other (blame.c). */
+/* The state of blame.c, which decides which node is expelled if members accuse each other. */
 struct blame {
     uint64_t since_ms;           /* when this node last stopped passing the token of a ring */
-    struct totem_nodes answered; /* members whose JOIN has arrived since, and this node */
-    struct totem_nodes punctual; /* those of them that answered at once */
-    uint64_t doubted_ms;         /* the first accusation that was not believed at once; or TOTEM_NEVER */
+    struct totem_nodes answered; /* this node, and the members that sent a JOIN after since_ms */
+    struct totem_nodes punctual; /* the nodes that answered within blame_punctual_ms() */
+    uint64_t doubted_ms;         /* when blame_doubts() first held back an accusation, or TOTEM_NEVER */
     enum blame_wait wait;
 };
 
 enum token_delay_kind { DELAY_NONE, DELAY_COLLECT, DELAY_ANSWER };
 
-/* The token stays (token_delay.c). */
+/* The state of token_delay.c, which keeps the token on this node for some microseconds. */
 struct token_delay {
     enum token_delay_kind kind;
-    struct totem_token token; /* COLLECT: as it came; ANSWER: as it will be passed on */
-    uint32_t allowed;         /* ANSWER: datagrams that may still be sent */
-    unsigned answers;         /* ANSWER: messages that were sent one by one */
+    /* The token as it arrived (DELAY_COLLECT), or as it will be passed on (DELAY_ANSWER). */
+    struct totem_token token;
+    uint32_t allowed; /* ANSWER: datagrams that may still be sent */
+    unsigned answers; /* ANSWER: messages that were sent one by one */
 };
 
 struct totem {
@@ -100,93 +104,106 @@ struct totem {
     enum totem_state state;
     bool started;
 
-    /* The current step. */
+    /* ---- the current step ---- */
     uint64_t now_ms;
     uint32_t random;
     struct totem_actions *out;
     struct datagram_queue loopback; /* sent to this node itself, not handled yet */
-    struct totem_message received;  /* large, therefore here */
+    struct totem_message received;  /* scratch space; too large for the call stack */
     struct totem_message sending;
 
     uint64_t deadlines_ms[TIMER_COUNT]; /* TOTEM_NEVER: not armed */
     uint64_t awake_ms;                  /* when the watchdog last ran */
 
-    /* Rings. */
-    struct totem_ring_id ring;                   /* from COMMIT on the one that is being formed */
-    struct totem_ring_id old_ring;               /* the last one that was complete */
-    struct totem_ring_id past_rings[PAST_RINGS]; /* that this node was in, or had agreed to */
+    /* ---- rings ---- */
+    struct totem_ring_id ring;     /* the current ring; from COMMIT on, the ring being formed */
+    struct totem_ring_id old_ring; /* the last complete ring */
+    /* The most recent rings that this node was in, or had agreed to. */
+    struct totem_ring_id past_rings[PAST_RINGS];
     size_t past_ring_next;
     struct heard heard[TOTEM_NODES_MAX];
     uint32_t heard_count;
-    uint64_t ring_seq_max;   /* highest heard of */
-    struct totem_nodes proc; /* candidates */
+    uint64_t ring_seq_max;   /* the highest ring number that this node has heard of */
+    struct totem_nodes proc; /* the candidates for the next ring */
     struct totem_nodes failed;
     struct totem_nodes consensus;
-    struct totem_nodes members; /* of the last complete ring */
+    /* The members of the last complete ring. */
+    struct totem_nodes members;
     struct totem_nodes new_members;
-    struct totem_nodes trans_members; /* also members of the last ring */
+    struct totem_nodes trans_members; /* the new members that were also in our last ring */
     struct totem_nodes leavers;       /* members whose leave message has arrived */
-    struct totem_commit commit;       /* the commit token as it was complete */
+    struct totem_commit commit;       /* the commit token, with all entries filled in */
     uint32_t target;                  /* the next node on the token's path */
-    uint32_t commit_token_seq;        /* of the last commit token sent */
+    uint32_t commit_token_seq;        /* token_seq of the last commit token that we sent */
     bool first_token_sent;
     bool failed_to_receive; /* this node has put itself into `failed` */
 
-    /* Half-deaf networks. */
+    /* ---- networks in which some paths are broken ---- */
     uint64_t gather_ms; /* when this node last stopped being OPERATIONAL */
     struct survey survey;
     struct backoff backoff;
     struct blame blame;
 
-    /* Messages. */
-    struct store *regular;  /* of old_ring; while OPERATIONAL of `ring`, which is the same then */
-    struct store *recovery; /* of the ring that is being formed */
-    uint32_t aru;           /* numbers of the current ring: of `recovery` in RECOVERY */
+    /* ---- messages ---- */
+    /* The messages of old_ring, which is also the current ring while OPERATIONAL. */
+    struct store *regular;
+    /* The messages of the ring that is being formed. */
+    struct store *recovery;
+    /*
+     * "All received up to": this node has every message up to this number. In RECOVERY, aru and high_seq
+     * refer to the new ring.
+     */
+    uint32_t aru;
     uint32_t high_seq;
     uint32_t high_delivered;
-    bool saved; /* aru and high_seq of old_ring are kept below; only resent messages advance them */
+    /* old_aru and old_high hold old_ring's aru and high_seq. Only resent messages advance them. */
+    bool saved;
     uint32_t old_aru;
     uint32_t old_high;
     int32_t this_seqno;
 
-    /* The token. */
-    struct datagram *last_token; /* as it was sent or is held: token or commit token */
+    /* ---- the token ---- */
+    /* The token or commit token that this node last sent or is holding, kept for retransmission. */
+    struct datagram *last_token;
     uint32_t my_token_seq;
     uint32_t last_seq;
     uint32_t last_aru;
-    uint32_t seq_passed; /* when this node passed the token on */
+    uint32_t seq_passed; /* the token's seq when this node last passed it on */
     struct token_delay delay;
-    uint32_t seq_unchanged;    /* visits in a row without a new message */
+    uint32_t seq_unchanged;    /* token visits in a row without a new message */
     bool token_held;           /* the ring is idle: the representative holds the token */
     uint32_t aru_unchanged;    /* visits in a row in which the same message was missing somewhere */
-    uint64_t aru_unchanged_ms; /* the first of them */
-    uint32_t sent_last_visit;  /* "trc" */
-    uint32_t backlog_last;     /* "pbl" */
-    uint32_t backlog_now;      /* "cbl" */
+    uint64_t aru_unchanged_ms; /* when aru_unchanged began to count */
+    uint32_t sent_last_visit;  /* datagrams sent at the token's last visit ("trc" in Totem) */
+    uint32_t backlog_last;     /* datagrams queued at the previous visit ("pbl" in Totem) */
+    uint32_t backlog_now;      /* datagrams queued at this visit ("cbl" in Totem) */
 
-    /* Recovery. */
+    /* ---- recovery ---- */
     struct datagram_queue recovery_queue;
-    uint32_t quiet_visits; /* in a row, in which no node had anything to resend */
+    uint32_t quiet_visits; /* token visits in a row at which no node had anything to resend */
     uint32_t install_seq;
     uint32_t rotations;
     bool flag_set_by_me;
 
-    /* Outgoing and incoming messages. */
-    bool waiting; /* between a transitional change and SYNCED */
+    /* ---- outgoing and incoming messages ---- */
+    /* The services are synchronising: from a transitional change until TOTEM_EV_SYNCED. */
+    bool waiting;
     struct packing packing;
-    uint32_t messages_since_visit;    /* from the services; not sent with the token yet */
-    uint32_t messages_last_visit;     /* queued between the last two visits */
-    struct datagram_queue queue;      /* while not waiting */
+    uint32_t messages_since_visit;    /* messages queued since the token's last visit */
+    uint32_t messages_last_visit;     /* messages queued between its last two visits */
+    struct datagram_queue queue;      /* outgoing frames, outside a synchronisation */
     struct datagram_queue sent;       /* the beginning of a message whose end is still in `queue` */
-    struct datagram_queue sync_queue; /* while waiting */
+    struct datagram_queue sync_queue; /* outgoing frames, during a synchronisation */
     struct datagram_queue sync_sent;  /* like `sent`, for sync_queue */
     struct assembly_table assemblies;
     struct assembly_table sync_assemblies;
-    bool sync_delivery;          /* frames belong to sync_assemblies */
-    struct delivery *deliveries; /* ordered, and waiting for their turn; NULL: none */
+    bool sync_delivery; /* incoming frames go to sync_assemblies */
+    /* The frames and configuration changes that wait to be delivered, in order. NULL if there are none. */
+    struct delivery *deliveries;
     struct delivery *deliveries_last;
     uint32_t changes_in_line;
-    bool delivery_paused; /* until the next event that may end the synchronisation */
+    /* Delivery waits for the next event, because the last frame may have ended the synchronisation. */
+    bool delivery_paused;
 
     struct totem_counters counters;
     struct log_budget retransmit_lines, retransmit_advice;
@@ -194,11 +211,11 @@ struct totem {
 
 /* ---- actions.c: appending to the step's actions ---- */
 
-/* The datagram is held until the next step. Both count; target 0 means all others. */
+/* Sends a datagram to `target`, or to all other nodes if that is 0. The action takes its own reference. */
 void act_send(struct totem *m, uint32_t target, struct datagram *datagram);
 /* Encodes m->sending, whose header.type and u are filled in. */
 struct datagram *act_encode(struct totem *m, uint32_t node_id, uint32_t target);
-/* act_encode and act_send to all others; `to_myself`: heard here too. */
+/* Encodes m->sending, and sends it to all other nodes. With `to_myself`, this node receives it too. */
 void act_multicast(struct totem *m, uint32_t node_id, bool to_myself);
 void act_deliver(struct totem *m, uint32_t sender, struct datagram *holder, const uint8_t *bytes,
                  size_t size);
@@ -212,9 +229,9 @@ void act_note(struct totem *m, int priority, const char *format, ...) __attribut
 
 /* ---- notes.c: log lines that support tools search for ---- */
 
-/* A new ring is complete; `left` and `joined` may overlap. */
+/* Logs a new ring. A node may be in both `left` and `joined`. */
 void notes_on_ring(struct totem *m, const struct totem_nodes *left, const struct totem_nodes *joined);
-/* A token has arrived. */
+/* Logs the retransmit list of a token that has arrived, at a limited rate. */
 void notes_on_token(struct totem *m, const struct totem_token *token);
 
 /* ---- totem.c ---- */
@@ -225,7 +242,7 @@ static inline bool timer_armed(const struct totem *m, enum timer timer)
 {
     return m->deadlines_ms[timer] != TOTEM_NEVER;
 }
-/* The highest ring number that is currently believed. */
+/* Returns the highest ring number that this node currently accepts from others. */
 uint64_t ring_seq_limit(const struct totem *m);
 static inline bool i_am_representative(const struct totem *m)
 {
@@ -245,67 +262,73 @@ void membership_on_join_timer(struct totem *m);
 void membership_send_join(struct totem *m);
 void membership_fail_to_receive(struct totem *m);
 void membership_leave(struct totem *m);
-/* A ring of m->members is complete. */
+/* Updates m->heard when the ring of m->members is complete. */
 void membership_on_ring(struct totem *m);
 
-/* ---- blame.c: which node goes if members accuse each other ---- */
+/* ---- blame.c: which node is expelled if members accuse each other ---- */
 
 enum blamed { BLAME_NOBODY, BLAME_ACCUSED, BLAME_SENDER, BLAME_ME };
 
 /* A member that answers later than this after the ring broke is a latecomer. */
 uint32_t blame_punctual_ms(const struct totem *m);
-/* Before this node enters GATHER, from any state. */
+/* Resets the state for a new attempt to form a ring. Call it before entering GATHER, from any state. */
 void blame_on_gather(struct totem *m);
-/* A JOIN has arrived that is not out of date. */
+/* Notes that `sender` has answered with a JOIN that is not out of date. */
 void blame_on_answer(struct totem *m, uint32_t sender);
-/* True: treat this JOIN as lost. Its sender repeats it. */
+/* Returns whether to ignore this JOIN for now, so that the accused can speak first. The sender repeats it. */
 bool blame_doubts(struct totem *m, uint32_t sender, const struct totem_nodes *failed);
-/* Who goes because of this JOIN? Never BLAME_NOBODY. */
+/* Decides which node is expelled because of this JOIN. Never returns BLAME_NOBODY. */
 enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct totem_nodes *failed);
-/* There is no consensus in time. BLAME_ACCUSED: the silent nodes go. BLAME_NOBODY: the timer runs again. */
+/*
+ * Decides which node is expelled at the consensus timeout. BLAME_ACCUSED means the silent nodes. BLAME_NOBODY
+ * means that the timer has been armed again.
+ */
 enum blamed blame_on_timeout(struct totem *m);
 /* Is this node waiting for the first JOIN of a member? */
 bool blame_misses_member(const struct totem *m);
 
 /* ---- survey.c: who hears whom ---- */
 
-/* This node stops being OPERATIONAL. */
+/* Schedules a survey, in case the next ring is slow to form. Call it when the node leaves OPERATIONAL. */
 void survey_on_gather(struct totem *m);
-/* The token passes, but some message has not for a long time. */
+/* Starts a survey because a message has been stuck for a long time, although the token passes. */
 void survey_on_stall(struct totem *m);
-/* A JOIN, or a datagram of another ring. */
+/* Notes that a node has sent a JOIN, or a datagram of another ring. */
 void survey_on_activity(struct totem *m, uint32_t node_id, bool is_join);
-/* It has at least one row. */
+/* Handles another node's report, which must have at least one row. */
 void survey_on_report(struct totem *m, const struct totem_report *report, uint64_t ring_seq);
 void survey_on_timer(struct totem *m);
-/* Empty if the node is unknown. */
+/* Returns the set that contains only this node, or the empty set if the survey does not know the node. */
 survey_set survey_find(const struct survey *s, uint32_t node_id);
 
 /* ---- parting.c: which nodes to ignore, if all report ---- */
 
 void parting_on_tick(struct totem *m);
-/* Before this node gives up those that have not agreed. */
+/*
+ * Starts to ignore the nodes outside our group, if the survey is conclusive. Call it before declaring silent
+ * nodes failed.
+ */
 void parting_on_giving_up(struct totem *m);
-/* Before a JOIN is handled: its sender may have given up others. */
+/* Calls parting_on_giving_up() if a JOIN accuses a node that reports. Call it before handling the JOIN. */
 void parting_on_join(struct totem *m, const struct totem_join *join);
 bool parting_ignores(const struct totem *m, uint32_t node_id);
 
 /* ---- backoff.c: which nodes to ignore, if some do not report ---- */
 
-/* A ring is complete; `is_same`: it has the members of the one before. */
+/* Counts a new ring that leaves out a node that we hear. `is_same`: the members have not changed. */
 void backoff_on_ring(struct totem *m, bool is_same);
-/* Before a JOIN is handled. */
+/* Checks whether a JOIN shows that a majority excludes this node. Call it before handling the JOIN. */
 void backoff_on_join(struct totem *m, const struct totem_join *join, const struct totem_nodes *proc,
                      const struct totem_nodes *failed);
 void backoff_end(struct totem *m);
 bool backoff_is_active(const struct totem *m);
-/* This node has withdrawn, and sends nothing but reports. */
+/* Returns whether this node has withdrawn, and sends nothing but reports. */
 bool backoff_is_silent(const struct totem *m);
 bool backoff_ignores(const struct totem *m, uint32_t node_id);
 
 /* ---- commit.c: COMMIT ---- */
 
-/* As the lowest of proc without failed. */
+/* Creates the commit token and enters COMMIT. This node must be the lowest candidate that has not failed. */
 void commit_create(struct totem *m);
 void commit_on_token(struct totem *m, struct totem_commit *commit);
 
@@ -313,11 +336,12 @@ void commit_on_token(struct totem *m, struct totem_commit *commit);
 
 void recovery_enter(struct totem *m, struct totem_commit *commit);
 /*
- * All members have the messages up to seq: unwraps and frees those that were resent, because the members may
- * resend more than a store holds. (Beyond docs/spec/totem-protocol.md section 9, which keeps all to the end.)
+ * Unwraps and frees the resent messages up to `seq`, which all members have. Unlike
+ * docs/spec/totem-protocol.md section 9, we do not keep them to the end, because the members may resend more
+ * than a store holds.
  */
 void recovery_release(struct totem *m, uint32_t seq);
-/* At the end of a token's visit; may complete the ring. */
+/* Advances the recovery at the end of a token's visit. This may complete the new ring. */
 void recovery_on_visit(struct totem *m, struct totem_token *token);
 /* Back to GATHER: restores the sequence numbers of the old ring. */
 void recovery_abandon(struct totem *m);
@@ -325,18 +349,21 @@ void recovery_abandon(struct totem *m);
 /* ---- token.c ---- */
 
 void token_on_receive(struct totem *m, struct totem_token *token);
-/* Its visit begins. */
+/* Accepts the token, and carries out its visit to this node. */
 void token_take(struct totem *m, struct totem_token *token);
-/* As the representative, in RECOVERY. */
+/* Creates a new ring's first token. Only the representative calls this, in RECOVERY. */
 void token_create(struct totem *m);
-/* Passes on what is kept: the visit is over. */
+/* Sends m->last_token to the next node, for the first time or again. */
 void token_resend(struct totem *m);
 /* Sends up to `allowed` queued datagrams as part of the current visit; returns how many. */
 uint32_t token_visit_on(struct totem *m, struct totem_token *token, uint32_t allowed);
-/* A node, perhaps this one, has a message to send while the token is held. */
+/* Releases the held token, because some node, perhaps this node, has a message to send. */
 void token_on_hold_cancel(struct totem *m);
 void token_cancel_hold(struct totem *m);
-/* A link has come up, into which the token may have been lost: reminds all nodes, this one included. */
+/*
+ * Asks all nodes, including this node, to repeat their last token. Called when a link comes up, because the
+ * token may have been lost on it.
+ */
 void token_on_reachable(struct totem *m);
 void token_on_reminder(struct totem *m);
 void token_on_merge_timer(struct totem *m);
@@ -345,39 +372,39 @@ void token_pass(struct totem *m, struct datagram *token, bool forward);
 
 /* ---- token_delay.c ---- */
 
-/* True: the token is kept, and its visit begins later. */
+/* Decides whether to collect more messages first. Returns true if the token's visit is postponed. */
 bool token_delay_before_visit(struct totem *m, const struct totem_token *token);
 /*
- * The visit is complete except for passing on the token, and no other node has sent anything since the
- * previous visit. `sent` and `allowed`: datagrams sent in this visit, and how many more are allowed. True:
- * the token stays.
+ * Decides whether to keep the token for a client's next message, and returns true if so. Call it at the end
+ * of a visit, if no other node has sent since the previous visit. `sent` datagrams were sent in this visit,
+ * and `allowed` more may be.
  */
 bool token_delay_after_visit(struct totem *m, const struct totem_token *token, uint32_t sent,
                              uint32_t allowed);
-/* A message has been queued. */
+/* Reacts to a newly queued message while the token is delayed. */
 void token_delay_on_message(struct totem *m);
-/* There is nothing left to wait for. */
+/* Ends the delay: begins the postponed visit, or passes the token on. */
 void token_delay_on_end(struct totem *m);
 
 /* ---- flow.c ---- */
 
-/* How many datagrams may be sent at this visit (docs/spec/totem-protocol.md section 5.5). */
+/* Returns how many datagrams may be sent at this visit (docs/spec/totem-protocol.md section 5.5). */
 uint32_t flow_allowance(const struct totem_settings *settings, uint32_t fcc, uint32_t backlog,
                         uint32_t backlog_now, uint32_t backlog_last);
 /*
- * 0 if that many, and a whole window, might not fit between the last released and the newest message. They
- * may fill one of `shares` (1 or more) equal parts of the store.
+ * Returns `allowed`, or 0 if that many more messages plus a whole window might overfill the store. The
+ * unreleased messages may use 1/`shares` of the store; `shares` is at least 1.
  */
 uint32_t flow_window_guard(const struct totem_settings *settings, uint32_t shares, uint32_t released,
                            uint32_t seq, uint32_t allowed);
 
 /* ---- ordering.c ---- */
 
-/* `bytes` is the whole datagram. */
+/* Handles a received MCAST. `bytes` is the whole datagram. */
 void ordering_on_mcast(struct totem *m, const struct totem_mcast *mcast, const uint8_t *bytes, size_t size);
 /*
- * Sends it in the current ring; fills in the datagram's first TOTEM_MCAST_SIZE bytes. Takes over the
- * reference.
+ * Multicasts a datagram in the current ring; fills in the datagram's first TOTEM_MCAST_SIZE bytes. Takes over
+ * the reference.
  */
 void ordering_send(struct totem *m, struct datagram *datagram, enum totem_encapsulation encapsulated,
                    uint32_t seq);
@@ -391,10 +418,10 @@ static inline struct store *ordering_store(struct totem *m)
 /* ---- delivery.c: passes ordered messages up, at once or in their turn ---- */
 
 void delivery_frame(struct totem *m, struct datagram *mcast);
-/* In m->ring; `others` have left (transitional) or joined (regular). */
+/* Delivers a configuration change of m->ring. `others` have left (transitional) or joined (regular). */
 void delivery_change(struct totem *m, enum totem_change_kind kind, const struct totem_nodes *members,
                      const struct totem_nodes *others);
-/* A new step: the services have seen everything that was passed on, and have said whether they are done. */
+/* Resumes delivery in a new step. By now the services have said whether their synchronisation has ended. */
 void delivery_continue(struct totem *m);
 void delivery_fini(struct totem *m);
 

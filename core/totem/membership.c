@@ -4,7 +4,8 @@
 #include "common/base/array.h"
 #include "core/totem/machine.h"
 
-#define HURRY_JOINS 2 /* in JOIN intervals: a node that is about to agree does so within this time */
+/* A node that is about to agree does so within this many JOIN intervals. */
+#define HURRY_JOINS 2
 
 static void send_join(struct totem *m, uint64_t ring_seq)
 {
@@ -114,7 +115,7 @@ static void give_up(struct totem *m, uint32_t node_id)
         heard->given_up_seq = heard->ring_seq;
 }
 
-/* Gives up the nodes that have not been heard. */
+/* Declares the candidates failed that have not agreed with our lists. */
 static void give_up_silent(struct totem *m)
 {
     struct totem_nodes silent;
@@ -129,7 +130,7 @@ static void give_up_silent(struct totem *m)
     }
 }
 
-/* This node will go on alone, as soon as no other node can still be serving a ring with it. */
+/* Schedules this node to continue alone, as soon as no other node can still be in a working ring with it. */
 static void retreat(struct totem *m)
 {
     m->deadlines_ms[TIMER_RETREAT] = m->blame.since_ms + m->settings.consensus_ms;
@@ -137,14 +138,19 @@ static void retreat(struct totem *m)
         timer_arm(m, TIMER_RETREAT, 0);
 }
 
-/* A node that finds itself on the list of failed nodes gives up the sender and believes nothing else. */
+/*
+ * Declares all other nodes failed in one JOIN. That turns nobody against a third node: a receiver that finds
+ * itself listed as failed only drops the sender, and ignores the rest of the list.
+ */
 void membership_on_retreat_timer(struct totem *m)
 {
     for (uint32_t i = 0; i < m->proc.count; i++) {
         if (m->proc.ids[i] != m->me)
             give_up(m, m->proc.ids[i]);
     }
-    /* With the number of the next ring, it also reaches nodes that are waiting for its commit token. */
+    /*
+     * A JOIN with the next ring's number also reaches nodes that already wait for that ring's commit token.
+     */
     if (m->blame.wait == WAIT_WITNESS)
         send_join(m, m->ring_seq_max + RING_SEQ_INCREMENT);
     membership_gather(m, "the others continue without this node");
@@ -162,7 +168,7 @@ void membership_on_consensus_timer(struct totem *m)
     m->counters.consensus_timeouts++;
     parting_on_giving_up(m);
     if (have_consensus(m)) {
-        /* All agree, but the lowest node does not act. */
+        /* All nodes agree, but the lowest node has not sent the commit token. */
         totem_nodes_set_one(&m->consensus, m->me);
         timer_arm(m, TIMER_TOKEN_LOSS, m->settings.token_ms);
         return;
@@ -210,8 +216,8 @@ void membership_on_token_lost(struct totem *m, const char *how, uint32_t timeout
 }
 
 /*
- * The sender's lists equal ours, perhaps because we have just learnt them from it. (The upstream daemon
- * forgets this agreement when the JOIN makes it gather, and waits for the next one.)
+ * Records that the sender's lists equal ours, perhaps because we have just learnt them from it. (The upstream
+ * daemon forgets this agreement when the JOIN makes it gather, and waits for the next one.).
  */
 static void agree(struct totem *m, bool is_leave, uint32_t sender)
 {
@@ -265,9 +271,9 @@ void membership_on_ring(struct totem *m)
 }
 
 /*
- * The sender knows more: its candidates are added, and also its failed nodes if it was in our last ring. If
- * none of that is new, no JOIN is sent: two nodes that cannot agree would answer each other for ever, and
- * postpone the timeout that separates them.
+ * Merges a JOIN's lists into ours. The sender's candidates are added, and also its failed nodes if it was in
+ * our last ring. If none of that is new, no JOIN is sent: two nodes that cannot agree would answer each other
+ * for ever, and postpone the timeout that separates them.
  */
 static void learn(struct totem *m, uint32_t sender, const struct totem_nodes *proc,
                   const struct totem_nodes *failed)
@@ -391,8 +397,8 @@ static bool concerns_me(const struct totem *m, const struct totem_join *join, co
 }
 
 /*
- * False if the number is not believed yet: if the node really is that far ahead, its next JOIN raises the
- * limit again.
+ * Notes a ring number from a JOIN. Returns false if it is implausibly high. Each such JOIN raises the limit,
+ * so a node that really is that far ahead is accepted in the end.
  */
 static bool hear_ring_seq(struct totem *m, uint64_t ring_seq)
 {
@@ -403,7 +409,7 @@ static bool hear_ring_seq(struct totem *m, uint64_t ring_seq)
     return ring_seq <= limit;
 }
 
-/* In a half-deaf network, what some nodes send is treated as lost. */
+/* Returns whether to treat a node's datagram as lost because of a broken path (parting.c, backoff.c). */
 static bool is_ignored(struct totem *m, uint32_t node_id, bool is_join)
 {
     survey_on_activity(m, node_id, is_join);
@@ -450,8 +456,10 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
         agree(m, is_leave, join->system_from);
 }
 
-/* A ring that this node has left ends when its token is missed, and a member of the present ring cannot be in
- * an older one. So this datagram was delayed for a long time. */
+/*
+ * Returns whether a datagram is a long-delayed leftover: its ring is one that this node has left, or its
+ * sender is a member of our newer ring.
+ */
 static bool is_of_the_past(const struct totem *m, uint32_t node_id, const struct totem_ring_id *ring)
 {
     for (size_t i = 0; i < PAST_RINGS; i++) {
@@ -510,7 +518,7 @@ void membership_leave(struct totem *m)
     join->failed_count = m->failed.count + 1;
     memcpy(join->proc, m->proc.ids, m->proc.count * sizeof(join->proc[0]));
     memcpy(join->failed, m->failed.ids, m->failed.count * sizeof(join->failed[0]));
-    /* Receivers assume that the last one is the node that leaves. */
+    /* Receivers take the last entry in the failed list for the node that leaves. */
     join->failed[m->failed.count] = m->me;
     act_multicast(m, 0, false);
     m->state = TOTEM_LEFT;

@@ -29,7 +29,7 @@ void totem_nodes_assign(struct totem_nodes *nodes, const uint32_t *ids, uint32_t
         totem_nodes_add(nodes, ids[i]);
 }
 
-/* Index of the first id that is not below `id`. */
+/* Returns the index of the first id that is not below `id`. */
 static uint32_t position(const struct totem_nodes *nodes, uint32_t id)
 {
     uint32_t low = 0;

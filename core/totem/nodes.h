@@ -17,15 +17,15 @@ struct totem_nodes {
 void totem_nodes_clear(struct totem_nodes *nodes);
 void totem_nodes_set_one(struct totem_nodes *nodes, uint32_t id);
 void totem_nodes_copy(struct totem_nodes *nodes, const struct totem_nodes *from);
-/* Of ids in any order, duplicates allowed; count is at most TOTEM_NODES_MAX. */
+/* Fills the set from at most TOTEM_NODES_MAX IDs, which may be unsorted and have duplicates. */
 void totem_nodes_assign(struct totem_nodes *nodes, const uint32_t *ids, uint32_t count);
 bool totem_nodes_has(const struct totem_nodes *nodes, uint32_t id);
-/* False if there is no room; nothing is changed then. */
+/* Adds an ID. Returns false, and changes nothing, if there is no room. */
 bool totem_nodes_add(struct totem_nodes *nodes, uint32_t id);
 void totem_nodes_remove(struct totem_nodes *nodes, uint32_t id);
-/* False if not all had room. */
+/* Adds all IDs of `other`. Returns false if some did not fit. */
 bool totem_nodes_unite(struct totem_nodes *nodes, const struct totem_nodes *other);
-/* Becomes `from` minus `without`; may be `from` itself. */
+/* Sets `nodes` to `from` minus `without`. `nodes` may be the same set as `from`. */
 void totem_nodes_subtract(struct totem_nodes *nodes, const struct totem_nodes *from,
                           const struct totem_nodes *without);
 bool totem_nodes_equal(const struct totem_nodes *a, const struct totem_nodes *b);

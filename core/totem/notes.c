@@ -10,11 +10,12 @@
 #include "core/totem/machine.h"
 
 #define LIST_SIZE 400
-#define RETRANSMIT_BURST 10 /* lines, then one per RETRANSMIT_REFILL_MS */
+/* This many retransmit lists are logged at once, and then one per RETRANSMIT_REFILL_MS. */
+#define RETRANSMIT_BURST 10
 #define RETRANSMIT_REFILL_MS 5000
 #define ADVICE_INTERVAL_MS 60000
 
-/* "1 2 7" */
+/* Formats the node IDs as "1 2 7". */
 static const char *list(const struct totem_nodes *nodes, char text[LIST_SIZE])
 {
     text[0] = '\0';

@@ -31,9 +31,9 @@ static void note_seq(struct totem *m, uint32_t seq)
 }
 
 /*
- * Where a message of the current ring belongs; NULL: nowhere. In RECOVERY a faster member may
- * already send new messages, which are kept alongside the resent ones. After a ring that was never completed,
- * `regular` still holds the messages of the previous ring, and nothing may be added to it.
+ * Returns the store for a message of the current ring, or NULL to drop the message. In RECOVERY a faster
+ * member may already send new messages, which are kept alongside the resent ones. After a ring that was never
+ * completed, `regular` still holds the messages of the previous ring, and nothing may be added to it.
  */
 static struct store *store_for_ring(struct totem *m)
 {
@@ -79,7 +79,7 @@ void ordering_send(struct totem *m, struct datagram *datagram, enum totem_encaps
     const struct totem_mcast mcast = {
         .system_from = m->me, .seq = seq, .this_seqno = m->this_seqno, .ring = m->ring};
 
-    /* Never checked by any receiver; wraps around. */
+    /* No receiver checks this counter, so it may wrap around. */
     m->this_seqno = (int32_t)((uint32_t)m->this_seqno + 1);
     totem_encode_mcast_header(datagram->bytes, &header, &mcast);
     act_send(m, 0, datagram);

@@ -32,7 +32,7 @@ void packing_fini(struct packing *packing)
     *packing = (struct packing){0};
 }
 
-/* Bytes that one more item may have in this frame. */
+/* Returns how many bytes one more item may have in the unfinished frame. */
 static size_t room(const struct packing *packing)
 {
     size_t used =
@@ -120,8 +120,8 @@ static struct totem_frame frame_of(const struct datagram *datagram)
 }
 
 /*
- * Where the message ends whose beginning has already been sent; `count` if it does not end here, or if there
- * is none.
+ * If the queue begins with the rest of a partly sent message, returns the index of that message's last frame.
+ * Returns queue->count otherwise, or if the last frame is not in the queue.
  */
 static size_t end_of_rest(const struct datagram_queue *queue)
 {
@@ -136,7 +136,7 @@ static size_t end_of_rest(const struct datagram_queue *queue)
     return queue->count;
 }
 
-/* A frame of one item, or of a part of one. */
+/* Queues a frame with a single item, which is a message or a fragment. */
 static void push_piece(struct datagram_queue *queue, const uint8_t *bytes, uint16_t size,
                        uint8_t continuation, uint8_t fragmented)
 {
@@ -151,7 +151,7 @@ static void push_piece(struct datagram_queue *queue, const uint8_t *bytes, uint1
     datagram_queue_push(queue, datagram);
 }
 
-/* All but the first item of a frame. */
+/* Queues a copy of a frame without its first item. */
 static void push_others(struct datagram_queue *queue, const struct totem_frame *frame)
 {
     uint16_t first_size = totem_frame_item_size(frame, 0);
@@ -182,9 +182,10 @@ void packing_keep(struct datagram_queue *sent, struct datagram *datagram)
 }
 
 /*
- * Whoever has the beginning drops it, and an upstream receiver without it is ready for the next message. The
- * fragment number 1 is avoided: it would make an upstream receiver stop dropping in the first of the two
- * frames, and start again in the second.
+ * Queues two dummy frames that reset all receivers. A receiver with the beginning of a message drops it, and
+ * an upstream receiver without the beginning becomes ready for the next message. The fragment number 1 is
+ * avoided: it would make an upstream receiver stop dropping in the first of the two frames, and start again
+ * in the second.
  */
 static void push_dummies(struct datagram_queue *queue, uint8_t expected)
 {
@@ -209,7 +210,10 @@ static void add_item(struct whole *whole, const struct totem_frame *frame, uint1
     whole->size += totem_frame_item_size(frame, index);
 }
 
-/* `sent` has the beginning of the message, and `rest` the end, up to frame number `end`. */
+/*
+ * Queues a partly sent message again, from its start. `sent` has the beginning of the message, and `rest` the
+ * end, up to frame number `end`.
+ */
 static void push_whole(struct datagram_queue *queue, uint32_t frame_size_max,
                        const struct datagram_queue *sent, const struct datagram_queue *rest, size_t end)
 {

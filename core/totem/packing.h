@@ -11,13 +11,13 @@
 #include "core/totem/frame.h"
 
 struct packing {
-    uint32_t frame_size_max; /* "net_mtu": netmtu less two MCAST headers */
-    size_t queue_max;        /* datagrams in each queue */
-    uint8_t *items;          /* frame_size_max bytes */
+    uint32_t frame_size_max; /* netmtu minus two MCAST headers */
+    size_t queue_max;        /* the most datagrams that a send queue may hold */
+    uint8_t *items;          /* the unfinished frame's items; has room for frame_size_max bytes */
     uint16_t *sizes;
     uint32_t items_size;
     uint16_t item_count;
-    uint8_t continuation; /* of the frame that is being filled */
+    uint8_t continuation; /* totem_frame.continuation of the unfinished frame */
 };
 
 void packing_init(struct packing *packing, uint32_t netmtu);
@@ -33,9 +33,7 @@ void packing_add(struct packing *packing, struct datagram_queue *queue, const st
 /* Puts a partly filled frame into the queue. */
 void packing_flush(struct packing *packing, struct datagram_queue *queue);
 
-/*
- * Called for each frame that is sent: `sent` keeps those of a message whose end has not been sent yet.
- */
+/* Keeps the sent frames of a partly sent message in `sent`. Call it for each frame that is sent. */
 void packing_keep(struct datagram_queue *sent, struct datagram *datagram);
 
 /*

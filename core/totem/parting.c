@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Turns a half-deaf network, in which Totem forms rings for ever, into a clean partition. From the survey all
- * nodes compute the same groups: the largest one in which all hear each other (a maximum clique), then the
- * largest of the rest, and so on. Each node ignores those outside its group.
+ * Turns a half-deaf network, where only some nodes hear each other and Totem forms rings for ever, into a
+ * clean partition. From the survey all nodes compute the same groups: the largest one in which all hear each
+ * other (a maximum clique), then the largest of the rest, and so on. Each node ignores those outside its
+ * group.
  *
  * Ignoring is all that happens here. To the membership protocol it looks like lost datagrams: no timeout is
  * cut short, so its safety does not depend on this file.
@@ -22,13 +23,13 @@ static int size_of(survey_set set)
     return __builtin_popcount(set);
 }
 
-/* The index of a node of the set, which is not empty. */
+/* Returns the lowest index in the set, which must not be empty. */
 static int first_of(survey_set set)
 {
     return __builtin_ctz(set);
 }
 
-/* The index of the node with the lowest id; the set is not empty. */
+/* Returns the index of the node with the lowest id; the set is not empty. */
 static int lowest_of(const struct survey *s, survey_set set)
 {
     int lowest = first_of(set);
@@ -40,7 +41,7 @@ static int lowest_of(const struct survey *s, survey_set set)
     return lowest;
 }
 
-/* The live nodes that do not hear this one, or that it does not hear. */
+/* Returns the live nodes that do not hear node `index`, or that node `index` does not hear. */
 static survey_set conflicts_of(const struct survey *s, int index)
 {
     survey_set conflicts = ~s->nodes[index].hears;
@@ -60,7 +61,7 @@ struct search {
     survey_set best;
 };
 
-/* How many pairs of the group are in one ring already. */
+/* Counts the pairs of nodes in the group that already share a ring. */
 static int cohesion(const struct survey *s, survey_set group)
 {
     int pairs = 0;
@@ -70,7 +71,9 @@ static int cohesion(const struct survey *s, survey_set group)
     return pairs;
 }
 
-/* Of two different groups: the larger one, then the one that changes less, then the one with lower ids. */
+/*
+ * Compares two different groups. Size wins first, then fewer changes to the existing rings, then lower IDs.
+ */
 static bool is_better(const struct survey *s, survey_set group, survey_set than)
 {
     int lead = size_of(group) - size_of(than);
@@ -80,7 +83,10 @@ static bool is_better(const struct survey *s, survey_set group, survey_set than)
     return lead != 0 ? lead > 0 : (group & SURVEY_BIT(lowest_of(s, group ^ than))) != 0;
 }
 
-/* Branch and bound: either the node with the most conflicts goes, or all those that it conflicts with. */
+/*
+ * Finds the best subgroup without conflicts, by branch and bound. Each step drops either the node with the
+ * most conflicts, or all nodes that conflict with it.
+ */
 static void search_within(struct search *search, survey_set group)
 {
     int worst = 0;
@@ -136,7 +142,7 @@ static bool is_a_ring_broken(const struct survey *s)
     return false;
 }
 
-/* Names one broken path for which this node cannot be in the group; there may be more. */
+/* Logs why node `index` is left out of our group. Only one broken path is named; there may be more. */
 static void explain(struct totem *m, int index)
 {
     const struct survey *s = &m->survey;
@@ -180,8 +186,8 @@ static void part(struct totem *m)
 }
 
 /*
- * Nodes that are audible but do not report: they hear none of those that ask for reports. A node whose calls
- * ended with its reports is simply gone; that is no reason to begin ignoring it.
+ * Returns the nodes that we hear but that send no reports, because they hear no node that asks for them. A
+ * node whose other traffic stopped along with its reports is simply gone, and is not newly ignored.
  */
 static survey_set unreachable(const struct totem *m)
 {

@@ -36,8 +36,7 @@ static void queue_again(struct totem *m, const struct datagram *old)
     struct datagram *datagram;
 
     /*
-     * If its sender has a larger netmtu than this node, there may be no room for a second header, and no node
-     * could receive it.
+     * If the original sender has a larger netmtu, a second header may make the datagram too large to receive.
      */
     if (old->size + TOTEM_MCAST_SIZE > TOTEM_DATAGRAM_MAX)
         return;
@@ -117,7 +116,7 @@ void recovery_abandon(struct totem *m)
 /* Puts a resent message back in its place among the messages of the old ring. */
 static void unwrap(struct totem *m, const struct datagram *outer)
 {
-    struct totem_message *inner = &m->sending; /* nothing is being sent */
+    struct totem_message *inner = &m->sending; /* free to use as scratch space here */
     size_t size = outer->size - TOTEM_MCAST_SIZE;
     struct datagram *datagram;
 
@@ -135,7 +134,7 @@ static void unwrap(struct totem *m, const struct datagram *outer)
         m->old_aru++;
 }
 
-/* NULL if that message of the new ring is missing, or does not wrap an old one. */
+/* Returns message `seq` of the new ring if it wraps a message of an old ring. Otherwise returns NULL. */
 static const struct datagram *resent_message(const struct store *store, uint32_t seq)
 {
     const struct datagram *mcast = store_get(store, seq);
@@ -165,8 +164,8 @@ static void unwrap_rest(struct totem *m)
 }
 
 /*
- * After a gap that no node can fill, only messages from members of the new ring are delivered, since others
- * may depend on what is lost.
+ * Delivers the old ring's messages after a gap that no node can fill. Messages from departed nodes are
+ * skipped, because they may depend on what was lost.
  */
 static void deliver_rest(struct totem *m)
 {
@@ -179,7 +178,7 @@ static void deliver_rest(struct totem *m)
     }
 }
 
-/* Messages sent before a transitional change and those of the synchronisation after it must not be mixed. */
+/* Switches to the synchronisation's send queue. Earlier messages must not share a frame with later ones. */
 static void begin_waiting(struct totem *m)
 {
     packing_flush(&m->packing, outgoing_queue(m));
@@ -205,7 +204,10 @@ static void change_configuration(struct totem *m)
     delivery_change(m, TOTEM_REGULAR, &m->members, &joined);
 }
 
-/* The numbers of the new ring continue after the resent messages, which have been delivered. */
+/*
+ * Makes the recovery store the regular store. The numbers of the new ring continue after the resent messages,
+ * which have been delivered.
+ */
 static void take_over_store(struct totem *m)
 {
     struct store *old = m->regular;

@@ -16,42 +16,44 @@
 /* Upstream's default is the maximum. Fewer fragments per datagram are safer with libknet 1.25. */
 #define TOTEM_NETMTU_KNET 4096
 #define TOTEM_NETMTU_UDP 1500
-#define TOTEM_NETMTU_MIN                                                                                     \
-    512 /* our own limit: below it, headers and group lists would leave no room for data */
+/* This limit is ours. Below it, headers and group lists would leave no room for data. */
+#define TOTEM_NETMTU_MIN 512
 
 #define TOTEM_COMPRESSION_MODEL_SIZE 64
 
 struct totem_settings {
-    uint32_t token_ms;              /* with the share of each node beyond two */
-    uint32_t token_warning_percent; /* of token_ms; 0: off */
+    uint32_t token_ms;              /* includes token_coefficient for each node beyond two */
+    uint32_t token_warning_percent; /* a percentage of token_ms; 0: no warnings */
     uint32_t token_retransmit_ms;
     uint32_t token_retransmits_before_loss_const;
     uint32_t hold_ms;
     uint32_t join_ms;
-    uint32_t send_join_ms; /* 0: do not wait */
+    uint32_t send_join_ms; /* the longest random delay before a JOIN */
     uint32_t consensus_ms;
     uint32_t merge_ms;
     uint32_t downcheck_ms;
     uint32_t max_network_delay_ms;
-    uint32_t fail_recv_const;            /* visits of the token */
-    uint32_t seqno_unchanged_const;      /* visits */
-    uint32_t miss_count_const;           /* visits */
+    uint32_t fail_recv_const;            /* in visits of the token */
+    uint32_t seqno_unchanged_const;      /* in visits of the token */
+    uint32_t miss_count_const;           /* in visits of the token */
     uint32_t window_size;                /* messages per rotation */
     uint32_t max_messages;               /* messages per visit */
     uint32_t heartbeat_failures_allowed; /* 0: off */
     bool cancel_token_hold_on_retransmit;
     uint32_t netmtu; /* largest datagram; fixed while the daemon runs */
 
-    /* Of the transport alone. */
+    /* Only the transport uses the remaining settings. */
     bool block_unlisted_ips;
     uint32_t knet_pmtud_interval_s;
-    uint32_t knet_mtu;                   /* 0: found out */
+    uint32_t knet_mtu;                   /* 0: discovered automatically */
     uint32_t knet_compression_threshold; /* bytes; 0: knet's default */
     int32_t knet_compression_level;
     char knet_compression_model[TOTEM_COMPRESSION_MODEL_SIZE]; /* "none" or a plugin's name */
 };
 
-/* The heartbeat's timeout in milliseconds; 0 if it is off or would not be shorter than the token's. */
+/*
+ * Returns the heartbeat's timeout in milliseconds; 0 if it is off or would not be shorter than the token's.
+ */
 static inline uint32_t totem_settings_heartbeat_ms(const struct totem_settings *settings)
 {
     uint64_t timeout_ms = (uint64_t)settings->heartbeat_failures_allowed * settings->token_retransmit_ms +

@@ -13,7 +13,7 @@
 
 struct store {
     uint32_t released; /* every message up to this one has been freed */
-    uint32_t highest;  /* that was put or missed; at least `released` */
+    uint32_t highest;  /* the highest number stored or missed; at least `released` */
     struct datagram *slots[TOTEM_WINDOW];
     uint32_t missed[TOTEM_WINDOW];
 };
@@ -21,26 +21,26 @@ struct store {
 /* Creates an empty store, in which nothing has been released. */
 struct store *store_new(void);
 void store_free(struct store *store);
-/* Empty, nothing released. */
+/* Frees all messages, and restarts the numbering. */
 void store_clear(struct store *store);
 
-/* Released numbers are not in the window. */
+/* Returns whether `seq` is among the TOTEM_WINDOW numbers after the last released message. */
 static inline bool store_in_window(const struct store *store, uint32_t seq)
 {
     return seq - store->released - 1 < TOTEM_WINDOW;
 }
 
-/* NULL if it is not there. */
+/* Returns the message with this number, or NULL. */
 static inline struct datagram *store_get(const struct store *store, uint32_t seq)
 {
     return store_in_window(store, seq) ? store->slots[seq % TOTEM_WINDOW] : NULL;
 }
 
-/* Takes over the reference; the number is in the window and not in use. */
+/* Stores a message, and takes over the reference. `seq` must be in the window, and not in use. */
 void store_put(struct store *store, uint32_t seq, struct datagram *datagram);
 /* Frees all messages up to and including this number; does nothing if that has been done. */
 void store_release(struct store *store, uint32_t seq);
-/* How often this number has been missed, this time included. It is in the window. */
+/* Counts that message `seq` was found missing, and returns the new count. `seq` must be in the window. */
 uint32_t store_miss(struct store *store, uint32_t seq);
 
 #endif

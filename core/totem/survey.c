@@ -17,7 +17,10 @@
 #define ROW_TICKS 6
 /* A node that takes part in the protocol for this long without reporting is an upstream one. */
 #define UNREPORTED_TICKS 4
-/* Larger than a jumbo frame: knet, whose netmtu may be 64 KiB, has to send a packet of the full size. */
+/*
+ * The limit for a padded report. It exceeds a jumbo frame, so that knet, whose netmtu may be 64 KiB, has to
+ * send at least one full-size packet.
+ */
 #define PADDED_SIZE_MAX 9216
 
 static uint32_t ticks_ms(const struct totem *m, uint32_t ticks)
@@ -36,7 +39,7 @@ survey_set survey_find(const struct survey *s, uint32_t node_id)
     return 0;
 }
 
-/* Adds the node if it is new. NULL: there is no room. */
+/* Finds or adds a node. Returns NULL if there is no room. */
 static struct survey_node *node_of(struct survey *s, uint32_t node_id)
 {
     survey_set found = survey_find(s, node_id);
@@ -58,7 +61,7 @@ static survey_set bit_of(struct survey *s, uint32_t node_id)
     return node != NULL ? SURVEY_BIT(node - s->nodes) : 0;
 }
 
-/* Bit i of `set` becomes bits[i]. */
+/* Renumbers a set of nodes: bit i of `set` becomes bits[i]. */
 static uint32_t translate(uint32_t set, const uint32_t bits[TOTEM_REPORT_ROWS_MAX])
 {
     uint32_t result = 0;
@@ -70,7 +73,7 @@ static uint32_t translate(uint32_t set, const uint32_t bits[TOTEM_REPORT_ROWS_MA
 
 /* ---- what starts a survey, and what it hears ---- */
 
-/* False if this cluster is too large for a survey. */
+/* Starts a survey unless one is running. Returns false if the ring is too large for a survey. */
 static bool start(struct totem *m)
 {
     if (m->survey.count > 0)
@@ -149,7 +152,10 @@ void survey_on_report(struct totem *m, const struct totem_report *report, uint64
 
 /* ---- a tick ---- */
 
-/* Does a node take part without reporting? A token that comes round speaks for all members. */
+/*
+ * Returns whether some node takes part in the protocol without sending reports. A circulating token shows
+ * that all members take part.
+ */
 static bool find_unreported(struct totem *m)
 {
     struct survey *s = &m->survey;
@@ -217,7 +223,10 @@ static void sum_up(struct totem *m)
         backoff_end(m);
 }
 
-/* A row that is passed on loses a little, so that it also expires if it spends its time in transit. */
+/*
+ * Returns a row's remaining lifetime, in 255ths. Each hop deducts a little, so that a row also expires if it
+ * spends its time in transit.
+ */
 static uint8_t life_left(const struct totem *m, const struct survey_node *node)
 {
     const uint64_t hop = node->id == m->me ? 0 : UINT8_MAX / ROW_TICKS / 4;

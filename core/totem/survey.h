@@ -19,36 +19,36 @@ typedef uint32_t survey_set;
 
 struct survey_node {
     uint32_t id;
-    /* Its newest row, from itself or passed on by others. */
+    /* The node's newest report row, received directly or forwarded by others. */
     survey_set hears;
     survey_set members;
     uint8_t flags;
     uint64_t row_until_ms;
 
-    uint64_t heard_until_ms;  /* its own reports arrive here */
-    uint64_t active_until_ms; /* it has sent something else lately */
-    bool called_without_row;  /* and had no valid row at that time */
-    uint32_t unreported;      /* ticks since its last row in which it took part in the protocol */
+    uint64_t heard_until_ms;  /* until then, the node counts as heard directly */
+    uint64_t active_until_ms; /* until then, the node counts as active in the membership protocol */
+    bool called_without_row;  /* the node had no valid row when it was last active */
+    uint32_t unreported;      /* the ticks in which the node was active without a valid row */
 };
 
 struct survey {
     struct survey_node nodes[TOTEM_REPORT_ROWS_MAX]; /* the first is this node */
     uint32_t count;                                  /* 0: no survey is running */
-    bool overflowed;                                 /* there are more nodes than that */
+    bool overflowed;                                 /* some nodes did not fit into `nodes` */
     uint64_t degraded_until_ms;
     uint64_t stalled_until_ms;
-    survey_set joining; /* sent a JOIN since the last tick */
+    survey_set joining; /* the nodes that sent a JOIN since the last tick */
 
-    /* As of the last tick. */
-    survey_set live;   /* have a row that is still valid */
+    /* These are computed at each tick. */
+    survey_set live;   /* the nodes whose row is still valid */
     uint64_t grown_ms; /* when a node last became live */
-    uint8_t flags;     /* of all these rows together */
-    uint32_t paths;    /* directions that work between them */
+    uint8_t flags;     /* the union of the live nodes' flags */
+    uint32_t paths;    /* the number of working one-way paths between live nodes */
 
-    /* parting.c */
+    /* The state of parting.c. */
     survey_set others;     /* nodes that do not belong in this node's group */
-    uint32_t stable_ticks; /* since `others` last changed */
-    uint32_t deaf_ticks;   /* since it was last empty */
+    uint32_t stable_ticks; /* ticks since `others` last changed */
+    uint32_t deaf_ticks;   /* ticks since `others` was last empty */
     survey_set ignored;
 };
 

@@ -3,7 +3,7 @@
 
 #include "core/totem/machine.h"
 
-/* A ring whose token passes waits at least this long for a message that does not. */
+/* A survey starts when a message has been missing for this long, although the token passes. */
 #define STALL_MS 5000
 /*
  * A node leaves the ring because it fails to receive only after this many consensus timeouts more: by then a
@@ -34,7 +34,7 @@ void token_resend(struct totem *m)
     datagram_queue_push(&m->loopback, datagram_ref(m->last_token));
 }
 
-/* Counts for how many visits the ring has been idle, before the token is checked any further. */
+/* Counts the visits for which the ring has been idle, and decides whether the token is to be held. */
 static void notice_idleness(struct totem *m, const struct totem_token *token)
 {
     uint32_t idle_visits = m->settings.seqno_unchanged_const;
@@ -52,7 +52,7 @@ static void notice_idleness(struct totem *m, const struct totem_token *token)
     m->token_held = i_am_representative(m) ? m->seq_unchanged > idle_visits : m->seq_unchanged >= idle_visits;
 }
 
-/* Messages that all nodes are known to have will not be requested again. */
+/* Frees the messages that all nodes are known to have, because nobody will request them again. */
 static void release_messages(struct totem *m, const struct totem_token *token)
 {
     uint32_t seq = token->aru;
@@ -146,8 +146,8 @@ static void update_aru(const struct totem *m, struct totem_token *token)
 }
 
 /*
- * False if this node has failed to receive messages for too long. That takes a time as well as a count: a
- * token that is not held makes fail_recv_const visits in a fraction of a second.
+ * Returns false if this node has failed to receive messages for too long. That takes a time as well as a
+ * count: a token that is not held makes fail_recv_const visits in a fraction of a second.
  */
 static bool check_aru(struct totem *m, const struct totem_token *token, uint32_t aru_before)
 {
@@ -195,7 +195,10 @@ static void arm_timers(struct totem *m, bool forward)
         timer_stop(m, TIMER_HEARTBEAT);
 }
 
-/* One visit, in the order that all nodes keep (docs/spec/totem-protocol.md section 5.3). */
+/*
+ * Carries out one visit of the token, in the same order as all nodes (docs/spec/totem-protocol.md section
+ * 5.3).
+ */
 static void visit(struct totem *m, struct totem_token *token)
 {
     uint32_t aru_before = m->last_aru;
@@ -267,7 +270,7 @@ static bool is_new(const struct totem *m, const struct totem_token *token)
 
 void token_on_receive(struct totem *m, struct totem_token *token)
 {
-    /* A token that is being kept is dealt with first: that shows whether this one is a repetition. */
+    /* Process a delayed token first. Only then can is_new() tell whether this token is a duplicate. */
     if (m->delay.kind == DELAY_COLLECT)
         token_delay_on_end(m);
     if ((m->state != TOTEM_OPERATIONAL && m->state != TOTEM_RECOVERY) || !is_new(m, token))
@@ -278,7 +281,7 @@ void token_on_receive(struct totem *m, struct totem_token *token)
 
 void token_take(struct totem *m, struct totem_token *token)
 {
-    /* The kept token is out of date, whoever has sent this one. */
+    /* Any token that this node was still delaying is now out of date. */
     m->delay.kind = DELAY_NONE;
     m->counters.token_at_ms = m->now_ms;
     m->messages_last_visit = m->messages_since_visit;
@@ -340,8 +343,8 @@ void token_on_reachable(struct totem *m)
 }
 
 /*
- * Only anticipates a repetition that is still to come. A later one could keep the next node in a ring that
- * the others have given up.
+ * Repeats the token early, but only if a retransmission is still due anyway. A later repetition could keep
+ * the next node in a ring that the others have given up.
  */
 void token_on_reminder(struct totem *m)
 {

@@ -14,12 +14,14 @@
  */
 #include "core/totem/machine.h"
 
-/* Found by measuring (tests/bench/ring.py): a shorter time collects less, a longer one makes the ring
- * wait. */
+/*
+ * How long DELAY_COLLECT lasts. Tuned with tests/bench/ring.py: less collects too little, more stalls the
+ * ring.
+ */
 #define COLLECT_US 200
 /* A client needs 30 to 100 us to receive its message and to send the next one. */
 #define ANSWER_US 150
-/* The most answers in one visit: a node that wants to start sending waits for that many. */
+/* The most messages that DELAY_ANSWER sends in one visit. Other nodes must wait for them before sending. */
 #define ANSWERS_MAX 16
 /* This many messages between two visits do not come from a client that waits for the answer to each. */
 #define FLURRY 4
@@ -52,7 +54,9 @@ bool token_delay_after_visit(struct totem *m, const struct totem_token *token, u
     return true;
 }
 
-/* The process stood still: the token is late, and its timers decide what happens. */
+/*
+ * Returns whether a timer has expired, as after a pause of the process. The timer then deals with the token.
+ */
 static bool has_passed(const struct totem *m, enum timer timer)
 {
     return m->deadlines_ms[timer] <= m->now_ms;
@@ -69,7 +73,7 @@ static void answer(struct totem *m)
     packing_flush(&m->packing, &m->queue);
     delay->allowed -= token_visit_on(m, &delay->token, delay->allowed);
     if (m->queue.count == 0)
-        m->messages_since_visit = 0; /* the token takes them along */
+        m->messages_since_visit = 0; /* all queued messages were sent in this visit */
     if (delay->allowed == 0 || m->queue.count > 0 || ++delay->answers == ANSWERS_MAX)
         token_resend(m);
     else

@@ -81,14 +81,14 @@ static void on_timer(struct totem *m, enum timer timer)
     }
 }
 
-/* The process is running now; if it does not run again in time, the watchdog notices. */
+/* Notes that the process is running, and schedules the next wake-up, so that a pause can be detected. */
 static void stay_awake(struct totem *m)
 {
     m->awake_ms = m->now_ms;
     timer_arm(m, TIMER_WATCHDOG, m->settings.token_ms / 5);
 }
 
-/* In the order in which they were due; each may stop or arm others, which then wait for their own time. */
+/* Runs the expired timers, earliest first. Each may stop or re-arm other timers. */
 static void run_timers(struct totem *m)
 {
     for (int rounds = 0; rounds < TIMER_COUNT; rounds++) {
@@ -110,8 +110,10 @@ static void run_timers(struct totem *m)
 
 /* ---- datagrams ----------------------------------------------------------------------------------------- */
 
-/* The process stood still for long: whatever is waiting in the sockets is out of date, including this
- * JOIN. */
+/*
+ * Returns whether the process has just been paused for over half a token timeout. If so, discards the
+ * datagrams that wait in the sockets, because they are out of date.
+ */
 static bool stood_still(struct totem *m)
 {
     if (m->now_ms - m->awake_ms <= m->settings.token_ms / 2)
@@ -123,7 +125,7 @@ static bool stood_still(struct totem *m)
     return true;
 }
 
-/* Logged at powers of two, so that a flood of garbage cannot fill the log. */
+/* Counts an invalid datagram. Logs only at powers of two, so that a flood cannot fill the log. */
 static void drop(struct totem *m, const uint8_t *bytes, size_t size, const char *source, const char *why)
 {
     uint64_t dropped = ++m->counters.dropped;
@@ -211,8 +213,7 @@ static void hear_oneself(struct totem *m)
 
 /* ---- other events -------------------------------------------------------------------------------------- */
 
-/* `stored` comes from a file, which may contain anything. A new number is written as soon as there is a
- * ring. */
+/* Returns the ring number to start with. `stored` comes from a file, which may contain anything. */
 static uint64_t first_ring_seq(struct totem *m, uint64_t stored)
 {
     if (stored <= RING_SEQ_STORED_MAX)
@@ -267,9 +268,9 @@ static enum q_err on_message(struct totem *m, const struct totem_part *parts, si
 }
 
 /*
- * Messages left in the synchronisation's queue are sent after those held back in the meantime. If another
- * change is already queued, this only concerns what comes before it: for this node the next synchronisation
- * has begun.
+ * Ends the synchronisation. What is left in its queue is sent after the messages that were held back. If
+ * another configuration change is waiting for delivery, the next synchronisation has already begun, so the
+ * send queues stay as they are.
  */
 static void on_synced(struct totem *m)
 {

@@ -61,23 +61,26 @@ enum totem_state { TOTEM_OPERATIONAL, TOTEM_GATHER, TOTEM_COMMITTING, TOTEM_RECO
 /* ---- events -------------------------------------------------------------------------------------------- */
 
 enum totem_event_type {
-    /* the transport is up: ring_seq is what was persisted last, 0 if nothing; any number is safe */
+    /* The transport is up. u.ring_seq is the stored ring number, or 0; even a damaged number is safe. */
     TOTEM_EV_START,
-    TOTEM_EV_DATAGRAM,    /* received, without the transport's own headers */
-    TOTEM_EV_MESSAGE,     /* to be sent to all in order; Q_ERR_AGAIN: no room, nothing has happened */
+    /* A datagram has arrived. The transport's own headers have been removed. */
+    TOTEM_EV_DATAGRAM,
+    /* Send a message to all nodes. If there is no room, the step returns Q_ERR_AGAIN and changes nothing. */
+    TOTEM_EV_MESSAGE,
     TOTEM_EV_DELAY_ENDED, /* the time of TOTEM_ACT_DELAY is over */
     TOTEM_EV_SYNCED,      /* the services have synchronised after the last regular change */
-    TOTEM_EV_SETTINGS,    /* completed settings; timers that run keep their time. netmtu stays as it was */
-    TOTEM_EV_LINK_UP,     /* udp, udpu: the interface has come back */
-    TOTEM_EV_REACHABLE,   /* knet: some node has become reachable */
-    TOTEM_EV_LEAVE,       /* leave the ring; the machine cannot be used afterwards */
+    /* Apply new, complete settings. Running timers keep their deadlines, and netmtu does not change. */
+    TOTEM_EV_SETTINGS,
+    TOTEM_EV_LINK_UP,   /* udp, udpu: the interface has come back */
+    TOTEM_EV_REACHABLE, /* knet: some node has become reachable */
+    TOTEM_EV_LEAVE,     /* leave the ring; the machine cannot be used afterwards */
     TOTEM_EV_TIME
 };
 
 struct totem_event {
     enum totem_event_type type;
     uint64_t now_ms;    /* monotonic */
-    uint32_t random;    /* any value: spreads JOINs over send_join */
+    uint32_t random;    /* a random number, to spread JOINs over send_join_ms */
     const char *source; /* DATAGRAM: the sender's address, for the log; NULL: the transport does not say */
     union {
         uint64_t ring_seq;
@@ -86,7 +89,11 @@ struct totem_event {
             size_t size;
         } datagram;
         struct {
-            const struct totem_part *parts; /* in all 1 .. TOTEM_MESSAGE_MAX bytes, else Q_ERR_INVALID */
+            /*
+             * The parts must add up to between 1 and TOTEM_MESSAGE_MAX bytes, or the step returns
+             * Q_ERR_INVALID.
+             */
+            const struct totem_part *parts;
             size_t count;
         } message;
         const struct totem_settings *settings;
@@ -100,40 +107,45 @@ enum totem_action_type {
     TOTEM_ACT_DELIVER, /* a message, in the same order on all nodes */
     TOTEM_ACT_CHANGE,  /* a configuration change, at its place among the messages */
     TOTEM_ACT_PERSIST, /* keep ring_seq for the next start */
-    /* TOTEM_EV_DELAY_ENDED in so many microseconds: the token stays until then; a later one replaces it */
+    /* Report TOTEM_EV_DELAY_ENDED after `us` microseconds. This replaces any earlier delay. */
     TOTEM_ACT_DELAY,
-    /* the process stood still: read and drop everything that has arrived but has not been handed over */
+    /* Discard all datagrams that are waiting to be read. They are stale, because the process was paused. */
     TOTEM_ACT_DRAIN,
     TOTEM_ACT_NOTE /* text for the log */
 };
 
 enum totem_change_kind {
-    TOTEM_TRANSITIONAL, /* members: those of the last ring that are still there; left: those that are not */
-    TOTEM_REGULAR /* members: all; joined: those that were not in the transitional one. Synchronise now */
+    /* The old ring ends. `members` are its nodes that remain, and `left` are the rest. */
+    TOTEM_TRANSITIONAL,
+    /*
+     * The new ring begins, and the services must synchronise. `members` are all its nodes, and `joined` are
+     * the nodes that were not in the transitional change.
+     */
+    TOTEM_REGULAR
 };
 
 struct totem_action {
     enum totem_action_type type;
     uint32_t node_id;     /* SEND: target, 0: all others; DELIVER: sender */
-    const uint8_t *bytes; /* SEND, DELIVER */
+    const uint8_t *bytes; /* for SEND and DELIVER */
     size_t size;
     enum totem_change_kind kind;
-    struct totem_ring_id ring; /* CHANGE: in both kinds the new ring */
-    const uint32_t *members;   /* CHANGE: ascending, as the others */
+    struct totem_ring_id ring; /* for both kinds of CHANGE: the new ring */
+    const uint32_t *members;   /* for CHANGE; all three lists are ascending */
     const uint32_t *left;
     const uint32_t *joined;
     uint32_t member_count;
     uint32_t left_count;
     uint32_t joined_count;
-    uint64_t ring_seq; /* PERSIST */
-    uint32_t us;       /* DELAY */
-    int priority;      /* NOTE: of syslog(3) */
-    struct span text;  /* NOTE */
+    uint64_t ring_seq; /* for PERSIST */
+    uint32_t us;       /* for DELAY: microseconds */
+    int priority;      /* for NOTE: a priority of syslog(3) */
+    struct span text;  /* for NOTE */
 };
 
 struct totem_actions {
-    struct actions list;        /* of struct totem_action */
-    struct datagram_queue held; /* what they point to */
+    struct actions list;        /* holds struct totem_action */
+    struct datagram_queue held; /* keeps alive the datagrams that the actions point to */
 };
 
 void totem_actions_init(struct totem_actions *actions);
@@ -146,7 +158,7 @@ void totem_actions_reset(struct totem_actions *actions);
 struct totem *totem_new(const struct totem_settings *settings, uint32_t node_id);
 void totem_free(struct totem *totem);
 
-/* Applies one event; appends what must be done to `out`. Q_OK, or what the events say. */
+/* Applies one event, and appends what must be done to `out`. Only TOTEM_EV_MESSAGE can fail. */
 enum q_err totem_step(struct totem *totem, const struct totem_event *event, struct totem_actions *out);
 
 /* When TOTEM_EV_TIME is due; coming early or late is harmless. */
@@ -161,24 +173,25 @@ void totem_check(const struct totem *totem);
 /* ---- for status: valid until the next step ------------------------------------------------------------- */
 
 struct totem_counters {
-    uint64_t sent[TOTEM_HOLD_CANCEL + 1]; /* by type */
+    uint64_t sent[TOTEM_HOLD_CANCEL + 1]; /* indexed by enum totem_type */
     uint64_t received[TOTEM_HOLD_CANCEL + 1];
     uint64_t retransmitted; /* MCASTs sent again for others */
     uint64_t dropped;       /* datagrams that could not be decoded */
     uint64_t entered[TOTEM_STATE_COUNT];
     uint64_t token_lost[TOTEM_STATE_COUNT];
     uint64_t consensus_timeouts;
-    uint64_t partings;         /* decisions to ignore nodes because the network is half deaf */
+    uint64_t partings;         /* decisions to ignore nodes because of broken paths */
     uint64_t gathers_in_a_row; /* since the last ring was complete */
-    uint64_t token_at_ms;      /* when one was accepted last */
+    uint64_t token_at_ms;      /* when the last token was accepted */
 };
 
 struct totem_status {
     enum totem_state state;
     struct totem_ring_id ring;
-    const struct totem_nodes *members; /* of the last complete ring; empty before the first */
-    const struct totem_nodes
-        *answered;      /* unless OPERATIONAL: members heard since that ring broke, and this node */
+    /* The members of the last complete ring; empty before the first. */
+    const struct totem_nodes *members;
+    /* This node, and the members heard since the last ring broke. Not valid while OPERATIONAL. */
+    const struct totem_nodes *answered;
     bool synchronising; /* between a transitional change and TOTEM_EV_SYNCED */
     uint32_t aru;
     uint32_t high_seq;

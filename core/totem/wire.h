@@ -21,7 +21,7 @@
 
 #define TOTEM_MAGIC 0xC070
 #define TOTEM_VERSION 3
-#define TOTEM_NODES_MAX 384       /* nodes in any list */
+#define TOTEM_NODES_MAX 384       /* the most nodes in any list */
 #define TOTEM_RETRANSMITS_MAX 30  /* entries in a token's retransmit list */
 #define TOTEM_DATAGRAM_MAX 65536  /* largest datagram of any transport */
 #define TOTEM_TOKEN_SIZE_MAX 1500 /* largest token datagram that is accepted, trailing bytes included */
@@ -57,16 +57,18 @@ enum totem_encapsulation {
 };
 
 struct totem_ring_id {
-    uint32_t rep; /* node id of the representative that made the ring: the lowest of it */
+    uint32_t rep; /* the ring's representative: its lowest node ID */
     uint64_t seq;
 };
 
 struct totem_header {
-    enum totem_order order; /* of the sender; all other fields are already in host order */
+    enum totem_order order; /* the sender's byte order; the other fields are in host order */
     enum totem_type type;
     enum totem_encapsulation encapsulated;
-    uint32_t node_id;   /* who sent this datagram (MCAST: who originated it); 0: the JOIN is a leave */
-    uint32_t target_id; /* knet: the one node it is for, 0 for all; garbage on udp and udpu */
+    /* The sender or, for an MCAST, the originator. It is 0 in the JOIN with which a node leaves. */
+    uint32_t node_id;
+    /* With knet, the destination node, or 0 for all. With udp and udpu, it may be garbage. */
+    uint32_t target_id;
 };
 
 /* Where the fields of a header are, behind the magic number. */
@@ -78,7 +80,7 @@ enum totem_header_offset {
     TOTEM_AT_TARGET = 9
 };
 
-/* Single fields of a datagram in this machine's byte order, without decoding the rest. */
+/* These read single fields without decoding the rest. The datagram must be in this host's byte order. */
 static inline enum totem_type totem_type_of(const uint8_t *bytes)
 {
     return (enum totem_type)bytes[TOTEM_AT_TYPE];
@@ -99,7 +101,7 @@ static inline uint32_t totem_target_of(const uint8_t *bytes)
     return totem_get_u32(bytes + TOTEM_AT_TARGET, TOTEM_ORDER_OURS);
 }
 
-/* system_from of an MCAST. */
+/* Returns the field system_from of an MCAST. */
 static inline uint32_t totem_originator_of(const uint8_t *bytes)
 {
     return totem_get_u32(bytes + TOTEM_HEADER_SIZE, TOTEM_ORDER_OURS);
@@ -112,9 +114,9 @@ struct totem_retransmit {
 
 struct totem_token {
     uint32_t seq;       /* highest number given to a message on this ring */
-    uint32_t token_seq; /* one more at every hop */
-    uint32_t aru;       /* all received up to this */
-    uint32_t aru_node;  /* the node that lowered it; 0: none */
+    uint32_t token_seq; /* incremented at every hop */
+    uint32_t aru;       /* "all received up to" this message number */
+    uint32_t aru_node;  /* the node that lowered `aru`, or 0 */
     struct totem_ring_id ring;
     uint32_t backlog;
     uint32_t fcc; /* flow control count: messages sent during the last rotation */
@@ -128,7 +130,7 @@ struct totem_mcast {
     uint32_t seq;
     int32_t this_seqno;
     struct totem_ring_id ring;
-    uint32_t node_id;   /* 0 */
+    uint32_t node_id;   /* always 0 */
     uint32_t guarantee; /* 0 or 1, which mean nothing to receivers */
     const uint8_t *payload;
     size_t payload_size;
@@ -157,7 +159,7 @@ struct totem_commit_entry {
 
 struct totem_commit {
     uint32_t token_seq;
-    struct totem_ring_id ring; /* that is being formed */
+    struct totem_ring_id ring; /* the ring that is being formed */
     uint32_t retrans_flag;     /* always 0 */
     uint32_t filled_count;     /* members that have filled in their entry, 0 .. member_count */
     uint32_t member_count;     /* 1 .. TOTEM_NODES_MAX */
@@ -166,22 +168,25 @@ struct totem_commit {
 };
 
 enum totem_row_flag {
-    TOTEM_ROW_DEGRADED = 1,   /* it asks all nodes for reports */
-    TOTEM_ROW_STALLED = 2,    /* its ring's messages are stuck: it asks for padded reports, too */
-    TOTEM_ROW_INCOMPLETE = 4, /* it knows of a node that does not report */
-    TOTEM_ROW_MISSING = 8     /* it gathers, and a member of its ring has not answered */
+    TOTEM_ROW_DEGRADED = 1,   /* the node asks all nodes for reports */
+    TOTEM_ROW_STALLED = 2,    /* the node's messages are stuck, so it also asks for padded reports */
+    TOTEM_ROW_INCOMPLETE = 4, /* the node knows of another that sends no reports */
+    TOTEM_ROW_MISSING = 8     /* the node is gathering, and a member has not answered */
 };
 
 /* What one node says about itself. Bit i of a set stands for the node of row i. */
 struct totem_report_row {
     uint32_t node_id;
     uint32_t hears;
-    uint32_t members; /* of its last complete ring */
+    uint32_t members; /* the members of the node's last complete ring */
     uint8_t flags;
     uint8_t life; /* what is left of the row's lifetime, in 255ths */
 };
 
-/* Our addition (survey.c). It follows a HOLD cancel with rep 0, which the upstream daemon ignores. */
+/*
+ * A survey report (survey.c), our extension of the protocol. It is appended to a HOLD cancel for
+ * representative 0, which the upstream daemon ignores.
+ */
 struct totem_report {
     uint32_t row_count;                                  /* 0: there is no report */
     uint32_t padding;                                    /* bytes after the rows */
@@ -216,7 +221,7 @@ enum totem_wire_error {
     TOTEM_WIRE_VALUE  /* a field has a value that no sender uses */
 };
 
-/* A few lower-case words for the log. */
+/* Describes an error in a few lower-case words, for the log. */
 const char *totem_wire_error_text(enum totem_wire_error error);
 
 /*
@@ -232,7 +237,7 @@ size_t totem_encoded_size(const struct totem_message *message);
  * in range. */
 void totem_encode(uint8_t *out, const struct totem_message *message);
 
-/* Only the TOTEM_MCAST_SIZE bytes before the payload: the payload is often in its place already. */
+/* Encodes only the TOTEM_MCAST_SIZE bytes of an MCAST's header, for a payload that is already in place. */
 void totem_encode_mcast_header(uint8_t *out, const struct totem_header *header,
                                const struct totem_mcast *mcast);
 

@@ -32,7 +32,7 @@ static struct totem_ring_id read_ring(struct totem_reader *reader)
     return ring;
 }
 
-/* False if there is a node id of zero among them. */
+/* Reads a list of node IDs. Returns false if any is zero. */
 static bool read_nodes(struct totem_reader *reader, uint32_t *nodes, uint32_t count)
 {
     bool valid = true;

@@ -115,7 +115,7 @@ static void encode_report(struct writer *writer, const struct totem_report *repo
         *writer->at++ = report->rows[i].flags;
         *writer->at++ = report->rows[i].life;
     }
-    /* Not zeros, which knet might compress. */
+    /* Pad with noise, because knet might compress zeros. */
     for (uint32_t i = 0; i < report->padding; i++) {
         noise = noise * 1664525 + 1013904223;
         *writer->at++ = (uint8_t)(noise >> 24);

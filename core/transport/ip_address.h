@@ -14,23 +14,22 @@
 #include "common/base/err.h"
 #include "core/config/conf_facts.h"
 
-/* "address:port", with brackets around IPv6. */
+/* The size of "address:port", with brackets around IPv6. */
 #define IP_ENDPOINT_TEXT_SIZE (CONF_ADDRESS_TEXT_SIZE + 10)
 
-/* interface_index: for link-local addresses of IPv6, otherwise unused. Returns the size of what is in
- * storage. */
+/* Builds a socket address, and returns its size. `interface_index` is used only for link-local IPv6. */
 socklen_t ip_address_to_sockaddr(const struct conf_address *address, uint16_t port, uint32_t interface_index,
                                  struct sockaddr_storage *storage);
 const char *ip_endpoint_text(const struct conf_address *address, uint16_t port,
                              char text[IP_ENDPOINT_TEXT_SIZE]);
-/* Family and bytes of a socket address, without the text. False, family 0: neither IPv4 nor IPv6. */
+/* Copies the family and bytes of a socket address, but sets no text. Fails unless it is IPv4 or IPv6. */
 bool ip_address_from_sockaddr(const void *sockaddr, struct conf_address *address);
-/* Fills in the text. */
+/* Fills in address->text from the family and the bytes. */
 void ip_address_format(struct conf_address *address);
 
 /*
- * The interface that has the address: its index, and whether it is up. 0: none has. An address within the
- * network of a loopback interface is its own. Q_ERR_IO: the interfaces cannot be listed.
+ * Finds the interface that has the address; *index is 0 if none has. A loopback interface has every address
+ * in its network. Fails with Q_ERR_IO if the interfaces cannot be listed.
  */
 enum q_err ip_address_find_interface(const struct conf_address *address, uint32_t *index, bool *is_up);
 

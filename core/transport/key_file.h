@@ -13,8 +13,8 @@
 #include "core/config/core_config.h"
 
 /*
- * The first CORE_KEY_SIZE_MAX bytes of the file. Q_ERR_IO; Q_ERR_INVALID: fewer than CORE_KEY_SIZE_MIN. `why`
- * names the file.
+ * Reads up to CORE_KEY_SIZE_MAX bytes. Fails with Q_ERR_IO, or with Q_ERR_INVALID if the file has fewer than
+ * CORE_KEY_SIZE_MIN. The message in `why` names the file.
  */
 enum q_err key_file_read(const char *path, uint8_t key[CORE_KEY_SIZE_MAX], size_t *size,
                          struct q_failure *why);

@@ -7,7 +7,7 @@
 
 #include "core/transport/transport.h"
 
-/* A flood cannot keep this loop running: a socket's buffer holds less than this. */
+/* This limit keeps a flood from prolonging a drain for ever. A socket's buffer holds fewer batches. */
 #define DRAIN_BATCHES_MAX 1024
 #define SERVE_BATCHES_MAX 8 /* per wake-up */
 
@@ -69,7 +69,10 @@ void receive_batch_serve(struct receive_batch *batch, int fd, receive_fn *receiv
 
 void receive_batch_drain(struct receive_batch *batch, int fd)
 {
-    uint8_t byte; /* the kernel discards the rest; qemu-user does not read at all without a buffer */
+    /*
+     * Read one byte of each datagram; the kernel discards the rest. qemu-user reads nothing without a buffer.
+     */
+    uint8_t byte;
     struct iovec piece = {&byte, 1};
     struct mmsghdr messages[RECEIVE_BATCH_MAX];
 

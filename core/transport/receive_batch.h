@@ -27,7 +27,7 @@ struct receive_batch {
     unsigned count, next;
 };
 
-/* Q_ERR_NO_MEMORY. */
+/* Allocates the buffer. Fails with Q_ERR_NO_MEMORY. */
 enum q_err receive_batch_init(struct receive_batch *batch);
 void receive_batch_fini(struct receive_batch *batch);
 

@@ -8,7 +8,8 @@
 #include "common/log/log.h"
 #include "common/os/clock.h"
 
-#define QUIET_MS 10000 /* between log lines about datagrams that could not be sent */
+/* The shortest time between log lines about datagrams that could not be sent. */
+#define QUIET_MS 10000
 
 static void note_error(struct send_batch *batch, int error)
 {
@@ -52,7 +53,7 @@ void send_batch_add(struct send_batch *batch, const struct sockaddr_storage *add
 {
     unsigned i = batch->count++;
 
-    /* The kernel only reads them. */
+    /* Casting away const is safe, because the kernel only reads the bytes and the address. */
     batch->pieces[i] = (struct iovec){.iov_base = (void *)(uintptr_t)bytes, .iov_len = size};
     batch->messages[i] = (struct mmsghdr){.msg_hdr = {.msg_name = (void *)(uintptr_t)address,
                                                       .msg_namelen = address_size,

@@ -23,7 +23,7 @@ struct send_batch {
     struct log_budget budget;
 };
 
-/* Flushes the batch when it is full. address: NULL for a socket that is connected. */
+/* Adds a datagram, and flushes the batch if it is then full. `address` is NULL for a connected socket. */
 void send_batch_add(struct send_batch *batch, const struct sockaddr_storage *address, socklen_t address_size,
                     const uint8_t *bytes, size_t size);
 void send_batch_flush(struct send_batch *batch);

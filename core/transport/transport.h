@@ -28,8 +28,9 @@
 struct transport;
 
 /*
- * Called from the loop only. They may call any function of this header but transport_free. Bytes are valid
- * during the call; after a call of transport_drain, no datagram that had already arrived follows.
+ * The transport's callbacks, which are called only from the loop. They may call any function of this header
+ * but transport_free. Bytes are valid during the call; after a call of transport_drain, no datagram that had
+ * already arrived follows.
  */
 struct transport_handlers {
     void *context;
@@ -40,18 +41,18 @@ struct transport_handlers {
 };
 
 /*
- * node_id: of this node, which is in the configuration's list. With udp and udpu it is not an error if the
- * interface is down: nothing is sent or received until it comes up. Q_ERR_IO, Q_ERR_INVALID, Q_ERR_NO_MEMORY:
- * `why` explains the problem in a sentence, naming the file or address.
+ * Opens the transport. `node_id` is this node's ID, which must be in the node list. With udp and udpu it is
+ * not an error if the interface is down: nothing is sent or received until it comes up. Q_ERR_IO,
+ * Q_ERR_INVALID, Q_ERR_NO_MEMORY: `why` explains the problem in a sentence, naming the file or address.
  */
 enum q_err transport_new(struct transport **transport, qb_loop_t *loop, const struct core_config *config,
                          uint32_t node_id, const struct transport_handlers *handlers, struct q_failure *why);
 void transport_free(struct transport *transport);
 
 /*
- * To one node, or to all others (0). The datagram may only be queued here and sent by transport_flush, which
- * must be called after the sends of a step; the bytes must stay valid until then. Never blocks and never
- * fails: what cannot be sent is dropped and counted, and the ring requests it again.
+ * Sends a datagram to one node, or to all others (0). The datagram may only be queued here and sent by
+ * transport_flush, which must be called after the sends of a step; the bytes must stay valid until then.
+ * Never blocks and never fails: what cannot be sent is dropped and counted, and the ring requests it again.
  */
 void transport_send(struct transport *transport, uint32_t target_node_id, const uint8_t *bytes, size_t size);
 void transport_flush(struct transport *transport);
@@ -59,7 +60,7 @@ void transport_flush(struct transport *transport);
 /* Reads and drops what has arrived. */
 void transport_drain(struct transport *transport);
 
-/* The present status; valid until the next call. */
+/* Returns the current status of all nodes and links. It is valid until the next call. */
 const struct link_status_table *transport_links(struct transport *transport);
 
 /* Sets the keys stats.knet.*, and deletes those of nodes and links that are gone. None for udp and udpu. */
@@ -78,20 +79,22 @@ enum q_err transport_reconfigure(struct transport *transport, const struct core_
                                  struct q_failure *why);
 
 /*
- * Applies the present values of those ring settings that concern the transport, and of its log level. Errors
- * as above.
+ * Applies the settings in `totem` that concern the transport, and the current log level. Fails like
+ * transport_reconfigure().
  */
 enum q_err transport_apply(struct transport *transport, const struct totem_settings *totem,
                            struct q_failure *why);
 
-/*
- * The two phases of a key change (docs/spec/totem-protocol.md section 15.5); without a pending key they do
- * nothing.
- */
+/* Starts sending with the new key, if one is loaded (docs/spec/totem-protocol.md section 15.5). */
 void transport_crypto_use(struct transport *transport);
+
+/* Discards the previous key after a few seconds. Does nothing unless transport_crypto_use() replaced one. */
 void transport_crypto_forget(struct transport *transport);
 
-/* Names of the installed plugins of libknet, NULL-terminated; valid until the end of the process. */
+/*
+ * These return the names of the installed plugins of libknet, NULL-terminated; valid until the end of the
+ * process.
+ */
 const char *const *transport_crypto_models(void);
 const char *const *transport_compression_models(void);
 

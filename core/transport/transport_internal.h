@@ -15,10 +15,10 @@
 #include "core/transport/send_batch.h"
 #include "core/transport/transport.h"
 
-/* Operations that a kind has no use for are NULL. */
+/* The operations of one kind of transport. Those for statistics and keys may be NULL. */
 struct transport_backend {
-    size_t size; /* of the kind's structure */
-    /* The kind's own fields are zero. `close` is called even if this fails. */
+    size_t size; /* the size of the struct that embeds struct transport */
+    /* Opens the transport, whose own fields start as zero. `close` is called even if this fails. */
     enum q_err (*open)(struct transport *transport, const struct core_config *config, struct q_failure *why);
     void (*close)(struct transport *transport);
     void (*send)(struct transport *transport, uint32_t target_node_id, const uint8_t *bytes, size_t size);
@@ -41,8 +41,8 @@ struct transport {
     qb_loop_t *loop;
     uint32_t node_id;
     struct transport_handlers handlers;
-    struct node_set nodes;          /* including this one */
-    struct node_link_status *links; /* room for each of them */
+    struct node_set nodes;          /* all configured nodes, including this node */
+    struct node_link_status *links; /* one entry for each node in `nodes` */
     struct link_status_table table;
     struct receive_batch received;
     struct send_batch batch;
@@ -50,7 +50,10 @@ struct transport {
 
 extern const struct transport_backend transport_knet, transport_udp;
 
-/* Calls on_readable with the transport, at high priority. False: fd is -1, or errno says why. */
+/*
+ * Watches `fd` at high priority, and passes the transport to on_readable(). Returns false if `fd` is -1, or
+ * on an error, which is in errno.
+ */
 static inline bool transport_listen(struct transport *transport, int fd, qb_loop_poll_dispatch_fn on_readable)
 {
     if (fd >= 0)

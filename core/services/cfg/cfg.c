@@ -23,7 +23,8 @@
 #define CRYPTO_PHASE 16
 #define CRYPTO_SIZE 24
 #define CRYPTO_REPEAT_MS 1000
-#define CRYPTO_LATE_REPEATS 5 /* repetitions before a late member is named */
+/* After this many repeated announcements, the log names a member that has not loaded the new key. */
+#define CRYPTO_LATE_REPEATS 5
 
 /* ---- lifetime ---- */
 
@@ -125,7 +126,7 @@ static void on_reload(struct cfg *cfg, const struct service_event *event, struct
             }
         }
     }
-    /* Earlier announcements were about another key. Nodes that still wait repeat theirs after the reload. */
+    /* Announcements from before this reload were about another key. Nodes that still wait announce again. */
     if (!cfg->crypto_waits)
         node_set_fini(&cfg->crypto_loaded);
     outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Node %u asks for a reload", event->u.delivered.sender);
@@ -158,7 +159,7 @@ void cfg_crypto_cancel(struct cfg *cfg)
     cfg->crypto_waits = false;
 }
 
-/* A member that has not loaded the new key; 0: all have. */
+/* Returns a member that has not loaded the new key, or 0 if all have. */
 static uint32_t find_late_member(const struct cfg *cfg)
 {
     for (size_t i = 0; cfg->config != NULL && i < cfg->config->node_count; i++) {
@@ -171,10 +172,10 @@ static uint32_t find_late_member(const struct cfg *cfg)
 }
 
 /*
- * A node that used the new key too early could not be decrypted by the others. Each node, an upstream one
- * too, says when it has loaded the key (docs/spec/totem-protocol.md section 15.5); it is used when all
- * members have said so, this node's own newest message has arrived, and no reload is under way: a key that
- * has been replaced meanwhile is not used.
+ * Handles an announcement about a new key. A node that used the new key too early could not be decrypted by
+ * the others. Each node, an upstream one too, says when it has loaded the key (docs/spec/totem-protocol.md
+ * section 15.5); it is used when all members have said so, this node's own newest message has arrived, and no
+ * reload is under way: a key that has been replaced meanwhile is not used.
  */
 static void on_crypto(struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {
@@ -201,7 +202,10 @@ static void on_crypto(struct cfg *cfg, const struct service_event *event, struct
     }
 }
 
-/* Repeated for nodes that were out of reach, and because a late member may have left. */
+/*
+ * Periodically announces again that this node has loaded the new key. Some nodes may have missed that, and
+ * the member that held up the switch may have left.
+ */
 static void repeat_loaded(struct cfg *cfg, uint64_t now_ms, struct outbox *out)
 {
     uint32_t late = find_late_member(cfg);
@@ -222,7 +226,7 @@ static void repeat_loaded(struct cfg *cfg, uint64_t now_ms, struct outbox *out)
 
 /* ---- killing a node ---- */
 
-/* The text in printable form: up to its terminator, with question marks for unprintable bytes. */
+/* Copies text up to its terminator, and replaces unprintable bytes with question marks. */
 static void printable(char text[KILL_REASON_SIZE + 1], const uint8_t *bytes, size_t size)
 {
     size_t count = 0;
@@ -257,7 +261,7 @@ static void on_kill(const struct cfg *cfg, const struct service_event *event, st
     printable(reason, bytes + KILL_REASON, length < KILL_REASON_SIZE ? length : KILL_REASON_SIZE);
     outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Node %u tells this node to exit: %s",
                 event->u.delivered.sender, reason);
-    if (strcmp(reason, "dlm_controld") == 0) /* it gives only its name */
+    if (strcmp(reason, "dlm_controld") == 0) /* dlm_controld gives only its name as the reason */
         snprintf(sentence, sizeof(sentence),
                  "Exiting because dlm_controld on node %u asked for it: this node's locks can no longer be "
                  "trusted, for example after a network partition. Fence or reboot this node.",

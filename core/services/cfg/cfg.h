@@ -26,7 +26,7 @@
 #include "core/services/outbox.h"
 #include "core/services/service.h"
 
-/* Between the nodes. */
+/* The types of cfg's messages between nodes. */
 enum cfg_message {
     CFG_MESSAGE_KILL = 1,
     CFG_MESSAGE_SHUTDOWN = 2,
@@ -34,35 +34,35 @@ enum cfg_message {
     CFG_MESSAGE_CRYPTO = 4
 };
 
-#define CFG_SHUTDOWN_TIMEOUT_MS 5000 /* without the key cfg.shutdown_timeout */
+#define CFG_SHUTDOWN_TIMEOUT_MS 5000 /* the default of cfg.shutdown_timeout */
 #define CFG_LEAVE_TIMEOUT_MS 5000
 
 struct cfg;
 
-/* private_id: distinguishes this run's reload requests from earlier ones of the node. */
+/* Creates the service. `private_id` tells this process's reload requests from those before a restart. */
 struct cfg *cfg_new(uint32_t node_id, uint64_t private_id);
-/* NULL is allowed. */
+/* Frees the service. Accepts NULL. */
 void cfg_free(struct cfg *cfg);
 
 /*
- * The data from which requests are answered; the pointers are kept. keys: runtime.members.* and
- * cfg.shutdown_timeout. links: to be refreshed in place before each request.
+ * Sets the data from which requests are answered; the pointers are kept. `keys` supplies runtime.members.*
+ * and cfg.shutdown_timeout. The caller refreshes `links` in place before each request.
  */
 void cfg_set_view(struct cfg *cfg, const struct core_config *config, const struct cmap_store *keys,
                   const struct link_status_table *links);
 
 /* Applies one event, and appends what must be done to `out`. */
 void cfg_step(struct cfg *cfg, const struct service_event *event, struct outbox *out);
-/* SERVICE_NEVER: none. */
+/* Returns when the next SERVICE_EV_TIME is due, or SERVICE_NEVER. */
 uint64_t cfg_deadline_ms(const struct cfg *cfg);
 
-/* The result of the oldest OUTBOX_RELOAD that has not been answered yet. */
+/* Reports the result of the oldest OUTBOX_RELOAD that has not been answered yet. */
 void cfg_reloaded(struct cfg *cfg, enum cs_error result, struct outbox *out);
-/* After a reload, a new key is loaded: starts its phases, from the beginning if some are under way. */
+/* Starts the switch to the new key that a reload has loaded. A switch that is under way starts over. */
 void cfg_crypto_changed(struct cfg *cfg, struct outbox *out);
-/* After a reload, none is: this node stops telling the others that it has one. */
+/* Stops announcing a new key to the other nodes. Call it when no new key is loaded after a reload. */
 void cfg_crypto_cancel(struct cfg *cfg);
-/* A signal: shuts down without asking any client. */
+/* Shuts down without asking any client, as after a signal. */
 void cfg_shutdown(struct cfg *cfg, struct outbox *out);
 
 #endif

@@ -36,12 +36,12 @@ struct cfg_tracker {
 
 enum cfg_shutdown_flags { CFG_SHUTDOWN_REQUEST = 0, CFG_SHUTDOWN_REGARDLESS = 1, CFG_SHUTDOWN_IMMEDIATE = 2 };
 
-/* WORKING -> ASKING -> WORKING again, or ENDING, which is final. */
+/* ASKING returns to WORKING if the clients refuse the shutdown. There is no way back from ENDING. */
 enum cfg_shutdown_state { CFG_WORKING, CFG_ASKING, CFG_ENDING, CFG_ENDED };
 
 /* A request to reload, on its way through the ring or being carried out. */
 struct cfg_reload {
-    uint64_t conn;   /* the client that waits; 0: none on this node, or no longer */
+    uint64_t conn;   /* the local client that waits for the result, or 0 */
     uint64_t cookie; /* identifies the request when it comes back */
 };
 
@@ -57,47 +57,49 @@ struct cfg {
     const struct cmap_store *keys;
     const struct link_status_table *links;
 
-    struct cfg_tracker *trackers; /* in the order in which they came */
+    struct cfg_tracker *trackers; /* oldest first */
     size_t tracker_count, tracker_capacity;
 
     enum cfg_shutdown_state shutdown;
-    uint64_t requester; /* ASKING; 0: it has disconnected */
-    uint32_t flags;     /* ASKING: of the request */
+    uint64_t requester; /* in CFG_ASKING: the client that asked for the shutdown */
+    uint32_t flags;     /* in CFG_ASKING: the request's enum cfg_shutdown_flags */
     /*
-     * ASKING: how long to wait for replies; ENDING: how long to wait for the ring. 0: to be set as soon as
-     * the time is known.
+     * When to stop waiting for the clients' replies (CFG_ASKING), or for the ring (CFG_ENDING). If it is 0,
+     * the next SERVICE_EV_TIME sets it.
      */
     uint64_t shutdown_deadline_ms;
 
-    struct cfg_reloads ordered; /* by this node, still in the ring */
-    struct cfg_reloads running; /* OUTBOX_RELOAD was given */
+    /* The reloads that this node has requested, and that the ring has not delivered yet. */
+    struct cfg_reloads ordered;
+    /* The reloads that were passed to the shell, and wait for cfg_reloaded(). */
+    struct cfg_reloads running;
 
-    /* own messages of each phase that are still in the ring */
+    /* How many of this node's CFG_CRYPTO_USE and CFG_CRYPTO_FORGET messages are not delivered yet. */
     uint32_t crypto_first_count, crypto_second_count;
     struct node_set crypto_loaded; /* nodes that have loaded the newest key */
-    bool crypto_waits;             /* this node has loaded it and does not use it yet */
+    bool crypto_waits;             /* this node has loaded the newest key, but does not use it yet */
     uint32_t crypto_announcements;
-    /* when to announce again; 0: to be set when the time is known */
+    /* When to announce the new key again. If it is 0, the next SERVICE_EV_TIME sets it. */
     uint64_t crypto_deadline_ms;
 };
 
-/* The answer to a request of this type, zeroed except for its header. */
+/* Appends the answer to a request of this type, zeroed except for its header. */
 uint8_t *cfg_answer(struct outbox *out, enum cfg_request_type type, uint64_t conn, enum cs_error error,
                     size_t size);
 void cfg_answer_short(struct outbox *out, enum cfg_request_type type, uint64_t conn, enum cs_error error);
-/* A message to all nodes, zeroed except for its header. */
+/* Appends a message to all nodes, zeroed except for its header. */
 uint8_t *cfg_multicast(struct outbox *out, enum cfg_message message, size_t size);
 
 /* cfg.c */
 void cfg_order_reload(struct cfg *cfg, uint64_t conn, struct outbox *out);
 
-/* `reason` need not be terminated; at most 255 bytes of it are read. */
+/* Tells a node to exit. `reason` need not be terminated; at most 255 bytes of it are read. */
 void cfg_send_kill(struct outbox *out, uint32_t node_id, const char *reason, size_t length);
 
 /* requests.c */
 void cfg_request(struct cfg *cfg, const struct service_event *event, struct outbox *out);
 
-/* status.c; conn has asked. */
+/* status.c: each of these functions answers a request from `conn`. */
 void cfg_tell_rings(const struct cfg *cfg, uint64_t conn, struct outbox *out);
 void cfg_tell_addresses(const struct cfg *cfg, uint64_t conn, uint32_t node_id, struct outbox *out);
 void cfg_tell_node(const struct cfg *cfg, uint64_t conn, uint32_t node_id, uint32_t version,
@@ -110,7 +112,7 @@ void cfg_track(struct cfg *cfg, uint64_t conn, struct outbox *out);
 void cfg_untrack(struct cfg *cfg, uint64_t conn, struct outbox *out);
 void cfg_try_shutdown(struct cfg *cfg, uint64_t conn, uint32_t flags, uint64_t now_ms, struct outbox *out);
 enum cs_error cfg_reply_shutdown(struct cfg *cfg, uint64_t conn, bool yes, struct outbox *out);
-/* The client has disconnected: it no longer asks or objects. */
+/* Forgets a disconnected client, along with its shutdown request or its reply. */
 void cfg_shutdown_gone(struct cfg *cfg, uint64_t conn, struct outbox *out);
 void cfg_shutdown_delivered(struct cfg *cfg, uint32_t sender, struct outbox *out);
 void cfg_shutdown_time(struct cfg *cfg, uint64_t now_ms, struct outbox *out);

@@ -3,7 +3,10 @@
 #include "core/services/cfg/machine.h"
 #include "core/services/ipc_wire.h"
 
-/* KILL, NODE_ADDRESSES, NODE_STATUS: node id; TRY_SHUTDOWN, TRACK: flags; REPLY_SHUTDOWN: the reply. */
+/*
+ * The offset of a request's first field: the node ID of KILL, NODE_ADDRESSES and NODE_STATUS, the flags of
+ * TRY_SHUTDOWN and TRACK, or the reply of REPLY_SHUTDOWN.
+ */
 #define ONLY_FIELD 16
 #define KILL_REASON_LENGTH 24
 #define KILL_REASON 26
@@ -14,7 +17,8 @@
 #define LOCAL_ANSWER_SIZE 32
 
 static const struct {
-    size_t request_size; /* up to the end of the last field; anything after it is padding */
+    /* The size of the request up to the end of the last field; anything after it is padding. */
+    size_t request_size;
     int32_t answer_id;
 } messages[CFG_REQUEST_COUNT] = {
     [CFG_RING_STATUS] = {IPC_REQUEST_SIZE, 0},

@@ -9,12 +9,9 @@
 #define TEST_EVENT_FLAGS 24
 #define TEST_EVENT_SIZE 32
 
-/* ---- the end ---- */
+/* ---- shutting down ---- */
 
-/*
- * Tells all nodes first. The shutdown begins when this node's own message comes back, or when no ring
- * delivers it.
- */
+/* Announces the shutdown to all nodes. This node leaves when the message comes back, or after a timeout. */
 static void begin_end(struct cfg *cfg, struct outbox *out)
 {
     cfg->shutdown = CFG_ENDING;
@@ -36,7 +33,7 @@ void cfg_shutdown_delivered(struct cfg *cfg, uint32_t sender, struct outbox *out
         leave(cfg, out);
 }
 
-/* ---- the vote ---- */
+/* ---- asking the clients for consent ---- */
 
 static struct cfg_tracker *tracker_of(struct cfg *cfg, uint64_t conn)
 {
@@ -110,7 +107,7 @@ void cfg_try_shutdown(struct cfg *cfg, uint64_t conn, uint32_t flags, uint64_t n
         cfg_answer_short(out, CFG_TRY_SHUTDOWN, conn, CS_ERROR_EXIST);
         return;
     }
-    if (cfg->shutdown == CFG_ASKING) /* an immediate shutdown overrides the vote */
+    if (cfg->shutdown == CFG_ASKING) /* an immediate shutdown does not wait for the replies */
         cfg_answer_short(out, CFG_TRY_SHUTDOWN, cfg->requester, CS_ERROR_OK);
     if (flags == CFG_SHUTDOWN_IMMEDIATE || is_alone(cfg, conn)) {
         cfg_answer_short(out, CFG_TRY_SHUTDOWN, conn, CS_ERROR_OK);

@@ -50,7 +50,7 @@ static const struct node_link_status *find_node(const struct cfg *cfg, uint32_t 
 
 /* ---- links of this node ---- */
 
-/* How this node sees the other over the link. */
+/* Returns a link's status character: 'd' if it is not configured, or else its flags as a digit. */
 static char link_letter(const struct link_status *link)
 {
     if (!link->exists)
@@ -64,7 +64,7 @@ static bool sees_links(const struct cfg *cfg)
     return cfg->config == NULL || cfg->config->transport == CORE_TRANSPORT_KNET;
 }
 
-/* Without knet the other nodes' end of a link is not known. */
+/* Writes a link's status, one character per node. Without knet the status is unknown, and reads "OK". */
 static void put_ring_status(const struct cfg *cfg, size_t link, char status[RINGS_STATUS_SIZE])
 {
     if (!sees_links(cfg)) {

@@ -26,9 +26,10 @@ struct cmap_service {
     struct cmap_store *keys;
     struct cmap_store statistics;
     struct cmap_store sampled; /* empty while nobody tracks statistics */
-    uint64_t sample_at_ms;     /* SERVICE_NEVER: nobody does */
+    uint64_t sample_at_ms;     /* SERVICE_NEVER while nobody tracks statistics */
     uint64_t sampled_at_ms;
-    struct cmap_client self; /* follows all keys, so that each change is recorded; its id is 0 */
+    /* The service's own client, with ID 0. It tracks all keys, so that every change is recorded. */
+    struct cmap_client self;
     struct cmap_changes changes;
 
     struct cmap_connection **connections; /* ascending by conn */
@@ -36,10 +37,10 @@ struct cmap_service {
 
     const struct core_config *config; /* borrowed; may be NULL */
 
-    struct node_set members; /* those whose status is "joined" */
+    struct node_set members; /* the nodes whose status key is "joined" */
     bool has_ring;
     bool came_along;      /* this node had a ring before the present one */
-    bool version_checked; /* once in the life of a daemon */
+    bool version_checked; /* config_version is checked only once per process */
     uint64_t version_highest;
 };
 
@@ -54,14 +55,18 @@ struct cmap_connection *cmap_service_connection(const struct cmap_service *servi
 /* requests.c */
 void cmap_request(struct cmap_service *service, const struct service_event *event, struct outbox *out);
 
-/* samples.c: as cmap_tracker_add and _remove; and what is due. */
+/* Like cmap_tracker_add(), for statistics. The first tracker starts the sampling. */
 enum cs_error cmap_sample_tracker_add(struct cmap_service *service, struct cmap_connection *connection,
                                       uint64_t now_ms, const char *name, uint32_t bits, uint64_t cookie,
                                       uint64_t *handle);
+
+/* Like cmap_tracker_remove(), for statistics. */
 enum cs_error cmap_sample_tracker_remove(struct cmap_service *service, struct cmap_connection *connection,
                                          uint64_t handle, uint64_t *cookie);
-/* Trackers may have been removed with their client. */
+/* Stops the sampling if no tracker is left, for example after a client has disconnected. */
 void cmap_sample_tidy(struct cmap_service *service);
+
+/* Takes a sample of the statistics if one is due, and notifies their trackers. */
 enum cs_error cmap_sample(struct cmap_service *service, uint64_t now_ms, struct outbox *out);
 
 #endif

@@ -31,7 +31,7 @@ enum cmap_request_type {
 #define SET_VALUE 296
 #define GET_ROOM 280
 #define ADJUST_STEP 280
-#define HANDLE 16 /* NEXT, ITERATE_END, TRACK_END */
+#define HANDLE 16 /* in NEXT, ITERATE_END and TRACK_END requests */
 #define TRACK_BITS 280
 #define TRACK_COOKIE 288
 #define SET_MAP_MAP 16
@@ -43,12 +43,14 @@ enum cmap_request_type {
 #define NEXT_ANSWER_NAME 32
 #define NEXT_ANSWER_SIZE 288
 #define NEXT_ANSWER_TYPE 296
-#define ANSWER_HANDLE 24 /* ITERATE, TRACK; TRACK_END: the cookie */
+/* The offset of the handle in the answers to ITERATE and TRACK, and of the cookie for TRACK_END. */
+#define ANSWER_HANDLE 24
 
-#define STORED_SIZE_MAX (CMAP_VALUE_MAX + 1) /* text that was submitted without its terminator */
+#define STORED_SIZE_MAX (CMAP_VALUE_MAX + 1) /* a terminator may be added to submitted text */
 
 static const struct {
-    size_t request_size; /* up to the end of the last field; anything after it is padding */
+    /* The size of the request up to the end of the last field; anything after it is padding. */
+    size_t request_size;
     int32_t answer_id;
     size_t answer_size;
 } messages[CMAP_REQUEST_COUNT] = {
@@ -71,10 +73,11 @@ struct request {
     const uint8_t *bytes;
     size_t size;
     bool is_guest;
-    char name[NAME_SIZE + 1]; /* of requests that have one; too long if it fills its field */
+    /* The key's name, if the request has one. A name of NAME_SIZE characters is too long to be valid. */
+    char name[NAME_SIZE + 1];
 };
 
-/* The answer of a request, zeroed except for its header; `more` bytes behind its fixed part. */
+/* Appends the answer to a request, with `more` bytes after its fixed part. All but the header is zeroed. */
 static uint8_t *answer(struct outbox *out, const struct request *request, enum cs_error error, size_t more)
 {
     return outbox_to_client(out, OUTBOX_ANSWER, request->connection->conn, messages[request->type].answer_id,
@@ -88,7 +91,7 @@ static bool is_about_keys(const struct request *request)
 
 /* ---- changes ---- */
 
-/* The keys that may be set among statistics: not to store a value, but to reset counters. */
+/* Handles a write to the statistics. Only the keys stats.clear.* may be set, which resets counters. */
 static enum cs_error clear_statistics(const char *name, struct outbox *out)
 {
     static const char prefix[] = "stats.clear.";
@@ -160,10 +163,7 @@ static void on_get(struct cmap_service *service, const struct request *request, 
         (void)answer(out, request, error, 0);
         return;
     }
-    /*
-     * Clients expect as many bytes as they asked for, but get no more zeros than the largest value would
-     * have.
-     */
+    /* Clients expect as many bytes as they asked for. Pad the value with zeros, up to the largest size. */
     bytes = answer(out, request, error, room < STORED_SIZE_MAX ? (size_t)room : STORED_SIZE_MAX);
     ipc_put_u64(bytes, GET_ANSWER_SIZE, value.size);
     ipc_put_u8(bytes, GET_ANSWER_TYPE, (uint8_t)value.type);
@@ -266,14 +266,14 @@ static void on_set_map(const struct request *request, struct outbox *out)
     (void)answer(out, request, error, 0);
 }
 
-/* ---- all ---- */
+/* ---- dispatching ---- */
 
 static bool has_name(enum cmap_request_type type)
 {
     return messages[type].request_size >= NAME_END;
 }
 
-/* As many bytes as the length says, at most the whole field, without terminators among them. */
+/* Copies the key's name out of the request. Returns false if the name contains a NUL byte. */
 static bool get_name(struct request *request)
 {
     size_t length = ipc_get_u16(request->bytes, NAME);
@@ -284,7 +284,7 @@ static bool get_name(struct request *request)
     return memchr(request->name, '\0', length) == NULL;
 }
 
-/* Is it complete, and does it claim no more than has arrived? */
+/* Checks the request's size, and extracts its key name if it has one. Returns false if it is malformed. */
 static bool is_whole(struct request *request)
 {
     if (!ipc_request_is_whole(request->bytes, request->size, messages[request->type].request_size))

@@ -2,7 +2,7 @@
 
 #include "core/services/cmap/machine.h"
 
-/* Updates the copy from the statistics. */
+/* Updates service->sampled from the current statistics. */
 static enum cs_error take_sample(struct cmap_service *service, struct cmap_changes *changes)
 {
     const struct cmap_store *now = &service->statistics;

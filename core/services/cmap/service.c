@@ -65,7 +65,7 @@ struct cmap_store *cmap_service_statistics(struct cmap_service *service)
 
 /* ---- connections ---- */
 
-/* Where the entry is, or would be. */
+/* Returns the index at which the connection is, or would be inserted. */
 static size_t connection_place(const struct cmap_service *service, uint64_t conn)
 {
     size_t i;
@@ -178,7 +178,10 @@ static void announce_version(struct cmap_service *service, enum cmap_wire_reason
     memcpy(outbox_head(out, size), bytes, size);
 }
 
-/* Before the first ring there is no node to tell; its synchronisation does. */
+/*
+ * Tells the other nodes if config_version has changed. Before the first ring, that is left to the first
+ * synchronisation.
+ */
 static void announce_changes(struct cmap_service *service, const struct cmap_changes *changes,
                              struct outbox *out)
 {
@@ -230,7 +233,7 @@ static void member_arrived(const struct cmap_service *service, struct cmap_write
     cmap_write(w, cmap_text("joined"), MEMBER "status", node_id);
 }
 
-/* A node that has left and come back at once does both. */
+/* Updates the keys runtime.members.*. A node that left and came back at once is recorded as both. */
 static void record_members(struct cmap_service *service, const struct node_set *members,
                            const struct node_set *transitional)
 {
@@ -290,8 +293,9 @@ static void on_delivered(struct cmap_service *service, const struct service_even
 }
 
 /*
- * Once, when a node that was alone has joined others (docs/spec/totem-protocol.md section 15.1; in the
- * upstream daemon, even a second ring without other nodes counts).
+ * Leaves the ring if another node has a higher config_version. This is checked only once, when the node first
+ * joins others (docs/spec/totem-protocol.md section 15.1). Upstream spends its check on the second ring, even
+ * if the node is still alone.
  */
 static void on_activate(struct cmap_service *service, struct outbox *out)
 {

@@ -30,13 +30,13 @@
 #include "core/services/service.h"
 
 #define CMAP_SAMPLE_INTERVAL_MS 1500
-#define CMAP_SAMPLE_DISTANCE_MS 20 /* at least, between two samples */
+#define CMAP_SAMPLE_DISTANCE_MS 20 /* the shortest time between two samples */
 
 struct cmap_service;
 
 /* Creates the service. From here on changes of the map must be reported, see cmap_service_tell. */
 struct cmap_service *cmap_service_new(uint32_t node_id, struct cmap_store *keys);
-/* NULL is allowed. */
+/* Frees the service. Accepts NULL. */
 void cmap_service_free(struct cmap_service *service);
 
 /*
@@ -47,17 +47,17 @@ void cmap_service_set_config(struct cmap_service *service, const struct core_con
 
 /* Applies one event, and appends what must be done to `out`. */
 void cmap_service_step(struct cmap_service *service, const struct service_event *event, struct outbox *out);
-/* SERVICE_NEVER: none. */
+/* Returns when the next SERVICE_EV_TIME is due, or SERVICE_NEVER. */
 uint64_t cmap_service_deadline_ms(const struct cmap_service *service);
 
 /* The daemon itself has changed keys: notifies trackers, and other nodes if necessary; empties `changes`. */
 void cmap_service_tell(struct cmap_service *service, struct cmap_changes *changes, struct outbox *out);
 
-/* The map of statistics, to be filled by the stack, with NULL for changes. */
+/* Returns the map of statistics, for the stack to fill. Pass NULL as `changes` when writing to it. */
 struct cmap_store *cmap_service_statistics(struct cmap_service *service);
-/* Statistics keys are added or deleted, as when a client connects or disconnects: notify trackers soon. */
+/* Brings the next sample forward. Call it when statistics keys come or go, as when a client connects. */
 void cmap_service_hasten(struct cmap_service *service);
-/* Whether the connection's next request concerns statistics; 0: whether SERVICE_EV_TIME does. */
+/* Returns whether the connection's next request needs statistics; for `conn` 0, the next SERVICE_EV_TIME. */
 bool cmap_service_wants_statistics(const struct cmap_service *service, uint64_t conn);
 
 #endif

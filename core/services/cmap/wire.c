@@ -66,7 +66,7 @@ bool cmap_wire_decode(const uint8_t *bytes, size_t size, enum totem_order order,
             *version = is_number ? totem_get_u64(item + ITEM_VALUE, order) : 0;
             found = true;
         }
-        /* Padded to eight bytes; the padding may be missing at the very end. */
+        /* Each item is padded to eight bytes; the padding may be missing at the very end. */
         length += ITEM_VALUE + (8 - length % 8) % 8;
         at = length > size - at ? size : at + (size_t)length;
     }

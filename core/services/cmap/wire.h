@@ -19,15 +19,15 @@
 enum cmap_wire_reason { CMAP_WIRE_SYNC = 0, CMAP_WIRE_CHANGED = 1 };
 
 /*
- * Writes to zeroed bytes in this machine's byte order; has_version false: the key does not exist. Returns the
- * size.
+ * Encodes the message into zeroed bytes, in this host's byte order, and returns its size. `has_version` is
+ * false if the key does not exist.
  */
 size_t cmap_wire_encode(uint8_t bytes[CMAP_WIRE_SIZE_MAX], enum cmap_wire_reason reason, bool has_version,
                         uint64_t version);
 
 /*
- * `bytes` start at the exec header. The version is 0 if there is none or it is not a u64. False: not such a
- * message, or damaged.
+ * Decodes a message, which starts with its header. *version is 0 if the sender's key is missing or not a u64.
+ * Returns false if the message is damaged or does not name the key.
  */
 bool cmap_wire_decode(const uint8_t *bytes, size_t size, enum totem_order order, uint64_t *version);
 

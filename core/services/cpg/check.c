@@ -10,7 +10,8 @@ static void check_conn(const struct cpg *cpg, const struct cpg_group *group, con
 
     assert(conn->group == group);
     assert(conn->state != CPG_UNJOINED);
-    assert(cpg_group_conn(group, conn->pid) == conn); /* no other is the same member */
+    /* No other connection in the group has the same PID. */
+    assert(cpg_group_conn(group, conn->pid) == conn);
     assert(!conn->gone || (conn->state == CPG_LEAVING && conn->iterations == NULL));
     if (conn->state == CPG_JOINING)
         assert(member == NULL);

@@ -5,7 +5,7 @@
 #include "core/services/cpg/machine.h"
 #include "core/services/ipc_wire.h"
 
-/* Spec corosync-ipc.md sections 3, 4 and 6. */
+/* The IDs of libcpg's requests (docs/spec/corosync-ipc.md sections 3, 4 and 6). */
 enum request_id {
     REQUEST_JOIN = 0,
     REQUEST_LEAVE = 1,
@@ -22,7 +22,7 @@ enum request_id {
     REQUEST_FRAGMENT = 12
 };
 
-/* By request: the id of its answer, and the end of its last field, which it must reach. */
+/* For each request: the ID of its answer, and its minimum size. */
 static const struct {
     int32_t answer_id;
     size_t size;
@@ -44,7 +44,7 @@ static const struct {
 
 #define REQUEST_COUNT (ARRAY_COUNT(requests))
 
-#define GROUP 16 /* in JOIN, MEMBERSHIP */
+#define GROUP 16 /* the offset of the group's name in JOIN and MEMBERSHIP */
 #define HANDLE 16
 #define JOIN_PID 152
 #define JOIN_FLAGS 160
@@ -67,7 +67,7 @@ static const struct {
 #define LOCAL_SIZE 32
 #define LOCAL_NODE 24
 
-/* A group may not have more members than stock libraries have room for (section 2.5). */
+/* Upstream's libcpg has room for only this many members (docs/spec/corosync-ipc.md section 2.5). */
 #define GROUP_MEMBERS_MAX 128
 
 static void answer(struct cpg *cpg, const struct cpg_conn *conn, enum request_id id, enum cs_error error)
@@ -238,7 +238,8 @@ static void tell_local(struct cpg *cpg, const struct cpg_conn *conn)
 static const char buffer_prefix[] = "/dev/shm/corosync_zerocopy-";
 
 /*
- * Not supported, as in newer releases. The client has created a file that the daemon is expected to remove.
+ * Refuses a zero-copy buffer, as newer upstream releases do. The client has already created a file for it,
+ * which the daemon is expected to remove.
  */
 static void refuse_buffer(struct cpg *cpg, const struct cpg_conn *conn, const uint8_t *bytes)
 {
@@ -252,7 +253,7 @@ static void refuse_buffer(struct cpg *cpg, const struct cpg_conn *conn, const ui
     outbox_task(cpg->out, OUTBOX_UNLINK_FILE, 0, path);
 }
 
-/* ---- all of them --------------------------------------------------------------------------------------- */
+/* ---- dispatching ---- */
 
 static void execute(struct cpg *cpg, struct cpg_conn *conn, enum request_id id, const uint8_t *bytes,
                     size_t size)

@@ -37,10 +37,13 @@
 #define CPG_NODE_MEMBERS_MAX 7281
 /* Members on this node, including joining ones; beyond that, CS_ERROR_NO_RESOURCES. */
 #define CPG_LOCAL_MEMBERS_MAX 7168
-/* Per connection; beyond that, or if all iterations together are too large, CS_ERROR_NO_RESOURCES. */
+/*
+ * The limits on open iterations per connection, and on the memory of all iterations together. Beyond them,
+ * the answer is CS_ERROR_NO_RESOURCES.
+ */
 #define CPG_ITERATIONS_MAX 16
 #define CPG_ITERATION_BYTES_MAX (64u << 20)
-/* The payload of one message of a client; stock libraries cut larger ones. */
+/* The largest payload of a client's message. libcpg splits larger messages into fragments. */
 #define CPG_PAYLOAD_MAX (1048576 - 1024)
 
 struct cpg;

@@ -3,7 +3,7 @@
 #include "core/services/cpg/machine.h"
 #include "core/services/ipc_wire.h"
 
-/* The largest payload that an event has room for. */
+/* The size of the largest event header, and the payload for which that leaves room. */
 #define EVENT_HEADS_MAX 200
 #define DELIVERED_MAX (IPC_MESSAGE_MAX - EVENT_HEADS_MAX)
 
@@ -28,7 +28,9 @@ static void on_join(struct cpg *cpg, uint32_t sender, const struct cpg_message *
     q_require_memory(group != NULL);
     if (sender == cpg->node_id)
         conn = cpg_group_conn(group, message->pid);
-    /* A member without a connection would never be removed. */
+    /*
+     * Refuse duplicates, too many members, and a local member without a connection, which would never leave.
+     */
     if (cpg_member_find(group, sender, message->pid) != NULL || node->member_count >= CPG_NODE_MEMBERS_MAX ||
         (sender == cpg->node_id && conn == NULL)) {
         cpg_complain(cpg, &cpg->peers, "node %u: process %u cannot join a group", sender, message->pid);

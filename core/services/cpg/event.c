@@ -4,13 +4,13 @@
 
 #include <string.h>
 
-/* Spec corosync-ipc.md sections 4, 6.6 to 6.8. */
+/* The IDs and layouts of libcpg's events (docs/spec/corosync-ipc.md sections 4 and 6.6 to 6.8). */
 #define EVENT_CHANGE 4
 #define EVENT_MCAST 5
 #define EVENT_RING 13
 #define EVENT_FRAGMENT 17
 
-#define EVENT_GROUP 24 /* of all but EVENT_RING */
+#define EVENT_GROUP 24 /* the offset of the group's name, in all events except EVENT_RING */
 
 #define CHANGE_MEMBERS 160
 #define CHANGE_JOINED 168
@@ -34,10 +34,10 @@
 
 #define RING_ID 24
 #define RING_COUNT 40
-#define RING_NODES 44 /* before the padded end of the rest */
+#define RING_NODES 44 /* the list starts inside the padding of the fixed part */
 #define RING_SIZE 48
 
-/* Stock libraries have room for that many in each list, and do not check. */
+/* Upstream's libcpg has room for this many entries in each list, and does not check for more. */
 #define LIST_MAX 128
 
 static size_t at_most(size_t count)
@@ -51,7 +51,7 @@ static bool listens(const struct cpg_conn *conn)
 }
 
 /*
- * The next connection after `conn`, or the first, that receives the group's events and joined before
+ * Returns the group's next connection after `conn` (NULL to start) that receives events and joined before
  * `sequence`.
  */
 static const struct cpg_conn *next_listener(const struct cpg_group *group, const struct cpg_conn *conn,

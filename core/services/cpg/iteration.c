@@ -5,7 +5,7 @@
 #include "core/services/cpg/machine.h"
 #include "core/services/ipc_wire.h"
 
-/* Spec corosync-ipc.md section 6.10. The values are those of requests. */
+/* The kinds of iteration, numbered as in requests (docs/spec/corosync-ipc.md section 6.10). */
 enum iteration_type { ITERATION_NAMES = 1, ITERATION_GROUP = 2, ITERATION_ALL = 3 };
 
 #define START_GROUP 16
@@ -19,7 +19,7 @@ enum iteration_type { ITERATION_NAMES = 1, ITERATION_GROUP = 2, ITERATION_ALL = 
 #define ANSWER_NEXT_ENTRY 24
 #define ANSWER_FINISH 11
 
-/* An entry as clients know it, behind the name of its group. */
+/* The layout of an entry in an answer: the group's name, then the node ID and the PID. */
 #define ENTRY_SIZE 144
 #define ENTRY_NODE 136
 #define ENTRY_PID 140
@@ -69,7 +69,10 @@ static size_t count_entries(const struct cpg *cpg, enum iteration_type type)
     return count;
 }
 
-/* `only`: NULL for all groups, or if the group does not exist. */
+/*
+ * Starts an iteration by copying its entries. For ITERATION_GROUP, `only` is the group, or NULL if that does
+ * not exist.
+ */
 static enum cs_error take_snapshot(struct cpg *cpg, struct cpg_conn *conn, enum iteration_type type,
                                    const struct cpg_group *only)
 {

@@ -35,14 +35,18 @@ struct cpg_pieces {
 struct cpg_conn {
     uint64_t id;
     enum cpg_conn_state state;
-    bool gone;        /* only kept until its leave comes back */
-    bool silent;      /* has called `finalize` */
-    bool wants_ring;  /* the first change of its group is to be followed by the ring's membership */
-    bool interrupted; /* its group has changed since its first fragment */
+    /* The client has disconnected. The struct is kept until the ring has delivered its LEAVE. */
+    bool gone;
+    /* The client has called cpg_finalize(), and gets no more events. */
+    bool silent;
+    /* The client wants to be told the ring's membership after the first change of its group. */
+    bool wants_ring;
+    /* The group's membership has changed since the client sent the first fragment of its current message. */
+    bool interrupted;
     struct cpg_pieces sent;
-    uint64_t joined_at;      /* a number of cpg->sequence */
+    uint64_t joined_at;      /* cpg->sequence when the join was delivered */
     uint32_t pid;            /* as given by the client when it joined */
-    struct cpg_group *group; /* NULL: UNJOINED */
+    struct cpg_group *group; /* NULL in CPG_UNJOINED */
     TAILQ_ENTRY(cpg_conn) in_group;
     struct cpg_iteration *iterations;
     uint32_t iteration_count;
@@ -51,21 +55,21 @@ struct cpg_conn {
 struct cpg_member {
     uint32_t node_id;
     uint32_t pid;
-    bool reported; /* by its node, in this synchronisation */
+    bool reported; /* its node has listed this member in the current synchronisation */
     bool fresh;    /* added by this synchronisation */
     struct cpg_pieces received;
-    uint64_t first_at; /* when its first fragment arrived, by cpg->sequence */
+    uint64_t first_at; /* cpg->sequence at the first fragment of the member's current message */
 };
 
 #define CPG_KEY_SIZE (2 * CPG_NAME_MAX + 1)
 
-/* Exists while it has members, or connections that want to join. */
+/* A process group. It exists while it has members, or connections that want to join. */
 struct cpg_group {
-    struct name_node node;      /* named `key`: text in the order of the names */
+    struct name_node node;      /* the entry in cpg->groups, under `key` */
     struct cpg_member *members; /* ascending by node and process */
     size_t member_count, member_capacity;
-    TAILQ_HEAD(, cpg_conn) conns; /* of this node, in the order of their joins */
-    uint8_t name[CPG_NAME_SIZE];  /* as in messages, in our order */
+    TAILQ_HEAD(, cpg_conn) conns; /* the local connections, in the order of their joins */
+    uint8_t name[CPG_NAME_SIZE];  /* in the messages' format, in this host's byte order */
     char key[CPG_KEY_SIZE];
 };
 
@@ -78,7 +82,7 @@ struct cpg_node {
 /* The join list that a node has sent in this synchronisation. */
 struct cpg_report {
     uint32_t node_id;
-    uint8_t *bytes; /* a JOIN_LIST */
+    uint8_t *bytes; /* a copy of the CPG_JOIN_LIST message */
     size_t size;
     enum totem_order order;
 };
@@ -93,7 +97,8 @@ struct cpg_sync {
     bool running; /* between INIT and ACTIVATE or ABORT */
     struct totem_ring_id ring_id;
     struct node_set members;
-    struct node_set carried;    /* the `nodes` that have been in all rings since */
+    /* The nodes in cpg->nodes that have been in every ring since that membership was activated. */
+    struct node_set carried;
     struct cpg_report *reports; /* ascending by node */
     size_t report_count, report_capacity;
 };
@@ -103,13 +108,14 @@ struct cpg_sync {
 
 struct cpg {
     uint32_t node_id;
-    struct cpg_conn **conns; /* ascending by id; without disconnected ones */
+    struct cpg_conn **conns; /* the connected clients, ascending by ID */
     size_t conn_count, conn_capacity;
-    size_t local_count; /* connections that are not UNJOINED, gone ones included */
+    /* The number of connections that are not CPG_UNJOINED, including disconnected clients. */
+    size_t local_count;
     struct name_tree groups;
-    struct cpg_node *nodes; /* ascending */
+    struct cpg_node *nodes; /* ascending by ID */
     size_t node_count;
-    struct totem_ring_id ring_id; /* of `nodes` */
+    struct totem_ring_id ring_id; /* the ring whose members are `nodes` */
     struct cpg_sync sync;
     uint64_t sequence; /* orders joins and first fragments */
     uint64_t next_iteration;
@@ -117,7 +123,7 @@ struct cpg {
     struct log_budget peers, clients;
     struct cpg_address *list; /* scratch: added or removed members */
     size_t list_count, list_capacity;
-    /* during a step */
+    /* These are valid only during a step. */
     uint64_t now_ms;
     struct outbox *out;
 };
@@ -135,16 +141,16 @@ struct cpg_node *cpg_node_find(struct cpg *cpg, uint32_t node_id);
 
 struct cpg_name cpg_group_name(const struct cpg_group *group);
 struct cpg_group *cpg_group_find(const struct cpg *cpg, struct cpg_name name);
-/* Creates the group if necessary; NULL without memory. */
+/* Finds or creates a group. Returns NULL if memory runs out. */
 struct cpg_group *cpg_group_get(struct cpg *cpg, struct cpg_name name);
-/* In byte order of the names; the first after NULL. */
+/* Returns the next group in byte order of the names, or NULL at the end. Pass NULL for the first group. */
 struct cpg_group *cpg_group_after(const struct cpg *cpg, const struct cpg_group *group);
 /* Frees the group if it is empty. */
 void cpg_group_tidy(struct cpg *cpg, struct cpg_group *group);
 
 struct cpg_conn *cpg_group_conn(const struct cpg_group *group, uint32_t pid);
 
-/* The first at or after this place; member_count if there is none. */
+/* Returns the index of the first member at or after (node_id, pid), or member_count if there is none. */
 size_t cpg_member_from(const struct cpg_group *group, uint32_t node_id, uint32_t pid);
 struct cpg_member *cpg_member_find(const struct cpg_group *group, uint32_t node_id, uint32_t pid);
 bool cpg_group_has_node(const struct cpg_group *group, uint32_t node_id);
@@ -152,7 +158,7 @@ bool cpg_group_has_node(const struct cpg_group *group, uint32_t node_id);
 struct cpg_member *cpg_member_add(struct cpg *cpg, struct cpg_group *group, uint32_t node_id, uint32_t pid);
 void cpg_member_remove(struct cpg *cpg, struct cpg_group *group, size_t index);
 
-/* ---- cpg_client.c, iteration.c --------------------------------------------------------------------- */
+/* ---- client.c, iteration.c ---- */
 
 void cpg_on_request(struct cpg *cpg, struct cpg_conn *conn, const uint8_t *bytes, size_t size);
 /* Tells all nodes that a member of this node has ended. */
@@ -165,12 +171,15 @@ void cpg_iterations_free(struct cpg *cpg, struct cpg_conn *conn);
 
 /* ---- event.c --------------------------------------------------------------------------------------- */
 
-/* Announces and empties cpg->list: they have been added to the group's members, or taken from them. */
+/* Tells the group's clients that the members in cpg->list have joined or left, and empties that list. */
 void cpg_tell_change(struct cpg *cpg, struct cpg_group *group, bool joined);
 void cpg_tell_ring(struct cpg *cpg);
 void cpg_tell_mcast(struct cpg *cpg, const struct cpg_group *group, uint32_t sender,
                     const struct cpg_message *message);
-/* `first_at`: when its first fragment arrived; connections that joined later do not get this one. */
+/*
+ * Passes a fragment to the group's clients, except those that joined after `first_at`, when the message's
+ * first fragment arrived.
+ */
 void cpg_tell_fragment(struct cpg *cpg, const struct cpg_group *group, uint32_t sender,
                        const struct cpg_message *message, uint64_t first_at);
 
@@ -186,9 +195,9 @@ void cpg_on_join_list(struct cpg *cpg, uint32_t sender, const uint8_t *bytes, si
                       enum totem_order order);
 void cpg_sync_fini(struct cpg *cpg);
 
-/* ---- both ways ----------------------------------------------------------------------------------------- */
+/* ---- shared helpers ---- */
 
-/* Whether a fragment fits what came before it, which is then brought up to date. */
+/* Accounts for one more fragment. Returns false if it does not fit the fragments before it. */
 bool cpg_pieces_take(struct cpg_pieces *pieces, enum cpg_fragment type, uint32_t whole_size, uint32_t size);
 /* Appends to cpg->list. */
 void cpg_list_add(struct cpg *cpg, uint32_t node_id, uint32_t pid, enum cpg_reason reason);

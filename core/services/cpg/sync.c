@@ -23,8 +23,8 @@ void cpg_sync_fini(struct cpg *cpg)
 }
 
 /*
- * After an aborted synchronisation, the members of the one before still apply. A node that was missing in the
- * aborted ring counts as lost, like one that is missing in this ring: it may have been restarted in between.
+ * Begins a synchronisation. If the previous attempt was aborted, the last activated membership still applies.
+ * A node that was missing from the aborted ring also counts as lost, because it may have restarted.
  */
 void cpg_on_sync_init(struct cpg *cpg, const struct service_event *event)
 {
@@ -95,8 +95,10 @@ static struct cpg_report *report_of(struct cpg *cpg, uint32_t node_id)
     return &sync->reports[i];
 }
 
-/* The last list from a node counts: an upstream daemon may first send one that was meant for an aborted
- * ring. */
+/*
+ * Stores a node's join list. Its last list wins, because an upstream daemon may first send a list that was
+ * meant for an aborted ring.
+ */
 void cpg_on_join_list(struct cpg *cpg, uint32_t sender, const uint8_t *bytes, size_t size,
                       enum totem_order order)
 {
@@ -131,7 +133,7 @@ static void drop_lost(struct cpg *cpg, struct cpg_group *group)
     cpg_tell_change(cpg, group, false);
 }
 
-/* The nodes of the new membership, each with the number of its remaining members. */
+/* Replaces cpg->nodes with the new membership, and counts each node's remaining group members. */
 static void change_nodes(struct cpg *cpg)
 {
     const struct node_set *members = &cpg->sync.members;

@@ -8,7 +8,7 @@
 #include "core/services/service.h"
 
 #define GROUP 16
-#define NAME_BYTES 8 /* in a name, behind its length */
+#define NAME_BYTES 8 /* the offset of the characters in a name field, after the length */
 
 #define PROCESS_PID 152
 #define PROCESS_REASON 160
@@ -18,7 +18,7 @@
 
 #define MCAST_LENGTH 152
 #define MCAST_PID 160
-#define MCAST_SOURCE 168 /* node id, and at 8 the cookie */
+#define MCAST_SOURCE 168 /* the node ID, followed 8 bytes later by the cookie */
 
 #define FRAGMENT_WHOLE 152
 #define FRAGMENT_LENGTH 160
@@ -32,7 +32,7 @@
 #define DOWN_LIST_NODES 32
 #define DOWN_LIST_ROOM 384
 
-/* The fixed part of each message, by its function number. */
+/* The size of the fixed part of each message, by its function number. */
 static const size_t sizes[] = {
     [CPG_JOIN] = CPG_PROCESS_SIZE,
     [CPG_LEAVE] = CPG_PROCESS_SIZE,

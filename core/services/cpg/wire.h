@@ -18,9 +18,10 @@
 #include "core/totem/octets.h"
 
 #define CPG_NAME_MAX 128
-#define CPG_NAME_SIZE 136 /* of a name in a message: length, padding, bytes */
+/* The size of a name in a message: length, padding, bytes. */
+#define CPG_NAME_SIZE 136
 
-/* The values are function numbers. */
+/* The values are the function numbers in the message header. */
 enum cpg_message_type {
     CPG_JOIN = 0,
     CPG_LEAVE = 1,
@@ -39,7 +40,7 @@ enum cpg_reason {
     CPG_REASON_PROCESS_DOWN = 5
 };
 
-/* The values are those of messages. */
+/* A fragment's position in its message. The values are used on the wire. */
 enum cpg_fragment { CPG_FRAGMENT_FIRST = 1, CPG_FRAGMENT_MIDDLE = 2, CPG_FRAGMENT_LAST = 3 };
 
 struct cpg_name {
@@ -50,18 +51,18 @@ struct cpg_name {
 struct cpg_message {
     enum cpg_message_type type;
     enum totem_order order;
-    struct cpg_name group; /* JOIN, LEAVE, MCAST, FRAGMENT, as is the pid */
+    struct cpg_name group; /* `group` and `pid` are set for JOIN, LEAVE, MCAST and FRAGMENT */
     uint32_t pid;
-    enum cpg_reason reason; /* JOIN, LEAVE */
-    const uint8_t *entries; /* JOIN_LIST */
+    enum cpg_reason reason; /* for JOIN and LEAVE */
+    const uint8_t *entries; /* for JOIN_LIST; see cpg_message_entry() */
     size_t entry_count;
-    const uint8_t *data; /* MCAST, FRAGMENT */
+    const uint8_t *data; /* for MCAST and FRAGMENT: the payload */
     uint32_t data_size;
-    uint32_t whole_size; /* FRAGMENT: of the message that it is a part of */
+    uint32_t whole_size; /* for FRAGMENT: the size of the whole message */
     enum cpg_fragment fragment;
 };
 
-/* Q_ERR_NOT_FOUND: not a message of this service. Q_ERR_INVALID: one of them, but damaged. */
+/* Decodes a message. Fails with Q_ERR_NOT_FOUND for an unknown type, or Q_ERR_INVALID if it is damaged. */
 enum q_err cpg_message_decode(const uint8_t *bytes, size_t size, enum totem_order order,
                               struct cpg_message *message);
 
@@ -73,7 +74,7 @@ struct cpg_entry {
 struct cpg_entry cpg_message_entry(const struct cpg_message *message, size_t index);
 
 /* Outgoing messages are written into zeroed bytes, without the payload. */
-#define CPG_PROCESS_SIZE 168 /* JOIN, LEAVE */
+#define CPG_PROCESS_SIZE 168 /* the size of a JOIN or LEAVE */
 #define CPG_JOIN_LIST_SIZE 24
 #define CPG_ENTRY_SIZE 144
 #define CPG_MCAST_SIZE 184
@@ -98,9 +99,9 @@ void cpg_put_mcast(uint8_t bytes[CPG_MCAST_SIZE], const struct cpg_source *sourc
 void cpg_put_fragment(uint8_t bytes[CPG_FRAGMENT_SIZE], const struct cpg_source *source,
                       enum cpg_fragment type, uint32_t whole_size, uint32_t size);
 
-/* A name of CPG_NAME_SIZE bytes. False: it is too long. */
+/* Reads a group's name from a field of CPG_NAME_SIZE bytes. Returns false if the name is too long. */
 bool cpg_get_name(const uint8_t *bytes, enum totem_order order, struct cpg_name *name);
-/* Into zeroed bytes, in our order. */
+/* Writes a group's name into zeroed bytes, in this host's byte order. */
 void cpg_put_name(uint8_t *bytes, struct cpg_name name);
 
 #endif

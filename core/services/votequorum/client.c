@@ -7,8 +7,8 @@
 #include "core/services/ipc_wire.h"
 #include "core/services/votequorum/machine.h"
 
-/* In requests. */
-#define ONLY_FIELD 16 /* GET_INFO node id; SET_EXPECTED, SET_VOTES votes */
+/* The offsets of fields in requests. */
+#define ONLY_FIELD 16 /* the node ID in GET_INFO; the votes in SET_EXPECTED and SET_VOTES */
 #define SET_VOTES_NODE 20
 #define TRACK_CONTEXT 16
 #define TRACK_FLAGS 24
@@ -19,7 +19,7 @@
 #define POLL_RING 280
 #define MASTER_WINS_ALLOW 272
 
-/* The end of the last field; anything after it is padding. */
+/* The minimum size of each request: up to the end of its last field, without padding. */
 static const size_t request_sizes[] = {
     [VOTEQUORUM_GET_INFO] = ONLY_FIELD + 4,
     [VOTEQUORUM_SET_EXPECTED] = ONLY_FIELD + 4,
@@ -35,7 +35,7 @@ static const size_t request_sizes[] = {
 
 /* ---- get info ------------------------------------------------------------------------------------------ */
 
-/* The flags that describe the answering node, whichever node was asked about. */
+/* Returns the flags that describe the answering node, whichever node was asked about. */
 static uint32_t local_flags(const struct votequorum *vq)
 {
     const struct votequorum_options *options = &vq->settings.options;
@@ -81,7 +81,7 @@ static void put_info(struct votequorum *vq, const struct votequorum_node *node, 
     memcpy(bytes + INFO_DEVICE_NAME, vq->device_name, VOTEQUORUM_NAME_SIZE);
 }
 
-/* node_id 0: this node. */
+/* Answers GET_INFO. A `node_id` of 0 means this node. */
 static void on_get_info(struct votequorum *vq, uint64_t conn, uint32_t node_id)
 {
     const struct votequorum_node *node = votequorum_find_node(vq, node_id != 0 ? node_id : vq->own_id);
@@ -117,7 +117,7 @@ static enum cs_error on_set_expected(struct votequorum *vq, bool can_send, uint3
     return CS_ERROR_OK;
 }
 
-/* Would the quorum be plausible with these votes? */
+/* Returns whether, with *votes set to `value`, the quorum would be between half and all of the votes. */
 static bool votes_make_sense(struct votequorum *vq, uint32_t *votes, uint32_t value)
 {
     uint32_t kept = *votes;
@@ -149,7 +149,7 @@ static enum cs_error on_set_votes(struct votequorum *vq, bool can_send, uint32_t
 
 /* ---- trackers ------------------------------------------------------------------------------------------ */
 
-/* The index; tracker_count: there is none. */
+/* Returns the index of the connection's tracker, or tracker_count if it has none. */
 static size_t find_tracker(const struct votequorum *vq, uint64_t conn)
 {
     size_t i = 0;

@@ -12,7 +12,7 @@
 
 /* ---- the table ----------------------------------------------------------------------------------------- */
 
-/* Where the entry is, or would be. */
+/* Returns the index at which the node is, or would be inserted. */
 static size_t position(const struct votequorum *vq, uint32_t node_id)
 {
     size_t i;
@@ -130,7 +130,7 @@ void votequorum_set_waiting(struct votequorum *vq, bool waiting)
         votequorum_publish(vq, WAIT_FOR_ALL_STATUS, CMAP_U8, waiting);
 }
 
-/* last_man_standing counts nodes, so each node must have one vote. */
+/* Disables last_man_standing if a node has more than one vote, because that rule counts nodes. */
 static void check_last_man_standing(struct votequorum *vq)
 {
     for (size_t i = 0; i < vq->node_count && vq->settings.options.last_man_standing; i++)
@@ -162,7 +162,7 @@ static void take_expected(struct votequorum *vq, const struct votequorum_verdict
                 vq->nodes[i].expected_votes = verdict->everybodys_expected;
 }
 
-/* The last membership that was quorate by its votes decides later ties. */
+/* Remembers a membership that is quorate by its votes, because later ties are decided by it. */
 static void remember_membership(struct votequorum *vq, const struct votequorum_view *view)
 {
     node_set_fini(&vq->quorate_with);
@@ -222,7 +222,7 @@ void votequorum_count(struct votequorum *vq, struct votequorum_question question
     if (verdict.reason == VOTEQUORUM_BY_VOTES)
         remember_membership(vq, &view);
     set_flag(&votequorum_own(vq)->flags, VOTEQUORUM_FLAG_QUORATE, verdict.quorate);
-    /* In a synchronisation the votes of nodes that join may still come: its end decides whether to wait. */
+    /* During a synchronisation, joining nodes may yet report their votes. Waiting is decided at its end. */
     if (vq->settings.options.wait_for_all)
         votequorum_set_waiting(vq, verdict.waiting && !vq->synchronising);
     if (verdict.quorate == was_quorate)

@@ -2,11 +2,12 @@
 #include "core/services/votequorum/machine.h"
 
 /*
- * This node's own message. Its own table is authoritative whatever the message says (votequorum.h); it shows
- * that the ring has delivered it, and what peers believe now: if that is out of date, a new one is sent. A
- * newer one may already be on its way, in which case another does no harm. Another node may have announced
- * different expected votes since it was sent; peers, which receive it now, use the value in it, and so does
- * this node.
+ * Handles this node's own NODE_INFO when the ring delivers it. The message never changes our flags or votes
+ * (votequorum.h), but it shows what the peers now believe. If that is out of date, we send a correction; a
+ * duplicate does no harm.
+ *
+ * Another node may have announced lower expected votes since the message was sent. The peers now adopt the
+ * value in the message, so this node does too.
  */
 static void on_own_info(struct votequorum *vq, const struct votequorum_message *message)
 {

@@ -20,7 +20,7 @@ static void set_name(char name[VOTEQUORUM_NAME_SIZE], const char *from)
 
 /* ---- the device's state -------------------------------------------------------------------------------- */
 
-/* This synchronisation need not wait any longer. */
+/* Stops waiting for the device, so that the synchronisation can continue. */
 static void end_wait(struct votequorum *vq)
 {
     vq->device_is_awaited = false;
@@ -31,10 +31,10 @@ static void end_wait(struct votequorum *vq)
 }
 
 /*
- * All nodes are told about a change. A vote that the device gives counts when the ring has delivered the
- * message; one that it withdraws stops counting at once. A ring that has lost a member delivers nothing until
- * the next one has formed, and for those seconds this node would keep using a vote that others may have been
- * given.
+ * Sets the flags of this node's device, and tells all nodes if they changed. A vote that the device gives
+ * counts when the ring has delivered the message; one that it withdraws stops counting at once. A ring that
+ * has lost a member delivers nothing until the next one has formed, and for those seconds this node would
+ * keep using a vote that others may have been given.
  */
 static void set_flags(struct votequorum *vq, uint32_t flags)
 {
@@ -113,7 +113,10 @@ static enum cs_error check_registered(const struct votequorum *vq, const char *n
     return CS_ERROR_OK;
 }
 
-/* Answered when the registration comes back, unless it is refused here. */
+/*
+ * Registers the device. Unless the result is known at once, the client is answered when the ring has
+ * delivered the registration.
+ */
 void votequorum_register(struct votequorum *vq, uint64_t conn, bool can_send, const char *name)
 {
     enum cs_error error = CS_ERROR_OK;
@@ -216,8 +219,8 @@ enum cs_error votequorum_master_wins(struct votequorum *vq, const char *name, ui
 /* ---- messages ------------------------------------------------------------------------------------------ */
 
 /*
- * Only a registration that a client is waiting for registers the device: in every synchronisation the name is
- * repeated for new nodes.
+ * Completes a registration that a client asked for. Our other registration messages are ignored here: every
+ * synchronisation sends one, just to tell new nodes the device's name.
  */
 static void on_own_registration(struct votequorum *vq, const char *name)
 {

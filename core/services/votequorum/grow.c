@@ -10,7 +10,7 @@
  */
 #include "core/services/votequorum/machine.h"
 
-/* A new node has not reported its votes yet. */
+/* Returns a node's votes. For a node that has not reported them yet, uses the node list, or else 1. */
 static uint32_t votes_of_node(const struct votequorum *vq, uint32_t node_id)
 {
     const struct votequorum_node *node = votequorum_find_node(vq, node_id);
@@ -70,11 +70,12 @@ void votequorum_expect_new_nodes(struct votequorum *vq)
 
     wait_if_outvoted(vq);
     node_set_intersect(&vq->counted, &vq->listed);
-    if (own->expected_votes < counted_votes(vq)) /* they were lowered in the previous ring */
+    /* If the previous ring lowered the expected votes, forget the nodes that were not in it. */
+    if (own->expected_votes < counted_votes(vq))
         node_set_intersect(&vq->counted, &vq->previous);
     has_new_node = !node_set_is_subset(&vq->members, &vq->counted);
     node_set_unite(&vq->counted, &vq->members);
-    /* If no node is missing, the ordinary count raises them when the new node reports. */
+    /* If no node is missing, the normal count raises the expected votes when the new node reports. */
     if (!has_new_node || node_set_equal(&vq->counted, &vq->members) ||
         own->expected_votes >= counted_votes(vq))
         return;

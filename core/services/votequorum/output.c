@@ -61,7 +61,7 @@ void votequorum_send_registration(struct votequorum *vq, bool registers, const c
 #define QUORUM_IS_QUORATE 24
 #define QUORUM_CONTEXT 32
 #define QUORUM_COUNT 40
-#define QUORUM_NODES 48 /* id, state */
+#define QUORUM_NODES 48 /* a list of pairs: node ID and state */
 #define EXPECTED_ID 4
 #define EXPECTED_CONTEXT 24
 #define EXPECTED_VOTES 32
@@ -77,7 +77,7 @@ bool votequorum_shows_quorate(const struct votequorum *vq)
     return votequorum_is_quorate(vq) && !vq->is_suspended;
 }
 
-/* All nodes ever seen, and the device, as node 0 in state 0, if it is registered here. */
+/* Sends a quorum event. It lists all nodes ever seen, and a registered device as node 0 in state 0. */
 void votequorum_tell_quorum(struct votequorum *vq, const struct votequorum_tracker *tracker)
 {
     bool has_device = votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_REGISTERED);

@@ -43,7 +43,10 @@ static uint64_t total(const struct votequorum_view *view, bool device_casts_vote
     return votes_of_voters(view) + (device_casts_vote ? view->device_votes : 0);
 }
 
-/* `own_expected`: ours may just have risen. `by_nodes`: 0, or the recounted expected votes. */
+/*
+ * Computes the quorum. `own_expected` replaces this node's expected votes in the view. `by_nodes`, unless it
+ * is 0, replaces the expected votes of all voters.
+ */
 static uint64_t quorum_of(const struct votequorum_view *view, uint64_t own_expected, uint64_t by_nodes,
                           bool allow_decrease)
 {
@@ -84,13 +87,16 @@ uint32_t votequorum_highest_expected(const struct votequorum_view *view)
     return highest;
 }
 
-/* The earlier membership by which ties are decided. */
+/* Returns the earlier membership by which ties are decided. */
 static const struct node_set *those_before(const struct votequorum_view *view)
 {
     return view->quorate_with->count > 0 ? view->quorate_with : view->previous;
 }
 
-/* The first listed node of the earlier membership decides; if it had none, any listed node will do. */
+/*
+ * Applies a tie-breaker list. We win if we have the first listed node that was in the earlier membership. If
+ * no listed node was, we win with any listed node.
+ */
 static bool list_wins(const struct votequorum_view *view)
 {
     bool is_any_here = false;
@@ -120,7 +126,7 @@ bool votequorum_wins_tie(const struct votequorum_view *view)
     return false;
 }
 
-/* The node with the smallest rank decides a tie; UINT64_MAX: it never does. */
+/* Returns a node's rank. The node with the smallest rank decides a tie; UINT64_MAX never does. */
 static uint64_t rank(const struct votequorum_options *options, uint32_t node_id)
 {
     if (options->tie_breaker == VOTEQUORUM_TIE_BREAKER_LOWEST)
@@ -148,8 +154,9 @@ bool votequorum_ring_has_other_tie_breaker(const struct votequorum_view *view)
 }
 
 /*
- * A member that has been away may have formed a majority with the other partition. That partition then breaks
- * ties by the best node of that majority, which is one of its own unless the member outranks them all.
+ * Returns whether the other partition might also win the tie. A member that has been away may have formed a
+ * majority with the other partition. That partition then breaks ties by the best node of that majority, which
+ * is one of its own unless the member outranks them all.
  */
 static bool rival_may_win_tie(const struct votequorum_view *view)
 {
@@ -173,14 +180,15 @@ bool votequorum_starts_window(const struct votequorum_view *view)
         return false;
     if (!node_set_is_subset(view->previous, view->members) && count >= view->quorum)
         return true;
-    /* The lowest node, whichever tie-breaker is set, as in the upstream daemon. */
+    /* Like the upstream daemon, look for the lowest node here, whichever tie-breaker is configured. */
     return view->options->tie_breaker != VOTEQUORUM_TIE_BREAKER_NONE && count <= view->quorum &&
            node_set_has(view->members, view->lowest_node_id);
 }
 
 /*
- * Half of the votes, after a loss that leaves room for no more than one other partition of that size. The
- * upstream daemon rounds an odd sum down, although the other side may then have a majority.
+ * Returns whether we have exactly half of the votes, after a loss that leaves room for no more than one other
+ * partition of that size. The upstream daemon rounds an odd sum down, although the other side may then have a
+ * majority.
  */
 static bool is_tie(const struct votequorum_view *view, uint64_t total_votes, uint64_t own_expected,
                    uint64_t quorum)

@@ -51,21 +51,25 @@ struct votequorum_view {
     const struct votequorum_options *options;
     const struct votequorum_voter *voters;
     size_t voter_count;
-    size_t own;                      /* index of this node among the voters */
-    uint32_t device_votes;           /* 0: there is no device */
-    uint32_t quorum;                 /* so far */
-    bool waiting;                    /* for all */
-    bool master_wins;                /* as last set by this node's device */
-    uint32_t expected_votes_barrier; /* allow_downscale: the quorum is not counted from fewer */
-    uint32_t lowest_node_id;         /* of the voters when they were last quorate by votes; 0: never yet */
+    size_t own;            /* index of this node among the voters */
+    uint32_t device_votes; /* 0: there is no device */
+    uint32_t quorum;       /* the quorum before this decision */
+    bool waiting;          /* the node is waiting because of wait_for_all */
+    bool master_wins;      /* as last set by this node's device */
+    /* With allow_downscale, the quorum is computed from at least this many expected votes. */
+    uint32_t expected_votes_barrier;
+    /* The lowest and highest node IDs in `quorate_with`, or 0 if it is empty. */
+    uint32_t lowest_node_id;
     uint32_t highest_node_id;
-    /* nodes that are no longer configured may still be quorate: two_node has to wait */
+    /* Nodes that were removed from the node list may still be quorate, so two_node does not apply yet. */
     bool is_shrinking;
-    const struct node_set *members;      /* of the ring */
-    const struct node_set *previous;     /* of the ring before it */
-    const struct node_set *quorate_with; /* voters when they were last quorate by votes; empty: never yet */
-    const struct node_set *stayed;       /* those that have been in all our rings since */
-    const struct node_set *listed;       /* the node list */
+    const struct node_set *members;  /* the members of the current ring */
+    const struct node_set *previous; /* the members of the previous ring */
+    /* The voters when this node was last quorate by votes. Empty if it never was. */
+    const struct node_set *quorate_with;
+    /* The nodes in `quorate_with` that have been in all our rings since then. */
+    const struct node_set *stayed;
+    const struct node_set *listed; /* the node list */
 };
 
 struct votequorum_question {
@@ -84,27 +88,29 @@ enum votequorum_reason {
 
 struct votequorum_verdict {
     enum votequorum_reason reason;
-    bool quorate;                 /* what the reason says; false while waiting */
-    bool waiting;                 /* from now on */
-    uint32_t own_expected;        /* from now on; more than before: clients are told */
-    uint32_t everybodys_expected; /* not 0: then of this node too */
+    bool quorate; /* follows from `reason` */
+    bool waiting; /* the node must now wait for all nodes */
+    /* This node's new expected votes. If they have risen, clients are told. */
+    uint32_t own_expected;
+    /* If not 0, the new expected votes of all members. This overrides own_expected. */
+    uint32_t everybodys_expected;
     uint32_t quorum;
-    uint32_t total_votes; /* T */
+    uint32_t total_votes; /* "T" in the rules above */
 };
 
 struct votequorum_verdict votequorum_decide(const struct votequorum_view *view,
                                             struct votequorum_question question);
 
-/* T as seen from this voter, with its own device: the answer to a client that asks about that node. */
+/* Returns the sum of the voters' votes, plus the device's if `device_casts_vote`. */
 uint32_t votequorum_total_votes(const struct votequorum_view *view, bool device_casts_vote);
 
 /*
- * The quorum if the highest expected votes were `expected_votes` (0: unchanged) and the quorum were allowed
- * to fall.
+ * Returns the quorum if the highest expected votes were `expected_votes` (0: unchanged) and the quorum were
+ * allowed to fall.
  */
 uint32_t votequorum_quorum_if(const struct votequorum_view *view, uint32_t expected_votes);
 
-/* Of all voters; 0 without any. */
+/* Returns the highest expected votes of any voter, or 0 if there are no voters. */
 uint32_t votequorum_highest_expected(const struct votequorum_view *view);
 
 /* Does this partition win the tie, now that half of the votes are lost? */

@@ -144,7 +144,7 @@ void votequorum_configure(struct votequorum *vq, const struct votequorum_config 
 void votequorum_cancel_wait(struct votequorum *vq, struct outbox *out)
 {
     vq->out = out;
-    /* The trackers have been notified of the 1. */
+    /* Reset the key. Its trackers have already seen the client set it. */
     votequorum_publish(vq, "quorum.cancel_wait_for_all", CMAP_U8, 0);
     votequorum_send_announcement(vq, VOTEQUORUM_ANNOUNCE_CANCEL_WAIT, vq->own_id, 0);
 }
@@ -168,15 +168,15 @@ static void mark_dead(struct votequorum *vq)
     }
 }
 
-/*
- * Every node counts as before until it sends new information; one that sends none is still a member of the
- * ring.
- */
+/* Begins a synchronisation. Each member keeps its previous votes until it reports again. */
 static void on_init(struct votequorum *vq, const struct service_event *event)
 {
     struct votequorum_view view = votequorum_view(vq);
 
-    /* Others may have counted the former ring as a majority, though this node did not: it too was away. */
+    /*
+     * Other nodes may have counted the previous ring as a majority, although this node did not. So for the
+     * tie-breaker, this node counts as having been away.
+     */
     if (votequorum_ring_has_other_tie_breaker(&view))
         node_set_remove(&vq->stayed, vq->own_id);
     node_set_copy(&vq->members, event->u.init.members);
@@ -198,8 +198,8 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
 }
 
 /*
- * This node's own information first: upstream peers must know a node before they receive its device
- * information.
+ * Sends this node's state to the new ring. The node's own information goes first, because upstream peers must
+ * know a node before they receive its device information.
  */
 static void on_process(struct votequorum *vq)
 {
@@ -207,7 +207,9 @@ static void on_process(struct votequorum *vq)
     votequorum_send_device_info(vq);
     if (vq->device_name[0] != '\0')
         votequorum_send_registration(vq, true, vq->device_name);
-    /* Done here, so that clients do not see "not quorate" until the announcement is delivered. */
+    /*
+     * Announce lower expected votes during the synchronisation, or clients would briefly see "not quorate".
+     */
     (void)votequorum_end_shrink(vq);
     for (size_t i = 0; i < vq->tracker_count; i++)
         votequorum_tell_nodelist(vq, &vq->trackers[i]);
@@ -216,7 +218,7 @@ static void on_process(struct votequorum *vq)
         outbox_sync_done(vq->out, SERVICE_VOTEQUORUM);
 }
 
-/* At the end of a synchronisation, whether it was completed or not. */
+/* Restarts wait_for_all if a synchronisation ends, or is aborted, without quorum. */
 static void wait_if_not_quorate(struct votequorum *vq)
 {
     if (vq->settings.options.wait_for_all && !votequorum_is_quorate(vq))
@@ -248,7 +250,10 @@ static void on_activate(struct votequorum *vq)
 
 /* ---- the clock ----------------------------------------------------------------------------------------- */
 
-/* Not while the ring changes: nodes that have left would be counted, and new ones would not. */
+/*
+ * Returns the end of last_man_standing's window. It cannot end while the ring changes, because departed nodes
+ * would still be counted, and new nodes would not.
+ */
 static uint64_t window_deadline_ms(const struct votequorum *vq)
 {
     return vq->ring_is_gone || vq->synchronising ? SERVICE_NEVER : vq->window_end_ms;
@@ -280,7 +285,7 @@ void votequorum_peer_ends(struct votequorum *vq, uint32_t node_id)
         node->has_ended = true;
 }
 
-/* All other nodes count without this one from now on. */
+/* With allow_downscale, tells the other nodes to stop expecting this node's votes. */
 void votequorum_shutdown(struct votequorum *vq, struct outbox *out)
 {
     vq->out = out;

@@ -39,7 +39,7 @@
 #include "core/services/quorum.h"
 #include "core/services/service.h"
 
-/* The values are those clients see. */
+/* A node's state, numbered as in libvotequorum. */
 enum votequorum_node_state { VOTEQUORUM_MEMBER = 1, VOTEQUORUM_DEAD = 2, VOTEQUORUM_LEAVING = 3 };
 
 /* The values are request ids. */
@@ -79,34 +79,37 @@ enum votequorum_info_flag {
 struct votequorum;
 
 /*
- * The outside state that it changes, all owned by the caller: the stack reports the `changes` of `keys` after
- * each call.
+ * The outside state that votequorum changes. The caller owns all of it, and tells cmap's trackers about
+ * `changes` after each call.
  */
 struct votequorum_surroundings {
-    struct quorum *quorum;   /* is given each verdict */
-    struct cmap_store *keys; /* runtime.votequorum.* (spec section 7.1) */
+    struct quorum *quorum;   /* the quorum service, which publishes each result */
+    struct cmap_store *keys; /* for runtime.votequorum.* (docs/spec/votequorum.md section 7.1) */
     struct cmap_changes *changes;
 };
 
 /* Creates the service. `order` is this host's byte order. */
 struct votequorum *votequorum_new(enum totem_order order, const struct votequorum_surroundings *surroundings);
-/* NULL is allowed. */
+/* Frees the service. Accepts NULL. */
 void votequorum_free(struct votequorum *vq);
 
-/* At the start, and whenever quorum.* or nodelist.* may have changed. `config->node_id` stays the same. */
+/*
+ * Applies the configuration. Call it at the start, and whenever quorum.* or nodelist.* may have changed.
+ * `config->node_id` stays the same.
+ */
 void votequorum_configure(struct votequorum *vq, const struct votequorum_config *config, struct outbox *out);
 
 /* Applies one event, and appends what must be done to `out`. */
 void votequorum_step(struct votequorum *vq, const struct service_event *event, struct outbox *out);
-/* SERVICE_NEVER: none. */
+/* Returns when the next SERVICE_EV_TIME is due, or SERVICE_NEVER. */
 uint64_t votequorum_deadline_ms(const struct votequorum *vq);
 
-/* quorum.cancel_wait_for_all has been set. */
+/* Tells all members to end wait_for_all, after a client has set quorum.cancel_wait_for_all. */
 void votequorum_cancel_wait(struct votequorum *vq, struct outbox *out);
 /*
- * The process has not run since `since_ms`. If that is the device's timeout or longer, a poll may have waited
- * all that time, and a rival may hold the vote by now. So polls for the present ring count as NO until the
- * device itself says NO, or for two timeouts. Returns whether the pause was that long.
+ * Reports that the process has not run since `since_ms`. If that is the device's timeout or longer, a poll
+ * may have waited all that time, and a rival may hold the vote by now. So polls for the present ring count as
+ * NO until the device itself says NO, or for two timeouts. Returns whether the pause was that long.
  */
 bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t now_ms);
 /*
@@ -119,7 +122,7 @@ bool votequorum_suspend(struct votequorum *vq, struct outbox *out);
  * node that is not quorate is suspended, so that the ring's late messages cannot make it quorate.
  */
 void votequorum_on_ring_gone(struct votequorum *vq);
-/* Call it before SERVICE_EV_SYNC_ACTIVATE, which tells the clients. */
+/* Ends a suspension. Call it before SERVICE_EV_SYNC_ACTIVATE, which tells the clients. */
 void votequorum_resume(struct votequorum *vq);
 /*
  * Whether the newest ring reaches the quorum without another message: with the nodes that remain in it, and
@@ -129,13 +132,16 @@ bool votequorum_ring_has_votes(const struct votequorum *vq);
 /* Whether these members would be quorate as a partition of their own, with or without the device's vote. */
 bool votequorum_partition_has_quorum(struct votequorum *vq, const struct node_set *partition,
                                      bool with_device);
-/* Whether the last synchronised ring had members besides these, and its quorum depends on them. */
+/*
+ * Returns whether the last synchronised ring had members besides `present`, and `present` has no quorum
+ * without them and the device.
+ */
 bool votequorum_needs_others(struct votequorum *vq, const struct node_set *present);
-/* quorum.device.sync_timeout while the device's last word is YES, for whichever ring; otherwise 0. */
+/* Returns quorum.device.sync_timeout while the device casts its vote, even for an earlier ring; else 0. */
 uint32_t votequorum_device_wait_ms(const struct votequorum *vq);
-/* A member has announced a clean stop. */
+/* Notes that a member has announced a clean shutdown. */
 void votequorum_peer_ends(struct votequorum *vq, uint32_t node_id);
-/* This node is about to leave cleanly: flush what is sent. */
+/* Prepares a clean shutdown. The caller must send the resulting messages before it leaves the ring. */
 void votequorum_shutdown(struct votequorum *vq, struct outbox *out);
 
 /* Asserts the invariants (tests, simulator, fuzzers). */

@@ -46,7 +46,7 @@ static void put_name(uint8_t *bytes, const char *name)
     memcpy(bytes, name, length);
 }
 
-/* The rest of the field is cleared, so that equal messages are equal byte for byte. */
+/* Reads a device's name. The rest of the field is cleared, so that equal messages are equal byte for byte. */
 static bool get_name(const uint8_t *bytes, char name[VOTEQUORUM_NAME_SIZE])
 {
     size_t length = strnlen((const char *)bytes, VOTEQUORUM_NAME_SIZE);

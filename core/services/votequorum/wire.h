@@ -18,22 +18,22 @@
 #include "common/base/err.h"
 #include "core/totem/octets.h"
 
-#define VOTEQUORUM_NAME_SIZE 255 /* of a device, with the terminator */
+#define VOTEQUORUM_NAME_SIZE 255 /* a device's name, including the terminator */
 #define VOTEQUORUM_MESSAGE_SIZE_MAX 528
 
 /* A node's flags. Newer releases have more, which are never set here. */
 enum votequorum_node_flag {
     VOTEQUORUM_FLAG_QUORATE = 1,
-    VOTEQUORUM_FLAG_LEAVING = 2, /* is being stopped cleanly, and no longer counts */
-    VOTEQUORUM_FLAG_WAITING = 4, /* waits for all */
-    VOTEQUORUM_FLAG_FIRST = 8,   /* since its start never in a membership with another node */
+    VOTEQUORUM_FLAG_LEAVING = 2, /* the node is shutting down cleanly, and no longer counts */
+    VOTEQUORUM_FLAG_WAITING = 4, /* the node is waiting because of wait_for_all */
+    VOTEQUORUM_FLAG_FIRST = 8,   /* the node has been alone ever since it started */
     VOTEQUORUM_FLAG_DEVICE_REGISTERED = 16,
     VOTEQUORUM_FLAG_DEVICE_ALIVE = 32,
     VOTEQUORUM_FLAG_DEVICE_CAST_VOTE = 64,
     VOTEQUORUM_FLAG_DEVICE_MASTER_WINS = 128
 };
 
-/* The values are function numbers. */
+/* The values are the function numbers in the message header. */
 enum votequorum_message_type {
     VOTEQUORUM_NODE_INFO = 0,
     VOTEQUORUM_ANNOUNCEMENT = 1,
@@ -59,7 +59,8 @@ struct votequorum_message {
         } node_info;
         struct {
             enum votequorum_announcement what;
-            uint32_t node_id; /* VOTES: whose; 0: the device's. Otherwise the announcer, or anything */
+            /* For ANNOUNCE_VOTES: the node whose votes change, or 0 for the device. Otherwise meaningless. */
+            uint32_t node_id;
             uint32_t value;
         } announcement;
         struct {
@@ -74,13 +75,13 @@ struct votequorum_message {
 };
 
 /*
- * The number of bytes written to `bytes`, at most VOTEQUORUM_MESSAGE_SIZE_MAX. Padding is zero. Names must be
- * terminated and not empty.
+ * Encodes a message. Returns the number of bytes written to `bytes`, at most VOTEQUORUM_MESSAGE_SIZE_MAX.
+ * Padding is zero. Names must be terminated and not empty.
  */
 size_t votequorum_message_encode(const struct votequorum_message *message, enum totem_order order,
                                  uint8_t bytes[VOTEQUORUM_MESSAGE_SIZE_MAX]);
 
-/* Q_ERR_NOT_FOUND: not one of the four messages of this service. Q_ERR_INVALID: one of them, but damaged. */
+/* Decodes a message. Fails with Q_ERR_NOT_FOUND for an unknown type, or Q_ERR_INVALID if it is damaged. */
 enum q_err votequorum_message_decode(const uint8_t *bytes, size_t size, enum totem_order order,
                                      struct votequorum_message *message);
 

@@ -50,7 +50,7 @@ static enum q_err read_key(const struct core_config *config, struct knet_handle_
     return Q_OK;
 }
 
-/* The result must always be wiped. */
+/* Builds libknet's crypto settings. They contain the secret key, so wipe *out even after a failure. */
 static enum q_err read_settings(const struct core_config *config, struct knet_handle_crypto_cfg *out,
                                 struct q_failure *why)
 {
@@ -68,7 +68,7 @@ static enum q_err read_settings(const struct core_config *config, struct knet_ha
     return read_key(config, out, why);
 }
 
-/* Everything that is not used is zero. */
+/* Hashes the whole struct. That is repeatable, because read_settings() zeroes all unused bytes. */
 static bool digest_of(const struct knet_handle_crypto_cfg *settings, uint8_t digest[KNET_CRYPTO_DIGEST_SIZE])
 {
     return EVP_Digest(settings, sizeof(*settings), digest, NULL, EVP_sha256(), NULL) == 1;
@@ -95,7 +95,7 @@ static bool allow_clear(struct knet_crypto *crypto, bool on)
            0;
 }
 
-/* Loads it for decryption; other_slot says where it is. */
+/* Loads a key into the spare slot, so far only for decryption, and sets other_slot. */
 static enum q_err load(struct knet_crypto *crypto, const struct core_config *config,
                        struct knet_handle_crypto_cfg *settings, struct q_failure *why)
 {
@@ -106,7 +106,7 @@ static enum q_err load(struct knet_crypto *crypto, const struct core_config *con
 
     if (err != Q_OK)
         return err;
-    /* An earlier load, which this one replaces, may have allowed it. */
+    /* Always set whether clear traffic is accepted: an earlier load, now replaced, may have allowed it. */
     if (!allow_clear(crypto, !is_on(config) || crypto->slot == 0))
         return q_fail(why, Q_ERR_IO, "libknet cannot allow or refuse clear traffic: %s", strerror(errno));
     crypto->other_slot = is_on(config) ? slot : 0;
@@ -116,7 +116,7 @@ static enum q_err load(struct knet_crypto *crypto, const struct core_config *con
 
 /* ---- the former key ---- */
 
-/* From now on, only what this node sends with is accepted. */
+/* Erases the key in other_slot. From now on, this node accepts only the key that it sends with. */
 static void erase_other(struct knet_crypto *crypto)
 {
     struct knet_handle_crypto_cfg none = no_crypto;

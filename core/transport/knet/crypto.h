@@ -30,11 +30,14 @@ enum knet_crypto_phase { KNET_CRYPTO_IDLE, KNET_CRYPTO_LOADED, KNET_CRYPTO_USED 
 struct knet_crypto {
     knet_handle_t handle;
     enum knet_crypto_phase phase;
-    struct loop_timer timer;                      /* USED: until the former key is discarded */
-    uint8_t slot;                                 /* of libknet, for sending: 1, 2; 0: clear */
-    uint8_t other_slot;                           /* LOADED: the next one; USED: the former one */
-    uint8_t digest[KNET_CRYPTO_DIGEST_SIZE];      /* of the settings in `slot` */
-    uint8_t next_digest[KNET_CRYPTO_DIGEST_SIZE]; /* LOADED: of those in `other_slot` */
+    struct loop_timer timer; /* USED: until the former key is discarded */
+    /* Libknet's key slot for sending: 1 or 2, or 0 for no encryption. */
+    uint8_t slot;
+    /* The slot of the next key (LOADED), or of the former key (USED). */
+    uint8_t other_slot;
+    uint8_t digest[KNET_CRYPTO_DIGEST_SIZE]; /* a hash of the settings in `slot` */
+    /* While LOADED: a hash of the settings in `other_slot`. */
+    uint8_t next_digest[KNET_CRYPTO_DIGEST_SIZE];
 };
 
 /*
@@ -45,7 +48,7 @@ enum q_err knet_crypto_init(struct knet_crypto *crypto, knet_handle_t handle, qb
                             const struct core_config *config, struct q_failure *why);
 void knet_crypto_fini(struct knet_crypto *crypto);
 
-/* Q_OK, also if nothing differs. Loading the key in use cancels a change that is still LOADED. */
+/* Loads the key of `next` for receiving, if it is new. If it is the key in use, cancels a LOADED change. */
 enum q_err knet_crypto_load(struct knet_crypto *crypto, const struct core_config *next,
                             struct q_failure *why);
 void knet_crypto_use(struct knet_crypto *crypto);

@@ -36,8 +36,9 @@ struct knet {
     struct knet_links links;
     struct knet_quirks quirks;
     struct knet_crypto crypto;
-    struct conf_address local[CORE_LINKS_MAX]; /* for status; family 0: no such link */
-    bool access_lists;                         /* this and the next: as set in libknet */
+    /* This node's address on each link, for the status. The family is 0 if there is no such link. */
+    struct conf_address local[CORE_LINKS_MAX];
+    bool access_lists; /* access_lists and mtu mirror what is set in libknet */
     uint32_t mtu;
 };
 
@@ -66,7 +67,7 @@ static int find_destination(void *context, const unsigned char *bytes, ssize_t s
     return 0;
 }
 
-/* Errors of the socket between libknet and this process; neither end closes it before shutdown. */
+/* Logs errors of the socket between libknet and this process; neither end closes it before shutdown. */
 static void on_socket_error(void *context, int fd, int8_t channel, uint8_t direction, int error,
                             int error_number)
 {
@@ -139,13 +140,16 @@ static void send_datagram(struct transport *transport, uint32_t target_node_id, 
 /* ---- status and statistics ---- */
 
 /*
- * The links of this node, and one to itself, number 0, which the upstream daemon uses for messages to itself
- * and also shows.
+ * Fills in this node's own status. Link 0 is shown as connected to the node itself, as in the upstream
+ * daemon, which sends its own messages that way.
  */
 static void get_own_links(const struct knet *k, struct node_link_status *status)
 {
     struct link_status *own = &status->links[0];
-    /* otherwise corosync-cfgtool has no other node from which to see which links exist */
+    /*
+     * A lone node shows all its links as enabled, because corosync-cfgtool finds them in no other node's
+     * status.
+     */
     bool is_alone = k->transport.nodes.count == 1;
 
     status->reachable = true;
@@ -209,7 +213,10 @@ static enum q_err fail(const char *what, struct q_failure *why)
     return q_fail(why, Q_ERR_IO, "libknet cannot %s: %s", what, strerror(errno));
 }
 
-/* Only at start: libknet can neither switch it off nor undo a refused change (docs/spec/observed.md). */
+/*
+ * Sets the compression, at startup only: libknet can neither switch it off nor undo a refused change
+ * (docs/spec/observed.md).
+ */
 static enum q_err set_compression(struct knet *k, const struct totem_settings *totem, struct q_failure *why)
 {
     struct knet_handle_compress_cfg wanted = {.compress_threshold = totem->knet_compression_threshold,
@@ -254,7 +261,9 @@ static void set_local(struct knet *k, const struct core_config *config)
             k->local[i] = config->links[i].local;
 }
 
-/* Only where it differs: each change waits for all of libknet's threads (docs/spec/observed.md). */
+/*
+ * Sets libknet's log levels where they differ. Each change waits for all its threads (docs/spec/observed.md).
+ */
 static void set_log_level(struct knet *k)
 {
     uint8_t level = log_enabled_for(LOGGING_KNET, LOG_DEBUG) ? KNET_LOG_DEBUG : KNET_LOG_INFO;
@@ -264,7 +273,7 @@ static void set_log_level(struct knet *k)
             knet_log_set_loglevel(k->handle, subsystem, level);
 }
 
-/* The present settings, in the form of a configuration. */
+/* Returns the current values of the settings that set_settings() changes. */
 static struct totem_settings settings_in_effect(const struct knet *k)
 {
     struct totem_settings now = {.block_unlisted_ips = k->access_lists, .knet_mtu = k->mtu};
@@ -273,7 +282,7 @@ static struct totem_settings settings_in_effect(const struct knet *k)
     return now;
 }
 
-/* What cannot be undone comes last: another key, then links that are taken down. */
+/* Applies a reload. The steps that cannot be undone come last: loading a key, and then removing links. */
 static enum q_err reconfigure(struct transport *transport, const struct core_config *next,
                               struct q_failure *why)
 {
@@ -324,7 +333,7 @@ static void crypto_forget(struct transport *transport)
 
 /* ---- begin and end ---- */
 
-/* Queued datagrams are sent first: switching off waits for that. */
+/* Shuts libknet down. Switching off forwarding first waits until the queued datagrams are sent. */
 static void knet_close(struct transport *transport)
 {
     struct knet *k = (struct knet *)transport;
@@ -362,7 +371,9 @@ static knet_handle_t open_handle(struct knet *k, const struct core_config *confi
     return handle;
 }
 
-/* libknet's threads inherit the signal mask: signals must go to the main thread. */
+/*
+ * Starts libknet with all signals blocked. Its threads inherit that mask, so signals reach the main thread.
+ */
 static enum q_err new_handle(struct knet *k, const struct core_config *config, struct q_failure *why)
 {
     sigset_t all, before;
@@ -382,7 +393,7 @@ static enum q_err new_handle(struct knet *k, const struct core_config *config, s
     return q_fail(why, Q_ERR_IO, "libknet cannot be started: %s", strerror(error));
 }
 
-/* Must be called before links are added. */
+/* Applies totem.ip_dscp. This must be called before links are added. */
 static enum q_err set_dscp(struct knet *k, uint8_t dscp, struct q_failure *why)
 {
     if (dscp == 0)

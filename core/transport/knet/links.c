@@ -11,7 +11,8 @@
 #include "common/log/log.h"
 #include "core/transport/ip_address.h"
 
-#ifndef KNET_TRANSPORT_SCTP /* removed from later versions, which refuse this number */
+/* Later versions of libknet have no SCTP. Substitute a transport number that they refuse. */
+#ifndef KNET_TRANSPORT_SCTP
 #define KNET_TRANSPORT_SCTP KNET_MAX_TRANSPORTS
 #endif
 
@@ -43,7 +44,7 @@ static void want_link(const struct core_link *link, const struct conf_address *d
     };
 }
 
-/* All other nodes of the configuration, ascending; none of them exists yet. */
+/* Returns a new array of all other configured nodes, ascending by ID. None is marked as existing. */
 static struct knet_host *want_hosts(const struct knet_links *links, const struct core_config *config,
                                     size_t *count)
 {
@@ -143,7 +144,7 @@ static uint32_t interface_of(const struct conf_address *address)
     return index;
 }
 
-/* `now` is what libknet has, also after a failure. */
+/* Sets a link's priority and timers where they differ. `now` tracks what libknet has, even on failure. */
 static bool tune_link(struct round *round, uint32_t node_id, size_t link, struct knet_link *now,
                       const struct knet_link *wanted)
 {
@@ -268,7 +269,7 @@ static const uint8_t policies[] = {[CORE_LINK_PASSIVE] = KNET_LINK_POLICY_PASSIV
 
 /* ---- a change ---- */
 
-/* The union of existing and wanted hosts, ascending; NULL: no memory. */
+/* Returns the union of existing and wanted hosts, ascending; NULL: no memory. */
 static struct knet_host *merge(const struct knet_links *links, size_t *count)
 {
     struct knet_host *hosts = calloc(links->host_count + links->wanted_count + 1, sizeof(hosts[0]));

@@ -20,7 +20,8 @@
 #include "common/base/err.h"
 #include "core/config/core_config.h"
 
-#define KNET_LINKS_LOCAL_MTU 65535 /* of this node's link to itself, as the upstream daemon reports it */
+/* The MTU of this node's link to itself, as the upstream daemon reports it. */
+#define KNET_LINKS_LOCAL_MTU 65535
 
 struct knet_link {
     bool exists;
@@ -34,16 +35,17 @@ struct knet_link {
 
 struct knet_host {
     uint32_t node_id;
-    bool exists; /* in libknet */
+    bool exists; /* the host has been added to libknet */
     struct knet_link links[CORE_LINKS_MAX];
 };
 
 struct knet_links {
     knet_handle_t handle;
     uint32_t node_id;
-    struct knet_host *hosts; /* ascending */
+    struct knet_host *hosts; /* ascending by node ID */
     size_t host_count;
-    struct knet_host *former, *wanted; /* between the phases of a change: before it, and after it */
+    /* The hosts before and after a change. Set only between knet_links_extend() and knet_links_settle(). */
+    struct knet_host *former, *wanted;
     size_t former_count, wanted_count;
 };
 
@@ -52,18 +54,20 @@ void knet_links_init(struct knet_links *links, knet_handle_t handle, uint32_t no
 void knet_links_fini(struct knet_links *links);
 
 /*
- * Q_OK: knet_links_settle must follow. Q_ERR_IO: libknet refuses, `why` says what. Q_ERR_NO_MEMORY. On
- * failure everything is as it was. A link that this host cannot set up may be left out instead, with an
- * error in the log.
+ * Adds the new hosts and links of `config`, and updates the links' timers. On success, knet_links_settle()
+ * must follow. On Q_ERR_IO, which `why` explains, or Q_ERR_NO_MEMORY, nothing has changed. A link that this
+ * host cannot set up may instead be left out, with an error in the log.
  */
 enum q_err knet_links_extend(struct knet_links *links, const struct core_config *config,
                              struct q_failure *why);
+
+/* Removes the hosts and links that are no longer wanted if `accepted`. Otherwise undoes the extension. */
 void knet_links_settle(struct knet_links *links, bool accepted);
 
-/* NULL: no such host. */
+/* Returns the host with this node ID, or NULL. */
 const struct knet_host *knet_links_find(const struct knet_links *links, uint32_t node_id);
 
-/* False: the host has no such link, or libknet cannot report on it. */
+/* Gets a link's status. Returns false if the host has no such link, or libknet cannot report on it. */
 bool knet_links_status(const struct knet_links *links, const struct knet_host *host, uint8_t link,
                        struct knet_link_status *status);
 

@@ -15,14 +15,16 @@
 #include "common/os/clock.h"
 #include "common/os/thread.h"
 
-#define LINES_AT_ONCE 5000 /* a few for each link when a large cluster starts */
+/* The burst of log lines that is allowed: enough for a few per link when a large cluster starts. */
+#define LINES_AT_ONCE 5000
 #define LINE_INTERVAL_MS 50
 #define MESSAGES_AT_ONCE 64
-#define QUEUE_SIZE (1 << 20) /* bytes; the loop does not run while a large cluster is configured */
+/* The queue's size in bytes. It is large because the loop does not run while the links are configured. */
+#define QUEUE_SIZE (1 << 20)
 
 /*
- * The interval between repetitions of a line, at first and at most. After a silence of this length it is
- * logged again at once.
+ * A repeated line is logged at intervals that double from REPEAT_MS_MIN to REPEAT_MS_MAX. After a silence of
+ * REPEAT_FORGOTTEN_MS, the line counts as new.
  */
 #define REPEAT_MS_MIN 10000
 #define REPEAT_MS_MAX 3600000
@@ -42,7 +44,7 @@ static int priority_of(uint8_t level)
     }
 }
 
-/* Messages about packets from one sender only differ in the size at the end. */
+/* Builds the key by which repetitions are recognised. A packet size at the end varies, and is left out. */
 static void key_of(const struct knet_log_msg *message, char key[KNET_LOG_KEY_SIZE])
 {
     const char *end = strstr(message->msg, " (size ");
@@ -51,7 +53,7 @@ static void key_of(const struct knet_log_msg *message, char key[KNET_LOG_KEY_SIZ
     snprintf(key, KNET_LOG_KEY_SIZE, "%u %.*s", message->subsystem, length, message->msg);
 }
 
-/* The entry for this message; a new one replaces the entry that has been silent for longest. */
+/* Returns the entry for this message; a new one replaces the entry that has been silent for longest. */
 static struct knet_log_repeat *find_repeat(struct knet_log *log, const char *key, uint64_t now_ms)
 {
     struct knet_log_repeat *oldest = &log->repeats[0];
@@ -69,7 +71,7 @@ static struct knet_log_repeat *find_repeat(struct knet_log *log, const char *key
     return oldest;
 }
 
-/* Whether it is to be logged now. *count: how often it was not, since the last time. */
+/* Returns whether to log the message now. If so, *count is the number of repetitions that were skipped. */
 static bool is_due(struct knet_log *log, const struct knet_log_msg *message, uint64_t *count)
 {
     uint64_t now_ms = clock_monotonic_ms();
@@ -117,8 +119,10 @@ static void take(struct knet_log *log, struct knet_log_msg *message)
                      message->msg);
 }
 
-/* False: the pipe is empty. Messages are always complete: they are shorter than a pipe's atomic write
- * size. */
+/*
+ * Logs a batch of messages, and returns false once the pipe is empty. Messages are always complete: they are
+ * shorter than a pipe's atomic write size.
+ */
 static bool read_some(struct knet_log *log)
 {
     struct knet_log_msg messages[MESSAGES_AT_ONCE];
@@ -139,11 +143,12 @@ static int32_t on_readable(int32_t fd, int32_t events, void *data)
     return 0;
 }
 
-/* Ends when libknet's end of the pipe is closed. */
+/* The thread that moves messages from libknet's pipe to the queue, until that pipe is closed. */
 static void *relay(void *data)
 {
     struct knet_log *log = data;
-    struct knet_log_msg messages[PIPE_BUF / sizeof(struct knet_log_msg)]; /* written whole, or not at all */
+    /* A write of at most PIPE_BUF bytes is atomic, so no message is ever split. */
+    struct knet_log_msg messages[PIPE_BUF / sizeof(struct knet_log_msg)];
     ssize_t got;
 
     while ((got = read(log->pipe[0], messages, sizeof(messages))) > 0)

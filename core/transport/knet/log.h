@@ -41,9 +41,9 @@ struct knet_log {
     struct knet_log_repeat repeats[KNET_LOG_REPEATS];
 };
 
-/* Q_ERR_IO: errno. knet_log_fini must follow in either case. */
+/* Creates the pipes and the thread. On Q_ERR_IO, errno says why. Call knet_log_fini() in either case. */
 enum q_err knet_log_init(struct knet_log *log, qb_loop_t *loop);
-/* After libknet's handle is gone. Logs what is still in the pipe. */
+/* Logs what is still in the pipes, and closes them. Call it after libknet's handle has been freed. */
 void knet_log_fini(struct knet_log *log);
 
 #endif

@@ -27,7 +27,7 @@
 #define SEND_TIMEOUT_MS 100
 #define DROPS_QUIET_MS 60000
 
-static atomic_uint dropped_count; /* since it was last logged */
+static atomic_uint dropped_count; /* packets dropped since the last log line */
 static ssize_t (*libc_sendmsg)(int, const struct msghdr *, int);
 
 __attribute__((constructor)) static void find_libc_sendmsg(void)
@@ -36,8 +36,8 @@ __attribute__((constructor)) static void find_libc_sendmsg(void)
 }
 
 /*
- * This thread's record of when the address began to refuse packets; 0 there means that it accepts them.
- * NULL: not an IP address. Addresses may share a record; at worst, each packet then waits for
+ * Returns this thread's record of when the address began to refuse packets; 0 there means that it accepts
+ * them. NULL: not an IP address. Addresses may share a record; at worst, each packet then waits for
  * SEND_TIMEOUT_MS.
  */
 static uint64_t *refused_since_ms(const struct sockaddr *address)
@@ -128,7 +128,7 @@ static bool is_reachable(knet_handle_t handle, const struct knet_host *host)
     return knet_host_get_status(handle, (knet_node_id_t)host->node_id, &status) != 0 || status.reachable != 0;
 }
 
-/* NULL: no node needs it. */
+/* Returns a host that has a connected link but is not reachable, or NULL. */
 static const struct knet_host *find_unmeasured(const struct knet_links *links)
 {
     for (size_t i = 0; i < links->host_count; i++) {

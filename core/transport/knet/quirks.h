@@ -20,10 +20,10 @@
 
 struct knet_quirks {
     const struct knet_links *links;
-    uint32_t mtu; /* totem.knet_mtu: asking for it again is what makes libknet measure */
+    uint32_t mtu; /* totem.knet_mtu; setting it again makes libknet measure the paths */
     struct loop_timer timer;
-    uint32_t ticks;    /* for how many seconds a node has needed it, 0: none does */
-    uint32_t due_tick; /* when to ask next */
+    uint32_t ticks;    /* for how many seconds some node's MTU has been unmeasured */
+    uint32_t due_tick; /* the value of `ticks` at which to measure again */
     struct log_budget drops_budget;
 };
 
@@ -32,7 +32,7 @@ void knet_quirks_start(struct knet_quirks *quirks, qb_loop_t *loop, const struct
                        uint32_t mtu);
 void knet_quirks_stop(struct knet_quirks *quirks);
 
-/* Q_ERR_INVALID: libknet would accept these crypto settings and then fail to use them. */
+/* Returns Q_ERR_INVALID for crypto settings that libknet would accept, and then fail to use. */
 enum q_err knet_quirks_check_crypto(const struct core_config *config, struct q_failure *why);
 
 #endif

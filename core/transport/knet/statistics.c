@@ -15,7 +15,7 @@ struct counter {
     size_t offset;
 };
 
-/* All of them are uint64_t. */
+/* All counters of the handle are uint64_t. */
 #define OF_HANDLE(field)                                                                                     \
     {                                                                                                        \
 #field, CMAP_U64, offsetof(struct knet_handle_stats, field)                                          \
@@ -67,7 +67,7 @@ static const struct counter link_counters[] = {
     OF_LINK64(rx_pong_packets),
     OF_LINK64(rx_total_bytes),
     OF_LINK64(rx_total_packets),
-    /* This is the upstream daemon's name for it. */
+    /* The upstream daemon publishes this tx counter under an rx name. */
     {"rx_total_retries", CMAP_U64, offsetof(struct knet_link_status, stats.tx_total_retries)},
     OF_LINK64(tx_data_bytes),
     OF_LINK32(tx_data_errors),
@@ -91,7 +91,7 @@ static const struct counter link_counters[] = {
     OF_LINK32(up_count),
 };
 
-/* If the map is full, some keys are missing. */
+/* Sets a key for each counter. If the map is full, the key is silently left out. */
 static void set_all(struct cmap_store *statistics, const char *prefix, const struct counter *counters,
                     size_t count, const void *values)
 {

@@ -12,9 +12,9 @@
 #include "common/log/log.h"
 #include "core/transport/ip_address.h"
 
-#define READS_MAX 64 /* of one wake-up */
+#define READS_MAX 64 /* per wake-up */
 
-/* If the system does not report it, the interface counts as up: opening sockets then succeeds or fails. */
+/* Updates index and is_up. If the interfaces cannot be listed, assumes "up" and lets the sockets decide. */
 static void read_state(struct interface_watch *watch)
 {
     if (ip_address_find_interface(&watch->address, &watch->index, &watch->is_up) != Q_OK)

@@ -17,11 +17,11 @@
 struct interface_watch {
     qb_loop_t *loop;
     struct conf_address address;
-    uint32_t index; /* of the interface; 0: none has the address */
+    uint32_t index; /* the interface's index, or 0 if no interface has the address */
     bool is_up;
-    int fd; /* -1: none */
+    int fd; /* the netlink socket, or -1 */
     void *context;
-    void (*on_change)(void *context); /* index and is_up are new, or should be tried again */
+    void (*on_change)(void *context); /* called when `index` or `is_up` may have changed */
 };
 
 /* on_change is not called before the loop runs. */

@@ -11,11 +11,10 @@
 
 #include "core/transport/ip_address.h"
 
-/* A window of full datagrams of every node of a large ring, and as much again for the kernel's
- * bookkeeping. */
+/* Room for a window of full datagrams from every node of a large ring, doubled for the kernel's overhead. */
 #define BUFFER_SIZE (4 << 20)
 
-/* Exceeds the system's limit if permitted; otherwise the limit applies. */
+/* Sets a socket's buffer size, beyond the system's limit if the process is privileged. */
 static void set_buffer(int fd, int option, int forced)
 {
     const int size = BUFFER_SIZE;
@@ -48,7 +47,7 @@ int udp_socket_open(const struct udp_place *place)
         return -1;
     set_buffer(fd, SO_RCVBUF, SO_RCVBUFFORCE);
     set_buffer(fd, SO_SNDBUF, SO_SNDBUFFORCE);
-    /* In this order: IP_TOS sets a priority too. */
+    /* Set the DSCP before SO_PRIORITY, because IP_TOS also changes the priority. */
     if (place->dscp != 0 &&
         (address.ss_family == AF_INET6 ? set_number(fd, IPPROTO_IPV6, IPV6_TCLASS, place->dscp << 2)
                                        : set_number(fd, IPPROTO_IP, IP_TOS, place->dscp << 2)) != 0)

@@ -14,18 +14,26 @@
 struct udp_place {
     struct conf_address address;
     uint16_t port;
-    uint32_t interface_index; /* of link-local addresses and groups */
-    uint8_t dscp;             /* 0: the system's */
+    uint32_t interface_index; /* for link-local addresses and multicast groups */
+    uint8_t dscp;             /* 0: the system's default */
 };
 
-/* Non-blocking, with large buffers and the priority of interactive traffic. -1: errno. */
+/*
+ * Opens a bound, non-blocking socket with large buffers and interactive priority. Returns -1 and sets errno
+ * on failure.
+ */
 int udp_socket_open(const struct udp_place *place);
 
-/* Prepares a socket for sending to a group: interface, TTL, no loopback; or for broadcast. -1: errno. */
+/*
+ * Prepares a socket for sending multicasts (interface, TTL, no loopback) or broadcasts. Returns -1 and sets
+ * errno on failure.
+ */
 int udp_socket_send_to_group(int fd, const struct udp_place *place, const struct conf_address *group,
                              uint8_t ttl);
-/* Bound to the group or the broadcast address, and a member of the group on the interface of `place`. -1:
- * errno. */
+/*
+ * Opens a socket that is bound to the multicast or broadcast address, and joins the group on the interface of
+ * `place`. Returns -1 and sets errno on failure.
+ */
 int udp_socket_open_group(const struct udp_place *place, const struct conf_address *group);
 /* Leaves the group and joins it again. */
 void udp_socket_join_again(int fd, const struct udp_place *place, const struct conf_address *group);

@@ -40,26 +40,27 @@ struct udp_peer {
 
 struct udp {
     struct transport transport;
-    bool has_group;         /* udp, not udpu */
-    struct udp_place place; /* this node */
+    bool has_group;         /* true for udp, false for udpu */
+    struct udp_place place; /* this node's address and port */
     struct interface_watch watch;
-    struct loop_timer reopen_timer; /* another process may have taken the port for a while */
-    int reopen_error;               /* of the last attempt */
+    struct loop_timer reopen_timer; /* retries, in case another process had the port */
+    int reopen_error;               /* errno of the last attempt to open the sockets */
     int fd;                         /* bound to `place`; -1 while the interface is down */
     uint32_t frame_size;            /* size of the ring's frames, which is shown as the link's MTU */
     size_t peer_count;
     struct udp_peer peers[CORE_NODES_MAX];      /* the other nodes, ascending by id */
-    struct conf_address listed[CORE_NODES_MAX]; /* their addresses, ascending */
+    struct conf_address listed[CORE_NODES_MAX]; /* the peers' addresses, sorted */
 
-    /* udpu */
+    /* For udpu only. */
     bool block_unlisted;
     uint64_t unlisted_count;
 
-    /* udp */
+    /* For udp only. */
     struct udp_peer group;
     uint8_t ttl;
     int sender_fd, group_fd;
-    struct receive_batch tokens; /* transport.received is for the group */
+    /* The batch for `fd`, where tokens arrive. transport.received is the batch for group_fd. */
+    struct receive_batch tokens;
 };
 
 /* ---- the other nodes ---- */
@@ -79,7 +80,7 @@ static int compare_addresses(const void *a, const void *b)
     return memcmp(left->bytes, right->bytes, left->family == 4 ? 4 : 16);
 }
 
-/* NULL: not in the list, or not on the link. */
+/* Returns the peer with this ID, or NULL if the node is not listed or has no address on link 0. */
 static const struct udp_peer *find_peer(const struct udp *u, uint32_t node_id)
 {
     const struct udp_peer key = {.node_id = node_id};
@@ -109,7 +110,7 @@ static enum q_err reconfigure(struct transport *transport, const struct core_con
     struct udp *u = (struct udp *)transport;
 
     assert(next->node_count <= CORE_NODES_MAX);
-    send_batch_flush(&transport->batch); /* it points to the endpoints */
+    send_batch_flush(&transport->batch); /* the batch points into u->peers */
     u->peer_count = 0;
     for (size_t i = 0; i < next->node_count; i++) {
         const struct core_node *node = &next->nodes[i];
@@ -162,12 +163,15 @@ static void on_datagram(void *context, const uint8_t *bytes, size_t size,
         }
         ip_address_format(&address);
     } else {
-        address = *sender; /* the handler may reconfigure the transport */
+        address = *sender; /* copy, because the handler may reconfigure the transport */
     }
     u->transport.handlers.on_datagram(u->transport.handlers.context, bytes, size, address.text);
 }
 
-/* With a group this serves both sockets: tokens are read first and handed over last. */
+/*
+ * Receives datagrams. With udp, tokens are read first but delivered last, so that they do not overtake the
+ * multicasts that arrived before them.
+ */
 static int32_t on_readable(int32_t fd, int32_t events, void *data)
 {
     struct udp *u = data;
@@ -184,7 +188,7 @@ static void drain(struct transport *transport)
 {
     struct udp *u = (struct udp *)transport;
 
-    /* Both batches and both sockets, as far as they are in use. */
+    /* This also works for udpu, where group_fd is -1 and `tokens` is empty. */
     receive_batch_drain(&transport->received, u->group_fd);
     receive_batch_drain(&u->tokens, u->fd);
 }
