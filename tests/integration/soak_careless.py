@@ -50,7 +50,7 @@ def seeds_of(arguments):
     if arguments.rounds:
         return iter(dict.fromkeys(arguments.rounds))
     if arguments.days:
-        return iter([truth.PATCH_DAY, *(f"day{arguments.seed + number}" for number in range(arguments.days))])
+        return iter([*truth.FIXED_DAYS, *(f"day{arguments.seed + number}" for number in range(arguments.days))])
     end = time.monotonic() + 60 * arguments.minutes
     each = [] if arguments.only_random else [f"{name}:{arguments.seed | 1}" for name in KINDS]
     numbers = itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(arguments.seed))

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The resource agent of the services in day.py, and under the names fence_* their fence agent.
 # A service is a file in /run that holds its role. The file /var/lib/faults/NAME.ACTION makes that action go wrong.
+# For the judge, /run/starting-NAME exists during a start, and a monitor that finds a failure leaves /run/noticed-NAME.
 
 # Returns whether the action succeeds. A fault that has shown itself leaves a file in /run/shown.
 try() {
@@ -39,12 +40,19 @@ state=/run/service-$name
 case ${0##*/}:$1 in
 fence_*) fence ;;
 *:meta-data) echo '<resource-agent name="service"><version>1.1</version><parameters/><actions/></resource-agent>' ;;
-*:start) try start && echo started >"$state" && score -v 10 ;;
+*:start)
+    : >"/run/starting-$name"
+    trap 'rm -f "/run/starting-$name"' EXIT
+    try start && echo started >"$state" && score -v 10
+    ;;
 *:promote) try promote && echo promoted >"$state" && score -v 20 ;;
 *:demote) [ -e "$state" ] || exit 7 && echo started >"$state" && score -v 10 ;;
 *:stop) try stop && rm -f "$state" && score -D ;;
 *:monitor)
-    read -r role 2>/dev/null <"$state" || exit 7
+    if ! read -r role 2>/dev/null <"$state"; then
+        [ "${OCF_RESKEY_CRM_meta_interval:-0}" = 0 ] || : >"/run/noticed-$name"
+        exit 7
+    fi
     [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] || score -v 10
     [ "$role" != promoted ] || exit 8
     ;;

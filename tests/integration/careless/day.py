@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A site with Pacemaker, a promotable service db, a plain one, web, and fencing. It records what judge.py needs."""
 
+import datetime
+import json
+import math
 import pathlib
 import shutil
 import signal
@@ -25,15 +28,19 @@ _OPERATIONS = "".join(
     f'<op id="{{0}}-{action}" name="{action}" interval="0" timeout="60s"/>' for action in ("start", "stop", "promote")
 )
 _PRIMITIVE = f"""<primitive id="{{0}}" class="ocf" provider="lab" type="service"><operations>{_OPERATIONS}
-<op id="{{0}}-monitor" name="monitor" interval="{judge.MONITOR_S}s"/>{{1}}</operations></primitive>"""
-_PRIMARY = f'<op id="db-primary" name="monitor" interval="{judge.MONITOR_S - 1}s" role="Promoted"/>'
+<op id="{{0}}-monitor" name="monitor" interval="{{1}}s"/>{{2}}</operations>{{3}}</primitive>"""
 _FENCE_MONITOR = '<operations><op id="fence-monitor" name="monitor" interval="30s"/></operations></primitive>'
-_RESOURCES = (
-    f'<clone id="db-clone">{pacemaker.meta("db-clone", promotable="true")}{_PRIMITIVE.format("db", _PRIMARY)}</clone>'
-    + _PRIMITIVE.format("web", "")
-    + pacemaker.FENCE_DEVICE.replace("</primitive>", _FENCE_MONITOR)
-)
 _WEB_NEEDS_DB = '<rsc_colocation id="c" rsc="web" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>'
+
+
+def _resources(monitor_s, meta):
+    primary = f'<op id="db-primary" name="monitor" interval="{monitor_s - 1}s" role="Promoted"/>'
+    clone_meta = pacemaker.meta("db-clone", promotable="true", **meta)
+    return (
+        f'<clone id="db-clone">{clone_meta}{_PRIMITIVE.format("db", monitor_s, primary, "")}</clone>'
+        + _PRIMITIVE.format("web", monitor_s, "", pacemaker.meta("web", **meta))
+        + pacemaker.FENCE_DEVICE.replace("</primitive>", _FENCE_MONITOR)
+    )
 
 
 def _install_agents():
@@ -46,7 +53,8 @@ def _install_agents():
 class Day:
     """Fencing is a real power cycle. It happens only during `wait`, as do the boots that follow."""
 
-    def __init__(self, lab, programs, web_needs_db):
+    def __init__(self, lab, programs, web_needs_db, monitor_s, meta):
+        """`meta` has the meta attributes of both services."""
         self.lab, self.web_needs_db = lab, web_needs_db
         self.on, self.managers, self.boot_times = set(), {}, {}
         self.stopped, self.manual = set(), set()
@@ -55,10 +63,11 @@ class Day:
         """(net, machine's name) of each cable that is pulled."""
         self.disabled, self.left_alone = {}, {}
         """{command: the services that it has disabled, or keeps Pacemaker from running}"""
-        self.samples, self.answers, self.steps = [], [], []
-        self.wipes = []
-        """When Pacemaker has forgotten failures."""
-        self._next_question = 0
+        self.record, self.steps = judge.Record(monitor_s), []
+        self._resources = _resources(monitor_s, meta)
+        self._failure_timeout_s = meta["failure-timeout"] or math.inf
+        self._next_question, self._question_count = 0, 0
+        self._quorate = frozenset()
         self._began = time.monotonic()
 
         _install_agents()
@@ -75,7 +84,7 @@ class Day:
         threading.Thread(target=self._watch, daemon=True).start()
 
     def _start_managers(self, site):
-        cib = pacemaker.cib([1, 2], _RESOURCES, _WEB_NEEDS_DB * self.web_needs_db, {"stonith-enabled": "true"})
+        cib = pacemaker.cib([1, 2], self._resources, _WEB_NEEDS_DB * self.web_needs_db, {"stonith-enabled": "true"})
         self.nodes = site.nodes
         for machine in site.nodes:
             machine.host.path("lib", "faults").mkdir()
@@ -113,13 +122,46 @@ class Day:
         are_together = len(running) == 2 and not any(net == "lan" for net, _ in list(self.pulled))
         return frozenset((set() if are_together else running - connected) | (set() if connected else {"arbiter"}))
 
+    def shown_faults(self, machine):
+        """Returns the names of the faults that have shown themselves, and that Pacemaker will remember for a while."""
+        return {
+            path.name
+            for path in admin.root(machine, "/run/shown").glob("*")
+            if path.stem == "fence" or time.time() - path.stat().st_mtime < self._failure_timeout_s - judge.PROBE_S
+        }
+
+    def _roles(self):
+        for node in self.nodes:
+            for service in ROLES:
+                if role := self.role(node, service):
+                    yield node.name, service, role
+                elif admin.root(node, f"/run/starting-{service}").exists():
+                    yield node.name, service, "starting"
+
+    def _collect_noticed_failures(self):
+        for node in self.nodes:
+            for service in ROLES:
+                if (path := admin.root(node, f"/run/noticed-{service}")).exists():
+                    self.record.noticed.append((self.now(), service))
+                    path.unlink(missing_ok=True)
+
     def _watch(self):
+        samples = self.record.samples
         while True:
             witnesses = frozenset(node.name for node in self.nodes if node in self.on and node not in self.stopped)
-            explained = self._with_dependents(self.left_alone)
-            self.samples.append(judge.Sample(self.now(), self.down(), explained, witnesses, self._at_risk()))
-            if self.samples[-2:][0].down != self.samples[-1].down:
-                self.lab.note(f"the client misses {' and '.join(sorted(self.samples[-1].down)) or 'nothing'}")
+            sample = judge.Sample(
+                self.now(),
+                down=self.down(),
+                explained=self._with_dependents(self.left_alone),
+                witnesses=witnesses,
+                at_risk=self._at_risk(),
+                roles=frozenset(self._roles()),
+                recorders=witnesses & self._quorate & {node.name for node in self.nodes if self.has_manager(node)},
+            )
+            if samples and samples[-1].down != sample.down:
+                self.lab.note(f"the client misses {' and '.join(sorted(sample.down)) or 'nothing'}")
+            samples.append(sample)
+            self._collect_noticed_failures()
             time.sleep(1)
 
     def messages(self):
@@ -129,6 +171,7 @@ class Day:
             judge.Message(
                 time=one.time - self._began,
                 title=one.title,
+                body=one.body,
                 is_good_news=one.title in good_news,
                 **{key: one.json[key] for key in ("host", "urgency", "state")},
             )
@@ -138,15 +181,54 @@ class Day:
 
     def down_s(self):
         """For how long a service has not worked by now."""
-        latest = [found[-1] for name in ROLES if (found := judge.spells(self.samples, name))]
-        return max((self.now() - start for start, end in latest if end > self.now() - judge.MONITOR_S), default=0)
+        latest = [found[-1] for name in ROLES if (found := judge.spells(self.record.samples, name))]
+        return max((self.now() - start for start, end in latest if end > self.now() - judge.BRIEF_S), default=0)
+
+    def _note_answer(self, machine, asked, source, is_healthy, claims):
+        self.record.answers.append(judge.Answer(asked, self.now(), machine.name, is_healthy))
+        self.record.claims += [judge.Claim(asked, self.now(), f"{source} of {machine.name}", *one) for one in claims]
 
     def says_healthy(self, machine):
         asked, result = self.now(), machine.quorate()
-        self.lab.note(f"{machine.name}: status {result.status}: {' '.join(result.out.split()[:60])}")
+        self.lab.note(f"{machine.name}: status {result.status}: {' '.join(result.out.split()[:70])}")
         is_healthy = result.status == 0 or "healthy" in result.out.partition("\n")[0]
-        self.answers.append(judge.Answer(asked, self.now(), machine.name, is_healthy))
+        claims = judge.read_claims(result.out.replace("This node", machine.name))
+        self._note_answer(machine, asked, "the status", is_healthy, claims)
         return is_healthy
+
+    def read_page(self, machine):
+        """Reads the JSON status, from which the page takes all that it says about services."""
+        asked, status = self.now(), json.loads(machine.quorate("--format=json").out)
+        rows, claims = status["services"].get("list", []), []
+        for node in status["services"]["nodes"]:
+            claims += judge.read_claims(f"n{node['node_id']} {node['text']}")
+            claims += [(f"n{node['node_id']}", service, False) for service in node["running"]]
+        for row in rows:
+            if row["state"] == "running":
+                claims += [(node, row["name"], ROLES[row["name"]] == "promoted") for node in row["nodes"]]
+        states = [(row["name"], row["state"], *row["nodes"]) for row in rows]
+        self.lab.note(f"{machine.name}: page: {status['headline']['text']}: {states}")
+        self._note_answer(machine, asked, "the page", status["headline"]["state"] == "ok", claims)
+
+    def read_history(self, machine):
+        began, outages = time.time() - self.now(), []
+        for event in map(json.loads, machine.quorate("--format=json", "log").out.splitlines()):
+            when = datetime.datetime.fromisoformat(event["time"]).timestamp() - began
+            self.lab.note(f"{machine.name}: history: {when:.0f} s: {event['text']}")
+            if event["name"] == "service_down":
+                outages.append(judge.Outage(event["node"], when, math.inf))
+            elif event["name"] in ("service_up", "service_disabled"):
+                last = max(i for i, one in enumerate(outages) if one.service == event["node"])
+                outages[last] = outages[last]._replace(end=when)
+        self.record.histories[machine.name] = outages
+
+    def _ask(self):
+        """Asks one node for its status and the other for its page. They take turns."""
+        self._question_count += 1
+        for number, machine in enumerate(self.nodes, self._question_count):
+            if machine in self.on:
+                (self.says_healthy if number % 2 else self.read_page)(machine)
+        self._next_question = self.now() + _ASK_S
 
     # ---- what happens ----
 
@@ -166,7 +248,6 @@ class Day:
     def start_manager(self, machine, cib=None):
         machine.run("rm -rf /run/shown; mkdir /run/shown", ok=True)
         if not self.has_manager(machine):
-            self.wipes.append(self.now())
             self.managers[machine] = pacemaker.start(machine.node, cib)
 
     def stop_managers(self, machines):
@@ -198,6 +279,7 @@ class Day:
             return
         machine.boot(without=[net for net, name in self.pulled if name == machine.name])
         self.on.add(machine)
+        self.record.boots.append((self.now(), machine.name))
         if machine.node and machine not in self.manual:
             self.start_manager(machine)
 
@@ -222,9 +304,8 @@ class Day:
             self._fence()
             for machine in [machine for machine, due in self.boot_times.items() if due <= self.now()]:
                 self.boot(machine)
-            if self.down_s() > judge.NOTICE_S and self.now() >= self._next_question:
-                for machine in self.on.intersection(self.nodes):
-                    self.says_healthy(machine)
-                self._next_question = self.now() + _ASK_S
+            self._quorate = frozenset(one.name for one in self.nodes if one.node.watch.update().quorate)
+            if self.down_s() > _ASK_S and self.now() >= self._next_question:
+                self._ask()
             time.sleep(1)
         return True

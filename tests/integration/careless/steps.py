@@ -127,7 +127,6 @@ def change_fence_device(day, chance):
 def _clean_up(day):
     for machine in day.on.intersection(day.nodes):
         machine.run("rm -f /run/shown/*")
-    day.wipes.append(day.now())
     day.run("timeout 10 crm_resource --cleanup")
 
 
@@ -182,7 +181,7 @@ def reboot(day, chance):
 # ---- faults ----
 
 
-def _fault(day, machines, files, how):
+def break_agent(day, machines, files, how):
     """The repair ends with a cleanup, as every guide says."""
     paths = [machine.host.path("lib", "faults", name) for machine in machines for name in files]
 
@@ -198,7 +197,7 @@ def _fault(day, machines, files, how):
     return repair
 
 
-def _crash(day, service):
+def crash_service(day, service):
     for machine in day.nodes:
         if day.role(machine, service) == ROLES[service]:
             machine.run(f"rm -f /run/service-{service}")
@@ -208,7 +207,7 @@ def _crash(day, service):
 def service_crashes(day, chance):
     service = _service(chance)
     day.tell(f"{service} crashes")
-    _crash(day, service)
+    crash_service(day, service)
 
 
 @step
@@ -216,8 +215,8 @@ def service_breaks(day, chance):
     """It crashes, and its recovery goes wrong."""
     service, action = chance.choice([("db", "start"), ("db", "promote"), ("web", "start")])
     how = chance.choice(["fails", "fails slowly", "is slow", "does not last"])
-    repair = _fault(day, _some_nodes(day, chance), [f"{service}.{action}"], how)
-    _crash(day, service)
+    repair = break_agent(day, _some_nodes(day, chance), [f"{service}.{action}"], how)
+    crash_service(day, service)
     return repair
 
 
@@ -225,13 +224,13 @@ def service_breaks(day, chance):
 def agent_breaks(day, chance):
     """Nothing shows that until Pacemaker next needs the action."""
     action = chance.choice(["db.start", "db.promote", "db.stop", "web.start", "web.stop"])
-    return _fault(day, _some_nodes(day, chance), [action], chance.choice(["fails", "fails slowly", "is slow"]))
+    return break_agent(day, _some_nodes(day, chance), [action], chance.choice(["fails", "fails slowly", "is slow"]))
 
 
 @step
 def fencing_breaks(day, chance):
     files, how = chance.choice([(["fence.off", "fence.monitor"], "fails"), (["fence.off"], "is slow")])
-    return _fault(day, day.nodes, files, how)
+    return break_agent(day, day.nodes, files, how)
 
 
 @step

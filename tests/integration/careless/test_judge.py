@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Each rule of the judge catches a lie, and lets the truth pass."""
 
-import collections
+import math
 
 import pytest
 
@@ -10,42 +10,96 @@ from . import judge
 pytestmark = pytest.mark.quick
 
 
-def _samples(is_down, explained=(), at_risk=()):
-    return [
-        judge.Sample(time, frozenset(["db"] * is_down(time)), frozenset(explained), {"n1"}, frozenset(at_risk))
+def _day(is_down, explained=(), at_risk=(), monitor_s=10, **more):
+    """Ten minutes in which n1 runs db, or is starting it whenever `is_down(time)`."""
+    samples = [
+        judge.Sample(
+            time,
+            down=frozenset(["db"] * is_down(time)),
+            explained=frozenset(explained),
+            witnesses=frozenset(["n1"]),
+            at_risk=frozenset(at_risk),
+            roles=frozenset([("n1", "db", "starting" if is_down(time) else "promoted")]),
+            recorders=frozenset(["n1"]),
+        )
         for time in range(600)
     ]
+    return judge.Record(monitor_s, samples, **more)
 
 
-def _message(time, urgency="urgent", state="down", is_good_news=False):
-    return judge.Message(time, "n1", urgency, state, is_good_news, "title")
+def _message(time, urgency="urgent", state="down", is_good_news=False, body=""):
+    return judge.Message(time, "n1", urgency, state, is_good_news, "title", body)
 
 
-def test_good_news():
-    dies_after_each_start = _samples(lambda time: time >= 100 and time % 12 > 1)
-    for time, wipe, lies, excused in ((150, 0, 0, 0), (170, 0, 2, 0), (170, 160, 0, 2), (182, 160, 2, 0)):
-        claims = [judge.Answer(time, time + 1, "n1", True)], [_message(time, "default", "ok", True)]
-        excuses = collections.Counter()
-        assert len(list(judge.false_good_news(dies_after_each_start, *claims, [wipe], excuses))) == lies
-        assert excuses.total() == excused
+@pytest.mark.parametrize(
+    "time, more, lies, excused",
+    [
+        (150, {}, 0, 0),
+        (170, {}, 2, 0),
+        (170, {"monitor_s": 60}, 0, 0),
+        (170, {"boots": [(160, "n1")]}, 0, 2),
+        (170, {"boots": [(160, "n2")]}, 2, 0),
+        (200, {"boots": [(160, "n1")]}, 2, 0),
+        (170, {"noticed": []}, 0, 2),
+    ],
+)
+def test_good_news_about_a_service_that_dies_after_each_start_is_a_lie(time, more, lies, excused):
+    day = _day(lambda time: time >= 100 and time % 12 > 1, **{"noticed": [(105, "db")], **more})
+    day.answers, day.messages = [judge.Answer(time, time + 1, "n1", True)], [_message(time, "default", "ok", True)]
+    assert (len(list(judge.false_good_news(day))), day.excuses.total()) == (lies, excused)
 
 
-def test_missing_alarms():
-    outage = _samples(lambda time: time >= 100)
-    assert list(judge.missing_alarms(outage, [_message(200, "high", "degraded"), _message(400)]))
-    assert not list(judge.missing_alarms(outage, [_message(330)]))
-    assert not list(judge.missing_alarms(_samples(lambda time: time >= 100, explained=["db"]), []))
+def test_claims_are_read_from_wrapped_rows():
+    text = "n1 online this node; runs no services\n n2 online 0.3 ms; runs db\n (promoted) and web"
+    assert list(judge.read_claims(text)) == [("n2", "db", True), ("n2", "web", False)]
 
 
-def test_false_alarms():
-    excuses = collections.Counter()
-    assert list(judge.false_alarms(_samples(lambda time: time < 100), [_message(230)], excuses))
-    assert not list(judge.false_alarms(_samples(lambda time: time < 100), [_message(210)], excuses))
-    assert not excuses
-    assert not list(judge.false_alarms(_samples(lambda _: False, at_risk=["n1"]), [_message(230)], excuses))
-    assert excuses.total() == 1
+@pytest.mark.parametrize(
+    "time, body, lies",
+    [(110, "n1 runs db.", 0), (135, "n1 runs db.", 1), (50, "n2 runs db.", 1), (135, "n1 is starting db.", 0)],
+)
+def test_only_a_node_that_runs_a_service_may_be_said_to(time, body, lies):
+    assert len(list(judge.false_claims(_day(lambda time: time >= 100, messages=[_message(time, body=body)])))) == lies
 
 
-def test_floods():
+def test_bad_news_must_not_be_the_last_word_of_a_quiet_day():
+    day = _day(lambda time: time < 100, messages=[_message(50, "high", "degraded", body="No services run on n1.")])
+    assert list(judge.false_last_words(day, 599))
+    assert not list(judge.false_last_words(day, 150))
+    day.messages.append(_message(120, "default", "ok", True, "n1 runs db."))
+    assert not list(judge.false_last_words(day, 599))
+
+
+@pytest.mark.parametrize(
+    "outages, wrong",
+    [
+        ([(105, 420)], None),
+        ([], "lacks"),
+        ([(105, 200)], "lacks"),
+        ([(105, math.inf)], "does not end"),
+        ([(105, 420), (500, 510)], "invents"),
+    ],
+)
+def test_history_must_match_the_outages_that_the_client_saw(outages, wrong):
+    day = _day(lambda time: 100 <= time < 400, histories={"n1": [judge.Outage("db", *one) for one in outages]})
+    assert [wrong in text for text in judge.wrong_histories(day)] == ([True] if wrong else [])
+
+
+def test_an_unexplained_outage_needs_an_urgent_message_in_time():
+    late = [_message(200, "high", "degraded"), _message(400)]
+    assert list(judge.missing_alarms(_day(lambda time: time >= 100, messages=late)))
+    assert not list(judge.missing_alarms(_day(lambda time: time >= 100, messages=[_message(330)])))
+    assert not list(judge.missing_alarms(_day(lambda time: time >= 100, explained=["db"])))
+
+
+def test_an_urgent_message_needs_an_outage_or_a_lost_vote():
+    assert list(judge.false_alarms(_day(lambda time: time < 100, messages=[_message(230)])))
+    assert not list(judge.false_alarms(_day(lambda time: time < 100, messages=[_message(210)])))
+    day = _day(lambda _: False, at_risk=["n1"], messages=[_message(230)])
+    assert not list(judge.false_alarms(day))
+    assert day.excuses.total() == 1
+
+
+def test_two_alerts_of_one_priority_for_one_step_are_a_flood():
     assert not list(judge.floods([0, 100], [_message(10), _message(20, "high"), _message(110)]))
     assert list(judge.floods([0, 100], [_message(10), _message(20)]))

@@ -1,18 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Plays one random day, takes quorate's last answer at its word, and asks the judge."""
 
-import collections
 import random
 
-from lab import admin
 from lab.wait import check
 
 from . import judge
 from .day import BOOT_S, Day
-from .steps import STEPS
-
-PATCH_DAY = "day-of-patches"
-"""The seed of the one day that is not random."""
+from .steps import STEPS, break_agent, crash_service
 
 _PAUSES_S = (5, 30, 60)
 _EVENING_S = judge.CALM_S + 30
@@ -28,8 +23,40 @@ def _play(day, chance):
             undos.pop(chance.randrange(len(undos)))()
         elif undo := chance.choice(STEPS)(day, chance):
             undos.append(undo)
-    day.wait(_EVENING_S)
-    day.wait(judge.ALARM_S, lambda: not 0 < day.down_s() < judge.ALARM_S + 5)
+    _wait_for_evening(day)
+
+
+def _wait_for_evening(day):
+    """Waits until all has been well for a while, or an alarm is overdue."""
+    day.wait(_EVENING_S + day.record.monitor_s)
+    day.wait(day.record.alarm_s, lambda: not 0 < day.down_s() < day.record.alarm_s + 5)
+
+
+def _crash_with_slow_start(day):
+    victim = next(node for node in day.nodes if day.role(node, "web"))
+    break_agent(day, [day.site.other(victim)], ["web.start"], "is slow")
+    day.tell(f"the power fails on {victim.name}")
+    day.power_off(victim)
+    day.wait(4 * BOOT_S)
+    _wait_for_evening(day)
+
+
+def _crash_loop(day):
+    break_agent(day, day.nodes, ["web.start"], "does not last")
+    crash_service(day, "web")
+    _wait_for_evening(day)
+
+
+def _power_cut(day):
+    day.tell("the power fails everywhere")
+    for machine in day.site.machines:
+        day.power_off(machine)
+    day.wait(BOOT_S)
+    day.tell("the power returns")
+    for machine in reversed(day.site.machines):
+        day.boot(machine)
+    day.wait(4 * BOOT_S)
+    _wait_for_evening(day)
 
 
 def _patch(day):
@@ -45,14 +72,34 @@ def _patch(day):
     check(not loud, f"a patch day has sent {loud}")
 
 
-def _remove_hidden_faults(day, excuses):
-    """A fault counts only if it has shown itself since the last cleanup. Both nodes use the same fence device."""
-    shown = {node: {path.name for path in admin.root(node, "/run/shown").glob("*")} for node in day.nodes}
+FIXED_DAYS = {
+    "day-of-patches": _patch,
+    "day-of-a-slow-start": _crash_with_slow_start,
+    "day-of-a-crash-loop": _crash_loop,
+    "day-of-a-power-cut": _power_cut,
+}
+"""The days that are not random, by their seeds."""
+
+
+def _draw_settings(seed):
+    """Returns the monitors' interval in seconds, and the services' meta attributes. A limit of 0 is none."""
+    if seed in FIXED_DAYS:
+        return 10, {"failure-timeout": 60, "migration-threshold": 3}
+    chance = random.Random(f"settings of {seed}")
+    meta = {"failure-timeout": chance.choice([0, 0, 30, 60]), "migration-threshold": chance.choice([0, 0, 1, 3])}
+    return chance.choice([5, 10, 10, 30, 60]), meta
+
+
+def _remove_hidden_faults(day):
+    """A fault counts only if it has shown itself since the last cleanup. Both nodes use the same fence device.
+
+    A failure-timeout is a cleanup by the clock."""
+    shown = {node: day.shown_faults(node) for node in day.nodes}
     has_fencing_failed = any("fence.monitor" in names for names in shown.values())
     for node in day.nodes:
         for path in node.host.path("lib", "faults").iterdir():
             if path.name not in shown[node] and not (path.stem == "fence" and has_fencing_failed):
-                excuses["a fault that nothing has shown"] = 1
+                day.record.excuses["a fault that nothing has shown"] = 1
                 path.unlink()
 
 
@@ -79,27 +126,37 @@ def _take_at_its_word(day, chance):
 
 def run(lab, programs, seed):
     """Raises `Failure`, or returns what has happened, in a few words."""
-    chance, excuses = random.Random(seed), collections.Counter()
-    day = Day(lab, programs, web_needs_db=chance.random() < 0.3)
-    if seed == PATCH_DAY:
-        _patch(day)
+    chance, (monitor_s, meta) = random.Random(seed), _draw_settings(seed)
+    day = Day(lab, programs, chance.random() < 0.3, monitor_s, meta)
+    if seed in FIXED_DAYS:
+        FIXED_DAYS[seed](day)
     else:
         _play(day, chance)
-    _remove_hidden_faults(day, excuses)
-    story = "; ".join(text for _, text in day.steps)
+    record, evening = day.record, day.now()
+    _remove_hidden_faults(day)
+    settings = " ".join(f"{name}={value}" for name, value in {"interval": monitor_s, **meta}.items())
+    summary = "; ".join([settings, *(text for _, text in day.steps)])
     try:
         tested, wrongs = _take_at_its_word(day, chance), []
     except AssertionError as failure:
         tested, wrongs = None, [str(failure)]
-    messages = day.messages()
+    for node in day.on.intersection(day.nodes):
+        day.read_page(node)
+        day.read_history(node)
+    day.wait(2)  # for the client to see what the last answers describe
+    record.messages = day.messages()
     wrongs += [
-        *judge.false_good_news(day.samples, day.answers, messages, day.wipes, excuses),
-        *judge.missing_alarms(day.samples, messages),
-        *judge.false_alarms(day.samples, messages, excuses),
-        *judge.floods([time for time, _ in day.steps], messages),
+        *judge.false_good_news(record),
+        *judge.false_claims(record),
+        *judge.false_last_words(record, evening),
+        *judge.missing_alarms(record),
+        *judge.false_alarms(record),
+        *judge.wrong_histories(record),
+        *judge.floods([time for time, _ in day.steps], record.messages),
     ]
-    check(not wrongs, "\n".join([f"{story}: {''.join(wrongs[:1])}", *wrongs[1:]]))
+    check(not wrongs, "\n".join([f"{summary}: {''.join(wrongs[:1])}", *wrongs[1:]]))
+    check(record.samples[-1].time > day.now() - judge.BRIEF_S, "the client has watched until the end")
     for host in lab.hosts:
         host.check_no_crash()
-    excused = "".join(f"; excused: {name}" for name in excuses.elements())
-    return f"{story}; {len(messages)} messages; tested: {tested}{excused}"
+    excused = "".join(f"; excused: {name}" for name in record.excuses.elements())
+    return f"{summary}; {len(record.messages)} messages; {len(record.claims)} claims; tested: {tested}{excused}"
