@@ -33,6 +33,7 @@ libcommon_a_SOURCES = \
 	common/base/node_set.c \
 	common/base/obstacle.c \
 	common/base/printable.c \
+	common/base/services_report.c \
 	common/base/text.c
 
 libshell_a_SOURCES = \
@@ -67,8 +68,8 @@ libshell_a_SOURCES = \
 	common/os/thread.c \
 	common/os/version.c \
 	common/probe/decode.c \
-	common/probe/pending.c \
 	common/probe/probe.c \
+	common/probe/tracker.c \
 	common/tls/bare_ca.c \
 	common/tls/channel.c \
 	common/tls/channel_bio.c \

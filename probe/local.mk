@@ -6,6 +6,7 @@ probe_quorate_services_SOURCES = \
 	probe/fencing.c \
 	probe/forecast.c \
 	probe/guests.c \
+	probe/instances.c \
 	probe/main.c \
 	probe/outages.c \
 	probe/pacemaker.c \

@@ -9,25 +9,15 @@
 #include <sys/param.h>
 #include <time.h>
 
-#include <libxml/xpathInternals.h>
-
 #include "common/base/array.h"
-#include "common/probe/probe.h"
 #include "probe/pacemaker.h"
 
-#define RECENT_S 3600 /* of a failure */
-#define MONITOR_MARGIN_S 10
-/* One failure must not keep a service that works pending until that is an outage. */
-#define PROBATION_S_MAX (SERVICES_PENDING_S - 20)
+/* A failure counts as recent for this long. */
+#define RECENT_S 3600
 
 /* ---- what works ---- */
 
-struct name {
-    char text[SERVICES_TEXT_SIZE];
-};
-
-/* Returns the ID without the number of an instance. */
-static struct name id_of(const xmlNode *element)
+struct name resource_id(const xmlNode *element)
 {
     const char *id = xml_attribute(element, "id");
     struct name name;
@@ -41,9 +31,9 @@ static bool is_bundled(const xmlNode *resource)
     return xml_is_element(resource->parent, "replica");
 }
 
-static struct name service_of(const xmlNode *resource)
+struct name resource_service(const xmlNode *resource)
 {
-    return id_of(is_bundled(resource) ? resource->parent->parent : resource);
+    return resource_id(is_bundled(resource) ? resource->parent->parent : resource);
 }
 
 /*
@@ -87,7 +77,7 @@ json_t *roles_list(const xmlNodeSet *resources, const char *except)
 
     for (int i = 0; i < resources->nodeNr; i++) {
         const xmlNode *resource = resources->nodeTab[i];
-        struct name service = service_of(resource);
+        struct name service = resource_service(resource);
         enum role role = resource_is_promoted(resource) ? ROLE_PROMOTED : ROLE_STARTED;
 
         if (instance_works(resource, except))
@@ -101,7 +91,7 @@ json_t *roles_list(const xmlNodeSet *resources, const char *except)
 static enum role full_role(const struct state *state, const xmlNode *resource)
 {
     if (is_bundled(resource) &&
-        xml_exists(state->cib, PROMOTABLE_BUNDLES "[@id='%s']", service_of(resource).text))
+        xml_exists(state->cib, PROMOTABLE_BUNDLES "[@id='%s']", resource_service(resource).text))
         return ROLE_PROMOTED;
     if (xml_has(resource->parent, "multi_state", "true") ||
         xml_has(resource->parent->parent, "multi_state", "true"))
@@ -157,7 +147,24 @@ static const struct {
     {CONSTRAINTS "/rsc_ticket", "rsc", "ticket", true},
 };
 
-/* Adds to `excused` the IDs that refer to one in `off`. */
+/*
+ * Adds an ID to a set whose values name the reason why each member is in it. The first reason stays. Does
+ * nothing if `reason` is NULL.
+ */
+static void inherit(json_t *set, const char *id, json_t *reason)
+{
+    if (reason != NULL && !set_has(set, id))
+        json_object_set(set, id, reason);
+}
+
+/* Adds the resource and its group, clone or bundle to a set, as inherit() does. */
+static void inherit_with_parents(json_t *set, const xmlNode *resource, json_t *reason)
+{
+    for (const xmlNode *at = resource; !xml_is_element(at, "resources"); at = at->parent)
+        inherit(set, resource_id(at).text, reason);
+}
+
+/* Adds to `excused` the IDs that refer to an ID in `off`. */
 static void follow_references(xmlDoc *cib, bool may_guess, const json_t *off, json_t *excused)
 {
     for (size_t k = 0; k < ARRAY_COUNT(references); k++) {
@@ -167,14 +174,15 @@ static void follow_references(xmlDoc *cib, bool may_guess, const json_t *off, js
             continue;
         set = xml_select(cib, references[k].path);
         for (int i = 0; i < set->nodeNr; i++) {
-            if (set_has(off, xml_attribute(set->nodeTab[i], references[k].needed)))
-                set_add(excused, xml_attribute(set->nodeTab[i], references[k].dependent));
+            json_t *reason = json_object_get(off, xml_attribute(set->nodeTab[i], references[k].needed));
+
+            inherit(excused, xml_attribute(set->nodeTab[i], references[k].dependent), reason);
         }
         xmlXPathFreeNodeSet(set);
     }
 }
 
-/* Does the same for resource sets, with the guess that any member needs any other. */
+/* Adds to `excused` the IDs that share a resource set's constraint with an ID in `off`. That is a guess. */
 static void follow_sets(xmlDoc *cib, const json_t *off, json_t *excused)
 {
     xmlNodeSet *members =
@@ -182,23 +190,24 @@ static void follow_sets(xmlDoc *cib, const json_t *off, json_t *excused)
 
     for (int i = 0; i < members->nodeNr; i++) {
         const xmlNode *constraint = members->nodeTab[i]->parent->parent;
+        const char *member = xml_attribute(members->nodeTab[i], "id"), *id = xml_attribute(constraint, "id");
 
-        if (set_has(off, xml_attribute(members->nodeTab[i], "id")) ||
-            set_has(off, xml_attribute(constraint, "ticket")))
-            set_add(excused, xml_attribute(constraint, "id"));
-        if (set_has(excused, xml_attribute(constraint, "id")))
-            set_add(excused, xml_attribute(members->nodeTab[i], "id"));
+        inherit(excused, id, json_object_get(off, member));
+        inherit(excused, id, json_object_get(off, xml_attribute(constraint, "ticket")));
+        inherit(excused, member, json_object_get(excused, id));
     }
     xmlXPathFreeNodeSet(members);
 }
 
-static bool is_excused(const xmlNode *resource, const json_t *off, const json_t *excused)
+/* Returns the reason that the resource inherits through a constraint or its place in a group, or NULL. */
+static json_t *find_excuse(const xmlNode *resource, const json_t *off, const json_t *excused)
 {
     for (const xmlNode *at = resource; !xml_is_element(at, "resources"); at = at->parent) {
-        if (set_has(excused, id_of(at).text))
-            return true;
+        if (set_has(excused, resource_id(at).text))
+            return json_object_get(excused, resource_id(at).text);
     }
-    return xml_is_element(resource->parent, "group") && set_has(off, id_of(resource->prev).text);
+    return xml_is_element(resource->parent, "group") ? json_object_get(off, resource_id(resource->prev).text)
+                                                     : NULL;
 }
 
 /* Adds the tickets that another site may have, and the resources whose rule may name working hours. */
@@ -237,19 +246,48 @@ static json_t *find_off_on_purpose(const struct state *state, const json_t *role
             follow_sets(state->cib, off, excused);
         for (int i = 0; i < state->resources->nodeNr; i++) {
             const xmlNode *resource = state->resources->nodeTab[i];
-            enum role role = roles_get(roles, service_of(resource).text);
-            bool is_off;
+            enum role role = roles_get(roles, resource_service(resource).text);
 
             if (role >= full_role(state, resource) || xml_has(resource, "orphaned", "true"))
                 continue;
-            is_off = role >= wanted_role(state, resource) || is_excused(resource, off, excused) ||
-                     (may_guess && is_left_alone(state, resource));
-            for (const xmlNode *at = resource; is_off && !xml_is_element(at, "resources"); at = at->parent)
-                set_add(off, id_of(at).text);
+            if (role >= wanted_role(state, resource) || find_excuse(resource, off, excused) != NULL ||
+                (may_guess && is_left_alone(state, resource)))
+                inherit_with_parents(off, resource, json_true());
         }
     } while (json_object_size(off) + json_object_size(excused) > known);
     json_decref(excused);
     return off;
+}
+
+/* Returns a new object that maps each waiting resource to the service whose start or promotion it needs. */
+static json_t *find_awaited(const struct state *state, const json_t *roles)
+{
+    json_t *waiting = json_object(), *dependents = json_object();
+    size_t known = 0;
+
+    for (int i = 0; i < state->resources->nodeNr; i++) {
+        const xmlNode *resource = state->resources->nodeTab[i];
+
+        if (resource_is_coming_up(resource)) {
+            json_t *name = json_string(resource_service(resource).text);
+
+            inherit_with_parents(waiting, resource, name);
+            json_decref(name);
+        }
+    }
+    while (json_object_size(waiting) + json_object_size(dependents) > known) {
+        known = json_object_size(waiting) + json_object_size(dependents);
+        follow_references(state->cib, false, waiting, dependents);
+        follow_sets(state->cib, waiting, dependents);
+        for (int i = 0; i < state->resources->nodeNr; i++) {
+            const xmlNode *resource = state->resources->nodeTab[i];
+
+            if (roles_get(roles, resource_service(resource).text) < full_role(state, resource))
+                inherit_with_parents(waiting, resource, find_excuse(resource, waiting, dependents));
+        }
+    }
+    json_decref(dependents);
+    return waiting;
 }
 
 /* ---- failures ---- */
@@ -274,34 +312,13 @@ static const xmlNode *failures_on(const struct state *state, const xmlNode *reso
     return NULL;
 }
 
-/* Returns the seconds since the last failure, or RECENT_S if crm_mon does not tell. */
-static long long failed_ago_s(const xmlNode *history)
+long long history_last_failure(const xmlNode *history)
 {
     struct tm fields = {0};
 
     if (strptime(xml_attribute(history, "last-failure"), "%a %b %d %T %Y", &fields) == NULL)
-        return RECENT_S;
-    return llabs(time(NULL) - timegm(&fields));
-}
-
-/*
- * Returns whether the resource has been recovered so recently that its monitor has not confirmed that yet.
- * Pacemaker lists a service that dies after each start as started nearly all the time.
- */
-static bool is_on_probation(const xmlNode *history)
-{
-    long long recovery_ms = 0, interval_ms = 0;
-
-    if (history == NULL)
-        return false;
-    for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
-        long long own_ms = atoll(xml_attribute(operation, "interval"));
-
-        recovery_ms += atoll(xml_attribute(operation, "exec-time"));
-        interval_ms = MAX(interval_ms, own_ms);
-    }
-    return failed_ago_s(history) <
-           MIN((recovery_ms + interval_ms) / 1000 + MONITOR_MARGIN_S, PROBATION_S_MAX);
+        return 0;
+    return timegm(&fields);
 }
 
 /* Returns a node on which the resource may be tried again, although it has failed there often; or NULL. */
@@ -311,29 +328,21 @@ static const xmlNode *find_frequent_failures(const struct state *state, const xm
         const xmlNode *history = failures_on(state, resource, state->nodes->nodeTab[i]);
 
         if (history != NULL && cib_score(xml_attribute(history, "fail-count")) >= FAILURES_MANY &&
-            !history_is_over_threshold(history) && failed_ago_s(history) < RECENT_S)
+            !history_is_over_threshold(history) &&
+            llabs(time(NULL) - history_last_failure(history)) < RECENT_S)
             return state->nodes->nodeTab[i];
     }
     return NULL;
 }
 
-/* Returns a new object as roles_list() does, but without the instances that are on probation. */
-static json_t *list_proven_roles(const struct state *state)
+/* Returns a node on which the resource has reached its migration-threshold, or NULL. */
+static const xmlNode *find_ban(const struct state *state, const xmlNode *resource)
 {
-    xmlNodeSet *proven = xmlXPathNodeSetCreate(NULL);
-    json_t *roles;
-
-    if (proven == NULL)
-        exit(EXIT_FAILURE);
-    for (int i = 0; i < state->resources->nodeNr; i++) {
-        xmlNode *resource = state->resources->nodeTab[i];
-
-        if (!is_on_probation(failures_on(state, resource, node_of(state, resource))))
-            (void)xmlXPathNodeSetAddUnique(proven, resource);
+    for (int i = 0; i < state->nodes->nodeNr; i++) {
+        if (history_is_over_threshold(failures_on(state, resource, state->nodes->nodeTab[i])))
+            return state->nodes->nodeTab[i];
     }
-    roles = roles_list(proven, "");
-    xmlXPathFreeNodeSet(proven);
-    return roles;
+    return NULL;
 }
 
 /* ---- why a service does not work ---- */
@@ -348,7 +357,6 @@ struct explanation {
 static struct explanation explain(const struct state *state, const xmlNode *resource, bool is_idle)
 {
     const xmlNode *place = node_of(state, resource), *unclean = xml_find(state->nodes, "unclean", "true");
-    const xmlNode *retried = NULL;
     bool has_failures = false, has_node_to_try = false, is_given_up = false;
 
     if (xml_has(place, "unclean", "true") && xml_has(place, "type", "member")) {
@@ -363,11 +371,8 @@ static struct explanation explain(const struct state *state, const xmlNode *reso
 
         is_given_up |= history_is_over_threshold(history);
         has_failures |= history != NULL;
-        if (state_why_unavailable(state, node).text != NULL || history_is_over_threshold(history))
-            continue;
-        has_node_to_try = true;
-        if (history != NULL && failed_ago_s(history) < SERVICES_PENDING_S)
-            retried = node;
+        has_node_to_try |=
+            state_why_unavailable(state, node).text == NULL && !history_is_over_threshold(history);
     }
     if (has_node_to_try && fencing_has_failed(state, unclean))
         return (struct explanation){"unfenced", unclean, false};
@@ -375,52 +380,41 @@ static struct explanation explain(const struct state *state, const xmlNode *reso
         return (struct explanation){"failed", NULL, false};
     if (is_idle)
         return (struct explanation){has_failures && has_node_to_try ? "failed" : "unplaced", NULL, false};
-    return (struct explanation){retried != NULL ? "restarting" : "starting", retried, true};
+    return (struct explanation){"starting", NULL, true};
 }
 
 /* Returns whether the resource has failed itself. Then it is no excuse that it refers to a disabled one. */
 static bool is_broken_itself(const struct state *state, const xmlNode *resource)
 {
-    for (int i = 0; i < state->nodes->nodeNr; i++) {
-        if (history_is_over_threshold(failures_on(state, resource, state->nodes->nodeTab[i])))
-            return true;
-    }
-    return resource_has_failed(resource) || xml_has(node_of(state, resource), "unclean", "true");
+    return find_ban(state, resource) != NULL || resource_has_failed(resource) ||
+           xml_has(node_of(state, resource), "unclean", "true");
 }
 
-/* What is known about all services. Each member is keyed by their names. */
-struct survey {
-    json_t *roles, *proven_roles;
-    json_t *off, *maybe_off;
+/* What is known about all services. Each member is an object whose keys are their names. */
+struct overview {
+    json_t *roles, *off, *maybe_off, *awaited;
     const json_t *confirmed;
 };
 
-/* Returns a cause of NULL if the service works, or is stopped on purpose. */
-static struct explanation examine(const struct state *state, const struct survey *survey,
+/* Says why the service does not work. The cause is NULL if it works, or is stopped on purpose. */
+static struct explanation examine(const struct state *state, const struct overview *overview,
                                   const xmlNode *resource)
 {
-    struct name service = service_of(resource);
-    enum role wanted = wanted_role(state, resource);
+    struct name service = resource_service(resource);
 
-    if (roles_get(survey->proven_roles, service.text) >= wanted)
+    if (roles_get(overview->roles, service.text) >= wanted_role(state, resource))
         return (struct explanation){0};
-    if (roles_get(survey->roles, service.text) >= wanted) {
-        /* Of a clone's instances, only one in the wanted role names the node. */
-        if (!works(resource, "") || (wanted == ROLE_PROMOTED && !resource_is_promoted(resource)))
-            return (struct explanation){0};
-        return (struct explanation){"restarting", node_of(state, resource), false};
-    }
-    if (set_has(survey->off, service.text) && !is_broken_itself(state, resource))
+    if (set_has(overview->off, service.text) && !is_broken_itself(state, resource))
         return (struct explanation){0};
     if (is_left_alone(state, resource) ||
-        (set_has(survey->maybe_off, service.text) && !is_broken_itself(state, resource)))
+        (set_has(overview->maybe_off, service.text) && !is_broken_itself(state, resource)))
         return (struct explanation){"maybe_intended", NULL, false};
-    return explain(state, resource, set_has(survey->confirmed, service.text));
+    return explain(state, resource, set_has(overview->confirmed, service.text));
 }
 
-/* Adds an issue to an object, by a key that all instances of the service share. */
-static void note(json_t *issues, const char *kind, const char *service, struct explanation found,
-                 bool promoted)
+/* Adds an issue to an object, by a key that all instances of the service share. Returns the key's issue. */
+static json_t *note(json_t *issues, const char *kind, const char *service, struct explanation found,
+                    bool promoted)
 {
     const char *node = found.node != NULL ? xml_attribute(found.node, "name") : NULL;
     char key[sizeof(struct name) + 16];
@@ -429,45 +423,69 @@ static void note(json_t *issues, const char *kind, const char *service, struct e
     /* One instance may be merely waiting for another, which Pacemaker has given up. */
     if (!found.is_suspect || !set_has(issues, key))
         json_object_set_new(issues, key, issue_new(service, found.cause, node, promoted));
+    return json_object_get(issues, key);
 }
 
-json_t *outages_list_issues(const struct state *state, const json_t *confirmed, json_t *suspects)
+/* Adds the issues that a service can have although it works. */
+static void note_weaknesses(const struct state *state, const xmlNode *resource, bool is_working,
+                            json_t *issues)
 {
-    json_t *roles = roles_list(state->resources, ""), *issues = json_object(), *list = json_array(), *issue;
-    const struct survey survey = {.roles = roles,
-                                  .proven_roles = list_proven_roles(state),
-                                  .off = find_off_on_purpose(state, roles, false),
-                                  .maybe_off = find_off_on_purpose(state, roles, true),
-                                  .confirmed = confirmed};
+    const xmlNode *failing = find_frequent_failures(state, resource), *banned = find_ban(state, resource);
+    struct name service = resource_service(resource);
+
+    if (banned != NULL && is_working)
+        note(issues, "failures", service.text, (struct explanation){"banned", banned, false}, false);
+    else if (failing != NULL)
+        note(issues, "failures", service.text, (struct explanation){"fails_often", failing, false}, false);
+    if (xml_has(resource, "managed", "false") && state_is_unmanaged(state, resource))
+        note(issues, "management", service.text, (struct explanation){"unmanaged", NULL, false}, false);
+}
+
+/* Returns a new array of the object's values, and releases the object. */
+static json_t *take_values(json_t *object)
+{
+    json_t *array = json_array(), *value;
     const char *key;
+
+    json_object_foreach(object, key, value)
+    {
+        json_array_append(array, value);
+    }
+    json_decref(object);
+    return array;
+}
+
+void outages_describe(const struct state *state, const json_t *confirmed, json_t *suspects, json_t *answer)
+{
+    json_t *roles = roles_list(state->resources, ""), *issues = json_object(), *disabled = json_object();
+    const struct overview overview = {.roles = roles,
+                                      .off = find_off_on_purpose(state, roles, false),
+                                      .maybe_off = find_off_on_purpose(state, roles, true),
+                                      .awaited = find_awaited(state, roles),
+                                      .confirmed = confirmed};
 
     for (int i = 0; i < state->resources->nodeNr; i++) {
         const xmlNode *resource = state->resources->nodeTab[i];
-        const xmlNode *failing = find_frequent_failures(state, resource);
-        struct explanation found = examine(state, &survey, resource);
-        struct name service = service_of(resource);
+        struct explanation found = examine(state, &overview, resource);
+        struct name service = resource_service(resource);
+        enum role role = roles_get(roles, service.text);
 
-        if (found.cause != NULL)
-            note(issues, "state", service.text, found,
-                 roles_get(survey.proven_roles, service.text) == ROLE_STARTED);
+        if (found.cause != NULL) {
+            json_t *issue = note(issues, "state", service.text, found, role == ROLE_STARTED);
+
+            inherit(issue, "waits_for", json_object_get(overview.awaited, service.text));
+        } else if (role == ROLE_STOPPED) {
+            answer_set(disabled, service.text, service.text);
+        }
         if (found.is_suspect)
             set_add(suspects, service.text);
-        if (wanted_role(state, resource) == ROLE_STOPPED)
-            continue;
-        if (failing != NULL)
-            note(issues, "failures", service.text, (struct explanation){"fails_often", failing, false},
-                 false);
-        if (xml_has(resource, "managed", "false") && state_is_unmanaged(state, resource))
-            note(issues, "management", service.text, (struct explanation){"unmanaged", NULL, false}, false);
+        if (wanted_role(state, resource) != ROLE_STOPPED)
+            note_weaknesses(state, resource, found.cause == NULL, issues);
     }
-    json_object_foreach(issues, key, issue)
-    {
-        json_array_append(list, issue);
-    }
-    json_decref(issues);
-    json_decref(survey.roles);
-    json_decref(survey.proven_roles);
-    json_decref(survey.off);
-    json_decref(survey.maybe_off);
-    return list;
+    json_object_set_new(answer, "issues", take_values(issues));
+    json_object_set_new(answer, "disabled", take_values(disabled));
+    json_decref(overview.roles);
+    json_decref(overview.off);
+    json_decref(overview.maybe_off);
+    json_decref(overview.awaited);
 }

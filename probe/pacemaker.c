@@ -44,8 +44,7 @@ long long cib_score(const char *text)
     return MAX(MIN(strtoll(text, NULL, 10), SCORE_INFINITY), -SCORE_INFINITY);
 }
 
-/* Parses a duration, which is in seconds unless it has a unit. Returns -1 for all negative values. */
-static int duration_s(const char *text)
+int cib_duration_s(const char *text)
 {
     char unit[3] = "";
     int number = 0;
@@ -89,7 +88,7 @@ static const char *renamed_option(const xmlNodeSet *options, const char *new_nam
 
 static int watchdog_wait_s(const xmlNodeSet *options)
 {
-    return duration_s(renamed_option(options, "fencing-watchdog-timeout", "stonith-watchdog-timeout"));
+    return cib_duration_s(renamed_option(options, "fencing-watchdog-timeout", "stonith-watchdog-timeout"));
 }
 
 bool cib_has_watchdog_fencing(const xmlNodeSet *options)
@@ -180,8 +179,12 @@ bool resource_has_failed(const xmlNode *resource)
     return xml_has(resource, "failed", "true") && !xml_has(resource, "failure_ignored", "true");
 }
 
-/* Returns the member that hosts this place, also for a bundle or a guest node; NULL for a remote node. */
-static const xmlNode *host_of(const struct state *state, const xmlNode *place)
+bool resource_is_coming_up(const xmlNode *resource)
+{
+    return xml_has(resource, "role", "Starting") || xml_has(resource, "role", "Promoting");
+}
+
+const xmlNode *state_host_of(const struct state *state, const xmlNode *place)
 {
     const xmlNode *node = xml_find(state->nodes, "name", xml_attribute(place, "name"));
     const char *container = xml_attribute(node, "id_as_resource");
@@ -191,32 +194,6 @@ static const xmlNode *host_of(const struct state *state, const xmlNode *place)
             node = xml_find(state->nodes, "name", xml_attribute(state->places->nodeTab[i], "name"));
     }
     return xml_has(node, "type", "member") ? node : NULL;
-}
-
-static json_t *list_services(const struct state *state)
-{
-    json_t *services = json_array();
-
-    for (int i = 0; i < state->places->nodeNr; i++) {
-        const xmlNode *place = state->places->nodeTab[i], *resource = place->parent;
-        const xmlNode *host = host_of(state, place);
-
-        if (host != NULL)
-            json_array_append_new(
-                services,
-                json_pack("{s:s, s:s, s:b, s:b, s:b}", "name", xml_attribute(resource, "id"), "node",
-                          xml_attribute(host, "name"), "promoted", resource_is_promoted(resource), "failed",
-                          resource_has_failed(resource), "unmanaged", xml_has(resource, "managed", "false")));
-    }
-    return services;
-}
-
-/* Returns the element's ID as a new string, without the number of a clone's instance: "db" for "db:0". */
-static json_t *configured_id(const xmlNode *element)
-{
-    const char *id = xml_attribute(element, "id");
-
-    return json_stringn(id, strcspn(id, ":"));
 }
 
 /*
@@ -231,14 +208,13 @@ static json_t *map_configured(const struct state *state)
 
     for (int i = 0; i < all->nodeNr; i++) {
         const xmlNode *element = all->nodeTab[i], *parent = element->parent;
-        json_t *id = configured_id(element);
+        struct name id = resource_id(element);
 
         if (xml_is_element(parent, "replica"))
             parent = parent->parent;
-        json_object_set_new(parents, json_string_value(id), configured_id(parent));
+        answer_set(parents, id.text, resource_id(parent).text);
         if (strchr(xml_attribute(element, "id"), ':') != NULL && xml_is_element(element, "resource"))
-            json_object_set(parents, xml_attribute(element, "id"), id);
-        json_decref(id);
+            answer_set(parents, xml_attribute(element, "id"), id.text);
     }
     xmlXPathFreeNodeSet(all);
     return parents;
@@ -336,14 +312,16 @@ static long long weigh(const struct state *state, const xmlNode *node)
 
     for (int i = 0; i < state->places->nodeNr; i++) {
         const xmlNode *resource = state->places->nodeTab[i]->parent;
+        /* During a switchover, the vote should already follow the new primary. */
+        bool is_primary = resource_is_promoted(resource) || xml_has(resource, "role", "Promoting");
         long long value;
 
-        if (host_of(state, state->places->nodeTab[i]) != node || resource_has_failed(resource) ||
+        if (state_host_of(state, state->places->nodeTab[i]) != node || resource_has_failed(resource) ||
             !stays(state, resource, unavailable))
             continue;
         value = cib_score(cib_meta(state, resource, "priority"));
-        priorities += value + (value != 0 && resource_is_promoted(resource));
-        weight += resource_is_promoted(resource) ? WEIGHT_PRIMARY : WEIGHT_SERVICE;
+        priorities += value + (value != 0 && is_primary);
+        weight += is_primary ? WEIGHT_PRIMARY : WEIGHT_SERVICE;
     }
     /* Even an infinite priority leaves room for the lower steps. */
     priorities = MIN(priorities, ((long long)WIRE_WEIGHT_MAX - weight) / WEIGHT_PRIORITY);
@@ -412,22 +390,19 @@ static bool is_idle(const struct state *state)
 }
 
 /*
- * Lists the issues of the services. One that does not run may be about to start. Pacemaker has given it up if
- * the controller is idle, and it does not run after that either. So this may replace the state by a newer
- * one.
+ * Adds the issues of the services to the answer. A service that does not run may be about to start. Pacemaker
+ * has given it up if the controller is idle, and the service does not run after that either. So this function
+ * may replace the state by a newer one.
  */
-static json_t *find_issues(struct state *state)
+static void describe_issues(struct state *state, json_t *answer)
 {
     json_t *suspects = json_object();
-    json_t *issues = outages_list_issues(state, NULL, suspects);
 
+    outages_describe(state, NULL, suspects, answer);
     if (json_object_size(suspects) > 0 && state_can_act(state) && is_idle(state) &&
-        ask_crm_mon(state->cib, true, state) == 0) {
-        json_decref(issues);
-        issues = outages_list_issues(state, suspects, NULL);
-    }
+        ask_crm_mon(state->cib, true, state) == 0)
+        outages_describe(state, suspects, NULL, answer);
     json_decref(suspects);
-    return issues;
 }
 
 /* Computes a digest that changes with the configuration and the status, but not with the time. */
@@ -477,7 +452,7 @@ static void describe_state(struct state *state, json_t *answer)
 
     if (xml_find(state->nodes, "unclean", "true") != NULL)
         (void)ask_crm_mon(state->cib, true, state);
-    json_object_set_new(answer, "issues", find_issues(state));
+    describe_issues(state, answer);
     own = state_own_node(state);
     if (own != NULL)
         json_object_set_new(answer, "weight", json_integer(weigh(state, own)));
@@ -488,7 +463,9 @@ static void describe_state(struct state *state, json_t *answer)
                         json_sprintf("Pacemaker's scheduler says so, assuming that every start succeeds.%s",
                                      has_unchecked_replicas(state) ? " Replication was not checked." : ""));
     json_object_set_new(answer, "nodes", list_nodes(state));
-    json_object_set_new(answer, "services", list_services(state));
+    json_object_set_new(answer, "services", instances_list(state));
+    json_object_set_new(answer, "failures", instances_list_failures(state));
+    json_object_set_new(answer, "outdated", json_boolean(!state_can_act(state)));
     json_object_set_new(answer, "configured", map_configured(state));
     fencing_add_issues(state, answer);
     if (!state_can_act(state))

@@ -3,6 +3,7 @@
 #ifndef QUORATE_PROBE_PACEMAKER_H
 #define QUORATE_PROBE_PACEMAKER_H
 
+#include "common/base/services_report.h"
 #include "probe/managers.h"
 #include "probe/xml.h"
 
@@ -38,6 +39,10 @@ struct state {
 
 bool cib_is_true(const char *word);
 long long cib_score(const char *text);
+
+/* Parses a duration, which is in seconds unless it has a unit. Returns -1 for all negative values. */
+int cib_duration_s(const char *text);
+
 const char *cib_option(const xmlNodeSet *options, const char *name); /* "" if it is not set */
 
 /* Returns whether diskless SBD can fence any node. */
@@ -61,13 +66,38 @@ bool state_can_act(const struct state *state);
 
 bool resource_is_promoted(const xmlNode *resource);
 bool resource_has_failed(const xmlNode *resource);
+
+/* Returns whether a start or a promotion of the resource is in flight. */
+bool resource_is_coming_up(const xmlNode *resource);
+
+/* Returns the member that hosts this place, also for a bundle or a guest node; NULL for a remote node. */
+const xmlNode *state_host_of(const struct state *state, const xmlNode *place);
+
 bool state_is_in_maintenance(const struct state *state, const xmlNode *node);
 const xmlNode *state_own_node(const struct state *state); /* NULL: not known */
 
 /* Says why the node cannot take services. */
 struct unavailability state_why_unavailable(const struct state *state, const xmlNode *node);
 
+/* ---- instances.c ---- */
+
+/* Returns a new array for the answer's member "services". */
+json_t *instances_list(const struct state *state);
+
+/* Returns a new array for the answer's member "failures". */
+json_t *instances_list_failures(const struct state *state);
+
 /* ---- outages.c ---- */
+
+struct name {
+    char text[SERVICES_TEXT_SIZE];
+};
+
+/* Returns the element's ID without the number of a clone's instance: "db" for "db:0". */
+struct name resource_id(const xmlNode *element);
+
+/* Returns the name of the service that the resource is an instance of, or a part of if it is in a bundle. */
+struct name resource_service(const xmlNode *resource);
 
 enum role { ROLE_STOPPED, ROLE_STARTED, ROLE_PROMOTED };
 
@@ -81,12 +111,17 @@ enum role roles_get(const json_t *roles, const char *service);
 /* Returns whether `history`, an element of state.failures or NULL, has reached its migration-threshold. */
 bool history_is_over_threshold(const xmlNode *history);
 
+/* Returns the time of the latest failure in seconds since 1970, or 0 if crm_mon does not tell. */
+long long history_last_failure(const xmlNode *history);
+
 /*
- * Returns a new array with an issue for each service that does not work in its wanted role, fails often, or
- * is unmanaged. Adds to the set `suspects` the services that do not work, although Pacemaker has not visibly
- * given up. Those in the set `confirmed` count as given up. Either set may be NULL.
+ * Sets the answer's members "issues" and "disabled". A service has an issue if it does not work in its wanted
+ * role, has failed often or for good on a node, or is unmanaged.
+ *
+ * Adds to the set `suspects` the services that do not work, although Pacemaker has not visibly given up. The
+ * services in the set `confirmed` count as given up. Either set may be NULL.
  */
-json_t *outages_list_issues(const struct state *state, const json_t *confirmed, json_t *suspects);
+void outages_describe(const struct state *state, const json_t *confirmed, json_t *suspects, json_t *answer);
 
 /* ---- fencing.c ---- */
 

@@ -131,10 +131,21 @@ static bool is_running(const struct state *state, const char *id, const json_t *
     return has(ha, "state", "started") && set_has(ha, "running") && why_unavailable(state, node).text == NULL;
 }
 
-/* Adds the members "services" and "configured". */
+/* Returns whether the guest is seen not to run, if is_running() has said no. */
+static bool is_seen_stopped(const struct state *state, const char *id, const char *node)
+{
+    return has(state->members, "nodename", node) ||
+           (is_online(state, node) && set_has(state->reported_running, id));
+}
+
+/*
+ * Adds the members "services", "disabled", "unseen" and "configured". A guest that HA should be running also
+ * gets an issue, which takes precedence.
+ */
 static void describe_guests(const struct state *state, json_t *answer)
 {
     json_t *services = json_array(), *configured = json_object(), *guest;
+    json_t *disabled = json_array(), *unseen = json_array();
     const char *id;
 
     json_object_foreach(json_object_get(state->guests, "ids"), id, guest)
@@ -149,7 +160,11 @@ static void describe_guests(const struct state *state, json_t *answer)
         if (is_running(state, id, ha) && set_has(json_object_get(state->members, "nodelist"), node))
             json_array_append_new(
                 services, json_pack("{s:s, s:s, s:b}", "name", name, "node", node, "unmanaged", ha == NULL));
+        else
+            json_array_append_new(is_seen_stopped(state, id, node) ? disabled : unseen, json_string(name));
     }
+    json_object_set_new(answer, "disabled", disabled);
+    json_object_set_new(answer, "unseen", unseen);
     json_object_set_new(answer, "services", services);
     json_object_set_new(answer, "configured", configured);
 }

@@ -52,22 +52,31 @@ static xmlNode *child_of(xmlNode *parent, const char *name)
     return xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
 }
 
-/* Sets the attribute by which a node asks to shut down. --node-down would skip the stops, which may block. */
-static void request_shutdown(xmlNode *node_state)
+static void set_node_attribute(xmlNode *node_state, const char *name, const char *value)
 {
     xmlNode *set = child_of(child_of(node_state, "transient_attributes"), "instance_attributes");
     xmlNode *pair = xmlFirstElementChild(set);
-    char now[24];
+    char id[3 * SERVICES_TEXT_SIZE];
 
-    snprintf(now, sizeof(now), "%lld", (long long)time(NULL));
-    while (pair != NULL && !xml_has(pair, "name", "shutdown"))
+    while (pair != NULL && !xml_has(pair, "name", name))
         pair = pair->next;
     if (pair == NULL)
         pair = xmlNewChild(set, NULL, (const xmlChar *)"nvpair", NULL);
-    set_attribute(set, "id", "quorate-set");
-    set_attribute(pair, "id", "quorate-shutdown");
-    set_attribute(pair, "name", "shutdown");
-    set_attribute(pair, "value", now);
+    snprintf(id, sizeof(id), "quorate-%s", xml_attribute(node_state, "id"));
+    set_attribute(set, "id", id);
+    snprintf(id, sizeof(id), "quorate-%s-%s", xml_attribute(node_state, "id"), name);
+    set_attribute(pair, "id", id);
+    set_attribute(pair, "name", name);
+    set_attribute(pair, "value", value);
+}
+
+/* Sets the attribute by which a node asks to shut down. --node-down would skip the stops, which may block. */
+static void request_shutdown(xmlNode *node_state)
+{
+    char now[24];
+
+    snprintf(now, sizeof(now), "%lld", (long long)time(NULL));
+    set_node_attribute(node_state, "shutdown", now);
 }
 
 /*
@@ -116,22 +125,84 @@ static json_t *roles_without(const struct state *state, xmlDoc *cib, const char 
     return roles;
 }
 
+/*
+ * Gives the service a promotion score on each online node where it does not run. Returns whether one exists.
+ */
+static bool assume_scores(const struct state *state, xmlDoc *cib, const char *service)
+{
+    xmlNodeSet *states = xml_select(cib, "/cib/status/node_state");
+    char attribute[2 * SERVICES_TEXT_SIZE];
+    bool has_assumed = false;
+
+    snprintf(attribute, sizeof(attribute), "master-%s", service);
+    for (int i = 0; i < states->nodeNr; i++) {
+        const char *node = xml_attribute(states->nodeTab[i], "uname");
+
+        if (!xml_has(xml_find(state->nodes, "name", node), "online", "true") ||
+            xml_exists(state->status,
+                       "/*/resources//resource[@id='%s' and @role!='Starting']/node[@name='%s']", service,
+                       node))
+            continue;
+        set_node_attribute(states->nodeTab[i], attribute, "1");
+        has_assumed = true;
+    }
+    xmlXPathFreeNodeSet(states);
+    return has_assumed;
+}
+
+/* The services' roles before and after the loss of a node. Each is a result of roles_list(). */
+struct outcome {
+    json_t *before, *after;
+    /*
+     * The roles afterwards if each newly started instance may be promoted; NULL if there is no such instance.
+     */
+    json_t *at_best;
+};
+
+/*
+ * Repeats the simulation for outcome->at_best. An agent sets its promotion score when it is started, but the
+ * simulator runs no agents, and so never promotes an instance that does not run yet.
+ */
+static json_t *roles_at_best(const struct state *state, xmlDoc *cib, const char *path, const char *node,
+                             const struct outcome *outcome)
+{
+    xmlDoc *copy = xmlCopyDoc(cib, true);
+    json_t *role, *roles = NULL;
+    bool has_assumed = false;
+    const char *name;
+
+    json_object_foreach(outcome->before, name, role)
+    {
+        if (roles_get(outcome->before, name) == ROLE_PROMOTED &&
+            roles_get(outcome->after, name) == ROLE_STARTED)
+            has_assumed |= assume_scores(state, copy, name);
+    }
+    if (has_assumed)
+        roles = roles_without(state, copy, path, node);
+    xmlFreeDoc(copy);
+    return roles;
+}
+
 /* Adds the services that are worse off afterwards. An unmanaged one has an issue already, unless it stops. */
-static void add_losses(const struct state *state, json_t *before, const json_t *after, const json_t *lagging,
+static void add_losses(const struct state *state, const struct outcome *outcome, const json_t *lagging,
                        const char *node, json_t *issues)
 {
     const char *name;
     json_t *role;
 
-    json_object_foreach(before, name, role)
+    json_object_foreach(outcome->before, name, role)
     {
-        const char *cause = set_has(lagging, name) ? "replica" : "scheduler";
+        const char *cause = "scheduler";
 
-        if (roles_get(after, name) >= roles_get(before, name))
+        if (roles_get(outcome->after, name) >= roles_get(outcome->before, name))
             continue;
+        if (set_has(lagging, name))
+            cause = "replica";
+        else if (roles_get(outcome->at_best, name) >= roles_get(outcome->before, name))
+            cause = "maybe_score";
         if (forecast_is_for("shutdown") ||
             !xml_has(xml_find(state->resources, "id", name), "managed", "false"))
-            issue_add(issues, name, cause, node, roles_get(after, name) == ROLE_STARTED);
+            issue_add(issues, name, cause, node, roles_get(outcome->after, name) == ROLE_STARTED);
     }
 }
 
@@ -147,15 +218,18 @@ static bool try_each_node(const struct state *state, const char *path, json_t *i
         rule_out_bad_replicas(cib, lagging);
     for (int i = 0; has_worked && json_object_size(before) > 0 && i < state->nodes->nodeNr; i++) {
         const xmlNode *node = state->nodes->nodeTab[i];
-        json_t *after;
+        const char *name = xml_attribute(node, "name");
+        struct outcome outcome = {.before = before};
 
         if (!xml_has(node, "type", "member") || !xml_has(node, "online", "true"))
             continue;
-        after = roles_without(state, cib, path, xml_attribute(node, "name"));
-        has_worked = after != NULL;
+        outcome.after = roles_without(state, cib, path, name);
+        outcome.at_best = roles_at_best(state, cib, path, name, &outcome);
+        has_worked = outcome.after != NULL;
         if (has_worked)
-            add_losses(state, before, after, lagging, xml_attribute(node, "name"), issues);
-        json_decref(after);
+            add_losses(state, &outcome, lagging, name, issues);
+        json_decref(outcome.after);
+        json_decref(outcome.at_best);
     }
     xmlFreeDoc(cib);
     json_decref(lagging);

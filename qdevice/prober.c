@@ -32,11 +32,18 @@ struct result {
 
 /* ---- the helper: it ends when the daemon closes the socket, or dies ---- */
 
+/*
+ * Returns whether the node has a primary. One that is being promoted counts, as it may accept writes already.
+ */
 static bool runs_promoted(const struct services_report *report, uint32_t node_id)
 {
-    for (uint32_t i = 0; i < report->service_count; i++)
-        if (report->services[i].is_promoted && report->nodes[report->services[i].node].id == node_id)
+    for (uint32_t i = 0; i < report->service_count; i++) {
+        const struct service *instance = &report->services[i];
+
+        if ((instance->is_promoted || instance->state == INSTANCE_PROMOTING) &&
+            report->nodes[instance->node].id == node_id)
             return true;
+    }
     return false;
 }
 

@@ -124,7 +124,8 @@ static json_t *services_of(const struct facts *facts, const struct node_facts *n
     json_t *running = json_array();
 
     for (uint32_t i = 0; i < report->service_count; i++) {
-        if (&report->nodes[report->services[i].node] == place)
+        if (&report->nodes[report->services[i].node] == place &&
+            report->services[i].state == INSTANCE_RUNNING)
             json_array_append_new(running, text(report->services[i].name));
     }
     services_describe_node(facts, node, sentence, sizeof(sentence));

@@ -15,7 +15,10 @@
 #define SERVICES_MAX 4096
 #define SERVICES_NAME_SIZE 64
 #define SERVICES_TEXT_SIZE 256
-#define SERVICES_PENDING_S 120 /* after this time, a service that does not work is an outage */
+#define SERVICES_PENDING_S 120         /* after this time, a service that does not work is an outage */
+#define SERVICES_PROXMOX_PENDING_S 300 /* Proxmox VE's failover takes two or three minutes */
+#define SERVICES_NO_INDEX UINT32_MAX
+#define SERVICES_WAITS_MAX 4
 #define SERVICES_PROBE_LATE "The services probe does not answer in time."
 
 /* What becomes of this node's services when it loses quorum. */
@@ -39,58 +42,153 @@ struct services_node {
     char name[SERVICES_TEXT_SIZE];
     char unavailable[SERVICES_NAME_SIZE]; /* why it cannot take services: "is in standby" */
     enum services_reason reason;
-    bool is_unclean;         /* the manager waits until it is fenced, */
-    bool fencing_has_failed; /* and that has failed */
+    /* The manager recovers nothing until this node has been fenced. */
+    bool is_unclean;
+    bool fencing_has_failed;
 };
 
+/* The kinds of issues. "The node" is the issue's node. The functions below depend on this order. */
 enum service_cause {
     CAUSE_NONE,
+
     /* The service does not work, and the manager has given up. */
     CAUSE_FAILED,
-    CAUSE_BLOCKED,  /* on the node */
-    CAUSE_UNFENCED, /* the node */
-    CAUSE_UNPLACED, /* the node is where it last ran */
-    /* It is pending: it does not work, but may soon. */
-    CAUSE_STARTING,   /* the node is where it last ran */
-    CAUSE_RESTARTING, /* after a failure on the node */
-    CAUSE_NO_MANAGER, /* this is the manager itself, which runs on no member */
-    /* It does not work, perhaps on purpose. If there is a node, the manager leaves the service to that. */
+    CAUSE_BLOCKED,  /* the service could not be stopped on the node */
+    CAUSE_UNFENCED, /* the node cannot be fenced */
+    CAUSE_UNPLACED, /* no node may take the service; it last ran on the node */
+
+    /* The service is pending: it is not known to work, but may soon be. */
+    CAUSE_STARTING,   /* the service last ran on the node */
+    CAUSE_RESTARTING, /* the service has failed on the node, and is still unproven */
+    CAUSE_NO_MANAGER, /* the issue names the manager itself, which runs on no member */
+
+    /* The service does not work, perhaps on purpose. If the issue has a node, the service waits for it. */
     CAUSE_MAYBE_INTENDED,
-    /* It has failed on the node several times, and recently. */
+    /* The service has failed on the node several times, and recently. */
     CAUSE_FAILS_OFTEN,
-    /* The manager has been told to leave it alone. */
+    /* The service has failed on the node, and the manager will not try it there again before a cleanup. */
+    CAUSE_BANNED,
+    /* The manager has been told to leave the service alone. */
     CAUSE_UNMANAGED,
-    /* This is a fence device, which fails on the node. */
+    /* The issue names a fence device, which fails on the node. */
     CAUSE_FENCE_DEVICE,
     /* No fence device is meant for the node. */
     CAUSE_UNFENCEABLE,
-    /* Why a service would be lost with the node, */
+
+    /* The forecast's reasons why the service would be lost with the node. */
     CAUSE_REPLICA,
     CAUSE_SCHEDULER,
     CAUSE_RULE,
     CAUSE_STORAGE,
     CAUSE_POLICY,
-    /* or may be. */
+
+    /* The forecast's reasons why the service might be lost with the node. */
     CAUSE_MAYBE_RULE,
     CAUSE_MAYBE_LOCAL,
+    CAUSE_MAYBE_SCORE,
 };
 
 enum services_forecast {
-    FORECAST_NONE, /* the probe offers none */
+    FORECAST_NONE, /* the probe makes no forecasts */
     FORECAST_CURRENT,
-    FORECAST_RECENT, /* about a minute old at most, but something may have changed */
-    FORECAST_DUE     /* older, or missing */
+    FORECAST_RECENT, /* the forecast is about a minute old at most, but something may have changed */
+    FORECAST_DUE     /* the forecast is older than that, or missing */
 };
 
-/* One running instance or, with a cause, an issue of a service. */
+/* What a service does on one node. */
+enum instance_state {
+    INSTANCE_RUNNING,
+    /* The instance was started after a failure, and has not outlived its monitor's interval (tracker.h). */
+    INSTANCE_UNPROVEN,
+    /* The instance ran when the manager last looked. The node is in maintenance mode, or out of reach. */
+    INSTANCE_UNMONITORED,
+    INSTANCE_STARTING,
+    INSTANCE_PROMOTING,
+    INSTANCE_STOPPING,
+    /* The instance has failed, and has not been stopped yet. */
+    INSTANCE_FAILED,
+    INSTANCE_STATE_COUNT
+};
+
+/* The one state of a whole service. Status, page, messages, metrics and history all render this. */
+enum service_state {
+    SERVICE_UNKNOWN,
+    SERVICE_RUNNING,
+    /* The service does not work yet, but the manager may still bring it up. */
+    SERVICE_PENDING,
+    /* The service has failed, and is not yet known to work again. */
+    SERVICE_UNPROVEN,
+    /* This is an outage. */
+    SERVICE_DOWN,
+    /* The service does not work, perhaps on purpose. */
+    SERVICE_STOPPED,
+    /* The administrator does not expect the service to run. */
+    SERVICE_DISABLED,
+};
+
+/* The states' names in JSON, metrics and the history, followed by NULL. */
+extern const char *const service_state_names[];
+
+/* One instance of a service or, with a cause, one issue. */
 struct service {
     char name[SERVICES_NAME_SIZE];
-    uint32_t node; /* an index into `nodes`; node_count for an issue that concerns none of them */
+    /* An index into `nodes`. It is node_count for a remote node, and for an issue without a node. */
+    uint32_t node;
+    /* The service's index in `summaries`. An issue has one only if service_does_not_work(). */
+    uint32_t summary;
+    /* The instance is promoted, or the issue concerns only the promoted role. */
+    bool is_promoted;
+
+    /* ---- only for an instance ---- */
+    enum instance_state state;
+    /* Nothing would start this instance elsewhere. */
+    bool is_unmanaged;
+    /* The shortest interval of the monitors that check this instance now; 0 if there is none. */
+    uint32_t monitor_s;
+    /* The timeout of the start or promotion that is in flight. */
+    uint32_t timeout_s;
+
+    /* ---- only for an issue ---- */
     enum service_cause cause;
-    uint32_t pending_s; /* for how long a pending service has been seen so */
-    bool is_promoted;   /* for an issue: it concerns only the promoted role */
-    bool has_failed;    /* but it has not been stopped */
-    bool is_unmanaged;  /* nothing would start it elsewhere */
+    /* For how long the service has not been running. */
+    uint32_t pending_s;
+};
+
+/* The latest failure of a service on one node, as long as the manager remembers it. */
+struct service_failure {
+    /* Indices into `summaries` and `nodes`. */
+    uint32_t summary, node;
+    /* In seconds since 1970, by the manager's clock. */
+    int64_t time;
+    /* A start or promotion has failed, not a running instance. */
+    bool is_of_start;
+};
+
+/* Everything that decides a service's state. All instances of a clone or bundle are one service. */
+struct service_summary {
+    char name[SERVICES_NAME_SIZE];
+    /* The index of the issue that says why the service does not work, or SERVICES_NO_INDEX. */
+    uint32_t issue;
+    /* For each state, a mask of services_node_bit(). The replicas of a promotable service are left out. */
+    uint64_t nodes[INSTANCE_STATE_COUNT];
+    /* The service works only if an instance is promoted. */
+    bool needs_promotion;
+    bool is_disabled;
+    /* The manager remembers a failure of this service. */
+    bool has_failure;
+    /* The service has failed again long after its first failure, without having been proven in between. */
+    bool keeps_failing;
+    /*
+     * The index of the service whose start or promotion this one is waiting for, which may be itself; or
+     * SERVICES_NO_INDEX. The tracker removes an operation that is overdue, or a retry.
+     */
+    uint32_t awaited;
+    /*
+     * How much of its issue's pending_s the service has spent on such operations, for each awaited service.
+     */
+    struct {
+        uint32_t summary, seconds;
+    } waits[SERVICES_WAITS_MAX];
 };
 
 /* A service that the manager knows, running or not; or a group, clone or bundle. */
@@ -101,38 +199,91 @@ struct configured_service {
 };
 
 struct services_report {
-    char manager[SERVICES_NAME_SIZE]; /* "Pacemaker"; "": none, or not known */
-    char problem[SERVICES_TEXT_SIZE]; /* why it is not known what runs where, as a sentence */
-    bool is_stopped;                  /* the manager does not run here; without a problem, it never has */
-    bool is_cached;                   /* an earlier answer, which may be a minute old */
-    uint32_t digest;                  /* of the probe's output; only services_probe_run sets it */
-    bool has_promotable;              /* such a resource is configured, even if the manager is stopped */
-    bool is_in_maintenance;           /* the manager acts on no node */
-    bool shutdown_waits;              /* a node's shutdown lasts until its managed services have moved */
+    /* The manager's name, such as "Pacemaker"; "" if there is none, or it is not known. */
+    char manager[SERVICES_NAME_SIZE];
+    /* A sentence that says why it is not known what runs where. */
+    char problem[SERVICES_TEXT_SIZE];
+    /* The manager does not run on this node. If `problem` is empty, it never has. */
+    bool is_stopped;
+    /* The manager lacks quorum or a controller, so it may not know what runs on the other nodes. */
+    bool is_outdated;
+    /* This is an earlier answer of the probe, which may be a minute old. */
+    bool is_cached;
+    /* A hash that changes when the probe's answer does. Only services_probe_run() sets it. */
+    uint32_t digest;
+    /* A promotable resource is configured. This is known even while the manager is stopped. */
+    bool has_promotable;
+    /* The whole cluster is in maintenance mode. */
+    bool is_in_maintenance;
+    /* A node's shutdown lasts until its managed services have moved. */
+    bool shutdown_waits;
     bool has_weight;
-    uint64_t weight;                  /* 0 .. WIRE_WEIGHT_MAX */
-    char checked[SERVICES_TEXT_SIZE]; /* the limits of the forecast, in sentences */
+    uint64_t weight; /* 0 .. WIRE_WEIGHT_MAX */
+    /* Sentences that say what the forecast has and has not checked. */
+    char checked[SERVICES_TEXT_SIZE];
     enum services_forecast forecast;
-    char forecast_problem[SERVICES_TEXT_SIZE]; /* why it is not known whether services can fail over */
+    /* A sentence that says why it is not known whether services can fail over. */
+    char forecast_problem[SERVICES_TEXT_SIZE];
     enum services_policy without_quorum;
 
     enum services_watchdog watchdog;
     uint32_t watchdog_s;
-    char watchdog_file[SERVICES_TEXT_SIZE]; /* which sets that */
+    /* The file in which the watchdog's timeout is set. */
+    char watchdog_file[SERVICES_TEXT_SIZE];
 
-    bool has_fencing, without_fencing; /* it is set up, or disabled */
-    bool lacks_fence_device;           /* it is enabled in vain; none of the three: not known */
-    int32_t fence_wait_s;              /* for a reset by SBD; negative: twice watchdog_s */
-    bool has_fencing_names;            /* Pacemaker's options are called fencing-*, not stonith-* */
+    /* Fencing is set up, is disabled, or is enabled without a device. All are false if that is not known. */
+    bool has_fencing, without_fencing, lacks_fence_device;
+    /* How long Pacemaker waits for SBD to reset a node. A negative value means twice watchdog_s. */
+    int32_t fence_wait_s;
+    /* Pacemaker's options are called fencing-*, not stonith-*. */
+    bool has_fencing_names;
 
     /* The list `configured` has every name that the manager knows. */
     bool has_all_names;
-    uint32_t node_count, service_count, issue_count, configured_count;
-    struct services_node nodes[SERVICES_NODES_MAX];
+    uint32_t node_count, service_count, issue_count, failure_count, summary_count, configured_count;
+    /* The entry at node_count stands for any remote node. */
+    struct services_node nodes[SERVICES_NODES_MAX + 1];
     struct service services[SERVICES_MAX];
     struct service issues[SERVICES_MAX];
+    struct service_failure failures[SERVICES_MAX];
+    struct service_summary summaries[SERVICES_MAX];
     struct configured_service configured[SERVICES_MAX];
 };
+
+/*
+ * Fills in each summary's `nodes` and `needs_promotion` from the instances. If an issue says that a service
+ * does not work, none of its instances stays "running" in the wanted role.
+ */
+void services_summarise(struct services_report *report);
+
+/* Returns the issue that says why the service does not work, or NULL. */
+const struct service *service_issue(const struct services_report *report,
+                                    const struct service_summary *service);
+
+/* What the caller of service_state() knows beyond the report. */
+struct service_context {
+    /* For how long this node has had quorum. The manager could start nothing before. */
+    int64_t quorate_s;
+    /* This much of the service's pending time has been accepted by the administrator. */
+    uint32_t accepted_s;
+    bool is_proxmox;
+};
+
+/* Returns the state of a service, as seen from a node that has quorum. */
+enum service_state service_state(const struct services_report *report, const struct service_summary *service,
+                                 struct service_context context);
+
+/* Returns the mask of the nodes on which the service runs or, failing that, is being started or last ran. */
+uint64_t service_nodes(const struct service_summary *service);
+
+/* Returns whether the service merely has no node to run on. It has not failed, and is not being started. */
+bool service_has_no_place(const struct services_report *report, const struct service_summary *service);
+
+/* Returns the bit for an index into `nodes`. In a cluster of 64 nodes, remote nodes share the last bit. */
+static inline uint64_t services_node_bit(uint32_t node)
+{
+    return UINT64_C(1) << (node < SERVICES_NODES_MAX ? node : SERVICES_NODES_MAX - 1);
+}
 
 /* Returns the index of the node with this name, or report->node_count if there is none or `name` is NULL. */
 static inline uint32_t services_node_index(const struct services_report *report, const char *name)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/probe/probe.h"
@@ -11,9 +12,33 @@
 
 #define COPY(to, from) printable_text(from, strlen(from), to, sizeof(to))
 
-static bool add_node(json_t *json, struct services_report *report)
+struct decoder {
+    struct services_report *report;
+    /* Maps the name of each service to its index in report->summaries. */
+    json_t *indices;
+};
+
+/* Returns the index of the service's summary, which is added if necessary; SERVICES_NO_INDEX without room. */
+static uint32_t find_summary(struct decoder *decoder, const char *name)
+{
+    struct services_report *report = decoder->report;
+    const json_t *known = json_object_get(decoder->indices, name);
+    struct service_summary *summary = &report->summaries[report->summary_count];
+
+    if (known != NULL)
+        return (uint32_t)json_integer_value(known);
+    if (report->summary_count == SERVICES_MAX ||
+        json_object_set_new(decoder->indices, name, json_integer(report->summary_count)) != 0)
+        return SERVICES_NO_INDEX;
+    *summary = (struct service_summary){.issue = SERVICES_NO_INDEX, .awaited = SERVICES_NO_INDEX};
+    COPY(summary->name, name);
+    return report->summary_count++;
+}
+
+static bool add_node(json_t *json, struct decoder *decoder)
 {
     static const char *const reasons[] = {"other", "standby", "maintenance", "stopped", NULL};
+    struct services_report *report = decoder->report;
     struct services_node *node = &report->nodes[report->node_count];
     const char *name, *unavailable = "", *reason = reasons[REASON_OTHER];
     json_int_t id = 0;
@@ -35,59 +60,161 @@ static bool add_node(json_t *json, struct services_report *report)
     return true;
 }
 
-static bool add_service(json_t *json, struct services_report *report)
+static bool read_instance_state(json_t *json, struct service *instance)
 {
-    struct service *service = &report->services[report->service_count];
-    int is_promoted = false, has_failed = false, is_unmanaged = false;
-    const char *name, *node;
+    static const char *const actions[] = {"", "start", "promote", "stop", NULL};
+    static const enum instance_state states[] = {INSTANCE_RUNNING, INSTANCE_STARTING, INSTANCE_PROMOTING,
+                                                 INSTANCE_STOPPING};
+    int index, has_failed = false, is_unmonitored = false, monitor_s = 0, timeout_s = 0;
+    const char *action = "";
 
-    if (report->service_count == SERVICES_MAX ||
-        json_unpack(json, "{s:s, s:s, s?b, s?b, s?b}", "name", &name, "node", &node, "promoted", &is_promoted,
-                    "failed", &has_failed, "unmanaged", &is_unmanaged) != 0)
+    if (json_unpack(json, "{s?s, s?b, s?b}", "action", &action, "failed", &has_failed, "unmonitored",
+                    &is_unmonitored) != 0 ||
+        json_unpack(json, "{s?i, s?i}", "monitor_s", &monitor_s, "timeout_s", &timeout_s) != 0 ||
+        !text_parse_choice(action, actions, &index) || monitor_s < 0 || timeout_s < 0)
         return false;
-    *service = (struct service){.node = services_node_index(report, node),
-                                .is_promoted = is_promoted,
-                                .has_failed = has_failed,
-                                .is_unmanaged = is_unmanaged};
-    COPY(service->name, name);
-    report->service_count++;
-    return service->node < report->node_count;
+    if (has_failed)
+        instance->state = INSTANCE_FAILED;
+    else if (is_unmonitored)
+        instance->state = INSTANCE_UNMONITORED;
+    else
+        instance->state = states[index];
+    instance->monitor_s = (uint32_t)monitor_s;
+    instance->timeout_s = (uint32_t)timeout_s;
+    return true;
 }
 
-static bool add_issue(json_t *json, struct services_report *report)
+static bool add_instance(json_t *json, struct decoder *decoder)
+{
+    struct services_report *report = decoder->report;
+    struct service *instance = &report->services[report->service_count];
+    int is_promoted = false, is_unmanaged = false, is_remote = false;
+    const char *name, *node, *service = NULL;
+
+    if (report->service_count == SERVICES_MAX ||
+        json_unpack(json, "{s:s, s:s, s?s}", "name", &name, "node", &node, "service", &service) != 0 ||
+        json_unpack(json, "{s?b, s?b, s?b}", "promoted", &is_promoted, "unmanaged", &is_unmanaged, "remote",
+                    &is_remote) != 0)
+        return false;
+    *instance = (struct service){.node = services_node_index(report, node),
+                                 .summary = find_summary(decoder, service != NULL ? service : name),
+                                 .is_promoted = is_promoted,
+                                 .is_unmanaged = is_unmanaged};
+    COPY(instance->name, name);
+    report->service_count++;
+    return read_instance_state(json, instance) && instance->summary != SERVICES_NO_INDEX &&
+           (instance->node < report->node_count || is_remote);
+}
+
+static bool add_issue(json_t *json, struct decoder *decoder)
 {
     /* In the order of enum service_cause. */
-    static const char *const causes[] = {"failed",      "blocked",    "unfenced",     "unplaced",
-                                         "starting",    "restarting", "no_manager",   "maybe_intended",
-                                         "fails_often", "unmanaged",  "fence_device", "unfenceable",
-                                         "replica",     "scheduler",  "rule",         "storage",
-                                         "policy",      "maybe_rule", "maybe_local",  NULL};
+    static const char *const causes[] = {
+        "failed",      "blocked",        "unfenced",    "unplaced", "starting",  "restarting",
+        "no_manager",  "maybe_intended", "fails_often", "banned",   "unmanaged", "fence_device",
+        "unfenceable", "replica",        "scheduler",   "rule",     "storage",   "policy",
+        "maybe_rule",  "maybe_local",    "maybe_score", NULL};
+    struct services_report *report = decoder->report;
     struct service *issue = &report->issues[report->issue_count];
-    const char *name, *cause, *node = NULL;
+    const char *name, *cause, *node = NULL, *awaited = NULL;
     int index, is_promoted = false, pending_s = 0;
 
     if (report->issue_count == SERVICES_MAX ||
-        json_unpack(json, "{s:s, s:s, s?s, s?b, s?i}", "name", &name, "cause", &cause, "node", &node,
-                    "promoted", &is_promoted, "pending_s", &pending_s) != 0 ||
+        json_unpack(json, "{s:s, s:s, s?s}", "name", &name, "cause", &cause, "node", &node) != 0 ||
+        json_unpack(json, "{s?b, s?i, s?s}", "promoted", &is_promoted, "pending_s", &pending_s, "waits_for",
+                    &awaited) != 0 ||
         !text_parse_choice(cause, causes, &index) || pending_s < 0)
         return false;
     *issue = (struct service){.node = services_node_index(report, node),
+                              .summary = SERVICES_NO_INDEX,
                               .cause = (enum service_cause)(CAUSE_FAILED + index),
                               .pending_s = (uint32_t)pending_s,
                               .is_promoted = is_promoted};
     COPY(issue->name, name);
+    if (service_does_not_work(issue)) {
+        issue->summary = find_summary(decoder, name);
+        if (issue->summary == SERVICES_NO_INDEX)
+            return false;
+        report->summaries[issue->summary].issue = report->issue_count;
+        if (awaited != NULL)
+            report->summaries[issue->summary].awaited = find_summary(decoder, awaited);
+    }
     report->issue_count++;
     return true;
 }
 
-static bool add_all(json_t *array, bool (*add)(json_t *, struct services_report *),
-                    struct services_report *report)
+/* Adds a service whose state is unknown. Too many are no error: the weight must not be lost over them. */
+static bool add_unseen(json_t *json, struct decoder *decoder)
 {
-    for (size_t i = 0; i < json_array_size(array); i++) {
-        if (!add(json_array_get(array, i), report))
-            return false;
+    if (json_is_string(json))
+        (void)find_summary(decoder, json_string_value(json));
+    return json_is_string(json);
+}
+
+static bool add_disabled(json_t *json, struct decoder *decoder)
+{
+    uint32_t index;
+
+    if (!json_is_string(json))
+        return false;
+    index = find_summary(decoder, json_string_value(json));
+    if (index != SERVICES_NO_INDEX)
+        decoder->report->summaries[index].is_disabled = true;
+    return true;
+}
+
+static bool add_failure(json_t *json, struct decoder *decoder)
+{
+    struct services_report *report = decoder->report;
+    const char *name, *node;
+    int is_of_start = false;
+    json_int_t time;
+    uint32_t index;
+
+    if (json_unpack(json, "{s:s, s:s, s:I, s?b}", "name", &name, "node", &node, "time", &time, "start",
+                    &is_of_start) != 0 ||
+        time < 0)
+        return false;
+    index = find_summary(decoder, name);
+    if (index == SERVICES_NO_INDEX || report->failure_count == SERVICES_MAX)
+        return false;
+    report->summaries[index].has_failure = true;
+    report->failures[report->failure_count++] =
+        (struct service_failure){.summary = index,
+                                 .node = services_node_index(report, node),
+                                 .time = time,
+                                 .is_of_start = is_of_start};
+    return true;
+}
+
+/* Reads the lists of nodes and services. Returns the list that is not valid, or NULL. */
+static const char *read_lists(json_t *root, struct decoder *decoder)
+{
+    static const struct {
+        const char *key, *description;
+        bool (*add)(json_t *json, struct decoder *decoder);
+    } lists[] = {
+        {"nodes", "list of nodes", add_node},
+        {"services", "list of services", add_instance},
+        {"issues", "list of issues", add_issue},
+        {"failures", "list of failures", add_failure},
+        {"unseen", "list of unseen services", add_unseen},
+        {"disabled", "list of disabled services", add_disabled},
+    };
+
+    for (size_t k = 0; k < ARRAY_COUNT(lists); k++) {
+        json_t *array = json_object_get(root, lists[k].key);
+
+        if (array != NULL && !json_is_array(array))
+            return lists[k].description;
+        for (size_t i = 0; i < json_array_size(array); i++) {
+            if (!lists[k].add(json_array_get(array, i), decoder))
+                return lists[k].description;
+        }
     }
-    return array == NULL || json_is_array(array);
+    decoder->report->nodes[decoder->report->node_count] = (struct services_node){.name = "a remote node"};
+    services_summarise(decoder->report);
+    return NULL;
 }
 
 /* Reads the configured names. Too many are no error, because the weight must not be lost over them. */
@@ -154,8 +281,9 @@ static bool read_forecast(json_t *root, struct services_report *report)
 }
 
 /* Returns the part that is not valid, or NULL. */
-static const char *read_report(json_t *root, struct services_report *report)
+static const char *read_report(json_t *root, struct decoder *decoder)
 {
+    struct services_report *report = decoder->report;
     const char *manager = "", *problem = "", *checked = "";
     json_t *weight = json_object_get(root, "weight");
     int is_stopped = false;
@@ -167,6 +295,7 @@ static const char *read_report(json_t *root, struct services_report *report)
     COPY(report->problem, problem);
     COPY(report->checked, checked);
     report->is_stopped = is_stopped;
+    report->is_outdated = json_is_true(json_object_get(root, "outdated"));
     report->has_promotable = json_is_true(json_object_get(root, "promotable"));
     report->is_in_maintenance = json_is_true(json_object_get(root, "maintenance"));
     report->shutdown_waits = json_is_true(json_object_get(root, "shutdown_waits"));
@@ -174,27 +303,25 @@ static const char *read_report(json_t *root, struct services_report *report)
     report->weight = (uint64_t)json_integer_value(weight);
     if (report->has_weight && (!json_is_integer(weight) || report->weight > WIRE_WEIGHT_MAX))
         return "weight";
-    if (!add_all(json_object_get(root, "nodes"), add_node, report))
-        return "list of nodes";
-    if (!add_all(json_object_get(root, "services"), add_service, report))
-        return "list of services";
-    if (!add_all(json_object_get(root, "issues"), add_issue, report))
-        return "list of issues";
     if (!read_configured(json_object_get(root, "configured"), report))
         return "object of configured services";
     if (!read_forecast(root, report))
         return "forecast";
-    return read_fencing(root, report) ? NULL : "without_quorum, watchdog or fencing";
+    if (!read_fencing(root, report))
+        return "without_quorum, watchdog or fencing";
+    return read_lists(root, decoder);
 }
 
 void services_decode(const void *text, size_t size, struct services_report *report)
 {
     json_t *root = json_loadb(text, size, 0, NULL);
+    struct decoder decoder = {report, json_object()};
     const char *invalid;
 
     /* The lists are large and mostly unused, so their pages stay untouched. */
     memset(report, 0, offsetof(struct services_report, nodes));
-    invalid = read_report(root, report);
+    invalid = read_report(root, &decoder);
+    json_decref(decoder.indices);
     json_decref(root);
     if (invalid == NULL)
         return;

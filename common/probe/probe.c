@@ -14,7 +14,7 @@
 #include "common/os/capture.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
-#include "common/probe/pending.h"
+#include "common/probe/tracker.h"
 
 /* The pause is this many times the probe's processor time. The daemons that it asks need some too. */
 #define PAUSE_FACTOR 200
@@ -24,7 +24,9 @@
 /* After so long without an answer, a service that is pending again may have worked in between. */
 #define GAP_MS 900000
 
-/* A `struct header`, the answer, and the record of pending.h that follows from it. */
+/*
+ * This file holds a `struct header`, the probe's latest answer, and the tracker's record after that answer.
+ */
 #define RECENT SERVICES_DIRECTORY "/services"
 
 /* The times are monotonic. */
@@ -87,18 +89,20 @@ static struct header read_recent(struct q_buf *file)
     return header.answer_size <= file->size - sizeof(header) ? header : (struct header){0};
 }
 
-/* Applies the saved record to an answer of this time. Returns the next record. */
-static json_t *time_pending(const struct q_buf *file, struct header saved, struct services_report *report,
-                            uint64_t answered_ms)
+/* Applies the tracker's saved record to an answer of this time. Returns the updated record. */
+static json_t *track(const struct q_buf *file, struct header saved, struct services_report *report,
+                     uint64_t answered_ms)
 {
+    int64_t wall_ms = clock_wall_ms() - (int64_t)(clock_monotonic_ms() - answered_ms);
     size_t start = sizeof(saved) + saved.answer_size;
-    json_t *record = NULL, *next;
+    json_t *record = NULL;
 
     if (saved.answered_ms != 0 && answered_ms < saved.answered_ms + GAP_MS)
         record = json_loadb((const char *)q_buf_bytes(file) + start, file->size - start, 0, NULL);
-    next = pending_step(record, report, answered_ms);
-    json_decref(record);
-    return next;
+    if (record == NULL)
+        record = json_object();
+    tracker_step(record, report, answered_ms, wall_ms / 1000);
+    return record;
 }
 
 bool services_probe_recall(struct services_report *report)
@@ -110,15 +114,18 @@ bool services_probe_recall(struct services_report *report)
     if (is_recent) {
         services_decode(q_buf_bytes(&file) + sizeof(saved), saved.answer_size, report);
         report->is_cached = true;
+        json_decref(track(&file, saved, report, saved.answered_ms));
     }
-    if (is_recent && report->issue_count > 0)
-        json_decref(time_pending(&file, saved, report, saved.answered_ms));
     q_buf_fini(&file);
     return is_recent;
 }
 
-/* Decodes what the probe has just printed, or why it has failed. Returns the next record. */
-static json_t *take_answer(struct capture *run, enum q_err err, struct services_report *report)
+/*
+ * Decodes what the probe has just printed, or why it has failed. Returns the tracker's next record. The
+ * answer is dated at the probe's start, so that a slow probe does not prove a service with an old status.
+ */
+static json_t *take_answer(struct capture *run, enum q_err err, uint64_t start_ms,
+                           struct services_report *report)
 {
     struct q_buf file = {0};
     struct header saved = read_recent(&file);
@@ -127,7 +134,7 @@ static json_t *take_answer(struct capture *run, enum q_err err, struct services_
     if (err != Q_OK || run->status != 0)
         describe_failure(run, err);
     services_decode(q_buf_bytes(&run->output), run->output.size, report);
-    record = time_pending(&file, saved, report, clock_monotonic_ms());
+    record = track(&file, saved, report, start_ms);
     q_buf_fini(&file);
     return record;
 }
@@ -146,10 +153,10 @@ uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_
         q_buf_fini(&run.output);
         return (uint32_t)pause_ms;
     }
-    record = take_answer(&run, err, report);
+    record = take_answer(&run, err, start_ms, report);
     report->digest = hash_bytes_32(q_buf_bytes(&run.output), run.output.size);
     remember(&run.output, record,
-             (struct header){.answered_ms = start_ms + took_ms,
+             (struct header){.answered_ms = start_ms,
                              .until_ms = start_ms + 2 * took_ms + pause_ms + OVERDUE_MS,
                              .answer_size = run.output.size});
     json_decref(record);
@@ -161,11 +168,12 @@ void services_probe_forecast(const char *question, uint64_t timeout_ms, struct s
 {
     const char *argv[] = {find_probe(), NULL};
     struct capture run = {.argv = argv, .timeout_ms = timeout_ms, .cancel_fd = -1};
+    uint64_t start_ms = clock_monotonic_ms();
     enum q_err err;
 
     setenv(SERVICES_FORECAST_VARIABLE, question, true);
     err = capture_run(&run);
     unsetenv(SERVICES_FORECAST_VARIABLE);
-    json_decref(take_answer(&run, err, report));
+    json_decref(take_answer(&run, err, start_ms, report));
     q_buf_fini(&run.output);
 }

@@ -8,6 +8,7 @@
 
 #include "common/base/array.h"
 #include "common/probe/probe.h"
+#include "common/probe/tracker.h"
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/words/events.h"
@@ -431,7 +432,7 @@ static uint64_t weight_of(const struct node_facts *node)
     weight = place->unavailable[0] == '\0';
     for (const struct service *one = report->services; one < report->services + report->service_count;
          one++) {
-        if (&report->nodes[one->node] == place && !one->has_failed)
+        if (&report->nodes[one->node] == place && one->state != INSTANCE_FAILED)
             weight += one->is_promoted ? 10000000 : 1000;
     }
     return weight;
@@ -456,14 +457,40 @@ static void share_weights(void)
     }
 }
 
-static void on_probe(char *rest)
+static void decode_answer(void)
 {
     static char answer[GIVEN_TEXT_SIZE];
 
-    SAY(members, "%s", rest);
     SET(answer, "{%s}", members);
     services_decode(answer, strlen(answer), &facts.services);
+}
+
+static void on_probe(char *rest)
+{
+    SAY(members, "%s", rest);
+    decode_answer();
     share_weights();
+}
+
+/* Lets the probe repeat its answer once a second, as the time passes. */
+static void on_lasts(char *rest)
+{
+    static json_t *record;
+
+    if (record == NULL)
+        record = json_object();
+    for (int64_t left_s = number(rest); left_s > 0; left_s--) {
+        facts.now++;
+        decode_answer();
+        tracker_step(record, &facts.services, (uint64_t)facts.now * 1000, facts.now);
+    }
+}
+
+/* Replaces some members of the probe's answer. Of several members with one name, the last one counts. */
+static void on_then(char *rest)
+{
+    SAY(members, ", ");
+    on_probe(rest);
 }
 
 static void on_event(char *rest)
@@ -586,7 +613,8 @@ static void read_line(char *rest)
                  {"event", on_event},         {"reset", on_reset},
                  {"arbiter", on_arbiter},     {"cluster", on_cluster},
                  {"clusters", on_clusters},   {"revoked", on_revoked},
-                 {"condition", on_condition}, {"silence", on_silence}};
+                 {"condition", on_condition}, {"silence", on_silence},
+                 {"lasts", on_lasts},         {"then", on_then}};
     const char *name = word(&rest);
     size_t i = 0;
 

@@ -20,6 +20,8 @@
 #include "quorate/logic/status/metrics.h"
 #include "quorate/logic/status/screen.h"
 #include "quorate/logic/words/served.h"
+#include "quorate/logic/doctor/outages.h"
+#include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
 #include "tests/cases/given.h"
 
@@ -38,6 +40,27 @@ static void run_status(char **words)
     (void)words;
     screen_put(&facts, &findings, false, &out);
     text_append(&out, "[exit %d]\n", headline_exit_status(&facts, &findings));
+}
+
+static void run_services(char **words)
+{
+    struct headline headline;
+
+    (void)words;
+    headline_find(&facts, &findings, &headline);
+    text_append(&out, "%s.\n", headline.text);
+    for (uint32_t i = 0; i < facts.core.node_count; i++) {
+        char text[FACTS_WHY_SIZE] = "";
+
+        services_describe_node(&facts, &facts.core.nodes[i], text, sizeof(text));
+        if (text[0] != '\0')
+            text_append(&out, "%s %s.\n", facts.core.nodes[i].name, text);
+    }
+    for (uint32_t i = 0; i < facts.services.summary_count; i++) {
+        const struct service_summary *service = &facts.services.summaries[i];
+
+        text_append(&out, "[%s: %s]\n", service->name, service_state_names[outages_state(&facts, service)]);
+    }
 }
 
 static void run_doctor(char **words)
@@ -243,11 +266,11 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(char **words);
-    } commands[] = {{"status", run_status},  {"doctor", run_doctor},     {"metrics", run_metrics},
-                    {"json", run_json},      {"notify", run_notify},     {"silence", run_silence},
-                    {"log", run_log},        {"can-stop", run_can_stop}, {"confirm-off", run_confirm_off},
-                    {"join", run_join},      {"leave", run_leave},       {"set", run_set},
-                    {"restore", run_restore}};
+    } commands[] = {{"status", run_status},   {"doctor", run_doctor},     {"metrics", run_metrics},
+                    {"json", run_json},       {"notify", run_notify},     {"silence", run_silence},
+                    {"log", run_log},         {"can-stop", run_can_stop}, {"confirm-off", run_confirm_off},
+                    {"join", run_join},       {"leave", run_leave},       {"set", run_set},
+                    {"restore", run_restore}, {"services", run_services}};
 
     words_set_command_style("`", "`");
     given_init();

@@ -210,8 +210,10 @@ _PENDING_START = """cibadmin --modify -o status -X
 
 @_cases(
     being_started=_case(["db starting"], PLAIN, _PENDING_START, ids=(1,)),
-    just_restarted=_case(["db restarting n1"], MONITORED, *_has_failed(1)),
-    dies_after_each_start=_case(["db fails_often n1", "db restarting n1"], MONITORED, *_has_failed(3)),
+    just_restarted=_case([], MONITORED, *_has_failed(1)),
+    dies_after_each_start=_case(["db fails_often n1"], MONITORED, *_has_failed(3)),
+    moved_after_failed_start=_case(["db banned n1"], PLAIN, *_give_up("db", 1)),
+    one_instance=_case(["db banned n1"], f'<clone id="c">{PLAIN}</clone>', *_give_up("db", 1)),
     failed_long_ago=_case([], MONITORED, *_has_failed(3, 1000000000)),
 )
 def test_pending(probe, case):
@@ -224,10 +226,9 @@ def test_pending(probe, case):
     group=_case([], f'<group id="g">{DB_AND_WEB}</group>', DISABLE, SETTLE),
     unpromoted=_case([], PROMOTABLE, "crm_resource -r db-clone --meta -p target-role -v Unpromoted"),
     stop_all=_case([], PLAIN, options={"stop-all-resources": "true"}),
-    one_instance=_case([], f'<clone id="c">{PLAIN}</clone>', *_give_up("db", 1)),
 )
 def test_no_issue(probe, case):
-    """What the administrator has disabled, what plainly needs that, and a clone that has lost an instance."""
+    """What the administrator has disabled, and what plainly needs that."""
     _check(probe, case)
 
 
@@ -252,6 +253,13 @@ def _scores(first, second):
 @pytest.mark.parametrize("question", ["shutdown", "failure"])
 @_cases(
     banned=_case(["db* scheduler n1"], PROMOTABLE, *_scores(10, "-INFINITY")),
+    single_instance=_case(
+        ["db* maybe_score n1", "web maybe_score n1"],
+        PROMOTABLE.replace("<nvpair", '<nvpair id="max" name="clone-max" value="1"/><nvpair') + dummy("web"),
+        _set(1, "master-db", 10),
+        SETTLE,
+        constraints=COLOCATION.replace('"db"', '"db-clone" with-rsc-role="Promoted"'),
+    ),
     low_score=_case([], PROMOTABLE, *_scores(10, 5)),
     drbd_resynchronises=_case(["db* replica n1"], DRBD, *_scores(10000, 10)),
     drbd_up_to_date=_case([], DRBD, *_scores(10000, 1000)),
@@ -278,7 +286,9 @@ def test_unchecked_replication(probe):
     crash_of_locked=_case([], PLAIN + FENCE_DEVICE, options={**FENCING, "shutdown-lock": "true"}, forecast="failure"),
     old_request=_case([], PLAIN, _set(1, "shutdown", 0)),
     one_of_four=_case([], PLAIN, constraints=_ban("db", 2, 3), ids=(1, 2, 3, 4)),
-    none_of_four=_case(["db scheduler n1"], PLAIN, *_give_up("db", 4), constraints=_ban("db", 2, 3), ids=(1, 2, 3, 4)),
+    none_of_four=_case(
+        ["db banned n4", "db scheduler n1"], PLAIN, *_give_up("db", 4), constraints=_ban("db", 2, 3), ids=(1, 2, 3, 4)
+    ),
 )
 def test_forecast(probe, case):
     """What would be lost with a node."""
@@ -290,3 +300,81 @@ def test_forecast_while_a_node_joins(probe):
     then = [f"cibadmin --modify -o status -X '{joining}'"]
     answer = probe(PLAIN + FENCE_DEVICE, (1, 2, 3), then, "shutdown", options=FENCING)
     assert answer.get("forecast_problem") == "A node has not joined Pacemaker yet."
+
+
+# ---- instances and failures ----
+
+
+def _with_operations(resource, operations):
+    return resource.replace('"Stateful"/>', '"Stateful"></primitive>').replace(
+        "</primitive>", f"<operations>{operations}</operations></primitive>"
+    )
+
+
+def test_failure_is_listed_with_its_time(probe):
+    failures = probe(MONITORED, then=_has_failed(1, 1700000000))["failures"]
+    assert failures == [{"name": "db", "node": "n1", "time": 1700000000, "start": False}]
+
+
+def test_each_instance_has_the_shortest_monitor_of_its_role(probe):
+    monitors = """<op id="a" name="monitor" interval="7s"/><op id="b" name="monitor" interval="2min" role="Promoted"/>
+    <op id="c" name="monitor" interval="PT1H" role="Promoted"/>"""
+    answer = probe(_with_operations(PROMOTABLE, monitors), ids=(1, 2), then=_scores(10, 5))
+    assert {one["node"]: one["monitor_s"] for one in answer["services"]} == {"n1": 120, "n2": 7}
+
+
+_SLOW_START = '<op id="s" name="start" interval="0" timeout="5min"/>'
+_SLOW_TEMPLATE = _with_operations(dummy("t"), _SLOW_START).replace("primitive", "template")
+
+
+@_cases(
+    default=(PLAIN, [], 20),
+    own=(_with_operations(dummy("db"), _SLOW_START), [], 300),
+    template=(f'{_SLOW_TEMPLATE}<primitive id="db" template="t"/>', [], 300),
+    op_defaults=(PLAIN, ["crm_attribute -N n1 -t op_defaults -n timeout -v 90s"], 90),
+)
+def test_start_in_flight_has_its_timeout(probe, case):
+    resources, then, timeout_s = case
+    (instance,) = probe(resources, then=[*then, _PENDING_START])["services"]
+    assert (instance["action"], instance["timeout_s"]) == ("start", timeout_s)
+
+
+@_cases(
+    order=(DB_AND_WEB, ORDER, "db"),
+    group=(f'<group id="g">{DB_AND_WEB}</group>', "", "db"),
+    in_set=(DB_AND_WEB, IN_SET, "db"),
+    unrelated=(DB_AND_WEB, "", None),
+)
+def test_only_a_dependent_service_waits_for_a_start(probe, case):
+    resources, constraints, awaited = case
+    answer = probe(resources, then=[f"{INJECT} -i web_stop_0@n1=0", _PENDING_START], constraints=constraints)
+    assert {one["name"]: one.get("waits_for") for one in answer["issues"]} == {"db": "db", "web": awaited}
+
+
+def test_promotion_in_flight_counts_for_the_weight_but_not_for_the_state(probe):
+    answer = probe(PROMOTABLE, then=[_set(1, "master-db", 10), SETTLE, _PENDING_START])
+    assert answer["weight"] == 10000001
+    assert [(one["action"], one["promoted"]) for one in answer["services"]] == [("promote", False)]
+    assert [(one["cause"], one["promoted"]) for one in answer["issues"]] == [("starting", True)]
+
+
+@_cases(
+    cluster="crm_attribute -n maintenance-mode -v true",
+    node="crm_attribute -N n1 -n maintenance -v true",
+    resource="crm_resource -r db --meta -p maintenance -v true",
+)
+def test_instance_in_maintenance_mode_is_unmonitored(probe, case):
+    assert probe(MONITORED, then=[case])["services"][0]["unmonitored"]
+
+
+def test_disabled_service_is_listed_with_what_needs_it(probe):
+    assert probe(DB_AND_WEB, then=[DISABLE, SETTLE], constraints=ORDER)["disabled"] == ["db", "web"]
+
+
+def test_unmanaged_last_member_of_a_group_behind_a_promotion_is_reported(probe):
+    constraints = """<rsc_colocation id="c" rsc="g" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>
+    <rsc_order id="o" first="db-clone" first-action="promote" then="g" then-action="start"/>"""
+    resources = f'{PROMOTABLE}{FENCE_DEVICE}<group id="g">{dummy("ip")}{dummy("web")}</group>'
+    then = [*_scores(10, 5), "crm_resource -r web --meta -p is-managed -v false"]
+    answer = probe(resources, (1, 2), then, "failure", constraints=constraints, options=FENCING)
+    assert ("web", "unmanaged") in [(one["name"], one["cause"]) for one in answer["issues"]]

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "quorate/logic/doctor/checks.h"
+#include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
 
@@ -70,7 +71,8 @@ bool check_quorum_ignored(const struct facts *facts, struct finding *f)
 
 bool check_forecast(const struct facts *facts, struct finding *f)
 {
-    if (!facts->core.quorate || facts->services.forecast_problem[0] == '\0')
+    if (!facts->core.quorate || facts->services.forecast_problem[0] == '\0' ||
+        takeover_has_known_cause(facts))
         return false;
     SAY(f->what, "%s So it is unknown whether the services can fail over.", facts->services.forecast_problem);
     remedy_add(f, "Run `%s` to check the resource manager.",

@@ -6,6 +6,8 @@
 
 #include "common/base/array.h"
 #include "common/base/text.h"
+#include "quorate/logic/doctor/outages.h"
+#include "quorate/logic/doctor/takeover.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/logic/words/served.h"
@@ -250,8 +252,6 @@ enum q_err findings_can_silence(const char *name, const char *subject, struct q_
     }
     if (check != NULL && check->severity == SEVERITY_PROBLEM)
         return q_fail(why, Q_ERR_INVALID, "%s is always a problem, and a problem cannot be silenced.", name);
-    if (check != NULL && check->check == check_service_pending)
-        return q_fail(why, Q_ERR_INVALID, "%s brings no message, and soon ends or becomes a problem.", name);
     if (subject != NULL && (check == NULL || check->subject == SUBJECT_NONE))
         return q_fail(why, Q_ERR_INVALID, "The check %s has no subjects. Name only the check.", name);
     return Q_OK;
@@ -301,25 +301,23 @@ static bool check_silenced_names(const struct facts *facts, struct finding *f)
     return false;
 }
 
-/* Returns whether there is a silence for the whole check, or for exactly this subject. */
+/* Returns whether there is a silence for exactly this subject, or for the whole check if that is NULL. */
 static bool has_silence(const struct facts *facts, const char *name, const char *subject)
 {
     struct words key = findings_silence_key(name, subject);
 
     for (uint32_t i = 0; i < facts->silenced_count; i++) {
-        if (strcmp(facts->silenced[i], name) == 0 && findings_can_silence(name, NULL, NULL) == Q_OK)
-            return true;
-        if (subject != NULL && strcmp(facts->silenced[i], key.text) == 0)
+        if (strcmp(facts->silenced[i], key.text) == 0)
             return true;
     }
     return false;
 }
 
-bool findings_is_silenced(const struct facts *facts, const char *name, const char *subject)
+bool findings_is_silenced_by_name(const struct facts *facts, const char *name, const char *subject)
 {
     if (has_silence(facts, name, subject))
         return true;
-    if (facts->silenced_count == 0 || subject == NULL || findings_scope(name).subject != SUBJECT_SERVICE)
+    if (facts->silenced_count == 0 || findings_scope(name).subject != SUBJECT_SERVICE)
         return false;
     for (int level = 0; level < PARENTS_MAX; level++) {
         subject = services_parent(facts, subject);
@@ -331,8 +329,18 @@ bool findings_is_silenced(const struct facts *facts, const char *name, const cha
     return false;
 }
 
+bool findings_is_silenced(const struct facts *facts, const char *name, const char *subject)
+{
+    if (has_silence(facts, name, NULL) && findings_can_silence(name, NULL, NULL) == Q_OK)
+        return true;
+    return subject != NULL && findings_is_silenced_by_name(facts, name, subject);
+}
+
 static bool is_silenced(const struct facts *facts, const struct finding *f)
 {
+    /* The silence of a pending service only holds back its alarm. The cluster must not become "healthy". */
+    if (f->subject.kind == SUBJECT_SERVICE && f->is_quiet)
+        return false;
     return (f->severity != SEVERITY_PROBLEM || f->is_acceptable) &&
            findings_is_silenced(facts, f->name, f->subject.name);
 }
@@ -602,22 +610,22 @@ static enum absence absence_of_cluster(const struct arbiter_facts *arbiter, cons
     return arbiter->is_ours && arbiter->etcd_problem[0] == '\0' ? ABSENCE_REMOVED : ABSENCE_UNKNOWN;
 }
 
-/* An alert about a service ends only if that works, or has been disabled. */
+/* Says why a service's finding has gone. The alert ends only if the service works, or has been disabled. */
 static enum absence absence_of_service(const struct facts *facts, const char *name)
 {
     const struct services_report *report = &facts->services;
 
-    for (uint32_t i = 0; i < report->issue_count; i++) {
-        if (strcmp(report->issues[i].name, name) == 0 && service_does_not_work(&report->issues[i]))
-            return ABSENCE_UNKNOWN;
+    for (uint32_t i = 0; i < report->summary_count; i++) {
+        enum service_state state;
+
+        if (strcmp(report->summaries[i].name, name) != 0)
+            continue;
+        state = outages_state(facts, &report->summaries[i]);
+        if (state == SERVICE_DISABLED)
+            return ABSENCE_REMOVED;
+        return state == SERVICE_RUNNING ? ABSENCE_FIXED : ABSENCE_UNKNOWN;
     }
-    if (strcmp(report->manager, name) == 0)
-        return ABSENCE_FIXED;
-    for (uint32_t i = 0; i < report->service_count; i++) {
-        if (strcmp(report->services[i].name, name) == 0 && !report->services[i].has_failed)
-            return ABSENCE_FIXED;
-    }
-    return ABSENCE_REMOVED;
+    return strcmp(report->manager, name) == 0 ? ABSENCE_FIXED : ABSENCE_REMOVED;
 }
 
 static enum absence find_absence(const struct facts *facts, const struct findings *findings, const char *name,
@@ -642,6 +650,8 @@ static enum absence find_absence(const struct facts *facts, const struct finding
         return ABSENCE_REMOVED;
     if (check.subject == SUBJECT_CLUSTER)
         return absence_of_cluster(&facts->arbiter, &check, subject);
+    if (check.check == check_takeover && takeover_has_known_cause(facts))
+        return ABSENCE_UNKNOWN;
     if (check.subject == SUBJECT_SERVICE)
         return absence_of_service(facts, subject);
     if (check.subject == SUBJECT_NODE && f.subject.node == NULL)

@@ -66,6 +66,12 @@ enum q_err findings_can_silence(const char *name, const char *subject, struct q_
 /* Returns whether a silence names this subject, a group or clone that contains it, or the whole check. */
 bool findings_is_silenced(const struct facts *facts, const char *name, const char *subject);
 
+/*
+ * Returns whether a silence names this subject, or its group or clone. One for the whole check does not
+ * count.
+ */
+bool findings_is_silenced_by_name(const struct facts *facts, const char *name, const char *subject);
+
 struct check_scope {
     enum subject_kind subject;
     bool needs_node, needs_arbiter; /* on a host that is no such thing, the check finds nothing */

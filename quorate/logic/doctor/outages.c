@@ -7,8 +7,6 @@
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/words/services.h"
 
-#define PROXMOX_PENDING_S 300 /* its failover takes two or three minutes */
-
 /* ---- what an issue means ---- */
 
 /* Returns whether the service is accepted as tied to a node, and that node is away. */
@@ -37,32 +35,79 @@ static int64_t pending_s(const struct facts *facts, const struct service *issue)
     return MIN(issue->pending_s, facts->now - services_quorum_since(facts));
 }
 
-static enum outage outage_of(const struct facts *facts, const struct service *issue)
+/* Returns for how long the service has waited for starts and promotions that are accepted as slow. */
+static uint32_t accepted_s(const struct facts *facts, const struct service_summary *service)
 {
-    int64_t limit_s = facts->proxmox.is_here ? PROXMOX_PENDING_S : SERVICES_PENDING_S;
+    uint32_t sum_s = 0;
 
-    if (!facts->core.quorate)
-        return OUTAGE_NONE;
-    if (issue->cause == CAUSE_MAYBE_INTENDED || waits_for_its_node(facts, issue))
-        return OUTAGE_INTENDED;
-    if (service_is_given_up(issue))
-        return OUTAGE_DOWN;
-    if (!service_is_pending(issue))
-        return OUTAGE_NONE;
-    if (pending_s(facts, issue) < limit_s)
-        return OUTAGE_PENDING;
-    return OUTAGE_DOWN;
+    for (int i = 0; i < SERVICES_WAITS_MAX; i++) {
+        const char *awaited = facts->services.summaries[service->waits[i].summary].name;
+
+        if (service->waits[i].seconds > 0 && findings_is_silenced(facts, "service_pending", awaited))
+            sum_s += service->waits[i].seconds;
+    }
+    return sum_s;
 }
 
-struct words outages_list(const struct facts *facts, enum outage outage)
+enum service_state outages_state(const struct facts *facts, const struct service_summary *service)
+{
+    const struct service *issue = service_issue(&facts->services, service);
+    struct service_context context = {.is_proxmox = facts->proxmox.is_here};
+
+    if (!facts->core.quorate)
+        return SERVICE_UNKNOWN;
+    if (issue == NULL) {
+        /* The manager notices the loss of a node later than corosync does. */
+        if (service_nodes(service) != 0 && services_present_nodes(facts, service) == 0)
+            return SERVICE_UNKNOWN;
+        return service_state(&facts->services, service, context);
+    }
+    if (service_has_no_place(&facts->services, service) &&
+        findings_is_silenced_by_name(facts, "service_stopped", service->name))
+        return SERVICE_DISABLED;
+    if (waits_for_its_node(facts, issue))
+        return SERVICE_STOPPED;
+    context.quorate_s = facts->now - services_quorum_since(facts);
+    context.accepted_s = accepted_s(facts, service);
+    return service_state(&facts->services, service, context);
+}
+
+/* Returns the state of the service that this issue keeps from working; SERVICE_UNKNOWN for other issues. */
+static enum service_state state_of(const struct facts *facts, const struct service *issue)
+{
+    if (!service_does_not_work(issue))
+        return SERVICE_UNKNOWN;
+    return outages_state(facts, &facts->services.summaries[issue->summary]);
+}
+
+struct words outages_list(const struct facts *facts, unsigned states)
 {
     struct word_list names = {0};
 
-    for (uint32_t i = 0; i < facts->services.issue_count; i++) {
-        if (outage_of(facts, &facts->services.issues[i]) == outage)
-            words_list_add(&names, words_name(facts->services.issues[i].name).text);
+    for (uint32_t i = 0; i < facts->services.summary_count; i++) {
+        const struct service_summary *service = &facts->services.summaries[i];
+
+        if ((STATES(outages_state(facts, service)) & states) != 0)
+            words_list_add(&names, words_name(service->name).text);
     }
     return words_list(&names, "and");
+}
+
+bool outages_are_settled(const struct facts *facts)
+{
+    const struct services_report *report = &facts->services;
+
+    if (!facts->core.quorate || report->problem[0] != '\0' || report->is_outdated)
+        return false;
+    for (uint32_t i = 0; i < report->summary_count; i++) {
+        const struct service_summary *service = &report->summaries[i];
+        enum service_state state = outages_state(facts, service);
+        bool has_lost_its_node = state == SERVICE_UNKNOWN && service->nodes[INSTANCE_RUNNING] != 0;
+
+        if ((STATES(state) & STATES_UNSETTLED) != 0 || has_lost_its_node)
+            return false;
+    }
+    return true;
 }
 
 /* ---- findings about nodes and the cluster ---- */
@@ -92,7 +137,7 @@ static const struct node_facts *find_withdrawn(const struct facts *facts)
 /* Returns the node whose finding reports this outage, or NULL if the service gets a finding of its own. */
 static const struct node_facts *blamed_node(const struct facts *facts, const struct service *issue)
 {
-    if (outage_of(facts, issue) != OUTAGE_DOWN)
+    if (state_of(facts, issue) != SERVICE_DOWN)
         return NULL;
     if (issue->cause == CAUSE_UNPLACED && !facts->services.is_in_maintenance)
         return find_withdrawn(facts);
@@ -159,7 +204,7 @@ bool check_node_unavailable(const struct facts *facts, struct finding *f)
     add_outage(facts, CAUSE_UNPLACED, f);
     if (!f->is_outage)
         SAY(f->short_what, "It cannot take services.");
-    f->is_doubt = outages_list(facts, OUTAGE_INTENDED).count > 0;
+    f->is_doubt = outages_list(facts, STATES(SERVICE_STOPPED)).count > 0;
     SAY(f->title, "%s %s%s", f->subject.name, why, f->is_outage ? ", and services are down" : "");
     if (node != NULL)
         say_how_to_make_available(facts, node, f);
@@ -228,9 +273,7 @@ bool check_cannot_fence(const struct facts *facts, struct finding *f)
 
 static const char *node_of(const struct facts *facts, const struct service *issue)
 {
-    if (issue->node < facts->services.node_count)
-        return facts->services.nodes[issue->node].name;
-    return "a remote node";
+    return facts->services.nodes[issue->node].name;
 }
 
 static void say_how_to_recover(const struct facts *facts, const struct service *issue, struct finding *f)
@@ -270,25 +313,58 @@ static void name_unavailable_nodes(const struct facts *facts, struct finding *f)
     }
 }
 
+/*
+ * Returns whether a service is down because it dies after each start. A custom probe can report that itself.
+ */
+static bool keeps_failing(const struct facts *facts, const struct service *issue)
+{
+    const struct service_summary *service = &facts->services.summaries[issue->summary];
+
+    return service->keeps_failing ||
+           (issue->cause == CAUSE_RESTARTING && service->nodes[INSTANCE_UNPROVEN] != 0);
+}
+
+/* Words the outage of a service that has been pending for too long. */
+static void say_overdue(const struct facts *facts, const struct service *issue, const char *state,
+                        struct finding *f)
+{
+    const struct services_report *report = &facts->services;
+    uint32_t awaited = report->summaries[issue->summary].awaited;
+    struct duration_text waited = text_duration((uint64_t)pending_s(facts, issue) / 60 * 60);
+    struct words name = words_name(issue->name);
+
+    if (issue->cause == CAUSE_RESTARTING)
+        SAY(f->what, "%s %s: it has failed on %s, and has not recovered for %s.", name.text, state,
+            node_of(facts, issue), waited.text);
+    else
+        SAY(f->what, "%s %s: it has been waiting for %s.", name.text, state, waited.text);
+    remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_mon -1rf"));
+    if (awaited == SERVICES_NO_INDEX ||
+        findings_is_silenced(facts, "service_pending", report->summaries[awaited].name))
+        return;
+    remedy_add(f, "If %s always takes this long, run `quorate silence service_pending %s`.",
+               words_name(report->summaries[awaited].name).text,
+               words_shell(report->summaries[awaited].name).text);
+    SAY(f->short_remedy, "%s", f->remedy.text);
+}
+
 bool check_service_down(const struct facts *facts, struct finding *f)
 {
     const struct service *issue = f->subject.service;
     const char *state = issue->is_promoted ? "is promoted nowhere" : "runs nowhere";
     struct words name = words_name(issue->name);
 
-    if (outage_of(facts, issue) != OUTAGE_DOWN || blamed_node(facts, issue) != NULL)
+    if (state_of(facts, issue) != SERVICE_DOWN || blamed_node(facts, issue) != NULL)
         return false;
     f->is_outage = true;
     if (issue->cause == CAUSE_NO_MANAGER) {
         say_no_manager(facts, f);
         remedy_add(f, "Run `systemctl start pacemaker` on every node.");
-    } else if (issue->cause == CAUSE_RESTARTING) {
+    } else if (service_is_pending(issue) && keeps_failing(facts, issue)) {
         SAY(f->what, "%s keeps failing on %s.", name.text, node_of(facts, issue));
         say_how_to_recover(facts, issue, f);
-    } else if (issue->cause == CAUSE_STARTING) {
-        SAY(f->what, "%s %s: it has been waiting for %s.", name.text, state,
-            text_duration((uint64_t)pending_s(facts, issue) / 60 * 60).text);
-        remedy_add(f, "Run `%s` to see why.", status_command(facts, "crm_mon -1rf"));
+    } else if (service_is_pending(issue)) {
+        say_overdue(facts, issue, state, f);
     } else if (issue->cause == CAUSE_UNFENCED) {
         SAY(f->what, "%s %s: Pacemaker cannot fence %s.", name.text, state, node_of(facts, issue));
         say_how_to_fence(issue->node < facts->services.node_count ? node_of(facts, issue) : "NODE", f);
@@ -314,7 +390,7 @@ bool check_service_pending(const struct facts *facts, struct finding *f)
     const struct service *issue = f->subject.service;
     struct words name = words_name(issue->name);
 
-    if (outage_of(facts, issue) != OUTAGE_PENDING)
+    if ((STATES(state_of(facts, issue)) & STATES_UNSETTLED) == 0)
         return false;
     f->is_quiet = f->is_doubt = true;
     if (issue->cause == CAUSE_NO_MANAGER) {
@@ -323,7 +399,7 @@ bool check_service_pending(const struct facts *facts, struct finding *f)
         return true;
     }
     if (issue->cause == CAUSE_RESTARTING)
-        SAY(f->what, "%s has just failed on %s, and is not yet known to work again.", name.text,
+        SAY(f->what, "%s has failed on %s, and is not yet known to work again.", name.text,
             node_of(facts, issue));
     else
         SAY(f->what, "%s is not %s yet.", name.text, issue->is_promoted ? "promoted" : "running");
@@ -336,11 +412,13 @@ bool check_service_stopped(const struct facts *facts, struct finding *f)
     const struct service *issue = f->subject.service;
     struct words name = words_name(issue->name);
 
-    if (outage_of(facts, issue) != OUTAGE_INTENDED)
+    if (state_of(facts, issue) != SERVICE_STOPPED && state_of(facts, issue) != SERVICE_DISABLED)
         return false;
     f->is_doubt = true;
     SAY(f->title, "%s is not %s", name.text, issue->is_promoted ? "promoted" : "running");
-    if (issue->node < facts->services.node_count)
+    if (state_of(facts, issue) == SERVICE_DISABLED)
+        SAY(f->what, "%s: it has no place to run.", f->title);
+    else if (issue->node < facts->services.node_count)
         SAY(f->what, "%s: it waits for %s.", f->title, node_of(facts, issue));
     else if (issue->cause != CAUSE_MAYBE_INTENDED)
         SAY(f->what, "%s: it waits for its node.", f->title);
@@ -357,11 +435,21 @@ bool check_service_failing(const struct facts *facts, struct finding *f)
 {
     const struct service *issue = f->subject.service;
 
-    if (!facts->core.quorate || issue->cause != CAUSE_FAILS_OFTEN)
+    if (!facts->core.quorate || (issue->cause != CAUSE_FAILS_OFTEN && issue->cause != CAUSE_BANNED))
         return false;
-    SAY(f->what, "%s has failed several times on %s, most recently within the last hour.",
-        words_name(issue->name).text, node_of(facts, issue));
+    if (issue->cause == CAUSE_BANNED)
+        SAY(f->what,
+            "%s has failed on %s, so it cannot fail over to that node until the failure is cleaned up.",
+            words_name(issue->name).text, node_of(facts, issue));
+    else
+        SAY(f->what, "%s has failed several times on %s, most recently within the last hour.",
+            words_name(issue->name).text, node_of(facts, issue));
     say_how_to_recover(facts, issue, f);
+    /* A message must name the cleanup, because the warning does not end without it. */
+    if (issue->cause == CAUSE_BANNED) {
+        f->short_remedy[0] = '\0';
+        SAY(f->short_remedy, "%s", f->remedy.text);
+    }
     return true;
 }
 

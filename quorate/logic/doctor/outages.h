@@ -10,14 +10,20 @@
 
 #include "quorate/logic/words/words.h"
 
-enum outage {
-    OUTAGE_NONE,     /* the issue is about something else, or this node has no quorum and cannot know */
-    OUTAGE_PENDING,  /* the manager may still bring the service up */
-    OUTAGE_INTENDED, /* perhaps: it waits for its node, or may have been stopped on purpose */
-    OUTAGE_DOWN
-};
+/*
+ * Returns the state of a service, with what this node knows beyond the probe's answer: quorum, the members,
+ * and what the administrator has silenced. Everything that quorate says about a service goes by this.
+ */
+enum service_state outages_state(const struct facts *facts, const struct service_summary *service);
 
-/* Lists the services in that state: "db and web". */
-struct words outages_list(const struct facts *facts, enum outage outage);
+/* Sets of states for outages_list(). */
+#define STATES(state) (1U << (state))
+#define STATES_UNSETTLED (STATES(SERVICE_PENDING) | STATES(SERVICE_UNPROVEN))
+
+/* Lists the services that are in one of these states: "db and web". */
+struct words outages_list(const struct facts *facts, unsigned states);
+
+/* Returns whether it is known where the services run, and none is about to start or to fail again. */
+bool outages_are_settled(const struct facts *facts);
 
 #endif

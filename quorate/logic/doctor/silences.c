@@ -98,6 +98,9 @@ enum q_err silences_check(const struct facts *facts, const struct findings *find
         return Q_ERR_INVALID;
     if (names_service && check_service(facts, subject, why) != Q_OK)
         return Q_ERR_INVALID;
+    if (strcmp(name, "service_pending") == 0 && facts->proxmox.is_here)
+        return q_fail(why, Q_ERR_INVALID,
+                      "This silence covers only Pacemaker's operations, so it has no effect on Proxmox VE.");
     if (check_votes(facts, name, limit, why) != Q_OK)
         return Q_ERR_INVALID;
     if (present != NULL && present->severity == SEVERITY_PROBLEM && strcmp(name, "node_missing") != 0)
@@ -106,6 +109,15 @@ enum q_err silences_check(const struct facts *facts, const struct findings *find
     if (strcmp(name, "clusters_vanished") == 0)
         SAY(limit->text, "That covers a clean shutdown of all nodes, even one by a UPS. If a node leaves "
                          "without notice, it is still a problem.");
+    if (strcmp(name, "service_pending") == 0)
+        SAY(limit->text,
+            "That holds back the alarm during a start or promotion, also for what waits for it, until "
+            "the operation fails or times out. Meanwhile the cluster is not called healthy.");
+    if (strcmp(name, "service_stopped") == 0 && subject != NULL)
+        SAY(limit->text,
+            "No alarm will come if %s has no place to run. If it fails, that is still reported, "
+            "and so are the services that it needs, or that need it.",
+            words_name(subject).text);
     if (facts->silenced_count == FACTS_SILENCED_MAX && !findings_is_silenced(facts, name, subject))
         return q_fail(
             why, Q_ERR_INVALID,

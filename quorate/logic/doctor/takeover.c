@@ -16,6 +16,7 @@ static const char *const obstacles[] = {
     [CAUSE_STORAGE] = "a disk is neither shared with the node that would take over, nor replicated to it",
     [CAUSE_MAYBE_RULE] = "an HA rule applies that Quorate does not evaluate",
     [CAUSE_MAYBE_LOCAL] = "a disk, an ISO image or a device may be missing on another node",
+    [CAUSE_MAYBE_SCORE] = "that depends on a promotion score that an agent sets only when it is started",
 };
 
 /* ---- one service ---- */
@@ -28,8 +29,9 @@ static bool must_move(const struct services_report *report, const struct service
 {
     for (const struct service *one = report->services; one < report->services + report->service_count;
          one++) {
-        if (one->node != service->node && !one->has_failed && one->is_promoted >= service->is_promoted &&
-            report->nodes[one->node].unavailable[0] == '\0' && strcmp(one->name, service->name) == 0)
+        if (one->node != service->node && one->state != INSTANCE_FAILED &&
+            one->is_promoted >= service->is_promoted && report->nodes[one->node].unavailable[0] == '\0' &&
+            strcmp(one->name, service->name) == 0)
             return false;
     }
     return service->cause == CAUSE_NONE;
@@ -95,12 +97,27 @@ static void say_obstacle(const struct service *issue, struct words *why)
 
 static void say_unmanaged(const struct facts *facts, const struct service *issue, struct finding *f)
 {
-    SAY(f->what, "%s is not managed, so it is not restarted, and does not fail over.",
+    SAY(f->what, "%s is unmanaged, so it is not restarted, and does not fail over.",
         words_name(issue->name).text);
     if (facts->proxmox.is_here)
         remedy_add(f, "Run `ha-manager status` to see why, and check that pve-ha-crm and pve-ha-lrm run.");
     else
         remedy_add(f, "Remove is-managed=false or maintenance=true from it, or from its group or clone.");
+}
+
+bool takeover_has_known_cause(const struct facts *facts)
+{
+    const struct services_report *report = &facts->services;
+
+    for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
+        if (one->cause == CAUSE_BANNED && !findings_is_silenced(facts, "service_failing", one->name))
+            return true;
+        /* The guests of Proxmox VE do not depend on each other. */
+        if (one->cause == CAUSE_UNMANAGED && !facts->proxmox.is_here &&
+            !findings_is_silenced(facts, "no_takeover", one->name))
+            return true;
+    }
+    return false;
 }
 
 /*
@@ -119,6 +136,8 @@ bool check_takeover(const struct facts *facts, struct finding *f)
         say_unmanaged(facts, issue, f);
         return true;
     }
+    if (issue->cause == CAUSE_SCHEDULER && takeover_has_known_cause(facts))
+        return false;
     while (node < end && !is_on(facts, issue, node))
         node++;
     if (node == end || !is_obstacle(issue) || issue->cause == CAUSE_POLICY || !has_other_node(facts, issue))
@@ -132,6 +151,8 @@ bool check_takeover(const struct facts *facts, struct finding *f)
     }
     if (issue->cause == CAUSE_SCHEDULER)
         remedy_add(f, "Run `crm_simulate -LSs --node-fail %s` to see why.", words_shell(node->name).text);
+    else if (issue->cause == CAUSE_MAYBE_SCORE)
+        remedy_add(f, "Try a failover, or let the clone run an instance on another node too.");
     else
         remedy_add(f, "Check the guest's hardware, replication and HA rules.");
     SAY(f->short_remedy, "%s", f->remedy.text);
@@ -145,7 +166,7 @@ bool check_takeover(const struct facts *facts, struct finding *f)
 static bool would_hang(const struct facts *facts, const struct service *service)
 {
     if (service->is_unmanaged)
-        return service->has_failed; /* Pacemaker has blocked it */
+        return service->state == INSTANCE_FAILED; /* Pacemaker has blocked it */
     return facts->services.shutdown_waits;
 }
 
@@ -241,7 +262,7 @@ static const char *find_problem(const struct services_report *report)
 static bool find_doubt(const struct facts *facts, const struct node_facts *node, struct words *why)
 {
     const struct services_report *report = &facts->services;
-    struct words pending = outages_list(facts, OUTAGE_PENDING);
+    struct words pending = outages_list(facts, STATES_UNSETTLED);
 
     if (pending.count > 0) {
         SAY(why->text, "%s %s not known to work yet. Ask again in a moment.", pending.text,

@@ -16,4 +16,11 @@
  */
 enum can_stop takeover_find(const struct facts *facts, const struct node_facts *node, struct words *why);
 
+/*
+ * Returns whether a finding already names something that keeps Pacemaker from moving a service: a failure
+ * that has not been cleaned up, or an unmanaged resource. The scheduler's forecast would mostly list the
+ * effects of that, so it is held back until the cause is fixed or silenced.
+ */
+bool takeover_has_known_cause(const struct facts *facts);
+
 #endif

@@ -118,7 +118,7 @@ static void locate_with_quorum(const struct facts *facts, struct words *line)
         SAY(line->text, "In %s, %s. ", text_duration(outlook_countdown_s(facts)).text,
             services_consequence(facts));
     for (uint32_t i = 0; i < core->node_count; i++) {
-        struct words running = services_on(facts, &core->nodes[i]);
+        struct words running = services_on(facts, &core->nodes[i], INSTANCE_RUNNING);
 
         is_busy[i] = running.count > 0;
         if (is_busy[i])

@@ -105,7 +105,7 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     const struct core_facts *core = &facts->core;
     const struct node_facts *own = facts_node(core, core->own_id);
     const char *cluster = core->running.value[CONF_CLUSTER_NAME];
-    struct words missing = words_missing(core), down = outages_list(facts, OUTAGE_DOWN);
+    struct words missing = words_missing(core), down = outages_list(facts, STATES(SERVICE_DOWN));
 
     if (core->state == SOURCE_ABSENT) {
         headline->state = HEADLINE_DOWN;

@@ -5,6 +5,7 @@
 
 #include "common/base/array.h"
 #include "common/base/text.h"
+#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/words/served.h"
 
 #define VANISHED_MAX 100 /* clusters that are named */
@@ -158,6 +159,23 @@ static void put_ring(const struct ring_facts *ring, struct q_buf *out)
                 ring->sent_again);
 }
 
+/* ---- services ---- */
+
+static void put_services(const struct facts *facts, struct q_buf *out)
+{
+    static const char name[] = "quorate_service_state";
+
+    if (facts->services.summary_count > 0)
+        head(out, name, "gauge", "The state of each service; one line per service");
+    for (uint32_t i = 0; i < facts->services.summary_count; i++) {
+        const struct service_summary *service = &facts->services.summaries[i];
+
+        text_append(out, "%s{", name);
+        put_label(out, "service", service->name);
+        text_append(out, ",state=\"%s\"} 1\n", service_state_names[outages_state(facts, service)]);
+    }
+}
+
 /* ---- device and certificates ---- */
 
 static void put_certificates(const struct facts *facts, struct q_buf *out)
@@ -275,6 +293,7 @@ void metrics_put(const struct facts *facts, const struct findings *findings, boo
         put_links(&facts->core, out);
         put_ring(&facts->core.ring, out);
     }
+    put_services(facts, out);
     put_device(facts, out);
     put_certificates(facts, out);
     put_served(&facts->arbiter, out);

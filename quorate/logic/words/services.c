@@ -59,7 +59,7 @@ struct words services_name(const struct service *service)
 {
     struct words name = words_name(service->name);
 
-    if (service->has_failed)
+    if (service->state == INSTANCE_FAILED)
         SAY(name.text, " (failed)");
     else if (service->is_promoted)
         SAY(name.text, " (promoted)");
@@ -79,30 +79,79 @@ struct words services_list(const struct facts *facts, const struct node_facts *n
     return words_list(&list, "and");
 }
 
-static bool is_running(const struct facts *facts, const struct service *service)
+uint64_t services_present_nodes(const struct facts *facts, const struct service_summary *service)
+{
+    uint64_t nodes = service_nodes(service);
+
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+
+        if (!node->is_member && services_find_node(facts, node) != NULL)
+            nodes &= ~services_node_bit((uint32_t)(services_find_node(facts, node) - facts->services.nodes));
+    }
+    return nodes;
+}
+
+static bool is_instance(const struct facts *facts, const struct service *service)
 {
     (void)facts;
     return service->cause == CAUSE_NONE;
 }
 
-struct words services_on(const struct facts *facts, const struct node_facts *node)
+struct words services_on(const struct facts *facts, const struct node_facts *node, enum instance_state state)
 {
-    return services_list(facts, node, is_running);
+    const struct services_report *report = &facts->services;
+    const struct services_node *place = services_node(facts, node);
+    struct word_list list = {0};
+
+    for (const struct service *one = report->services; one < report->services + report->service_count;
+         one++) {
+        const struct service *issue = service_issue(report, &report->summaries[one->summary]);
+        struct words name = words_name(one->name);
+
+        if (report->nodes + one->node != place || one->state != state)
+            continue;
+        if (one->is_promoted)
+            SAY(name.text, " (promoted)");
+        else if (state == INSTANCE_RUNNING && issue != NULL &&
+                 report->summaries[one->summary].needs_promotion)
+            SAY(name.text, " (not promoted)");
+        words_list_add(&list, name.text);
+    }
+    return words_list(&list, "and");
+}
+
+const char *services_verb(enum instance_state state)
+{
+    static const char *const verbs[INSTANCE_STATE_COUNT] = {
+        [INSTANCE_RUNNING] = "runs",
+        [INSTANCE_UNPROVEN] = "has started",
+        [INSTANCE_UNMONITORED] = "last ran",
+        [INSTANCE_STARTING] = "is starting",
+        [INSTANCE_PROMOTING] = "is promoting",
+        [INSTANCE_STOPPING] = "is stopping",
+        [INSTANCE_FAILED] = "has a failure of",
+    };
+
+    return verbs[state];
 }
 
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text, size_t size)
 {
     const struct services_node *place = services_node(facts, node);
-    struct words list = services_on(facts, node);
+    struct words clauses = {0};
 
     if (place == NULL)
         return;
-    if (list.count == 0) {
-        words_add(text, size, "%s", place->unavailable[0] != '\0' ? place->unavailable : "runs no services");
-        return;
+    SAY(clauses.text, "%s", place->unavailable);
+    for (enum instance_state state = 0; state < INSTANCE_STATE_COUNT; state++) {
+        struct words list = services_on(facts, node, state);
+
+        if (list.count > 0)
+            SAY(clauses.text, "%s%s %s", clauses.text[0] != '\0' ? ", and " : "", services_verb(state),
+                list.text);
     }
-    words_add(text, size, "%s%sruns %s", place->unavailable, place->unavailable[0] != '\0' ? ", and " : "",
-              list.text);
+    words_add(text, size, "%s", clauses.text[0] != '\0' ? clauses.text : "runs no services");
 }
 
 /* ---- without quorum ---- */
@@ -162,7 +211,7 @@ static bool is_known_to_be_idle(const struct facts *facts)
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
 
     return facts->services.problem[0] == '\0' && own != NULL && services_node(facts, own) != NULL &&
-           services_on(facts, own).count == 0;
+           services_list(facts, own, is_instance).count == 0;
 }
 
 /*
@@ -197,7 +246,7 @@ static bool defies_policy(const struct facts *facts, const struct service *servi
 {
     enum services_policy policy = facts->services.without_quorum;
 
-    if (!is_running(facts, service))
+    if (!is_instance(facts, service))
         return false;
     return policy == POLICY_STOP ||
            (policy == POLICY_DEMOTE && (service->is_promoted || service->is_unmanaged));
@@ -216,7 +265,7 @@ void services_without_quorum(const struct facts *facts, char *text, size_t size)
     } else if (report->without_quorum == POLICY_FREEZE && is_known_to_be_idle(facts)) {
         words_add(text, size, "No services run here, and none can be started.");
     } else if (running.count > 0) {
-        words_add(text, size, "This node should %s its services, but still runs %s.",
+        words_add(text, size, "This node should %s its services, but %s may still be running.",
                   report->without_quorum == POLICY_STOP ? "stop" : "stop or demote", running.text);
     } else {
         words_add(text, size, "%s", policies[report->without_quorum].does);

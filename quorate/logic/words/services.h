@@ -27,8 +27,14 @@ const char *services_why_unavailable(const struct facts *facts, const struct nod
 /* Returns since when a quorate node has had quorum, in seconds since 1970; 0 if that is not known. */
 int64_t services_quorum_since(const struct facts *facts);
 
-/* Lists what runs on a member: "db (promoted), web and 3 more". */
-struct words services_on(const struct facts *facts, const struct node_facts *node);
+/* Returns the mask of service_nodes(), without the nodes that have left the ring. */
+uint64_t services_present_nodes(const struct facts *facts, const struct service_summary *service);
+
+/* Lists a member's instances that are in this state: "db (promoted), web and 3 more". */
+struct words services_on(const struct facts *facts, const struct node_facts *node, enum instance_state state);
+
+/* Returns the words between a node and such a list: "runs", "is starting". */
+const char *services_verb(enum instance_state state);
 
 /* Says "runs db and web", "is in standby" or "runs no services"; nothing if that is unknown. */
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text,

@@ -17,7 +17,7 @@ common_tests = \
 	tests/unit/common/test_message_stream \
 	tests/unit/common/test_node_set \
 	tests/unit/common/test_options \
-	tests/unit/common/test_pending \
+	tests/unit/common/test_tracker \
 	tests/unit/common/test_printable \
 	tests/unit/common/test_qb_listener \
 	tests/unit/common/test_syslog_socket \

@@ -1,0 +1,449 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The record is JSON, because several processes share it through a file. All times in it are monotonic.
+ *
+ *   answered_ms   the time of the previous answer
+ *   current_ms    the time of the latest answer from a manager that knew the whole cluster
+ *   services      an entry for each service, by name, with any of these members:
+ *     last_node       where the service last ran
+ *     pending_ms      since when the service has not been running
+ *     failure_times   the set of failures that have been seen already
+ *     failed_on       the node of the latest failure; present while the service is unproven
+ *     failed_ms       the first failure since the service was last proven
+ *     keeps_failing   see rule 2 in tracker.h
+ *     is_monitored    an instance has been seen with a monitor
+ *     instances       for each running instance, since when it is unproven; or true if it is proven
+ *     deadlines       when the service's start and its promotion time out
+ *     is_forfeited    see rule 4 in tracker.h
+ *     waits           the milliseconds spent waiting for each service's operations
+ */
+#include "common/probe/tracker.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define PENDING_MS (SERVICES_PENDING_S * INT64_C(1000))
+/* A monitor needs some time to run, and its result to reach every node. */
+#define MONITOR_MARGIN_S 10
+/* The first monitor normally follows the start at once, but another service's slow action can delay it. */
+#define FIRST_MONITOR_S 60
+#define FAILURE_TIMES_MAX (2 * SERVICES_NODES_MAX)
+
+/* What one step has found out about one service. */
+struct notes {
+    json_t *entry, *next_instances;
+    /* The longest monitor_s of the service's instances. */
+    uint32_t monitor_s;
+    /* The latest failure that the manager lists, and the latest that this step is the first to see. */
+    const struct service_failure *latest_failure, *new_failure;
+    int64_t new_failure_ms;
+    /* The masks of the nodes with a new failure, and with a failure in the last two minutes. */
+    uint64_t failed_nodes, suspect_nodes;
+    /* The primary, or a proven instance of a plain clone, has been running since the previous answer. */
+    bool has_survivor;
+    /* A start or promotion of this service is in flight. */
+    bool is_in_flight;
+};
+
+struct step {
+    struct services_report *report;
+    const json_t *record;
+    /* One for each summary of the report. */
+    struct notes *notes;
+    int64_t now_ms, wall_s;
+    /* Since when a service that is pending for the first time in this answer has been waiting. */
+    int64_t pending_ms;
+    bool awaits_fencing;
+};
+
+/* ---- the record ---- */
+
+static bool has(const json_t *object, const char *key)
+{
+    return json_object_get(object, key) != NULL;
+}
+
+static int64_t get(const json_t *object, const char *key, int64_t otherwise)
+{
+    return has(object, key) ? json_integer_value(json_object_get(object, key)) : otherwise;
+}
+
+static void set(json_t *object, const char *key, int64_t value)
+{
+    json_object_set_new(object, key, json_integer(value));
+}
+
+static void set_flag(json_t *object, const char *key)
+{
+    json_object_set_new(object, key, json_true());
+}
+
+/* Returns the member that is an object itself, and adds it if necessary. */
+static json_t *child(json_t *object, const char *key)
+{
+    if (!has(object, key))
+        json_object_set_new(object, key, json_object());
+    return json_object_get(object, key);
+}
+
+static void set_node(const struct step *step, json_t *entry, const char *key, uint32_t node)
+{
+    json_object_set_new(entry, key, json_string(step->report->nodes[node].name));
+}
+
+static uint32_t get_node(const struct step *step, const json_t *entry, const char *key)
+{
+    return services_node_index(step->report, json_string_value(json_object_get(entry, key)));
+}
+
+static void end_wait(json_t *entry)
+{
+    json_object_del(entry, "pending_ms");
+    json_object_del(entry, "deadlines");
+    json_object_del(entry, "waits");
+}
+
+static void end_series_of_failures(json_t *entry)
+{
+    json_object_del(entry, "failed_ms");
+    json_object_del(entry, "keeps_failing");
+    json_object_del(entry, "is_forfeited");
+}
+
+/* ---- failures ---- */
+
+/* Remembers the failure, and returns whether it was known. A failure may vanish from the list, and return. */
+static bool remember_failure(json_t *entry, const struct service_failure *failure)
+{
+    json_t *times = child(entry, "failure_times");
+    char key[24];
+    bool was_known;
+
+    snprintf(key, sizeof(key), "%" PRId64, failure->time);
+    /* Objects keep their order, so the first key is the one that has not been listed for the longest time. */
+    was_known = json_object_del(times, key) == 0;
+    set_flag(times, key);
+    if (json_object_size(times) > FAILURE_TIMES_MAX)
+        json_object_del(times, json_object_iter_key(json_object_iter(times)));
+    return was_known;
+}
+
+static void note_failure(struct step *step, const struct service_failure *failure)
+{
+    struct notes *notes = &step->notes[failure->summary];
+    bool is_running = step->report->summaries[failure->summary].issue == SERVICES_NO_INDEX;
+    bool is_simultaneous = notes->new_failure != NULL && notes->new_failure->time == failure->time;
+    int64_t age_ms = MAX(step->wall_s - failure->time, 0) * 1000;
+
+    if (notes->latest_failure == NULL || failure->time > notes->latest_failure->time)
+        notes->latest_failure = failure;
+    if (llabs(step->wall_s - failure->time) < SERVICES_PENDING_S)
+        notes->suspect_nodes |= services_node_bit(failure->node);
+    if (remember_failure(notes->entry, failure) && !is_simultaneous)
+        return;
+    /* The failure is younger than the last answer that lacked it, whatever the other node's clock says. */
+    if (has(step->record, "current_ms"))
+        age_ms = MIN(age_ms, step->now_ms - get(step->record, "current_ms", 0));
+    if (is_running && age_ms > PENDING_MS + notes->monitor_s * INT64_C(1000))
+        return;
+    notes->failed_nodes |= services_node_bit(failure->node);
+    if (notes->new_failure == NULL || failure->time > notes->new_failure->time) {
+        notes->new_failure = failure;
+        /* An old failure may have been followed by a good run, so it begins no series at its own time. */
+        notes->new_failure_ms = age_ms < PENDING_MS ? step->now_ms - age_ms : step->now_ms;
+    }
+}
+
+/* Applies rules 2 and 4 to a failure that has interrupted the whole service. */
+static void count_failure(const struct step *step, const struct notes *notes)
+{
+    json_t *entry = notes->entry;
+    int64_t first_ms = get(entry, "failed_ms", notes->new_failure_ms);
+
+    if (notes->new_failure->is_of_start || has(entry, "deadlines") || has(entry, "failed_ms"))
+        set_flag(entry, "is_forfeited");
+    if (notes->new_failure_ms - first_ms >= PENDING_MS)
+        set_flag(entry, "keeps_failing");
+    set(entry, "failed_ms", first_ms);
+    set_node(step, entry, "failed_on", notes->new_failure->node);
+}
+
+/* ---- proof ---- */
+
+static int64_t time_to_prove_ms(const json_t *entry, const struct service *instance)
+{
+    int64_t interval_s = instance->monitor_s;
+
+    if (interval_s == 0 && has(entry, "is_monitored"))
+        interval_s = FIRST_MONITOR_S;
+    return (interval_s + MONITOR_MARGIN_S) * 1000;
+}
+
+/* Decides whether an instance that the manager calls running is proven. */
+static void follow_running_instance(struct step *step, struct service *instance)
+{
+    const struct service_summary *service = &step->report->summaries[instance->summary];
+    struct notes *notes = &step->notes[instance->summary];
+    uint64_t bit = services_node_bit(instance->node);
+    char key[SERVICES_NAME_SIZE + SERVICES_TEXT_SIZE + 4];
+    const json_t *before = NULL;
+    int64_t since_ms = step->now_ms;
+    bool needs_proof =
+        has(notes->entry, "failed_on") || notes->new_failure != NULL || (notes->suspect_nodes & bit) != 0;
+
+    snprintf(key, sizeof(key), "%d %s %s", instance->is_promoted, instance->name,
+             step->report->nodes[instance->node].name);
+    if ((notes->failed_nodes & bit) == 0)
+        before = json_object_get(json_object_get(notes->entry, "instances"), key);
+    if (before != NULL) {
+        needs_proof = !json_is_true(before);
+        since_ms = json_integer_value(before);
+        notes->has_survivor |= service->needs_promotion ? instance->is_promoted : !needs_proof;
+    }
+    if (needs_proof && step->now_ms - since_ms < time_to_prove_ms(notes->entry, instance)) {
+        instance->state = INSTANCE_UNPROVEN;
+        set(notes->next_instances, key, since_ms);
+    } else {
+        set_flag(notes->next_instances, key);
+    }
+}
+
+static void follow_instance(struct step *step, struct service *instance)
+{
+    bool has_issue = step->report->summaries[instance->summary].issue != SERVICES_NO_INDEX;
+    json_t *entry = step->notes[instance->summary].entry;
+
+    if (instance->monitor_s > 0)
+        set_flag(entry, "is_monitored");
+    if (!has_issue)
+        set_node(step, entry, "last_node", instance->node);
+    if (instance->state == INSTANCE_RUNNING)
+        follow_running_instance(step, instance);
+    else if (instance->state == INSTANCE_FAILED && has_issue)
+        set_node(step, entry, "failed_on", instance->node);
+}
+
+/* Gives an issue to a service that the manager calls running, but that is unproven. */
+static void add_unproven_issue(struct step *step, uint32_t index)
+{
+    struct services_report *report = step->report;
+    struct service *issue = &report->issues[report->issue_count];
+    const struct notes *notes = &step->notes[index];
+
+    if (!has(notes->entry, "failed_on") && notes->latest_failure != NULL)
+        set_node(step, notes->entry, "failed_on", notes->latest_failure->node);
+    if (report->issue_count == SERVICES_MAX)
+        return;
+    *issue = (struct service){
+        .node = get_node(step, notes->entry, "failed_on"), .summary = index, .cause = CAUSE_RESTARTING};
+    memcpy(issue->name, report->summaries[index].name, sizeof(issue->name));
+    report->summaries[index].issue = report->issue_count++;
+}
+
+/* ---- waiting ---- */
+
+static void follow_issue(struct step *step, struct service *issue)
+{
+    json_t *entry = step->notes[issue->summary].entry;
+    int64_t since_ms = get(entry, "pending_ms", step->pending_ms);
+
+    if (issue->cause == CAUSE_STARTING && has(entry, "failed_on")) {
+        issue->cause = CAUSE_RESTARTING;
+        issue->node = get_node(step, entry, "failed_on");
+    } else if (issue->node == step->report->node_count &&
+               (issue->cause == CAUSE_STARTING || issue->cause == CAUSE_UNPLACED)) {
+        issue->node = get_node(step, entry, "last_node");
+    }
+    if (issue->cause == CAUSE_UNPLACED && !step->report->summaries[issue->summary].has_failure)
+        end_series_of_failures(entry);
+    /* If the manager has given up, its next attempt gets the full time. */
+    if (!service_is_pending(issue)) {
+        end_wait(entry);
+        return;
+    }
+    set(entry, "pending_ms", since_ms);
+    issue->pending_s = MAX(issue->pending_s, (uint32_t)((step->now_ms - since_ms) / 1000));
+}
+
+static void follow_service(struct step *step, uint32_t index)
+{
+    struct service_summary *service = &step->report->summaries[index];
+    struct notes *notes = &step->notes[index];
+
+    json_object_set_new(notes->entry, "instances", notes->next_instances);
+    if (notes->new_failure != NULL && !notes->has_survivor)
+        count_failure(step, notes);
+    if (service->issue == SERVICES_NO_INDEX)
+        end_wait(notes->entry);
+
+    if (service->issue != SERVICES_NO_INDEX) {
+        follow_issue(step, &step->report->issues[service->issue]);
+    } else if ((service->nodes[INSTANCE_RUNNING] & ~service->nodes[INSTANCE_UNPROVEN]) != 0) {
+        /* On at least one node, every part of the service is proven. */
+        json_object_del(notes->entry, "failed_on");
+        end_series_of_failures(notes->entry);
+    } else if (service->nodes[INSTANCE_UNPROVEN] != 0) {
+        add_unproven_issue(step, index);
+    } else if (service->is_disabled) {
+        end_series_of_failures(notes->entry);
+    }
+    service->keeps_failing = has(notes->entry, "keeps_failing");
+}
+
+/* Times a start or promotion from when it is first seen. An attempt on another node gets no new deadline. */
+static void follow_operation(struct step *step, const struct service *instance)
+{
+    const char *action = instance->state == INSTANCE_STARTING ? "start" : "promote";
+    struct notes *notes = &step->notes[instance->summary];
+    json_t *deadlines;
+
+    if ((instance->state != INSTANCE_STARTING && instance->state != INSTANCE_PROMOTING) ||
+        !has(notes->entry, "pending_ms"))
+        return;
+    notes->is_in_flight = true;
+    deadlines = child(notes->entry, "deadlines");
+    if (!has(deadlines, action))
+        set(deadlines, action, step->now_ms + instance->timeout_s * INT64_C(1000));
+    if (step->now_ms >= get(deadlines, action, 0))
+        set_flag(notes->entry, "is_forfeited");
+}
+
+/* Adds the time since the previous answer to the service's wait for an operation, if rule 4 allows that. */
+static void count_wait(struct step *step, uint32_t index)
+{
+    struct service_summary *service = &step->report->summaries[index];
+    json_t *entry = step->notes[index].entry;
+    uint32_t awaited = step->notes[index].is_in_flight ? index : service->awaited;
+    int64_t since_ms = MAX(get(entry, "pending_ms", 0), get(step->record, "answered_ms", 0));
+    const char *name;
+
+    service->awaited = SERVICES_NO_INDEX;
+    if (awaited == SERVICES_NO_INDEX || !has(entry, "pending_ms") || step->awaits_fencing ||
+        step->report->is_outdated)
+        return;
+    if (!step->notes[awaited].is_in_flight || has(step->notes[awaited].entry, "is_forfeited") ||
+        has(entry, "is_forfeited"))
+        return;
+    service->awaited = awaited;
+    name = step->report->summaries[awaited].name;
+    set(child(entry, "waits"), name, get(json_object_get(entry, "waits"), name, 0) + step->now_ms - since_ms);
+}
+
+/* Copies the longest of the service's waits that are not forfeited into the report. */
+static void report_waits(struct step *step, uint32_t index)
+{
+    struct service_summary *service = &step->report->summaries[index];
+    const json_t *entry = step->notes[index].entry, *waits = json_object_get(entry, "waits");
+
+    if (waits == NULL || has(entry, "is_forfeited") || step->awaits_fencing)
+        return;
+    for (uint32_t other = 0; other < step->report->summary_count; other++) {
+        uint32_t seconds = (uint32_t)(get(waits, step->report->summaries[other].name, 0) / 1000);
+        int shortest = 0;
+
+        for (int i = 1; i < SERVICES_WAITS_MAX; i++) {
+            if (service->waits[i].seconds < service->waits[shortest].seconds)
+                shortest = i;
+        }
+        if (seconds > service->waits[shortest].seconds && !has(step->notes[other].entry, "is_forfeited")) {
+            service->waits[shortest].summary = other;
+            service->waits[shortest].seconds = seconds;
+        }
+    }
+}
+
+/* ---- one step ---- */
+
+/*
+ * Returns when a wait that is new in this answer has begun. A service was already waiting while no manager
+ * ran. But if that has become an outage, the manager that has now been started gets its full time.
+ */
+static int64_t start_of_wait(const json_t *entries, const char *manager, int64_t now_ms)
+{
+    int64_t since_ms = get(json_object_get(entries, manager), "pending_ms", now_ms);
+
+    return now_ms - since_ms < PENDING_MS ? since_ms : now_ms;
+}
+
+/*
+ * Finds or adds the entry of each service, and returns a new object of all entries to keep. A manager that is
+ * stopped or starting lists no services, but their failures must not be forgotten.
+ */
+static json_t *find_entries(struct step *step, json_t *entries)
+{
+    const struct services_report *report = step->report;
+    json_t *kept = json_object(), *entry;
+    const char *name;
+
+    for (uint32_t i = 0; i < report->summary_count; i++) {
+        json_object_set(kept, report->summaries[i].name, child(entries, report->summaries[i].name));
+        step->notes[i].entry = json_object_get(kept, report->summaries[i].name);
+        step->notes[i].next_instances = json_object();
+    }
+    json_object_foreach(entries, name, entry)
+    {
+        if (has(kept, name) || !(report->is_stopped || report->is_outdated))
+            continue;
+        end_wait(entry);
+        json_object_del(entry, "instances");
+        json_object_set(kept, name, entry);
+    }
+    return kept;
+}
+
+static void apply_rules(struct step *step)
+{
+    struct services_report *report = step->report;
+
+    for (uint32_t i = 0; i < report->node_count; i++)
+        step->awaits_fencing |= report->nodes[i].is_unclean;
+    for (uint32_t i = 0; i < report->service_count; i++) {
+        struct notes *notes = &step->notes[report->services[i].summary];
+
+        notes->monitor_s = MAX(notes->monitor_s, report->services[i].monitor_s);
+    }
+    for (uint32_t i = 0; i < report->failure_count; i++)
+        note_failure(step, &report->failures[i]);
+    for (uint32_t i = 0; i < report->service_count; i++)
+        follow_instance(step, &report->services[i]);
+    services_summarise(report);
+    for (uint32_t i = 0; i < report->summary_count; i++)
+        follow_service(step, i);
+    for (uint32_t i = 0; i < report->service_count; i++)
+        follow_operation(step, &report->services[i]);
+    for (uint32_t i = 0; i < report->summary_count; i++) {
+        count_wait(step, i);
+        report_waits(step, i);
+    }
+}
+
+void tracker_step(json_t *record, struct services_report *report, uint64_t answered_ms, int64_t wall_s)
+{
+    /* Another process may have recorded a later answer while this one's probe was running. */
+    struct step step = {.report = report,
+                        .record = record,
+                        .wall_s = wall_s,
+                        .now_ms = MAX((int64_t)answered_ms, get(record, "answered_ms", 0))};
+    json_t *entries = child(record, "services");
+
+    /* A probe that has failed says nothing about the services. */
+    if (report->problem[0] != '\0' && !report->is_stopped)
+        return;
+    step.notes = calloc(report->summary_count + 1, sizeof(*step.notes));
+    if (step.notes == NULL || entries == NULL) {
+        snprintf(report->problem, sizeof(report->problem),
+                 "There is not enough memory to follow the services.");
+        free(step.notes);
+        return;
+    }
+    step.pending_ms = start_of_wait(entries, report->manager, step.now_ms);
+    entries = find_entries(&step, entries);
+    apply_rules(&step);
+    json_object_set_new(record, "services", entries);
+    set(record, "answered_ms", step.now_ms);
+    if (!report->is_stopped && !report->is_outdated)
+        set(record, "current_ms", step.now_ms);
+    free(step.notes);
+}

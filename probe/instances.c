@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Lists what each of Pacemaker's services does on each node, and when it has last failed there. These are the
+ * facts from which common/probe/tracker.h decides whether a service is proven.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "probe/pacemaker.h"
+
+#define DEFAULT_TIMEOUT_S 20 /* Pacemaker's default for any operation */
+#define KEY_SIZE (2 * SERVICES_TEXT_SIZE)
+
+/* ---- the history of operations ---- */
+
+/* Returns whether the operation's result is OCF's "running" or "promoted", degraded or not. */
+static bool has_succeeded(const xmlNode *operation)
+{
+    return xml_has(operation, "rc", "0") || xml_has(operation, "rc", "8") ||
+           xml_has(operation, "rc", "190") || xml_has(operation, "rc", "191");
+}
+
+static bool is_start_or_promotion(const xmlNode *operation)
+{
+    return xml_has(operation, "task", "start") || xml_has(operation, "task", "promote");
+}
+
+/*
+ * Returns the shortest interval of the monitors that have run since the instance last changed its role, or 0.
+ * Unlike the configuration, the history has Pacemaker's own choice among roles, templates and defaults.
+ */
+static long long shortest_monitor_s(const xmlNode *history)
+{
+    long long shortest_ms = 0;
+
+    for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
+        long long interval_ms = strtoll(xml_attribute(operation, "interval"), NULL, 10);
+
+        if (is_start_or_promotion(operation) || xml_has(operation, "task", "demote"))
+            shortest_ms = 0;
+        else if (interval_ms > 0 && has_succeeded(operation) &&
+                 (shortest_ms == 0 || interval_ms < shortest_ms))
+            shortest_ms = interval_ms;
+    }
+    return (shortest_ms + 999) / 1000;
+}
+
+static void make_key(const xmlNode *resource, const xmlNode *node, char key[KEY_SIZE])
+{
+    snprintf(key, KEY_SIZE, "%s %s", resource_id(resource).text, xml_attribute(node, "name"));
+}
+
+/* Returns a new object with the shortest monitor interval for each key of make_key(). */
+static json_t *map_monitors(const struct state *state)
+{
+    xmlNodeSet *histories = xml_select(state->status, "/*/node_history/node/resource_history");
+    json_t *monitors = json_object();
+
+    for (int i = 0; i < histories->nodeNr; i++) {
+        const xmlNode *history = histories->nodeTab[i];
+        long long interval_s = shortest_monitor_s(history);
+        char key[KEY_SIZE];
+
+        make_key(history, history->parent, key);
+        if (interval_s > 0)
+            json_object_set_new(monitors, key, json_integer(interval_s));
+    }
+    xmlXPathFreeNodeSet(histories);
+    return monitors;
+}
+
+/* ---- instances ---- */
+
+/* Returns the first timeout in the elements that the path selects, which may be operations or pairs; or 0. */
+static int first_timeout_s(xmlDoc *cib, const char *path)
+{
+    xmlNodeSet *set = xml_select(cib, path);
+    const xmlNode *first = set->nodeNr > 0 ? set->nodeTab[0] : NULL;
+    int timeout_s =
+        cib_duration_s(xml_attribute(first, xml_has(first, "name", "timeout") ? "value" : "timeout"));
+
+    xmlXPathFreeNodeSet(set);
+    return timeout_s;
+}
+
+/*
+ * Returns an operation's timeout from the resource, its template or the defaults. crm_mon does not show it.
+ */
+static int operation_timeout_s(const struct state *state, const xmlNode *resource, const char *action)
+{
+    struct name id = resource_id(resource);
+    const char *owners[] = {id.text, xml_attribute(xml_find(state->derived, "id", id.text), "template")};
+    int timeout_s = 0;
+
+    for (int i = 0; i < 2 && timeout_s <= 0; i++) {
+        char path[KEY_SIZE];
+
+        snprintf(
+            path, sizeof(path),
+            RESOURCES
+            "//*[@id='%.255s']/operations/op[@name='%s']/descendant-or-self::*[@timeout or @name='timeout']",
+            owners[i], action);
+        timeout_s = first_timeout_s(state->cib, path);
+    }
+    if (timeout_s <= 0)
+        timeout_s = first_timeout_s(state->cib,
+                                    "/cib/configuration/op_defaults/*[not(rule)]/nvpair[@name='timeout']");
+    return timeout_s > 0 ? timeout_s : DEFAULT_TIMEOUT_S;
+}
+
+static void describe_action(const struct state *state, const xmlNode *resource, json_t *instance)
+{
+    const char *action = xml_has(resource, "role", "Starting") ? "start" : "promote";
+
+    if (xml_has(resource, "role", "Stopping") || xml_has(resource, "role", "Stopped")) {
+        answer_set(instance, "action", "stop");
+    } else if (resource_is_coming_up(resource)) {
+        answer_set(instance, "action", action);
+        json_object_set_new(instance, "timeout_s",
+                            json_integer(operation_timeout_s(state, resource, action)));
+    }
+}
+
+/* Returns whether Pacemaker would not notice a failure. "cached" means that the node is online. */
+static bool is_unmonitored(const struct state *state, const xmlNode *place)
+{
+    return !xml_has(place, "cached", "true") || state_is_in_maintenance(state, state_host_of(state, place)) ||
+           cib_is_true(cib_meta(state, place->parent, "maintenance"));
+}
+
+/* Returns the name of the member that hosts this place, or else that of the remote node. */
+static const char *host_name(const struct state *state, const xmlNode *place)
+{
+    const xmlNode *host = state_host_of(state, place);
+
+    return xml_attribute(host != NULL ? host : place, "name");
+}
+
+json_t *instances_list(const struct state *state)
+{
+    json_t *instances = json_array(), *monitors = map_monitors(state);
+
+    for (int i = 0; i < state->places->nodeNr; i++) {
+        const xmlNode *place = state->places->nodeTab[i], *resource = place->parent;
+        json_t *instance = json_object();
+        char key[KEY_SIZE];
+
+        answer_set(instance, "name", xml_attribute(resource, "id"));
+        answer_set(instance, "node", host_name(state, place));
+        if (!xml_has(resource, "id", resource_service(resource).text))
+            answer_set(instance, "service", resource_service(resource).text);
+        json_object_set_new(instance, "promoted", json_boolean(resource_is_promoted(resource)));
+        json_object_set_new(instance, "failed", json_boolean(resource_has_failed(resource)));
+        json_object_set_new(instance, "unmanaged", json_boolean(xml_has(resource, "managed", "false")));
+        if (state_host_of(state, place) == NULL)
+            json_object_set_new(instance, "remote", json_true());
+        if (is_unmonitored(state, place))
+            json_object_set_new(instance, "unmonitored", json_true());
+        make_key(resource, place, key);
+        if (set_has(monitors, key))
+            json_object_set(instance, "monitor_s", json_object_get(monitors, key));
+        describe_action(state, resource, instance);
+        json_array_append_new(instances, instance);
+    }
+    json_decref(monitors);
+    return instances;
+}
+
+/* ---- failures ---- */
+
+static bool has_failed_start(const xmlNode *history)
+{
+    for (const xmlNode *operation = history->children; operation != NULL; operation = operation->next) {
+        /* An operation that is still in flight has the call number -1. */
+        if (is_start_or_promotion(operation) && !has_succeeded(operation) &&
+            !xml_has(operation, "call", "-1"))
+            return true;
+    }
+    return false;
+}
+
+/* Returns the resource that this history belongs to, or NULL for a fence device. */
+static const xmlNode *find_resource(const struct state *state, const xmlNode *history)
+{
+    for (int i = 0; i < state->resources->nodeNr; i++) {
+        if (cib_same_resource(xml_attribute(state->resources->nodeTab[i], "id"),
+                              xml_attribute(history, "id")))
+            return state->resources->nodeTab[i];
+    }
+    return NULL;
+}
+
+json_t *instances_list_failures(const struct state *state)
+{
+    json_t *failures = json_array();
+
+    for (int i = 0; i < state->failures->nodeNr; i++) {
+        const xmlNode *history = state->failures->nodeTab[i], *resource = find_resource(state, history);
+        json_t *failure;
+
+        if (resource == NULL || history_last_failure(history) == 0)
+            continue;
+        failure = json_object();
+        answer_set(failure, "name", resource_service(resource).text);
+        answer_set(failure, "node", host_name(state, history->parent));
+        json_object_set_new(failure, "time", json_integer(history_last_failure(history)));
+        json_object_set_new(failure, "start", json_boolean(has_failed_start(history)));
+        json_array_append_new(failures, failure);
+    }
+    return failures;
+}

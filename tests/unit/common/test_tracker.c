@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The state of a service, from one answer of the probe to the next. */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/probe/probe.h"
+#include "common/probe/tracker.h"
+#include "tests/unit/support/unit.h"
+
+#define NODES                                                                                                \
+    "'manager': 'Pacemaker', 'nodes': [{'name': 'n1'}, {'name': 'n2'}, {'name': 'n3'}, {'name': 'n4'}], "
+#define INSTANCE(node, interval) "{'name': 'db', 'node': '" #node "', 'monitor_s': " #interval "}"
+#define PRIMARY(node) "{'name': 'db', 'node': '" #node "', 'monitor_s': 10, 'promoted': true}"
+#define RUNS(instances) NODES "'services': [" instances "]"
+#define ISSUE(cause) NODES "'issues': [{'name': 'db', 'cause': '" cause "'}]"
+#define FAILED(node, time) ", 'failures': [{'name': 'db', 'node': '" #node "', 'time': " #time "}]"
+#define NO_MANAGER                                                                                           \
+    "'manager': 'Pacemaker', 'problem': 'Stopped.', 'stopped': true, "                                       \
+    "'issues': [{'name': 'Pacemaker', 'cause': 'no_manager'}]"
+
+static struct services_report report;
+static json_t *record;
+
+static int start_record(void **state)
+{
+    (void)state;
+    json_decref(record);
+    record = json_object();
+    return 0;
+}
+
+FIXTURE(start_record, NULL);
+
+/*
+ * Takes an answer, with ' in place of ", at this second. Returns the first issue. The step is made twice, as
+ * it is when another process recalls the answer.
+ */
+static const struct service *answer(int at_s, const char *members)
+{
+    static struct services_report first;
+    char json[1024];
+
+    snprintf(json, sizeof(json), "{%s}", members);
+    for (char *quote; (quote = strchr(json, '\'')) != NULL;)
+        *quote = '"';
+    services_decode(json, strlen(json), &first);
+    tracker_step(record, &first, (uint64_t)at_s * 1000, at_s);
+    services_decode(json, strlen(json), &report);
+    tracker_step(record, &report, (uint64_t)at_s * 1000, at_s);
+    assert_int_equal(first.issue_count, report.issue_count);
+    return &report.issues[0];
+}
+
+/* Takes an answer, and returns the state of db. */
+static const char *state_at(int at_s, const char *members)
+{
+    answer(at_s, members);
+    return service_state_names[service_state(&report, report.summaries,
+                                             (struct service_context){.quorate_s = at_s})];
+}
+
+TEST(pending_time_grows_until_the_service_runs)
+{
+    assert_int_equal(answer(100, ISSUE("starting"))->pending_s, 0);
+    assert_int_equal(answer(130, ISSUE("restarting"))->pending_s, 30);
+    answer(140, "'problem': 'The probe has failed.'");
+    assert_int_equal(answer(150, ISSUE("starting"))->pending_s, 50);
+    answer(160, RUNS(INSTANCE(n2, 10)));
+    assert_int_equal(answer(170, ISSUE("starting"))->pending_s, 0);
+}
+
+TEST(pending_time_restarts_after_the_manager_had_given_up)
+{
+    answer(100, ISSUE("starting"));
+    answer(110, ISSUE("unplaced"));
+    assert_int_equal(answer(900, ISSUE("starting"))->pending_s, 0);
+}
+
+TEST(pending_time_includes_a_short_stop_of_the_manager)
+{
+    answer(100, NO_MANAGER);
+    assert_int_equal(answer(190, NO_MANAGER)->pending_s, 90);
+    assert_int_equal(answer(200, ISSUE("starting"))->pending_s, 100);
+    answer(300, NO_MANAGER);
+    assert_int_equal(answer(300 + SERVICES_PENDING_S, ISSUE("starting"))->pending_s, 0);
+}
+
+TEST(issue_names_the_node_on_which_the_service_last_ran)
+{
+    assert_int_equal(answer(90, ISSUE("starting"))->node, 4);
+    answer(100, RUNS(INSTANCE(n2, 10)));
+    assert_int_equal(answer(110, ISSUE("starting"))->node, 1);
+    assert_int_equal(answer(120, ISSUE("unplaced"))->node, 1);
+    assert_int_equal(answer(130, ISSUE("unplaced"))->node, 1);
+}
+
+TEST(planned_move_needs_no_proof)
+{
+    answer(100, RUNS(INSTANCE(n1, 10)));
+    assert_string_equal(state_at(105, ISSUE("starting")), "pending");
+    assert_string_equal(state_at(110, RUNS(INSTANCE(n4, 10))), "running");
+}
+
+TEST(failed_service_is_unproven_on_another_node_and_after_a_cleanup)
+{
+    answer(100, RUNS(INSTANCE(n1, 10)));
+    assert_string_equal(state_at(105, ISSUE("failed") FAILED(n1, 103)), "down");
+    assert_string_equal(state_at(900, RUNS(INSTANCE(n3, 10))), "unproven");
+    assert_string_equal(state_at(915, RUNS(INSTANCE(n4, 10))), "unproven");
+    assert_string_equal(state_at(934, RUNS(INSTANCE(n4, 10))), "unproven");
+    assert_string_equal(state_at(935, RUNS(INSTANCE(n4, 10))), "running");
+}
+
+TEST(failed_service_stays_unproven_across_a_restart_of_the_manager)
+{
+    answer(105, ISSUE("starting") FAILED(n1, 103));
+    answer(110, NO_MANAGER);
+    answer(120, NODES "'outdated': true");
+    assert_string_equal(state_at(130, RUNS(INSTANCE(n1, 10))), "unproven");
+}
+
+TEST(good_recovery_with_an_hourly_monitor_is_no_outage)
+{
+    assert_string_equal(state_at(105, RUNS(INSTANCE(n1, 3600)) FAILED(n1, 103)), "unproven");
+    assert_string_equal(state_at(3700, RUNS(INSTANCE(n1, 3600)) FAILED(n1, 103)), "unproven");
+    assert_string_equal(state_at(3715, RUNS(INSTANCE(n1, 3600)) FAILED(n1, 103)), "running");
+}
+
+TEST(second_failure_two_minutes_after_the_first_is_an_outage_until_proof)
+{
+    answer(100, RUNS(INSTANCE(n1, 300)) FAILED(n1, 100));
+    assert_string_equal(state_at(219, RUNS(INSTANCE(n2, 300)) FAILED(n1, 219)), "unproven");
+    assert_string_equal(state_at(225, RUNS(INSTANCE(n3, 300)) FAILED(n2, 220)), "down");
+    assert_string_equal(state_at(534, RUNS(INSTANCE(n3, 300))), "down");
+    assert_string_equal(state_at(535, RUNS(INSTANCE(n3, 300))), "running");
+    assert_string_equal(state_at(600, RUNS(INSTANCE(n3, 300)) FAILED(n3, 599)), "unproven");
+}
+
+TEST(failure_of_a_replica_leaves_the_service_running)
+{
+    answer(100, RUNS(PRIMARY(n1) "," INSTANCE(n2, 10)));
+    assert_string_equal(state_at(105, RUNS(PRIMARY(n1) "," INSTANCE(n2, 10)) FAILED(n2, 103)), "running");
+    assert_int_equal(report.services[1].state, INSTANCE_UNPROVEN);
+    assert_string_equal(state_at(300, RUNS(PRIMARY(n1) "," INSTANCE(n2, 10)) FAILED(n2, 299)), "running");
+}
+
+TEST(replica_that_is_promoted_after_a_failure_needs_proof)
+{
+    answer(100, RUNS(PRIMARY(n1) "," INSTANCE(n2, 10)));
+    assert_string_equal(state_at(105, RUNS(PRIMARY(n2)) FAILED(n1, 103)), "unproven");
+}
+
+TEST(clone_whose_instances_die_in_turn_is_an_outage)
+{
+    answer(100, RUNS(INSTANCE(n1, 100) "," INSTANCE(n2, 100)) FAILED(n1, 100));
+    answer(150, RUNS(INSTANCE(n1, 100) "," INSTANCE(n2, 100)) FAILED(n2, 150));
+    answer(200, RUNS(INSTANCE(n1, 100) "," INSTANCE(n2, 100)) FAILED(n1, 200));
+    assert_string_equal(state_at(250, RUNS(INSTANCE(n1, 100) "," INSTANCE(n2, 100)) FAILED(n2, 250)), "down");
+}
+
+TEST(old_failure_is_ignored_at_first_sight_and_when_it_is_listed_again)
+{
+    assert_string_equal(state_at(900, RUNS(INSTANCE(n1, 10)) FAILED(n1, 100)), "running");
+    answer(910, RUNS(INSTANCE(n1, 10)));
+    assert_string_equal(state_at(920, RUNS(INSTANCE(n1, 10)) FAILED(n1, 100)), "running");
+}
+
+TEST(new_failure_counts_even_if_the_managers_clock_is_behind)
+{
+    answer(900, RUNS(INSTANCE(n1, 10)));
+    assert_string_equal(state_at(910, RUNS(INSTANCE(n1, 10)) FAILED(n1, 100)), "unproven");
+}
+
+TEST(proof_waits_for_a_delayed_first_monitor)
+{
+    answer(100, RUNS(INSTANCE(n1, 10)));
+    answer(105, RUNS(INSTANCE(n1, 0)) FAILED(n1, 103));
+    assert_string_equal(state_at(150, RUNS(INSTANCE(n1, 0))), "unproven");
+    assert_string_equal(state_at(155, RUNS(INSTANCE(n1, 10))), "running");
+}
