@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "common/base/array.h"
+#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/words/events.h"
 
 #define FOR_MS 8000           /* longer than a node that starts alone waits for the vote */
@@ -93,7 +94,8 @@ static bool has_told_shutdown(const struct alert *alert)
 /* The subject comes last, because it may be empty. */
 void alerts_save(const struct alerts *alerts, struct q_buf *out)
 {
-    text_append(out, "%" PRId64 " %" PRId64 "\n", alerts->event_told_ms[0], alerts->event_told_ms[1]);
+    text_append(out, "%" PRId64 " %" PRId64 " %d\n", alerts->event_told_ms[0], alerts->event_told_ms[1],
+                alerts->owes_follow_up);
     for (size_t i = 0; i < alerts->count; i++) {
         const struct alert *one = &alerts->list[i];
 
@@ -106,12 +108,16 @@ void alerts_save(const struct alerts *alerts, struct q_buf *out)
 
 void alerts_init(struct alerts *alerts, const char *saved, uint64_t now_ms)
 {
+    int owes_follow_up = false;
+
     *alerts = (struct alerts){.started_ms = now_ms, .looked_ms = now_ms, .tokens_lost = UINT64_MAX};
     if (saved == NULL) { /* what happened before the first start is no news */
         alerts->event_told_ms[0] = alerts->event_told_ms[1] = (int64_t)now_ms;
         return;
     }
-    (void)sscanf(saved, "%" SCNd64 " %" SCNd64, &alerts->event_told_ms[0], &alerts->event_told_ms[1]);
+    (void)sscanf(saved, "%" SCNd64 " %" SCNd64 " %d", &alerts->event_told_ms[0], &alerts->event_told_ms[1],
+                 &owes_follow_up);
+    alerts->owes_follow_up = owes_follow_up;
     while ((saved = strchr(saved, '\n')) != NULL) {
         struct alert one = {.changed_ms = now_ms}, *place;
         unsigned told;
@@ -267,6 +273,11 @@ static void observe(struct alerts *alerts, const struct facts *facts, const stru
 
 /* ---- what is told ---- */
 
+bool alert_is_about_cluster(const struct alert *alert)
+{
+    return text_starts_with(alert->name, "clusters_");
+}
+
 bool alert_is_flapping(const struct alert *alert)
 {
     return alert->penalty >= FLAPPING_PENALTY;
@@ -378,6 +389,51 @@ static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
     alerts->due_ms = 0;
 }
 
+/* ---- the follow-up ---- */
+
+/* Notes whether the message that is being sent leaves the reader wondering about the services. */
+static void note_open_question(struct alerts *alerts, const struct alert *leader, const struct facts *facts)
+{
+    if (alert_is_about_cluster(leader))
+        return;
+    if (outages_are_settled(facts))
+        alerts->owes_follow_up = false;
+    else if (leader->news >= PRIORITY_HIGH && facts->services.manager[0] != '\0')
+        alerts->owes_follow_up = true;
+}
+
+/* Returns whether the services have settled without an outage, and no other message is about to say so. */
+static bool can_follow_up(const struct alerts *alerts, const struct facts *facts)
+{
+    for (const struct alert *alert = alerts->list; alert < alerts->list + alerts->count; alert++) {
+        if (alert->told == PRIORITY_URGENT && !alert_is_about_cluster(alert))
+            return false;
+    }
+    return !alerts->is_changing && outages_are_settled(facts) &&
+           outages_list(facts, STATES(SERVICE_RUNNING)).count > 0 &&
+           outages_list(facts, STATES(SERVICE_DOWN)).count == 0;
+}
+
+/* Returns the follow-up if it is due, or NULL. */
+static const struct alert *find_follow_up(struct alerts *alerts, const struct facts *facts, uint64_t now_ms)
+{
+    struct alert *follow_up = &alerts->follow_up;
+    struct words running;
+
+    if (!alerts->owes_follow_up || !can_follow_up(alerts, facts) || follow_up->changed_ms == 0)
+        follow_up->changed_ms = now_ms;
+    if (now_ms - follow_up->changed_ms < FOR_MS)
+        return NULL;
+    running = outages_list(facts, STATES(SERVICE_RUNNING));
+    alerts->owes_follow_up = false;
+    *follow_up = (struct alert){.told = PRIORITY_DEFAULT, .news = PRIORITY_DEFAULT};
+    if (running.count > FINDINGS_SHOWN_MAX)
+        SAY(follow_up->title, "%u services are running", running.count);
+    else
+        SAY(follow_up->title, "%s %s running", running.text, running.count == 1 ? "is" : "are");
+    return follow_up;
+}
+
 const struct alert *alerts_step(struct alerts *alerts, const struct facts *facts,
                                 const struct findings *findings, uint64_t now_ms)
 {
@@ -396,8 +452,13 @@ const struct alert *alerts_step(struct alerts *alerts, const struct facts *facts
     attach_events(alerts, facts);
     observe(alerts, facts, findings, now_ms);
     leader = find_leader(alerts, now_ms);
-    if (leader != NULL)
+    if (leader != NULL) {
         tell(alerts, *leader, now_ms);
+        note_open_question(alerts, leader, facts);
+        alerts->follow_up.changed_ms = now_ms;
+    } else {
+        leader = find_follow_up(alerts, facts, now_ms);
+    }
     note_told_events(alerts, facts);
     alerts->looked_ms = now_ms;
     return leader;

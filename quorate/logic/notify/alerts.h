@@ -7,7 +7,8 @@
  * and so is its end. It ends only on evidence: see findings_absence(). Changes that are due at about the same
  * time share a message ("group_wait"). Checks that describe the stages of one failure share an alert.
  *
- * Good news waits until the services work, or a message has said that they do not.
+ * Good news waits until the services work, or a message has said that they do not. A serious message that was
+ * sent while the services were on the move is followed by one that says where they run.
  *
  * A problem that comes and goes must neither be missed nor flood the phone: ntfy.sh, for one, rejects all
  * messages beyond a daily limit. So brief spells of it add up. And an alert that has come back twice
@@ -53,6 +54,10 @@ struct alerts {
     size_t count, capacity;
     int64_t event_told_ms[ALERTS_EVENTS]; /* the time of the latest one that needs no message */
     struct finding events[ALERTS_EVENTS];
+    /* A serious message could not say where the services run, and no later message has. */
+    bool owes_follow_up;
+    /* The alert that gives that follow-up its title. It is not in the list. */
+    struct alert follow_up;
     uint64_t started_ms, looked_ms;
     uint64_t due_ms;                     /* since when a message waits for more changes; 0: none does */
     uint64_t tokens_lost, token_lost_ms; /* corosync's count, and when it last rose */
@@ -75,6 +80,9 @@ void alerts_save(const struct alerts *alerts, struct q_buf *out);
  */
 const struct alert *alerts_step(struct alerts *alerts, const struct facts *facts,
                                 const struct findings *findings, uint64_t now_ms);
+
+/* Returns whether the alert concerns a cluster that the arbiter on this host serves. */
+bool alert_is_about_cluster(const struct alert *alert);
 
 /* Returns whether the alert flaps. If so, it improves or ends only after ten calm minutes. */
 bool alert_is_flapping(const struct alert *alert);

@@ -7,6 +7,7 @@
 
 #include "common/base/array.h"
 #include "common/base/printable.h"
+#include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/outlook/outlook.h"
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/services.h"
@@ -108,36 +109,50 @@ struct words notice_title(const struct alert *alert, const char *host)
 
 /* ---- where the services run, or who has the vote ---- */
 
-static void locate_with_quorum(const struct facts *facts, struct words *line)
+/* Adds a sentence for each node with instances in this state, or one for all of them if that is too long. */
+static void say_instances(const struct facts *facts, enum instance_state state, const char *summary,
+                          struct words *line)
 {
     const struct core_facts *core = &facts->core;
-    struct words members = words_nodes(core, facts_is_member), places = {0};
     bool is_busy[FACTS_NODES_MAX] = {0};
+    struct words places = {0};
 
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        struct words list = services_on(facts, &core->nodes[i], state);
+
+        is_busy[i] = list.count > 0;
+        if (is_busy[i])
+            SAY(places.text, "%s %s %s. ", core->nodes[i].name, services_verb(state), list.text);
+    }
+    if (strlen(places.text) > PLACES_MAX)
+        SAY(line->text, "%s on %s. ", summary, words_chosen(core, is_busy, "and").text);
+    else
+        SAY(line->text, "%s", places.text);
+}
+
+/*
+ * Says where the services run once that is settled. A start is named only if a follow-up will tell its end.
+ */
+static void locate_with_quorum(const struct facts *facts, bool will_follow_up, struct words *line)
+{
     if (outlook_countdown_s(facts) > 0)
         SAY(line->text, "In %s, %s. ", text_duration(outlook_countdown_s(facts)).text,
             services_consequence(facts));
-    for (uint32_t i = 0; i < core->node_count; i++) {
-        struct words running = services_on(facts, &core->nodes[i], INSTANCE_RUNNING);
-
-        is_busy[i] = running.count > 0;
-        if (is_busy[i])
-            SAY(places.text, "%s%s runs %s.", places.count++ > 0 ? " " : "", core->nodes[i].name,
-                running.text);
+    if (facts->services.problem[0] != '\0') {
+        if (outages_list(facts, STATES(SERVICE_DOWN)).count == 0)
+            SAY(line->text, "This node has quorum, but it is unknown where the services run.");
+    } else if (facts->services.manager[0] == '\0' && facts->services.summary_count == 0) {
+        if (outlook_countdown_s(facts) == 0)
+            SAY(line->text, "Services can run on %s.", words_nodes(&facts->core, facts_is_member).text);
+    } else if (outages_are_settled(facts)) {
+        say_instances(facts, INSTANCE_RUNNING, "Services run", line);
+    } else if (will_follow_up) {
+        say_instances(facts, INSTANCE_STARTING, "Services are starting", line);
+        say_instances(facts, INSTANCE_PROMOTING, "Services are being promoted", line);
     }
-    if (facts->services.problem[0] != '\0')
-        SAY(line->text, "This node has quorum, but it is unknown where the services run.");
-    else if (strlen(places.text) > PLACES_MAX)
-        SAY(line->text, "Services run on %s.", words_chosen(core, is_busy, "and").text);
-    else if (places.count > 0)
-        SAY(line->text, "%s", places.text);
-    else if (facts->services.manager[0] != '\0')
-        SAY(line->text, "No services run on %s.", members.text);
-    else if (outlook_countdown_s(facts) == 0)
-        SAY(line->text, "Services can run on %s.", members.text);
 }
 
-static struct words locate_services(const struct facts *facts)
+static struct words locate_services(const struct facts *facts, bool will_follow_up)
 {
     bool holders[FACTS_NODES_MAX];
     struct words line = {0};
@@ -145,7 +160,7 @@ static struct words locate_services(const struct facts *facts)
     if (!facts->core.counts_votes)
         SAY(line.text, "This node cannot see where the services run.");
     else if (facts->core.quorate)
-        locate_with_quorum(facts, &line);
+        locate_with_quorum(facts, will_follow_up, &line);
     else if (vote_went_elsewhere(&facts->core, &facts->device.cause, holders))
         SAY(line.text, "Services can run on %s, but not here.",
             words_chosen(&facts->core, holders, "and").text);
@@ -154,16 +169,11 @@ static struct words locate_services(const struct facts *facts)
     return line;
 }
 
-static bool is_about_cluster(const struct alert *alert)
-{
-    return text_starts_with(alert->name, "clusters_");
-}
-
 /* Says who has the vote. An arbiter knows nothing about services. */
 static struct words locate_vote(const struct arbiter_facts *arbiter, const struct alert *leader)
 {
     const struct cluster_facts *cluster =
-        is_about_cluster(leader) ? served_find(arbiter, leader->subject) : NULL;
+        alert_is_about_cluster(leader) ? served_find(arbiter, leader->subject) : NULL;
     uint32_t lacking = arbiter->in_state[CLUSTER_WITHOUT_VOTE] + arbiter->in_state[CLUSTER_VANISHED] +
                        arbiter->in_state[CLUSTER_SHUT_DOWN];
     uint32_t voting = arbiter->cluster_count - lacking;
@@ -208,18 +218,23 @@ static bool fit(struct draft *draft, struct words *part, const char *text)
     return true;
 }
 
+/* Adds the first sentence of the text. Returns the remaining sentences, or "" if it does not fit. */
+static const char *fit_sentence(struct draft *draft, struct words *part, const char *text)
+{
+    size_t length = sentence_length(text);
+    struct words sentence = {0};
+
+    SAY(sentence.text, "%.*s", (int)length, text);
+    if (length == 0 || !fit(draft, part, sentence.text))
+        return "";
+    return text + length + strspn(text + length, " ");
+}
+
 /* Adds sentences from the start of the text, as long as they fit. */
 static void fit_sentences(struct draft *draft, struct words *part, const char *text)
 {
-    while (*text != '\0') {
-        size_t length = sentence_length(text);
-        struct words sentence = {0};
-
-        SAY(sentence.text, "%.*s", (int)length, text);
-        if (!fit(draft, part, sentence.text))
-            return;
-        text += length + strspn(text + length, " ");
-    }
+    while (*text != '\0')
+        text = fit_sentence(draft, part, text);
 }
 
 /* Adds one action. A remedy is never cut, because its last sentence may be a warning. */
@@ -258,7 +273,8 @@ static void add_beyond_title(struct words *rest, const char *text, const char *t
     SAY(rest->text, "%s", text);
 }
 
-static void fit_cause(struct draft *draft, const struct alert *alert)
+/* Returns what the body says about the cause, beyond the title. */
+static struct words describe_cause(const struct alert *alert)
 {
     const struct finding *f = alert->finding;
     struct words text = {0};
@@ -269,7 +285,7 @@ static void fit_cause(struct draft *draft, const struct alert *alert)
         add_beyond_title(&text, f->what, alert->title);
         words_continue(text.text, sizeof(text.text), f->evidence);
     }
-    fit_sentences(draft, &draft->cause, text.text);
+    return text;
 }
 
 /* Whether the alert belongs under "Also", or else under "Still open". The latter needs a present finding. */
@@ -318,35 +334,53 @@ static void fit_others(struct draft *draft, const struct alerts *alerts, const s
     SAY(draft->others.text, "%s %s", label, titles.text);
 }
 
+static void add_line(struct notice *notice, const char *line)
+{
+    if (line[0] != '\0')
+        SAY(notice->body, "%s%s", notice->body[0] != '\0' ? "\n" : "", line);
+}
+
 static void write_body(const struct alerts *alerts, const struct alert *leader, const struct facts *facts,
                        struct notice *notice)
 {
     struct draft draft = {.host = facts->host, .room = NOTICE_LENGTH_MAX - strlen(notice->title)};
-    bool is_arbiter = is_about_cluster(leader) || (!facts_is_node(facts) && facts->arbiter.is_set_up);
+    bool is_arbiter = alert_is_about_cluster(leader) || (!facts_is_node(facts) && facts->arbiter.is_set_up);
     bool needs_action = leader->finding != NULL && leader->told != PRIORITY_LOW;
     size_t reserved = strlen("\nAlso:") + COUNT_SIZE; /* no news may go uncounted */
+    const char *rest_of_cause = "";
+    struct words cause;
 
     draft.room -= reserved;
-    if (needs_action)
+    if (needs_action) {
         fit_action(&draft, leader->finding);
+        cause = describe_cause(leader);
+        rest_of_cause = fit_sentence(&draft, &draft.cause, cause.text);
+    }
     if (is_arbiter)
         fit_sentences(&draft, &draft.place, locate_vote(&facts->arbiter, leader).text);
     else
-        fit_sentences(&draft, &draft.place, locate_services(facts).text);
+        fit_sentences(&draft, &draft.place, locate_services(facts, alerts->owes_follow_up).text);
     draft.room += reserved;
     fit_others(&draft, alerts, leader, true);
-    if (needs_action)
-        fit_cause(&draft, leader);
+    fit_sentences(&draft, &draft.cause, rest_of_cause);
     if (leader->finding != NULL && alert_is_flapping(leader))
         (void)fit(&draft, &draft.cause, "This keeps happening, so more news waits until it has calmed down.");
     fit_others(&draft, alerts, leader, false);
     if (!is_arbiter && leader->finding == NULL && notice->worst == PRIORITY_NONE)
         (void)fit(&draft, &draft.cause, "No problems remain.");
     words_continue(draft.cause.text, sizeof(draft.cause.text), draft.action.text);
-    SAY(notice->body, "%s", draft.place.text);
-    if (draft.place.text[0] != '\0' && draft.cause.text[0] != '\0')
-        SAY(notice->body, "\n");
-    SAY(notice->body, "%s%s", draft.cause.text, draft.others.text);
+    /* The body begins with what happened. For a cluster of the arbiter, that is who has the vote. */
+    if (needs_action && !alert_is_about_cluster(leader)) {
+        add_line(notice, draft.cause.text);
+        add_line(notice, draft.place.text);
+    } else {
+        add_line(notice, draft.place.text);
+        add_line(notice, draft.cause.text);
+    }
+    add_line(notice, draft.others.text + strspn(draft.others.text, "\n"));
+    /* Some services refuse a message without a body. */
+    if (notice->body[0] == '\0')
+        SAY(notice->body, "%s has quorum.", facts->host);
 }
 
 void notice_write(const struct alerts *alerts, const struct alert *leader, const struct facts *facts,
