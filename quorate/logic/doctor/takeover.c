@@ -9,7 +9,7 @@
 
 #define NAMED_MAX 4
 
-static const char *const obstacles[] = {
+static const char *const blockers[] = {
     [CAUSE_SCHEDULER] = "Pacemaker's scheduler finds no other place",
     [CAUSE_REPLICA] = "no other node has up-to-date data",
     [CAUSE_RULE] = "a strict HA rule or a restricted group allows no other available node",
@@ -79,7 +79,7 @@ static void say_unavailable(const struct facts *facts, const char *names, const 
     SAY(why->text, ".");
 }
 
-static bool is_obstacle(const struct service *issue)
+static bool is_blocker(const struct service *issue)
 {
     return issue->cause >= CAUSE_REPLICA;
 }
@@ -89,10 +89,10 @@ static bool is_doubt(const struct service *issue)
     return issue->cause >= CAUSE_MAYBE_RULE;
 }
 
-static void say_obstacle(const struct service *issue, struct words *why)
+static void say_blocker(const struct service *issue, struct words *why)
 {
     SAY(why->text, "%s %s have nowhere to run: %s.", services_name(issue).text,
-        is_doubt(issue) ? "might" : "would", obstacles[issue->cause]);
+        is_doubt(issue) ? "might" : "would", blockers[issue->cause]);
 }
 
 static void say_unmanaged(const struct facts *facts, const struct service *issue, struct finding *f)
@@ -140,9 +140,9 @@ bool check_takeover(const struct facts *facts, struct finding *f)
         return false;
     while (node < end && !is_on(facts, issue, node))
         node++;
-    if (node == end || !is_obstacle(issue) || issue->cause == CAUSE_POLICY || !has_other_node(facts, issue))
+    if (node == end || !is_blocker(issue) || issue->cause == CAUSE_POLICY || !has_other_node(facts, issue))
         return false;
-    say_obstacle(issue, &why);
+    say_blocker(issue, &why);
     SAY(f->title, "%s %s not fail over", words_name(issue->name).text, is_doubt(issue) ? "might" : "would");
     SAY(f->what, "If %s failed, %s", node->name, why.text);
     if (issue->cause == CAUSE_REPLICA) {
@@ -185,42 +185,42 @@ static bool is_unmanaged(const struct facts *facts, const struct service *servic
     return service->is_unmanaged && must_move(&facts->services, service) && !may_stop(facts, service);
 }
 
-static bool has_obstacle(const struct services_report *report, const struct service *service)
+static bool has_blocker(const struct services_report *report, const struct service *service)
 {
     for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
-        if (is_obstacle(one) && one->node == service->node && strcmp(one->name, service->name) == 0)
+        if (is_blocker(one) && one->node == service->node && strcmp(one->name, service->name) == 0)
             return true;
     }
     return false;
 }
 
 /*
- * Returns whether the service stops with its node. One with an obstacle is listed by that issue, and not a
+ * Returns whether the service stops with its node. One with a blocker is listed by that issue, and not a
  * second time as an instance.
  */
 static bool stops(const struct facts *facts, const struct service *service)
 {
-    if (!must_move(&facts->services, service) || has_obstacle(&facts->services, service))
-        return is_obstacle(service);
+    if (!must_move(&facts->services, service) || has_blocker(&facts->services, service))
+        return is_blocker(service);
     return service->is_unmanaged || lacks_node(facts, service);
 }
 
 static bool moves(const struct facts *facts, const struct service *service)
 {
-    return must_move(&facts->services, service) && !has_obstacle(&facts->services, service) &&
+    return must_move(&facts->services, service) && !has_blocker(&facts->services, service) &&
            !stops(facts, service);
 }
 
-/* Explains the worst obstacle or doubt, and names the other services. */
-static enum can_stop find_obstacles(const struct facts *facts, const struct node_facts *node,
-                                    struct words *why)
+/* Explains the worst blocker or doubt, and names the other services. */
+static enum can_stop find_blockers(const struct facts *facts, const struct node_facts *node,
+                                   struct words *why)
 {
     const struct services_report *report = &facts->services;
     const struct service *worst = NULL;
     struct word_list names = {0};
 
     for (const struct service *one = report->issues; one < report->issues + report->issue_count; one++) {
-        if (!is_obstacle(one) || !is_on(facts, one, node) || may_stop(facts, one))
+        if (!is_blocker(one) || !is_on(facts, one, node) || may_stop(facts, one))
             continue;
         words_list_add(&names, words_name(one->name).text);
         if (worst == NULL || one->cause < worst->cause)
@@ -235,7 +235,7 @@ static enum can_stop find_obstacles(const struct facts *facts, const struct node
             words_list(&names, "and").text, words_shell(node->name).text);
         return CAN_STOP_NO;
     }
-    say_obstacle(worst, why);
+    say_blocker(worst, why);
     if (would_hang(facts, worst))
         SAY(why->text, " The shutdown would wait for it for ever, so stop it first.");
     if (names.count > 1)
@@ -308,7 +308,7 @@ enum can_stop takeover_find(const struct facts *facts, const struct node_facts *
         SAY(why->text, "%s So it is unknown whether another node can take the services.", problem);
         return CAN_STOP_UNKNOWN;
     }
-    answer = find_obstacles(facts, node, why);
+    answer = find_blockers(facts, node, why);
     if (answer == CAN_STOP_YES && find_doubt(facts, node, why))
         return CAN_STOP_UNKNOWN;
     if (answer == CAN_STOP_YES && stopping.count > 0)

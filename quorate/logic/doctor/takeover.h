@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Whether the services would survive the loss of a node. Nothing here imitates a scheduler: they do unless
- * no other node is available, or the probe's forecast names an obstacle. Pure.
+ * no other node is available, or the probe's forecast names a blocker. Pure.
  */
 #ifndef QUORATE_QUORATE_LOGIC_TAKEOVER_H
 #define QUORATE_QUORATE_LOGIC_TAKEOVER_H
