@@ -69,6 +69,7 @@ libshell_a_SOURCES = \
 	common/os/version.c \
 	common/probe/decode.c \
 	common/probe/probe.c \
+	common/probe/service_log.c \
 	common/probe/tracker.c \
 	common/tls/bare_ca.c \
 	common/tls/channel.c \

@@ -288,7 +288,9 @@ static void on_core_event(void *context, struct agent_event *event)
         prober_hurry(&device->prober);
     } else if (event->type == AGENT_EV_CORE_QUORUM) {
         event_log_quorum(event->u.quorum.quorate);
+        prober_set_quorum(&device->prober, event->u.quorum.quorate);
     } else if (event->type == AGENT_EV_CORE_LOST) {
+        prober_set_quorum(&device->prober, false);
         device->logged_vote = LOGGED_NOTHING;
         if (event->u.core_lost.ended)
             event_log_stopped();

@@ -47,20 +47,35 @@ static bool runs_promoted(const struct services_report *report, uint32_t node_id
     return false;
 }
 
-/* Waits for that long, or until the daemon sends a byte. False if the daemon has closed the socket. */
-static bool pause_for(int fd, uint32_t pause_ms)
+static bool has_request(int fd, uint32_t timeout_ms)
 {
-    char byte;
+    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)timeout_ms) > 0;
+}
 
-    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)pause_ms) <= 0 ||
-           read(fd, &byte, 1) > 0;
+/*
+ * Waits for that long, or until the daemon sends a request. That is one byte, which says whether the node has
+ * quorum. Returns false if the daemon has closed the socket.
+ */
+static bool pause_for(int fd, uint32_t pause_ms, const struct services_report *report, bool *quorate)
+{
+    for (; has_request(fd, pause_ms); pause_ms = 0) {
+        char byte = 0;
+        bool is_open = read(fd, &byte, 1) > 0;
+
+        *quorate = byte != 0;
+        if (!*quorate)
+            services_record(EVENT_LOG_DEVICE, report, false);
+        if (!is_open)
+            return false;
+    }
+    return true;
 }
 
 /*
  * Changes come in series, such as demote, stop and promote, and the probe is at its most expensive in
  * between. So the pause is short after a change, and then doubles until it has its usual length.
  */
-static _Noreturn void probe_for_ever(int fd, uint32_t node_id)
+static _Noreturn void probe_for_ever(int fd, uint32_t node_id, bool quorate)
 {
     static struct services_report report;
     struct result result = {0};
@@ -82,7 +97,11 @@ static _Noreturn void probe_for_ever(int fd, uint32_t node_id)
         result.is_promoted = runs_promoted(&report, node_id);
         memcpy(result.problem, report.problem, sizeof(result.problem));
         (void)!write(fd, &result, sizeof(result));
-    } while (pause_for(fd, result.pause_ms));
+        /* If a request has arrived meanwhile, the answer may be from a time without quorum. */
+        if (!has_request(fd, 0))
+            services_record(EVENT_LOG_DEVICE, &report, quorate);
+    } while (pause_for(fd, result.pause_ms, &report, &quorate));
+    event_log_close_services();
     _exit(0);
 }
 
@@ -132,7 +151,7 @@ static void start_helper(struct prober *prober)
     pid_t pid = helper_fork("qdevice-prober", SOCK_NONBLOCK, &prober->fd);
 
     if (pid == 0)
-        probe_for_ever(prober->fd, prober->node_id);
+        probe_for_ever(prober->fd, prober->node_id, prober->quorate);
     prober->pid = MAX(pid, 0);
     if (pid > 0 &&
         qb_loop_poll_add(prober->timer.loop, QB_LOOP_LOW, prober->fd, POLLIN, prober, on_readable) != 0)
@@ -154,7 +173,8 @@ static void on_timer(void *data)
 void prober_start(struct prober *prober, qb_loop_t *loop, uint32_t node_id,
                   void (*on_event)(void *context, struct agent_event *event), void *context)
 {
-    *prober = (struct prober){.node_id = node_id, .fd = -1, .on_event = on_event, .context = context};
+    *prober = (struct prober){
+        .node_id = node_id, .quorate = prober->quorate, .fd = -1, .on_event = on_event, .context = context};
     if (loop_timer_open(&prober->timer, loop, QB_LOOP_LOW, on_timer, prober) == Q_OK)
         on_timer(prober);
     else
@@ -165,7 +185,15 @@ void prober_start(struct prober *prober, qb_loop_t *loop, uint32_t node_id,
 void prober_hurry(const struct prober *prober)
 {
     if (prober->on_event != NULL && prober->fd >= 0)
-        (void)send(prober->fd, "", 1, MSG_NOSIGNAL);
+        (void)send(prober->fd, &prober->quorate, sizeof(prober->quorate), MSG_NOSIGNAL);
+}
+
+void prober_set_quorum(struct prober *prober, bool quorate)
+{
+    if (prober->quorate == quorate)
+        return;
+    prober->quorate = quorate;
+    prober_hurry(prober);
 }
 
 void prober_stop(struct prober *prober)

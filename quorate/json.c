@@ -10,6 +10,8 @@
 #include "quorate/logic/status/headline.h"
 #include "quorate/logic/status/screen.h"
 #include "quorate/logic/words/served.h"
+#include "quorate/logic/doctor/outages.h"
+#include "quorate/logic/words/service_history.h"
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/vote.h"
@@ -134,10 +136,85 @@ static json_t *services_of(const struct facts *facts, const struct node_facts *n
                      q_json_weight(services_weight(facts, node->id)), "text", text(sentence));
 }
 
+static json_t *state_change(int64_t time_ms, enum service_state state)
+{
+    json_t *change = json_object();
+
+    q_json_set(&change, "time", q_json_time_s((time_t)(time_ms / 1000)));
+    q_json_set_text(&change, "state", service_state_names[state]);
+    return change;
+}
+
+/* Returns whether the administrator has accepted that the service may have no place to run. */
+static bool may_be_unplaced(const struct facts *facts, const char *service)
+{
+    return findings_is_silenced_by_name(facts, "service_stopped", service);
+}
+
+/* Lists the changes of a service's state that cover the last 24 hours. */
+static json_t *state_changes(const struct facts *facts, const char *service)
+{
+    const struct service_history *history = facts->service_history;
+    const struct service_timeline *timeline = history != NULL ? service_history_find(history, service) : NULL;
+    json_t *array = json_array();
+
+    if (timeline == NULL)
+        return array;
+    for (size_t i = 0; i < timeline->count; i++) {
+        struct service_change change = timeline->changes[i];
+
+        if (change.is_unplaced && may_be_unplaced(facts, service))
+            change.state = SERVICE_DISABLED;
+        if (i + 1 == timeline->count || timeline->changes[i + 1].time_ms / 1000 > facts->now - DAY_S)
+            q_json_append(&array, state_change(change.time_ms, change.state));
+    }
+    if (history->is_known && !service_history_is_current(history, facts->now))
+        q_json_append(&array, state_change(history->last_ms, SERVICE_UNKNOWN));
+    return array;
+}
+
+static json_t *service_row(const struct facts *facts, const char *name, enum service_state state,
+                           uint64_t nodes)
+{
+    json_t *row = json_object(), *node_names = json_array();
+
+    for (uint32_t i = 0; i < facts->services.node_count && state != SERVICE_UNKNOWN; i++) {
+        if ((nodes & services_node_bit(i)) != 0)
+            q_json_append(&node_names, text(facts->services.nodes[i].name));
+    }
+    q_json_set(&row, "name", text(name));
+    q_json_set_text(&row, "state", service_state_names[state]);
+    q_json_set(&row, "nodes", node_names);
+    q_json_set(&row, "history", state_changes(facts, name));
+    return row;
+}
+
+/* Lists all services. If the probe cannot name them, the services of the last day's history are listed. */
+static json_t *service_rows(const struct facts *facts)
+{
+    const struct service_history *history = facts->service_history;
+    const struct services_report *report = &facts->services;
+    json_t *array = json_array();
+
+    for (const struct service_summary *one = report->summaries;
+         one < report->summaries + report->summary_count; one++)
+        q_json_append(&array, service_row(facts, one->name, outages_state(facts, one),
+                                          services_present_nodes(facts, one)));
+    for (size_t i = 0; history != NULL && report->problem[0] != '\0' && i < history->timeline_count; i++) {
+        const struct service_timeline *timeline = &history->timelines[i];
+
+        if (timeline->count > 0 &&
+            timeline->changes[timeline->count - 1].time_ms / 1000 > facts->now - DAY_S &&
+            strcmp(timeline->name, report->manager) != 0)
+            q_json_append(&array, service_row(facts, timeline->name, SERVICE_UNKNOWN, 0));
+    }
+    return array;
+}
+
 static json_t *services(const struct facts *facts)
 {
     char rule[FACTS_WHY_SIZE] = "";
-    json_t *array = json_array();
+    json_t *object = json_object(), *array = json_array();
 
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         if (services_node(facts, &facts->core.nodes[i]) != NULL)
@@ -146,8 +223,12 @@ static json_t *services(const struct facts *facts)
     services_rule(facts, rule, sizeof(rule));
     if (facts->core.quorate)
         stale_add_rule(facts, rule, sizeof(rule));
-    return json_pack("{s:o, s:o, s:o, s:o}", "manager", text(facts->services.manager), "problem",
-                     text(facts->services.problem), "rule", text(rule), "nodes", array);
+    q_json_set(&object, "manager", text(facts->services.manager));
+    q_json_set(&object, "problem", text(facts->services.problem));
+    q_json_set(&object, "rule", text(rule));
+    q_json_set(&object, "nodes", array);
+    q_json_set(&object, "list", service_rows(facts));
+    return object;
 }
 
 static json_t *prediction(const struct facts *facts, struct failure failure)
@@ -290,13 +371,68 @@ json_t *json_from_event(const struct event *event)
                      text(event->cause), "planned", event->is_planned);
 }
 
+/* Appends the services' events from the index *next on, as far as they happened before this time. */
+static void append_service_events(const struct facts *facts, size_t *next, int64_t before_ms, json_t **array)
+{
+    const struct service_history *history = facts->service_history;
+
+    for (; history != NULL && *next < history->event_count && history->events[*next].time_ms < before_ms;
+         ++*next) {
+        const struct service_event *event = &history->events[*next];
+        struct event described;
+
+        if (event->is_unplaced && may_be_unplaced(facts, event->service))
+            continue;
+        service_history_describe(event, &described);
+        q_json_append(array, json_from_event(&described));
+    }
+}
+
+/* Returns the index of the first event of a service that the status lists. */
+static size_t first_service_event(const struct facts *facts)
+{
+    const struct service_history *history = facts->service_history;
+    size_t first = history != NULL ? history->event_count : 0;
+
+    while (first > 0 && history->event_count - first < EVENTS_MAX &&
+           history->events[first - 1].time_ms / 1000 > facts->now - DAY_S)
+        first--;
+    return first;
+}
+
 static json_t *events(const struct facts *facts)
 {
     json_t *array = json_array();
     const struct event *list[EVENTS_LISTED_MAX];
+    size_t next = first_service_event(facts);
 
-    for (size_t i = events_list_day(facts, list); i-- > 0;)
-        json_array_append_new(array, json_from_event(list[i]));
+    for (size_t i = events_list_day(facts, list); i-- > 0;) {
+        append_service_events(facts, &next, list[i]->time_ms, &array);
+        q_json_append(&array, json_from_event(list[i]));
+    }
+    append_service_events(facts, &next, INT64_MAX, &array);
+    return array;
+}
+
+json_t *json_from_history(const struct facts *facts)
+{
+    const struct history *history = facts->history;
+    json_t *array = json_array();
+    size_t next = 0;
+
+    for (uint64_t i = 0; i < history->count; i++) {
+        struct event event;
+
+        if (events_get(history, i) != NULL)
+            event = *events_get(history, i);
+        else if (history->evicted != NULL && !history->evicted->failed)
+            memcpy(&event, q_buf_bytes(history->evicted) + i * sizeof(event), sizeof(event));
+        else
+            continue;
+        append_service_events(facts, &next, event.time_ms, &array);
+        q_json_append(&array, json_from_event(&event));
+    }
+    append_service_events(facts, &next, INT64_MAX, &array);
     return array;
 }
 

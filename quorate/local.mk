@@ -44,6 +44,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/status/screen.c \
 	quorate/logic/words/events.c \
 	quorate/logic/words/served.c \
+	quorate/logic/words/service_history.c \
 	quorate/logic/words/services.c \
 	quorate/logic/words/stale.c \
 	quorate/logic/words/vote.c \
@@ -73,6 +74,7 @@ quorate_on_nodes = \
 	quorate/commands/confirm_off.c \
 	quorate/commands/describe.c \
 	quorate/commands/enrol.c \
+	quorate/commands/log.c \
 	quorate/commands/node.c \
 	quorate/commands/peers.c \
 	quorate/gather/core.c \

@@ -32,6 +32,8 @@
 static enum q_err ask(const struct call *call, enum gather_depth depth, const struct facts **facts,
                       struct q_failure *why)
 {
+    if (call->json)
+        gather_follow_service_log();
     *facts = gather(call->timeout_ms, depth);
     if (*facts == NULL)
         return q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons: %s", strerror(errno));
@@ -156,6 +158,8 @@ static const struct command commands[] = {
     {"metrics", "", "the state for Prometheus", run_metrics, 0, 0,
      .options = {DATA},
      .notes = EXIT_BY_FINDINGS},
+    {"log", "[CLUSTER]", "this node's history, or the arbiter's decisions", run_log, 0, 1,
+     .options = {FORMAT, DATA}},
     {"watch", "", "live status and events, until Ctrl-C", run_watch, 0, 0,
      .options = {FORMAT, DATA}},
     {"serve", "", "a live page, metrics and JSON over HTTP", run_serve, 0, 0,
@@ -226,8 +230,6 @@ static const struct command commands[] = {
      .options = {{"--identity=ID|none|all", "select among clusters with the same name"}, CONFIRM, DATA}},
     {"forget", "CLUSTER", "stop reporting that this cluster has vanished", run_forget, 1, 1,
      .options = {DATA}},
-    {"log", "[CLUSTER]", "the arbiter's recent decisions, and their reasons", run_log, 0, 1,
-     .options = {FORMAT, DATA}},
     {"backup", "FILE", "save the arbiter's keys, certificates and settings", run_backup, 1, 1,
      .options = {DATA},
      .keeps_root = true},

@@ -17,6 +17,9 @@
 #define SERVICES_TEXT_SIZE 256
 #define SERVICES_PENDING_S 120         /* after this time, a service that does not work is an outage */
 #define SERVICES_PROXMOX_PENDING_S 300 /* Proxmox VE's failover takes two or three minutes */
+/* The service log starts a new file at this size in bytes, and gets a line at least at this interval. */
+#define SERVICES_LOG_SIZE (512 * 1024)
+#define SERVICES_LOG_ALIVE_S 300
 #define SERVICES_NO_INDEX UINT32_MAX
 #define SERVICES_WAITS_MAX 4
 #define SERVICES_PROBE_LATE "The services probe does not answer in time."

@@ -3,27 +3,58 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/services_report.h"
 #include "common/base/text.h"
 #include "common/os/clock.h"
 #include "common/os/thread.h"
 
 #define LOCK_FILE EVENT_LOG_DIRECTORY "/events.lock"
-#define FULL_SIZE (128 * 1024)
-#define SAVED_LINE_SIZE 8192
+#define PACKET_SIZE 8192
 
-/* Bytes of the lock file. All writers share the first; one recorder holds the second. */
-enum { BYTE_WRITERS, BYTE_NOTIFICATIONS };
+/* The bytes of the lock file, by who holds them. */
+enum {
+    BYTE_WRITERS,          /* every writer of the event log */
+    BYTE_NOTIFICATIONS,    /* the recorder that logs votequorum's notifications */
+    BYTE_SERVICES_WRITERS, /* every process that is ready to write the service log */
+    BYTE_DEVICE_SERVICES   /* the device's writer of the service log */
+};
 
+struct log {
+    const char *path, *saved_path;
+    off_t full_size;
+    pthread_t saver;
+    /* A socket pair that carries packets of whole lines from [1] to the saver thread at [0]. */
+    int queue[2];
+};
+
+static struct log events = {EVENT_LOG, EVENT_LOG_SAVED, 128 * 1024, .queue = {-1, -1}};
+static struct log services = {EVENT_LOG_SERVICES, EVENT_LOG_SAVED_SERVICES, SERVICES_LOG_SIZE,
+                              .queue = {-1, -1}};
 static int lock_fd = -1;
 static enum event_log_role own_role;
-static pthread_t saver;
-static int unsaved[2] = {-1, -1}; /* one line per packet, from [1] to the thread at [0] */
+/*
+ * The process that has opened lock_fd. Its children inherit none of its locks, and may have closed the file.
+ */
+static pid_t lock_owner;
+static bool may_write_services;
+
+static bool open_lock_file(void)
+{
+    if (lock_owner == getpid())
+        return true;
+    (void)mkdir(EVENT_LOG_DIRECTORY, 0755);
+    lock_fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (lock_fd >= 0)
+        lock_owner = getpid();
+    return lock_fd >= 0;
+}
 
 static bool take(int byte, short type)
 {
@@ -53,62 +84,95 @@ static struct q_buf start_line(const char *words)
     return line;
 }
 
-/* One write(), so that the lines of several writers do not mix. */
-static void append_to(const char *path, const char *old_path, const void *line, size_t size)
+/*
+ * Appends to one of the log's files with a single write(), so that the lines of several writers do not mix.
+ */
+static void append_to(const struct log *log, const char *path, const void *lines, size_t size)
 {
     int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+    char old_path[PATH_MAX];
 
     if (fd < 0)
         return;
-    if (write(fd, line, size) > 0 && lseek(fd, 0, SEEK_CUR) > FULL_SIZE)
+    snprintf(old_path, sizeof(old_path), "%s" EVENT_LOG_OLD, path);
+    if (write(fd, lines, size) > 0 && lseek(fd, 0, SEEK_CUR) > log->full_size)
         (void)rename(path, old_path);
-    if (strcmp(path, EVENT_LOG_SAVED) == 0)
+    if (path == log->saved_path)
         (void)fsync(fd);
     close(fd);
 }
 
-/* The newline comes first, so that a line that a power failure has cut short does not spoil the next. */
-static void *save(void *unused)
+/* Runs the saver thread, which writes the queue to the disk. */
+static void *save(void *context)
 {
-    static char line[SAVED_LINE_SIZE];
-    size_t start = (size_t)snprintf(line, sizeof(line), "\n%" PRId64 " ", event_log_boot_ms());
+    const struct log *log = context;
+    char packet[PACKET_SIZE];
     ssize_t size;
 
     (void)mkdir(EVENT_LOG_SAVED_DIRECTORY, 0755);
-    while ((size = recv(unsaved[0], line + start, sizeof(line) - start, 0)) > 0)
-        append_to(EVENT_LOG_SAVED, EVENT_LOG_SAVED_OLD, line, start + (size_t)size);
-    return unused;
+    while ((size = recv(log->queue[0], packet, sizeof(packet), 0)) > 0)
+        append_to(log, log->saved_path, packet, (size_t)size);
+    return NULL;
 }
 
-static void start_saving(void)
+static void start_saving(struct log *log)
 {
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, unsaved) != 0 ||
-        thread_start(&saver, save, NULL))
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, log->queue) != 0 ||
+        thread_start(&log->saver, save, log))
         return;
-    close(unsaved[0]);
-    close(unsaved[1]);
-    unsaved[1] = -1;
+    close(log->queue[0]);
+    close(log->queue[1]);
+    log->queue[1] = -1;
 }
 
-/* Frees the line. */
+static void stop_saving(const struct log *log)
+{
+    struct timespec limit;
+
+    if (shutdown(log->queue[1], SHUT_WR) != 0)
+        return;
+    clock_gettime(CLOCK_MONOTONIC, &limit);
+    limit.tv_sec++;
+    (void)pthread_clockjoin_np(log->saver, NULL, CLOCK_MONOTONIC, &limit);
+}
+
+/*
+ * Writes whole lines under /run, and queues them for the disk. On the disk the newline comes first, so that
+ * a line that a power failure has cut short does not spoil the next.
+ */
+static void append_lines(const struct log *log, const struct q_buf *lines)
+{
+    const char *line = (const char *)q_buf_bytes(lines), *end = line + lines->size, *newline;
+    int64_t boot_ms = event_log_boot_ms();
+    struct q_buf packet = {0};
+
+    append_to(log, log->path, line, lines->size);
+    while ((newline = memchr(line, '\n', (size_t)(end - line))) != NULL) {
+        text_append(&packet, "\n%" PRId64 " %.*s", boot_ms, (int)(newline - line), line);
+        line = newline + 1;
+        if (!packet.failed && (line == end || packet.size > PACKET_SIZE / 2)) {
+            (void)send(log->queue[1], q_buf_bytes(&packet), packet.size, MSG_DONTWAIT | MSG_NOSIGNAL);
+            q_buf_reset(&packet);
+        }
+    }
+    q_buf_fini(&packet);
+}
+
+/* Appends a line to the event log, and frees it. */
 static void append(struct q_buf line)
 {
     q_buf_append_u8(&line, '\n');
-    if (lock_fd >= 0 && !line.failed) {
-        append_to(EVENT_LOG, EVENT_LOG_OLD, q_buf_bytes(&line), line.size);
-        (void)send(unsaved[1], q_buf_bytes(&line), line.size - 1, MSG_DONTWAIT | MSG_NOSIGNAL);
-    }
+    if (lock_fd >= 0 && !line.failed)
+        append_lines(&events, &line);
     q_buf_fini(&line);
 }
 
 bool event_log_open(enum event_log_role role)
 {
-    (void)mkdir(EVENT_LOG_DIRECTORY, 0755);
-    lock_fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (lock_fd < 0)
+    if (!open_lock_file())
         return false;
     own_role = role;
-    start_saving();
+    start_saving(&events);
     if (!another_holds(lock_fd, BYTE_WRITERS))
         append(start_line("begin"));
     (void)take(BYTE_WRITERS, F_RDLCK);
@@ -117,16 +181,10 @@ bool event_log_open(enum event_log_role role)
 
 void event_log_close(void)
 {
-    struct timespec limit;
-
     /* Letting go first ensures that of two writers that end together, at least one finds itself the last. */
     if (take(BYTE_WRITERS, F_UNLCK) && !another_holds(lock_fd, BYTE_WRITERS))
         append(start_line("end"));
-    if (shutdown(unsaved[1], SHUT_WR) != 0)
-        return;
-    clock_gettime(CLOCK_MONOTONIC, &limit);
-    limit.tv_sec++;
-    (void)pthread_clockjoin_np(saver, NULL, CLOCK_MONOTONIC, &limit);
+    stop_saving(&events);
 }
 
 void event_log_members(const uint32_t *ids, uint32_t count)
@@ -171,14 +229,53 @@ void event_log_vote(bool has_vote, const char *why)
     append(line);
 }
 
+/* Returns whether another process holds this byte of the lock file. */
+static bool is_locked(int byte)
+{
+    bool held;
+    int fd;
+
+    /* Closing any descriptor of the file would release this process's own locks. */
+    if (lock_owner == getpid())
+        return another_holds(lock_fd, byte);
+    fd = open(LOCK_FILE, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    held = another_holds(fd, byte);
+    close(fd);
+    return held;
+}
+
 bool event_log_has_writer(void)
 {
-    int fd = open(LOCK_FILE, O_RDONLY | O_CLOEXEC);
-    bool held = fd >= 0 && another_holds(fd, BYTE_WRITERS);
+    return is_locked(BYTE_WRITERS);
+}
 
-    if (fd >= 0)
-        close(fd);
-    return held;
+bool event_log_become_services_writer(enum event_log_role role)
+{
+    may_write_services = open_lock_file() && take(BYTE_SERVICES_WRITERS, F_RDLCK);
+    if (!may_write_services)
+        return false;
+    if (role == EVENT_LOG_DEVICE)
+        return take(BYTE_DEVICE_SERVICES, F_WRLCK);
+    return !another_holds(lock_fd, BYTE_DEVICE_SERVICES);
+}
+
+void event_log_services(const struct q_buf *lines)
+{
+    if (services.queue[1] < 0)
+        start_saving(&services);
+    append_lines(&services, lines);
+}
+
+void event_log_close_services(void)
+{
+    stop_saving(&services);
+}
+
+bool event_log_has_services_writer(void)
+{
+    return may_write_services || is_locked(BYTE_SERVICES_WRITERS);
 }
 
 /* Nobody writes to the lock file, so it keeps the time of its creation. */

@@ -25,6 +25,10 @@
  * one of them late, would make two losses of it. So only one writer logs notifications: a recorder if there
  * is one, because it also sees what happens while the device restarts or hangs, or else the device. Locks
  * on a second file tell the writers about each other, and end with their process.
+ *
+ * The service log is kept in the same way, but in files of its own and with its own thread, so that hundreds
+ * of guests cannot push out a loss of quorum. common/probe/service_log.h describes its lines. Its writer is
+ * the process that runs the probe for our device, or else the sender of notifications.
  */
 #ifndef QUORATE_COMMON_OS_EVENT_LOG_H
 #define QUORATE_COMMON_OS_EVENT_LOG_H
@@ -32,12 +36,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/base/buf.h"
+
 #define EVENT_LOG_DIRECTORY Q_RUNDIR "/quorate"
 #define EVENT_LOG EVENT_LOG_DIRECTORY "/events"
-#define EVENT_LOG_OLD EVENT_LOG ".old" /* what the log is renamed to when it is full */
+#define EVENT_LOG_SERVICES EVENT_LOG_DIRECTORY "/service-events"
 #define EVENT_LOG_SAVED_DIRECTORY Q_STATEDIR "/quorate"
 #define EVENT_LOG_SAVED EVENT_LOG_SAVED_DIRECTORY "/events"
-#define EVENT_LOG_SAVED_OLD EVENT_LOG_SAVED ".old"
+#define EVENT_LOG_SAVED_SERVICES EVENT_LOG_SAVED_DIRECTORY "/service-events"
+/* A file that is full gets this suffix, and replaces the previous one. */
+#define EVENT_LOG_OLD ".old"
 
 /* As WHY. The recorder cannot tell a granted vote from a forced one, and logs neither word. */
 #define EVENT_LOG_DEVICE_STOPPED "vote=stopped"
@@ -62,8 +70,22 @@ void event_log_exited(void);
 void event_log_arbiter_closed(void);
 void event_log_vote(bool has_vote, const char *why); /* "": not known */
 
-/* Returns whether some process is a writer now. Only readers may call this. */
+/* Returns whether another process writes the event log now. */
 bool event_log_has_writer(void);
+
+/*
+ * Offers to write the service log, and returns whether this process is its writer now. The device goes first.
+ */
+bool event_log_become_services_writer(enum event_log_role role);
+
+/* Appends whole lines to the service log. */
+void event_log_services(const struct q_buf *lines);
+
+/* Waits up to a second for the service log to reach the disk. Call it before a clean exit. */
+void event_log_close_services(void);
+
+/* Returns whether any process writes the service log now. */
+bool event_log_has_services_writer(void);
 
 /* Returns when the first writer of this boot started, in milliseconds since 1970; 0: none has. */
 int64_t event_log_boot_ms(void);

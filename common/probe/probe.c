@@ -14,6 +14,7 @@
 #include "common/os/capture.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
+#include "common/probe/service_log.h"
 #include "common/probe/tracker.h"
 
 /* The pause is this many times the probe's processor time. The daemons that it asks need some too. */
@@ -176,4 +177,21 @@ void services_probe_forecast(const char *question, uint64_t timeout_ms, struct s
     unsetenv(SERVICES_FORECAST_VARIABLE);
     json_decref(take_answer(&run, err, start_ms, report));
     q_buf_fini(&run.output);
+}
+
+void services_record(enum event_log_role role, const struct services_report *report, bool quorate)
+{
+    static struct service_log log;
+    struct q_buf lines = {0};
+
+    if (!event_log_become_services_writer(role)) {
+        service_log_reset(&log);
+        return;
+    }
+    service_log_step(&log, report, quorate, clock_monotonic_ms(), clock_wall_ms(), &lines);
+    if (lines.failed)
+        service_log_reset(&log);
+    else if (lines.size > 0)
+        event_log_services(&lines);
+    q_buf_fini(&lines);
 }

@@ -9,6 +9,7 @@
 #include <stddef.h>
 
 #include "common/base/services_report.h"
+#include "common/os/event_log.h"
 
 #define SERVICES_PROBE_CUSTOM Q_SYSCONFDIR "/quorate/services-probe"
 #define SERVICES_PROBE_BUILT_IN Q_LIBEXECDIR "/quorate-services"
@@ -30,6 +31,12 @@ void services_probe_forecast(const char *question, uint64_t timeout_ms, struct s
 
 /* Gets the latest answer that any process here got. False if there is none, or the next one is overdue. */
 bool services_probe_recall(struct services_report *report);
+
+/*
+ * Writes what has changed about the services to the service log, unless another process is its writer. Call
+ * it after each answer, and with `quorate` false before a clean exit. It never waits for a disk.
+ */
+void services_record(enum event_log_role role, const struct services_report *report, bool quorate);
 
 /* Decodes the probe's output. If that is not valid, the report has only a problem. */
 void services_decode(const void *text, size_t size, struct services_report *report);

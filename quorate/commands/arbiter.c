@@ -54,68 +54,6 @@ enum q_err run_forget(struct call *call, struct q_failure *why)
     return err;
 }
 
-/* ---- log ---- */
-
-/* A cluster that the arbiter no longer lists has no nodes. */
-static const struct cluster_facts *find_cluster(const struct arbiter_facts *arbiter, const char *name)
-{
-    static const struct cluster_facts unknown;
-
-    for (uint32_t i = 0; i < arbiter->cluster_count; i++)
-        if (strcmp(arbiter->clusters[i].name, name) == 0)
-            return &arbiter->clusters[i];
-    return &unknown;
-}
-
-static void print_decision(const struct arbiter_facts *arbiter, json_t *decision, bool json)
-{
-    const char *name = q_json_string(decision, "cluster");
-    const struct cluster_facts *cluster = find_cluster(arbiter, name);
-    const struct cause cause = cause_read(q_json_string(decision, "cause"));
-    char text[4096] = "";
-
-    if (!served_decision(cluster, &cause, text, sizeof(text)))
-        SAY(text, "%s", q_json_string(decision, "text"));
-    if (json) {
-        json_object_set_new(decision, "text", json_string(text));
-        (void)q_json_print(json_incref(decision), JSON_COMPACT);
-    } else {
-        printf("%s  %s: %s\n", q_json_string(decision, "time"), words_name(name).text, text);
-    }
-}
-
-static enum q_err print_log(const struct arbiter_facts *arbiter, json_t *decisions, const char *cluster,
-                            bool json, struct q_failure *why)
-{
-    if (cluster != NULL && find_cluster(arbiter, cluster)->node_count == 0 && json_array_size(decisions) == 0)
-        return q_fail(why, Q_ERR_NOT_FOUND,
-                      "The arbiter knows no cluster \"%s\". Run quorate to see its clusters.", cluster);
-    if (json_array_size(decisions) == 0)
-        fputs("There are no recent decisions. Older ones are in the arbiter's own log.\n", stderr);
-    for (size_t i = 0; i < json_array_size(decisions); i++)
-        print_decision(arbiter, json_array_get(decisions, i), json);
-    return Q_OK;
-}
-
-enum q_err run_log(struct call *call, struct q_failure *why)
-{
-    const char *cluster = call->words[1];
-    const struct daemon_request request = {NULL, "decisions json", cluster, call->timeout_ms};
-    const struct facts *facts;
-    json_t *answer;
-    enum q_err err = daemon_ask_json(&request, &answer, why);
-
-    if (err != Q_OK)
-        return err;
-    facts = gather(call->timeout_ms, GATHER_DAEMONS);
-    err = facts != NULL
-              ? print_log(&facts->arbiter, json_object_get(answer, "decisions"), cluster, call->json, why)
-              : q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons.");
-    gather_free(facts);
-    json_decref(answer);
-    return err;
-}
-
 enum q_err run_arbiter(struct call *call, struct q_failure *why)
 {
     if (arbiter_data_dir() == NULL)

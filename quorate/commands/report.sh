@@ -30,6 +30,7 @@ take doctor.txt quorate doctor
 take quorate.json quorate doctor --format=json
 take metrics.txt quorate metrics
 take events.txt grep -hs . /run/quorate/events.old /run/quorate/events
+take service-events.txt grep -hs . /var/lib/quorate/service-events.old /var/lib/quorate/service-events
 take events-saved.txt grep -hs . /var/lib/quorate/events.old /var/lib/quorate/events
 
 take quorumtool.txt corosync-quorumtool -s

@@ -158,6 +158,7 @@ enum q_err run_serve(struct call *call, struct q_failure *why)
                       PROGRAM_HTTP, strerror(errno));
     gather_follow_events();
     gather_follow_arbiter_log();
+    gather_follow_service_log();
     for (;;) {
         if (poll(&(struct pollfd){.fd = channel, .events = POLLIN}, 1, SENDER_TICK_MS) > 0) {
             if (read(channel, &(char){0}, 1) != 1)

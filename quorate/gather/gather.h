@@ -40,6 +40,12 @@ void gather_stop(void);
  */
 void gather_follow_events(void);
 
+/* Makes gather() read the service log into facts->service_history. */
+void gather_follow_service_log(void);
+
+/* Makes gather() keep the events that are too old for facts->history in its member `evicted`. */
+void gather_keep_all_events(void);
+
 /* Makes gather() read the log of the arbiter on this host into facts->arbiter_history. */
 void gather_follow_arbiter_log(void);
 

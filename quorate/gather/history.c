@@ -12,52 +12,71 @@
 #include "common/os/file.h"
 #include "quorate/child.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/words/events.h"
+#include "quorate/logic/words/service_history.h"
+
+static struct history events;
+static struct service_history service_events;
 
 /* ---- reading ---- */
 
+/* A log that is being followed, as by tail -F. */
+struct tail {
+    const char *path, *old_path;
+    void (*read_line)(const char *line);
+    int fd;
+};
+
+static void read_event(const char *line)
+{
+    events_read_line(&events, line);
+}
+
+static void read_service_event(const char *line)
+{
+    service_history_read_line(&service_events, line);
+}
+
 /* Reads the complete lines that have not been read yet. */
-static void read_lines(int fd, struct history *history)
+static void read_lines(const struct tail *tail)
 {
     char text[2 * EVENTS_LINE_SIZE];
     ssize_t size;
 
-    while ((size = read(fd, text, sizeof(text))) > 0) {
+    while ((size = read(tail->fd, text, sizeof(text))) > 0) {
         char *line = text, *end;
 
         while ((end = memchr(line, '\n', (size_t)(text + size - line))) != NULL) {
             *end = '\0';
-            events_read_line(history, line);
+            tail->read_line(line);
             line = end + 1;
         }
         if (line == text && size == (ssize_t)sizeof(text))
             continue; /* too long to be ours */
-        (void)lseek(fd, line - (text + size), SEEK_CUR);
+        (void)lseek(tail->fd, line - (text + size), SEEK_CUR);
         if (line == text)
             return;
     }
 }
 
-/* As tail -F does: the open file to its end, then the file that has taken its name. */
-static void read_log(struct history *history)
+/* Reads the open file to its end, and then the file that has taken its name. */
+static void read_log(struct tail *tail)
 {
-    static int fd = -1;
     struct stat named, opened;
     bool is_replaced;
 
-    if (fd < 0)
-        fd = open(EVENT_LOG_OLD, O_RDONLY | O_CLOEXEC);
-    is_replaced =
-        stat(EVENT_LOG, &named) == 0 && (fd < 0 || fstat(fd, &opened) != 0 || opened.st_ino != named.st_ino);
-    if (fd >= 0)
-        read_lines(fd, history);
+    if (tail->fd < 0)
+        tail->fd = open(tail->old_path, O_RDONLY | O_CLOEXEC);
+    is_replaced = stat(tail->path, &named) == 0 &&
+                  (tail->fd < 0 || fstat(tail->fd, &opened) != 0 || opened.st_ino != named.st_ino);
+    if (tail->fd >= 0)
+        read_lines(tail);
     if (!is_replaced)
         return;
-    if (fd >= 0)
-        close(fd);
-    fd = open(EVENT_LOG, O_RDONLY | O_CLOEXEC);
-    if (fd >= 0)
-        read_lines(fd, history);
+    if (tail->fd >= 0)
+        close(tail->fd);
+    tail->fd = open(tail->path, O_RDONLY | O_CLOEXEC);
+    if (tail->fd >= 0)
+        read_lines(tail);
 }
 
 struct disk_request {
@@ -82,7 +101,7 @@ static void read_earlier_boots(struct history *history, const struct facts *fact
 {
     unsigned timeout_s = (unsigned)((facts->timeout_ms + 999) / 1000);
     const struct disk_request conf = {{COROSYNC_CONF}, timeout_s};
-    const struct disk_request log = {{EVENT_LOG_SAVED_OLD, EVENT_LOG_SAVED}, timeout_s};
+    const struct disk_request log = {{EVENT_LOG_SAVED EVENT_LOG_OLD, EVENT_LOG_SAVED}, timeout_s};
     struct q_buf text = {0};
 
     /* A node that was fenced often boots without starting corosync. */
@@ -93,6 +112,24 @@ static void read_earlier_boots(struct history *history, const struct facts *fact
         events_read_saved(history, (const char *)q_buf_bytes(&text), text.size, event_log_boot_ms(),
                           clock_wall_ms() - (int64_t)clock_monotonic_ms());
     q_buf_fini(&text);
+}
+
+static void read_service_log(struct facts *facts)
+{
+    static struct tail tail = {EVENT_LOG_SERVICES, EVENT_LOG_SERVICES EVENT_LOG_OLD, read_service_event, -1};
+    static bool has_read;
+    const struct disk_request saved = {{EVENT_LOG_SAVED_SERVICES EVENT_LOG_OLD, EVENT_LOG_SAVED_SERVICES},
+                                       (unsigned)((facts->timeout_ms + 999) / 1000)};
+    struct q_buf text = {0};
+
+    if (!has_read && child_call(read_files, &saved, &text, NULL) == Q_OK)
+        service_history_read_saved(&service_events, (const char *)q_buf_bytes(&text), text.size,
+                                   event_log_boot_ms());
+    q_buf_fini(&text);
+    has_read = true;
+    read_log(&tail);
+    service_events.has_writer = event_log_has_services_writer();
+    facts->service_history = &service_events;
 }
 
 /* ---- comparing ---- */
@@ -117,7 +154,19 @@ static void compare_arbiter(struct history *history, const struct facts *facts)
     before.clusters = copy;
 }
 
-static bool is_following, is_following_arbiter_log;
+static bool is_following, is_following_arbiter_log, is_following_service_log;
+
+void gather_follow_service_log(void)
+{
+    is_following_service_log = true;
+}
+
+void gather_keep_all_events(void)
+{
+    static struct q_buf evicted;
+
+    events.evicted = &evicted;
+}
 
 void gather_follow_events(void)
 {
@@ -131,27 +180,29 @@ void gather_follow_arbiter_log(void)
 
 void gather_history(struct facts *facts)
 {
-    static struct history history;
+    static struct tail tail = {EVENT_LOG, EVENT_LOG EVENT_LOG_OLD, read_event, -1};
     static bool has_read;
 
-    history.time_text = clock_text;
+    events.time_text = clock_text;
     if (is_following && facts_is_node(facts))
         gather_keep_recording(facts->timeout_ms);
-    if (history.core.state != SOURCE_ANSWERS && facts->core.state == SOURCE_ANSWERS)
-        events_name_nodes(&history, &facts->core);
+    if (events.core.state != SOURCE_ANSWERS && facts->core.state == SOURCE_ANSWERS)
+        events_name_nodes(&events, &facts->core);
     if (!has_read && facts_is_node(facts))
-        read_earlier_boots(&history, facts);
+        read_earlier_boots(&events, facts);
     if (gather_wants_node())
-        read_log(&history);
-    history.first_new = has_read ? history.first_unseen : history.count;
+        read_log(&tail);
+    if (is_following_service_log && facts_is_node(facts))
+        read_service_log(facts);
+    events.first_new = has_read ? events.first_unseen : events.count;
     has_read = true;
     if (is_following) {
-        events_compare(&history, facts, clock_wall_ms());
-        compare_arbiter(&history, facts);
+        events_compare(&events, facts, clock_wall_ms());
+        compare_arbiter(&events, facts);
     }
     if (is_following_arbiter_log)
         gather_arbiter_history(facts);
-    history.first_unseen = history.count;
-    history.is_recorded = event_log_has_writer();
-    facts->history = &history;
+    events.first_unseen = events.count;
+    events.is_recorded = event_log_has_writer();
+    facts->history = &events;
 }

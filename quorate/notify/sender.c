@@ -14,6 +14,7 @@
 #include "common/os/data_dir.h"
 #include "common/os/event_log.h"
 #include "common/os/file.h"
+#include "common/probe/probe.h"
 #include "quorate/logic/words/events.h"
 #include "quorate/notify/queue.h"
 #include "quorate/notify/sample.h"
@@ -155,6 +156,8 @@ void sender_look(const struct facts *facts, struct findings *findings)
 
     if (facts != NULL) {
         findings_find(facts, findings);
+        if (is_sending && facts_is_node(facts))
+            services_record(EVENT_LOG_RECORDER, &facts->services, facts->core.quorate);
         for (uint64_t i = facts->history->first_new; is_sending && i < facts->history->count; i++) {
             if (events_get(facts->history, i) != NULL)
                 tell_hooks(events_get(facts->history, i));

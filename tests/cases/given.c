@@ -8,7 +8,9 @@
 
 #include "common/base/array.h"
 #include "common/probe/probe.h"
+#include "common/probe/service_log.h"
 #include "common/probe/tracker.h"
+#include "quorate/logic/words/service_history.h"
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/facts/settings.h"
 #include "quorate/logic/words/events.h"
@@ -472,6 +474,27 @@ static void on_probe(char *rest)
     share_weights();
 }
 
+/* Passes the present answer through the service log's writer to its reader. */
+static void record_services(void)
+{
+    static struct service_history services = {.has_writer = true};
+    static struct service_log log;
+    struct q_buf lines = {0};
+
+    service_log_step(&log, &facts.services, facts.core.quorate, (uint64_t)facts.now * 1000, facts.now * 1000,
+                     &lines);
+    q_buf_append_u8(&lines, '\0');
+    for (char *rest = (char *)lines.data; rest != NULL;)
+        service_history_read_line(&services, strsep(&rest, "\n"));
+    q_buf_fini(&lines);
+    facts.service_history = &services;
+}
+
+static void on_unwatched(char *rest)
+{
+    facts.now += number(rest);
+}
+
 /* Lets the probe repeat its answer once a second, as the time passes. */
 static void on_lasts(char *rest)
 {
@@ -483,6 +506,7 @@ static void on_lasts(char *rest)
         facts.now++;
         decode_answer();
         tracker_step(record, &facts.services, (uint64_t)facts.now * 1000, facts.now);
+        record_services();
     }
 }
 
@@ -614,7 +638,8 @@ static void read_line(char *rest)
                  {"arbiter", on_arbiter},     {"cluster", on_cluster},
                  {"clusters", on_clusters},   {"revoked", on_revoked},
                  {"condition", on_condition}, {"silence", on_silence},
-                 {"lasts", on_lasts},         {"then", on_then}};
+                 {"lasts", on_lasts},         {"then", on_then},
+                 {"unwatched", on_unwatched}};
     const char *name = word(&rest);
     size_t i = 0;
 

@@ -163,6 +163,24 @@ static void run_log(char **words)
     words_wrap(&out, "", text);
 }
 
+static void run_history(char **words)
+{
+    json_t *events = json_from_history(&facts);
+
+    (void)words;
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        char time[16] = "", text[2 * FACTS_WHY_SIZE] = "";
+
+        SAY(time, "%.8s  ", q_json_string(event, "time") + strlen("2027-01-15T"));
+        SAY(text, "%s", q_json_string(event, "text"));
+        words_continue(text, sizeof(text), q_json_string(event, "cause"));
+        words_wrap(&out, time, text);
+    }
+    text_append(&out, "[%zu events]\n", json_array_size(events));
+    json_decref(events);
+}
+
 static void run_can_stop(char **words)
 {
     const struct node_facts *node;
@@ -270,7 +288,7 @@ int main(int argc, char **argv)
                     {"json", run_json},       {"notify", run_notify},     {"silence", run_silence},
                     {"log", run_log},         {"can-stop", run_can_stop}, {"confirm-off", run_confirm_off},
                     {"join", run_join},       {"leave", run_leave},       {"set", run_set},
-                    {"restore", run_restore}, {"services", run_services}};
+                    {"restore", run_restore}, {"services", run_services}, {"history", run_history}};
 
     words_set_command_style("`", "`");
     given_init();

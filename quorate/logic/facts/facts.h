@@ -407,7 +407,8 @@ struct boot_facts {
     } found[BOOT_PROBLEM_COUNT][BOOT_SUBJECTS_MAX];
 };
 
-struct history; /* events.h */
+struct history;         /* events.h */
+struct service_history; /* service_history.h */
 
 struct facts {
     int64_t now;         /* seconds since 1970 */
@@ -447,6 +448,8 @@ struct facts {
     const struct history *history; /* NULL: not known */
     /* These events are from the log of the arbiter on this host. Only the page has them; otherwise NULL. */
     const struct history *arbiter_history;
+    /* This is NULL unless the command shows the services' history. */
+    const struct service_history *service_history;
     uint32_t silenced_count;
     char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* see findings_silence_key() */
 };

@@ -17,7 +17,6 @@
 
 #define LOOK_GAP_MS 15000 /* a sender or an open page looks more often */
 #define CERTIFICATE_DAYS 30
-#define TIME_MAX_MS INT64_C(253402300799000) /* the end of the year 9999 */
 #define FORCED_TEXT "An administrator forced quorum on %s."
 
 /* The vote and quorum are logged by different processes, so one change can appear in either order. */
@@ -37,6 +36,11 @@ const char *const event_names[EVENT_KIND_COUNT] = {
     [EVENT_LINK_DOWN] = "link_down",
     [EVENT_LINK_UP] = "link_up",
     [EVENT_CERTIFICATE_EXPIRES] = "certificate_expires",
+    [EVENT_SERVICE_FAILED] = "service_failed",
+    [EVENT_SERVICE_DOWN] = "service_down",
+    [EVENT_SERVICE_UP] = "service_up",
+    [EVENT_SERVICE_DISABLED] = "service_disabled",
+    [EVENT_SERVICES_UNKNOWN] = "services_unknown",
     [EVENT_ARBITER_STARTED] = "arbiter_started",
     [EVENT_ARBITER_STOPPED] = "arbiter_stopped",
     [EVENT_CLUSTER_HEALTHY] = "cluster_healthy",
@@ -84,6 +88,8 @@ add(struct history *history, int64_t time_ms, enum event_kind kind, const char *
     struct event *event = &history->ring[history->count++ % EVENTS_MAX];
     va_list args;
 
+    if (history->count > EVENTS_MAX && history->evicted != NULL)
+        q_buf_append(history->evicted, event, sizeof(*event));
     *event = (struct event){.time_ms = time_ms, .kind = kind};
     snprintf(event->node, sizeof(event->node), "%s", node);
     va_start(args, format);
@@ -476,7 +482,7 @@ void events_read_line(struct history *history, const char *line)
     char *text;
     int64_t time_ms = strtoll(line, &text, 10);
 
-    if (time_ms <= 0 || time_ms > TIME_MAX_MS || *text++ != ' ')
+    if (time_ms <= 0 || time_ms > EVENTS_TIME_MAX_MS || *text++ != ' ')
         return;
     if (history->since_ms == 0)
         history->since_ms = time_ms;
@@ -543,27 +549,39 @@ static void note_boot(struct history *history, int64_t time_ms)
     history->core_was_stopped = history->had_neighbours = false;
 }
 
+bool events_next_saved_line(struct saved_lines *lines)
+{
+    const char *newline;
+
+    while ((newline = memchr(lines->next, '\n', (size_t)(lines->end - lines->next))) != NULL) {
+        char *rest;
+
+        snprintf(lines->buffer, sizeof(lines->buffer), "%.*s", (int)(newline - lines->next), lines->next);
+        lines->next = newline + 1;
+        lines->boot_ms = strtoll(lines->buffer, &rest, 10);
+        lines->line = rest + 1;
+        if (lines->boot_ms > 0 && lines->boot_ms <= EVENTS_TIME_MAX_MS &&
+            lines->boot_ms != lines->present_boot_ms && *rest == ' ')
+            return true;
+    }
+    return false;
+}
+
 void events_read_saved(struct history *history, const char *text, size_t size, int64_t boot_ms,
                        int64_t started_ms)
 {
+    struct saved_lines lines = {.next = text, .end = text + size, .present_boot_ms = boot_ms};
     int64_t current = 0;
 
-    for (const char *at = text, *end; (end = memchr(at, '\n', size - (size_t)(at - text))) != NULL;
-         at = end + 1) {
-        char line[EVENTS_LINE_SIZE], *rest;
-        int64_t boot, time_ms;
+    while (events_next_saved_line(&lines)) {
+        int64_t time_ms = strtoll(lines.line, NULL, 10);
 
-        snprintf(line, sizeof(line), "%.*s", (int)(end - at), at);
-        boot = strtoll(line, &rest, 10);
-        if (boot <= 0 || boot > TIME_MAX_MS || boot == boot_ms || *rest++ != ' ')
-            continue;
-        if (current != 0 && boot != current)
-            note_boot(history, boot);
-        current = boot;
-        time_ms = strtoll(rest, NULL, 10);
-        if (time_ms > started_ms && time_ms <= TIME_MAX_MS) /* a container has its host's uptime */
+        if (current != 0 && lines.boot_ms != current)
+            note_boot(history, lines.boot_ms);
+        current = lines.boot_ms;
+        if (time_ms > started_ms && time_ms <= EVENTS_TIME_MAX_MS) /* a container has its host's uptime */
             started_ms = time_ms;
-        events_read_line(history, rest);
+        events_read_line(history, lines.line);
     }
     if (current != 0)
         note_boot(history, boot_ms != 0 ? boot_ms : started_ms);

@@ -20,6 +20,7 @@
 #define EVENTS_LINE_SIZE 8192              /* of the event log */
 #define EVENTS_CAUSE_SIZE 640
 #define EVENTS_TIME_SIZE 40
+#define EVENTS_TIME_MAX_MS INT64_C(253402300799000) /* the end of the year 9999 */
 
 enum event_kind {
     EVENT_QUORUM_LOST,
@@ -34,6 +35,11 @@ enum event_kind {
     EVENT_LINK_DOWN,
     EVENT_LINK_UP,
     EVENT_CERTIFICATE_EXPIRES,
+    EVENT_SERVICE_FAILED,
+    EVENT_SERVICE_DOWN,
+    EVENT_SERVICE_UP,
+    EVENT_SERVICE_DISABLED,
+    EVENT_SERVICES_UNKNOWN,
     EVENT_ARBITER_STARTED,
     EVENT_ARBITER_STOPPED,
     /* All kinds from here on are about a cluster that the arbiter on this host serves. */
@@ -79,6 +85,8 @@ struct history {
     bool device_was_stopped; /* cleanly, and it has not voted since */
     bool core_was_stopped;   /* cleanly, and it has not run since */
     bool had_neighbours;     /* in the latest ring of this boot */
+    /* If this is set, each `struct event` that makes room for a newer one is appended to it. */
+    struct q_buf *evicted;
 
     /* The rest belongs to events.c. */
     struct event ring[EVENTS_MAX];
@@ -105,6 +113,19 @@ void events_name_nodes(struct history *history, const struct core_facts *core);
 
 /* Takes the names from the text of corosync.conf instead. This node is the one that is named like `host`. */
 void events_name_nodes_by_conf(struct history *history, const char *text, size_t size, const char *host);
+
+/* An iterator over the lines that earlier boots have left in a saved log. Set the first three members. */
+struct saved_lines {
+    const char *next, *end;
+    int64_t present_boot_ms;
+    /* The current line, without its newline, and the boot that wrote it. */
+    const char *line;
+    int64_t boot_ms;
+    char buffer[EVENTS_LINE_SIZE];
+};
+
+/* Advances to the next such line. Returns false at the end. */
+bool events_next_saved_line(struct saved_lines *lines);
 
 /*
  * Reads the saved log, without the lines of the present boot, which has `boot_ms` as in event_log_boot_ms().

@@ -216,12 +216,19 @@ def _works(sample, service):
     return any((name, role) == (service, wanted) for _, name, role in sample.roles)
 
 
+def _is_only_restarted(record, service, start, end):
+    """Returns whether the service works on and off without failing, because it needs another that keeps dying."""
+    has_failed = any(name == service and start <= when <= end for when, name in record.noticed)
+    return not has_failed and any(_works(sample, service) for sample in record.between(start, end))
+
+
 def wrong_histories(record):
     """A node's history has each outage that the node has watched, invents none, and ends none too early or late."""
     for host, outages in record.histories.items():
         for service, start, end in _all_spells(record.samples):
             due = _watched_until(record, service, start, end, lambda sample: sample.recorders & {host})
-            if due and not any(one.service == service and one.start <= due <= one.end for one in outages):
+            named = [one.service for one in outages if due and one.start <= due <= one.end]
+            if due and service not in named and not (named and _is_only_restarted(record, service, start, end)):
                 yield f"the history of {host} lacks the outage of {service} from {start:.0f} s to {end:.0f} s"
         for service, start, end in outages:
             name = "db" if service == "Pacemaker" else service

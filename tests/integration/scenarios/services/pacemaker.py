@@ -131,7 +131,7 @@ def test_services_failed(lab):
     wait_weights(cluster, 1, 1)
     wait_says(two, "No. db (failed) would stop with n2", command="can-stop")
     split(cluster, 1, 2)
-    wait_says(two, "should stop its services, but still runs db (failed).")
+    wait_says(two, "should stop its services, but db (failed) may still be running.")
 
 
 def test_services_left_running(lab):

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/probe/service_log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/base/text.h"
+
+/* A writer that has had no answer for this long was stalled. The probe pauses for a minute at most. */
+#define STALL_MS 90000
+/*
+ * During an outage, one failure a minute is enough. A night of restarts must not push out its own beginning.
+ */
+#define FAILURE_PAUSE_S 60
+#define FIELDS_SIZE (2 * SERVICES_TEXT_SIZE)
+
+struct update {
+    struct service_log *log;
+    const struct services_report *report;
+    struct service_context context;
+    json_t *next_states;
+    /* Unchanged states are logged too, so that each of the log's files has all of them. */
+    bool repeats_all;
+    int64_t wall_ms;
+    struct q_buf *lines;
+};
+
+void service_log_reset(struct service_log *log)
+{
+    json_decref(log->states);
+    json_decref(log->failures);
+    log->states = log->failures = NULL;
+}
+
+static void log_state(struct update *update, const char *state, const char *service, const char *node)
+{
+    const char *logged = json_string_value(json_object_get(update->log->states, service));
+    char fields[FIELDS_SIZE];
+
+    snprintf(fields, sizeof(fields), "%s\t%s\t%s", state, service, node);
+    json_object_set_new(update->next_states, service, json_string(fields));
+    if (update->repeats_all || logged == NULL || strcmp(logged, fields) != 0)
+        text_append(update->lines, "%" PRId64 " %s\n", update->wall_ms, fields);
+}
+
+static void log_service(struct update *update, const struct service_summary *service)
+{
+    const struct services_report *report = update->report;
+    enum service_state state = service_state(report, service, update->context);
+    const char *node = "";
+
+    for (uint32_t i = 0; i < report->node_count && state == SERVICE_RUNNING; i++) {
+        if (service_nodes(service) == services_node_bit(i))
+            node = report->nodes[i].name;
+    }
+    if (state == SERVICE_DOWN && service_has_no_place(report, service))
+        log_state(update, "unplaced", service->name, node);
+    else
+        log_state(update, service_state_names[state], service->name, node);
+}
+
+static void log_failure(struct update *update, const struct service_failure *failure)
+{
+    const struct service_summary *service = &update->report->summaries[failure->summary];
+    bool is_down = service_state(update->report, service, update->context) == SERVICE_DOWN;
+    char fields[FIELDS_SIZE];
+    int64_t logged;
+
+    snprintf(fields, sizeof(fields), "%s\t%s", service->name, update->report->nodes[failure->node].name);
+    logged = json_integer_value(json_object_get(update->log->failures, fields));
+    if (failure->time == logged || (is_down && llabs(failure->time - logged) < FAILURE_PAUSE_S))
+        return;
+    json_object_set_new(update->log->failures, fields, json_integer(failure->time));
+    text_append(update->lines, "%" PRId64 " failed\t%s\t%" PRId64 "\n", update->wall_ms, fields,
+                failure->time);
+}
+
+static void log_changes(struct update *update)
+{
+    const struct services_report *report = update->report;
+    const char *name;
+    json_t *logged;
+
+    update->next_states = json_object();
+    if (report->problem[0] == '\0' && report->manager[0] != '\0')
+        log_state(update, service_state_names[SERVICE_RUNNING], report->manager, "");
+    for (uint32_t i = 0; i < report->failure_count; i++)
+        log_failure(update, &report->failures[i]);
+    for (uint32_t i = 0; i < report->summary_count; i++)
+        log_service(update, &report->summaries[i]);
+    json_object_foreach(update->log->states, name, logged)
+    {
+        if (json_object_get(update->next_states, name) == NULL)
+            text_append(update->lines, "%" PRId64 " unknown\t%s\t\n", update->wall_ms, name);
+    }
+    json_decref(update->log->states);
+    update->log->states = update->next_states;
+}
+
+void service_log_step(struct service_log *log, const struct services_report *report, bool quorate,
+                      uint64_t now_ms, int64_t wall_ms, struct q_buf *lines)
+{
+    struct update update = {.log = log,
+                            .report = report,
+                            .wall_ms = wall_ms,
+                            .lines = lines,
+                            .repeats_all = log->size > SERVICES_LOG_SIZE / 4};
+    size_t start = lines->size;
+
+    if (now_ms - log->updated_ms > STALL_MS)
+        service_log_reset(log);
+    log->updated_ms = now_ms;
+    if (!quorate)
+        log->quorate_since_ms = 0;
+    else if (log->quorate_since_ms == 0)
+        log->quorate_since_ms = now_ms;
+    if (!quorate || report->is_outdated || report->summary_count == 0) {
+        if (log->states != NULL)
+            text_append(lines, "%" PRId64 " end\n", wall_ms);
+        service_log_reset(log);
+        return;
+    }
+    if (log->states == NULL) {
+        text_append(lines, "%" PRId64 " begin\n", wall_ms);
+        service_log_reset(log);
+        log->failures = json_object();
+    }
+    update.context.quorate_s = (int64_t)(now_ms - log->quorate_since_ms) / 1000;
+    update.context.is_proxmox = strcmp(report->manager, "Proxmox VE") == 0;
+    log_changes(&update);
+    if (lines->size == start && now_ms - log->written_ms >= SERVICES_LOG_ALIVE_S * UINT64_C(1000))
+        text_append(lines, "%" PRId64 " alive\n", wall_ms);
+    if (lines->size > start)
+        log->written_ms = now_ms;
+    log->size = update.repeats_all ? 0 : log->size + lines->size - start;
+}

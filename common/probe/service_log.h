@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Turns the probe's answers into the lines of the service log (common/os/event_log.h). Pure.
+ *
+ * Each line starts with the time in milliseconds since 1970 and a blank. Tabs separate the other fields.
+ *
+ *   TIME begin                  the states are known from now on; since the previous line they were not
+ *   TIME end                    this node has lost quorum or its probe, or the writer was stopped
+ *   TIME alive                  nothing has changed; after a crash, this dates the end of the record
+ *   TIME STATE SERVICE NODE     STATE is one of service_state_names; NODE is "" unless there is exactly one
+ *   TIME unplaced SERVICE NODE  the service is down, and service_has_no_place()
+ *   TIME failed SERVICE NODE WHEN   the manager has noticed a failure at WHEN, in seconds since 1970
+ *
+ * The manager itself is logged as a service too, because it is an outage if it runs on no node. Lines may
+ * repeat what earlier ones have said. The log knows nothing of silences.
+ */
+#ifndef QUORATE_COMMON_PROBE_SERVICE_LOG_H
+#define QUORATE_COMMON_PROBE_SERVICE_LOG_H
+
+#include <jansson.h>
+
+#include "common/base/buf.h"
+#include "common/base/services_report.h"
+
+/* What a writer remembers between two answers. It is all zero at first, and its times are monotonic. */
+struct service_log {
+    /* The latest line about each service. This is NULL while the states are not known. */
+    json_t *states;
+    /* The time of the latest logged failure, for each service and node. */
+    json_t *failures;
+    uint64_t quorate_since_ms, updated_ms, written_ms;
+    /* The bytes that were written since all states were last repeated. */
+    size_t size;
+};
+
+/* Appends the lines that follow from a tracked report. `now_ms` is monotonic, `wall_ms` counts from 1970. */
+void service_log_step(struct service_log *log, const struct services_report *report, bool quorate,
+                      uint64_t now_ms, int64_t wall_ms, struct q_buf *lines);
+
+/* Forgets what has been logged, so that the next lines start with "begin". This frees all memory. */
+void service_log_reset(struct service_log *log);
+
+#endif

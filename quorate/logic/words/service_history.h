@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What has happened to the services, for the page and quorate log. Pure.
+ *
+ * It is read from the service log (common/probe/service_log.h), and is kept apart from the node's other
+ * events, so that it pushes none of them out and runs no hooks. An outage begins when the service stops
+ * working, and ends only when the service is seen to run, or is disabled. Time that nobody has recorded is
+ * unknown, and ends no outage.
+ */
+#ifndef QUORATE_QUORATE_LOGIC_WORDS_SERVICE_HISTORY_H
+#define QUORATE_QUORATE_LOGIC_WORDS_SERVICE_HISTORY_H
+
+#include "quorate/logic/words/events.h"
+
+/* All times in this file are milliseconds since 1970. */
+struct service_change {
+    int64_t time_ms;
+    enum service_state state;
+    /* The service is down only because it has no place, which the administrator may have accepted. */
+    bool is_unplaced;
+};
+
+struct service_timeline {
+    char name[SERVICES_NAME_SIZE];
+    /* The changes that cover the last day, the oldest first. Before the first, the state is unknown. */
+    struct service_change *changes;
+    size_t count, capacity;
+    /* When the service was first seen not to work; 0 if it works, or that is unknown. */
+    int64_t interrupted_ms;
+    /* The state was unknown until interrupted_ms, so the service may have stopped earlier. */
+    bool was_found_interrupted;
+    /* When the present outage began; 0 if there is none. */
+    int64_t outage_ms;
+    /* So far, the service has only lacked a place in the present outage. */
+    bool is_only_unplaced;
+};
+
+struct service_event {
+    int64_t time_ms;
+    enum event_kind kind;
+    char service[SERVICES_NAME_SIZE], node[SERVICES_NAME_SIZE];
+    /* The length of the outage that has ended, or of the gap. */
+    int64_t duration_ms;
+    /* The change happened at an unknown time before time_ms. */
+    bool is_late;
+    /* The event begins or ends an outage in which the service only lacked a place. */
+    bool is_unplaced;
+};
+
+/* All zero at first. */
+struct service_history {
+    /* Sorted by name. */
+    struct service_timeline *timelines;
+    size_t timeline_count, timeline_capacity;
+    /* Sorted by time. */
+    struct service_event *events;
+    size_t event_count, event_capacity;
+    /* The time of the latest line, and whether the states were known at that time. */
+    int64_t last_ms;
+    bool is_known;
+    /* Some process writes the log now. The caller sets this. */
+    bool has_writer;
+};
+
+/* Reads one line of the log, without its newline. A line that makes no sense is ignored. */
+void service_history_read_line(struct service_history *history, const char *line);
+
+/* Reads the saved log, except the lines of the boot `boot_ms`. Call it before service_history_read_line(). */
+void service_history_read_saved(struct service_history *history, const char *text, size_t size,
+                                int64_t boot_ms);
+
+/* Returns whether the states are being recorded. If not, they are unknown from history->last_ms on. */
+bool service_history_is_current(const struct service_history *history, int64_t now_s);
+
+/* Returns the timeline of a service, or NULL if nothing is known about it. */
+const struct service_timeline *service_history_find(const struct service_history *history, const char *name);
+
+/* Puts an event into words. */
+void service_history_describe(const struct service_event *event, struct event *described);
+
+#endif
