@@ -10,6 +10,7 @@
 #include "common/base/array.h"
 #include "common/base/text.h"
 #include "common/os/arbiter_paths.h"
+#include "common/os/clock.h"
 #include "common/os/options.h"
 #include "common/os/terminal.h"
 #include "common/os/version.h"
@@ -341,6 +342,7 @@ int main(int argc, char **argv)
     const struct command *command = parse(argc, argv, &call, &why);
     enum q_err err;
 
+    words_set_time_zone(clock_utc_offset_s);
     if (command != NULL && call.help)
         return conclude(&call, print_help(call.words[0], &why), &why);
     if (command == NULL || use_data(command, call.data, &why) != Q_OK)

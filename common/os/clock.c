@@ -41,6 +41,13 @@ static void write_text(time_t wall_s, int milliseconds, char text[CLOCK_TEXT_SIZ
     snprintf(text, CLOCK_TEXT_SIZE, "%s%s%.3s:%s", date, fraction, zone, strlen(zone) == 5 ? zone + 3 : "00");
 }
 
+int64_t clock_utc_offset_s(int64_t wall_s)
+{
+    struct tm local;
+
+    return localtime_r(&(time_t){(time_t)wall_s}, &local) != NULL ? local.tm_gmtoff : 0;
+}
+
 void clock_text(int64_t wall_ms, char text[CLOCK_TEXT_SIZE])
 {
     write_text((time_t)(wall_ms / 1000), (int)(wall_ms % 1000), text);

@@ -24,4 +24,7 @@ void clock_text_s(time_t wall_s, char text[CLOCK_TEXT_SIZE]);
 /* Waits for the poll(2) events until the monotonic time until_ms. Returns false on a timeout or a signal. */
 bool clock_poll_until(int fd, short events, uint64_t until_ms);
 
+/* Returns how many seconds the host's time zone is ahead of UTC at this time. */
+int64_t clock_utc_offset_s(int64_t wall_s);
+
 #endif

@@ -183,7 +183,6 @@ void gather_history(struct facts *facts)
     static struct tail tail = {EVENT_LOG, EVENT_LOG EVENT_LOG_OLD, read_event, -1};
     static bool has_read;
 
-    events.time_text = clock_text;
     if (is_following && facts_is_node(facts))
         gather_keep_recording(facts->timeout_ms);
     if (events.core.state != SOURCE_ANSWERS && facts->core.state == SOURCE_ANSWERS)

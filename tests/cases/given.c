@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "common/base/array.h"
+#include "common/os/clock.h"
 #include "common/probe/probe.h"
 #include "common/probe/service_log.h"
 #include "common/probe/tracker.h"
@@ -490,6 +491,12 @@ static void record_services(void)
     facts.service_history = &services;
 }
 
+static void on_zone(char *rest)
+{
+    setenv("TZ", rest, true);
+    tzset();
+}
+
 static void on_unwatched(char *rest)
 {
     facts.now += number(rest);
@@ -639,7 +646,7 @@ static void read_line(char *rest)
                  {"clusters", on_clusters},   {"revoked", on_revoked},
                  {"condition", on_condition}, {"silence", on_silence},
                  {"lasts", on_lasts},         {"then", on_then},
-                 {"unwatched", on_unwatched}};
+                 {"zone", on_zone},           {"unwatched", on_unwatched}};
     const char *name = word(&rest);
     size_t i = 0;
 
@@ -653,17 +660,13 @@ static void read_line(char *rest)
     verbs[i].apply(rest);
 }
 
-static void time_text(int64_t time_ms, char text[EVENTS_TIME_SIZE])
-{
-    strftime(text, EVENTS_TIME_SIZE, "%FT%T.000+00:00", gmtime(&(time_t){time_ms / 1000}));
-}
-
 void given_init(void)
 {
-    char line[] = "2 ffsplit";
+    char line[] = "2 ffsplit", zone[] = "UTC0";
 
+    on_zone(zone);
     on_nodes(line);
-    history.time_text = time_text;
+    words_set_time_zone(clock_utc_offset_s);
     history.is_recorded = true;
     history.since_ms = 1;
     restore = (struct restore_plan){.arbiter = &facts.arbiter,

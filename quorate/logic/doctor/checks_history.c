@@ -48,15 +48,13 @@ static void list_losses(const struct facts *facts, enum event_kind lost, enum ev
 
     for (uint64_t i = events_first_of_day(history, facts->now); i < history->count; i++) {
         const struct event *event = events_get(history, i);
-        char time[EVENTS_TIME_SIZE];
 
         if (event->kind == lost && !event->is_planned && count-- <= SHOWN_MAX) {
             const char *cause = event->cause[0] != '\0' ? event->cause : "The cause is unknown.";
 
             is_shown = true;
-            history->time_text(event->time_ms, time);
-            SAY(f->evidence, "%sAt %.8s %s %s", f->evidence[0] != '\0' ? " " : "",
-                time + strlen("2026-12-31T"), event->text, cause);
+            SAY(f->evidence, "%sAt %s %s %s", f->evidence[0] != '\0' ? " " : "",
+                words_time(event->time_ms / 1000).second, event->text, cause);
         } else if (is_shown && event->kind == EVENT_VOTE_FORCED) {
             SAY(f->evidence, " %s", event->text);
         } else if (is_shown && (event->kind == back || event->kind == EVENT_NODE_REBOOTED ||
@@ -84,10 +82,9 @@ static bool check_losses(const struct facts *facts, enum event_kind lost, enum e
     remedy_add(f, "If you did not expect this, look at those times in `journalctl -u corosync -u "
                   "corosync-qdevice`, here and on the other nodes.");
     if (is_repeated) {
-        char time[EVENTS_TIME_SIZE];
+        int64_t end_s = tally.latest_ms[tally.day % REPEATED] / 1000 + HOUR_S;
 
-        facts->history->time_text(tally.latest_ms[tally.day % REPEATED] + HOUR_S * 1000, time);
-        remedy_add(f, "Without another loss, this warning ends at %.8s.", time + strlen("2026-12-31T"));
+        remedy_add(f, "Without another loss, this warning ends at %s.", words_time(end_s).second);
     }
     return true;
 }
@@ -107,15 +104,14 @@ bool check_reset(const struct facts *facts, struct finding *f)
 {
     const struct history *history = facts->history;
     const struct event *event;
-    char time[EVENTS_TIME_SIZE];
 
     if (history == NULL)
         return false;
     for (uint64_t i = history->count - 1; (event = events_get(history, i)) != NULL; i--) {
         if (event->kind != EVENT_NODE_RESET || event->time_ms / 1000 < facts->now - WEEK_S)
             continue;
-        history->time_text(event->time_ms, time);
-        SAY(f->what, "On %.10s at %.8s: %s", time, time + strlen("2026-12-31T"), event->text);
+        SAY(f->what, "On %s at %s: %s", words_time(event->time_ms / 1000).date,
+            words_time(event->time_ms / 1000).second, event->text);
         SAY(f->evidence, "%s", event->cause);
         remedy_add(f, "Run `journalctl -b -1 -e` here, and look at the same time in the other nodes' logs.");
         return true;

@@ -721,7 +721,7 @@ void findings_put(const struct finding *finding, bool colour, struct q_buf *out)
 /* Says since when losses are recorded. That none is reported means something only for that time. */
 static void put_recording(const struct facts *facts, struct q_buf *out)
 {
-    char text[256] = "", time[EVENTS_TIME_SIZE];
+    char text[256] = "";
     int64_t since_ms;
 
     if (facts->history == NULL || !facts_is_node(facts) || facts->core.state == SOURCE_DENIED)
@@ -731,9 +731,8 @@ static void put_recording(const struct facts *facts, struct q_buf *out)
         SAY(text, "Recent losses of quorum are unknown, because nothing records them on this node. To record "
                   "them, run `systemctl enable --now quorate`.");
     } else if (since_ms / 1000 > facts->now - DAY_S) {
-        facts->history->time_text(since_ms, time);
-        SAY(text, "Every loss of quorum since %.8s is recorded. Whether there were others before is unknown.",
-            time + strlen("2026-12-31T"));
+        SAY(text, "Every loss of quorum since %s is recorded. Whether there were others before is unknown.",
+            words_time(since_ms / 1000).second);
     } else {
         return;
     }

@@ -513,11 +513,11 @@ void events_read_line(struct history *history, const char *line)
 static void explain_reset(struct history *history, char cause[EVENTS_CAUSE_SIZE])
 {
     const struct event *loss = latest_loss(history, &history->quorum);
-    char time[EVENTS_TIME_SIZE], missing[EVENTS_CAUSE_SIZE] = "";
+    char missing[EVENTS_CAUSE_SIZE] = "";
 
     if (history->quorum.state == POSSESSION_LACKING && loss != NULL) {
-        history->time_text(loss->time_ms, time);
-        words_add(cause, EVENTS_CAUSE_SIZE, "It had lost quorum at %.8s.", time + strlen("2026-12-31T"));
+        words_add(cause, EVENTS_CAUSE_SIZE, "It had lost quorum at %s.",
+                  words_time(loss->time_ms / 1000).second);
         words_continue(cause, EVENTS_CAUSE_SIZE, loss->cause);
         return;
     }
@@ -593,23 +593,21 @@ void events_read_saved(struct history *history, const char *text, size_t size, i
  * Returns a sentence for a change that was found by a look long after the previous one, or else "". The page
  * looks only while somebody has it open, and the time of that look says nothing about the change.
  */
-static struct words say_when(const struct history *history, int64_t previous_ms, int64_t now_ms)
+static struct words say_when(int64_t previous_ms, int64_t now_ms)
 {
     struct words sentence = {0};
-    char time[EVENTS_TIME_SIZE];
+    struct local_time time = words_time(previous_ms / 1000);
 
     if (previous_ms == 0 || now_ms - previous_ms <= LOOK_GAP_MS)
         return sentence;
-    history->time_text(previous_ms, time);
-    SAY(sentence.text, " This happened at an unknown time since %.10s %.8s.", time,
-        time + strlen("2026-12-31T"));
+    SAY(sentence.text, " This happened at an unknown time since %s %s.", time.date, time.second);
     return sentence;
 }
 
 static void compare_links(struct history *history, const struct node_facts *node, int64_t now_ms)
 {
     const struct node_facts *former = facts_node(&history->core, node->id);
-    struct words when = say_when(history, history->compared_ms, now_ms);
+    struct words when = say_when(history->compared_ms, now_ms);
 
     for (int i = 0; former != NULL && i < FACTS_LINKS_MAX; i++) {
         const struct link_facts *link = &node->links[i], *was = &former->links[i];
@@ -664,7 +662,7 @@ void events_compare_arbiter(struct history *history, const struct arbiter_facts 
                             const struct facts *facts, int64_t now_ms)
 {
     const struct arbiter_facts *arbiter = &facts->arbiter;
-    struct words when = say_when(history, history->arbiter_compared_ms, now_ms);
+    struct words when = say_when(history->arbiter_compared_ms, now_ms);
 
     history->arbiter_compared_ms = now_ms;
     if (before->state == SOURCE_ANSWERS && arbiter->state == SOURCE_ABSENT)

@@ -73,10 +73,8 @@ struct possession {
     uint64_t loss; /* 1 + the number of the event in which it was last lost; 0: never */
 };
 
-/* Large. All 0 at first, except for time_text. */
+/* The history is large, and all zero at first. */
 struct history {
-    /* Writes local time: "2026-11-22T08:43:49.123+01:00". */
-    void (*time_text)(int64_t time_ms, char text[EVENTS_TIME_SIZE]);
     uint64_t count;          /* of all events so far; they are numbered from 0 */
     uint64_t first_new;      /* the first that happened after the previous look at the host */
     uint64_t first_unseen;   /* the same for the next look */

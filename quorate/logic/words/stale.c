@@ -79,8 +79,9 @@ void stale_add_reason(const char *fields, struct words current, char *text, size
     words_add(text, size,
               "The arbiter withholds its vote, because %s had quorum last, and may have newer data.",
               current.text);
-    words_add(text, size, " %s had quorum alone from %s UTC on.",
-              current.count == 1 ? "That node" : "Those nodes", text_utc(since_s).minute);
+    words_add(text, size, " %s had quorum alone from %s %s on.",
+              current.count == 1 ? "That node" : "Those nodes", words_time(since_s).date,
+              words_time(since_s).minute);
 }
 
 /* Nodes that start together need no vote, and the resource manager may then promote a stale one. */
@@ -109,7 +110,8 @@ void stale_add_loss(const struct facts *facts, char *text, size_t size)
             "If this node continues without %s, everything written there since the nodes parted may be lost.",
             current.text);
         if (since_s != 0)
-            SAY(loss, " That was at %s UTC, or earlier.", text_utc(since_s).minute);
+            SAY(loss, " That was at %s %s, or earlier.", words_time(since_s).date,
+                words_time(since_s).minute);
         SAY(loss, " The arbiter knows only who had quorum. If no service ran there, as in standby, nothing "
                   "is lost.");
     } else if (says_wait(facts) && !stale_rule_is_in_force(facts)) {

@@ -250,6 +250,25 @@ void words_add_wait(char *text, size_t size, uint32_t seconds)
         words_add(text, size, " The wait ends in %s.", text_duration(seconds).text);
 }
 
+static int64_t (*zone_offset_s)(int64_t time_s);
+
+void words_set_time_zone(int64_t (*offset_s)(int64_t time_s))
+{
+    zone_offset_s = offset_s;
+}
+
+struct local_time words_time(int64_t time_s)
+{
+    int64_t local_s = time_s + (zone_offset_s != NULL ? zone_offset_s(time_s) : 0);
+    int of_day_s = (int)((local_s % DAY_S + DAY_S) % DAY_S);
+    struct local_time time = {0};
+
+    SAY(time.date, "%s", text_utc(local_s).date);
+    SAY(time.minute, "%02d:%02d", of_day_s / 3600, of_day_s / 60 % 60);
+    SAY(time.second, "%s:%02d", time.minute, of_day_s % 60);
+    return time;
+}
+
 const char *words_plural(uint64_t count)
 {
     return count == 1 ? "" : "s";

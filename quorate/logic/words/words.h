@@ -96,6 +96,18 @@ void words_add_votes(char *text, size_t size, const struct core_facts *core);
 /* Appends " The wait ends in 4 minutes.", or that it has no end if `seconds` is WIRE_FOREVER_S. */
 void words_add_wait(char *text, size_t size, uint32_t seconds);
 
+struct local_time {
+    char date[48];   /* "2026-12-31" */
+    char minute[8];  /* "23:59" */
+    char second[12]; /* "23:59:58" */
+};
+
+/* Formats a time in the host's zone, as all times in sentences are. `time_s` counts from 1970. */
+struct local_time words_time(int64_t time_s);
+
+/* Sets the function that returns how many seconds local time is ahead of UTC. Until then, the zone is UTC. */
+void words_set_time_zone(int64_t (*offset_s)(int64_t time_s));
+
 /* Returns the ending of a plural, as in "1 vote" and "2 votes". */
 const char *words_plural(uint64_t count);
 

@@ -16,11 +16,6 @@ static struct history history, arbiter_history;
 static int64_t now_ms;
 static uint64_t told;
 
-static void time_text(int64_t time_ms, char text[EVENTS_TIME_SIZE])
-{
-    snprintf(text, EVENTS_TIME_SIZE, "2027-01-15T08:00:%02d.000+00:00", (int)(time_ms / 1000 % 60));
-}
-
 static void log_line(int64_t later_ms, const char *words)
 {
     char line[256];
@@ -38,7 +33,7 @@ static int start(void **state)
     facts.core = (struct core_facts){.state = SOURCE_ANSWERS, .own_id = 2, .node_count = 2};
     facts.core.nodes[0] = (struct node_facts){.id = 1, .is_configured = true, .name = "n1"};
     facts.core.nodes[1] = (struct node_facts){.id = 2, .is_configured = true, .name = "n2"};
-    history = (struct history){.time_text = time_text, .is_recorded = true};
+    history = (struct history){.is_recorded = true};
     now_ms = (int64_t)NOW * 1000;
     told = 0;
     events_name_nodes(&history, &facts.core);

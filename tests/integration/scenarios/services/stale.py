@@ -63,8 +63,8 @@ def test_stale_standby_is_not_promoted(lab):
     admin.boot(one)
     pacemaker.start(one)
     for where in (one, site.arbiter):
-        since = re.search(r"from (\S+ \S+) UTC", wait_says(where, "n2 had quorum last"))[1]
-        assert before[:5] <= time.strptime(since, "%Y-%m-%d %H:%M")[:5] <= time.gmtime()[:5], f"since {since}"
+        since = re.search(r"from (\S+ \S+) on", wait_says(where, "n2 had quorum last"))[1]
+        assert before[:5] <= time.strptime(since, "%Y-%m-%d %H:%M")[:5] <= time.localtime()[:5], f"since {since}"
     site.cluster.hold("a stale node", [], 6)
     assert not manager.runs_on(1), "the standby was promoted"
     assert site.arbiter.tool("-c", "alpha", "--confirm-off", "2", "--yes").status != 0, "the arbiter's tool refuses"
