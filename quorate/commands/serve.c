@@ -26,7 +26,7 @@
 #include "quorate/json.h"
 #include "quorate/logic/http/snapshot.h"
 #include "quorate/logic/status/metrics.h"
-#include "quorate/logic/status/screen.h"
+#include "quorate/logic/status/headline.h"
 #include "quorate/notify/sender.h"
 #include "quorate/programs.h"
 
@@ -53,14 +53,6 @@ static void put_json(struct collector *collector, const struct findings *finding
     collector->json = json;
 }
 
-static void put_summary(const struct facts *facts, struct q_buf *out)
-{
-    char summary[1024];
-
-    screen_summary(facts, summary, sizeof(summary));
-    text_append(out, "%s\n", summary);
-}
-
 /* Encodes the present answers for the HTTP process. Returns false without memory. */
 static bool put_snapshot(struct collector *collector, const struct findings *findings, struct q_buf *out)
 {
@@ -70,7 +62,7 @@ static bool put_snapshot(struct collector *collector, const struct findings *fin
 
     put_json(collector, findings, &parts[SNAPSHOT_JSON]);
     metrics_put(now, findings, false, &parts[SNAPSHOT_METRICS]);
-    put_summary(now, &parts[SNAPSHOT_SUMMARY]);
+    headline_put(now, findings, &parts[SNAPSHOT_SUMMARY]);
 
     snapshot.version = collector->version;
     snapshot.problem = findings_worst(findings) == SEVERITY_PROBLEM;

@@ -63,6 +63,12 @@ static void run_services(char **words)
     }
 }
 
+static void run_health(char **words)
+{
+    (void)words;
+    headline_put(&facts, &findings, &out);
+}
+
 static void run_doctor(char **words)
 {
     (void)words;
@@ -288,7 +294,8 @@ int main(int argc, char **argv)
                     {"json", run_json},       {"notify", run_notify},     {"silence", run_silence},
                     {"log", run_log},         {"can-stop", run_can_stop}, {"confirm-off", run_confirm_off},
                     {"join", run_join},       {"leave", run_leave},       {"set", run_set},
-                    {"restore", run_restore}, {"services", run_services}, {"history", run_history}};
+                    {"restore", run_restore}, {"services", run_services}, {"health", run_health},
+                    {"history", run_history}};
 
     words_set_command_style("`", "`");
     given_init();

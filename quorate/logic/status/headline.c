@@ -99,6 +99,29 @@ static void say_outage(const struct findings *findings, struct words down, struc
     }
 }
 
+/* Returns whether the worst news is that nodes have left without a shutdown, and the arbiter saw no split. */
+static bool is_crash(const struct facts *facts, const struct findings *findings)
+{
+    const struct finding *missing = findings_get(findings, "node_missing", NULL);
+
+    if (missing == NULL || missing->silenced || facts_missing_were_shut_down(facts) ||
+        vote_saw_split(facts) || facts_vote_is_forced(facts))
+        return false;
+    return is_first(findings, "node_missing") || is_first(findings, "service_pending");
+}
+
+static void say_crash(const struct facts *facts, const struct findings *findings, struct headline *headline)
+{
+    const char *cluster = facts->core.running.value[CONF_CLUSTER_NAME];
+    struct words missing = words_missing(&facts->core);
+
+    headline->state = HEADLINE_DEGRADED;
+    SAY(headline->text, "%s %s missing", missing.text, missing.count == 1 ? "is" : "are");
+    SAY(headline->cause, "%s%s has quorum%s.", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster,
+        outages_list(facts, STATES_UNSETTLED).count > 0 ? ", and waits for its services" : "");
+    cover(findings, "node_missing", headline);
+}
+
 static void find_for_node(const struct facts *facts, const struct findings *findings,
                           struct headline *headline)
 {
@@ -122,6 +145,8 @@ static void find_for_node(const struct facts *facts, const struct findings *find
         cover(findings, "node_missing", headline);
     } else if (down.count > 0) {
         say_outage(findings, down, headline);
+    } else if (is_crash(facts, findings)) {
+        say_crash(facts, findings, headline);
     } else {
         headline->state = findings->problems > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
         SAY(headline->text, "%s%s ", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster);
@@ -260,6 +285,15 @@ int headline_exit_status(const struct facts *facts, const struct findings *findi
 
     headline_find(facts, findings, &headline);
     return status == 0 && headline.state == HEADLINE_UNKNOWN ? 1 : status;
+}
+
+void headline_put(const struct facts *facts, const struct findings *findings, struct q_buf *out)
+{
+    struct headline headline;
+
+    headline_find(facts, findings, &headline);
+    text_append(out, "%s.%s%s\n", headline.text, headline.cause[0] != '\0' ? " " : "",
+                words_unmark(headline.cause));
 }
 
 void headline_details(const struct headline *headline, const struct findings *findings, unsigned index,

@@ -33,4 +33,7 @@ int headline_exit_status(const struct facts *facts, const struct findings *findi
 void headline_details(const struct headline *headline, const struct findings *findings, unsigned index,
                       char *text, size_t size);
 
+/* Appends the headline and its cause as one line of plain text. That is the answer of /health. */
+void headline_put(const struct facts *facts, const struct findings *findings, struct q_buf *out);
+
 #endif
