@@ -25,7 +25,7 @@ from lab.doctor import healthy_cluster, leave_alone, own_etc, quorate
 from lab.host import wait_gone
 from lab.our_device import our_cluster
 from lab.pacemaker import Pacemaker
-from lab.services import wait_says, wait_weights
+from lab.services import set_probe, wait_says, wait_weights
 from lab.wait import Failure, now_ns, pause_ms, wait_for
 
 _PORT = 5480
@@ -556,13 +556,15 @@ def test_page_states(lab):
     winner = ["good", runs, "n1 good: has vote"]
     loser = ["bad", stops, "n2 bad: no vote"]
     # The arbiter knows who has its vote, but not who has quorum.
-    holds = ["good", "Services probably run here"]
+    holds = ["good", ""]
     missing = ["unknown", "Switched off or cut off", "n2 unknown: unknown"]
     with Browser(lab.host("viewer", {"arb": _GUEST + 1}), first.url) as browser:
         _look(browser, first, "node-healthy", ("good", "alpha is healthy"), "good", both)
         assert "If n2 fails, n1 keeps quorum." in browser.text(), f"what if: {browser.text()}"
         assert "quorate silence one_link" not in browser.text(), "advice is not folded away"
         _look(browser, third, "arbiter-healthy", ("good", "alpha has the vote"), "good", holds + both[2:])
+        assert not browser.value("document.querySelector('#filter').checkVisibility()"), "one cluster needs no search"
+        assert browser.text().partition("Last 24 hours")[0].lower().count("has the vote") == 1
 
         cluster.partition([1], [2])
         _look(
@@ -571,7 +573,7 @@ def test_page_states(lab):
             "node-split-loser",
             ("bad", "n2 has no quorum"),
             "told",
-            ["told", "Services probably run there", "n1 told: has vote"],
+            ["told", "Services can run there", "n1 told: has vote"],
             loser,
         )
         browser.wait("the loss on the timeline", "document.querySelector('.track .bad') !== null")
@@ -665,8 +667,58 @@ def test_page_services(lab):
             ("bad", "voted for n2, because it runs the services"),
             "told",
             ["bad", "Too few votes", "n1 bad: no vote"],
-            ["told", "Services probably run there", "n2 told: has vote"],
+            ["told", "Services can run there", "n2 told: has vote"],
         )
+        browser.check_clean()
+
+
+def _plant_day(node, names):
+    """Writes the saved service log of an earlier boot: the last service was down for an hour, and nobody has recorded
+    the two hours before this boot."""
+    start_ms, minute_ms = int(time.time() - 25 * 3600) * 1000, 60000
+    lines = [(0, "begin"), *((0, f"running\t{name}\tn1") for name in names)]
+    lines += [(600, f"down\t{names[-1]}\t"), (660, f"running\t{names[-1]}\tn2"), (23 * 60, "alive")]
+    text = "".join(f"\n{start_ms} {start_ms + minute * minute_ms} {line}" for minute, line in lines)
+    node.host.run(["/usr/bin/install", "-D", "/dev/stdin", "/var/lib/quorate/service-events"], stdin=text, ok=True)
+
+
+_SERVICE_ROWS = """[...document.querySelectorAll("#services > .rows > li")].map((row) =>
+    [row.children[0].textContent, row.children[1].textContent,
+        [...row.querySelectorAll("i")].map((beat) => beat.className[0]).join("")])"""
+
+
+@pytest.mark.busy
+@pytest.mark.parametrize("count", [1, 5, 200])
+def test_page_lists_troubled_services_first(lab, count):
+    """Each service has a row with its state, its node and its last day. A long list is folded."""
+    _, cluster = our_cluster(lab)
+    one, names = cluster.nodes[1], [f"vm:{100 + i}" for i in range(count)]
+    broken = names[count // 2]
+    own_etc(one)
+    quorate(one, "silence", "pauses")
+    _plant_day(one, names)
+    answer = {
+        "manager": "Pacemaker",
+        "nodes": [{"name": "n1"}, {"name": "n2"}],
+        "services": [{"name": name, "node": "n2"} for name in names if name != broken],
+        "issues": [{"name": broken, "cause": "failed"}],
+    }
+    set_probe(one, f"echo '{json.dumps(answer)}'")
+    serve = Serve(lab, one.host, "arb", 1)
+    with Browser(lab.host("viewer", {"arb": _GUEST + 1}), serve.url) as browser:
+        group = ["good", "", "n1 good: has vote", "n2 good: has vote"]
+        browser.wait("the outage in its bar", "document.querySelector('.beats .bad:last-child') !== null", _NOTICED_S)
+        _look(browser, serve, f"node-{count}-services", ("bad", f"{broken} is down"), "good", group)
+        rows = browser.value(_SERVICE_ROWS)
+        assert len(rows) == min(count, 8)
+        assert rows[0][:2] == [broken, "Down"]
+        if count > 1:
+            assert rows[1][:2] == [names[-1], "Running on n2"]
+            assert re.fullmatch("g+b{2,3}g+u{4,6}g?", rows[1][2])
+        assert ("Other services (192)" in browser.text()) == (count == 200)
+        status, _, text = serve.ask("health")
+        assert status == 503 and text.startswith(f"{broken} is down.")
+        assert serve.metrics()[f'quorate_service_state{{service="{broken}",state="down"}}'] == "1"
         browser.check_clean()
 
 
