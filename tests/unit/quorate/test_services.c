@@ -188,10 +188,11 @@ TEST(service_still_running_without_quorum_is_reported_as_running)
     static const struct {
         const char *policy, *db, *wanted;
     } cases[] = {
-        {"stop", "", "should stop its services, but still runs db."},
+        {"stop", "", "should stop its services, but db may still be running."},
         {"demote", "", "Promoted services here are demoted"},
-        {"demote", ", 'promoted': true", "should stop or demote its services, but still runs db (promoted)."},
-        {"demote", ", 'unmanaged': true", "but still runs db."},
+        {"demote", ", 'promoted': true",
+         "should stop or demote its services, but db (promoted) may still be running."},
+        {"demote", ", 'unmanaged': true", "but db may still be running."},
     };
 
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {

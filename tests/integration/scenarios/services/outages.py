@@ -9,7 +9,7 @@ from lab import admin, doctor, pacemaker
 from lab.pacemaker import FENCE_DEVICE, PLAIN, PROMOTABLE, Pacemaker
 from lab.programs import program
 from lab.services import WAIT_S, wait_says
-from lab.wait import wait_for
+from lab.wait import pause_ms, wait_for
 
 _PROBE = "/usr/libexec/quorate-services"
 
@@ -49,8 +49,24 @@ def test_outage_with_endless_retries(lab):
     _, _, one, _ = _start(lab, PLAIN, {"start-failure-is-fatal": "false"})
     _run(one, "crm_resource -r db -p op_sleep -v 1")
     _run(one, "crm_resource -r db -p state -v /missing/state")
-    wait_says(one, "db has just failed on")
+    wait_says(one, "db has failed on")
     wait_for("the outage", lambda: "db keeps failing on" in doctor.quorate(one, "status").out, 3 * WAIT_S)
+
+
+def test_slow_start_is_an_outage_unless_it_is_accepted(lab):
+    """db needs 170 s to start. Only n2 has accepted that, and it is not healthy meanwhile either."""
+    _, manager, one, two = _start(lab, _with_operation('name="start" interval="0" timeout="10min"'))
+    doctor.own_etc(two)
+    admin.quorate(two, "silence", "service_pending", "db")
+    _run(one, "crm_resource -r db --meta -p target-role -v Stopped")
+    wait_for("db to stop", lambda: not manager.runs_on(2), WAIT_S)
+    _run(one, "crm_resource -r db -p op_sleep -v 170")
+    _run(one, "crm_resource -r db --meta -d target-role")
+    wait_says(one, "is starting db")
+    pause_ms(130000)
+    wait_says(one, "db is down.", "quorate silence service_pending db")
+    admin.quorate(two, status=1, says=["waits for its services", "is starting db"])
+    wait_says(one, "db went down.", "db runs again on n2", command="log")
 
 
 def test_outage_without_manager(lab):

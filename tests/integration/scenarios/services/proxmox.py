@@ -110,7 +110,7 @@ def test_proxmox_ha_never_ran(lab):
     proxmox.start_guest(one, "vm:100")
     proxmox.write({"ha/resources.cfg": "vm: 100\n", "ha/manager_status": ""})
     for node in (one, two):
-        doctor.wait_finding(node, "no_takeover", "vm:100 is not managed")
+        doctor.wait_finding(node, "no_takeover", "vm:100 is unmanaged")
     proxmox.write({"ha/resources.cfg": "vm: 100\n\tstate ignored\n"})
     doctor.wait_gone(one, "no_takeover")
     proxmox.write({"ha/resources.cfg": "vm: 100\n", "ha/manager_status": {"service_status": {}}})
