@@ -651,10 +651,12 @@ def test_page_services(lab):
     """The README's picture: the vote goes to the node that runs the service, although its ID is higher."""
     lab.arbiter()
     cluster = healthy_cluster(lab, links=1)
-    one = cluster.nodes[1]
-    own_etc(one)
-    quorate(one, "silence", "pauses")
-    serve = Serve(lab, one.host, "arb", 1)
+    one, two = cluster.nodes.values()
+    for node in (one, two):
+        own_etc(node)
+        quorate(node, "silence", "pauses")
+    _plant_day(two, ["db"])
+    serve, winner = Serve(lab, one.host, "arb", 1), Serve(lab, two.host, "arb", 2)
     Pacemaker(cluster, on=2)
     with Browser(lab.host("viewer", {"arb": _GUEST + 1}), serve.url) as browser:
         wait_weights(cluster, 1, 1001)
@@ -669,6 +671,17 @@ def test_page_services(lab):
             ["bad", "Too few votes", "n1 bad: no vote"],
             ["told", "Services can run there", "n2 told: has vote"],
         )
+        assert browser.value(_SERVICE_ROWS)[0][:2] == ["db", "Unknown"]
+        _look(
+            browser,
+            winner,
+            "node-services-winner",
+            ("warn", "has quorum"),
+            "good",
+            ["unknown", "Was running when the cluster split", "n1 unknown: unknown"],
+            ["good", "Services can run here", "n2 good: has vote"],
+        )
+        assert browser.value(_SERVICE_ROWS)[0][:2] == ["db", "Running on n2"]
         browser.check_clean()
 
 
