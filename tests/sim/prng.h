@@ -29,14 +29,14 @@ static inline void prng_seed(struct prng *prng, uint64_t seed)
     (void)prng_next(prng);
 }
 
-/* 0 .. below - 1; `below` > 0. */
+/* Returns a number from 0 to below - 1. `below` must not be 0. */
 static inline uint32_t prng_below(struct prng *prng, uint32_t below)
 {
     assert(below > 0);
     return (uint32_t)(((prng_next(prng) >> 32) * below) >> 32);
 }
 
-/* low .. high, both included. */
+/* Returns a number from `low` to `high`, inclusive. */
 static inline uint32_t prng_between(struct prng *prng, uint32_t low, uint32_t high)
 {
     assert(low <= high);

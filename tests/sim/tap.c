@@ -150,7 +150,7 @@ static void test_determinism(uint64_t first, uint64_t last)
         campaign_guard(&world, seed);
         scenario_run(&world, seed, false);
         hash = world.hash;
-        scenario_run(&world, seed, true); /* the timeline must not matter either */
+        scenario_run(&world, seed, true); /* tracing must not change the hash */
         different += world.hash != hash;
     }
     world_fini(&world);
@@ -236,7 +236,10 @@ static void test_core_mutation(const char *mutation, uint64_t within)
     test_mutation_from(mutation, CORES_REAL, 1, within, false);
 }
 
-/* The broken rules of model/model.pml. The search for a rare one begins where it last found it. */
+/*
+ * Tests the same mutations as model/model.pml. The search for a rare one starts at the seed that last showed
+ * it.
+ */
 static void test_halves_mutations(void)
 {
     test_halves_mutation("not_recorded", 1);
@@ -306,7 +309,7 @@ static void test_mutations(bool is_short)
         test_core_mutation("recovered", 400);
         test_core_mutation("device_gone", 1000);
         test_core_mutation("consensus_wait", 2000);
-        /* One seed in thousands shows these: the search begins where it last found one. */
+        /* Only one seed in thousands shows these, so each search starts at the seed that last did. */
         test_several_mutation_from("overtaking", 5807, 30000);
         test_mutation_from("told_ring", CORES_MODELLED, 12235, 30000, false);
         test_mutation_from("lease_start", CORES_MODELLED, 11061, 30000, true);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The simulator's part of CI, in TAP: fixed seeds, canonical decisions, determinism, mutations. */
+/*
+ * The simulator's tests for CI, reported in TAP: fixed seeds, canonical scenarios, determinism and mutations.
+ */
 #ifndef QUORATE_TESTS_SIM_TAP_H
 #define QUORATE_TESTS_SIM_TAP_H
 
-/* Exit status. */
+/* Runs the tests, and returns the exit status. */
 int tap_run(void);
 
 #endif

@@ -10,7 +10,7 @@
 #include "tests/sim/cluster/disk.h"
 #include "tests/sim/cluster/node.h"
 
-#define ADMIN_WAIT_MS 60000 /* the administrator sits out a wait of this length */
+#define ADMIN_WAIT_MS 60000 /* the administrator lets a wait of this length run out */
 
 /* The administrator also confirms that earlier arbiters are gone for good. */
 static void note_confirmation(struct node *node)
@@ -52,13 +52,13 @@ void admin_confirm_off_on(struct node *peer, struct node *node)
     }
 }
 
-/* Whether the node can renew a lease, or give it up. */
+/* Returns whether the node is down or cut off from the arbiter, and so can neither renew nor end a lease. */
 static bool is_absent(const struct node *node)
 {
     return !node_responds(node) || !node->path_to_arbiter || !node->path_to_device;
 }
 
-/* True at the first call for these two nodes. */
+/* Powers off `absent`, and confirms that on `node`. Returns true at the first call for these two nodes. */
 static bool switch_off_for(struct node *node, struct node *absent)
 {
     bool is_first = !(node->attended & node_bit(absent));
@@ -69,7 +69,10 @@ static bool switch_off_for(struct node *node, struct node *absent)
     return is_first;
 }
 
-/* A promise also outlives a longer node list, until all nodes of that list have been in one ring. */
+/*
+ * Switches off the nodes that a node waits for because of its promise. If the node list has grown, the
+ * promise lasts until all listed nodes have been in one ring.
+ */
 static bool attend_promise(struct node *node)
 {
     struct sim_cluster *cluster = node->cluster;
@@ -105,7 +108,10 @@ static bool attend_refusal(struct node *node)
     return switch_off_for(node, &node->cluster->nodes[index]);
 }
 
-/* The current nodes may yet arrive. If they run but cannot win, they have to be stopped too. */
+/*
+ * Helps a node that is refused as stale. Waits a while for the nodes with current data, and then switches
+ * them off, even if they are running.
+ */
 static bool attend_stale(struct node *node)
 {
     bool waits = false;

@@ -5,11 +5,16 @@
 
 #include "tests/sim/cluster/world.h"
 
-/* On the arbiter, and on another node. */
+/* Confirms on the arbiter that `node` is off. */
 void admin_confirm_off(struct node *node);
+
+/* Confirms on `peer` that `node` is off. Uses the arbiter instead if `peer` runs upstream's device. */
 void admin_confirm_off_on(struct node *peer, struct node *node);
 
-/* After the last fault: ends the waits for absent nodes. True: one is sat out, or was ended now. */
+/*
+ * Deals with nodes that wait for absent nodes after the last fault. Returns true if the administrator has
+ * just ended such a wait, or is letting it run out.
+ */
 bool admin_attend(struct sim_cluster *cluster);
 
 #endif

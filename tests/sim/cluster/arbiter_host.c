@@ -14,7 +14,7 @@
 #include "tests/sim/cluster/owner_host.h"
 #include "tests/sim/cluster/scenario_halves.h"
 
-#define SEND_QUEUE_MAX 256 /* pieces; what the daemon counts are messages */
+#define SEND_QUEUE_MAX 256 /* in chunks; the real daemon counts messages */
 
 void arbiter_host_init(struct arbiter_host *host, struct world *world)
 {
@@ -233,7 +233,9 @@ static void write_record(struct arbiter_host *host, int index, const uint8_t *by
     host->record_sizes[index] = size;
 }
 
-/* a: cluster id, b: generation, c: result and the life it belongs to */
+/*
+ * Reports the result of a write. `a` is the cluster's ID, `b` the generation, `c` host->life << 8 | result.
+ */
 static void on_persisted(const struct occurrence *occurrence)
 {
     struct arbiter_host *host = occurrence->who;
@@ -274,7 +276,7 @@ static bool persist(struct arbiter_host *host, const struct arbiter_action *acti
         write_record(host, index, actions_bytes(&host->actions, action->data), action->data.size);
         NOTE(host->world, NULL, "record of c%d written", index);
     }
-    if (arbiter_host_dies_here(host)) { /* written, but nobody knows */
+    if (arbiter_host_dies_here(host)) { /* a crash after the write, but before its result is reported */
         return false;
     }
     schedule_add(&host->world->schedule,
@@ -286,8 +288,8 @@ static bool persist(struct arbiter_host *host, const struct arbiter_action *acti
 /* ---- starting ------------------------------------------------------------------------------------------ */
 
 /*
- * Incomplete knowledge stays incomplete, however often the daemon restarts, until all unknown votes have
- * certainly ended: only then may the state directory be marked complete. a: life
+ * Marks the state directory as complete, once all votes that the arbiter may not know of have ended. A
+ * restart before then starts the wait again. `a` is host->life.
  */
 static void on_knowledge_whole(const struct occurrence *occurrence)
 {
@@ -529,7 +531,7 @@ void arbiter_host_step(struct arbiter_host *host, struct arbiter_event *event, c
     actions_reset(&host->actions);
     arbiter_step(host->arbiter, event, &host->actions);
     if (campaign_mutation() == NULL) {
-        arbiter_check(host->arbiter); /* a broken rule is for our own checkers to find */
+        arbiter_check(host->arbiter); /* skipped under a mutation, which the simulator's checks must find */
     }
     check_restart(host, event);
     for (size_t i = 0; i < host->actions.count; i++) {

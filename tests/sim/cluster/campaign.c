@@ -198,7 +198,7 @@ void campaign_print_timeline(const struct world *world, size_t lines, int cluste
     }
 }
 
-/* The cluster that a failure names, -1 if none. */
+/* Returns the cluster that a failure names, -1 if none. */
 static int cluster_named(const char *failure)
 {
     const char *at = strstr(failure, " c");

@@ -17,7 +17,7 @@
 #include "tests/sim/cluster/scenario.h"
 
 #define TICK_MS 20
-#define AFTER_RETURN_MS 120 /* from one connection let through to the next */
+#define AFTER_RETURN_MS 120 /* the delay between the reconnections of two devices */
 #define NODES_MAX 4
 #define TIMEOUT_MS 2500
 #define RESTART_MS 300
@@ -25,10 +25,14 @@
 
 enum kind {
     KIND_PARTITION, /* the arbiter dies while it decides a fresh split */
-    KIND_RESTART,   /* it is restarted during a settled split, and dies again while it decides that */
-    KIND_UNDERDOG,  /* the same, where the side that holds the votes would lose the tie-breaker */
-    KIND_RIDE, /* it is restarted twice in quick succession during a settled split: nobody is to notice */
-    KIND_LAST  /* the same, after the other nodes have crashed in turn and their grants have ended */
+    /* The arbiter restarts during a settled split, and dies again while it decides. */
+    KIND_RESTART,
+    /* Like KIND_RESTART, but the side with the vote would lose the tie-breaker. */
+    KIND_UNDERDOG,
+    /* The arbiter restarts twice in quick succession during a settled split. No node may lose quorum. */
+    KIND_RIDE,
+    /* Like KIND_RIDE, after all other nodes have crashed and their grants have ended. */
+    KIND_LAST
 };
 
 static const struct family {
@@ -36,8 +40,8 @@ static const struct family {
     enum kind kind;
     unsigned nodes;
     enum wire_algorithm algorithm;
-    bool agent; /* ours, else upstream devices */
-    bool real;  /* the real core */
+    bool agent; /* the nodes run our device, not upstream's */
+    bool real;  /* the nodes run the real core, not the model */
 } families[] = {
     {"S2 two nodes partitioned, ffsplit, upstream devices", KIND_PARTITION, 2, WIRE_ALGORITHM_FFSPLIT, false,
      false},
@@ -82,19 +86,19 @@ static bool is_ride(const struct family *family)
 struct run {
     struct world *world;
     const struct family *family;
-    uint64_t point; /* of the part under test; 0: none */
+    uint64_t point; /* the crash point, counted from begin_test(); 0: no crash */
     enum arbiter_crash crash_kind;
-    unsigned order[NODES_MAX]; /* of return */
+    unsigned order[NODES_MAX]; /* the order in which the nodes reconnect */
 
     bool testing; /* the part under test has begun */
     uint64_t base_points;
-    uint64_t points; /* it has */
+    uint64_t points; /* how many crash points the part under test has */
     unsigned crashes_seen;
     unsigned returned; /* how many of `order` have been let through since the last crash */
     uint64_t next_return_ms;
     uint64_t good_since_ms;
     const struct node *holder; /* who must be served first after the restart; NULL: anybody */
-    const struct node *rider;  /* in a ride: one of those who depend on the vote */
+    const struct node *rider;  /* a node that must keep quorum through quick restarts */
 };
 
 static struct sim_cluster *cluster_of(const struct run *run)
@@ -208,10 +212,10 @@ static void check_first_served(struct run *run)
                    "after the restart node %u is served before node %u, which held a vote",
                    world->first_ack->id, run->holder->id);
     }
-    run->holder = NULL; /* the first ACK is out */
+    run->holder = NULL; /* only the first ACK after a restart is checked */
 }
 
-/* Until all nodes that must be quorate have been so for `quiet_ms`. */
+/* Runs until all nodes that must be quorate have been so for `quiet_ms`. */
 static bool run_until_good(struct run *run, uint32_t quiet_ms)
 {
     struct world *world = run->world;
@@ -319,7 +323,7 @@ static void begin_test(struct run *run)
     host->crash_at_point = run->point > 0 ? host->points + run->point : 0;
 }
 
-/* True: it succeeded. */
+/* Runs one case from start to end. Returns true if it passed. */
 static bool run_case(struct run *run, bool tracing)
 {
     struct world *world = run->world;
@@ -384,7 +388,7 @@ static bool try_one(struct run *run, struct canon_result *result, bool verbose)
     return good;
 }
 
-/* The next permutation in lexical order; false after the last. */
+/* Advances to the next permutation in lexical order; false after the last. */
 static bool next_order(unsigned *order, unsigned count)
 {
     unsigned i = count - 1;
@@ -420,7 +424,7 @@ void canon_run_one(size_t index, unsigned stride, struct canon_result *result)
 {
     static struct world world;
     struct run run = {.world = &world, .family = &families[index]};
-    bool ride = is_ride(&families[index]); /* everybody comes back when it likes */
+    bool ride = is_ride(&families[index]); /* then the order of reconnection is not forced */
     uint64_t turn = 0;
 
     memset(result, 0, sizeof *result);

@@ -17,15 +17,18 @@
 struct canon_result {
     const char *name;
     uint64_t runs;
-    uint64_t points; /* at which the arbiter was killed */
+    uint64_t points; /* the number of points at which the arbiter can be killed */
     bool good;
     char failure[900];
 };
 
 size_t canon_count(void);
-/* Runs one family: all orders, every `stride`-th point (1: all). Prints the timeline of failures. */
+/*
+ * Runs one family of scenarios, with every order of reconnection and every `stride`-th crash point. Prints
+ * the timeline of a failure.
+ */
 void canon_run_one(size_t index, unsigned stride, struct canon_result *result);
-/* All families and points, with a line for each on stdout. */
+/* Runs all families with all crash points, and prints a line for each family. */
 bool canon_run(void);
 
 #endif

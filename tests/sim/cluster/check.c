@@ -17,8 +17,8 @@
 /* ---- the ledger ---------------------------------------------------------------------------------------- */
 
 /*
- * votequorum withdraws a vote when its message has gone round, in a new ring if need be:
- * docs/design/safety.md assumes this.
+ * The longest time that votequorum may need to withdraw a vote, as docs/design/safety.md assumes. Its message
+ * has to go round the ring, which may have to form anew first.
  */
 #define RING_FORMED_MS 30000
 
@@ -27,7 +27,9 @@ static uint64_t later(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-/* How long, as seen by the arbiter, an ACK given to this node may be in force. SIM_NEVER while connected. */
+/*
+ * Returns until when the arbiter must assume that this node's ACK is in force; SIM_NEVER if no end is known.
+ */
 static uint64_t ledger_end_ms(const struct node *node)
 {
     const struct cluster_settings *settings = &node->cluster->settings;
@@ -55,7 +57,7 @@ bool ledger_in_force(const struct node *node)
     return node->ledger.held && node->world->now_ms < ledger_end_ms(node);
 }
 
-/* Algorithm test and the upstream timing make no promises about order and safety. */
+/* Returns whether safety is not guaranteed: with the algorithm "test", or if the arbiter is not strict. */
 static bool promises_nothing(const struct sim_cluster *cluster)
 {
     return cluster->settings.algorithm == WIRE_ALGORITHM_TEST || !cluster->world->hosts[0].settings.strict;
@@ -84,7 +86,7 @@ static bool contradict(const struct node *one, const struct node *other)
            (left->membership != right->membership || !wire_ring_id_equal(left->ring, right->ring));
 }
 
-/* The arbiter has received or lost something: do its reports contradict each other? */
+/* Updates cluster->contradiction_ms after the arbiter has received a report or lost a connection. */
 static void follow_reports(struct sim_cluster *cluster)
 {
     bool any = false;
@@ -101,7 +103,10 @@ static void follow_reports(struct sim_cluster *cluster)
     }
 }
 
-/* The arbiter uses the longest interval of the nodes connected when a contradiction begins. */
+/*
+ * Returns a lower bound for the interval that the arbiter uses when reports contradict each other. The
+ * arbiter itself takes the longest interval among the connected nodes.
+ */
 static uint32_t shortest_heartbeat_ms(const struct sim_cluster *cluster)
 {
     uint32_t shortest_ms = UINT32_MAX;
@@ -169,7 +174,8 @@ void check_on_received(struct conn *conn, const struct wire_message *message)
             ledger->ring = message->u.node_list.ring_id;
             ledger->heuristics = message->u.node_list.heuristics;
             ledger->held = ledger_in_force(node); /* a grant that has ended does not begin again */
-            ledger->stuck_until_ms = 0;           /* for this ring it has yet to be told, and to confirm */
+            /* The node has yet to get and confirm a NACK for this ring. */
+            ledger->stuck_until_ms = 0;
         } else if (message->u.node_list.list_type == WIRE_LIST_QUORUM) {
             on_quorum_list(ledger, message->u.node_list.quorate);
         } else {
@@ -229,7 +235,7 @@ static void check_order(const struct node *winner)
             continue;
         }
         if (winner->ledger.config != 0 && !(winner->ledger.config & node_bit(other))) {
-            continue; /* removed from the configuration: the administrator answers for its being down */
+            continue; /* the administrator guarantees that a removed node is down */
         }
         world_fail(winner->world, "ORDER", "%s: node %u of {%s} gets ACK while node %u may still hold one%s",
                    cluster->name, winner->id, mask_text(cluster, members, text), other->id,
@@ -252,7 +258,10 @@ static bool is_plain_split(const struct node *node)
     return node->cluster->contradiction_ms == 0 && 2 * mask_count(own->membership) == mask_count(own->config);
 }
 
-/* A NACK must not take the vote from a half while a disconnected node of that half holds its rival up. */
+/*
+ * Checks STAY: a half must not lose the vote while its rival would still have to wait for the lease of one of
+ * the half's disconnected nodes.
+ */
 static void check_stay(const struct node *node, const struct wire_vote_message *nack)
 {
     const struct ledger *own = &node->ledger;
@@ -327,7 +336,7 @@ void check_on_sent(struct conn *conn, const struct wire_message *message)
     struct node *node = conn->node;
 
     if (conn->host->is_evicted) {
-        return; /* it will never leave: check_on_proof */
+        return; /* check_on_proof() verifies that this message never leaves */
     }
     if (conn->host->owner != NULL && conn->introduced && store_serving(node->cluster) != conn->host &&
         !node->world->only_safety) {
@@ -375,7 +384,7 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
     struct node *node = conn->node;
     struct ledger *ledger = &node->ledger;
 
-    /* what has ended does not begin again with the end of a connection */
+    /* Closing the connection must not revive a grant that has already ended. */
     ledger->held = ledger_in_force(node);
 
     /*
@@ -408,8 +417,8 @@ void check_on_node_off(struct node *node)
 }
 
 /*
- * NACKs confirmed without effect are not on record: after a restart a lease must do (docs/design/safety.md,
- * "Known gaps").
+ * The arbiter's record does not say which nodes have confirmed a NACK but are still quorate. So after a
+ * restart it need only wait for their leases (docs/design/safety.md, "Known gaps").
  */
 void check_on_arbiter_start(struct world *world)
 {
@@ -426,7 +435,7 @@ void check_on_arbiter_start(struct world *world)
 
 /* ---- several arbiters ---------------------------------------------------------------------------------- */
 
-/* Its answers prolong nothing any more. What nodes tell it remains true, until another takes the cluster. */
+/* An evicted arbiter's answers renew no lease. The nodes' reports to it count until another takes over. */
 void check_on_eviction(struct arbiter_host *host)
 {
     host->is_evicted = true;
@@ -434,7 +443,7 @@ void check_on_eviction(struct arbiter_host *host)
         struct node *node = host->slots[i] != NULL ? host->slots[i]->node : NULL;
 
         if (node != NULL && node->ledger.conn == host->slots[i] && !node->ledger.gone) {
-            node->ledger.held = ledger_in_force(node); /* what has ended does not begin again */
+            node->ledger.held = ledger_in_force(node); /* do not revive a grant that has ended */
             node->ledger.gone = true;
             node->ledger.end_ms = 0;
         }
@@ -486,11 +495,11 @@ void check_on_record(const struct sim_cluster *cluster)
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct node *node = &cluster->nodes[i];
 
-        /* As in ORDER. docs/design/safety.md assumes that a node is stopped before it is removed. */
+        /* As for ORDER, skip a removed node: docs/design/safety.md assumes that it was stopped first. */
         if (node->ledger.gone && !node->up && !(cluster->config & node_bit(node))) {
             continue;
         }
-        /* Of votes from before the record was begun nobody can know, and the record says so. */
+        /* A record that is missing or marked incomplete need not name the holders of earlier votes. */
         if (ledger_in_force(node) && !(readable && names(&record, node->id)) &&
             !(node->ledger.gone && (!readable || record.incomplete))) {
             world_fail(cluster->world, "RECORD", "%s: node %u may hold a vote, and is not on record",
@@ -505,8 +514,8 @@ void check_on_record(const struct sim_cluster *cluster)
 /* ---- safety -------------------------------------------------------------------------------------------- */
 
 /*
- * votequorum itself has just turned a withdrawn vote on again (docs/spec/observed.md). No arbiter can prevent
- * it; the next poll ends it.
+ * Returns whether votequorum itself has just turned a withdrawn vote on again (docs/spec/observed.md). No
+ * arbiter can prevent it; the next poll ends it.
  */
 static bool has_relapsed(const struct node *node)
 {
@@ -515,8 +524,8 @@ static bool has_relapsed(const struct node *node)
 }
 
 /*
- * This node is quorate only by the vote of an upstream device that was killed or paused,
- * or (2nodelms) has no connection, and all documented bounds for such a vote have passed.
+ * Returns whether this node is quorate only by the vote of an upstream device that was killed or paused, or
+ * (2nodelms) has no connection, and all documented bounds for such a vote have passed.
  */
 static bool is_excused(const struct node *node)
 {
@@ -524,8 +533,8 @@ static bool is_excused(const struct node *node)
 }
 
 /*
- * Upstream cores let a new node stand in for one that has not yet read of it. That side is then quorate
- * without the arbiter (docs/design/safety.md, "Nodes that are added during a partition").
+ * Returns whether the node is quorate without the arbiter, with a new member that the rival's node list
+ * lacks. Upstream's core allows that (docs/design/safety.md, "Nodes that are added during a partition").
  */
 static bool has_stand_in(const struct node *node, const struct node *rival)
 {
@@ -544,7 +553,7 @@ static void check_pair(struct sim_cluster *cluster, const struct node *one, cons
     }
     if (has_relapsed(one) || has_relapsed(other) || has_stand_in(one, other) || has_stand_in(other, one)) {
         cluster->world->core_defects++;
-        cluster->dirty = true; /* the excuse ends with time alone */
+        cluster->dirty = true; /* check again later, because the excuse can expire */
         return;
     }
     if (is_excused(one) || is_excused(other)) {
@@ -556,8 +565,7 @@ static void check_pair(struct sim_cluster *cluster, const struct node *one, cons
                mask_text(cluster, other->members, text2));
 }
 
-/* Its votequorum waits for a vote on a new ring, and meanwhile shows "quorate", the answer for the former
- * one. */
+/* Returns whether the node still shows its old ring's quorum while votequorum waits for the device's vote. */
 static bool is_frozen(const struct node *node)
 {
     return node_responds(node) && node->ops->ours && node->view.sync_waiting && node->view.quorate;

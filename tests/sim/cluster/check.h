@@ -23,22 +23,31 @@
 
 #include "tests/sim/cluster/world.h"
 
-/* After every event. */
+/* Checks the safety rules. Call it after every event. */
 void check_safety(struct world *world);
 
-/* The arbiter has received this, or is about to send it. */
+/* Updates the ledger with a message that the arbiter has received. */
 void check_on_received(struct conn *conn, const struct wire_message *message);
+
+/* Checks a message that the arbiter is about to send, and updates the ledger. */
 void check_on_sent(struct conn *conn, const struct wire_message *message);
 void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbiter);
 void check_on_arbiter_start(struct world *world);
 /* The administrator has confirmed that this node is off, and the arbiter accepts that. */
 void check_on_node_off(struct node *node);
 
-/* Several arbiters: one's key was deleted: what it does from now on is void; a record names another one;
- * something leaves for a node; the record was written. */
+/*
+ * Notes that an arbiter's key was deleted from the shared store. Nothing that it decides from now on counts.
+ */
 void check_on_eviction(struct arbiter_host *host);
+
+/* Notes that another arbiter has taken the cluster over. */
 void check_on_takeover(struct sim_cluster *cluster);
+
+/* Checks PROOF when a message leaves. `was_evicted` is the arbiter's state when it produced the message. */
 void check_on_proof(const struct conn *conn, bool was_evicted);
+
+/* Checks RECORD against the cluster's record in the shared store. */
 void check_on_record(const struct sim_cluster *cluster);
 
 /* Whether the arbiter must still expect this node's vote to be in force. */

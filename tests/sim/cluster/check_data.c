@@ -6,8 +6,10 @@
 #include "common/base/fields.h"
 #include "common/base/printable.h"
 
-#define UNPROTECTED_MS 10000 /* after a partition has got the vote */
-#define RECORDED_MS 5000     /* more than an echo and a write take */
+/* Writes in this time after a partition has got the vote are not protected. */
+#define UNPROTECTED_MS 10000
+/* The arbiter has surely updated its record after this time, which covers an echo and a write. */
+#define RECORDED_MS 5000
 
 static uint32_t version_of(const struct sim_cluster *cluster, node_mask nodes)
 {
@@ -26,7 +28,7 @@ static void give_version(struct sim_cluster *cluster, node_mask nodes, uint32_t 
     }
 }
 
-/* All members are still in the node's ring. */
+/* Returns whether all members are still in the node's ring. */
 static bool ring_is_intact(const struct node *node)
 {
     for (node_mask rest = node->members; rest != 0; rest &= rest - 1) {
@@ -39,7 +41,7 @@ static bool ring_is_intact(const struct node *node)
     return true;
 }
 
-/* These nodes run, so the others may be refused from `stale_ms` on. */
+/* Notes that all nodes outside `running` may be refused as stale from `stale_ms` on. */
 static void leave_others_out(struct sim_cluster *cluster, node_mask running, uint64_t stale_ms)
 {
     for (node_mask rest = cluster_all(cluster) & ~running; rest != 0; rest &= rest - 1) {
@@ -57,7 +59,7 @@ static bool has_ack(const struct node *node)
            wire_ring_id_equal(ledger->verdict_ring, node->ring);
 }
 
-/* One write for each ring is enough: the first that is protected. */
+/* Lets the node write a new version, once per ring, as soon as the arbiter must protect that write. */
 static void write_data(struct node *node)
 {
     struct sim_cluster *cluster = node->cluster;
@@ -87,7 +89,10 @@ static void replicate(struct node *node)
                  needs_no_vote ? cluster->data.version : version_of(cluster, node->members));
 }
 
-/* The design's doubts, and nodes that say otherwise. */
+/*
+ * Returns whether the data is no longer protected: records were lost, a disk was bad, a node was removed, or
+ * a node has switched without_arbiter off.
+ */
 static bool is_in_doubt(const struct sim_cluster *cluster)
 {
     bool any = cluster->world->records_lost || cluster->world->hosts[0].disk_faults.has_been_bad;
@@ -152,7 +157,7 @@ void data_on_confirm_off(struct node *node)
     node->cluster->data.winner.current = 0;
 }
 
-/* The arbiter may yet lose the write that makes this node current. */
+/* Marks a node as current. This is provisional, because the arbiter may yet lose the write of its record. */
 static void make_current(struct node *node, const struct conn *conn)
 {
     node->data.current_until_ms = SIM_NEVER;
@@ -191,7 +196,7 @@ static void note_winner(const struct conn *conn)
         may_be_stale =
             may_be_stale && !((nodes & node_bit(node)) && node->data.current_until_ms == SIM_NEVER);
     }
-    if (may_be_stale) { /* it displaces the current nodes for good */
+    if (may_be_stale) { /* a stale winner replaces the current nodes for good */
         winner->current = 0;
     }
 }

@@ -8,16 +8,20 @@
 
 #include "tests/sim/cluster/world.h"
 
-/* After each occurrence: nodes replicate and write. */
+/* Lets the nodes replicate and write their data. Call it after every event. */
 void data_follow(struct sim_cluster *cluster);
-/* All listed nodes have been served together for a while, so the setting must have come into force. */
+/*
+ * Notes that all listed nodes have had the vote together for a while, so "stale_node: wait" must be in force.
+ */
 void data_on_all_served(struct sim_cluster *cluster);
 /* An administrator confirms on this node that another one is off, and so accepts the loss of its data. */
 void data_on_confirm_off(struct node *node);
-/* The arbiter sends a VOTE_INFO. */
+/* Checks STALE and CURRENT when the arbiter sends a VOTE_INFO. */
 void data_on_verdict(const struct conn *conn, const struct wire_message *message);
-/* The arbiter has received this message, or the clean shutdown of this connection. */
+/* Notes whether a device reports a promoted service in a message to the arbiter. */
 void data_on_received(const struct conn *conn, const struct wire_message *message);
+
+/* Notes a device's clean shutdown, which may make the previous nodes current again. */
 void data_on_shutdown(const struct conn *conn);
 
 #endif

@@ -6,7 +6,7 @@
 
 /* ---- recovery ------------------------------------------------------------------------------------------ */
 
-/* Nodes of one colour, and those of them that talk to the arbiter. */
+/* One partition: all its nodes, and the nodes among them that reach the arbiter. */
 struct side {
     node_mask all;
     node_mask reach;
@@ -50,7 +50,7 @@ static bool all_quorate(const struct sim_cluster *cluster, node_mask nodes)
     return true;
 }
 
-/* Sides of which exactly one must be served, if there are any. */
+/* Reduces `sides` to the partitions that could win, and returns their number. One of them must be quorate. */
 static unsigned candidates(const struct sim_cluster *cluster, struct side *sides, unsigned count)
 {
     unsigned configured = mask_count(cluster->config);
@@ -124,7 +124,7 @@ static int score_of(const struct sim_cluster *cluster, const struct side *side)
     return score;
 }
 
-/* The side with the tie-breaker's node, else the lowest node that reports. */
+/* Returns the side with the tie-breaker's node, or else the side with the lowest node that reports. */
 static const struct side *break_tie(const struct sim_cluster *cluster, const struct side *sides,
                                     unsigned count)
 {

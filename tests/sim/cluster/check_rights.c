@@ -11,7 +11,7 @@ static uint64_t end_of(uint64_t from_ms, uint32_t seconds)
     return seconds == WIRE_FOREVER_S ? SIM_NEVER : from_ms + (uint64_t)seconds * 1000;
 }
 
-/* The extended lease that a VOTE_INFO grants; 0: none. */
+/* Returns the extended lease that a VOTE_INFO grants; 0: none. */
 static uint32_t offer_of(const struct wire_message *message)
 {
     bool is_offer = message->u.vote.vote == WIRE_VOTE_ACK && (message->present & WIRE_HAS_EXTENDED) != 0;
@@ -148,8 +148,8 @@ static void limit(struct rights *rights, uint32_t seconds)
 }
 
 /*
- * The lease runs from the sending of the newest answered request. That was before now, and at most an
- * ordinary lease ago, or the agent would have closed the connection.
+ * The lease runs from when the agent sent the newest request that was answered. That was at most one ordinary
+ * lease ago, or the agent would have closed the connection.
  */
 void rights_on_message(struct node *node, const struct wire_message *message, uint32_t lease_ms)
 {
@@ -213,14 +213,17 @@ static bool has_promised(const struct node *node)
     return node->disk.stored.promise != 0 || node->disk.damaged;
 }
 
-/* It would cast YES in a ring of its own, without asking anybody. */
+/* Returns whether the node is elected or has an extended lease, and so may cast YES without the arbiter. */
 static bool has_right(const struct node *node)
 {
     return node->device != NULL && node->ring_state != RING_DOWN &&
            (node->rights.elected || node_clock(node) < node->rights.extended_until_ms);
 }
 
-/* Its agent has yet to learn that another node of its half is in a later ring. That ring serves no more. */
+/*
+ * Returns whether a majority has reported a later ring with a node of this node's half, although its agent
+ * may not know yet. The half's ring then no longer serves clients.
+ */
 static bool is_superseded(const struct node *node)
 {
     return !node->rights.elected && mask_count(node->rights.members) > 1 &&
@@ -273,7 +276,7 @@ static void check_keep(struct node *node)
     }
     if (rights->owed_since_ms == 0) {
         if (node->ring_state != RING_OPERATIONAL) {
-            return; /* after a pause the agent says NO once, which a ring that is forming may put off */
+            return; /* after a pause the agent casts NO once, which a forming ring may delay */
         }
         rights->owed_since_ms = world->now_ms;
     }

@@ -11,14 +11,16 @@
 
 #include "tests/sim/cluster/world.h"
 
-/* The arbiter's side of the ledger. Called by check.c for messages of the node's present connection. */
-void rights_on_report(const struct conn *conn); /* after the ledger has the new list */
+/*
+ * These three keep the ledger of extended leases. check.c calls them for messages on the current connection.
+ */
+void rights_on_report(const struct conn *conn); /* after the ledger has taken over the node list */
 void rights_on_sent(const struct conn *conn, const struct wire_message *message);
 void rights_on_received(const struct conn *conn, const struct wire_message *message);
 /* Whether the arbiter must still expect this node to hold an extended lease. */
 bool rights_extended_in_force(const struct node *node);
 
-/* The device's side: our agent is given a message, has changed its state, or has read its configuration. */
+/* These four follow what our agent knows: its messages, its status, its ring and its configuration. */
 void rights_on_message(struct node *node, const struct wire_message *message, uint32_t lease_ms);
 void rights_on_status(struct node *node, const struct agent_status *status);
 void rights_on_ring(struct node *node, node_mask members);
@@ -26,7 +28,7 @@ void rights_on_config(struct node *node);
 /* Whether the messages that the agent has received allow a YES without an ACK for the ring. */
 bool rights_may_vote(const struct node *node);
 
-/* After every event. */
+/* Checks RIGHTS, PROMISE and KEEP. Call it after every event. */
 void check_rights(struct sim_cluster *cluster);
 
 #endif

@@ -4,7 +4,8 @@
 #include "tests/sim/cluster/check_data.h"
 
 #define LOOK_MS 1000
-#define EXCHANGE_LOOKS 10 /* enough for a few messages and writes, if none is held up on purpose */
+/* This many checks, LOOK_MS apart, leave time for a few messages and writes if no fault delays them. */
+#define EXCHANGE_LOOKS 10
 
 static bool is_at_work(const struct node *node)
 {
@@ -112,7 +113,7 @@ static bool has_readded_node(const struct sim_cluster *cluster)
     return false;
 }
 
-/* NULL: the how-to lists this wait. */
+/* Returns why the wait for `holder`'s lease is needless, or NULL if docs/howto/waiting.md allows it. */
 static const char *why_needless(const struct conn *conn, const struct node *holder, uint64_t number)
 {
     const struct extended_ledger *lease = &holder->ledger.extended;

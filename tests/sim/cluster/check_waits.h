@@ -10,7 +10,7 @@
 
 /* From now on, notes once a second which nodes have had the time to tell each other what they know. */
 void waits_watch(struct sim_cluster *cluster);
-/* The arbiter refuses this node because of that lease. */
+/* Checks WAIT when the arbiter refuses a node because of another node's extended lease. */
 void waits_on_refusal(const struct conn *conn, const struct wire_extended *lease);
 
 #endif

@@ -13,30 +13,30 @@
 
 struct core_ops {
     const char *name;
-    void (*init)(struct node *node); /* once; the node does not run */
+    void (*init)(struct node *node); /* called once, before the first boot */
     void (*fini)(struct node *node); /* at the end of the run */
     void (*boot)(struct node *node);
     void (*stop)(struct node *node); /* power off */
     /* The machine was paused from `since_ms` until now. Everything that is due happens before anybody else
      * sees the node. */
     void (*resumed)(struct node *node, uint64_t since_ms);
-    /* A moment later, when those about to poll have had their turn: what else is due in votequorum. */
+    /* Runs votequorum's expired timer after a pause. Called after `resumed`, once the voter has polled. */
     void (*resumed_later)(struct node *node);
-    /* Nodes came, went, paused, or can reach others than before. */
+    /* Called when nodes have started, stopped or paused, or when the network between them has changed. */
     void (*topology_changed)(struct sim_cluster *cluster);
-    void (*burst)(struct node *node);     /* a new ring with whoever is there, for no reason */
+    void (*burst)(struct node *node);     /* forms a new ring without any fault */
     void (*on_config)(struct node *node); /* the node has read a new configuration */
 
-    /* False for a moment: votequorum is already on a new ring, but has not told anybody. */
+    /* Returns false in the moment when votequorum has a new ring, but has not told its clients yet. */
     bool (*has_told_ring)(const struct node *node);
 
     /* The device's access to votequorum. */
-    bool (*attach)(struct node *node); /* register; false: not yet, ask again */
-    /* from now on it is told of the ring and of quorum, beginning with what is now */
+    bool (*attach)(struct node *node); /* registers the device; false: try again later */
+    /* Subscribes the device to ring and quorum notifications, starting with the current state. */
     void (*track)(struct node *node);
-    void (*detach)(struct node *node); /* its process is gone */
+    void (*detach)(struct node *node); /* the device's process is gone */
     void (*unregister)(struct node *node);
-    /* False: wrong ring id, no effect. */
+    /* Casts the device's vote. Returns false if votequorum refuses the poll, as for a wrong ring ID. */
     bool (*poll)(struct node *node, bool cast, struct wire_ring_id ring);
 };
 

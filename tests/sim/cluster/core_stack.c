@@ -12,7 +12,7 @@
 
 #define CFG_RELOAD 7
 #define RELOAD_RETRY_MS 100
-#define CHECK_EVERY 16 /* steps: looking at all of a node costs more than a step */
+#define CHECK_EVERY 16 /* stack_check() costs more than a step, so run it only every nth step */
 
 /* ---- carrying out -------------------------------------------------------------------------------------- */
 
@@ -232,7 +232,7 @@ static void reload(struct stack_host *host)
     host->loaded = next;
 }
 
-/* a: boot */
+/* Powers off a machine whose core has left the ring. `a` is node->boot. */
 static void on_left(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -415,7 +415,7 @@ static void stop(struct node *node)
     node->cluster->dirty = true;
 }
 
-/* Timers and sockets come in any order. */
+/* Catches up after a pause. Expired timers and waiting datagrams are handled in random order. */
 static void resumed(struct node *node, uint64_t since_ms)
 {
     struct stack_host *host = node->host;
@@ -468,7 +468,7 @@ static void burst(struct node *node)
     }
 }
 
-/* a: boot. The client that asks also waits for a machine that is paused. */
+/* Asks for the reload again. `a` is node->boot. */
 static void on_ask_reload(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -518,7 +518,7 @@ void core_stack_leave(struct node *node)
 
 /* ---- after the last fault ------------------------------------------------------------------------------ */
 
-/* Derived in README.md. */
+/* tests/sim/README.md derives this bound. */
 uint64_t core_stack_reform_bound_ms(const struct sim_cluster *cluster)
 {
     const struct cluster_settings *settings = &cluster->settings;
@@ -526,7 +526,7 @@ uint64_t core_stack_reform_bound_ms(const struct sim_cluster *cluster)
     return settings->token_ms + 6 * (uint64_t)settings->consensus_ms + 2000;
 }
 
-/* Its services may still be synchronising; clients are told of the ring only then. */
+/* Returns whether Totem has formed a ring of `members`, even if the services are still synchronising. */
 static bool is_in_ring_of(const struct node *node, node_mask members)
 {
     struct totem_status status;

@@ -14,22 +14,22 @@
 
 extern const struct core_ops core_stack;
 
-/* Scenarios: the node's client of process groups. */
+/* Starts the node's CPG client, which joins the group. */
 void core_stack_client_start(struct node *node);
 void core_stack_client_kill(struct node *node);
-/* Its core hangs for good: it is told nothing more. */
+/* Stops expecting deliveries to the node's CPG client, because its core hangs for good. */
 void core_stack_client_give_up(struct node *node);
-/* Sends so many messages; fewer if the node cannot accept them. */
+/* Makes the node's CPG client send `count` messages, or fewer if the core applies back pressure. */
 void core_stack_client_send(struct node *node, unsigned count);
 
-/* The machine is shut down cleanly: its core shuts down cleanly, then it is off. */
+/* Shuts the core down cleanly, and then powers off the machine. */
 void core_stack_leave(struct node *node);
 
-/* The running nodes in the same partition, whatever single paths are broken. */
+/* Returns the running nodes in this node's partition, ignoring individual broken paths. */
 node_mask core_stack_neighbours(const struct node *node);
-/* The time from the last fault until all nodes that hear each other are one ring. */
+/* Returns how long the nodes of each partition may take to form one ring after the last fault. */
 uint64_t core_stack_reform_bound_ms(const struct sim_cluster *cluster);
-/* Is there one? `why` says which nodes are not in it. */
+/* Returns whether each partition has formed one ring. If not, `why` names a node that is not in it. */
 bool core_stack_is_reformed(const struct sim_cluster *cluster, char *why, size_t size);
 
 #endif

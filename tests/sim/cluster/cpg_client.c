@@ -26,7 +26,7 @@ const uint8_t *cpg_client_join(const struct cpg_client *client, size_t *size)
     ipc_put_u32(request, 16, sizeof GROUP);
     memcpy(request + 24, GROUP, sizeof GROUP);
     ipc_put_u32(request, 152, client->pid);
-    ipc_put_u32(request, 160, 1); /* it wants to be told the ring */
+    ipc_put_u32(request, 160, 1); /* ask for the ring's membership too */
     *size = JOIN_SIZE;
     return request;
 }
@@ -58,7 +58,7 @@ const uint8_t *cpg_client_message(struct cpg_client *client, uint32_t payload_si
     return request;
 }
 
-/* ---- what it is told ----------------------------------------------------------------------------------- */
+/* ---- events from the core ---- */
 
 static void on_message(struct cpg_client *client, const uint8_t *bytes, size_t size)
 {

@@ -10,21 +10,21 @@
 #include "tests/sim/cluster/synchrony.h"
 
 struct cpg_client {
-    uint64_t conn; /* 0: there is none */
+    uint64_t conn; /* 0 if the client is not connected */
     uint32_t pid;
-    bool joining; /* its join was accepted */
+    bool joining; /* the client has asked to join the group */
     struct synchrony_log *log;
 };
 
-/* Requests, as bytes that stay until the next one. */
+/* These two build a request in a static buffer, which the next call overwrites. */
 const uint8_t *cpg_client_join(const struct cpg_client *client, size_t *size);
 const uint8_t *cpg_client_message(struct cpg_client *client, uint32_t payload_size, uint64_t ring_seq,
                                   size_t *size);
 
-/* Messages must have room for what tells them apart. */
+/* The smallest payload, which leaves room for the message's number, size and ring. */
 #define CPG_CLIENT_PAYLOAD_MIN 32
 
-/* An event for it; of_ring: no message can have brought it. */
+/* Handles an event from the core. `of_ring` marks a change that a new ring caused, rather than a message. */
 void cpg_client_on_event(struct cpg_client *client, const uint8_t *head, size_t head_size,
                          const uint8_t *body, size_t body_size, bool of_ring);
 

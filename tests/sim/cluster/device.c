@@ -7,7 +7,7 @@
 #include "tests/sim/cluster/network.h"
 #include "tests/sim/cluster/node.h"
 
-/* A device that waits for an answer of its core does nothing more in the step in which that began. */
+/* Returns whether the device is blocked in a poll of a hung core. The rest of its step then has no effect. */
 static bool waits_for_core(const struct node *node)
 {
     return node->device_polls && node->device_paused;
@@ -116,8 +116,7 @@ void device_unregister(struct node *node)
     node->tainted = false;
 }
 
-/* What is read in the instant in which the device goes on has lain in its socket: nobody knows for how
- * long. */
+/* A verdict that is read right after a pause has waited in the socket for an unknown time. */
 void device_fresh_verdict(struct node *node)
 {
     uint64_t now_ms = node->world->now_ms;

@@ -12,44 +12,44 @@
 
 enum device_event_type {
     DEVICE_EV_START,      /* the process runs and is registered; a NODELIST and a QUORUM follow at once */
-    DEVICE_EV_TIME,       /* the deadline it named has come */
+    DEVICE_EV_TIME,       /* the time from deadline_ms() has come */
     DEVICE_EV_NODELIST,   /* votequorum: new ring; polls must carry it from now on */
     DEVICE_EV_QUORUM,     /* votequorum: synchronisation complete, or the state changed */
     DEVICE_EV_CONFIG,     /* node->config has changed */
-    DEVICE_EV_HEURISTICS, /* a run has ended */
-    DEVICE_EV_CONNECTED,  /* TCP */
-    DEVICE_EV_SECURED,    /* TLS */
+    DEVICE_EV_HEURISTICS, /* a run of the heuristics has ended */
+    DEVICE_EV_CONNECTED,  /* the TCP connection is open */
+    DEVICE_EV_SECURED,    /* the TLS handshake is complete */
     DEVICE_EV_MESSAGE,
-    DEVICE_EV_UNREADABLE,  /* the framer or the codec refused what came */
+    DEVICE_EV_UNREADABLE,  /* the framer or the codec refused the received bytes */
     DEVICE_EV_CLOSED,      /* end of stream, reset, or refused; the connection is gone already */
-    DEVICE_EV_CORE_LOST,   /* our agent: the core has ended; a NODELIST comes when there is one again */
-    DEVICE_EV_CORE_HUNG,   /* our agent: the core does not answer its voters, or does again (hung) */
-    DEVICE_EV_CAST_DONE,   /* its voter: everything up to `sequence` has been carried out */
-    DEVICE_EV_STORED,      /* our agent: the outcome of disk_store (ok) */
-    DEVICE_EV_GROUP,       /* our agent: from its process group (group) */
+    DEVICE_EV_CORE_LOST,   /* our agent: the core has exited; a NODELIST follows its restart */
+    DEVICE_EV_CORE_HUNG,   /* our agent: the core stops or resumes answering; see `hung` */
+    DEVICE_EV_CAST_DONE,   /* the voter has carried out all commands up to `sequence` */
+    DEVICE_EV_STORED,      /* our agent: disk_store() has finished; see `ok` */
+    DEVICE_EV_GROUP,       /* our agent: an event of its process group; see `group` */
     DEVICE_EV_CONFIRM_OFF, /* our agent: the administrator says that a node is off (node_id) */
-    DEVICE_EV_SHUTDOWN     /* orderly stop: give up the vote, leave */
+    DEVICE_EV_SHUTDOWN     /* shut down cleanly: give up the vote, and disconnect */
 };
 
 struct device_event {
     enum device_event_type type;
     uint64_t now_ms;
-    struct wire_ring_id ring; /* NODELIST */
-    node_mask members;        /* NODELIST, QUORUM */
-    bool quorate;             /* QUORUM */
-    uint32_t run;             /* HEURISTICS */
+    struct wire_ring_id ring; /* for NODELIST */
+    node_mask members;        /* for NODELIST and QUORUM */
+    bool quorate;             /* for QUORUM */
+    uint32_t run;             /* for HEURISTICS */
     enum wire_heuristics heuristics;
     const struct wire_message *message;
-    uint64_t sequence; /* CAST_DONE */
-    bool hung;         /* CORE_HUNG */
-    bool ok;           /* STORED */
+    uint64_t sequence; /* for CAST_DONE */
+    bool hung;         /* for CORE_HUNG */
+    bool ok;           /* for STORED */
     const struct group_event *group;
     uint32_t node_id;
 };
 
 struct device_ops {
     const char *name;
-    bool ours; /* its voter (voter.h) survives it */
+    bool ours; /* this is our device, which has a separate voter (voter.h) */
     void *(*create)(struct node *node);
     void (*step)(void *device, const struct device_event *event);
     uint64_t (*deadline_ms)(const void *device);  /* absolute, in the node's clock; SIM_NEVER: none */
@@ -60,36 +60,37 @@ struct device_ops {
 extern const struct device_ops device_upstream;
 extern const struct device_ops device_agent;
 
-/* Services. */
-/* To one of the arbiter's addresses. If there are several arbiters, each has one. Answered by CONNECTED or
- * CLOSED, or never. */
+/* ---- what a device can call ---- */
+/* Connects to the arbiter with this index. DEVICE_EV_CONNECTED or DEVICE_EV_CLOSED follows, or nothing. */
 void device_connect(struct node *node, uint32_t address);
-/* Any, as name servers give them out in turn. */
+/* Returns the index of a random arbiter, as round-robin DNS would. */
 uint32_t device_some_address(struct node *node);
 void device_start_tls(struct node *node);
 void device_send(struct node *node, const struct wire_message *message);
 void device_send_bytes(struct node *node, const uint8_t *bytes,
                        size_t size); /* one encoded message, or several */
 void device_close(struct node *node, bool clean_shutdown);
-/* False: votequorum is on another ring. Or its core hangs: then the device stands still from this call on
- * until there is an answer. */
+/*
+ * Polls votequorum. Returns false if the poll is refused, as for another ring, or if the core hangs. In that
+ * case the device is blocked until the core resumes.
+ */
 bool device_poll(struct node *node, bool cast, struct wire_ring_id ring);
 uint32_t device_run_heuristics(struct node *node, uint32_t timeout_ms);
 uint32_t device_random(struct node *node, uint32_t below);
 /* The device leaves votequorum: no more vote. */
 void device_unregister(struct node *node);
-/* It casts the verdict just received from now on. */
+/* Notes that an upstream device now casts the verdict that it has just received. */
 void device_fresh_verdict(struct node *node);
-/* An upstream device would keep an ACK although it has no connection. */
+/* Notes that an upstream device keeps its ACK although it has no connection. */
 void device_keeps_vote(struct node *node);
-/* The daemon would have exited: the arbiter broke a rule that upstream devices insist on. */
+/* Fails the run, because the arbiter has sent something that makes an upstream device exit. */
 void device_fatal(struct node *node, const char *why);
 
-/* H of the device that runs on this node. */
+/* Returns the heartbeat interval of this node's device. */
 uint32_t device_heartbeat_ms(const struct node *node);
 uint32_t device_agent_heartbeat_ms(const struct node *node);
 
-/* Messages sent by the model. The caller sets seq and sends. */
+/* These three build the messages that the model of upstream's device sends. */
 void device_message(struct wire_message *message, enum wire_type type, uint32_t seq);
 void device_init_message(const struct node *node, struct wire_message *message, uint32_t seq,
                          struct wire_ring_id ring);

@@ -31,14 +31,14 @@ struct agent_device {
     uint32_t first_address;
 
     /* Heuristics: one run at a time. */
-    uint32_t run; /* of the simulator; 0: none */
+    uint32_t run; /* the number from device_run_heuristics(), or 0 */
     bool regular;
     enum agent_run run_kind;
     uint64_t run_sequence;
     enum wire_heuristics latest;
     uint64_t regular_ms;
 
-    bool acked; /* the newest verdict that reached the agent is ACK, for this ring: */
+    bool acked; /* the agent's newest verdict is an ACK, for acked_ring */
     struct wire_ring_id acked_ring;
 };
 
@@ -73,7 +73,7 @@ uint32_t device_agent_heartbeat_ms(const struct node *node)
 
 /* ---- the voter ----------------------------------------------------------------------------------------- */
 
-/* The rule VOTE (README.md), from the messages alone. */
+/* Checks the rule VOTE (README.md), using only the messages that the agent has received. */
 static void check_cast(const struct agent_device *device, const struct agent_action *action)
 {
     if (action->cast == AGENT_CAST_YES && !rights_may_vote(device->node) &&
@@ -166,7 +166,10 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
     }
 }
 
-/* Only even clusters can vote without the arbiter, and a status takes its time. */
+/*
+ * Passes the agent's status to check_rights.c. Getting it is slow, so this is skipped where it cannot matter:
+ * only even clusters can vote without the arbiter.
+ */
 static void follow_status(struct agent_device *device, const struct agent_event *event)
 {
     const struct rights *rights = &device->node->rights;
@@ -198,7 +201,7 @@ static void step(struct agent_device *device, struct agent_event *event, uint64_
         struct agent_event resolved = {.type = AGENT_EV_RESOLVED, .conn = device->conn};
 
         device->resolve_due = false;
-        /* with two, it reconnects during the lease */
+        /* A single arbiter has two addresses for some nodes, so that they reconnect during the lease. */
         resolved.u.resolved.address_count = has_host_list(device)          ? 1
                                             : device->node->world->several ? device->node->world->host_count
                                                                            : 1 + device->node->id % 2;
@@ -260,7 +263,7 @@ static void give_config(struct agent_device *device, uint64_t now_ms)
     step(device, &event, now_ms);
 }
 
-/* Services move after every change of the ring, and one probe in ten fails. */
+/* Reports a random weight, as if services had moved. One probe in ten fails. */
 static void weigh(struct agent_device *device, uint64_t now_ms)
 {
     uint32_t value = device_random(device->node, 10);
@@ -367,7 +370,7 @@ static void shut_down(struct agent_device *device, uint64_t now_ms)
         return;
     }
     if (!device->stopped && !voter_has_done(device->node)) {
-        /* The ring has just changed: that comes first. */
+        /* The ring has just changed, and the agent must learn that before its last vote can be cast. */
         struct device_event ring = {
             .now_ms = now_ms, .ring = device->node->ring, .members = device->node->members};
 
@@ -379,8 +382,10 @@ static void shut_down(struct agent_device *device, uint64_t now_ms)
     if (!device->stopped && voter_has_done(device->node)) {
         cast_done(device, UINT64_MAX, now_ms);
     }
-    /* A real votequorum that does not accept its last vote (it may not know the device yet): it stops waiting
-     * at once. */
+    /*
+     * The real votequorum may refuse the last vote, if it does not know the device yet. Skip ahead to the
+     * agent's timeout.
+     */
     for (int i = 0; i < STOP_STEPS_MAX && !device->stopped && device->node->cluster->core != &core_model;
          i++) {
         struct agent_event late = {.type = AGENT_EV_TIME};
@@ -402,7 +407,7 @@ static void agent_device_step(void *self, const struct device_event *from)
     switch (from->type) {
     case DEVICE_EV_START:
         give_config(device, from->now_ms);
-        if (MUTATION(lease_on_disk)) { /* VOTE must not mind: the harm is to be found */
+        if (MUTATION(lease_on_disk)) { /* satisfy VOTE, so that another rule must find the real harm */
             mutation_lease_until_ms = device->node->disk.rights.extended_until_ms;
             device->node->rights.offered_s = device->node->disk.rights.offered_s;
             device->node->rights.allowed_until_ms = device->node->disk.rights.allowed_until_ms;
@@ -441,7 +446,7 @@ static void agent_device_step(void *self, const struct device_event *from)
         return;
     case DEVICE_EV_CORE_LOST:
         event.type = AGENT_EV_CORE_LOST;
-        event.u.core_lost.ended = device_random(device->node, 4) != 0; /* or it exits slowly */
+        event.u.core_lost.ended = device_random(device->node, 4) != 0; /* false: the core is slow to exit */
         break;
     case DEVICE_EV_CORE_HUNG:
         event.type = AGENT_EV_CORE_HUNG;

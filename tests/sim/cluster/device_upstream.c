@@ -51,7 +51,7 @@ struct upstream {
     uint32_t echo_sent;
     uint32_t echo_received;
 
-    struct device_event pending[PENDING_MAX]; /* what came while it slept */
+    struct device_event pending[PENDING_MAX]; /* events that arrived during PHASE_PAUSE */
     size_t pending_count;
 };
 
@@ -433,7 +433,7 @@ static void on_closed(struct upstream *device, uint64_t now_ms)
 {
     if (device->phase > PHASE_CONNECT) {
         disconnect(device, now_ms);
-    } /* refused: nothing until the connect timeout */
+    } /* after a refused connection, wait for the connect timeout */
 }
 
 static void shut_down(struct upstream *device, uint64_t now_ms)

@@ -26,7 +26,7 @@ void disk_roll_faults(struct world *world, struct disk_faults *faults)
 struct outcome {
     uint64_t answer_ms;
     bool ok;
-    bool is_early; /* it is on the disk at once */
+    bool is_early; /* the data reaches the disk before the answer */
 };
 
 static struct outcome roll_outcome(struct world *world, const struct disk_faults *faults)
@@ -40,7 +40,7 @@ static struct outcome roll_outcome(struct world *world, const struct disk_faults
     return outcome;
 }
 
-/* ---- the arbiter's ------------------------------------------------------------------------------------- */
+/* ---- the arbiter's disk ---- */
 
 static void file_assign(struct sim_file *file, const uint8_t *bytes, size_t size)
 {
@@ -59,7 +59,7 @@ static void finish_save(struct arbiter_host *host, unsigned index)
     NOTE(host->world, NULL, "c%u durable record written", index);
 }
 
-/* a: cluster id, b: generation, c: the arbiter's life, the cluster's index and success */
+/* Completes a write. `a` is the cluster's ID, `b` the generation, `c` life << 8 | cluster index << 1 | ok. */
 static void on_saved(const struct occurrence *occurrence)
 {
     struct arbiter_host *host = occurrence->who;
@@ -184,7 +184,7 @@ void disk_fill_spare(struct arbiter_host *host, const struct sim_cluster *cluste
     file_assign(&host->spare[cluster->index], q_buf_bytes(bytes), bytes->size);
 }
 
-/* ---- a node's ------------------------------------------------------------------------------------------ */
+/* ---- a node's disk ---- */
 
 static void finish_store(struct node *node)
 {
@@ -197,7 +197,7 @@ static void finish_store(struct node *node)
          (unsigned)(disk->stored.promise & 0xffff));
 }
 
-/* a: epoch, b: success */
+/* Completes a write. `a` is node->device_epoch, and `b` says whether the write succeeded. */
 static void on_stored(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;

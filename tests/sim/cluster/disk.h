@@ -17,17 +17,19 @@ void disk_save(struct arbiter_host *host, const struct arbiter_action *action);
 void disk_restore(struct arbiter_host *host);
 void disk_fini(struct arbiter_host *host);
 
-/* While the arbiter is not running. */
+/* Replaces the arbiter's disk with an empty one. Call it while the arbiter is down. */
 void disk_lose(struct arbiter_host *host);
+
+/* Corrupts each record on the arbiter's disk. Call it while the arbiter is down. */
 void disk_damage(struct arbiter_host *host);
-/* A spare host takes over the address, with whatever it wrote when it last had it. */
+/* Lets a spare host take over the arbiter's address, with the records from when it last served. */
 void disk_swap(struct arbiter_host *host);
 void disk_copy(struct sim_file to[SIM_CLUSTERS_MAX], const struct sim_file from[SIM_CLUSTERS_MAX]);
 void disk_clear_spare(struct arbiter_host *host, const struct sim_cluster *cluster);
-/* The spare host served this cluster long before the run, and has an agreement from that time. */
+/* Gives the spare host an old agreement, as if it had served this cluster long before the run. */
 void disk_fill_spare(struct arbiter_host *host, const struct sim_cluster *cluster);
 
-/* Answered by DEVICE_EV_STORED. */
+/* Writes the agent's state to its node's disk. DEVICE_EV_STORED reports the result. */
 void disk_store(struct node *node, const struct agent_stored *stored);
 
 #endif

@@ -22,7 +22,7 @@ void group_send(struct node *node, const uint8_t *bytes, size_t size)
     memcpy(waiting->bytes, bytes, size);
 }
 
-/* a: epoch */
+/* Delivers the oldest event in the inbox. `a` is node->device_epoch. */
 static void on_due(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;

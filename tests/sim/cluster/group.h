@@ -12,7 +12,7 @@
 
 void group_join(struct node *node);
 void group_send(struct node *node, const uint8_t *bytes, size_t size);
-/* After every event: follows the rings, and passes on what is waiting. */
+/* Updates the group's members from the rings, and passes on waiting messages. Call it after every event. */
 void group_follow(struct sim_cluster *cluster);
 
 #endif

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SOCKET_DATAGRAMS_MAX 300 /* beyond, the kernel drops */
+#define SOCKET_DATAGRAMS_MAX 300 /* further datagrams are dropped, as by a kernel */
 #define NARROW_SIZE 1000
 
 static void on_arrival(const struct occurrence *occurrence)

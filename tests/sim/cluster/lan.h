@@ -12,7 +12,7 @@
 #include "tests/sim/cluster/world.h"
 
 struct lan_datagram {
-    struct lan_datagram *next; /* of the world's list, or in a socket */
+    struct lan_datagram *next; /* links the datagram into world->datagrams, or into a socket */
     struct lan_datagram *previous;
     struct node *to;
     size_t size;
@@ -26,14 +26,14 @@ struct lan_socket {
     unsigned count;
 };
 
-/* To one node, or to all others (target 0). */
+/* Sends a datagram to one node, or to all others (target 0). */
 void lan_send(struct node *from, uint32_t target, const uint8_t *bytes, size_t size);
 
-/* Those that have not arrived (world->receive gets those that have, and owns them then). */
+/* Frees the datagrams in transit. A datagram that has arrived belongs to world->receive(). */
 void lan_free(struct world *world);
 
 void lan_socket_put(struct lan_socket *socket, struct lan_datagram *datagram);
-/* NULL: empty. */
+/* Removes and returns the oldest datagram, or NULL. */
 struct lan_datagram *lan_socket_take(struct lan_socket *socket);
 void lan_socket_drain(struct lan_socket *socket);
 

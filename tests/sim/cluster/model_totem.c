@@ -11,7 +11,7 @@ static bool reaches(const struct node *node, const struct node *other)
     return node_responds(other) && other->color == node->color;
 }
 
-/* A member of the node's ring is missing. */
+/* Returns whether a member of the node's ring is missing. */
 static bool is_missing_somebody(const struct node *node)
 {
     for (unsigned i = 0; i < node->cluster->node_count; i++) {
@@ -44,7 +44,7 @@ static bool is_broken(const struct node *node)
     return false;
 }
 
-/* No token comes round any more, be it that a member is there, but gathers. */
+/* Returns whether the token has stopped: the ring is broken, or one of its members is gathering. */
 static bool loses_token(const struct node *node)
 {
     for (unsigned i = 0; i < node->cluster->node_count; i++) {
@@ -104,7 +104,7 @@ static void enter_gather(struct node *node)
     }
 }
 
-/* a: boot, b: ring seq, c: ring node id */
+/* Returns whether the node is still in the same ring. `a` is node->boot, and `c`.`b` is the ring's ID. */
 static bool still_there(const struct occurrence *occurrence)
 {
     const struct node *node = occurrence->who;
@@ -180,14 +180,14 @@ void model_totem_resumed(struct node *node, uint64_t since_ms)
     bool long_pause = node->world->now_ms - since_ms >= node->cluster->settings.token_ms / 2;
 
     if (node->ring_state == RING_GATHER) {
-        node->model.pending_seq = 0; /* whatever was agreed upon meanwhile, it was without us */
+        node->model.pending_seq = 0; /* any ring agreed during the pause excludes this node */
         schedule_form(node, node->cluster->settings.consensus_ms);
         return;
     }
     if (in_ring(node) && mask_count(node->members) > 1 && (long_pause || loses_token(node))) {
-        enter_gather(node); /* the token timer has run out, or joins of the others lie in the socket */
+        enter_gather(node); /* the token has timed out, or others' JOINs wait in the socket */
     } else if (node->ring_state == RING_SYNC) {
-        model_totem_check_barrier(node); /* the others may have passed it */
+        model_totem_check_barrier(node); /* the other members may have finished already */
     }
 }
 
@@ -233,7 +233,7 @@ void model_totem_check_barrier(struct node *node)
     }
 }
 
-/* a: boot, b: ring seq, c: members in the low half, representative's node id above */
+/* Installs a new ring. `a` is node->boot, `b` the ring's number, `c` representative << 32 | members. */
 static void on_install(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -329,7 +329,7 @@ static void on_form(const struct occurrence *occurrence)
         if (some != 0 && some != set) {
             install(cluster, some);
             install(cluster, set & ~some);
-            return; /* they will find each other and merge */
+            return; /* the two rings will merge later */
         }
     }
     install(cluster, set);

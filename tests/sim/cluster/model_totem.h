@@ -11,17 +11,17 @@
 
 #include "tests/sim/cluster/world.h"
 
-/* Nodes came, went, paused, or can reach others than before. */
+/* Call this when nodes have started, stopped or paused, or when the network between them has changed. */
 void model_totem_topology_changed(struct sim_cluster *cluster);
 void model_totem_boot(struct node *node);
 void model_totem_stop(struct node *node);
 /* The machine was paused from `since_ms` until now. */
 void model_totem_resumed(struct node *node, uint64_t since_ms);
-/* A new ring with all present nodes, for no reason. */
+/* Forms a new ring with all present nodes, without any fault. */
 void model_totem_burst(struct node *node);
 /* Whether what the node sends to its ring is delivered at once. */
 bool model_totem_delivers(const struct node *node);
-/* votequorum's wait on a node has ended. */
+/* Completes the synchronisation of the node's ring, if no member waits for its device any more. */
 void model_totem_check_barrier(struct node *node);
 
 #endif

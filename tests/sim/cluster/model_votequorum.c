@@ -50,7 +50,7 @@ static void recalculate(struct node *node, bool allow_decrease)
     node->cluster->dirty = true;
 }
 
-/* The state may have changed while nothing synchronises. */
+/* Recounts the votes outside a synchronisation, and reports a change of quorum. */
 static void refresh(struct node *node, bool allow_decrease)
 {
     bool before = node->view.quorate;
@@ -146,8 +146,8 @@ void model_votequorum_on_ring(struct node *node)
 }
 
 /*
- * Our agent repeats its poll as soon as it is told of the relapse. Any other device may miss a poll, and then
- * votequorum drops the vote.
+ * Returns how long a relapse may last. Our agent repeats its poll as soon as it is told of the relapse. Any
+ * other device may miss a poll, and then votequorum drops the vote.
  */
 static uint32_t relapse_limit_ms(const struct node *node)
 {
@@ -157,7 +157,7 @@ static uint32_t relapse_limit_ms(const struct node *node)
     return node->cluster->settings.timeout_ms;
 }
 
-/* The old flag comes back over the new ring. a: boot, b: ring seq */
+/* Models a relapse: the new ring delivers an old vote flag. `a` is node->boot, `b` the ring's number. */
 static void on_late_flag(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -223,7 +223,7 @@ void model_votequorum_on_config(struct node *node)
     struct sim_cluster *cluster = node->cluster;
     uint32_t expected = configured_expected(node);
 
-    /* It announces the new number to its ring, and all members adopt it. */
+    /* The node announces the new expected votes to its ring, and all members adopt them. */
     for (unsigned i = 0; i < cluster->node_count; i++) {
         struct node *other = &cluster->nodes[i];
 
@@ -277,7 +277,7 @@ bool model_votequorum_poll(struct node *node, bool cast, struct wire_ring_id rin
         model->flag_queued = true;
         model->queued_cast = cast;
     } else if (node->ring_state == RING_OPERATIONAL) {
-        model->flag_queued = false; /* newer than what is under way */
+        model->flag_queued = false; /* this vote supersedes the queued flag */
     }
     model->alive = true;
     node->view.cast = cast;

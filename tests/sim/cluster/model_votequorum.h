@@ -19,10 +19,10 @@ void model_votequorum_on_ring(struct node *node);
 void model_votequorum_commit(struct node *node);
 /* The node has read a new configuration. */
 void model_votequorum_on_config(struct node *node);
-/* False: wrong ring id, no effect. */
+/* Casts the device's vote. Returns false, without effect, for a wrong ring or an unregistered device. */
 bool model_votequorum_poll(struct node *node, bool cast, struct wire_ring_id ring);
 uint32_t model_votequorum_device_votes(const struct node *node);
-/* The ring may deliver again. */
+/* Applies a NO that was stuck in a broken ring, if the ring now delivers messages again. */
 void model_votequorum_on_topology(struct node *node);
 
 #endif

@@ -154,12 +154,12 @@ static void arrive_at_arbiter(struct conn *conn, const struct chunk *chunk)
 {
 
     if (!conn->host->host_up) {
-        conn->arbiter_end_lost = true; /* repeated until somebody answers */
+        conn->arbiter_end_lost = true; /* TCP retransmits until the host is back, and then gets a reset */
         return;
     }
     if (chunk->kind == CHUNK_SYN) {
         if (!conn->device_open) {
-            return; /* given up before it was heard: not repeated any more */
+            return; /* the device has given up this attempt */
         }
         if (!arbiter_host_on_syn(conn)) {
             append(conn, false, CHUNK_RESET, NULL, 0, 0);
@@ -227,7 +227,7 @@ static void on_arrival(const struct occurrence *occurrence)
 
     pipe->queued = false;
     if (chunk == NULL || !path_up(conn, to_arbiter)) {
-        return; /* goes on when the path is up again */
+        return; /* delivery resumes when the path is up again */
     }
     if (to_arbiter && chunk->kind == CHUNK_SYN && conn->node->cluster->one_address) {
         conn->host = &world->hosts[arbiter_host_address(world)]; /* the address may have moved meanwhile */

@@ -15,7 +15,7 @@ enum chunk_kind {
     CHUNK_SYN,      /* to the arbiter: connection request */
     CHUNK_ACCEPTED, /* to the device: it is open */
     CHUNK_DATA,
-    CHUNK_HELLO, /* TLS: the client's, the server's, the client's last flight */
+    CHUNK_HELLO, /* the TLS handshake: HELLO, SERVER_HELLO, FINISHED */
     CHUNK_SERVER_HELLO,
     CHUNK_FINISHED,
     CHUNK_CLOSE_NOTIFY,
@@ -31,28 +31,30 @@ struct chunk {
     uint8_t bytes[];
 };
 
-/* The device's end. */
+/* Opens a connection from the node's device to an arbiter. */
 struct conn *network_connect(struct node *node, struct arbiter_host *host);
 void network_device_send(struct conn *conn, enum chunk_kind kind, const void *bytes, size_t size);
-/* `clean_shutdown`: TLS close_notify first, if TLS is on. */
+/* Closes the device's end. With `clean_shutdown` and TLS, close_notify is sent first. */
 void network_device_close(struct conn *conn, bool clean_shutdown);
-/* The process died; its kernel closes. */
+/* Closes the device's end as the kernel does after the process has died. */
 void network_device_died(struct conn *conn);
 
-/* The arbiter's end. */
+/* Sends from the arbiter's end. */
 void network_arbiter_send(struct conn *conn, enum chunk_kind kind, const void *bytes, size_t size);
 void network_arbiter_close(struct conn *conn);
 
-/* A direction of a node's path went down or came up. */
+/* Sets which directions of the path between a node and the arbiters work. */
 void network_path(struct node *node, bool to_arbiter, bool to_device);
-/* All nodes lose this arbiter, or reach it again. */
+/* Cuts this arbiter off from all nodes, or reconnects it. */
 void network_host_path(struct arbiter_host *host, bool up);
-/* Lets a held connection request through; false: there is none yet. */
+/* Lets through a connection request that connect_held has blocked. Returns false if none is waiting. */
 bool network_release(struct node *node);
 /* Both ends get a reset. */
 void network_reset(struct conn *conn);
-/* After a host came back: peers that still use connections of its former life get a reset. */
+/* After the arbiter's host has rebooted, resets the old connections that devices still use. */
 void network_arbiter_host_back(struct arbiter_host *host);
+
+/* After a node has rebooted, resets its old connections that the arbiter still uses. */
 void network_node_host_back(struct node *node);
 
 void network_free(struct world *world);

@@ -70,8 +70,6 @@ static void on_device_timer(void *owner)
     node_give(node, &event);
 }
 
-/* An event for the device, which may find its process frozen. a: epoch, b: kind and members, c: ring seq or
- * result */
 bool node_deliverable(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -88,7 +86,7 @@ bool node_deliverable(const struct occurrence *occurrence)
     return true;
 }
 
-/* b: representative above, members below; c: ring seq */
+/* Delivers a new ring. `b` is representative << 32 | members, and `c` the ring's number. */
 static void on_nodelist(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -101,7 +99,7 @@ static void on_nodelist(const struct occurrence *occurrence)
     }
 }
 
-/* b: members; c: quorate */
+/* Delivers a quorum notification. `b` is the members, and `c` says whether they are quorate. */
 static void on_quorum(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -122,7 +120,7 @@ static void on_config(const struct occurrence *occurrence)
     }
 }
 
-/* b: run; c: result */
+/* Delivers the result `c` of the heuristics run with the number `b`. */
 static void on_heuristics(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -135,7 +133,7 @@ static void on_heuristics(const struct occurrence *occurrence)
     }
 }
 
-/* b: sequence */
+/* Tells the agent that its voter has carried out the commands up to sequence number `b`. */
 static void on_cast_done(const struct occurrence *occurrence)
 {
     struct device_event event = {.type = DEVICE_EV_CAST_DONE, .sequence = occurrence->b};
@@ -180,7 +178,7 @@ void node_device_on_quorum(struct node *node, bool quorate)
     }
 }
 
-/* ---- its connection ------------------------------------------------------------------------------------ */
+/* ---- the device's connection ---- */
 
 static bool is_current(const struct conn *conn)
 {
@@ -320,7 +318,7 @@ static void destroy_device(struct node *node)
     }
 }
 
-/* a: epoch */
+/* Retries a postponed stop of the device. `a` is node->device_epoch. */
 static void on_device_stop(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -340,7 +338,7 @@ void node_device_stop(struct node *node)
         return;
     }
     if (node->core_hangs || !node->cluster->core->has_told_ring(node)) {
-        /* its last poll would be for a ring that has passed */
+        /* Postpone the stop, because the device's last poll would block, or would name an old ring. */
         schedule_add(&node->world->schedule, node->world->now_ms + 2, on_device_stop, node,
                      node->device_epoch, 0, 0);
         return;
@@ -354,7 +352,7 @@ void node_device_stop(struct node *node)
     }
 }
 
-/* a: epoch */
+/* Ends the process of an agent that has finished its shutdown. `a` is node->device_epoch. */
 static void on_device_exit(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -407,7 +405,7 @@ void node_device_kill(struct node *node)
     }
 }
 
-/* a: epoch, b: boot, c: when the pause ends */
+/* Ends the device's pause. `a` is node->device_epoch, `b` node->boot, and `c` the end of the pause. */
 static void on_device_resume(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -431,12 +429,12 @@ void node_device_pause(struct node *node, uint32_t duration_ms)
     node->device_resume_ms = world->now_ms + duration_ms;
     schedule_add(&world->schedule, node->device_resume_ms, on_device_resume, node, node->device_epoch,
                  node->boot, node->device_resume_ms);
-    if (!node->ops->ours) { /* our voter has been told until when, and is not stopped */
+    if (!node->ops->ours) { /* our voter keeps running, and withdraws the vote in time */
         node->tainted = node->view.cast;
     }
 }
 
-/* a: boot */
+/* Carries out a postponed boot. `a` is node->boot. */
 static void on_boot(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -492,7 +490,7 @@ void node_crash(struct node *node)
     node->cluster->core->topology_changed(node->cluster);
 }
 
-/* b: boot, c: since when */
+/* Ends the machine's pause. `b` is node->boot, and `c` the start of the pause. */
 static void on_node_resume(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -535,11 +533,14 @@ void node_pause(struct node *node, uint32_t duration_ms)
 
 /* ---- the core alone ------------------------------------------------------------------------------------ */
 
-/* Five voters in a row are silent for 3.1 s; the first of them polls within a second. */
+/*
+ * The agent detects a hung core after five voters in a row got no answer, which takes HANG_SEEN_MS. The first
+ * of them polls within HANG_POLL_MS.
+ */
 #define HANG_SEEN_MS 3100
 #define HANG_POLL_MS 1000
 
-/* a: epoch, b: which hang, c: hung */
+/* Tells the agent whether the core hangs (`c`). `a` is node->device_epoch, and `b` node->core_hang. */
 static void on_hang_told(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -567,8 +568,10 @@ static void answer_late_poll(struct node *node)
     }
 }
 
-/* What is in its sockets, including the device's poll, and its timers come in any order. a: which hang, b:
- * boot, c: since when */
+/*
+ * Ends the core's hang. The device's waiting poll is handled before or after the core's timers, at random.
+ * `a` is node->core_hang, `b` node->boot, and `c` the start of the hang.
+ */
 static void on_core_resume(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -619,7 +622,7 @@ void node_core_hang(struct node *node, uint64_t duration_ms)
 
 #define REATTACH_MS 100
 
-/* The agent looks for the core. a: epoch, b: boot */
+/* Lets the agent try to attach to a restarted core. `a` is node->device_epoch, and `b` node->boot. */
 static void on_reattach(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -637,7 +640,7 @@ static void on_reattach(const struct occurrence *occurrence)
                  occurrence->b, 0);
 }
 
-/* a: boot */
+/* Restarts a killed core. `a` is node->boot. */
 static void on_core_back(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -704,7 +707,6 @@ void node_core_kill(struct node *node, uint32_t away_ms)
                  on_core_back, node, node->boot, 0, 0);
 }
 
-/* a: boot, b: configuration */
 void node_set_config(struct node *node, node_mask config)
 {
     char text[64];

@@ -12,15 +12,15 @@
 void node_init(struct node *node);
 
 void node_start(struct node *node);
-/* Power off: nobody is told. */
+/* Powers the node off, without telling any peer. */
 void node_crash(struct node *node);
 void node_pause(struct node *node, uint32_t duration_ms);
 /* Only the core hangs, its device keeps running. SIM_NEVER: for good. */
 void node_core_hang(struct node *node, uint64_t duration_ms);
-/* Real cores: kill -9 of the core alone; it is restarted after the token timeout at the earliest. */
+/* Kills a real core, but not its machine. It restarts after `away_ms`, but no sooner than a token timeout. */
 void node_core_kill(struct node *node, uint32_t away_ms);
 
-/* The device process. Start is retried until the node has a ring. */
+/* Starts the device after a delay, and retries until the node has a ring. */
 void node_device_start(struct node *node, uint32_t delay_ms);
 void node_device_stop(struct node *node);                        /* SIGTERM */
 void node_device_kill(struct node *node);                        /* SIGKILL */
@@ -34,8 +34,8 @@ void node_set_heuristics(struct node *node, enum wire_heuristics result);
 bool node_frozen(const struct node *node, uint64_t *until_ms);
 bool node_device_frozen(const struct node *node, uint64_t *until_ms);
 
-/* Deliveries to the device. */
-void node_on_nodelist(struct node *node); /* and to its voter */
+/* These pass notifications from votequorum, the voter and the network to the device. */
+void node_on_nodelist(struct node *node); /* also tells the voter */
 void node_device_on_nodelist(struct node *node, struct wire_ring_id ring, node_mask members);
 void node_on_quorum(struct node *node);
 void node_device_on_quorum(struct node *node, bool quorate);
@@ -50,8 +50,8 @@ void node_on_device_stopped(struct node *node);
 void node_set_without_arbiter(struct node *node, uint32_t seconds);
 
 /*
- * For an occurrence whose `who` is the node and whose `a` is its device's epoch. False if that process is
- * gone, or is paused: then the occurrence is repeated when it continues.
+ * Returns whether an event can be given to the device now. `who` must be the node, and `a` its device_epoch.
+ * If that process is paused, the occurrence is rescheduled for when it resumes.
  */
 bool node_deliverable(const struct occurrence *occurrence);
 void node_give(struct node *node, struct device_event *event);

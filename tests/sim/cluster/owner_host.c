@@ -14,8 +14,8 @@
 
 struct held_back {
     struct held_back *next;
-    uint64_t keepalive; /* that proves it */
-    bool was_evicted;   /* the arbiter, when it said this */
+    uint64_t keepalive; /* the message may leave once this keep-alive has succeeded */
+    bool was_evicted;   /* the arbiter was already evicted when it produced the message */
     size_t size;
     uint8_t bytes[];
 };

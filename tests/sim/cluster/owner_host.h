@@ -11,19 +11,19 @@
 #include "tests/sim/cluster/world.h"
 
 void owner_host_start(struct arbiter_host *host);
-/* Its process has ended. */
+/* Frees the ownership logic when the arbiter's process has ended. */
 void owner_host_end(struct arbiter_host *host);
-/* In order: its connections are closed, and others need not wait for its silence. */
+/* Deletes the arbiter's key at a clean shutdown, so that the other arbiters need not wait for a timeout. */
 void owner_host_leave(struct arbiter_host *host);
 
-/* ACQUIRE, PERSIST or FORGET of the arbiter. */
+/* Passes the arbiter's ACQUIRE, PERSIST or FORGET action to the ownership logic. */
 void owner_host_on_action(struct arbiter_host *host, const struct arbiter_action *action);
 void owner_host_on_answer(struct store_request *request);
 
-/* Sends to a node that has introduced itself, once it is proven that the arbiter may. */
+/* Queues a message for a node, until the next keep-alive proves that the arbiter has not been evicted. */
 void owner_host_send(struct conn *conn, const struct wire_message *message, const uint8_t *bytes,
                      size_t size);
-/* The connection is closed: what still waits will never leave. */
+/* Discards the queued messages of a closed connection. */
 void owner_host_forget(struct conn *conn);
 
 #endif

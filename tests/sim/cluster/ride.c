@@ -16,9 +16,9 @@
 #include "tests/sim/cluster/store.h"
 
 #define RUNS 50
-#define KNOWN_MS 30000   /* by then the arbiter knows that no votes from before are left */
-#define SETTLED_MS 10000 /* after the split */
-#define WATCHED_MS 20000 /* after the fault */
+#define KNOWN_MS 30000   /* after this time, a new arbiter knows that no earlier vote is left */
+#define SETTLED_MS 10000 /* the time for the split to settle */
+#define WATCHED_MS 20000 /* how long the node is watched after the fault */
 #define FOR_GOOD_MS UINT32_MAX
 
 static void host_dies(struct arbiter_host *host)
@@ -114,7 +114,7 @@ static void run_for(struct world *world, uint64_t duration_ms)
     }
 }
 
-/* The longest time in which `node` was not quorate. */
+/* Runs for WATCHED_MS, and returns the longest time for which `node` was not quorate. */
 static uint32_t watch(struct world *world, const struct node *node)
 {
     uint64_t end_ms = world->now_ms + WATCHED_MS;

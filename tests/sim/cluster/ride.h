@@ -13,10 +13,10 @@
 #include <stdint.h>
 
 struct ride_result {
-    const char *name; /* of the fault */
+    const char *name; /* the fault's name */
     uint32_t runs;
     uint32_t unharmed;   /* runs in which the node was quorate all the time */
-    uint32_t longest_ms; /* without quorum */
+    uint32_t longest_ms; /* the longest time without quorum */
     uint32_t allowed_ms;
     bool good;
     char failure[800];
@@ -24,7 +24,7 @@ struct ride_result {
 
 size_t ride_count(void);
 void ride_run_one(size_t index, struct ride_result *result);
-/* All faults, with a line for each on stdout. */
+/* Runs all faults, and prints a line for each. */
 bool ride_run(void);
 
 #endif

@@ -20,7 +20,7 @@
 
 #define SETTLE_LOOK_MS 200
 #define HEALING_MS_MAX 300000
-#define REAL_CLUSTERS_MAX 2 /* in one life with real cores, which take their time */
+#define REAL_CLUSTERS_MAX 2 /* per run, because real cores are slow to simulate */
 
 static struct prng *dice(struct world *world)
 {
@@ -37,7 +37,7 @@ uint64_t scenario_recovery_bound_ms(const struct sim_cluster *cluster)
            4 * (uint64_t)settings->consensus_ms + 10000 + (cluster->world->several ? 8000 : 0);
 }
 
-/* The state of all nodes, for the timeline of a failure. */
+/* Notes the state of all nodes, for the timeline of a failure. */
 void scenario_note_state(struct world *world)
 {
     static const char *const totem[] = {"down", "gathering", "synchronising", "operational"};
@@ -95,7 +95,7 @@ static bool look_at_recovery(struct sim_cluster *cluster)
     return false;
 }
 
-/* a: since when everybody has been quorate, 0: not yet */
+/* Checks the recovery periodically. `a` is the time since which all clusters have been recovered, or 0. */
 static void on_look(const struct occurrence *occurrence)
 {
     struct world *world = occurrence->who;
@@ -182,7 +182,7 @@ static void join_all(struct sim_cluster *cluster)
 
 static void on_heal_again(const struct occurrence *occurrence);
 
-/* Administrators stop a node before they remove it: while it is in the membership, nobody reloads. */
+/* Reloads unless the core hangs or a removed node is still a member: administrators stop a node first. */
 static bool reload(struct node *node, node_mask config)
 {
     if (node->core_hangs || (node->members & ~config)) {
@@ -192,8 +192,7 @@ static bool reload(struct node *node, node_mask config)
     return true;
 }
 
-/* Repairs everything, except that nodes that stay apart stay apart. True if something is still on its way
- * back. */
+/* Restarts nodes and devices, but leaves partitions as they are. Returns true while some are not back yet. */
 static bool heal(struct sim_cluster *cluster)
 {
     struct world *world = cluster->world;
@@ -214,7 +213,7 @@ static bool heal(struct sim_cluster *cluster)
         }
         reload(node, cluster->config);
         busy = busy || node->config != cluster->config;
-        if (node->up && !node->device_wanted) { /* stopped, or about to be when its core lets it */
+        if (node->up && !node->device_wanted) { /* the device has stopped, or is about to */
             node_device_start(node, 100);
         }
         busy = busy || node->paused || node->device == NULL || node->device_stopping || node->device_paused ||
@@ -303,7 +302,6 @@ uint32_t scenario_some_time(struct world *world, const struct sim_cluster *clust
     }
 }
 
-/* a: node's boot */
 static void on_boot(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -330,7 +328,7 @@ static void fault_partition(struct sim_cluster *cluster)
     struct world *world = cluster->world;
 
     recolor(cluster);
-    if (prng_chance(dice(world), 300)) { /* some flap */
+    if (prng_chance(dice(world), 300)) { /* some partitions heal again soon */
         schedule_add(&world->schedule, world->now_ms + scenario_some_time(world, cluster), on_joined, cluster,
                      0, 0, 0);
     }
@@ -404,7 +402,7 @@ static void fault_device(struct sim_cluster *cluster, struct node *node)
     }
 }
 
-/* While the arbiter is dead. a: life, b: what */
+/* Deletes (`b` is 0) or damages the arbiter's records, if the arbiter is still down. */
 static void on_disk_fault(const struct occurrence *occurrence)
 {
     struct world *world = occurrence->who;
@@ -436,7 +434,7 @@ static void fault_arbiter(struct sim_cluster *cluster)
         arbiter_host_crash(host, host->crash_kind);
         break;
     case 2:
-        /* One throw after the other: compilers differ in the order of arguments. */
+        /* Draw in a separate statement, because compilers evaluate arguments in different orders. */
         with_clock = world->several && prng_chance(dice(world), 500);
         arbiter_host_pause(host, scenario_some_time(world, cluster), with_clock);
         break;
@@ -453,7 +451,7 @@ static void fault_arbiter(struct sim_cluster *cluster)
     }
 }
 
-/* a: the configuration to read */
+/* Makes the node reload, and retries until it can. `a` is the new node list. */
 static void on_reload(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -477,7 +475,7 @@ static bool is_whole(const struct sim_cluster *cluster)
     return true;
 }
 
-/* Administrators change the configuration of whole clusters only; what follows may not go as planned. */
+/* Adds or removes a node. The change starts only in a healthy cluster, but later faults may disturb it. */
 static void fault_config(struct sim_cluster *cluster, struct node *node)
 {
     struct world *world = cluster->world;
@@ -586,7 +584,7 @@ static void roll_settings(struct world *world, struct cluster_settings *settings
     if (node_count == 2 && roll >= 80) {
         algorithm = WIRE_ALGORITHM_2NODELMS;
     } else if (roll >= 97) {
-        algorithm = WIRE_ALGORITHM_TEST; /* promises nothing; others must not notice */
+        algorithm = WIRE_ALGORITHM_TEST; /* unsafe by design, but must not affect other clusters */
     }
     scenario_settings(settings, algorithm, timeouts_ms[prng_below(prng, 5)]);
     settings->token_ms = prng_between(prng, 500, 3000);
@@ -629,11 +627,12 @@ static void add_cluster(struct world *world, const struct core_ops *core)
     unsigned spare = 0;
 
     roll_settings(world, &settings, node_count);
-    if (core == &core_stack && prng_chance(prng, 700)) { /* an idle ring is quieter, and its run faster */
+    if (core == &core_stack && prng_chance(prng, 700)) { /* fewer idle tokens make the run faster */
         settings.token_ms += 1000;
         settings.consensus_ms = settings.token_ms * 12 / 10;
     }
-    for (unsigned i = 0; i < SIM_NODES_MAX; i++) { /* with no timeout set what matters is a mixture */
+    /* Without a configured timeout the two devices have different heartbeats, so always mix them. */
+    for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
         ops[i] = kinds[devices < 3 && !settings.timeout_unset ? devices : prng_below(prng, 3)];
     }
     if (world->halves || (node_count == 2 && prng_chance(prng, 150))) {
@@ -719,8 +718,10 @@ static uint32_t pause_between_faults(struct world *world)
     }
 }
 
-/* From a separate random sequence, so that runs with modelled cores do not depend on it. True: there are real
- * ones. */
+/*
+ * Chooses each cluster's core, and returns true if any is real. Uses a separate random sequence, so that the
+ * choice does not change runs with modelled cores.
+ */
 static bool choose_cores(const struct world *world, unsigned clusters,
                          const struct core_ops *cores[SIM_CLUSTERS_MAX])
 {

@@ -13,16 +13,16 @@
 /* Builds the world of this seed and runs it to its end; world->failed says whether it failed. */
 void scenario_run(struct world *world, uint64_t seed, bool tracing);
 
-/* Settings of a cluster with quorum.device.timeout T; the rest derived as the upstream programs do. */
+/* Fills in a cluster's settings from quorum.device.timeout, deriving the other timeouts as upstream does. */
 void scenario_settings(struct cluster_settings *settings, enum wire_algorithm algorithm, uint32_t timeout_ms);
 
-/* The longest that recovery may take after the last fault. */
+/* Returns the longest that recovery may take after the last fault. */
 uint64_t scenario_recovery_bound_ms(const struct sim_cluster *cluster);
 
-/* Nothing changes from now on: watches recovery, then ends the run. */
+/* Begins the last phase, without faults: checks that the clusters recover, and then ends the run. */
 void scenario_settle(struct world *world);
 
-/* For scenario_real.c. */
+/* Returns a random duration, from 1 ms up to a few heartbeat intervals. */
 uint32_t scenario_some_time(struct world *world, const struct sim_cluster *cluster);
 void scenario_note_state(struct world *world);
 

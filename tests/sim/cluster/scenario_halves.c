@@ -12,7 +12,7 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/store.h"
 
-#define STRIKES_MAX 8 /* in one run */
+#define STRIKES_MAX 8 /* the most faults that scenario_halves_strike() injects in one run */
 
 static struct prng *dice(struct world *world)
 {
@@ -25,7 +25,8 @@ static bool is_calm(const struct world *world)
 }
 
 /*
- * The node's ring if that is a half of the cluster; otherwise its site, the first or second half of the list.
+ * Returns the node's ring if that is a half of the cluster; otherwise its site, the first or second half of
+ * the list.
  */
 static node_mask half_of(const struct node *node)
 {
@@ -121,7 +122,10 @@ void scenario_halves_prepare(struct sim_cluster *cluster)
     }
 }
 
-/* A damaged file stands for whatever the setting allows (README.md, "What is assumed"). */
+/*
+ * Returns whether the setting allows all that the node has stored. Only then may its file be damaged, because
+ * the agent then goes by the setting (README.md, "What is assumed").
+ */
 static bool setting_covers_disk(const struct node *node, uint32_t setting_s)
 {
     return setting_s >= node->disk.stored.agreement.seconds &&
@@ -170,7 +174,7 @@ static void on_boot(const struct occurrence *occurrence)
     }
 }
 
-/* a: boot */
+/* Powers the node off. `a` is node->boot. */
 static void on_power_off(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -279,7 +283,7 @@ static void fault_repair(struct sim_cluster *cluster)
     }
 }
 
-/* a: which direction is up */
+/* Leaves one direction of the path up: to the arbiter if `a` is set, and otherwise from it. */
 static void on_one_way(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -350,7 +354,7 @@ static void change_disk(struct arbiter_host *host, uint32_t roll)
     world->records_lost = true;
 }
 
-/* The records of ordinary grants are in /run, and never survive this. */
+/* Reboots an arbiter's host. That loses the records of ordinary grants, which are in /run. */
 static void reboot_host(struct arbiter_host *host, uint32_t duration_ms)
 {
     uint32_t roll = prng_below(dice(host->world), 100);
@@ -395,7 +399,7 @@ static void fault_forget_survivor(struct node *node)
     for_each(node->cluster, rivals_of(survivor), bring_back);
 }
 
-/* a: whether the node's half is only cut off */
+/* Fails the node's half: by a partition if `a` is set, and otherwise by switching it off. */
 static void on_second_failure(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -434,7 +438,7 @@ static void on_shut_down(const struct occurrence *occurrence)
     }
 }
 
-/* Its services stop first. */
+/* Shuts the node down after a random delay, which stands for stopping its services. */
 static void begin_shutdown(struct node *node)
 {
     later(node, prng_below(dice(node->world), 90000), on_shut_down, 0);
@@ -571,7 +575,7 @@ static void fault_within_half(struct node *node)
     later(node, prng_between(dice(node->world), 8000, 20000), on_fault_within_half, 0);
 }
 
-/* ---- a partition in time ---- */
+/* ---- the halves run one after the other ---- */
 
 static void on_other_half_returns(const struct occurrence *occurrence)
 {
@@ -606,7 +610,7 @@ static void fault_take_turns(struct node *node)
     later(node, alone_ms, on_other_half_returns, 0);
 }
 
-/* Corosync follows its device at once. */
+/* Stops the device, in most cases cleanly, and powers off the node right afterwards. */
 static void on_stop(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;

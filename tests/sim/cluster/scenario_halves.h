@@ -12,9 +12,9 @@ void scenario_halves_prepare(struct sim_cluster *cluster);
 /* Whether the cluster can have extended leases, and all its nodes run our agent. */
 bool scenario_has_halves(const struct sim_cluster *cluster);
 void scenario_halves_fault(struct sim_cluster *cluster, struct node *node);
-/* A step of an agreement, an extended lease or an election is under way: a fault may strike just now. */
+/* May inject a fault right now. Called at the steps of an agreement, an extended lease or an election. */
 void scenario_halves_strike(struct node *node);
-/* The faults end. */
+/* Ends the faults: repairs the disks, and brings back the arbiters. */
 void scenario_halves_calm(struct world *world);
 
 #endif

@@ -10,7 +10,7 @@
 #include "tests/sim/mutations/mutations.h"
 
 #define RING_LOOK_MS 50
-#define STAY_DEAF_SEEDS 8 /* one in so many */
+#define STAY_DEAF_SEEDS 8 /* one in this many seeds ends with a broken path */
 #define WATCH_TIMEOUTS 4  /* a ring that does not settle changes within so many consensus timeouts */
 
 static struct prng *dice(struct world *world)
@@ -75,12 +75,12 @@ static void roll_weather(struct sim_cluster *cluster)
     lan->loss_permille = bad ? prng_below(prng, prng_chance(prng, 300) ? 120 : 20) : 0;
     lan->duplicate_permille = bad ? prng_below(prng, 60) : 0;
     lan->late_permille = bad ? prng_below(prng, 80) : 0;
-    lan->late_ms_max = cluster->settings.token_ms / 20; /* README.md, what is assumed */
+    lan->late_ms_max = cluster->settings.token_ms / 20; /* see "What is assumed" in README.md */
     NOTE(cluster->world, NULL, "%s: of 1000 datagrams %u are lost, %u come twice, %u late", cluster->name,
          lan->loss_permille, lan->duplicate_permille, lan->late_permille);
 }
 
-/* a: sender's index, b: who does not hear it */
+/* Repairs the paths between the node with index `a` and the nodes in the mask `b`. */
 static void on_heard_again(const struct occurrence *occurrence)
 {
     struct sim_cluster *cluster = occurrence->who;
@@ -95,7 +95,7 @@ static void on_heard_again(const struct occurrence *occurrence)
     cluster->core->topology_changed(cluster);
 }
 
-/* Between one node and some others. */
+/* Breaks the paths between one node and some others: one way, both ways, or only for large datagrams. */
 static void fault_deaf(struct sim_cluster *cluster, struct node *node)
 {
     struct world *world = cluster->world;
@@ -126,7 +126,10 @@ static uint64_t settle_bound_ms(const struct sim_cluster *cluster)
     return 2 * core_stack_reform_bound_ms(cluster);
 }
 
-/* Every ring is operational. Nodes between the ends of the broken path lack at most one end. a: ends */
+/*
+ * Checks SETTLE: every ring is operational, and the other nodes have lost at most one end of the broken path.
+ * `a` is the mask of its two ends.
+ */
 static void on_settle_look(const struct occurrence *occurrence)
 {
     struct sim_cluster *cluster = occurrence->who;
@@ -214,7 +217,7 @@ static void on_back(const struct occurrence *occurrence)
     }
 }
 
-/* The core is stopped after the device, which may need a moment. a: boot */
+/* Stops the device, which may take a moment, and then the core. `a` is node->boot. */
 static void on_leave(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -268,7 +271,9 @@ void scenario_real_fault(struct sim_cluster *cluster, struct node *node)
     }
 }
 
-/* Clients of process groups send something now and then, until all is well. a: how often */
+/*
+ * Lets a random CPG client send, repeatedly until the cluster has recovered. `a` is the longest pause in ms.
+ */
 static void on_chatter(const struct occurrence *occurrence)
 {
     struct sim_cluster *cluster = occurrence->who;

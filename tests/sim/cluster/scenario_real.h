@@ -9,14 +9,17 @@
 
 #include "tests/sim/cluster/world.h"
 
-/* The cluster is new. */
+/* Chooses a new cluster's LAN quality and CPG clients. */
 void scenario_real_prepare(struct sim_cluster *cluster);
 void scenario_real_fault(struct sim_cluster *cluster, struct node *node);
-/* The faults end at `at_ms`. In some seeds a half-deaf network follows (SETTLE); returns when that ends. */
+/*
+ * For some seeds, breaks one path after the other faults end at `at_ms`, to check SETTLE. Returns when all
+ * faults end.
+ */
 uint64_t scenario_real_stay_deaf(struct world *world, uint64_t at_ms);
-/* No more losses, and every node is heard. */
+/* Repairs the LAN: no more loss, delay or broken paths. */
 void scenario_real_calm(struct sim_cluster *cluster);
-/* From now on: LIVENESS of rings (README.md). */
+/* Starts checking that the rings form again in time (LIVENESS in README.md). */
 void scenario_real_look(struct world *world);
 
 #endif

@@ -9,11 +9,11 @@
 
 #include "tests/sim/cluster/world.h"
 
-/* The arbiters have the settings of the first. */
+/* Sets up two or three arbiters, all with the first arbiter's settings, and their store. */
 void scenario_several_prepare(struct world *world);
 void scenario_several_fault(struct sim_cluster *cluster);
 void scenario_several_calm(struct world *world);
-/* Whether an arbiter is still on its way back. Also for a single one. */
+/* Returns whether an arbiter is paused or has yet to restart. Also works in runs with a single arbiter. */
 bool scenario_several_busy(const struct world *world);
 
 #endif

@@ -80,7 +80,7 @@ static void on_timer(const struct occurrence *occurrence)
     struct timer *timer = occurrence->who;
 
     if (occurrence->at_ms != timer->queued_ms) {
-        return; /* superseded by an earlier one */
+        return; /* stale: the timer was moved to an earlier time */
     }
     timer->queued_ms = SIM_NEVER;
     if (timer->due_ms == SIM_NEVER) {

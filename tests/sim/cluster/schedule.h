@@ -38,15 +38,15 @@ void schedule_fini(struct schedule *schedule);
 void schedule_clear(struct schedule *schedule);
 void schedule_add(struct schedule *schedule, uint64_t at_ms, occurrence_fn *fn, void *who, uint64_t a,
                   uint64_t b, uint64_t c);
-/* Takes the earliest; false when there is none. */
+/* Removes the earliest occurrence into *out. Returns false if there is none. */
 bool schedule_take(struct schedule *schedule, struct occurrence *out);
 
 struct timer {
     struct schedule *schedule;
     void (*fn)(void *owner);
     void *owner;
-    uint64_t due_ms;    /* what the owner wants; SIM_NEVER: nothing */
-    uint64_t queued_ms; /* the occurrence that counts; SIM_NEVER: none */
+    uint64_t due_ms;    /* when the timer is to fire, or SIM_NEVER */
+    uint64_t queued_ms; /* the time of its valid entry in the schedule, or SIM_NEVER */
 };
 
 void timer_init(struct timer *timer, struct schedule *schedule, void (*fn)(void *owner), void *owner);

@@ -9,8 +9,10 @@
 #include "tests/sim/cluster/world.h"
 #include "tests/unit/core/support/config_host.h"
 
-/* The node list in the node's configuration is node->config. live: the keys of the running core, or NULL.
- * Never returns NULL: if the configuration cannot be read, that is our defect. */
+/*
+ * Builds and reads the node's configuration, with node->config as the node list. `live` is the running core's
+ * keys, or NULL. Aborts if the core refuses the configuration.
+ */
 struct config_host_loaded *stack_config_load(const struct node *node, const struct cmap_store *live);
 void stack_config_free(struct config_host_loaded *loaded);
 

@@ -13,8 +13,10 @@
 #define REASON_NODE_UP 4
 #define REASON_DIED 5
 
-/* Is this a change of a group that no message has caused, but nodes or processes that are gone? Such changes
- * come in the step that reports the ring, right before it. */
+/*
+ * Returns whether a group change was caused by a new ring, rather than by a message. Such changes directly
+ * precede the ring's own event, in the same step.
+ */
 static bool comes_with_ring(const struct stack_host *host, size_t index)
 {
     const struct outbox *out = &host->actions.services;
@@ -64,7 +66,7 @@ void stack_groups_end(struct stack_host *host)
     host->client = (struct cpg_client){0};
 }
 
-/* a: boot */
+/* Starts the CPG client. `a` is node->boot. */
 static void on_client_start(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -143,7 +145,7 @@ static uint32_t some_size(struct prng *prng)
 {
     switch (prng_below(prng, 12)) {
     case 0:
-        return prng_between(prng, 1200, 1600); /* around a frame */
+        return prng_between(prng, 1200, 1600); /* about the size of one frame */
     case 1:
         return prng_between(prng, 2000, 20000);
     default:

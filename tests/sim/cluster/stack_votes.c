@@ -16,7 +16,7 @@
 #define EVENT_NODELIST 5
 #define ANSWER_INFO 1
 #define POLL_SLACK_MS 5
-#define INFO_EVERY 200 /* steps */
+#define INFO_EVERY 200 /* the keeper sends GET_INFO once in this many steps */
 
 /* ---- bytes of votequorum's clients --------------------------------------------------------------------- */
 
@@ -111,9 +111,9 @@ static void on_keeper_quorum(struct node *node, const uint8_t *bytes)
 }
 
 /*
- * POLL, the half that checks votequorum's own account: a vote that counts was polled, and not long ago.
- * During a synchronisation the old one may stand until sync_timeout. A core that is not running cannot
- * expire the vote, but neither can a client ask it.
+ * Checks POLL against votequorum's own flags: a vote that counts was polled, and not long ago. During a
+ * synchronisation the old one may stand until sync_timeout. A core that is not running cannot expire the
+ * vote, but neither can a client ask it.
  */
 static void check_cast(const struct stack_host *host, uint32_t flags)
 {
@@ -175,8 +175,10 @@ static void on_registered(struct stack_host *host, enum cs_error error)
     }
 }
 
-/* The keeper was told the same before; but a client that begins to track during a synchronisation is told
- * what is to come. */
+/*
+ * The device must be told the same as the keeper, except during a synchronisation: a client that starts
+ * tracking then already sees the coming state.
+ */
 void stack_votes_on_device(struct stack_host *host, bool is_event, const uint8_t *bytes)
 {
     struct node *node = host->node;
@@ -220,7 +222,7 @@ static void check_poll(struct stack_host *host)
     if (is_voted_for(host)) {
         return;
     }
-    stack_votes_ask_info(host); /* the quorum may be another by now */
+    stack_votes_ask_info(host); /* the quorum may have changed meanwhile */
     if (!node_needs_device(node)) {
         return;
     }
@@ -322,7 +324,7 @@ void stack_votes_unregister(struct node *node)
 
     host->polled = false;
     node->view.cast = node->view.sync_waiting = false;
-    if (host->attachment != ATTACH_DONE) { /* it is still looking for its core */
+    if (host->attachment != ATTACH_DONE) { /* the device has not registered yet */
         return;
     }
     ask_register(host, VOTEQUORUM_UNREGISTER);

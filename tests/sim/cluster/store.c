@@ -67,7 +67,7 @@ static enum owner_answer keepalive(struct store *store, struct store_request *re
         arbiter = &store->arbiters[store->arbiter_count++];
         *arbiter = (struct store_arbiter){.id = request->id, .made = store->revision + 1};
         if (request->host->id == request->id && !request->host->has_key) {
-            request->host->is_evicted = false; /* it had not heard of its first key */
+            request->host->is_evicted = false; /* it never learned that its first key existed */
         }
     }
     arbiter->revision = request->revision = ++store->revision;
@@ -137,7 +137,7 @@ static enum owner_answer write_key(struct world *world, struct store_request *re
     const struct owner_action *action = &request->action;
     const struct store_arbiter *writer = find_arbiter(store, request->id);
 
-    if (MUTATION(bare_forget) && action->owner == 0) { /* no comparison, and nothing left */
+    if (MUTATION(bare_forget) && action->owner == 0) { /* delete the record without comparing revisions */
         free(key->record);
         *key = (struct store_cluster){0};
         request->revision = ++store->revision;
@@ -181,7 +181,7 @@ static void on_commit(const struct occurrence *occurrence)
 
 /* ---- on the way ---------------------------------------------------------------------------------------- */
 
-/* a: nobody has answered */
+/* Delivers the store's answer, or a timeout if `a` is set. */
 static void on_answer(const struct occurrence *occurrence)
 {
     struct store_request *request = occurrence->who;
@@ -201,8 +201,8 @@ static void on_answer(const struct occurrence *occurrence)
 }
 
 /*
- * An implementer's mistake: after a write without an answer the former record is still there, so that one
- * seems to have failed, and what is there need not be written again.
+ * Implements the mutation "unanswered": a write is skipped if the store already has the same record. That is
+ * wrong, because an earlier write without an answer may still be carried out.
  */
 static bool seems_written(const struct store_request *request)
 {
@@ -223,7 +223,7 @@ void store_submit(struct arbiter_host *host, const struct owner_action *action, 
     struct store *store = &world->store;
     struct store_request *request = calloc(1, sizeof *request);
     uint64_t commit_ms = world->now_ms + travel_ms(world);
-    uint64_t answer_ms = commit_ms + 1 + travel_ms(world); /* time passes between two keep-alives */
+    uint64_t answer_ms = commit_ms + 1 + travel_ms(world); /* at least 1 ms, so that time advances */
     bool late = prng_chance(&world->prng, store->late_permille);
     bool down = commit_ms < store->down_until_ms;
 
@@ -256,7 +256,9 @@ void store_submit(struct arbiter_host *host, const struct owner_action *action, 
     if (!host->store_blocked && !prng_chance(&world->prng, store->lose_permille)) {
         schedule_add(&world->schedule, commit_ms, on_commit, request, 0, 0, 0);
         if (prng_chance(&world->prng, store->lose_permille)) {
-            /* the connection broke, and the sender's library has repeated it */
+            /*
+             * The request is executed twice, as if the sender's library had retried it on a new connection.
+             */
             schedule_add(&world->schedule, commit_ms + prng_below(&world->prng, 3000), on_commit, request, 0,
                          0, 0);
         }

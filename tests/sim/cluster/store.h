@@ -13,32 +13,36 @@
 #include "tests/sim/cluster/world.h"
 
 struct store_request {
-    struct store_request *next; /* all of the run, for the end */
+    struct store_request *next; /* links all requests, so that they can be freed */
     struct arbiter_host *host;
     uint32_t life;
-    uint64_t id;    /* of the arbiter in that life */
-    unsigned wipes; /* of the store, before it */
+    uint64_t id;    /* the arbiter's ID when it sent the request */
+    unsigned wipes; /* store.wipes when the request was sent */
     struct owner_action action;
-    int cluster;     /* WRITE */
-    uint8_t *record; /* WRITE */
+    int cluster;     /* for WRITE: the cluster's index */
+    uint8_t *record; /* for WRITE: the new record */
     enum owner_answer answer;
     uint64_t revision; /* as in struct owner_event */
     uint64_t owner;
-    void *read; /* KEEPALIVE, done: struct owner_peer; WRITE, refused: the record */
+    /*
+     * The data in the answer: the peers after a successful KEEPALIVE, or the stored record after a refused
+     * WRITE.
+     */
+    void *read;
     size_t read_size;
 };
 
-/* Begins empty, and without faults. */
+/* Initialises an empty store without faults. */
 void store_init(struct world *world);
 void store_fini(struct world *world);
 
-/* All keys are lost, and whatever is under way. */
+/* Makes the store lose all keys, and all requests in transit. */
 void store_wipe(struct world *world);
 
-/* KEEPALIVE, WRITE or EVICT of `host`. Answered by owner_host_on_answer. */
+/* Sends an arbiter's KEEPALIVE, WRITE or EVICT. The first two are answered through owner_host_on_answer(). */
 void store_submit(struct arbiter_host *host, const struct owner_action *action, const struct actions *list);
 
-/* Who serves the cluster according to its record: an arbiter whose key is there. NULL: nobody. */
+/* Returns the arbiter that the cluster's record names, provided that its key still exists. Otherwise NULL. */
 const struct arbiter_host *store_serving(const struct sim_cluster *cluster);
 
 #endif

@@ -182,7 +182,7 @@ void synchrony_on_change(struct synchrony_log *log, const struct synchrony_chang
     log->member_count = change->member_count;
     if (first) {
         log->joined = true;
-        (void)add_stay(log); /* its ring is told next */
+        (void)add_stay(log); /* the ring's ID comes with the next event */
     }
     if (!change->of_ring) {
         uint64_t lists = hash_of(1, change->members, change->member_count);
@@ -225,7 +225,7 @@ void synchrony_on_ring(struct synchrony_log *log, struct totem_ring_id ring, nod
         return;
     }
     if (stay->ring.seq == 0) {
-        /* told with the join: with whom the node came into this ring was before the client's time */
+        /* This is the ring in which the client joined, so it does not know which nodes came along. */
         stay->came_with = 0;
     } else {
         if (ring.seq <= stay->ring.seq) {
@@ -249,7 +249,7 @@ struct side {
     const struct synchrony_stay *stay;
     size_t at;
     size_t end;
-    node_mask excused; /* senders whose one message without beginning has been passed over */
+    node_mask excused; /* senders of which one partly missed message has been skipped */
 };
 
 static bool same_item(const struct synchrony_item *a, const struct synchrony_item *b)
@@ -304,7 +304,7 @@ static bool pass_over(struct side *side, struct side *other)
     return true;
 }
 
-/* Both go as far as they agree. */
+/* Advances through both logs for as long as they agree. */
 static void walk(struct side *a, struct side *b)
 {
     while (a->at < a->end && b->at < b->end) {
@@ -321,7 +321,7 @@ static void walk(struct side *a, struct side *b)
     }
 }
 
-/* Starts at the first item that both can have received. False: there is none. */
+/* Advances `other` to the join of the client `later`. Returns false if `other` has not seen that join. */
 static bool align(struct side *later, struct side *other)
 {
     const struct synchrony_item *join = &later->log->items[later->at];
@@ -352,7 +352,10 @@ static bool set_out(struct side *a, struct side *b)
     return !b->stay->from_start && align(b, a);
 }
 
-/* The remaining items may be what a node reports of a ring that it leaves without the other. */
+/*
+ * Returns whether the extra items of `side` are allowed: its node left the ring without the other node, and
+ * all the items come from nodes that went with it.
+ */
 static bool leaves_without(const struct side *side, const struct side *other)
 {
     if (!side->stay->left || (side->stay->went_with & node_bit(other->log->node))) {
@@ -395,9 +398,9 @@ static bool go_together(const struct side *a, const struct side *b)
 }
 
 /*
- * The ring has ended for its messages; deaths reported to clients while the services synchronise belong to
- * the next one, which has not been reported yet. Clients that part again before it is may have received more
- * or less of that.
+ * Skips the deaths of clients at the end of a stay. They were reported during the synchronisation, and belong
+ * to the next ring. If that ring breaks before it is reported, clients may have seen different numbers of
+ * them.
  */
 static void pass_over_deaths(struct side *side)
 {
@@ -457,7 +460,7 @@ static void compare_logs(const struct synchrony_log *a, const struct synchrony_l
     }
 }
 
-/* Of everybody's messages, in what one client was told. */
+/* Checks ONCE: this client has received each sender's messages in order, and none twice. */
 static void check_once(const struct synchrony_log *log)
 {
     for (size_t i = 0; i < log->item_count; i++) {

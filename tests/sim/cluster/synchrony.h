@@ -24,17 +24,17 @@ struct synchrony_change {
     unsigned member_count;
     unsigned left_count;
     unsigned joined_count;
-    bool of_ring;  /* it came with a new ring, not with a message */
-    bool of_death; /* somebody has died: the update may come while services synchronise */
+    bool of_ring;  /* a new ring caused the change, not a message */
+    bool of_death; /* a client has died; this may be reported during a synchronisation */
 };
 
-/* A message, or a change that came with one. */
+/* A delivered message, or a group change that a message caused. */
 struct synchrony_item {
-    struct synchrony_member sender; /* of a change: whoever has joined or left */
-    uint32_t number;                /* 0: a change */
+    struct synchrony_member sender; /* for a change: the member that joined or left */
+    uint32_t number;                /* the message's number, or 0 for a change */
     uint32_t size;
     uint64_t since; /* number of the ring that the sender was in when it sent */
-    uint64_t lists; /* of a change: hash of its lists */
+    uint64_t lists; /* for a change: a hash of its lists */
     bool of_death;
 };
 
@@ -43,11 +43,12 @@ struct synchrony_stay {
     struct totem_ring_id ring;
     node_mask nodes;
     node_mask came_with; /* nodes that came along from the client's last ring */
-    uint64_t view;       /* hash of the group's members when it began */
-    bool from_start;     /* it was a member already when the ring formed */
+    uint64_t view;       /* a hash of the group's members at the start of the stay */
+    bool from_start;     /* the client was already a member when the ring formed */
     size_t first;        /* items [first, end) */
     size_t end;
-    bool left; /* the ring has ended at this node: `went_with` came along to `next` */
+    /* The node has left this ring for the ring `next`, together with the nodes `went_with`. */
+    bool left;
     node_mask went_with;
     struct totem_ring_id next;
 };
@@ -64,23 +65,29 @@ struct synchrony_log {
     struct synchrony_stay *stays;
     size_t stay_count;
     size_t stay_capacity;
-    struct synchrony_member members[SYNCHRONY_MEMBERS_MAX]; /* of the group, as told */
+    struct synchrony_member members[SYNCHRONY_MEMBERS_MAX]; /* the group, as last reported */
     unsigned member_count;
     uint32_t sent;                         /* numbers 1 .. sent were sent */
-    uint32_t seen;                         /* of its own messages */
-    node_mask came_with;                   /* since the last ring that it was told of */
-    uint64_t together_from[SIM_NODES_MAX]; /* before it was told of any */
-    struct totem_ring_id end_of; /* a ring that it has not been told of yet, and how it has ended already */
+    uint32_t seen;                         /* how many of its own messages the client has received */
+    node_mask came_with;                   /* the nodes that stayed since the last ring that was reported */
+    uint64_t together_from[SIM_NODES_MAX]; /* see synchrony_new_log() */
+    /*
+     * The last transitional change: from the ring end_of to end_next, with the nodes end_with. It is kept
+     * because the client may not have been told of end_of yet.
+     */
+    struct totem_ring_id end_of;
     struct totem_ring_id end_next;
     node_mask end_with;
 };
 
-/* `together_from`: for each node of the cluster, by index, the number of the ring since which this one has
- * been with it. */
+/*
+ * Starts a client's log. `together_from` has, for each node index, the number of the ring since which that
+ * node has been with the client's node.
+ */
 struct synchrony_log *synchrony_new_log(struct node *node, uint32_t pid, const uint64_t *together_from);
 void synchrony_free(struct world *world);
 
-/* The client receives these. */
+/* These three log the events that the client receives. */
 void synchrony_on_message(struct synchrony_log *log, struct synchrony_member sender, uint32_t number,
                           uint32_t size, uint64_t since);
 void synchrony_on_change(struct synchrony_log *log, const struct synchrony_change *change);
@@ -91,7 +98,7 @@ void synchrony_on_ring(struct synchrony_log *log, struct totem_ring_id ring, nod
 void synchrony_on_transitional(struct synchrony_log *log, struct totem_ring_id from,
                                struct totem_ring_id next, node_mask with);
 
-/* At the end, when nobody has sent anything for long. */
+/* Checks all logs. Call it at the end of a run, when no message is in transit. */
 void synchrony_check(struct world *world);
 
 #endif

@@ -13,7 +13,7 @@ static struct voter_host *present(struct node *node)
 
 static enum voting_result result_of(struct node *node, const struct voting_poll *poll)
 {
-    if (!node->first_ring) { /* nobody is let in yet, or there is nobody */
+    if (!node->first_ring) { /* the core is down, or does not accept clients yet */
         return node->ring_state == RING_DOWN ? VOTING_FAILED : VOTING_TRY_AGAIN;
     }
     return device_poll(node, poll->yes, poll->ring_id) ? VOTING_ACCEPTED : VOTING_FORMER_RING;
@@ -25,7 +25,7 @@ static void end(struct voter_host *host)
     timer_set(&host->timer, host->node->world->now_ms, SIM_NEVER);
 }
 
-/* The machine polls what is due; for the rest it is called again later. */
+/* Makes the voter's polls that are due, and sets its timer for the next. */
 static void work(struct voter_host *host)
 {
     struct node *node = host->node;
@@ -33,7 +33,7 @@ static void work(struct voter_host *host)
     uint64_t due_ms;
     struct voting_poll poll;
 
-    if (!host->alive || !node_responds(node)) { /* whom a core that hangs does not answer waits for it */
+    if (!host->alive || !node_responds(node)) { /* a voter blocks while its core hangs */
         return;
     }
     while (voting_next_poll(&host->voting, node_clock(node), &poll)) {
@@ -43,7 +43,7 @@ static void work(struct voter_host *host)
         node_on_cast_done(node, host->voting.done);
     }
     if (host != present(node) && host->voting.agent_gone && voting_is_withdrawn(&host->voting)) {
-        end(host); /* it leaves the vote to the next daemon */
+        end(host); /* an orphan exits once a new device has its own voter */
         return;
     }
     due_ms = node_clock_reaches(node, voting_deadline_ms(&host->voting, node_clock(node)));
@@ -103,7 +103,7 @@ void voter_end(struct node *node)
     end(present(node));
 }
 
-/* a: index, b: boot */
+/* Tells voter number `a` that its agent is gone. `b` is node->boot. */
 static void on_orphaned(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
@@ -127,7 +127,7 @@ void voter_orphan(struct node *node)
                  node->boot, 0);
 }
 
-/* a: index, b: boot, c: ring seq */
+/* Tells voter number `a` of the ring with the number `c`. `b` is node->boot. */
 static void on_ring(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;

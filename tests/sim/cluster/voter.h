@@ -13,21 +13,21 @@
 void voter_init(struct node *node);
 /* A new device gets a new voter. The previous one, if it is alive, is an orphan. */
 void voter_start(struct node *node);
-/* A command; its vote is polled at once. */
+/* Gives the voter a command. The voter polls at once. */
 void voter_tell(struct node *node, const struct voting_command *command);
-/* All commands so far have been carried out. */
+/* Returns whether the voter has carried out all commands so far. */
 bool voter_has_done(const struct node *node);
-/* The device has exited cleanly. */
+/* Ends the voter, after its device has exited cleanly. */
 void voter_end(struct node *node);
-/* The device has died. */
+/* Lets the voter notice, after a delay, that its device has died. */
 void voter_orphan(struct node *node);
-/* Votequorum reports a ring. */
+/* Tells the node's voters of a new ring, after a short delay. */
 void voter_on_ring(struct node *node);
-/* The same without the usual delay, for a stop, which takes no virtual time. */
+/* Like voter_on_ring(), but at once. This is for a device's stop, which takes no virtual time. */
 void voter_on_ring_now(struct node *node);
-/* The machine resumes, or has lost power. */
+/* Lets the voters catch up after a pause of the machine or the core. */
 void voter_on_resume(struct node *node);
-/* The core is gone: an orphan ends with it. */
+/* Ends any orphaned voter, because its core is gone. */
 void voter_on_core_lost(struct node *node);
 void voter_on_crash(struct node *node);
 

@@ -26,7 +26,7 @@
 #define SIM_FAILURE_SIZE 768
 #define SIM_SLOTS_MAX 256 /* connections the arbiter may have at one time */
 #define SIM_ARBITERS_MAX 3
-#define STORE_ARBITERS_MAX 64 /* keys: lives of arbiters that nobody has evicted yet */
+#define STORE_ARBITERS_MAX 64 /* the store has a key for each arbiter process until it is evicted */
 
 struct world;
 struct sim_cluster;
@@ -46,8 +46,8 @@ typedef uint32_t node_mask; /* bit i: nodes[i] of the cluster */
 /* ---- the network --------------------------------------------------------------------------------------- */
 
 struct network_profile {
-    uint32_t delay_ms;        /* least time on the way */
-    uint32_t jitter_ms;       /* up to so much more */
+    uint32_t delay_ms;        /* the shortest transit time */
+    uint32_t jitter_ms;       /* the most that is randomly added to it */
     uint32_t split_permille;  /* how often a send arrives in several pieces */
     uint32_t linger_permille; /* how often a piece comes late, holding up what is behind it */
 };
@@ -57,14 +57,14 @@ struct chunk;
 struct pipe {
     struct chunk *head;
     struct chunk *tail;
-    uint64_t last_ms; /* arrival of the newest: streams keep their order */
+    uint64_t last_ms; /* when the newest chunk arrives; later chunks must not overtake it */
     uint32_t count;
     bool queued; /* an occurrence for the head is scheduled */
 };
 
 /* One TCP connection. The two ends live and die separately. */
 struct conn {
-    struct conn *next; /* all of the run, for the end */
+    struct conn *next; /* links all connections, so that they can be freed */
     uint32_t serial;   /* later connections have higher ones */
     struct node *node;
     struct arbiter_host *host;
@@ -73,21 +73,22 @@ struct conn {
     bool device_open;
     bool arbiter_open;
     bool accepted;
-    bool arbiter_end_lost; /* the arbiter's host went down under it: bytes sent there bring a reset once it is
-                              back */
+    /* The arbiter's host went down while the connection was open. The device gets a reset when it is back. */
+    bool arbiter_end_lost;
     bool device_end_lost;
     bool device_handshake;  /* the device's end has said hello */
     bool arbiter_handshake; /* START_TLS was carried out */
     bool hello_seen;
-    bool tls;                     /* established, seen from the arbiter */
-    bool introduced;              /* INIT has come */
-    struct held_back *held_first; /* for it, but not proven yet (owner_host.c) */
+    bool tls;        /* established, seen from the arbiter */
+    bool introduced; /* the arbiter has received INIT */
+    /* Messages for the device that wait until the arbiter has proven its ownership (owner_host.c). */
+    struct held_back *held_first;
     struct held_back *held_last;
     uint64_t arbiter_id;
     struct wire_ring_id init_ring;
-    struct wire_lease stated; /* by a device of ours */
-    uint64_t heard_ms;        /* last complete message the arbiter took from it */
-    uint32_t device_epoch;    /* the process it belongs to */
+    struct wire_lease stated; /* the lease that our device states in its INIT */
+    uint64_t heard_ms;        /* when the arbiter last received a complete message */
+    uint32_t device_epoch;    /* node->device_epoch of the process that opened it */
     struct wire_framer arbiter_framer;
     struct wire_framer device_framer;
 };
@@ -103,46 +104,53 @@ enum ring_state {
 
 /* What both cores (core.h) show of votequorum. */
 struct quorum_view {
-    bool quorate; /* as told last; frozen outside of RING_OPERATIONAL */
+    bool quorate; /* as last reported to clients; frozen outside RING_OPERATIONAL */
     uint32_t quorum;
-    bool cast;         /* the device's vote, as it was taken last */
+    bool cast;         /* the device's last accepted vote */
     bool sync_waiting; /* the synchronisation waits for the device's vote on the new ring */
-    /* the modelled core: a withdrawn vote has come back, until the next poll (docs/spec/observed.md) */
+    /*
+     * In the modelled core, a withdrawn vote has come back, and counts until the next poll
+     * (docs/spec/observed.md).
+     */
     bool relapsed;
-    uint64_t relapse_until_ms; /* that poll is due by then */
+    uint64_t relapse_until_ms; /* when the poll that ends the relapse is due */
 };
 
 /* Only for the modelled core (model_totem.h, model_votequorum.h). */
 struct model_core {
-    uint64_t ring_seq;    /* highest seen, survives a restart */
+    uint64_t ring_seq;    /* the highest ring number seen; survives a restart */
     uint64_t pending_seq; /* ring about to be installed */
     uint64_t gather_ms;   /* since when in RING_GATHER */
     bool registered;
     bool alive;
-    bool flag_queued; /* a changed flag was broadcast into a ring that delivers nothing; it arrives in the
-                         next one */
+    /*
+     * A changed vote, queued_cast, was broadcast into a broken ring. It will be delivered in the next ring.
+     */
+    bool flag_queued;
     bool queued_cast;
-    uint64_t
-        stuck_until_ms; /* a NO was cast into a broken ring, whose successor is due by then; 0: none was */
-    bool has_paused;    /* since its last synchronisation */
-    bool reloaded;      /* the configuration has changed, and not everybody in the ring had read it so far */
-    uint32_t expected;  /* own expected votes */
+    /* If a NO was cast into a broken ring: when the next ring is due, which applies it. Otherwise 0. */
+    uint64_t stuck_until_ms;
+    bool has_paused;   /* the node was paused since its last synchronisation */
+    bool reloaded;     /* the configuration has changed, but some members have yet to read it */
+    uint32_t expected; /* own expected votes */
     struct timer timer;
 };
 
 /* What the arbiter must assume about a node's extended lease (check_rights.h). */
 struct extended_ledger {
-    uint32_t seconds;        /* of the lease that may be in force; 0: none */
-    const struct conn *conn; /* whose messages renew it */
+    uint32_t seconds;        /* the length of the lease that may be in force, or 0 */
+    const struct conn *conn; /* the connection whose messages renew the lease */
     uint64_t number;
     node_mask half;
-    uint64_t ring_seq;        /* of that half */
-    uint32_t superseded_life; /* of the arbiter to which a majority has reported a later ring; 0: none */
-    uint32_t ended_life;      /* of the arbiter that the node itself told of the end; 0: none */
-    uint32_t offered_s;       /* in the newest VOTE_INFO */
-    uint32_t waits_for;       /* the node whose lease that VOTE_INFO named as the reason for a NACK */
+    uint64_t ring_seq; /* the number of the half's ring */
+    /* The arbiter's `life` when a majority reported a later ring while the holder was disconnected, or 0. */
+    uint32_t superseded_life;
+    /* The arbiter's `life` when the holder gave up the lease by a clean shutdown, or 0. */
+    uint32_t ended_life;
+    uint32_t offered_s; /* the lease offered in the newest VOTE_INFO */
+    uint32_t waits_for; /* the node whose lease is the reason for the newest NACK, or 0 */
     uint64_t waits_until_ms;
-    bool elected; /* as the node has reported */
+    bool elected; /* the node has reported that it is elected */
     /* A majority has reported a later ring. Unlike for superseded_life, the holder may still be connected. */
     bool ring_is_gone;
 };
@@ -150,48 +158,50 @@ struct extended_ledger {
 /* What the arbiter must assume about the vote of one node, derived from the messages alone (check.h). */
 struct ledger {
     bool held;                   /* an ACK may be in force */
-    const struct conn *conn;     /* the connection it was sent on */
+    const struct conn *conn;     /* the connection on which the ACK was sent */
     bool gone;                   /* that connection has ended for the arbiter */
-    uint64_t end_ms;             /* when its end was seen; 0: it was the arbiter that gave up */
+    uint64_t end_ms;             /* when the arbiter saw it close; 0 if the arbiter closed it */
     const struct conn *now_conn; /* the present connection */
-    uint32_t vote_seq;           /* of the newest VOTE_INFO on it */
-    enum wire_vote vote;         /* that VOTE_INFO's vote */
-    bool revoking;               /* it is a NACK sent after the ACK */
+    uint32_t vote_seq;           /* the number of the newest VOTE_INFO on now_conn */
+    enum wire_vote vote;         /* the vote in the newest VOTE_INFO */
+    bool revoking;               /* the newest VOTE_INFO is an unconfirmed NACK */
     bool reported;               /* a membership list came on the present connection */
     bool configured;             /* a configuration list came */
-    enum wire_vote verdict;      /* the newest ACK or NACK pushed, and for which ring */
+    enum wire_vote verdict;      /* the newest ACK or NACK, which was for verdict_ring */
     struct wire_ring_id verdict_ring;
-    node_mask membership;            /* the last one */
-    struct wire_ring_id ring;        /* the one a vote must name */
+    node_mask membership;            /* the last membership list */
+    struct wire_ring_id ring;        /* the ring that a vote must name */
     node_mask config;                /* the last configuration list */
     enum wire_heuristics heuristics; /* as reported last */
-    bool quorate;                    /* as its quorum list said last on the present connection */
-    /* its NACK is confirmed, but it has not said yet that it is not quorate any more; 0: no */
+    bool quorate;                    /* from the last quorum list on now_conn */
+    /*
+     * If the node has confirmed a NACK but still reports quorum: until when its vote may count. Otherwise 0.
+     */
     uint64_t stuck_until_ms;
-    bool clean_shutdown; /* it has shut down cleanly: nothing but stuck_until_ms counts any more */
-    node_mask acked;     /* the membership for which the newest ACK was sent, */
-    uint32_t acked_life; /* and in which life of the arbiter */
+    bool clean_shutdown; /* the device has shut down cleanly, so only stuck_until_ms counts */
+    node_mask acked;     /* the membership for which the newest ACK was sent */
+    uint32_t acked_life; /* the arbiter's `life` at the newest ACK */
     struct extended_ledger extended;
 };
 
 /* What entitles the running agent to vote without the arbiter (check_rights.h). */
 struct rights {
-    /* From what it was given. The ends of leases are in the node's clock. */
+    /* Derived from the agent's configuration and messages. The ends of leases are in the node's clock. */
     uint32_t setting_s;
     node_mask config;
     node_mask members;
     uint32_t offered_s;
     const struct conn *conn;
-    uint64_t allowed_until_ms; /* the extended lease ends then at the latest, */
-    uint64_t owed_until_ms;    /* and at the earliest */
+    uint64_t allowed_until_ms; /* the latest that the extended lease may end */
+    uint64_t owed_until_ms;    /* the earliest that the extended lease may end */
 
-    /* For KEEP. */
-    uint64_t owed_since_ms; /* since when the node has had its right, undisturbed; 0: it has not */
+    /* The state of the rule KEEP. */
+    uint64_t owed_since_ms; /* since when the node may vote without the arbiter, or 0 */
     uint64_t alone_since_ms;
     uint64_t operational_ms; /* when its ring was last seen to be operational */
     bool was_quorate;
 
-    /* From its status. */
+    /* Copied from the agent's status. */
     uint64_t extended_until_ms;
     bool elected;
     bool promised;
@@ -207,50 +217,55 @@ struct disk_faults {
 
 /* What a node has had the time to learn (check_waits.h). */
 struct waits {
-    /* As at the previous look. */
+    /* The node's state at the previous periodic check. */
     struct wire_ring_id ring;
     uint32_t epoch;
     const struct conn *conn;
     uint64_t faults;
     uint64_t offered;
 
-    unsigned steady_looks;            /* for which its device has been at work in one ring, */
-    unsigned served_looks;            /* and has had the arbiter's ACK too */
-    uint64_t held;                    /* the number of the newest lease that it is known to have received */
-    uint64_t seen_end[SIM_NODES_MAX]; /* of each node's lease after which they were in one ring */
-    bool was_removed; /* with an agreement on its disk, and all nodes have not been served together since */
+    unsigned steady_looks; /* checks in a row at which the device worked in the same ring */
+    unsigned served_looks; /* checks in a row at which it also had the arbiter's ACK */
+    uint64_t held;         /* the number of the newest lease that it is known to have received */
+    /* For each node: the number of its last lease after which it shared a ring with this node. */
+    uint64_t seen_end[SIM_NODES_MAX];
+    /*
+     * The node was removed from the list with an agreement on its disk, and all nodes have not had the vote
+     * together since.
+     */
+    bool was_removed;
 };
 
 /* A node's copy of the replicated data (check_data.h). */
 struct node_data {
     uint32_t version;
-    struct wire_ring_id ring;  /* in which it has replicated last, */
-    bool has_written;          /* and whether it has written there */
-    uint64_t current_until_ms; /* it must not be refused as stale before */
-    /* The ACK that made it current, until the record of that must have been written. */
+    struct wire_ring_id ring;  /* the ring in which the node last replicated */
+    bool has_written;          /* the node has written in that ring */
+    uint64_t current_until_ms; /* the node must not be refused as stale before this time */
+    /* Where and when an ACK made the node current. joined_conn is cleared once that must be on record. */
     const struct conn *joined_conn;
     uint32_t joined_life;
     uint64_t joined_ms;
-    bool is_promoted;  /* as the arbiter has heard last */
+    bool is_promoted;  /* the node last reported a promoted service */
     node_mask awaited; /* the current nodes, as its newest verdict names them */
 };
 
-/* The partition that got the vote last, which may yet hand the earlier current nodes back. */
+/* The partition that got the vote last. If it shuts down at once, the previous nodes are current again. */
 struct newest_winner {
     node_mask nodes;
-    const struct arbiter_host *host; /* that gave it the vote, */
-    uint32_t life;                   /* in this life, */
-    uint64_t acked_ms;               /* at this time */
-    uint32_t version;                /* of the data then */
-    node_mask current;               /* the nodes that had to be served then */
-    node_mask left;                  /* with a clean shutdown */
+    const struct arbiter_host *host; /* the arbiter that gave the vote */
+    uint32_t life;                   /* that arbiter's `life` */
+    uint64_t acked_ms;               /* when the vote was given */
+    uint32_t version;                /* the data's version at acked_ms */
+    node_mask current;               /* the nodes that were current before the vote */
+    node_mask left;                  /* the nodes that have shut down cleanly since */
     bool was_promoted;
 };
 
 struct cluster_data {
     struct newest_winner winner;
-    uint32_t version;  /* of the newest protected write */
-    uint64_t acked_ms; /* of the newest ACK */
+    uint32_t version;  /* the version of the newest protected write */
+    uint64_t acked_ms; /* when the newest ACK was sent */
     bool is_protected; /* "stale_node: wait" has come into force, and there has been no doubt since */
 };
 
@@ -271,16 +286,16 @@ struct cluster_restart {
 
 struct node_disk {
     struct agent_stored stored;
-    struct agent_stored storing; /* of the newest write */
+    struct agent_stored storing; /* the data of the newest write */
     bool damaged;
     struct disk_faults faults;
-    struct rights rights; /* of the previous process, for the mutation lease_on_disk */
+    struct rights rights; /* the previous device's rights, for the mutation lease_on_disk */
 };
 
 /* A message of the agents' process group, or its new members (group.h). */
 struct group_event {
     uint32_t sender;
-    size_t size; /* 0: not a message */
+    size_t size; /* 0 for a change of the members */
     uint8_t bytes[64];
     node_mask members;
 };
@@ -289,13 +304,13 @@ struct group_event {
 
 struct group_member {
     bool joined;
-    node_mask members;              /* as posted last */
-    uint32_t epochs[SIM_NODES_MAX]; /* of their devices */
-    struct group_event waiting;     /* to be sent */
+    node_mask members;              /* the members last posted to the inbox */
+    uint32_t epochs[SIM_NODES_MAX]; /* each member's device_epoch when it joined */
+    struct group_event waiting;     /* the message that waits to be sent */
     struct group_event inbox[GROUP_INBOX_SIZE];
     uint32_t posted;
     uint32_t taken;
-    uint64_t due_ms; /* of the newest in the inbox */
+    uint64_t due_ms; /* when the newest event in the inbox is delivered */
 };
 
 struct node {
@@ -303,30 +318,32 @@ struct node {
     struct sim_cluster *cluster;
     unsigned index;
     uint32_t id;
-    int32_t drift_ppm; /* its clock against the arbiter's */
+    int32_t drift_ppm; /* the drift of the node's clock against the arbiter's */
     bool up;
     bool paused; /* the whole machine stands still */
     uint64_t resume_ms;
-    bool core_hangs;         /* the core alone stands still: its device lives, or waits for an answer of it */
-    uint64_t core_resume_ms; /* SIM_NEVER: nobody wakes it */
-    uint32_t core_hang;      /* which one */
-    uint64_t away_until_ms;  /* after a crash: not back before its peers' token timers have run out */
+    bool core_hangs;         /* only the core is paused; the device runs until it polls */
+    uint64_t core_resume_ms; /* SIM_NEVER if the core hangs for good */
+    uint32_t core_hang;      /* counts the hangs, so that stale events are recognised */
+    uint64_t away_until_ms;  /* a crashed node stays down until its peers' tokens time out */
     unsigned color;          /* nodes of one colour reach each other */
     bool path_to_arbiter;
     bool path_to_device;
     uint64_t path_down_ms; /* since when a direction is down */
-    node_mask config;      /* as the node has read it */
-    uint32_t boot;         /* which life of the node */
+    node_mask config;      /* the node list that this node has read */
+    uint32_t boot;         /* changes at each boot and crash, so that stale events are recognised */
 
     enum ring_state ring_state;
     node_mask members;
-    struct wire_ring_id ring; /* of the newest installed ring */
+    struct wire_ring_id ring; /* the newest installed ring */
     bool first_ring;          /* has had a ring since it booted */
     struct quorum_view view;
     struct model_core model;
-    struct stack_host *host;  /* of the real core (core_stack.c); NULL: it has never run */
-    uint64_t shown_since_ms;  /* it shows quorum beside a serving node that has dropped it; 0: not so */
-    uint64_t frozen_since_ms; /* beside another quorate partition (check.h); 0: not so */
+    struct stack_host *host; /* the real core's state; NULL if it has never run */
+    /* Since when the node has shown quorum beside a serving node that has dropped it, or 0. */
+    uint64_t shown_since_ms;
+    /* Since when the node's old quorum has been frozen beside another quorate partition (check.h), or 0. */
+    uint64_t frozen_since_ms;
 
     /* The voter of our agent, and an older one that its agent has left behind (voter.h). */
     struct voter_host {
@@ -340,21 +357,23 @@ struct node {
     /* The device. */
     const struct device_ops *ops;
     void *device;         /* NULL: no process */
-    bool device_wanted;   /* somebody restarts it when it dies */
+    bool device_wanted;   /* the device is meant to be running */
     bool device_stopping; /* our agent hands the election over before it exits */
     bool device_paused;
     uint64_t device_resume_ms;
-    bool device_polls; /* it waits for an answer to this poll, of a core that hangs: */
+    /* The device is blocked in a poll of its hung core. late_cast and late_ring are that poll's arguments. */
+    bool device_polls;
     bool late_cast;
     struct wire_ring_id late_ring;
     uint32_t device_epoch;
     struct timer device_timer;
-    struct conn *conn; /* of the device, open or being opened */
-    bool connect_held; /* its connection requests wait to be released (orders of return) */
-    bool tainted;      /* its vote has outlived what the upstream device promises; see check.h */
+    struct conn *conn; /* the device's connection, open or being opened */
+    bool connect_held; /* connection requests are held until network_release() */
+    /* An upstream device's vote may outlast the documented bounds, as after a kill or a pause (check.c). */
+    bool tainted;
 
     /* Heuristics. */
-    enum wire_heuristics heuristics; /* what a run finds now */
+    enum wire_heuristics heuristics; /* the result that a run would give now */
     uint32_t heuristics_run;
 
     uint32_t without_arbiter_s; /* quorum.device.net.without_arbiter */
@@ -363,7 +382,7 @@ struct node {
     struct waits waits;
     struct node_data data;
     struct group_member group;
-    node_mask attended; /* those that the administrator has switched off to end its wait */
+    node_mask attended; /* the nodes that the administrator switched off for this node's sake */
 
     struct ledger ledger;
 };
@@ -372,14 +391,14 @@ struct node {
 struct cluster_settings {
     enum wire_algorithm algorithm;
     struct wire_tie_breaker tie_breaker;
-    uint32_t timeout_ms;      /* quorum.device.timeout, T */
-    bool timeout_unset;       /* T is 10 s because nobody has set it: devices of ours then have a shorter H */
-    uint32_t sync_timeout_ms; /* quorum.device.sync_timeout, S */
-    uint32_t heartbeat_ms;    /* H = 0.8 T within 1000 .. 120000; see device_heartbeat_ms */
+    uint32_t timeout_ms;      /* quorum.device.timeout */
+    bool timeout_unset;       /* the timeout is the default of 10 s, so our device has a shorter heartbeat */
+    uint32_t sync_timeout_ms; /* quorum.device.sync_timeout */
+    uint32_t heartbeat_ms;    /* upstream's: 0.8 * timeout_ms, at least 1000 */
     uint32_t token_ms;
     uint32_t consensus_ms;
     bool tls;
-    bool heuristics_on; /* mode on: regular runs too */
+    bool heuristics_on; /* "mode: on": heuristics also run periodically */
     bool heuristics_used;
     uint32_t heuristics_interval_ms;
     bool has_weights;      /* our agents measure random weights */
@@ -389,15 +408,15 @@ struct cluster_settings {
 /* Whose programs the nodes of a cluster run. */
 enum programs { PROGRAMS_OURS, PROGRAMS_UPSTREAM_CORE, PROGRAMS_UPSTREAM_DEVICE, PROGRAMS_KINDS };
 
-/* Between real cores (lan.h). */
+/* The network between real cores (lan.h). */
 struct lan {
     uint32_t loss_permille;
     uint32_t duplicate_permille;
-    uint32_t late_permille; /* so many take up to late_ms_max, the others 0 or 1 ms */
+    uint32_t late_permille; /* this share takes up to late_ms_max; the rest 0 or 1 ms */
     uint32_t late_ms_max;
     node_mask blocked[SIM_NODES_MAX]; /* by sender: who does not hear it */
     node_mask narrow[SIM_NODES_MAX];  /* by sender: who receives only its small datagrams */
-    uint32_t idle_visits;             /* of the token, before it is held; 0: the default */
+    uint32_t idle_visits;             /* idle visits before the token is held; 0: the default */
 };
 
 struct sim_cluster {
@@ -406,22 +425,25 @@ struct sim_cluster {
     char name[16];
     struct cluster_settings settings;
     const struct core_ops *core;
-    unsigned node_count; /* that exist, configured or not */
+    unsigned node_count; /* includes nodes that are not configured */
     struct node nodes[SIM_NODES_MAX];
-    node_mask config; /* what all nodes are to read */
-    bool one_address; /* several arbiters: its nodes know only the one that moves (arbiter_host.h) */
+    node_mask config; /* the node list that all nodes are to read */
+    bool one_address; /* the nodes know only the arbiters' floating address */
     bool dirty;       /* something the safety checker looks at has changed */
     uint32_t election_delay_ms;
     uint32_t group_late_permille;
     struct cluster_data data;
     struct cluster_restart restart;
     struct lan lan;
-    node_mask client_nodes; /* those with a client of process groups, if they run the real core */
-    bool reformed;          /* real cores were one ring when it was looked at last */
-    /* when nodes of real cores came, went, paused or could reach others than before, last */
+    node_mask client_nodes; /* the nodes with a CPG client (real cores only) */
+    bool reformed;          /* at the last check, each partition was one ring */
+    /* With real cores: when a node last started, stopped or paused, or the network last changed. */
     uint64_t topology_ms;
-    uint64_t
-        healed_ms; /* its recovery is timed from here: the last fault, or its administrator's last wait */
+    /*
+     * Recovery is timed from here: the last fault, or the last time that the administrator had to wait or
+     * act.
+     */
+    uint64_t healed_ms;
     struct synchrony_log *logs;
     uint64_t
         contradiction_ms; /* since when the reports at the arbiter contradict each other; 0: they do not */
@@ -433,7 +455,7 @@ enum arbiter_crash { CRASH_PROCESS, CRASH_HOST };
 
 struct sim_file {
     uint8_t *bytes;
-    size_t size; /* 0: there is none */
+    size_t size; /* 0 if the file does not exist */
 };
 
 struct arbiter_host {
@@ -446,41 +468,41 @@ struct arbiter_host {
     bool host_up;
     bool paused;
     uint64_t resume_ms;
-    uint32_t life;            /* which incarnation */
-    uint64_t clock_offset_ms; /* its clock restarts each time */
-    uint64_t generation;      /* of connections */
+    uint32_t life;            /* identifies the current process, so that stale events are recognised */
+    uint64_t clock_offset_ms; /* world time minus the arbiter's clock; new at each start */
+    uint64_t generation;      /* counts connections, to make their IDs unique */
     struct conn *slots[SIM_SLOTS_MAX];
 
     /* The state directory. */
     bool disk_complete; /* the state directory is there and whole */
-    bool disk_volatile; /* in this life something was granted that is not on the disk */
+    bool disk_volatile; /* the current process has granted a vote that is not on disk */
     uint8_t *records[SIM_CLUSTERS_MAX];
     size_t record_sizes[SIM_CLUSTERS_MAX];
 
     /* The disk that survives a reboot (disk.h). */
     struct sim_file durable[SIM_CLUSTERS_MAX];
     struct sim_file saving[SIM_CLUSTERS_MAX]; /* the newest write */
-    struct sim_file spare[SIM_CLUSTERS_MAX];  /* on the other host */
+    struct sim_file spare[SIM_CLUSTERS_MAX];  /* the spare host's disk */
     struct disk_faults disk_faults;
 
-    /* Its faults. */
-    uint32_t persist_ms_max;        /* a write takes 0 .. so long */
-    uint32_t persist_fail_permille; /* PERSIST_FAILED */
+    /* The faults that are injected. */
+    uint32_t persist_ms_max;        /* the longest time that a write takes */
+    uint32_t persist_fail_permille; /* how often a write fails */
     uint32_t persist_volatile_permille;
-    uint64_t points;         /* instants at which it could die, counted */
+    uint64_t points;         /* the possible crash points passed so far */
     uint64_t crash_at_point; /* 0: never */
     enum arbiter_crash crash_kind;
     uint32_t restart_ms; /* how long it stays dead */
     uint64_t started_ms;
     unsigned crashes;
 
-    /* One of several (owner_host.h). */
+    /* Only for an arbiter that is one of several (owner_host.h). */
     struct owner *owner;
     struct timer owner_timer;
     uint64_t id;
     uint64_t group;     /* ID of the store at its first keep-alive */
-    bool has_key;       /* it has heard so, */
-    bool is_evicted;    /* and the key is gone, whether it knows or not */
+    bool has_key;       /* the arbiter has learned that its key exists */
+    bool is_evicted;    /* its key was deleted, whether or not the arbiter knows */
     bool store_blocked; /* it does not reach the store */
     bool nodes_blocked; /* no node reaches it */
 };
@@ -503,9 +525,9 @@ struct store {
     struct store_request *requests;
     unsigned wipes;
 
-    uint32_t delay_ms_max; /* there, and back */
+    uint32_t delay_ms_max; /* the longest delay in each direction */
     uint32_t lose_permille;
-    uint32_t late_permille; /* carried out after its sender has given it up */
+    uint32_t late_permille; /* how often a request is executed after its timeout */
     uint64_t down_until_ms;
 };
 
@@ -517,17 +539,17 @@ enum sim_cores { CORES_BY_SEED, CORES_MODELLED, CORES_REAL };
 /* What a run has exercised of voting without the arbiter. */
 enum sim_count {
     COUNT_EXTENDED,      /* an extended lease was offered */
-    COUNT_KEPT_EXTENDED, /* a lone node was quorate by nothing else */
-    COUNT_KEPT_HALF,     /* likewise a half of several nodes */
-    COUNT_RELAYED,       /* the arbiter learned of the end of one from another node */
-    COUNT_REFUSED,       /* a node was refused because of one */
+    COUNT_KEPT_EXTENDED, /* a lone node was quorate only by an extended lease */
+    COUNT_KEPT_HALF,     /* a half of several nodes was quorate only by an extended lease */
+    COUNT_RELAYED,       /* another node told the arbiter that an extended lease had ended */
+    COUNT_REFUSED,       /* a node was refused because of an extended lease */
     COUNT_ELECTED,
     COUNT_KEPT_ELECTED,
     COUNT_CONFIRMED_OFF,
     COUNT_REPLACED,
     COUNT_DISK_RESET,
     COUNT_STALE,       /* a node was refused that lacked a protected write */
-    COUNT_HANDED_BACK, /* a winner that was shut down at once had to hand the earlier current nodes back */
+    COUNT_HANDED_BACK, /* a winner shut down at once, so the previous nodes were current again */
     COUNT_RESUMED,     /* RESUME applied to a restart or a takeover */
     COUNT_KINDS
 };
@@ -541,62 +563,63 @@ struct world {
     uint64_t events;
     struct network_profile network;
     struct conn *conns;
-    struct lan_datagram *datagrams; /* under way */
+    struct lan_datagram *datagrams; /* the datagrams in transit */
     void (*receive)(struct node *node, struct lan_datagram *datagram);
     struct sim_cluster clusters[SIM_CLUSTERS_MAX];
     unsigned cluster_count;
     struct arbiter_host hosts[SIM_ARBITERS_MAX]; /* the arbiter, or several */
-    bool host_list; /* several: our agents know each arbiter by its own name, not all by one */
+    bool host_list; /* our agents list each of several arbiters by its own name */
     unsigned host_count;
-    unsigned address; /* of several: which has the address that upstream devices know */
+    unsigned address; /* the index of the arbiter with the floating address */
     struct store store;
-    struct wire_message in;  /* decoding */
-    struct wire_message out; /* encoding */
+    struct wire_message in;  /* scratch space for decoding */
+    struct wire_message out; /* scratch space for encoding */
     struct q_buf encoded;
 
     bool failed;
     char failure[SIM_FAILURE_SIZE];
 
     enum sim_cores cores;
-    bool several;     /* arbiters, in each run */
+    bool several;     /* each run has several arbiters */
     bool halves;      /* each run has one cluster: two, four or six nodes with our agent */
-    bool stale_waits; /* and they say "stale_node: wait" */
-    bool only_safety; /* the ledger is not looked at: what remains is what nodes themselves believe */
+    bool stale_waits; /* the nodes have "stale_node: wait" */
+    bool only_safety; /* skip the ledger's rules, and look only for split brain */
     bool tracing;
     char (*lines)[200];
     size_t line_count;
-    size_t line_capacity; /* a ring */
+    size_t line_capacity; /* `lines` is a ring buffer */
 
     /* Statistics, for the summary at the end. */
     bool done;
     uint64_t no_more_faults_ms;
     uint64_t healed_ms;
-    uint64_t recovery_ms;    /* from the last fault to the last node that had to be quorate */
-    uint64_t votes;          /* ACKs sent */
-    uint32_t first_ack_life; /* the arbiter's incarnation that sent the ACK below, its first */
+    uint64_t recovery_ms; /* from the last fault until the required nodes were quorate */
+    uint64_t votes;       /* ACKs sent */
+    /* first_ack is the first node that got an ACK from the arbiter process with this `life`. */
+    uint32_t first_ack_life;
     const struct node *first_ack;
     const struct node *last_ack;
     uint64_t excused;         /* instants with split brain that the upstream device alone is to blame for */
-    uint64_t deliveries;      /* messages that clients of real cores were told */
-    uint64_t rings;           /* that real cores formed, counted at each member */
-    uint64_t reform_permille; /* the slowest ring after the last fault, of its bound */
-    uint64_t core_defects;    /* the same, but votequorum itself is to blame */
+    uint64_t deliveries;      /* messages delivered to the CPG clients of real cores */
+    uint64_t rings;           /* rings that real cores formed, counted at each member */
+    uint64_t reform_permille; /* the slowest ring after the last fault, relative to its bound */
+    uint64_t core_defects;    /* instants with split brain that upstream's votequorum is to blame for */
     /* The longest time for which a dropped node has shown quorum beside a rival. */
     uint64_t overlap_ms[PROGRAMS_KINDS];
     uint64_t faults;
     uint64_t counts[COUNT_KINDS];
-    uint32_t strike_permille; /* scenario_halves_strike */
+    uint32_t strike_permille; /* the chance that scenario_halves_strike() injects a fault */
     unsigned strikes;
-    /* Both last until all nodes have been served together for a while. */
+    /* These two flags are cleared when all nodes have had the vote together for a while. */
     bool records_lost;
     bool image_is_current; /* the spare disk is a copy that the agreement cannot tell from the original */
-    bool has_overlay;      /* the arbiter's disk is reset to that copy at each boot */
-    void *scenario;        /* of canon.c */
+    bool has_overlay;      /* the arbiter's disk is reset to the spare copy at each boot */
+    void *scenario;        /* canon.c's struct run */
 };
 
 void world_init(struct world *world);
 void world_fini(struct world *world);
-/* Empties it for another run. */
+/* Empties the world for another run. */
 void world_reset(struct world *world, uint64_t seed, bool tracing);
 
 /* Adds a cluster of `node_count` nodes, all configured, none running. */
@@ -620,22 +643,24 @@ void world_note(struct world *world, const struct node *node, const char *format
 node_mask cluster_all(const struct sim_cluster *cluster);
 node_mask node_bit(const struct node *node);
 unsigned mask_count(node_mask mask);
-/* Index of a node id in its cluster, -1 if unknown. */
+/* Returns the index of a node id in its cluster, -1 if unknown. */
 int cluster_index_of(const struct sim_cluster *cluster, uint32_t id);
 node_mask mask_of_list(const struct sim_cluster *cluster, const struct wire_node_list *list);
-/* "1,2" into text. */
+/* Formats the nodes' IDs as "1,2". */
 const char *mask_text(const struct sim_cluster *cluster, node_mask mask, char text[64]);
 
-/* The node's own clock, and the instant at which it will show `local_ms`. */
+/* Returns the time on the node's own, drifting clock. */
 uint64_t node_clock(const struct node *node);
+
+/* Returns the world's time at which the node's clock will show `local_ms`. */
 uint64_t node_clock_reaches(const struct node *node, uint64_t local_ms);
 
-/* Its core is alive and not paused, alone or with its machine. */
+/* Returns whether the machine is up and not paused, and its core does not hang. */
 bool node_responds(const struct node *node);
 
-/* Serving and quorate, at this instant (README.md, SAFETY). */
+/* Returns whether the node responds, is in an operational ring, and is quorate (README.md, SAFETY). */
 bool node_serves(const struct node *node);
-/* Whether it would not be quorate without the device's vote. */
+/* Returns whether the node's ring has too few members to be quorate without the device's vote. */
 bool node_needs_device(const struct node *node);
 
 #endif

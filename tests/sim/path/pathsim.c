@@ -17,11 +17,11 @@
 #include "tests/sim/prng.h"
 #include "tests/unit/core/support/stack_cluster.h"
 
-#define TYPES 6 /* of Totem's messages */
+#define TYPES 6 /* the number of Totem message types */
 #define ACTS 8
-#define SCENES 5 /* of an act */
+#define SCENES 5 /* scenes per act */
 #define TICK_MS 20
-#define OVERLAP_MS_MAX 31000 /* core/stack/overdue.c */
+#define OVERLAP_MS_MAX 31000 /* the limit of core/stack/overdue.c, plus a second */
 #define RECOVERY_MS_MAX 15000
 #define CALM_MS 8000
 
@@ -36,7 +36,7 @@ static const struct setup {
               {4, "auto_tie_breaker: 1\nauto_tie_breaker_node: 3 1\n"}};
 
 struct fault {
-    uint32_t drop_permille[STACK_NODES_MAX + 1][STACK_NODES_MAX + 1][TYPES]; /* from, to */
+    uint32_t drop_permille[STACK_NODES_MAX + 1][STACK_NODES_MAX + 1][TYPES]; /* [from][to][type] */
 };
 
 static struct stack_cluster cluster;
@@ -85,7 +85,7 @@ static bool intercept(uint32_t from, uint32_t to, const uint8_t *bytes, size_t s
            prng_chance(&run.prng, run.fault.drop_permille[from][to][type]);
 }
 
-/* Either a split, or the loss of some types of messages from some senders to some receivers. */
+/* Adds either a split, or the loss of some types of messages from some senders to some receivers. */
 static void add_loss(struct fault *fault)
 {
     uint32_t receivers = below(1u << run.nodes), senders = below(2) ? UINT32_MAX : below(1u << run.nodes);
@@ -136,7 +136,10 @@ static bool is_settled_and_quorate(uint32_t id)
            !ring_of(id).synchronising;
 }
 
-/* A member of the other's ring has since joined this node's. Then only the other can be at fault. */
+/*
+ * Returns whether this node has a newer, quorate ring that shares a member with the other node's ring. Then
+ * only the other node can be wrong.
+ */
 static bool supersedes(uint32_t id, uint32_t other)
 {
     EACH_NODE (member) {
@@ -146,7 +149,7 @@ static bool supersedes(uint32_t id, uint32_t other)
     return false;
 }
 
-/* A ring without this node has the quorum. */
+/* Returns whether a ring without this node has the quorum. */
 static bool has_rival(uint32_t id)
 {
     EACH_NODE (other) {
@@ -276,7 +279,7 @@ static const char *run_seed(uint64_t seed)
     return run.failure;
 }
 
-/* The checks can fail. */
+/* Shows that the checks can fail, by finding a seed that fails under a mutation. */
 static bool finds_mutation(void)
 {
     bool found = false;

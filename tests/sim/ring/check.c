@@ -189,7 +189,7 @@ static bool same_message(const struct check_message *a, const struct check_messa
            a->number == b->number && a->size == b->size;
 }
 
-/* Both go as far as they agree. */
+/* Advances through both logs for as long as they agree. */
 static void walk(struct side *a, struct side *b)
 {
     while (a->at < a->end && b->at < b->end) {

@@ -15,11 +15,11 @@
 #define CHECK_NODES_MAX 8
 #define CHECK_FAILURE_SIZE 256
 
-/* Which message: unique for ever. */
+/* Identifies a message uniquely within a run. */
 struct check_message {
     uint32_t sender;
     uint32_t incarnation;
-    uint32_t stream; /* 0: synchronisation, 1: application; each is in order of its own */
+    uint32_t stream; /* 0: synchronisation, 1: application; each is ordered separately */
     uint32_t number;
     uint32_t size;
 };
@@ -29,13 +29,18 @@ struct check_message {
 /* A node's time in one ring. */
 struct check_stay {
     struct totem_ring_id ring;
-    uint32_t members;   /* bits */
+    uint32_t members;   /* a bit for each node ID */
     uint32_t came_with; /* members of the transitional change that led here, as bits */
-    size_t first;       /* messages [first, change) in the regular configuration, */
-    size_t change;      /* [change, end) in the transitional one that ended it */
+    /*
+     * The messages [first, change) were delivered in the regular configuration, and [change, end) in the
+     * transitional configuration that ended it.
+     */
+    size_t first;
+    size_t change;
     size_t end;
-    bool changed; /* a transitional change came */
-    bool ended;   /* and a regular one: `went_with` came along to `next` */
+    bool changed; /* the transitional change was delivered */
+    /* The regular change was delivered too: the node is in the ring `next`, together with `went_with`. */
+    bool ended;
     uint32_t went_with;
     struct totem_ring_id next;
 };
@@ -44,7 +49,7 @@ struct check_log {
     struct check_log *next;
     uint32_t node;
     uint32_t incarnation;
-    bool died; /* may lack what it sent last */
+    bool died; /* the node died, so it may not have delivered its last messages */
     struct check_message *messages;
     size_t message_count;
     size_t message_capacity;
@@ -54,13 +59,13 @@ struct check_log {
     struct check_message *sent;
     size_t sent_count;
     size_t sent_capacity;
-    uint32_t trans_members; /* of a transitional change whose regular one has not come */
+    uint32_t trans_members; /* the members of the transitional change, while in_change */
     bool in_change;
 };
 
 struct check {
     struct check_log *logs;
-    char failure[CHECK_FAILURE_SIZE]; /* the first one; empty: none */
+    char failure[CHECK_FAILURE_SIZE]; /* the first failure, or "" */
 };
 
 void check_init(struct check *check);
@@ -73,7 +78,7 @@ void check_changed(struct check *check, struct check_log *log, const struct tote
 
 void check_fail(struct check *check, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* After the end: order, virtual synchrony, self-delivery. */
+/* Checks order, virtual synchrony and self-delivery at the end of a run. */
 void check_finish(struct check *check);
 
 #endif

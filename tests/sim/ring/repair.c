@@ -39,7 +39,7 @@
 #define JITTER_US_MAX 3000
 #define FAST_PERMILLE 50
 
-/* Whole milliseconds. In a busy ring, all nodes send first if it is time to. */
+/* Lets time pass, in whole milliseconds. If `busy`, all nodes first send a message, once per SEND_US. */
 static void pass(struct ring_world *world, bool busy, uint64_t for_us)
 {
     struct ring_occurrence what;
@@ -55,7 +55,7 @@ static void tell(const struct ring_world *world, const char *what)
         printf("%12.3f     ** %s\n", (double)world->now_us / 1000, what);
 }
 
-/* Any nodes, but fewer than half; as bits of their ids. */
+/* Returns a random set of fewer than half of the nodes, with a bit for each node ID. */
 static uint32_t any_minority(struct ring_world *world)
 {
     uint32_t size = prng_between(&world->prng, 1, (world->node_count - 1) / 2);
@@ -78,7 +78,7 @@ static void pass_for(struct ring_world *world, bool busy, uint64_t for_us)
     }
 }
 
-/* Returns how long it took. */
+/* Runs until all nodes are in one ring, and returns how long that took. */
 static uint64_t wait_until_whole(struct ring_world *world, bool busy, uint64_t bound_us)
 {
     const uint64_t start_us = world->now_us;
@@ -197,7 +197,7 @@ static uint64_t any_absence_us(struct ring_world *world, bool races)
     return RACE_UNTIL_US + prng_below(&world->prng, SECOND_US);
 }
 
-/* Returns when the node is back. */
+/* Pauses, isolates, crashes or stops a node, and returns when it is back. */
 static void take_away(struct ring_world *world, uint32_t id, bool busy, uint32_t skew_us, bool races)
 {
     const uint64_t away_us = any_absence_us(world, races);
@@ -250,7 +250,8 @@ static void restart(struct ring_world *world, bool races, uint64_t *whole_us)
     for (int i = 0; i < RESTARTS && world->check.failure[0] == '\0'; i++) {
         const uint32_t id = prng_between(&world->prng, 1, world->node_count);
         const bool may_quarrel = races && has_upstream_believer(world, UINT32_C(1) << id);
-        const uint64_t bound_us = may_quarrel ? BACKOFF_US : WHOLE_US; /* a quarrel can make ours back off */
+        /* Our nodes may back off after a quarrel. */
+        const uint64_t bound_us = may_quarrel ? BACKOFF_US : WHOLE_US;
 
         world->healthy = may_quarrel ? 0 : ~(UINT32_C(1) << id);
         if (world->verbose)
@@ -277,7 +278,7 @@ void repair_races(struct ring_world *world, uint64_t *whole_us)
 
 /* ---- large datagrams are lost ---- */
 
-/* To one node, from it, or both. All nodes send one. Returns that node. */
+/* Blocks large datagrams to or from a random node, and lets every node send one. Returns that node. */
 static uint32_t narrow(struct ring_world *world)
 {
     const uint32_t id = prng_between(&world->prng, 1, world->node_count);
@@ -311,7 +312,7 @@ void repair_hiccup(struct ring_world *world, uint64_t *whole_us)
 
 /* ---- half-deaf networks ---- */
 
-/* ways: 1 from a to b, 2 from b to a, 3 both. */
+/* Blocks a path. `ways` is 1 for a to b, 2 for b to a, or 3 for both. */
 static void deafen(struct ring_world *world, uint32_t a, uint32_t b, uint32_t ways)
 {
     world->blocked[a][b] |= (ways & 1) != 0;
@@ -321,7 +322,10 @@ static void deafen(struct ring_world *world, uint32_t a, uint32_t b, uint32_t wa
                ways & 1 ? ">" : "", b);
 }
 
-/* By trying all groups, independently of core/totem/parting.c. */
+/*
+ * Returns the size of the largest group in which all hear each other. Uses brute force, to be independent of
+ * core/totem/parting.c.
+ */
 static int largest_group(const struct ring_world *world)
 {
     int largest = 0;
@@ -344,7 +348,7 @@ static int ring_size(const struct check_log *log, size_t stay)
     return __builtin_popcount(log->stays[stay].members);
 }
 
-/* Has the node delivered a message of each member since it had delivered `since`? */
+/* Returns whether the log has a message from each member, at index `since` or later. */
 static bool is_served(const struct check_log *log, size_t since)
 {
     uint32_t missing = log->stays[log->stay_count - 1].members;
@@ -354,7 +358,7 @@ static bool is_served(const struct check_log *log, size_t since)
     return missing == 0;
 }
 
-/* Since the ring was last whole. */
+/* Returns whether all the node's rings since the last ring of all nodes had a majority. */
 static bool has_kept_majority(const struct ring_world *world, const struct check_log *log)
 {
     for (size_t i = log->stay_count; i-- > 0 && ring_size(log, i) < (int)world->node_count;) {
@@ -364,7 +368,7 @@ static bool has_kept_majority(const struct ring_world *world, const struct check
     return true;
 }
 
-/* All send at least once a second. */
+/* Lets time pass, while every node sends at least once a second. */
 static void talk_for(struct ring_world *world, bool busy, uint64_t for_us)
 {
     for (uint64_t seconds = for_us / SECOND_US; seconds > 0; seconds--) {
@@ -426,7 +430,7 @@ void repair_narrow(struct ring_world *world, uint64_t *whole_us)
     *whole_us = settle_and_repair(world, REUNION_US, true);
 }
 
-/* One pair, or several; all of them with node `one`, unless that is 0. */
+/* Breaks one or more random paths. Unless `one` is 0, all of them end at that node. */
 static void deafen_some(struct ring_world *world, uint32_t one)
 {
     uint32_t pairs = prng_chance(&world->prng, 400) ? 1 : prng_between(&world->prng, 2, world->node_count);

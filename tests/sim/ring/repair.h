@@ -16,30 +16,32 @@ void repair_link(struct ring_world *world, uint64_t *whole_us);
 
 /* One node after the other leaves, dies, pauses or is cut off, and returns. Some may be upstream nodes. */
 void repair_restarts(struct ring_world *world, uint64_t *whole_us);
-/* The same, but it returns just while the others give it up. */
+/* Like repair_restarts(), but each node returns just when the others declare it failed. */
 void repair_races(struct ring_world *world, uint64_t *whole_us);
 
 /* Large datagrams to or from one node are lost for some seconds. */
 void repair_hiccup(struct ring_world *world, uint64_t *whole_us);
-/* The same until the rings have settled. */
+/* Large datagrams to or from one node are lost until the rings have settled. */
 void repair_narrow(struct ring_world *world, uint64_t *whole_us);
 
-/* Any pairs of nodes do not hear each other, in one direction or in both. */
+/* Random pairs of nodes do not hear each other, in one direction or in both. */
 void repair_deaf(struct ring_world *world, uint64_t *whole_us);
 /* Two of three nodes do not hear each other. They are upstream nodes, or the third one is. */
 void repair_mixed(struct ring_world *world, uint64_t *whole_us);
-/* One pair, and upstream nodes anywhere. It demands what the table in docs/design/ring.md promises. */
+/*
+ * One path is broken, and random nodes run upstream. Checks what the table in docs/design/ring.md promises.
+ */
 void repair_mixed_any(struct ring_world *world, uint64_t *whole_us);
 /* All nodes start at once. They must be one ring before any token timeout expires. */
 void repair_start(struct ring_world *world, uint64_t *whole_us);
 
-/* One path is broken, and a bystander (a node that is not one of its ends) is upstream. So are: */
+/* Which ends of a broken path run upstream. In each case, some bystander (any other node) does too. */
 enum quarrel { QUARREL_ONE_END, QUARREL_BOTH_ENDS, QUARREL_BOOTING_END, QUARREL_COUNT };
 
 /* Sums over runs. */
 struct quarrel_cost {
     uint64_t watched_ms;
-    uint64_t outage_ms;  /* no majority was in an operational, synchronised ring */
+    uint64_t outage_ms;  /* time without a majority in an operational, synchronised ring */
     uint64_t expulsions; /* runs in which a bystander was in a ring without a majority */
 };
 

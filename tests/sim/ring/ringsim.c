@@ -17,7 +17,7 @@
 #include "tests/sim/ring/world.h"
 
 #define SECOND_US UINT64_C(1000000)
-/* The sanitizers make it seven times slower. */
+/* Run fewer seeds under the sanitizers, which are seven times slower. */
 #ifdef Q_SANITIZED
 #define TAP_SEEDS 100
 #else
@@ -29,7 +29,7 @@
 #define EXTRA_US (6 * SECOND_US)
 #define IDLE_VISITS 8
 #define QUIET_US (2 * SECOND_US)
-/* A stray node speaks this often, in parts of the token timeout. */
+/* The interval between forged MERGE messages, as a percentage of the token timeout. */
 #define FORGERY_PERCENT 90
 /* --compare: the cost for a mixed cluster, relative to that for upstream nodes only. */
 #define OUTAGE_PERCENT_MAX 115
@@ -86,8 +86,8 @@ int mutation_active = MUTATION_none;
 static const struct {
     const char *name;
     int mutation;
-    enum scenario scenario; /* where it shows */
-    uint64_t first_seed;    /* of the search: the last one known to show it, if few do */
+    enum scenario scenario; /* the scenario that shows the mutation */
+    uint64_t first_seed;    /* where the search starts; for a rare mutation, a seed that showed it */
 } mutations[] = {
     {"ring_room", MUTATION_ring_room, SCENARIO_LIFE, 1},
     {"ring_claims", MUTATION_ring_claims, SCENARIO_LIFE, 12},
@@ -129,17 +129,17 @@ static const struct {
     {SCENARIO_LIFE, 7581},  /* a forged JOIN waits in the socket of a paused node when the faults end */
     {SCENARIO_RACE, 11485}, /* rings merge while a message of an interrupted synchronisation is half sent */
     {SCENARIO_RACE, 20192}, /* the last link of a latecomer comes up just before the consensus timeout */
-    {SCENARIO_RACE, 21037}, /* the same */
+    {SCENARIO_RACE, 21037}, /* like seed 20192 */
     {SCENARIO_RACE, 6787},  /* two upstream nodes keep accusing each other after the repair */
-    {SCENARIO_RACE, 2396},  /* the same */
+    {SCENARIO_RACE, 2396},  /* like seed 6787 */
     {SCENARIO_RESTART, 20097}, /* one node after the other falls silent during a survey */
-    {SCENARIO_RESTART, 20892}, /* the same */
+    {SCENARIO_RESTART, 20892}, /* like seed 20097 */
     {SCENARIO_RESTART, 706},   /* an upstream node that returns causes three rings within 120 ms */
 };
 
 struct result {
     uint64_t hash;
-    uint64_t formed_us; /* one ring, after the last fault */
+    uint64_t formed_us; /* from the last fault until all nodes were in one ring */
     size_t messages;
     size_t rings;
     char failure[CHECK_FAILURE_SIZE];
@@ -156,7 +156,7 @@ static void heal(struct ring_world *world)
     memset(world->narrow, 0, sizeof(world->narrow));
 }
 
-/* Two partitions, one node apart, or a single direction. */
+/* Splits the nodes into two random groups. Sometimes only one direction of each path is blocked. */
 static void blocked(struct ring_world *world)
 {
     uint32_t group = prng_below(&world->prng, UINT32_C(1) << world->node_count);
@@ -171,7 +171,7 @@ static void blocked(struct ring_world *world)
     }
 }
 
-/* Any directions lose all datagrams, or the large ones. */
+/* Makes random one-way paths lose all datagrams, or only the large datagrams. */
 static void deafen(struct ring_world *world)
 {
     const bool by_size = prng_chance(&world->prng, 300);
@@ -194,7 +194,7 @@ static size_t any_size(struct ring_world *world)
 {
     switch (prng_below(&world->prng, 8)) {
     case 0:
-        return prng_between(&world->prng, 1300, 1500); /* around a frame */
+        return prng_between(&world->prng, 1300, 1500); /* about the size of one frame */
     case 1:
         return prng_between(&world->prng, 2000, 20000);
     case 2:
@@ -204,7 +204,7 @@ static size_t any_size(struct ring_world *world)
     }
 }
 
-/* Any ring number, but above all those around which a comparison might go wrong. */
+/* Returns a random ring number, mostly near a boundary where a comparison might go wrong. */
 static uint64_t any_ring_seq(struct ring_world *world)
 {
     uint64_t near = prng_below(&world->prng, 16);
@@ -237,7 +237,7 @@ static void forge_report(struct ring_world *world, struct totem_report *report)
     }
 }
 
-/* In the name of some node, which may be unknown, to another: a report, a MERGE, or a JOIN. */
+/* Sends a node a forged report, MERGE or JOIN, in the name of a random node that may not exist. */
 static void forge(struct ring_world *world, uint32_t to)
 {
     static struct totem_message message;
@@ -311,8 +311,10 @@ static void plan_some_time(struct ring_world *world, uint64_t life_us, enum happ
     ring_world_plan(world, world->now_us + prng_below(&world->prng, (uint32_t)life_us), what, node);
 }
 
-/* Plans everything that will happen in `life_us`. One throw of the dice after the other: compilers differ in
- * the order of arguments. */
+/*
+ * Plans everything that will happen in `life_us`. Each random number is drawn in its own statement, because
+ * compilers evaluate arguments in different orders.
+ */
 static void plan_life(struct ring_world *world, uint64_t life_us)
 {
     static const enum happening faults[] = {HAPPENS_PARTITION, HAPPENS_HEAL,    HAPPENS_CRASH,
@@ -412,7 +414,7 @@ static void live(struct ring_world *world, uint64_t life_us, struct result *resu
         start_beside_a_forger(world, bound_us);
 }
 
-/* All start, and are one ring before anything breaks. */
+/* Starts all nodes, and checks that they form one ring before any fault. */
 static void form(struct ring_world *world)
 {
     const uint64_t end_us = world->now_us + 5 * SECOND_US;
@@ -546,7 +548,7 @@ static bool compare(uint64_t first, uint64_t last, bool verbose)
     return passed;
 }
 
-/* A rule is switched off: some seed must show it. */
+/* Switches on a mutation, and returns whether some seed fails with it. */
 static bool finds_mutation(size_t index)
 {
     struct result result = {0};
@@ -618,7 +620,7 @@ static bool choose_scenario(const char *name, enum scenario *scenario)
     return false;
 }
 
-/* "1000" is 1..1000. */
+/* Parses "FIRST..LAST", or "N" for 1..N. */
 static bool parse_seeds(const char *text, uint64_t *first, uint64_t *last)
 {
     char *end;

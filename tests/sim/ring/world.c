@@ -9,14 +9,14 @@
 #include "tests/sim/mutations/mutations.h"
 #include "tests/unit/core/support/ring_settings.h"
 
-#define ANSWERS_PERMILLE 800 /* clients that answer their own messages at once */
+#define ANSWERS_PERMILLE 800 /* how often a client answers its own message at once */
 
 enum message_stream { MESSAGE_OF_SYNC, MESSAGE_OF_APPLICATION };
 
-/* What a message begins with; the rest follows from it. */
+/* The header of a test message. The remaining bytes are derived from it. */
 struct content {
     struct check_message message;
-    struct totem_ring_id ring; /* MESSAGE_OF_SYNC */
+    struct totem_ring_id ring; /* only for MESSAGE_OF_SYNC */
 };
 
 static void mix(struct ring_world *world, uint64_t value)
@@ -157,7 +157,7 @@ static void send_datagram(struct ring_world *world, uint32_t from, const struct 
 
 /* ---- one node ------------------------------------------------------------------------------------------ */
 
-/* The bytes that follow `content` in its message. */
+/* Returns the bytes that follow `content` in its message. */
 static const uint8_t *filling_of(const struct content *content)
 {
     static uint8_t counting[TOTEM_MESSAGE_MAX + UINT8_MAX];
@@ -227,7 +227,7 @@ static void on_change(struct ring_world *world, struct ring_node *node, const st
                    change->member_count, world->node_count);
 }
 
-/* When a node wants to act on its own: its timer, or what has arrived while it was paused. */
+/* Returns when the node next acts by itself: for a timer, or for datagrams that arrived during a pause. */
 static uint64_t node_due_us(const struct ring_world *world, const struct ring_node *node)
 {
     uint64_t due_us = node->delay_end_us < node->timer_us ? node->delay_end_us : node->timer_us;
@@ -239,7 +239,7 @@ static uint64_t node_due_us(const struct ring_world *world, const struct ring_no
     return due_us < world->now_us ? world->now_us : due_us;
 }
 
-/* The node may be due earlier than before. */
+/* Updates the node's timer, and the world's earliest deadline. */
 static void reschedule(struct ring_world *world, struct ring_node *node)
 {
     const uint64_t deadline_ms = totem_deadline_ms(node->totem);
@@ -321,7 +321,7 @@ static bool send_message(struct ring_world *world, struct ring_node *node, enum 
     return true;
 }
 
-/* What the services would do next; each step may cause more of it. */
+/* Acts as the node's services until nothing is due. Each step can make more work due. */
 static void services(struct ring_world *world, struct ring_node *node)
 {
     struct totem_event synced = {.type = TOTEM_EV_SYNCED};
@@ -457,7 +457,7 @@ static void arrive(struct ring_world *world, struct ring_node *node, struct data
     }
 }
 
-/* After a pause, either one of the timers or the sockets come first. */
+/* Handles one due timer or waiting datagram. If several are due, as after a pause, the choice is random. */
 static void run_node(struct ring_world *world, struct ring_node *node)
 {
     bool has_datagram = node->inbox.count > 0;
@@ -478,7 +478,7 @@ static void run_node(struct ring_world *world, struct ring_node *node)
     }
 }
 
-/* The node that is due first, at world->quiet_until_us; NULL if it is not due before `before_us`. */
+/* Returns the node that is due first, at world->quiet_until_us; NULL if it is not due before `before_us`. */
 static struct ring_node *first_due(struct ring_world *world, uint64_t before_us)
 {
     struct ring_node *first = NULL;

@@ -18,10 +18,10 @@
 #include "tests/unit/support/unit.h"
 
 enum step {
-    STEP_RELOAD, /* partition before it */
-    STEP_TELL,   /* partition after it, before the ring hears of it */
-    STEP_PART,   /* partition together with the parting of listed from unlisted nodes */
-    STEP_PARTED, /* partition after that */
+    STEP_RELOAD, /* the network splits before the reload */
+    STEP_TELL,   /* after the reload, but before the ring hears of it */
+    STEP_PART,   /* just when listed and removed nodes part */
+    STEP_PARTED, /* after listed and removed nodes have parted */
     STEP_COUNT
 };
 
@@ -32,7 +32,7 @@ static struct votequorum_config_node shorter[VQ_NODES_MAX];
 static uint32_t running;
 static uint32_t listed;
 static uint32_t reloaded;
-static uint32_t side; /* who is on the one side of the partition */
+static uint32_t side; /* the nodes on one side of the partition */
 static unsigned split_brains;
 
 static bool has(uint32_t mask, uint32_t node)
@@ -46,7 +46,7 @@ static bool hears(uint32_t a, uint32_t b)
            (has(listed, b) || !has(reloaded, a));
 }
 
-/* New rings of nodes that all hear each other. */
+/* Forms new rings of nodes that all hear each other. */
 static void form_rings(void)
 {
     uint32_t rest = running;
@@ -92,7 +92,7 @@ static void start(uint32_t count, uint32_t stay)
     assert_int_equal(vq_cluster_quorate(&cluster), running);
 }
 
-/* On the listed nodes of the ring of one of them. */
+/* Loads the shorter list on the listed nodes that are in the ring of the lowest listed node. */
 static void reload(bool two_node)
 {
     uint32_t ring = cluster.nodes[__builtin_ctz(listed) + 1].members;
@@ -164,7 +164,7 @@ TEST(disabling_the_wait_for_removed_nodes_causes_split_brain)
     assert_int_not_equal(split_brains, 0);
 }
 
-/* A removed node goes on running, or dies; the ring hears of the reload before they part, or after. */
+/* Covers both orders: the ring hears of the reload before the removed nodes part from it, or afterwards. */
 TEST(cluster_that_shrinks_by_half_stays_quorate)
 {
     for (uint32_t count = 2; count <= VQ_NODES_MAX; count++)
@@ -178,7 +178,7 @@ TEST(cluster_that_shrinks_by_half_stays_quorate)
                     vq_cluster_run(&cluster);
                 form_rings();
                 assert_int_equal((vq_cluster_quorate(&cluster) & stay) == stay, others_are_too_few);
-                /* Clients are never told otherwise, not even for a moment. */
+                /* Clients never see "not quorate", not even for a moment. */
                 if (others_are_too_few)
                     assert_null(strstr(cluster.nodes[__builtin_ctz(stay) + 1].text, "REPORT 0"));
                 vq_cluster_fini(&cluster);
