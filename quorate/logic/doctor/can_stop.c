@@ -10,7 +10,10 @@
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
 
-/* "No" overrides "unknown", which overrides "yes". Among equals, the first reason stays. */
+/*
+ * Adds an objection to the advice. "No" overrides "unknown", which overrides "yes". Among equals, the first
+ * reason stays.
+ */
 static void object(struct stop_advice *advice, enum can_stop answer, const char *why)
 {
     if (advice->answer == CAN_STOP_NO || advice->answer == answer)
@@ -22,8 +25,9 @@ static void object(struct stop_advice *advice, enum can_stop answer, const char 
 }
 
 /*
- * A resource manager that has never run here knows nothing about the other nodes. The arbiter's weight for
- * the node tells whether one runs there. Failing that, a weight of 0 here means that one is installed.
+ * Returns whether another node may run services that this node cannot see, because the resource manager has
+ * never run here. The node's weight from the arbiter settles that. If it is unknown, assume so whenever a
+ * resource manager is installed here.
  */
 static bool may_run_unseen_services(const struct facts *facts, const struct node_facts *node)
 {
@@ -68,7 +72,7 @@ static bool has_condition(const struct device_facts *device, enum condition_code
     return false;
 }
 
-/* Why it is a risk to stop the node although the others would keep quorum; NULL: it is none. */
+/* Returns why stopping the node is risky although the others would keep quorum, or NULL. */
 static const char *find_risk(const struct facts *facts, const struct node_facts *node)
 {
     /* While votequorum waits for the vote, it still shows its answer for the previous ring. */
@@ -115,9 +119,9 @@ static const char *find_risk_of_return(const struct facts *facts, const struct n
 }
 
 /*
- * An arbiter that is new, or has lost its records, assumes that a node which it has not seen holds an
- * extended lease. Once that node stops, the remaining half waits for minutes. Only a connected device is told
- * of this.
+ * Returns whether the others may have to wait for this node after it stops. An arbiter that is new, or has
+ * lost its records, assumes that a node which it has not seen holds an extended lease. Once that node stops,
+ * the remaining half waits for minutes. Only a connected device is told of this.
  */
 static bool may_be_awaited(const struct facts *facts, const struct node_facts *node)
 {
@@ -136,7 +140,7 @@ static bool may_be_awaited(const struct facts *facts, const struct node_facts *n
     return voters > 0 && 2 * others <= facts_count_configured(&facts->core);
 }
 
-/* A single stale node matters only if it is a half of the cluster. */
+/* Adds advice about stale nodes and the order of starting. One stale node matters only in a pair. */
 static void add_start_order(const struct facts *facts, const struct node_facts *node,
                             struct stop_advice *advice)
 {
@@ -179,8 +183,9 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
 }
 
 /*
- * A ring of all nodes has quorum by itself, unless its expected votes were raised. Half of them or fewer have
- * not. In between, that depends on votes that the arbiter does not know.
+ * Returns whether a cluster keeps quorum without this arbiter. A ring of all nodes does, unless its expected
+ * votes were raised. Half of the nodes or fewer do not. In between, that depends on votes that the arbiter
+ * does not know.
  */
 static enum can_stop does_without_arbiter(const struct cluster_facts *cluster)
 {

@@ -53,7 +53,7 @@ bool check_arbiter_boot(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* What all findings about a cluster share. Each check is called only for the clusters in its state. */
+/* Fills in what all findings about a cluster share. Each check is called only for clusters in its state. */
 static void describe_cluster(struct finding *f)
 {
     const struct cluster_facts *cluster = f->subject.cluster;
@@ -76,7 +76,9 @@ static void describe_cluster(struct finding *f)
     served_reason(cluster, f->short_what, sizeof(f->short_what));
 }
 
-/* No node can find this out, so the administrator must not just be sent there. */
+/*
+ * Adds the arbiter's address and port to the remedy if they are unusual, because no node can find them out.
+ */
 static void say_where_it_listens(const struct arbiter_facts *arbiter, struct finding *f)
 {
     if (arbiter->address[0] != '\0')

@@ -9,7 +9,7 @@
 
 #define WARN_DAYS 30
 
-/* For a finding that says why the device is not connected. */
+/* Adds the consequences for quorum to a finding about why the device is not connected. */
 static void say_what_follows(const struct facts *facts, struct finding *f)
 {
     f->is_outage = outlook_countdown_s(facts) > 0;
@@ -86,7 +86,7 @@ bool check_certificate_ends(const struct facts *facts, struct finding *f)
 
 /* ---- why the device is not connected ---- */
 
-/* The cause is the first sentence, and decides the remedy. */
+/* Describes what keeps the device from its arbiter, and adds the matching remedy. */
 static void say_obstacle(const struct facts *facts, enum obstacle obstacle, struct finding *f)
 {
     const char *arbiter = facts->device.arbiter[0] != '\0' ? facts->device.arbiter
@@ -184,7 +184,7 @@ static void say_why_not_connected(const struct facts *facts, struct finding *f)
         is_about_certificates && store->is_unsuitable ? store->problem : facts->connect_test.why);
 }
 
-/* Upstream's device exits when it meets one of these, so starting it again would not help. */
+/* Returns whether upstream's device exits on this obstacle, so that starting it again would not help. */
 static bool is_fatal(const struct facts *facts, enum obstacle obstacle)
 {
     return obstacle == OBSTACLE_NO_CERTIFICATE || obstacle == OBSTACLE_TLS_OFF_HERE ||

@@ -27,7 +27,7 @@ bool check_condition(const struct facts *facts, enum daemon_id daemon,
     size_t length = strlen(condition->text);
 
     SAY(f->name, "%s.%s", daemon_names[daemon], condition->code);
-    /* To keep its log short, the device ends this one only when a connection has lasted for a moment. */
+    /* The device clears this condition only after a connection has lasted a moment, to keep its log short. */
     if (code == CONDITION_ARBITER_CONNECTION && facts->device.connected)
         return false;
     f->severity = SEVERITY_WARNING;
@@ -61,7 +61,10 @@ bool check_arbiter_on_node(const struct facts *facts, struct finding *f)
 
     if (host != facts_arbiter_node(facts) || !facts_device_is_configured(facts))
         return false;
-    /* A node that is away may be the second one to find the arbiter at its own address, through a tunnel. */
+    /*
+     * If all nodes reach the arbiter through tunnels, each finds it at a local address. With a node absent,
+     * that cannot be ruled out.
+     */
     if (fields_find(presence, "local") != NULL && fields_find(presence, "absent") != NULL)
         return false;
     SAY(f->what,
@@ -248,7 +251,7 @@ bool check_examination(const struct facts *facts, struct finding *f)
 
 static const struct {
     const char *what;
-    const char *remedy; /* a format, if there is a command */
+    const char *remedy; /* a printf format for `command`, if that is set */
     const char *command;
     enum remedy_action action;
 } boot_texts[BOOT_PROBLEM_COUNT] = {

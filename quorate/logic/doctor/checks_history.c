@@ -12,7 +12,7 @@
 
 struct tally {
     unsigned day, hour;
-    int64_t latest_ms[REPEATED]; /* a ring: the oldest of them is at day % REPEATED */
+    int64_t latest_ms[REPEATED]; /* a ring buffer; the oldest entry is at day % REPEATED */
 };
 
 static struct tally count_events(const struct facts *facts, enum event_kind kind)
@@ -39,7 +39,7 @@ static void say_times(unsigned count, struct finding *f)
         SAY(f->what, "%u times", count);
 }
 
-/* The latest few, oldest first. */
+/* Adds the latest SHOWN_MAX losses to the evidence, oldest first. */
 static void list_losses(const struct facts *facts, enum event_kind lost, enum event_kind back, unsigned count,
                         struct finding *f)
 {
@@ -99,7 +99,7 @@ bool check_vote_losses(const struct facts *facts, struct finding *f)
     return check_losses(facts, EVENT_VOTE_LOST, EVENT_VOTE_GRANTED, "the arbiter's vote", f);
 }
 
-/* The latest one. A week is long enough to find one that happened on Friday. */
+/* Reports this node's latest reset. Looks back a week, so that a reset before a weekend is still seen. */
 bool check_reset(const struct facts *facts, struct finding *f)
 {
     const struct history *history = facts->history;

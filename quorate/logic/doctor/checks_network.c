@@ -7,9 +7,9 @@
 #include "quorate/logic/words/events.h"
 
 #define DOWN_MAX 3         /* a link that goes down more often, and more than once a day, is unstable */
-#define SENT_AGAIN_MIN 100 /* fewer are lost when nodes come and go */
+#define SENT_AGAIN_MIN 100 /* fewer retransmissions are normal when nodes come and go */
 #define UNMEASURED_MTU 576 /* libknet reports less until it has measured the path */
-#define HEADERS_MAX 200    /* of IP, UDP, libknet and encryption, in each packet */
+#define HEADERS_MAX 200    /* the bytes that IP, UDP, libknet and encryption add to a packet */
 
 bool check_half_deaf(const struct facts *facts, struct finding *f)
 {
@@ -83,8 +83,8 @@ bool check_loss(const struct facts *facts, struct finding *f)
 }
 
 /*
- * The token passes each node once, half a round trip each time. It is late when several are lost, or a
- * machine is busy.
+ * Warns if one round of the token takes a fifth of its timeout, which leaves little room for lost packets or
+ * a busy machine. Each hop takes half a round trip.
  */
 bool check_latency(const struct facts *facts, struct finding *f)
 {
@@ -140,7 +140,7 @@ bool check_packet_size(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* The interface that all links use; NULL: several, or not known. */
+/* Returns the interface that all links use, or NULL if there are several or it is unknown. */
 static const struct interface_facts *only_interface(const struct core_facts *core)
 {
     const struct interface_facts *only = &core->interfaces[0];

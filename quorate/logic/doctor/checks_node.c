@@ -84,7 +84,7 @@ bool check_one_link(const struct facts *facts, struct finding *f)
 
 /* ---- configuration ---- */
 
-/* A command that is at work, and waits for nobody, will be done in a few seconds. */
+/* Returns whether an unfinished change has died or waits for other nodes. Otherwise it ends in seconds. */
 static bool is_stuck(const struct change_facts *change)
 {
     return change->state == CHANGE_UNFINISHED && (!change->is_running || change->detail[0] != '\0');
@@ -174,7 +174,7 @@ bool check_file(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* Only files with a version can be compared. */
+/* Reports a member with another config_version. Nodes without that key cannot be compared. */
 bool check_versions(const struct facts *facts, struct finding *f)
 {
     const struct node_facts *node = f->subject.node, *own = facts_node(&facts->core, facts->core.own_id);

@@ -21,7 +21,7 @@ bool check_proxmox_file(const struct facts *facts, struct finding *f)
                      : "Proxmox VE will overwrite it without notice.");
     remedy_add(f, "Put what you want to keep into " PROXMOX_FILE ", with config_version: %" PRIu64 ".",
                (own > shared ? own : shared) + 1);
-    f->remedy.action = REMEDY_EDIT; /* the remedy has said how */
+    f->remedy.action = REMEDY_EDIT; /* the text above already says how to edit */
     return true;
 }
 

@@ -130,7 +130,7 @@ void say_way_out(const struct facts *facts, struct finding *f)
                missing.count == 1 ? "is" : "are", command);
 }
 
-/* Votes that count although nobody can cast them any more. */
+/* Returns the expected votes that belong to no listed node, member or device. */
 static uint32_t votes_of_removed_nodes(const struct core_facts *core)
 {
     uint32_t known = core->device_votes + facts_count_votes(core, facts_is_member) +
@@ -154,7 +154,7 @@ static bool reaches_nobody(const struct facts *facts)
            facts_obstacle(facts) == OBSTACLE_NETWORK;
 }
 
-/* What has enough votes to bring quorum back, each alone; or that several are needed. */
+/* Adds to the remedy which nodes would each bring quorum back, or how many more votes are needed. */
 static void say_what_helps(const struct facts *facts, uint32_t lacking, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
@@ -252,8 +252,10 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     uint32_t lacking = core->quorum > core->total_votes ? core->quorum - core->total_votes : 0;
     uint32_t removed = votes_of_removed_nodes(core);
 
-    /* Whoever forces quorum on a node must know that the others are off: to this node, a partition looks
-     * the same. */
+    /*
+     * Each remedy that forces quorum says to check that the others are off: from here, a partition looks the
+     * same.
+     */
     if (lacking == 0 && core->waits_for_all && !arbiter_refuses(facts)) {
         remedy_add(f, "After a start with wait_for_all, corosync waits until it has seen all nodes at once.");
         remedy_add(f, "Switch the missing nodes on, or fix the network to them. Only if you have seen for "
@@ -370,7 +372,7 @@ bool check_missing(const struct facts *facts, struct finding *f)
     if (facts->core.state != SOURCE_ANSWERS || !facts->core.quorate || !facts_is_missing(f->subject.node))
         return false;
     f->is_planned = facts_was_shut_down(facts, f->subject.node);
-    /* A node that is kept off must stay accepted when this one reboots, and forgets how it has left. */
+    /* Allow silencing an unseen node too. After a reboot, this node no longer knows that it was shut down. */
     f->is_acceptable = f->is_planned || (f->subject.node->is_unseen && facts_device_is_configured(facts));
     if (f->is_planned) {
         SAY(f->title, "%s was shut down", name);

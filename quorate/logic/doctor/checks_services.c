@@ -8,8 +8,8 @@
 #include "quorate/logic/words/services.h"
 #include "quorate/logic/words/stale.h"
 
-#define SYNC_TIMEOUT_MS 30000 /* quorum.device.sync_timeout, if it is not set */
-#define TOKEN_MS 3000         /* likewise */
+#define SYNC_TIMEOUT_MS 30000 /* the default of quorum.device.sync_timeout */
+#define TOKEN_MS 3000         /* the default of totem.token */
 #define TOKEN_COEFFICIENT_MS 650
 
 /* ---- services ---- */
@@ -113,7 +113,7 @@ bool check_stale_rule(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* Whoever has written "vote" has made a choice. */
+/* Advises "stale_node: wait", unless the administrator has set the key explicitly, even to "vote". */
 bool check_stale_setting(const struct facts *facts, struct finding *f)
 {
     if (!stale_rule_is_advisable(facts) || !facts->device.arbiter_is_ours ||
@@ -193,8 +193,8 @@ static uint32_t sync_timeout_ms(const struct facts *facts)
 }
 
 /*
- * With a disk, the probe gives no timeout. A node without quorum is then not reset, so Pacemaker must never
- * be told to wait for that.
+ * Returns whether SBD runs without a disk; only then does the probe report a timeout. With a disk, a node
+ * without quorum is not reset, so Pacemaker must never be told to wait for that.
  */
 static bool has_diskless_sbd(const struct facts *facts)
 {
@@ -207,8 +207,9 @@ static bool uses_sbd(const struct facts *facts)
 }
 
 /*
- * An idle ring holds the token for a fifth of its timeout, so the loser may notice a partition that much
- * later than the winner. The margin covers that for the default token.
+ * Returns how long Pacemaker must wait for SBD's reset. An idle ring holds the token for a fifth of its
+ * timeout, so the loser may notice a partition that much later than the winner. The margin covers that for
+ * the default token.
  */
 static uint32_t needed_wait_s(const struct facts *facts, uint32_t watchdog_s, uint32_t token_ms)
 {

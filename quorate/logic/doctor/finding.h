@@ -25,13 +25,13 @@ enum subject_kind {
     SUBJECT_HOST
 };
 
-/* The pointer for its kind is set, and points into the facts. */
+/* What a finding is about. The pointer that matches `kind` points into the facts. */
 struct subject {
     enum subject_kind kind;
     char name[FACTS_TEXT_SIZE]; /* not quoted; "" for SUBJECT_NONE */
     const struct node_facts *node;
     const struct service *service;
-    const struct cluster_facts *cluster; /* of the arbiter on this host */
+    const struct cluster_facts *cluster; /* a cluster that the arbiter on this host serves */
 };
 
 /* What a remedy does with corosync.conf. */
@@ -49,25 +49,27 @@ struct remedy {
 };
 
 struct finding {
-    char name[64]; /* of the check, such as "no_quorum": for programs, never changed */
+    char name[64]; /* the check's stable name for programs, such as "no_quorum" */
     struct subject subject;
     enum severity severity;
-    bool silenced;                       /* by the administrator: it is listed, but does not count */
-    bool is_acceptable;                  /* it can be silenced even if it is a problem */
+    bool silenced;                       /* a silenced finding is listed, but does not count */
+    bool is_acceptable;                  /* the finding can be silenced even if it is a problem */
     char what[FACTS_WHY_SIZE];           /* the cause */
-    char evidence[FACTS_WHY_SIZE + 512]; /* "": `what` says all */
+    char evidence[FACTS_WHY_SIZE + 512]; /* may be "" */
     struct remedy remedy;
 
-    /* For alerts, which are short (notice.h). They put the host's name for "this node" and "here". */
-    char title[FACTS_TEXT_SIZE];     /* "": the first clause of `what` will do */
-    char short_what[FACTS_WHY_SIZE]; /* what the title leaves out of the cause; "": `what` and `evidence` */
-    char short_remedy
-        [FACTS_WHY_SIZE]; /* one action; "": the remedy if it is one sentence, or else the doctor */
+    /* Short texts for notifications (notice.h), which replace "this node" and "here" with the host's name. */
+    char title[FACTS_TEXT_SIZE]; /* if "", the first clause of `what` is used */
+    /* What the title leaves out of the cause. If it is "", `what` and `evidence` are used. */
+    char short_what[FACTS_WHY_SIZE];
+    /* One action. If it is "", the remedy is used if that is one sentence, or else "Run quorate doctor". */
+    char short_remedy[FACTS_WHY_SIZE];
     bool costs_vote;
     bool is_planned; /* the cause is a clean shutdown */
-    bool is_quiet;   /* it brings no message */
-    bool is_doubt;   /* the services may not work, so good news waits until this has ended or been told */
-    bool is_outage;  /* services are down, or about to be */
+    bool is_quiet;   /* the finding causes no notification */
+    /* The services may not work, so good news is held back until this finding has ended or been reported. */
+    bool is_doubt;
+    bool is_outage; /* services are down, or about to be */
 };
 
 /* Adds whole sentences to the remedy. Backticks enclose a command, as in words_add(). */

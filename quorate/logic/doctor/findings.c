@@ -14,26 +14,26 @@
 #include "quorate/logic/words/services.h"
 
 #define CAUSES_MAX 4
-#define PARENTS_MAX 3 /* an instance has its resource, a group and a clone */
+#define PARENTS_MAX 3 /* above an instance are its resource, a group and a clone */
 
 const char *const severity_names[] = {"good", "advice", "warning", "problem"};
 
 static check_function check_no_reserve, check_silenced_names;
 
-/* Causes come before their effects. */
+/* All checks. A cause is listed before its effects. */
 static const struct check {
     const char *name;
-    check_function *check; /* NULL: it is check_boot() */
+    check_function *check; /* NULL means check_boot() with `boot` */
     enum severity severity;
     enum subject_kind subject;
     enum boot_problem boot;
-    enum cluster_state state; /* of the clusters that it reports */
+    enum cluster_state state; /* the check reports the clusters in this state */
     unsigned needs;           /* enum need (facts.h); by default NEEDS_CORE, but see needs_of() */
     /* If one of these earlier checks has found something, this one would only repeat it, and is skipped. */
     const char *follows[CAUSES_MAX];
-    /* It means that a vote is missing, which is a problem if this node has none to spare. */
+    /* The finding means that a vote is missing. It becomes a problem if this node has no vote to spare. */
     bool costs_vote;
-    /* It may not be worth fixing, if an added or removed node has made the arbiter needless. */
+    /* The remedy first suggests `quorate leave` if the number of nodes makes the arbiter harmful. */
     bool ends_with_leave;
 } checks[] = {
     {"two_node_with_device", check_two_node_with_device, .severity = SEVERITY_PROBLEM},
@@ -225,7 +225,7 @@ static bool is_condition(const char *name)
     return false;
 }
 
-/* Returns NULL if there is no such row, as for a condition. */
+/* Returns the check with this name, or NULL, as for a daemon's condition. */
 static const struct check *find_row(const char *name)
 {
     for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
@@ -245,7 +245,8 @@ enum q_err findings_can_silence(const char *name, const char *subject, struct q_
                       "\"%s\" is not a check that can be silenced. Name a warning or a piece of advice, as "
                       "quorate doctor shows it under each.",
                       name);
-    if (check != NULL && check->check == check_clusters_vanished) { /* a warning after a clean shutdown */
+    /* Only a warning after a clean shutdown. */
+    if (check != NULL && check->check == check_clusters_vanished) {
         if (subject != NULL)
             return Q_OK;
         return q_fail(why, Q_ERR_INVALID, "%s can be silenced only for one cluster. Add its name.", name);
@@ -359,8 +360,9 @@ const struct finding *findings_get(const struct findings *findings, const char *
 }
 
 /*
- * A silenced warning hides nothing: its effects would then be reported nowhere. Whoever accepts a problem has
- * accepted its effects too. A cause on one node hides no effect on another.
+ * Returns whether a finding of a check in `follows` already explains this one. A silenced warning does not
+ * count, or its effects would be reported nowhere; a silenced problem does. A cause on one node explains
+ * nothing on another.
  */
 static bool is_explained(const struct check *check, const struct subject *subject,
                          const struct findings *findings)
@@ -390,7 +392,7 @@ static bool has_weakness(const struct findings *findings)
            (even != NULL && even->silenced);
 }
 
-/* Behind all findings that are at least as bad. */
+/* Inserts a finding after all findings that are at least as severe. */
 static void insert(struct findings *findings, const struct finding *finding)
 {
     unsigned at = findings->count;
@@ -406,7 +408,7 @@ static void insert(struct findings *findings, const struct finding *finding)
     findings->problems += rank(finding) >= SEVERITY_WARNING;
 }
 
-/* Conditions for which a check has better words. */
+/* These conditions of daemons become evidence of the named check's finding, which explains them better. */
 static const struct {
     enum daemon_id daemon;
     enum condition_code code;
@@ -434,7 +436,7 @@ static const struct {
     {DAEMON_CORE, CONDITION_CONFIG_REJECTED, "file_not_read"},
 };
 
-/* The finding that already reports this condition, or NULL. */
+/* Returns the finding that already reports this condition, or NULL. */
 static struct finding *find_explanation(const char *condition, const struct findings *findings)
 {
     for (size_t k = 0; k < ARRAY_COUNT(explained); k++) {
@@ -468,7 +470,7 @@ static void add_conditions(const struct facts *facts, enum daemon_id daemon,
     }
 }
 
-/* Fills in a subject that has its kind. False: there are no more subjects of that kind. */
+/* Fills in subject number `index` of the kind subject->kind. Returns false if there are no more. */
 static bool get_subject(const struct facts *facts, uint32_t index, struct subject *subject)
 {
     const struct arbiter_facts *arbiter = &facts->arbiter;
@@ -502,7 +504,7 @@ static bool fails(const struct facts *facts, const struct check *check, uint32_t
     return check->check != NULL ? check->check(facts, f) : check_boot(facts, check->boot, index, f);
 }
 
-/* Returns whether it has found anything. */
+/* Runs one check on each of its subjects. Returns whether it has found anything. */
 static bool run_check(const struct facts *facts, const struct check *check, enum severity severity,
                       struct findings *findings)
 {
@@ -582,7 +584,7 @@ static unsigned needs_of(const struct check *check)
     return check->needs != 0 ? check->needs : NEEDS_CORE;
 }
 
-/* A condition has no row, so it gets one that needs its daemon. */
+/* Returns the check with this name. For a daemon's condition, makes up a check that needs that daemon. */
 static struct check find_check(const char *name)
 {
     struct check condition = {.check = check_core, .severity = SEVERITY_WARNING};

@@ -16,10 +16,10 @@ extern const char *const severity_names[]; /* for programs: "warning" */
 /* Of one check, a terminal or a message shows only this many findings in full. */
 #define FINDINGS_SHOWN_MAX 3
 
-/* Zeroed at first, and static: it keeps its memory for the next use. Valid as long as the facts are. */
+/* A list of findings, valid as long as the facts are. Zero it once, and reuse it: it keeps its memory. */
 struct findings {
     unsigned count;
-    unsigned problems; /* how many are problems or warnings, and not silenced; they come first */
+    unsigned problems; /* how many unsilenced problems and warnings head the list */
     /* Problems, warnings, advice, then whatever is silenced. Within each group, causes precede effects. */
     struct finding *list;
     size_t capacity;
@@ -43,9 +43,9 @@ int findings_exit_status(const struct findings *findings);
 const struct finding *findings_get(const struct findings *findings, const char *name, const char *subject);
 
 enum absence {
-    ABSENCE_UNKNOWN, /* the check lacks a source, or one of its causes hides it */
+    ABSENCE_UNKNOWN, /* the check lacks its input, or another finding hides this one */
     ABSENCE_FIXED,
-    ABSENCE_REMOVED /* its subject is gone, or it is silenced */
+    ABSENCE_REMOVED /* the subject is gone, or the finding is silenced */
 };
 
 /*
@@ -74,7 +74,7 @@ bool findings_is_silenced_by_name(const struct facts *facts, const char *name, c
 
 struct check_scope {
     enum subject_kind subject;
-    bool needs_node, needs_arbiter; /* on a host that is no such thing, the check finds nothing */
+    bool needs_node, needs_arbiter; /* the check applies only to such a host */
 };
 
 /* Describes where a check or a condition applies. */

@@ -9,7 +9,7 @@
 
 /* ---- what an issue means ---- */
 
-/* Returns whether the service is accepted as tied to a node, and that node is away. */
+/* Returns whether the service's node is away, and the administrator has accepted that it cannot fail over. */
 static bool waits_for_its_node(const struct facts *facts, const struct service *issue)
 {
     const struct services_report *report = &facts->services;
@@ -112,7 +112,7 @@ bool outages_are_settled(const struct facts *facts)
 
 /* ---- findings about nodes and the cluster ---- */
 
-/* Returns this command of Pacemaker's, or the one that stands for all of them on Proxmox VE. */
+/* Returns the given Pacemaker command or, on Proxmox VE, "ha-manager status". */
 static const char *status_command(const struct facts *facts, const char *for_pacemaker)
 {
     return facts->proxmox.is_here ? "ha-manager status" : for_pacemaker;
@@ -150,10 +150,7 @@ static const struct node_facts *blamed_node(const struct facts *facts, const str
     return NULL;
 }
 
-/*
- * Makes a node's finding the outage of the services that are down for this cause. Does nothing if there are
- * none.
- */
+/* Turns a node's finding into an outage, if services are down for this cause and because of that node. */
 static void add_outage(const struct facts *facts, enum service_cause cause, struct finding *f)
 {
     struct word_list list = {0};
@@ -324,7 +321,7 @@ static bool keeps_failing(const struct facts *facts, const struct service *issue
            (issue->cause == CAUSE_RESTARTING && service->nodes[INSTANCE_UNPROVEN] != 0);
 }
 
-/* Words the outage of a service that has been pending for too long. */
+/* Describes the outage of a service that has been pending for too long. */
 static void say_overdue(const struct facts *facts, const struct service *issue, const char *state,
                         struct finding *f)
 {

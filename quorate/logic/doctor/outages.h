@@ -23,7 +23,7 @@ enum service_state outages_state(const struct facts *facts, const struct service
 /* Lists the services that are in one of these states: "db and web". */
 struct words outages_list(const struct facts *facts, unsigned states);
 
-/* Returns whether it is known where the services run, and none is about to start or to fail again. */
+/* Returns whether it is known where the services run, and no service is pending or unproven. */
 bool outages_are_settled(const struct facts *facts);
 
 #endif

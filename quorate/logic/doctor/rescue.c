@@ -8,7 +8,7 @@
 #include "quorate/logic/words/vote.h"
 #include "quorate/logic/words/words.h"
 
-/* The field of the device's cause with the nodes that it waits for. They may have left the node list. */
+/* Returns the field of the device's cause that lists the awaited nodes. They may have left the node list. */
 static const char *awaited_key(const struct facts *facts)
 {
     return vote_waits_for_data(&facts->device.cause) ? "current" : "peers";
@@ -83,7 +83,10 @@ static bool all_missing_are_named(const struct core_facts *core, const bool *nam
     return true;
 }
 
-/* With a device configured, corosync ignores a lower number of expected votes. More votes for a node work. */
+/*
+ * Appends the steps for forcing quorum by hand. They raise this node's votes, because corosync ignores lower
+ * expected votes while a device is configured.
+ */
 static void say_steps(const struct core_facts *core, uint32_t member_votes, struct rescue *rescue)
 {
     const struct node_facts *own = facts_node(core, core->own_id);
@@ -101,7 +104,7 @@ static void say_steps(const struct core_facts *core, uint32_t member_votes, stru
         own->votes + core->quorum - member_votes, own->votes, core->expected_votes);
 }
 
-/* The arbiter's vote is out of reach, or would not be enough. */
+/* Plans the rescue when the arbiter's vote is out of reach, or would not be enough. */
 static void plan_emergency(const struct facts *facts, uint32_t member_votes, struct rescue *rescue)
 {
     const struct core_facts *core = &facts->core;

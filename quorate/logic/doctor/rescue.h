@@ -16,8 +16,8 @@ enum rescue_way {
 
 struct rescue {
     enum rescue_way way;
-    char ids[FACTS_WHY_SIZE];   /* each follows a space */
-    char names[FACTS_WHY_SIZE]; /* "n3 and n4" */
+    char ids[FACTS_WHY_SIZE];   /* the IDs of the nodes that are off, each preceded by a space */
+    char names[FACTS_WHY_SIZE]; /* their names, such as "n3 and n4" */
     uint32_t count;
     char loss[FACTS_WHY_SIZE];     /* which writes may be lost; "": none, as far as is known */
     char text[2 * FACTS_WHY_SIZE]; /* may have several lines */

@@ -5,7 +5,7 @@
 
 #include "quorate/logic/words/services.h"
 
-/* A host that is neither node nor arbiter yet may become either. */
+/* Refuses a check that never applies to this host. A host that has no role yet accepts any check. */
 static enum q_err check_host(const struct facts *facts, const char *name, struct q_failure *why)
 {
     struct check_scope scope = findings_scope(name);

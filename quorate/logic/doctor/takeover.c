@@ -22,8 +22,8 @@ static const char *const blockers[] = {
 /* ---- one service ---- */
 
 /*
- * Returns whether this is an instance that has to move if its node goes. That of a clone need not, if the
- * clone also runs on another node that is available.
+ * Returns whether this instance has to move if its node goes. A clone's instance need not, if the clone also
+ * runs on another available node.
  */
 static bool must_move(const struct services_report *report, const struct service *service)
 {
@@ -195,8 +195,8 @@ static bool has_blocker(const struct services_report *report, const struct servi
 }
 
 /*
- * Returns whether the service stops with its node. One with a blocker is listed by that issue, and not a
- * second time as an instance.
+ * Returns whether the service stops with its node. A service with a blocker appears both as an issue and as
+ * an instance; only the issue counts, so that it is listed once.
  */
 static bool stops(const struct facts *facts, const struct service *service)
 {

@@ -114,7 +114,7 @@ enum obstacle facts_obstacle(const struct facts *facts)
 {
     enum obstacle reported = obstacle_in_fields(facts->device.cause.line);
 
-    /* A test connection ends before it would name a node. */
+    /* A test connection sends no node ID, so only the device can know of a duplicate. */
     if (facts->connect_test.has_passed)
         return reported == OBSTACLE_DUPLICATE ? reported : OBSTACLE_SETTINGS;
     /* A device that does not run reports nothing, and only the doctor makes a test connection. */
@@ -190,8 +190,8 @@ const struct node_facts *facts_arbiter_node(const struct facts *facts)
     bool is_alone = count_connected(facts) <= 1 && core->node_count > 1;
 
     /*
-     * If several nodes find one arbiter at an address of their own, they use tunnels or proxies. One that is
-     * alone has nobody to compare with.
+     * If several nodes find the arbiter at a local address, they use tunnels or proxies. With only one node
+     * connected, that cannot be ruled out.
      */
     if (id != 0 && !is_alone)
         return list == NULL ? facts_node(core, id) : NULL;
@@ -350,7 +350,7 @@ uint32_t facts_vote_lasts_s(const struct device_facts *device)
     return left_s % 60 >= 55 ? left_s + 60 - left_s % 60 : left_s + 1;
 }
 
-/* The value of a line "NAME:<tabs>VALUE"; false: there is none. */
+/* Copies the value of the line "NAME:<tabs>VALUE". Returns false if there is no such line. */
 static bool read_line(const char *text, const char *name, char *value, size_t size)
 {
     size_t length = strlen(name);

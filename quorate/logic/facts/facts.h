@@ -30,11 +30,11 @@
 #define FACTS_CANDIDATES_MAX 16
 #define FACTS_SETTINGS_SIZE 131072
 
-/* A daemon that is asked over a local socket. */
+/* The result of asking a daemon over its local socket. */
 enum source {
-    SOURCE_SILENT, /* it has not answered in time */
-    SOURCE_ABSENT, /* it does not run */
-    SOURCE_DENIED, /* it answers root only */
+    SOURCE_SILENT, /* the daemon has not answered in time */
+    SOURCE_ABSENT, /* the daemon is not running */
+    SOURCE_DENIED, /* only root may ask the daemon */
     SOURCE_ANSWERS
 };
 
@@ -83,7 +83,7 @@ extern const char *const conf_key_names[CONF_KEY_COUNT];
 struct settings_facts {
     bool is_complete;
     uint32_t size;
-    char text[FACTS_SETTINGS_SIZE]; /* "KEY\0VALUE\0" for each */
+    char text[FACTS_SETTINGS_SIZE]; /* "KEY\0VALUE\0" for each key */
 };
 
 struct config_file_facts {
@@ -97,27 +97,28 @@ struct link_facts {
     bool up;
     uint32_t latency_us;
     uint32_t down_count;                 /* how often it has gone down since corosync's start */
-    uint64_t pings_heard;                /* from the other node, since corosync's start */
-    uint64_t pings_sent, pings_answered; /* to the other node */
-    bool is_half_deaf;                   /* it is down, but pings of the other node arrive */
+    uint64_t pings_heard;                /* pings received from the other node since corosync's start */
+    uint64_t pings_sent, pings_answered; /* this node's pings to the other node */
+    bool is_half_deaf;                   /* the link is down, but the other node's pings arrive */
     uint32_t mtu;                  /* bytes of data that fit into one packet, as libknet has measured it */
-    char address[FACTS_TEXT_SIZE]; /* of the other node, as configured */
+    char address[FACTS_TEXT_SIZE]; /* the other node's configured address */
 };
 
 struct node_facts {
     uint32_t id;
     uint32_t votes;
-    bool is_configured;              /* in the node list */
-    bool is_member;                  /* of this node's ring */
-    bool has_device;                 /* a member whose device is registered with its corosync and alive */
-    bool has_device_vote;            /* a member that counts the device's votes */
-    bool has_registered_device;      /* a member whose device is registered, even if it has died since */
-    bool left_without_device;        /* a former member whose device had unregistered, as at a shutdown */
-    bool is_unseen;                  /* it has not been a member since corosync started here */
-    bool master_wins;                /* its device has asked for that */
-    uint64_t config_version;         /* of the configuration that a member runs with; 0: not set */
-    char name[FACTS_TEXT_SIZE];      /* its name or address in the node list, or "node 7"; never "" */
-    char addresses[FACTS_TEXT_SIZE]; /* that corosync uses: "r(0) ip(10.1.0.1) r(1) ip(10.2.0.1) " */
+    bool is_configured;         /* the node is in the node list */
+    bool is_member;             /* the node is in this host's ring */
+    bool has_device;            /* a member whose device is registered with its corosync and alive */
+    bool has_device_vote;       /* a member that counts the device's votes */
+    bool has_registered_device; /* a member whose device is registered, even if it has died since */
+    bool left_without_device;   /* a former member whose device had unregistered, as at a shutdown */
+    bool is_unseen;             /* the node has not been a member since corosync started here */
+    bool master_wins;           /* the node's device has enabled master_wins */
+    uint64_t config_version;    /* a member's running totem.config_version, or 0 */
+    char name[FACTS_TEXT_SIZE]; /* its name or address in the node list, or "node 7"; never "" */
+    /* The addresses that corosync uses for the node: "r(0) ip(10.1.0.1) r(1) ip(10.2.0.1) ". */
+    char addresses[FACTS_TEXT_SIZE];
     struct link_facts links[FACTS_LINKS_MAX];
 };
 
@@ -132,8 +133,8 @@ struct ring_facts {
     bool known;
     uint64_t tokens_lost;
     uint64_t messages;
-    uint64_t sent_again; /* of these, because somebody had not received them */
-    uint32_t token_ms;   /* the timeout */
+    uint64_t sent_again; /* retransmitted messages */
+    uint32_t token_ms;   /* the token timeout */
     uint32_t consensus_ms;
     uint32_t pause_ms; /* the longest recent time in which corosync did not get to run; 0: none */
 };
@@ -142,7 +143,7 @@ struct ring_facts {
 struct core_facts {
     enum source state;
     struct conditions_facts conditions;
-    bool counts_votes; /* false: quorum.provider is not set, and what concerns votes is not known */
+    bool counts_votes; /* false without quorum.provider; the votes are then unknown */
     bool quorate;
     bool waits_for_all; /* quorum is withheld until all nodes have been seen at once */
     bool two_node;
@@ -154,24 +155,24 @@ struct core_facts {
     char ring_id[32]; /* "1.1e", as corosync-quorumtool shows it */
     uint32_t own_expected_votes;
     uint32_t expected_votes; /* the most that any member expects: quorum is counted from them */
-    uint32_t total_votes;    /* of the members, and of the device if it votes yes */
-    uint32_t quorum;         /* how many of them are needed */
-    uint32_t device_votes;   /* what the device's yes counts; 0: corosync expects no device */
-    char loopback_name
-        [FACTS_TEXT_SIZE]; /* this node's address in the node list, if it is a name for 127.x.y.z */
+    uint32_t total_votes;    /* the members' votes, plus the device's if it votes yes */
+    uint32_t quorum;         /* the votes needed for quorum */
+    uint32_t device_votes;   /* the votes that the device can cast; 0 if there is no device */
+    /* If this node's address in the node list is a name for 127.x.y.z: that name, and the address. */
+    char loopback_name[FACTS_TEXT_SIZE];
     char loopback_address[FACTS_TEXT_SIZE];
     bool has_reloaded;
-    bool reload_refused;                /* the latest corosync-cfgtool -R failed on this node, */
-    char reload_error[FACTS_TEXT_SIZE]; /* for this reason, if corosync tells */
+    bool reload_refused;                /* the latest corosync-cfgtool -R failed on this node */
+    char reload_error[FACTS_TEXT_SIZE]; /* why the reload failed, if corosync says */
     struct config_file_facts running;
     struct settings_facts settings;
     struct ring_facts ring;
-    struct interface_facts interfaces[FACTS_LINKS_MAX]; /* by link */
+    struct interface_facts interfaces[FACTS_LINKS_MAX]; /* indexed by link number */
     uint32_t node_count;
     struct node_facts nodes[FACTS_NODES_MAX]; /* ascending by id */
 };
 
-/* What the arbiter goes by. */
+/* The device's settings by which the arbiter decides. */
 struct device_rules {
     enum wire_algorithm algorithm;
     struct wire_tie_breaker tie_breaker;
@@ -182,36 +183,44 @@ struct device_rules {
 struct device_facts {
     enum source state;
     struct conditions_facts conditions;
-    bool is_ours;   /* false: it is upstream's, or has given no status */
-    bool has_rules; /* it has given its status; see facts_device_rules() */
+    bool is_ours;   /* false for upstream's device, or if there is no status */
+    bool has_rules; /* `rules` is valid; see facts_device_rules() */
     struct device_rules rules;
-    bool connected; /* to the arbiter */
+    bool connected; /* the device is connected to the arbiter */
     bool votes_yes;
-    uint32_t lease_left_ms;          /* unless the arbiter renews it; 0: it has no lease */
-    uint32_t lease_ms;               /* its whole length */
-    uint32_t extended_left_s;        /* of its extended lease; 0: it has none; WIRE_FOREVER_S: without end */
-    bool elected;                    /* pre-election: this node keeps the vote without the arbiter, */
-    bool promised;                   /* or the other node does */
-    bool election_is_blocked;        /* without_arbiter is "always", but the nodes cannot elect */
-    bool has_agreement;              /* a node that is left alone will get an extended lease */
-    bool arbiter_is_ours;            /* only our device knows that, and only while it is connected */
-    bool keeps_active;               /* keep_active_partition_tie_breaker is in force */
-    struct wire_weight weight;       /* of this node's services */
-    struct wire_weights weights;     /* of all nodes, as far as the arbiter has told the device */
-    bool is_planned;                 /* the arbiter has not seen this configuration yet */
-    bool will_have_weights;          /* only in a plan: they will decide a tie, but are not known yet */
+    uint32_t lease_left_ms; /* the time left on the lease, or 0 without a lease */
+    uint32_t lease_ms;      /* the full length of a lease */
+    /* The time left on the extended lease: 0 without one, or WIRE_FOREVER_S if it has no end. */
+    uint32_t extended_left_s;
+    bool elected;             /* by pre-election, this node keeps the vote without the arbiter */
+    bool promised;            /* by pre-election, the other node keeps the vote */
+    bool election_is_blocked; /* without_arbiter is "always", but the nodes cannot elect */
+    bool has_agreement;       /* a node that is left alone will get an extended lease */
+    /* The arbiter is Quorate's. Only our device knows that, and only while it is connected. */
+    bool arbiter_is_ours;
+    bool keeps_active; /* keep_active_partition_tie_breaker is in force */
+    /* The weight of this node's services. */
+    struct wire_weight weight;
+    /* The weights of all nodes, as far as the arbiter has told the device. */
+    struct wire_weights weights;
+    bool is_planned; /* the arbiter has not seen this configuration yet */
+    /* In a plan: the services' weights will decide a tie, but are not known yet. */
+    bool will_have_weights;
     enum wire_heuristics heuristics; /* the latest result */
-    char without_arbiter[FACTS_WHY_SIZE]; /* all that in a sentence; an upstream device says nothing */
-    char arbiter[FACTS_TEXT_SIZE];        /* host:port */
-    char why[FACTS_WHY_SIZE];   /* "No: the arbiter refused it (...)"; an upstream device says nothing */
-    struct cause cause;         /* the same as fields: base all conclusions on these */
+    /* Our device's sentence about how this node can vote without the arbiter. */
+    char without_arbiter[FACTS_WHY_SIZE];
+    char arbiter[FACTS_TEXT_SIZE]; /* host:port */
+    /* Our device's sentence about its vote, such as "No: the arbiter refused it (...)". */
+    char why[FACTS_WHY_SIZE];
+    /* The reason for the vote as codes. Base all conclusions on these, never on `why`. */
+    struct cause cause;
     char presence[FIELDS_SIZE]; /* what our arbiter sees (qnetd/logic/presence.c); "": not known */
     int64_t presence_since;
-    int64_t configured_ms; /* when our device last read the configuration, */
-    bool has_reloaded;     /* and whether that was after a reload, rather than at its start */
-    char address[64];      /* of its connection, with the port */
+    int64_t configured_ms; /* when our device last read the configuration */
+    bool has_reloaded;     /* configured_ms is from a reload, not from the device's start */
+    char address[64];      /* the arbiter's address and port that the device uses */
     bool arbiter_is_local;
-    bool was_closed_cleanly; /* its latest connection, by the arbiter */
+    bool was_closed_cleanly; /* the arbiter closed the latest connection cleanly */
 };
 
 /* A unit of systemd. Without systemd nothing is known. */
@@ -228,31 +237,35 @@ struct connect_test_facts {
     char why[FACTS_WHY_SIZE]; /* what went wrong, and what to do; "": nothing */
 };
 
-/* One of the addresses to which the device may turn. */
+/* One of the arbiter addresses that the device may connect to. */
 struct candidate_facts {
     char address[64];
     bool has_arbiter;
-    char arbiter_id[32]; /* equal for one arbiter, for all in an etcd group, and for all of upstream's */
+    /* Tells arbiters apart. All arbiters of an etcd group have the same ID, and so have all of upstream's. */
+    char arbiter_id[32];
 };
 
 /* An arbiter that runs in a guest of this Proxmox VE cluster. */
 struct guest_facts {
-    char host[FACTS_TEXT_SIZE]; /* the arbiter's name or address; "": it is no guest, as far as is known */
-    char name[32];              /* "vm:105" */
+    /* The arbiter's name or address, or "" if it is not known to run in a guest. */
+    char host[FACTS_TEXT_SIZE];
+    char name[32]; /* the guest, such as "vm:105" */
 };
 
-/* The worst results of those attempts, over all hosts of the arbiter. */
+/* The worst results of the test connections to all hosts of the arbiter. */
 struct tested_facts {
     char failures[FACTS_WHY_SIZE];
-    int64_t not_after; /* of an arbiter's certificate */
+    int64_t not_after; /* when the first of the arbiters' certificates expires */
     int64_t ahead_s;   /* an arbiter's clock minus this node's; upstream's arbiter does not say */
-    struct candidate_facts candidates[FACTS_CANDIDATES_MAX]; /* asked only if there are several */
+    /* The arbiter's addresses. They are queried only if there are several. */
+    struct candidate_facts candidates[FACTS_CANDIDATES_MAX];
     struct guest_facts guest;
 };
 
 struct store_contents {
-    char problem[FACTS_WHY_SIZE];    /* any but an expiry */
-    int64_t not_after, ca_not_after; /* of its own certificate, and of the CA that expires first */
+    char problem[FACTS_WHY_SIZE]; /* what is wrong with the store, apart from an expiry */
+    /* When the store's own certificate expires, and when the first of its CAs does. */
+    int64_t not_after, ca_not_after;
     bool is_in_rollover;
     /* The problem is that the certificates, although intact, are of a kind that is not accepted. */
     bool is_unsuitable;
@@ -261,7 +274,8 @@ struct store_contents {
 /* The certificate store of this node, or of the arbiter on this host. */
 struct store_facts {
     char directory[FACTS_TEXT_SIZE];
-    char exposed[FACTS_WHY_SIZE]; /* keys that are open to all users: each path follows a space */
+    /* The paths of the private keys that all users can access, each preceded by a space. */
+    char exposed[FACTS_WHY_SIZE];
     struct store_contents contents;
 };
 
@@ -275,21 +289,24 @@ struct certificate_facts {
 struct served_node {
     uint32_t id;
     uint32_t partition;  /* the lowest node ID in its partition */
-    uint32_t extended_s; /* the extended lease that it may hold */
+    uint32_t extended_s; /* the length of the extended lease that the node may hold */
     bool connected;
-    bool has_vote;       /* if it is not connected: its vote may still count */
-    bool before_restart; /* last_contact is only the start of an arbiter to which it has not returned */
-    bool was_stopped;    /* its device has announced a clean shutdown */
+    bool has_vote; /* for a disconnected node: its vote may still count */
+    /*
+     * The node has not connected since the arbiter restarted, so last_contact is only the time of that start.
+     */
+    bool before_restart;
+    bool was_stopped; /* its device has announced a clean shutdown */
     int64_t last_contact;
     int64_t certificate_expires;
     char name[FACTS_TEXT_SIZE]; /* "": not known; see served_name() */
     char address[64];
 };
 
-/* From good to bad. */
+/* The state of a cluster, in order from best to worst. */
 enum cluster_state {
     CLUSTER_WHOLE,        /* every node is connected and has the vote */
-    CLUSTER_PARTLY,       /* some have not */
+    CLUSTER_PARTLY,       /* some node is not connected, or lacks the vote */
     CLUSTER_SPLIT,        /* connected nodes are in different partitions */
     CLUSTER_SHUT_DOWN,    /* no node is connected, and all have announced a clean stop */
     CLUSTER_WITHOUT_VOTE, /* no connected node has the vote */
@@ -301,17 +318,18 @@ enum cluster_state {
 struct cluster_facts {
     char name[FACTS_TEXT_SIZE];
     char decision[FACTS_TEXT_SIZE]; /* "ffsplit: 1 against 1, ..."; an upstream arbiter does not say */
-    struct cause cause;             /* the same as fields; see overview_cause() in qnetd/status/json.c */
-    char last_seen[32];             /* if no node is connected: "16:07", with the date unless it is today */
-    uint32_t expected_votes;        /* the most that any of our devices reports */
+    /* The decision as codes; see overview_cause() in qnetd/status/json.c. */
+    struct cause cause;
+    char last_seen[32];      /* if no node is connected: "16:07", with the date unless it is today */
+    uint32_t expected_votes; /* the most that any of our devices reports */
     uint32_t node_count;
-    struct served_node *nodes; /* those that are configured or connected, ascending by id */
+    struct served_node *nodes; /* the configured or connected nodes, ascending by ID */
 
-    /* By served_assess(). */
+    /* served_assess() computes the remaining fields. */
     enum cluster_state state;
     bool is_split;
     uint32_t connected;
-    uint32_t voting; /* of these, how many have the arbiter's vote */
+    uint32_t voting; /* how many connected nodes have the arbiter's vote */
     uint64_t digest; /* changes with the state, and with which nodes are connected or voting */
 };
 
@@ -319,37 +337,45 @@ struct cluster_facts {
 struct arbiter_facts {
     enum source state;
     struct conditions_facts conditions;
-    bool is_set_up;                              /* there are an arbiter's certificates */
-    bool was_stopped;                            /* cleanly, while this command was watching */
-    bool has_data_dir;                           /* it is run by `quorate arbiter`, not by its systemd unit */
-    char certificate_directory[FACTS_TEXT_SIZE]; /* that our running arbiter uses; "": none */
-    char address[FACTS_TEXT_SIZE];               /* on which our arbiter listens; "": all */
+    bool is_set_up; /* this host has an arbiter's certificates */
+    /* The arbiter stopped cleanly while this command was watching. */
+    bool was_stopped;
+    /* `quorate arbiter` runs the arbiter, not its systemd unit. */
+    bool has_data_dir;
+    /* The certificate directory that our running arbiter uses, or "". */
+    char certificate_directory[FACTS_TEXT_SIZE];
+    /* The address on which our arbiter listens, or "" for all addresses. */
+    char address[FACTS_TEXT_SIZE];
     uint32_t port;
-    bool lacks_user;                 /* that of its unit */
-    char unreadable[FACTS_WHY_SIZE]; /* by that user: each path follows a space */
-    int64_t not_after;               /* of the certificate that it uses */
+    bool lacks_user; /* the user coroqnetd does not exist */
+    /* The paths that coroqnetd cannot read, each preceded by a space. */
+    char unreadable[FACTS_WHY_SIZE];
+    int64_t not_after; /* when the running arbiter's certificate expires */
     struct unit_facts unit;
     struct store_facts store;
-    char etcd_problem[FACTS_WHY_SIZE];  /* one of several: why it cannot use etcd, */
-    char group_warning[FACTS_WHY_SIZE]; /* and what is wrong with the others */
-    bool is_ours;                       /* else it does not say how many */
-    uint64_t decisions;                 /* it has made since its start */
-    uint32_t node_count;                /* of all clusters */
+    char etcd_problem[FACTS_WHY_SIZE];  /* why the arbiter cannot use its etcd, or "" */
+    char group_warning[FACTS_WHY_SIZE]; /* what is wrong with its group's other arbiters, or "" */
+    bool is_ours;                       /* false for upstream's arbiter */
+    uint64_t decisions;                 /* decisions since the start; only our arbiter counts them */
+    uint32_t node_count;                /* the total over all clusters */
     uint32_t cluster_count;
     size_t cluster_capacity;
     struct cluster_facts *clusters;         /* the worst first */
-    uint32_t in_state[CLUSTER_STATE_COUNT]; /* how many of them */
-    /* Its log of decisions has had this many entries, including the nodes that arrived and left. */
+    uint32_t in_state[CLUSTER_STATE_COUNT]; /* the number of clusters in each state */
+    /* The arbiter's log of decisions has had this many entries, including the nodes that arrived and left. */
     uint64_t newest_entry;
-    /* It started at this time, in seconds since 1970; 0 if it does not say. The text has milliseconds too. */
+    /*
+     * The arbiter started at this time, in seconds since 1970; 0 if it does not say. The text has
+     * milliseconds too.
+     */
     int64_t started;
     char started_text[40];
 };
 
 enum change_state {
     CHANGE_NONE,
-    CHANGE_WAITING,   /* for other nodes; this one is not affected meanwhile */
-    CHANGE_FAILED,    /* in the background, where nobody has seen it */
+    CHANGE_WAITING,   /* the command waits for other nodes; this node is unchanged */
+    CHANGE_FAILED,    /* the command has failed in the background, unseen */
     CHANGE_UNFINISHED /* this node has neither the old state nor the new one */
 };
 
@@ -358,16 +384,16 @@ struct change_facts {
     enum change_state state;
     bool is_running;
     char command[FACTS_COMMAND_SIZE];
-    char detail[FACTS_WHY_SIZE]; /* whom it waits for, or why it has failed */
+    char detail[FACTS_WHY_SIZE]; /* which nodes the command waits for, or why it failed */
 };
 
 /* The targets of `quorate notify`, and the hooks. */
 struct notify_facts {
     uint32_t count;
     bool has_sender;
-    bool sender_is_manual;        /* systemd starts none at boot */
+    bool sender_is_manual;        /* systemd does not start the sender at boot */
     char ignored[FACTS_WHY_SIZE]; /* files that cannot be used, and why; in sentences */
-    char failing[FACTS_WHY_SIZE]; /* the same for those that keep failing */
+    char failing[FACTS_WHY_SIZE]; /* targets and hooks that keep failing, and why; in sentences */
 };
 
 #define PROXMOX_OWN_FILE "/etc/corosync/corosync.conf"
@@ -376,25 +402,25 @@ struct notify_facts {
 /* Proxmox VE's shared corosync.conf, and what else differs on that platform. */
 struct proxmox_facts {
     bool is_here;
-    bool files_differ;                /* the shared file and this node's own */
-    uint64_t shared_version;          /* its config_version */
-    char spaced_key[FACTS_TEXT_SIZE]; /* a key in it whose value contains a space */
-    uint32_t locked_s;                /* for how long a writer has had it locked */
-    bool device_stops_early;          /* its unit is not ordered before the HA daemons */
+    bool files_differ;                /* the shared file differs from this node's own */
+    uint64_t shared_version;          /* the shared file's config_version */
+    char spaced_key[FACTS_TEXT_SIZE]; /* a key in the shared file whose value has a space */
+    uint32_t locked_s;                /* for how long the shared file has been locked */
+    bool device_stops_early;          /* the device's unit is not ordered before the HA daemons */
 };
 
-/* Why this machine might not come back from a reboot as it is now. The comments describe the evidence. */
+/* Why this machine might not come back from a reboot as it is now. */
 enum boot_problem {
-    BOOT_FILE_INVALID, /* corosync.conf or uidgid.d: what is wrong */
-    BOOT_KEY_MISSING,  /* totem's key: its path */
+    BOOT_FILE_INVALID, /* corosync.conf or uidgid.d has an error */
+    BOOT_KEY_MISSING,  /* the ring's key file is gone */
     BOOT_KEY_CHANGED,
-    BOOT_NAME,      /* the name, and the address that is in use */
-    BOOT_PORT,      /* the configured one, on which corosync does not listen */
-    BOOT_DIRECTORY, /* its path, and the error */
-    BOOT_HEURISTIC, /* the program, and the error */
-    BOOT_PROGRAM,   /* of a running daemon: likewise */
-    BOOT_MASKED,    /* the unit */
-    BOOT_OPTIONS,   /* the file that has changed */
+    BOOT_NAME,      /* a name no longer resolves to the address in use */
+    BOOT_PORT,      /* corosync does not listen on the configured port */
+    BOOT_DIRECTORY, /* a needed directory cannot be written */
+    BOOT_HEURISTIC, /* a heuristic cannot be executed */
+    BOOT_PROGRAM,   /* a running daemon's program cannot be executed */
+    BOOT_MASKED,    /* a running daemon's unit is masked */
+    BOOT_OPTIONS,   /* a daemon's options have changed since it started */
     BOOT_PROBLEM_COUNT
 };
 
@@ -403,7 +429,7 @@ enum boot_problem {
 struct boot_facts {
     struct boot_finding {
         char subject[FACTS_TEXT_SIZE];      /* a file or a host's name, if the check has subjects */
-        char evidence[2 * FACTS_TEXT_SIZE]; /* "": there are no more of this problem */
+        char evidence[2 * FACTS_TEXT_SIZE]; /* "" marks an unused entry */
     } found[BOOT_PROBLEM_COUNT][BOOT_SUBJECTS_MAX];
 };
 
@@ -412,7 +438,7 @@ struct service_history; /* service_history.h */
 
 struct facts {
     int64_t now;         /* seconds since 1970 */
-    char today[16];      /* the same as a local date: "2026-12-31" */
+    char today[16];      /* `now` as a local date: "2026-12-31" */
     uint64_t timeout_ms; /* how long daemons had to answer */
     char host[FACTS_TEXT_SIZE];
     struct core_facts core;
@@ -425,25 +451,27 @@ struct facts {
     struct notify_facts notify;
     struct services_report services;
     struct proxmox_facts proxmox;
-    struct connect_test_facts connect_test; /* of the first host */
+    struct connect_test_facts connect_test; /* the test connection to the first arbiter host */
     struct tested_facts tested;
     struct store_facts store;
     struct certificate_facts certificate;
     struct certificate_facts arbiter_certificate;
     struct arbiter_facts arbiter;
     struct config_file_facts file; /* corosync.conf */
-    bool device_has_process;       /* its pid file names a running corosync-qdevice */
+    bool device_has_process;       /* the device's PID file names a running corosync-qdevice */
     bool key_is_public;            /* totem's key file can be read by every user */
     int64_t corosync_started;      /* seconds since 1970; 0: not known */
     bool without_real_time;        /* corosync runs, at an ordinary priority */
     bool without_locked_memory;    /* corosync runs, and its memory may be swapped out */
     bool clock_is_free;            /* the clock is not synchronised; known under systemd only */
-    char arbiter_interface[16];    /* by which this node sends to its arbiter; "": not known */
+    /* The interface through which this node reaches its arbiter, or "" if that is unknown. */
+    char arbiter_interface[16];
     struct settings_facts file_settings;
     struct boot_facts boot;
-    bool is_thorough;            /* the doctor asks */
-    bool examination_timed_out;  /* so the stores and `boot` may have unknown problems */
-    unsigned examination_lacked; /* facts_lacking() when those were examined */
+    bool is_thorough; /* the facts are gathered for `quorate doctor` */
+    /* The slow checks of the certificate stores and of `boot` timed out, so they may have missed problems. */
+    bool examination_timed_out;
+    unsigned examination_lacked; /* facts_lacking() at the time of those slow checks */
     bool files_timed_out;
     const struct history *history; /* NULL: not known */
     /* These events are from the log of the arbiter on this host. Only the page has them; otherwise NULL. */
@@ -454,21 +482,21 @@ struct facts {
     char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* see findings_silence_key() */
 };
 
-/* What a check needs to see its problem. */
+/* The sources of facts that a check needs in order to detect its problem. */
 enum need {
-    NEEDS_CORE = 1 << 0, /* the next six include this one */
+    NEEDS_CORE = 1 << 0, /* without corosync, the next six are lacking too */
     NEEDS_QUORUM = 1 << 1,
     NEEDS_ALL_NODES = 1 << 2,
     NEEDS_PROBE = 1 << 3,
     NEEDS_DEVICE = 1 << 4,
-    NEEDS_CONNECTION = 1 << 5, /* of the device to its arbiter */
+    NEEDS_CONNECTION = 1 << 5, /* the device is connected to its arbiter */
     NEEDS_CERTIFICATE = 1 << 6,
-    NEEDS_ARBITER = 1 << 7,     /* on this host */
+    NEEDS_ARBITER = 1 << 7,     /* the arbiter on this host answers */
     NEEDS_EXAMINATION = 1 << 8, /* the slow look at the certificate stores and at `boot` */
-    NEEDS_FORECAST = 1 << 9     /* of the probe */
+    NEEDS_FORECAST = 1 << 9     /* the probe's forecast of a failover */
 };
 
-/* Returns which of those sources this host should have, but lacks now. */
+/* Returns the sources (enum need) that this host should have, but lacks now. */
 unsigned facts_lacking(const struct facts *facts);
 
 /* Reads the answer of upstream's device to "status verbose" (docs/spec/tools.md section 4). */
@@ -498,7 +526,7 @@ bool facts_is_node(const struct facts *facts);
 /* Returns whether this host runs an arbiter, or is meant to. */
 bool facts_is_arbiter(const struct facts *facts);
 
-/* Returns the running configuration, or the file if corosync does not run. The next two go by it. */
+/* Returns the running configuration, or the file if corosync does not run. The next two functions use it. */
 const struct config_file_facts *facts_conf(const struct facts *facts);
 bool facts_device_is_configured(const struct facts *facts);
 bool facts_tls_is_off(const struct facts *facts);
@@ -524,7 +552,10 @@ bool facts_is_absent(const struct facts *facts, const struct node_facts *node);
 /* Returns whether the node has kept casting a vote that cannot be from this node's arbiter. */
 bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts *node);
 
-/* Returns a candidate that is independent of the one put in *first; NULL: none. `first` may be NULL. */
+/*
+ * Returns a reachable arbiter that is independent of the first reachable one, or NULL. Unless `first` is
+ * NULL, *first is set to that first arbiter.
+ */
 const struct candidate_facts *facts_rival_arbiter(const struct facts *facts,
                                                   const struct candidate_facts **first);
 

@@ -61,7 +61,7 @@ static void put_value(const char *name, const char *value, bool in_secret_sectio
 
 void redact_conf(const char *text, size_t size, struct q_buf *out)
 {
-    uint32_t secret_depth = 0; /* of the outermost open section that is secret; 0: none is */
+    uint32_t secret_depth = 0; /* the depth of the outermost open secret section, or 0 */
     struct conf_reader reader;
     enum conf_event event;
 

@@ -163,7 +163,7 @@ static bool is_same(const char *written, const char *used)
     return strcmp(written, used) == 0 || (end != written && *end == '\0' && strcmp(number, used) == 0);
 }
 
-/* Keys that corosync or its clients make although the file does not have them. */
+/* Returns whether corosync or its clients create this key although the file does not have it. */
 static bool is_generated(const struct facts *facts, const char *key)
 {
     if (text_starts_with(key, "totem.interface."))
@@ -173,7 +173,9 @@ static bool is_generated(const struct facts *facts, const char *key)
             text_starts_with(facts->file.value[CONF_TRANSPORT], "udp"));
 }
 
-/* After a reload upstream's corosync shows these in cmap, but it reads them only when it starts. */
+/*
+ * Finds an option that is not in force: upstream shows it in cmap after a reload, but reads it only at start.
+ */
 static bool find_ineffective(const struct facts *facts, struct setting_difference *difference)
 {
     const struct core_facts *core = &facts->core;
@@ -212,7 +214,7 @@ static bool find_deleted(const struct facts *facts, struct setting_difference *d
     return core->has_reloaded;
 }
 
-/* Corosync replaces bindnetaddr with the node's address, and may hide the key. */
+/* Excludes bindnetaddr, which corosync replaces with the node's address, and totem.key, which it may hide. */
 static bool is_comparable(const char *key)
 {
     return strcmp(strrchr(key, '.'), ".bindnetaddr") != 0 && strcmp(key, "totem.key") != 0;

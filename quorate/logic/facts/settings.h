@@ -11,7 +11,7 @@
 #include "common/base/conf_reader.h"
 #include "quorate/logic/facts/facts.h"
 
-/* Ignores other sections. Clears is_complete if there is no room. */
+/* Adds a key, unless it is outside the compared sections. Clears is_complete if there is no room. */
 void settings_add(struct settings_facts *settings, const char *key, const char *value);
 
 /* Parses a corosync.conf into zeroed `settings`. They are complete unless the text has a syntax error. */
@@ -29,7 +29,7 @@ const char *settings_next(const struct settings_facts *settings, const char *key
 /* Returns a key's value, or "" if it is not set. As for corosync, the last value counts. */
 const char *settings_get(const struct settings_facts *settings, const char *key);
 
-/* These point into the facts. The values may be secrets. */
+/* A key whose value in the file differs from corosync's. The strings are borrowed, and may be secrets. */
 struct setting_difference {
     const char *key, *written, *used;
     bool needs_restart; /* a reload has been tried, and has had no effect */

@@ -32,8 +32,8 @@ static const struct {
 };
 
 /*
- * A page of another site could have its own name mean 127.0.0.1, and its visitor's browser would then read
- * this one for it ("DNS rebinding"). It cannot do that with an address, or with localhost.
+ * Returns whether a Host header is an IP address or localhost. This prevents DNS rebinding, where a foreign
+ * site points its own name at 127.0.0.1 to read our pages through a visitor's browser.
  */
 static bool is_local(const char *host)
 {

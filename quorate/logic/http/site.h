@@ -23,16 +23,16 @@ enum site_content {
 };
 
 struct site_row {
-    unsigned status;  /* of HTTP */
+    unsigned status;  /* the HTTP status code */
     const char *type; /* "Content-Type" */
     const char *text; /* the whole body; NULL: it comes from the page or a snapshot */
 };
 extern const struct site_row site_rows[SITE_CONTENTS];
 
-/* Texts of the client, as they arrived; NULL: the request has no such header. */
+/* The parts of a request, as the client sent them. A missing header is NULL. */
 struct site_request {
     const char *method;
-    const char *path; /* without what follows a question mark */
+    const char *path; /* without the query string */
     const char *host;
     const char *if_none_match;
 };
@@ -40,8 +40,8 @@ struct site_request {
 struct site_state {
     bool is_up_to_date; /* there is a snapshot, and it is fresh */
     bool problem;
-    bool any_host;    /* requests may name this host as they like */
-    const char *etag; /* of the JSON */
+    bool any_host;    /* accept any Host header */
+    const char *etag; /* the ETag of the current JSON */
 };
 
 enum site_content site_choose(const struct site_request *request, const struct site_state *state);

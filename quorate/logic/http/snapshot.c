@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/http/snapshot.h"
 
-/* Version, problem, the size of each part; then the parts. Big-endian. */
+/*
+ * A snapshot's header has the version, the problem flag and each part's size, big-endian. The parts follow.
+ */
 #define HEAD_SIZE (8 + 1 + 4 * SNAPSHOT_PARTS)
 
 static uint64_t number(const uint8_t *bytes, size_t size)
@@ -30,7 +32,8 @@ enum q_err snapshot_read(const uint8_t *bytes, size_t size, struct snapshot *sna
     *length = HEAD_SIZE;
     for (int i = 0; i < SNAPSHOT_PARTS; i++) {
         snapshot->parts[i].size = (size_t)number(bytes + 9 + 4 * i, 4);
-        if (snapshot->parts[i].size > SNAPSHOT_SIZE_MAX - *length) /* their sum need not fit into 32 bits */
+        /* Written this way so that the sum cannot overflow. */
+        if (snapshot->parts[i].size > SNAPSHOT_SIZE_MAX - *length)
             return Q_ERR_INVALID;
         *length += snapshot->parts[i].size;
     }

@@ -15,7 +15,7 @@
 
 enum snapshot_part { SNAPSHOT_JSON, SNAPSHOT_METRICS, SNAPSHOT_SUMMARY, SNAPSHOT_PARTS };
 
-#define SNAPSHOT_SIZE_MAX ((size_t)256 << 20) /* of all parts */
+#define SNAPSHOT_SIZE_MAX ((size_t)256 << 20) /* for all parts together */
 
 struct snapshot {
     uint64_t version; /* the same as long as nothing but the time has changed */

@@ -10,16 +10,25 @@
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/words/events.h"
 
-#define FOR_MS 8000           /* longer than a node that starts alone waits for the vote */
-#define WARNING_FOR_MS 120000 /* a node that shuts down or boots passes through several warnings */
+/* How long a change must last before it is reported. A node that starts alone gets the vote sooner. */
+#define FOR_MS 8000
+/* A warning must last longer, because a node that shuts down or boots passes through several. */
+#define WARNING_FOR_MS 120000
 #define GROUP_WAIT_MS 6000
-#define STARTUP_MS 20000 /* after a boot, the machines have found each other by then */
+/* No message is sent this soon after the start, while machines that have booted find each other. */
+#define STARTUP_MS 20000
 #define PLANNED_MS 600000
-#define TOKEN_MS 60000    /* a node that leaves so soon after a lost token is its cause */
-#define CALM_MS 600000    /* ends a flapping alert, and the adding up of brief spells */
-#define FORGET_MS 3600000 /* without a change; then the penalty ends */
+/* A node that leaves within this time of a lost token counts as crashed. */
+#define TOKEN_MS 60000
+/* After this long without a change, a flapping alert may end, and brief spells no longer add up. */
+#define CALM_MS 600000
+/* After this long without a change, an alert's penalty is forgotten. */
+#define FORGET_MS 3600000
 
-/* For each recovery, as in BGP's flap damping. Rebooting the nodes of a cluster in turn is no flapping. */
+/*
+ * Each recovery adds a penalty, as in BGP's flap damping. It is small after a clean shutdown, so that
+ * rebooting the nodes in turn does not count as flapping.
+ */
 #define PENALTY 8
 #define PLANNED_PENALTY 1
 #define FLAPPING_PENALTY (2 * PENALTY)
@@ -99,7 +108,10 @@ void alerts_save(const struct alerts *alerts, struct q_buf *out)
     for (size_t i = 0; i < alerts->count; i++) {
         const struct alert *one = &alerts->list[i];
 
-        /* Only a quiet alert needs its time. The others should not cause a write whenever they flap. */
+        /*
+         * Only a low-priority alert needs began_ms. Saving it for the others would cause a write at each
+         * flap.
+         */
         if (one->told != PRIORITY_NONE && !one->is_event)
             text_append(out, "%s %u %u %" PRIu64 " %s\t%s\n", one->name, one->told, one->penalty,
                         one->told == PRIORITY_LOW ? one->began_ms : 0, one->title, one->subject);
@@ -145,13 +157,13 @@ static void attach(struct alerts *alerts, const struct finding *finding, bool is
 {
     struct alert *alert = get(alerts, finding->name, finding->subject.name);
 
-    if (alert == NULL || alert->finding != NULL) /* the worst of a family comes first */
+    if (alert == NULL || alert->finding != NULL) /* keep the first finding, which is the worst */
         return;
     alert->finding = finding;
     alert->is_event = is_event;
 }
 
-/* The latest unplanned event of this kind, unless it has been told. Otherwise NULL. */
+/* Returns the latest unplanned event of this kind if it has not been reported yet, or else NULL. */
 static const struct event *untold_event(const struct alerts *alerts, const struct history *history, int kind)
 {
     const struct event *event;
@@ -165,13 +177,16 @@ static const struct event *untold_event(const struct alerts *alerts, const struc
     return NULL;
 }
 
-/* Whether an event follows from what was told. Fencing follows a lack of quorum, but no clean stop. */
+/*
+ * Returns whether an event is no news after the message about lost quorum. A reset is expected, through
+ * fencing, only if that loss was not a clean shutdown.
+ */
 static bool is_expected(const struct alerts *alerts, int kind)
 {
     return told_of(alerts, "no_quorum") >= (kind == QUORUM_LOST ? PRIORITY_LOW : PRIORITY_HIGH);
 }
 
-/* A reset or a brief loss of quorum leaves no finding, but it has stopped services. */
+/* Makes up findings for a reset and a brief loss of quorum. These are over, but have stopped services. */
 static void attach_events(struct alerts *alerts, const struct facts *facts)
 {
     for (int kind = 0; kind < ALERTS_EVENTS; kind++) {
@@ -283,7 +298,7 @@ bool alert_is_flapping(const struct alert *alert)
     return alert->penalty >= FLAPPING_PENALTY;
 }
 
-/* How much longer its change has to last; 0 or less: it is due. */
+/* Returns how much longer the alert's change must last before it is reported. 0 or less means now. */
 static int64_t left_ms(const struct alert *alert, uint64_t now_ms)
 {
     int64_t lasted_ms = (int64_t)(now_ms - alert->changed_ms);
@@ -293,12 +308,12 @@ static int64_t left_ms(const struct alert *alert, uint64_t now_ms)
         return INT64_MAX;
     if (alert->seen <= alert->told)
         return (alert_is_flapping(alert) ? CALM_MS : FOR_MS) - lasted_ms;
-    /* Separate spells count half. */
+    /* Time that was added up over separate spells counts half. */
     lasted_ms = MAX(lasted_ms, (int64_t)alert->pending_ms / 2);
     return (alert->seen == PRIORITY_DEFAULT ? WARNING_FOR_MS : FOR_MS) - lasted_ms;
 }
 
-/* Good news wakes nobody. */
+/* Returns the priority for a message about this change. Good news is never above the default priority. */
 static enum priority priority_of_change(const struct alert *alert)
 {
     if (alert->seen > alert->told || (alert->finding != NULL && alert->is_shut_down))
@@ -306,7 +321,10 @@ static enum priority priority_of_change(const struct alert *alert)
     return alert->finding == NULL && alert->is_removed ? PRIORITY_LOW : MIN(alert->told, PRIORITY_DEFAULT);
 }
 
-/* Of changes with one priority, bad news leads, then the end of an alert, and then the doctor's order. */
+/*
+ * Returns whether `alert` should title the message rather than `other`. At equal priority, bad news comes
+ * first, then the end of an alert, and then the doctor's order.
+ */
 static bool leads(const struct alert *alert, const struct alert *other)
 {
     if (priority_of_change(alert) != priority_of_change(other))
@@ -365,7 +383,10 @@ static void set_title(struct alert *alert)
         SAY(alert->title, "%s", f->title);
 }
 
-/* Clusters that one failure has cut off time out one by one. So changes like the leader's need not be due. */
+/*
+ * Marks the due changes as reported. Changes like the leader's are included a little early, because clusters
+ * that one failure has cut off time out one by one.
+ */
 static void tell(struct alerts *alerts, struct alert leader, uint64_t now_ms)
 {
     for (size_t i = 0; i < alerts->count; i++) {

@@ -30,29 +30,36 @@ enum priority {
 };
 
 struct alert {
-    char name[64], subject[FACTS_TEXT_SIZE]; /* the check is that of its latest message */
-    char title[FACTS_TEXT_SIZE];             /* in its latest message */
-    enum priority seen, told;                /* at the latest look, and in the latest message */
-    uint64_t began_ms;                       /* when the finding last appeared */
-    uint64_t changed_ms;                     /* when `seen` last changed */
-    uint64_t pending_ms;                     /* for how long `seen` has been above `told`, in total */
-    unsigned penalty;                        /* grows whenever it improves or ends */
+    /*
+     * The check and the subject. If several checks share the alert, `name` is the check of the latest
+     * message.
+     */
+    char name[64], subject[FACTS_TEXT_SIZE];
+    char title[FACTS_TEXT_SIZE]; /* the title in the latest message */
+    /* The priority at the latest alerts_step(), and the priority that the latest message reported. */
+    enum priority seen, told;
+    uint64_t began_ms;   /* when the finding last appeared */
+    uint64_t changed_ms; /* when `seen` last changed */
+    uint64_t pending_ms; /* for how long `seen` has been above `told`, in total */
+    /* Grows whenever the alert improves or ends, to detect flapping. */
+    unsigned penalty;
     bool is_recovering; /* its latest message was an improvement; further ones add no penalty */
-    bool is_crash;      /* although the finding says that it is planned */
-    bool is_event;      /* its end is no news */
+    bool is_crash;      /* treat it as a crash, although the finding says "planned" */
+    bool is_event;      /* the alert reports a past event, so its end needs no message */
     /* The latest finding said that a whole cluster was shut down. */
     bool is_shut_down;
 
-    /* About the latest look only. */
-    const struct finding *finding; /* NULL: there was none */
-    bool is_removed;               /* ABSENCE_REMOVED */
-    enum priority news;            /* of its change, if that belongs in the message */
+    /* The remaining fields describe only the latest alerts_step(). */
+    const struct finding *finding; /* NULL if the finding is gone */
+    bool is_removed;               /* the finding was removed or silenced, rather than fixed */
+    enum priority news;            /* the priority of the change, if it belongs in this message */
 };
 
 struct alerts {
     struct alert *list; /* sorted by the family of the check, and by subject */
     size_t count, capacity;
-    int64_t event_told_ms[ALERTS_EVENTS]; /* the time of the latest one that needs no message */
+    /* For each kind of event: the time of the latest event that needs no further message. */
+    int64_t event_told_ms[ALERTS_EVENTS];
     struct finding events[ALERTS_EVENTS];
     /* A serious message could not say where the services run, and no later message has. */
     bool owes_follow_up;
@@ -61,7 +68,7 @@ struct alerts {
     uint64_t started_ms, looked_ms;
     uint64_t due_ms;                     /* since when a message waits for more changes; 0: none does */
     uint64_t tokens_lost, token_lost_ms; /* corosync's count, and when it last rose */
-    bool is_changing;                    /* so the next look should follow within a second */
+    bool is_changing;                    /* a message may be due soon, so step again within a second */
 };
 
 /*

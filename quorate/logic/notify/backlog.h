@@ -39,7 +39,7 @@ struct backlog_message {
     /* This many attempts may have delivered the message. The first and the last ended at these times. */
     unsigned attempts;
     uint64_t first_ms, last_ms;
-    /* After this time, a failure ends the message, unless it is the newest. */
+    /* After this time, the message is given up at its next failure, unless it is the newest. */
     uint64_t expires_ms;
     enum attempt in_this_round;
 };

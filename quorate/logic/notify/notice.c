@@ -26,11 +26,11 @@ static bool is_in_word(char c)
     return isalnum((unsigned char)c) || c == '-' || c == '_' || c == '/';
 }
 
-/* Puts the host's name for "this node" and the like, because the reader is not on that node. */
+/* Replaces "this node" and the like with the host's name, because the reader is not on that node. */
 static struct words name_host(const char *text, const char *host)
 {
     static const struct {
-        const char *words, *format; /* of the host */
+        const char *words, *format; /* %s is the host's name */
     } phrases[] = {{"this node", "%s"}, {"this machine", "%s"}, {"this host", "%s"}, {"here", "on %s"}};
     struct words named = {0};
     bool is_literal = false;
@@ -57,7 +57,7 @@ static struct words name_host(const char *text, const char *host)
     return named;
 }
 
-/* Returns the bytes of the first sentence. One does not end within a command. */
+/* Returns the length of the first sentence. A full stop inside a command does not end it. */
 static size_t sentence_length(const char *text)
 {
     size_t length = 0;
@@ -73,7 +73,7 @@ static size_t sentence_length(const char *text)
 struct words notice_title(const struct alert *alert, const char *host)
 {
     static const struct {
-        const char *check, *format; /* of the subject */
+        const char *check, *format; /* %s is the subject */
     } ends[] = {{"arbiter", "The arbiter is back"},
                 {"arbiter_daemon", "The arbiter is back"},
                 {"clusters_partly", "All nodes of %s have the vote again"},
@@ -281,14 +281,14 @@ static struct words describe_cause(const struct alert *alert)
 
     if (f->short_what[0] != '\0') {
         add_beyond_title(&text, f->short_what, alert->title);
-    } else if (f->subject.kind != SUBJECT_CLUSTER) { /* there the first line says it all */
+    } else if (f->subject.kind != SUBJECT_CLUSTER) { /* for a cluster, the first line says it all */
         add_beyond_title(&text, f->what, alert->title);
         words_continue(text.text, sizeof(text.text), f->evidence);
     }
     return text;
 }
 
-/* Whether the alert belongs under "Also", or else under "Still open". The latter needs a present finding. */
+/* Returns whether the alert is listed at this priority: under "Also" if `as_news`, or else "Still open". */
 static bool is_listed(const struct alert *alert, enum priority priority, bool as_news)
 {
     if (as_news)
@@ -346,7 +346,7 @@ static void write_body(const struct alerts *alerts, const struct alert *leader, 
     struct draft draft = {.host = facts->host, .room = NOTICE_LENGTH_MAX - strlen(notice->title)};
     bool is_arbiter = alert_is_about_cluster(leader) || (!facts_is_node(facts) && facts->arbiter.is_set_up);
     bool needs_action = leader->finding != NULL && leader->told != PRIORITY_LOW;
-    size_t reserved = strlen("\nAlso:") + COUNT_SIZE; /* no news may go uncounted */
+    size_t reserved = strlen("\nAlso:") + COUNT_SIZE; /* always leave room to count the other news */
     const char *rest_of_cause = "";
     struct words cause;
 

@@ -19,15 +19,15 @@ extern const char *const notice_priority_names[]; /* for programs, and as in ntf
 struct notice {
     int64_t time_ms; /* since 1970 */
     enum priority priority;
-    enum priority worst; /* of all alerts, pending or firing */
+    enum priority worst; /* the highest priority of all alerts, pending or firing */
     bool is_good_news;
     char event[32];
     char host[FACTS_TEXT_SIZE];
     char title[NOTICE_TITLE_SIZE];
-    char body[3 * FACTS_WHY_SIZE]; /* commands have their WORDS_MARK */
+    char body[3 * FACTS_WHY_SIZE]; /* commands in it are enclosed in WORDS_MARK */
 };
 
-/* Words the latest change of an alert on this host, without a full stop: "n2 is back". */
+/* Describes the latest change of an alert on this host, without a full stop: "n2 is back". */
 struct words notice_title(const struct alert *alert, const char *host);
 
 /* Writes the message. `leader` is what alerts_step() has just returned for these facts. */

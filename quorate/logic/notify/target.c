@@ -34,7 +34,9 @@ static void label_host(const char *host, struct target *target)
     SAY(target->label, "%s%.*s", start > 0 ? "*" : "", (int)(end - start), host + start);
 }
 
-/* By the path, because Gotify runs on any host, and Discord has several. Both also get the usual JSON. */
+/*
+ * Recognises a webhook's service by the URL's path, because Gotify runs on any host, and Discord has several.
+ */
 static enum target_kind kind_of_webhook(const char *path)
 {
     if (strstr(path, "/message?token=") != NULL)

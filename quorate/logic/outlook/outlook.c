@@ -49,7 +49,7 @@ size_t outlook_failures(const struct facts *facts, struct failure failures[OUTLO
     return count;
 }
 
-/* ---- what is known about one ---- */
+/* ---- predicting one failure ---- */
 
 static enum outcome outcome_of(const struct trial_result *result)
 {
@@ -58,7 +58,7 @@ static enum outcome outcome_of(const struct trial_result *result)
     return result->lasts_s > 0 ? OUTCOME_STOPS_LATER : OUTCOME_CONTINUES;
 }
 
-/* The subsets of `all`, in turn. It begins with 0, and comes back to 0 after the last one. */
+/* Returns the next subset of the bits in `all`. The sequence starts at 0, and returns to 0 at the end. */
 static unsigned next_subset(unsigned subset, unsigned all)
 {
     return (subset - all) & all;
@@ -172,7 +172,7 @@ uint32_t outlook_countdown_s(const struct facts *facts)
 static const struct doubt {
     unsigned assumptions;
     const char *sentence;
-    const char *command; /* NULL: nothing can tell beforehand */
+    const char *command; /* NULL if no command can resolve the doubt */
     const char *where;
 } doubts[] = {
     {ASSUME_REMOVED_INTERFERE,
@@ -327,7 +327,7 @@ void outlook_sentence(const struct facts *facts, const struct outlook *outlook, 
     add_doubt(outlook, text, size);
 }
 
-/* Partitions come last in the list, and are the more surprising. */
+/* Search backwards, to prefer a partition: those come last in the list, and surprise people more. */
 bool outlook_weakness(const struct facts *facts, char *text, size_t size)
 {
     struct failure failures[OUTLOOK_FAILURES_MAX];
@@ -432,7 +432,7 @@ void outlook_summary(const struct facts *facts, const char *separator, char *tex
 
 /* ---- may a node be stopped? ---- */
 
-/* The answer where there is nothing to predict. */
+/* Answers when this node has no quorum, or its state is unknown, so that nothing can be predicted. */
 static enum can_stop without_quorum(const struct core_facts *core, char *text, size_t size)
 {
     if (core->state == SOURCE_ANSWERS && core->counts_votes) {

@@ -23,10 +23,13 @@ extern const char *const outcome_names[]; /* for programs: "split_brain" */
 struct outlook {
     struct failure failure;
     enum outcome outcome;
-    uint32_t after_s;               /* OUTCOME_STOPS_LATER */
-    bool surely[FACTS_NODES_MAX];   /* quorate afterwards, by index in core.nodes */
-    bool possibly[FACTS_NODES_MAX]; /* the same as `surely` if there is no doubt */
-    enum assumption doubt;          /* on which the outcome depends, or else which nodes are quorate */
+    uint32_t after_s;               /* for OUTCOME_STOPS_LATER: when quorum ends */
+    bool surely[FACTS_NODES_MAX];   /* the nodes that are sure to be quorate, by index in core.nodes */
+    bool possibly[FACTS_NODES_MAX]; /* the nodes that are quorate under some assumption */
+    /*
+     * The assumption on which the outcome depends or, if that is certain, on which the quorate nodes depend.
+     */
+    enum assumption doubt;
 };
 
 /*
@@ -52,7 +55,7 @@ bool outlook_weakness(const struct facts *facts, char *text, size_t size);
 
 /*
  * Returns whether the cluster is known to survive each failure with one quorate partition. With `is_fenced`,
- * two are good enough. If not, `text` is the sentence about one such failure.
+ * two quorate partitions are acceptable too. On false, `text` describes a failure that it may not survive.
  */
 bool outlook_is_proven(const struct facts *facts, bool is_fenced, char *text, size_t size);
 
@@ -70,14 +73,15 @@ bool outlook_is_fragile(const struct facts *facts);
 /* Returns in how many seconds this node loses quorum if nothing changes. 0: it has none, or keeps it. */
 uint32_t outlook_countdown_s(const struct facts *facts);
 
-/* In this order they are the exit statuses of `quorate can-stop`. */
+/* The values are the exit statuses of `quorate can-stop`. */
 enum can_stop { CAN_STOP_YES, CAN_STOP_NO, CAN_STOP_UNKNOWN };
 
 struct stop_advice {
     enum can_stop answer;
-    char text[OUTLOOK_TEXT_SIZE];   /* one line, which begins with "Yes.", "No." or "Unknown." */
-    char quorum[OUTLOOK_TEXT_SIZE]; /* the sentences about quorum, which stay if something else objects */
-    const char *command;            /* as from outlook_command() */
+    char text[OUTLOOK_TEXT_SIZE]; /* one line, which begins with "Yes.", "No." or "Unknown." */
+    /* The sentences about quorum. They are appended if another objection replaces `text`. */
+    char quorum[OUTLOOK_TEXT_SIZE];
+    const char *command; /* the command that would resolve a doubt, or "" */
 };
 
 /* Returns whether all other members keep quorum if `node` is shut down cleanly. NULL means the arbiter. */

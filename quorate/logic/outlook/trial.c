@@ -37,7 +37,7 @@ static void ids_init(struct ids *ids)
     ids->set = (struct node_set){.ids = ids->storage};
 }
 
-/* Keeps the set in order. The ID is not in it yet. */
+/* Inserts an ID in order. It must not be in the set yet. */
 static void ids_add(struct ids *ids, uint32_t id)
 {
     uint32_t at = ids->set.count++;
@@ -59,7 +59,9 @@ static bool is_own(const struct facts *facts, const struct node_facts *node)
     return node->id == facts->core.own_id;
 }
 
-/* Our device says whose arbiter it is connected to. */
+/*
+ * Returns whether it is known if the arbiter is ours or upstream's. Only our connected device reports that.
+ */
 static bool arbiter_is_known(const struct facts *facts)
 {
     return facts->device.is_ours && facts->device.connected;
@@ -158,7 +160,7 @@ unsigned trial_open_questions(const struct facts *facts, struct failure failure)
             open |= ASSUME_MISSING_RUN;
         if (node->is_configured && !node->is_member && core->allow_downscale)
             open |= ASSUME_NOT_DOWNSCALED;
-        /* An arbiter was added, and the other node has not been given the new corosync.conf yet? */
+        /* The other node may still have the corosync.conf from before the arbiter was added. */
         if (has_device && core->node_count == 2 && node->is_member && !is_own(facts, node) &&
             !node->has_registered_device && !core->two_node)
             open |= ASSUME_PEER_TWO_NODE;
@@ -359,7 +361,10 @@ static bool upstream_passes_over(const struct view *view, uint32_t id)
     return decided_by == RANKING_TIE_BREAKER || decided_by == RANKING_LOWEST_NODE;
 }
 
-/* The arbiter does not say which half a lease is for. It cannot hold up its own holder, or a majority. */
+/*
+ * Returns whether the winners must wait for an extended lease. The arbiter does not say which half a lease is
+ * for, but a lease never holds up its own holder, or a majority.
+ */
 static bool waits_for_lease(const struct trial *trial, const struct view *view,
                             const struct node_set *winners)
 {
@@ -402,8 +407,8 @@ static void ask_arbiter(struct trial *trial)
 /* ---- the devices ---- */
 
 /*
- * Of two nodes, the one that casts the vote whatever an arbiter says (docs/howto/waiting.md). The
- * other one then casts none. NULL: the arbiter decides.
+ * Returns the node of a pair that casts the vote whatever an arbiter says (docs/howto/waiting.md). The other
+ * one then casts none. NULL: the arbiter decides.
  */
 static const struct node_facts *sole_voter(const struct trial *trial)
 {
@@ -468,7 +473,7 @@ struct core_input {
     struct votequorum_view view;
     struct votequorum_options options;
     struct votequorum_voter voters[FACTS_NODES_MAX];
-    uint32_t index[FACTS_NODES_MAX]; /* of each voter in core.nodes */
+    uint32_t index[FACTS_NODES_MAX]; /* each voter's index in core.nodes */
     uint32_t tie_breaker_nodes[FACTS_TEXT_SIZE / 2];
     struct ids members, before, listed;
 };
@@ -588,7 +593,7 @@ static void count_side(const struct trial *trial, enum side side, struct trial_r
     result->quorate_sides += any;
 }
 
-/* ---- all ---- */
+/* ---- the whole trial ---- */
 
 static void count_outcome(struct trial *trial, struct trial_result *result)
 {

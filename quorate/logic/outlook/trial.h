@@ -12,15 +12,15 @@
 #include "quorate/logic/facts/facts.h"
 
 enum failure_kind {
-    FAILURE_NODE,      /* it crashes or loses power */
-    FAILURE_SHUTDOWN,  /* it is shut down cleanly, the device before corosync */
-    FAILURE_ARBITER,   /* it stops, or no node can reach it */
+    FAILURE_NODE,      /* a node crashes or loses power */
+    FAILURE_SHUTDOWN,  /* a node is shut down cleanly, the device before corosync */
+    FAILURE_ARBITER,   /* the arbiter stops, or no node can reach it */
     FAILURE_PARTITION, /* the nodes split into two sides; their connections to the arbiter stay as they are */
 };
 
 struct failure {
     enum failure_kind kind;
-    /* A member. For a partition the one that is cut off, or NULL for the half with the higher IDs. */
+    /* The member that fails or is cut off. For a partition, NULL means the half with the higher IDs. */
     const struct node_facts *node;
 };
 
@@ -37,7 +37,7 @@ enum assumption {
     ASSUME_MISSING_PASS = 1 << 7,
     ASSUME_SPARE_ARBITER = 1 << 8, /* another arbiter of the group takes over */
     ASSUME_UPSTREAM_ARBITER = 1 << 9,
-    ASSUME_UPSTREAM_DEVICES = 1 << 10, /* on the other nodes */
+    ASSUME_UPSTREAM_DEVICES = 1 << 10, /* the other nodes run upstream's device */
     ASSUME_UPSTREAM_CORE = 1 << 11,
     ASSUME_LATE_NOTICE = 1 << 12,    /* the arbiter notices a crash later than the other nodes do */
     ASSUME_DEVICE_HANGS = 1 << 13,   /* this node's device, which does not answer, is not merely slow */
@@ -54,7 +54,7 @@ unsigned trial_open_questions(const struct facts *facts, struct failure failure)
 struct trial_result {
     unsigned quorate_sides;        /* more than one: split brain */
     bool quorate[FACTS_NODES_MAX]; /* by index in core.nodes */
-    uint32_t lasts_s;              /* 0: for good; otherwise quorum ends with an extended lease */
+    uint32_t lasts_s;              /* when quorum ends with an extended lease; 0 if it lasts */
 };
 
 /* Simulates one failure. `assumed` is a subset of the open questions; the others are taken to be false. */

@@ -62,7 +62,8 @@ static const char *const item_paths[ITEM_COUNT] = {
 };
 
 struct place {
-    const char *start, *end; /* of its lines, with the last line's newline; NULL: the text has no such item */
+    /* The item's lines in the text, including the last newline. NULL if the text has no such item. */
+    const char *start, *end;
     const char *last_line;
     char value[CONF_LINE_MAX + 1];
 };
@@ -73,7 +74,7 @@ struct layout {
     uint32_t node_count;
     bool has_unequal_votes;
     const char *newline;
-    char indent[INDENT_MAX + 1]; /* of one level */
+    char indent[INDENT_MAX + 1]; /* the indentation of one level */
 };
 
 /* ---- reading ---- */
@@ -88,7 +89,7 @@ static bool is_on(const struct layout *layout, enum item item)
     return has(layout, item) && strcmp(layout->items[item].value, "0") != 0;
 }
 
-/* The start of the line that ends at `end`. */
+/* Returns the start of the line that ends at `end`. */
 static const char *line_start(const struct layout *layout, const char *end)
 {
     const char *start = end - 1;
@@ -184,7 +185,7 @@ static enum q_err read_items(struct layout *layout, struct q_failure *why)
     return Q_OK;
 }
 
-/* New lines are indented and ended like the provider's. */
+/* Takes the indentation and the line ending for new lines from the line with quorum.provider. */
 static void adopt_style(struct layout *layout)
 {
     const struct place *provider = &layout->items[PROVIDER];
@@ -281,7 +282,10 @@ static const char *new_algorithm(const struct layout *layout)
     return layout->node_count % 2 == 0 ? "ffsplit" : "lms";
 }
 
-/* The next two write what their section lacks. It may exist already, for example with SBD's sync_timeout. */
+/*
+ * Writes the keys that the net section lacks. Parts of the device section may exist already, for example for
+ * SBD's sync_timeout.
+ */
 static void put_net(const struct layout *layout, const struct conf_request *request, struct q_buf *out)
 {
     put_address(layout, request, out);
@@ -315,7 +319,7 @@ static struct q_buf *append_to(const struct layout *layout, enum item section, s
     return splice(splices, layout->items[section].last_line, layout->items[section].last_line);
 }
 
-/* The lines of the item, or else the end of its section. */
+/* Returns the buffer for an item's new lines. They replace the item, or are appended to its section. */
 static struct q_buf *set_item(const struct layout *layout, enum item item, enum item section,
                               struct splices *splices)
 {

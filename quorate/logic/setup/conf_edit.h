@@ -23,10 +23,10 @@ struct conf_request {
     uint16_t port;
     bool replace;           /* join: the address in an existing section may change */
     const char *stale_node; /* join: for a new section; NULL: leave the key out */
-    bool two_node;          /* leave: set that option instead */
+    bool two_node;          /* leave: set two_node in place of the device */
     const char *key;        /* set: "algorithm", "tie_breaker", "stale_node" or "without_arbiter" */
     const char *value;      /* set: as it is to be written; the caller has validated it */
-    bool raise_version;     /* totem.config_version, if anything else changes */
+    bool raise_version;     /* raise totem.config_version if anything else changes */
 };
 
 struct conf_edit {

@@ -15,8 +15,8 @@
 #include "quorate/logic/setup/conf_edit.h"
 
 /*
- * Returns whether this node may reload after `edit`. `key_has_changed`: the ring's key, since corosync read
- * it. Q_ERR_BUSY: another edit is pending. Q_ERR_AGAIN: the settings are not known.
+ * Returns whether this node may reload after `edit`. `key_has_changed` says that the ring's key has changed
+ * since corosync read it. Q_ERR_BUSY: another edit is pending. Q_ERR_AGAIN: the settings are not known.
  */
 enum q_err pending_check(const struct facts *facts, const struct conf_edit *edit, bool key_has_changed,
                          struct q_failure *why);

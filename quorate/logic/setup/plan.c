@@ -120,7 +120,8 @@ static void assume_devices(struct facts *after, bool run)
         node->has_device = node->has_registered_device = node->has_device_vote = run && node->is_member;
     after->device = run ? running : (struct device_facts){.state = SOURCE_ABSENT};
     after->device_has_process = run;
-    after->device_unit.known = after->certificate.known = false; /* join sees to both */
+    /* Join enables the unit and gets a certificate. */
+    after->device_unit.known = after->certificate.known = false;
 }
 
 static void count_again(struct core_facts *core)
@@ -169,7 +170,10 @@ static void predict(const struct facts *facts, enum conf_action action, const st
 
 /* ---- what must not be done at all ---- */
 
-/* The verdict does not show a node that has connected since, or that has yet to report. */
+/*
+ * Returns whether a node outside our ring is connected to the arbiter. This uses the presence, because the
+ * verdict lacks nodes that connected later or have yet to report.
+ */
 static bool missing_node_is_connected(const struct facts *facts)
 {
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
@@ -276,7 +280,7 @@ static bool find_worse_outcome(const struct facts *facts, const struct facts *af
     return false;
 }
 
-/* The votes that the members can lose, of `total`, while one of them remains quorate. */
+/* Returns how many of `total` votes the members can lose, while one of them remains quorate. */
 static uint32_t spare_votes(const struct core_facts *core, uint32_t total)
 {
     return total < core->quorum ? 0 : MIN(total - core->quorum, facts_count_votes(core, facts_is_member) - 1);

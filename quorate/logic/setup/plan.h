@@ -9,12 +9,12 @@
 #include "quorate/logic/doctor/findings.h"
 #include "quorate/logic/setup/conf_edit.h"
 
-/* Too large for the stack. */
+/* The predicted result of a change. It is too large to be a local variable. */
 struct plan {
     struct facts after;
     struct findings findings_before, findings_after;
-    bool changes_config; /* of the running corosync, here or on another node */
-    bool stops_device;   /* it cannot follow the change while it runs, or is no longer wanted */
+    bool changes_config; /* corosync must reload, here or on another node */
+    bool stops_device;   /* the device cannot follow the change while running, or is removed */
     bool is_risky;       /* there was a warning: the result is unsafe, or survives less */
 };
 

@@ -14,23 +14,23 @@
 
 /* The backup's CAs, compared with those on the host. */
 enum restore_ca {
-    RESTORE_CA_UNKNOWN,  /* the host has none that can be read */
+    RESTORE_CA_UNKNOWN,  /* the host has no readable CA */
     RESTORE_CA_SAME,     /* every node that is accepted now will be accepted afterwards */
-    RESTORE_CA_ROLLOVER, /* they have a CA in common, but are at different steps of a rollover */
+    RESTORE_CA_ROLLOVER, /* host and backup share a CA, but differ in a rollover's step */
     RESTORE_CA_OTHER
 };
 
 struct restore_plan {
-    const struct arbiter_facts *arbiter; /* as it runs now */
+    const struct arbiter_facts *arbiter; /* the arbiter before the restore */
     bool has_data_dir, has_unit;
     enum restore_ca ca;
-    bool has_newer_records; /* of certificates, invitations or clusters, which the backup lacks */
-    bool has_expired;       /* the backup's certificate, or its CA */
+    bool has_newer_records; /* the host has certificates, invitations or clusters that the backup lacks */
+    bool has_expired;       /* the backup's certificate or its CA has expired */
     const struct revocations *revoked_now, *revoked_then;
     const char *options_now, *options_then;
 };
 
-/* Appends paragraphs. Returns true if there is a warning among them. */
+/* Appends the consequences of the restore, in paragraphs. Returns true if any is a warning. */
 bool restore_plan_put(const struct restore_plan *plan, struct q_buf *out);
 
 #endif

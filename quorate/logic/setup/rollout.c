@@ -3,7 +3,8 @@
 
 #include <string.h>
 
-#define ABSENT_MS 2000 /* the administrator may need minutes to reach the next node, so do not wait long */
+/* The wait for a node without a running command. It is short, because the administrator may need minutes. */
+#define ABSENT_MS 2000
 #define BARRIER_MS (2 * ROLLOUT_STEP_MS) /* a peer that is stuck times out first, and can say why */
 
 typedef bool peer_test(const struct rollout *rollout, const struct rollout_peer *peer);
@@ -34,7 +35,10 @@ struct rollout_peer *rollout_peer(struct rollout *rollout, uint32_t id)
     return &rollout->peers[rollout->peer_count++];
 }
 
-/* Reports arrive in the same order everywhere. So such a run would hear of our failure before it writes. */
+/*
+ * Returns whether the peer has surely not written its file. Reports arrive in the same order everywhere, so a
+ * peer that has not reported STOPPED will hear of our failure before it writes.
+ */
 static bool cannot_have_written(const struct rollout_peer *peer)
 {
     return peer->report.stage < ROLLOUT_STOPPED && !peer->report.is_undoing;

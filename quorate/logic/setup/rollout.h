@@ -18,7 +18,7 @@
 
 #include "quorate/logic/facts/facts.h"
 
-#define ROLLOUT_STEP_MS 40000 /* for an action to take effect */
+#define ROLLOUT_STEP_MS 40000 /* how long an action may take to have its effect */
 
 enum rollout_stage {
     ROLLOUT_NOT_STARTED,
@@ -29,27 +29,30 @@ enum rollout_stage {
     ROLLOUT_VERIFIED /* the device is connected, or gone, whichever is wanted */
 };
 
-/* What a run tells the others. It has only bytes, so it is also the message. */
+/* What a run of the command tells the other nodes. All fields are bytes, so the struct is sent as it is. */
 struct rollout_report {
     uint8_t stage;
     uint8_t needs_all;   /* false: this node has the configuration already, and can do the rest alone */
     uint8_t is_undoing;  /* `stage` then counts towards the old state */
-    uint8_t cannot_undo; /* it does not know the old state, or would lose quorum on the way back */
+    uint8_t cannot_undo; /* the run does not know the old state, or would lose quorum going back */
     char command[FACTS_COMMAND_SIZE];
-    char digest[17]; /* of plan_digest() and the ring's key, in hexadecimal; all nodes must agree */
-    char failure[FACTS_WHY_SIZE]; /* on that node itself; "": none */
+    /* A hash of plan_digest() and the ring's key, in hexadecimal. All nodes must agree on it. */
+    char digest[17];
+    char failure[FACTS_WHY_SIZE]; /* what has failed on the reporting node, or "" */
 };
 
 struct rollout_peer {
     uint32_t id;
-    bool is_required;             /* it is in the node list, and the user has not agreed to do without it */
-    bool is_present;              /* a command runs there, */
-    bool has_reported;            /* and has said which */
-    bool has_stopped;             /* it has reported STOPPED at some time */
-    bool was_interrupted;         /* an earlier run there has disappeared when it may have written */
-    bool has_heard_of_failure;    /* it has been seen undoing */
-    struct rollout_report report; /* the latest one for our command; it outlasts that run */
-    char other_command[FACTS_COMMAND_SIZE]; /* "", or what the latest run there wants instead */
+    bool is_required;          /* the peer is listed, and the user has not agreed to do without it */
+    bool is_present;           /* a command is running on the peer */
+    bool has_reported;         /* the peer has told us which command it runs */
+    bool has_stopped;          /* the peer has reported STOPPED at some time */
+    bool was_interrupted;      /* an earlier run there vanished after it may have written its file */
+    bool has_heard_of_failure; /* the peer has reported that it is undoing */
+    /* The peer's latest report for our command. It is kept after that run has ended. */
+    struct rollout_report report;
+    /* The peer's latest command if it or its digest differs from ours, or else "". */
+    char other_command[FACTS_COMMAND_SIZE];
     bool other_is_over;
 };
 
@@ -57,31 +60,31 @@ struct rollout {
     uint32_t own_id;
     struct rollout_report own;
     bool is_delivered;  /* `own` has come back through the ring */
-    bool has_acted;     /* towards the next stage, */
-    bool has_arrived;   /* and the result can be seen */
-    bool has_withdrawn; /* its report of STOPPED; the device is still stopped */
+    bool has_acted;     /* the action that leads to the next stage has been started */
+    bool has_arrived;   /* that action has taken effect */
+    bool has_withdrawn; /* STOPPED was taken back, but the device is still stopped */
     bool undo_has_failed;
-    bool is_cancelled;    /* by a signal or a newer command */
+    bool is_cancelled;    /* a signal or a newer command has cancelled this run */
     bool is_in_long_wait; /* the user has been told to run the command elsewhere */
-    uint64_t waited_ms;   /* since the latest action or change of stage */
+    uint64_t waited_ms;   /* the time since the latest action or change of stage */
     uint32_t peer_count;
     struct rollout_peer peers[FACTS_NODES_MAX];
 };
 
 enum rollout_step {
     ROLLOUT_WAIT,
-    ROLLOUT_WAIT_LONG, /* for the administrator to run the command on other nodes */
+    ROLLOUT_WAIT_LONG, /* wait for the administrator to run the command on other nodes */
     ROLLOUT_ACT,       /* do what leads to the next stage */
-    ROLLOUT_ADVANCE,   /* report that stage */
+    ROLLOUT_ADVANCE,   /* report the next stage */
     ROLLOUT_WITHDRAW,  /* report STAGED again, because a run has disappeared before it reported STOPPED */
-    ROLLOUT_STEP_BACK, /* that came in time, so no file can change: restore the device */
+    ROLLOUT_STEP_BACK, /* the withdrawal came before any file could change: restore the device */
     ROLLOUT_TIME_OUT,  /* report a failure */
     ROLLOUT_UNDO,      /* turn towards the old state */
-    /* The others end the run. */
+    /* The remaining steps end the run. */
     ROLLOUT_CONFLICT,
     ROLLOUT_CANCEL,
-    ROLLOUT_ABANDON, /* half-way; the command must be repeated */
-    ROLLOUT_END      /* in the new state, or in the old one if is_undoing */
+    ROLLOUT_ABANDON, /* stop half-way; the command must be repeated */
+    ROLLOUT_END      /* finish in the new state, or in the old state if is_undoing */
 };
 
 enum rollout_step rollout_next(const struct rollout *rollout);

@@ -19,7 +19,7 @@ static void tell(const struct findings *findings, unsigned index, struct headlin
     headline->tells_what[index] = true;
 }
 
-/* The doctor puts causes before their effects. */
+/* Returns whether this check's finding heads the list, where causes come before their effects. */
 static bool is_first(const struct findings *findings, const char *name)
 {
     return findings->problems > 0 && strcmp(findings->list[0].name, name) == 0;
@@ -150,7 +150,7 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     } else {
         headline->state = findings->problems > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
         SAY(headline->text, "%s%s ", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster);
-        if (headline->state == HEADLINE_OK && missing.count > 0) /* the administrator has accepted that */
+        if (headline->state == HEADLINE_OK && missing.count > 0) /* the missing nodes are silenced */
             SAY(headline->text, "has quorum");
         else if (headline->state == HEADLINE_OK)
             SAY(headline->text, "is healthy");
@@ -180,7 +180,7 @@ static bool is_about_served_cluster(const struct findings *findings)
     return findings->problems > 0 && findings->list[0].subject.kind == SUBJECT_CLUSTER;
 }
 
-/* Goes by the findings, so that silenced clusters are left out. `first` is the first of its check. */
+/* Writes the headline for the clusters with the same finding as `first`. Silenced clusters are left out. */
 static void say_clusters(const struct findings *findings, const struct finding *first,
                          struct headline *headline)
 {
@@ -254,7 +254,7 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
     bool is_about_arbiter;
 
     *headline = (struct headline){.countdown_s = outlook_countdown_s(facts)};
-    /* On a host that is both, another cluster's problem must not be taken for that of its own. */
+    /* On a host that is both node and arbiter, another cluster's problem must not be taken for the node's. */
     if (facts_is_node(facts))
         is_about_arbiter =
             facts->core.quorate && headline->countdown_s == 0 && is_about_served_cluster(findings);

@@ -9,19 +9,20 @@ enum headline_state { HEADLINE_OK, HEADLINE_DEGRADED, HEADLINE_DOWN, HEADLINE_UN
 
 extern const char *const headline_state_names[]; /* for programs: "degraded" */
 
-#define HEADLINE_FINDINGS_MAX 512 /* it takes no notice of later ones */
+#define HEADLINE_FINDINGS_MAX 512 /* the headline ignores further findings */
 
 struct headline {
     enum headline_state state;
     char text[2 * FACTS_TEXT_SIZE];        /* without a full stop */
     char cause[FACTS_WHY_SIZE];            /* whole sentences; "": all is well */
-    uint32_t countdown_s;                  /* until this node loses quorum; 0: it is not about to */
+    uint32_t countdown_s;                  /* the time until this node loses quorum, or 0 */
     bool is_about_clusters;                /* `cause` only describes the worst clusters of this arbiter */
     const struct cluster_facts *explained; /* `cause` is the reason for this cluster's state; or NULL */
 
-    /* What the reader knows already, and need not be told again. */
+    /* What the headline already says, so that the rest of the screen need not repeat it. */
     bool tells_vote; /* why this node has or lacks the arbiter's vote */
-    bool tells_what[HEADLINE_FINDINGS_MAX], tells_evidence[HEADLINE_FINDINGS_MAX]; /* by a finding's index */
+    /* For each finding's index: the headline covers its `what`, or its `evidence`. */
+    bool tells_what[HEADLINE_FINDINGS_MAX], tells_evidence[HEADLINE_FINDINGS_MAX];
 };
 
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline);

@@ -10,7 +10,7 @@
 #include "common/base/buf.h"
 #include "quorate/logic/doctor/findings.h"
 
-/* Metrics have no `colour`; it makes this a command like the others. */
+/* Appends the metrics. `colour` is ignored; it only gives this function the other commands' signature. */
 void metrics_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out);
 
 #endif
