@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whether Pacemaker can fence its nodes. */
+/* Checks whether Pacemaker can fence its nodes. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,8 +31,8 @@ bool fencing_has_failed(const struct state *state, const xmlNode *node)
 }
 
 /*
- * Returns whether a start keeps failing. With start-failure-is-fatal=false, it is retried for ever. The last
- * operation comes last.
+ * Returns whether a start keeps failing. With start-failure-is-fatal=false, Pacemaker retries it for ever.
+ * The history lists the latest operation last.
  */
 static bool retries_in_vain(const xmlNode *history)
 {
@@ -46,8 +46,8 @@ static bool retries_in_vain(const xmlNode *history)
 }
 
 /*
- * Adds an issue for each fence device that has failed. One that runs on another node now counts too: that
- * node may be the one to be fenced.
+ * Adds an issue for each fence device that has failed. A device that runs on another node now counts too:
+ * that node may be the one to be fenced.
  */
 static void add_failed_devices(const struct state *state, json_t *issues)
 {
@@ -98,9 +98,10 @@ static bool lists_real_device(const struct state *state, xmlDoc *list)
 }
 
 /*
- * Adds an issue for each node that the fencer cannot fence. Returns false if it does not answer. It knows
- * only the devices that this node may use. That settles the matter for the other node of two. In a larger
- * cluster, a third node may have a device.
+ * Adds an issue for each node that the fencer cannot fence. Returns false if the fencer does not answer.
+ *
+ * The local fencer knows only the devices that this node may use, which is conclusive with two nodes. In a
+ * larger cluster a third node may have a device, so nodes that are in any host list are skipped.
  */
 static bool ask_fencer(const struct state *state, json_t *issues)
 {

@@ -17,9 +17,11 @@
 
 #define KEPT SERVICES_DIRECTORY "/forecast"
 #define PAUSE_MS 60000
-#define PAUSE_FACTOR 20 /* times the duration, if that is longer */
+/* The pause after a forecast is this multiple of its duration, but at least PAUSE_MS. */
+#define PAUSE_FACTOR 20
 #define OVERDUE_MS 120000
-#define UNCHANGED_MS 900000 /* rules may depend on the time */
+/* A forecast is renewed after this long even if nothing has changed, since rules may depend on the time. */
+#define UNCHANGED_MS 900000
 
 bool forecast_is_for(const char *question)
 {
@@ -50,8 +52,8 @@ static void set_number(json_t *forecast, const char *key, uint64_t value)
 }
 
 /*
- * Returns the kept forecast. That holds only for the same available nodes, or each reboot would end with a
- * false alarm. An attempt that has not finished is remembered in any case.
+ * Returns the saved forecast, or an empty one if the available nodes have changed. Without that check, each
+ * reboot would end with a false alarm. The start time of an unfinished attempt is kept in either case.
  */
 static json_t *load(json_t *nodes)
 {
@@ -70,7 +72,9 @@ static void renew(json_t *forecast, uint64_t digest, forecast_function *function
     bool is_kept = !forecast_is_for("shutdown") && getenv("CIB_file") == NULL;
     json_t *issues = json_array();
 
-    /* If a tool hangs, this process is killed. Other runs then report that. */
+    /*
+     * Save the start time first. If a tool hangs and this process is killed, later runs can report the hang.
+     */
     if (is_kept && !set_has(forecast, "begun_ms")) {
         set_number(forecast, "begun_ms", start_ms);
         keep(forecast);

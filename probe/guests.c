@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What ties an HA guest of Proxmox VE to its node. There is no tool to ask, so this evaluates only the plain
- * cases, and names whatever else may bind a guest. Sets of nodes are bits, by their index in the answer.
+ * Finds what ties an HA guest of Proxmox VE to its node. Proxmox has no tool to ask, so this evaluates only
+ * the simple cases, and reports the others as doubts. A set of nodes is a bit mask, indexed like "nodes" in
+ * the probe's answer.
  */
 #include "probe/guests.h"
 
@@ -24,9 +25,11 @@ struct cluster {
 
 struct guest {
     const char *name, *node;
-    uint64_t targets;   /* from which HA would choose; it does not look at storage */
-    uint64_t has_disks; /* the nodes that can reach all its disks */
-    const char *doubt;  /* the cause, if something else may bind it */
+    /* The nodes to which HA might move the guest. HA ignores storage when it chooses. */
+    uint64_t targets;
+    uint64_t has_disks; /* the nodes that can reach all of the guest's disks */
+    /* The cause to report if something that is not evaluated may tie the guest to its node, or NULL. */
+    const char *doubt;
 };
 
 json_t *guests_read_sections(const char *path)
@@ -152,8 +155,8 @@ static void apply_disk(const struct cluster *cluster, const char *disk, struct g
 }
 
 /*
- * Notes the guest's disks and devices. Pending changes count, because a start applies them. Snapshots and
- * other sections follow those.
+ * Reads the guest's disks and devices from its configuration. Pending changes count, because a start applies
+ * them. Reading stops at the first other section, such as a snapshot.
  */
 static void apply_configuration(const struct cluster *cluster, struct guest *guest)
 {
@@ -181,7 +184,7 @@ static void apply_configuration(const struct cluster *cluster, struct guest *gue
     q_buf_fini(&file);
 }
 
-/* ---- all ---- */
+/* ---- the forecast ---- */
 
 /*
  * Returns the cause that keeps the guest from moving to another node, or NULL if it can move or there is no

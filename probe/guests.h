@@ -9,12 +9,12 @@
 #include "probe/managers.h"
 
 /*
- * Adds an issue for each HA guest that is tied to its node. Its state is the answer, with "nodes" and
- * "services".
+ * Adds an issue for each HA guest that is tied to its node. Pass the probe's answer as `state`. It must
+ * already have "nodes" and "services".
  */
 forecast_function guests_forecast;
 
-/* Returns whether HA's shutdown policy is migrate. Under every other one, a shutdown stops the guests. */
+/* Returns whether HA's shutdown policy is "migrate". Under any other policy, a shutdown stops the guests. */
 bool guests_migrate_at_shutdown(void);
 
 /*
@@ -23,7 +23,7 @@ bool guests_migrate_at_shutdown(void);
  */
 json_t *guests_read_sections(const char *path);
 
-/* Returns a member that is a string, or "". */
+/* Returns the string under `key`, or "" if there is none. */
 static inline const char *text(const json_t *object, const char *key)
 {
     const char *value = json_string_value(json_object_get(object, key));

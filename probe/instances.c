@@ -71,7 +71,7 @@ static json_t *map_monitors(const struct state *state)
 
 /* ---- instances ---- */
 
-/* Returns the first timeout in the elements that the path selects, which may be operations or pairs; or 0. */
+/* Returns the timeout of the first <op> or <nvpair> that the XPath selects, or 0 if there is none. */
 static int first_timeout_s(xmlDoc *cib, const char *path)
 {
     xmlNodeSet *set = xml_select(cib, path);
@@ -121,14 +121,14 @@ static void describe_action(const struct state *state, const xmlNode *resource, 
     }
 }
 
-/* Returns whether Pacemaker would not notice a failure. "cached" means that the node is online. */
+/* Returns whether Pacemaker would miss a failure here. In crm_mon's XML, "cached" means "node is online". */
 static bool is_unmonitored(const struct state *state, const xmlNode *place)
 {
     return !xml_has(place, "cached", "true") || state_is_in_maintenance(state, state_host_of(state, place)) ||
            cib_is_true(cib_meta(state, place->parent, "maintenance"));
 }
 
-/* Returns the name of the member that hosts this place, or else that of the remote node. */
+/* Returns the name of the cluster node that hosts this instance, or else the name of the remote node. */
 static const char *host_name(const struct state *state, const xmlNode *place)
 {
     const xmlNode *host = state_host_of(state, place);

@@ -25,7 +25,7 @@ int main(int argc, char **argv)
     }
     setenv("TZ", "UTC0", true); /* crm_mon prints local times, without their zone */
     answer = json_object();
-    /* With a state file of Pacemaker, the answer must not depend on what this host runs. */
+    /* CIB_file names a saved Pacemaker state. The answer must then not depend on what this host runs. */
     if (getenv("CIB_file") != NULL)
         (void)pacemaker_describe(answer);
     else

@@ -9,21 +9,27 @@
 #include <string.h>
 
 /*
- * The arbiter adds up the weights of a partition. The steps are far apart, so that a lower one matters
- * only if the higher ones are equal.
+ * The parts of a node's weight. The arbiter adds up the weights in each partition. The values are far apart,
+ * so that a smaller one matters only if the larger ones are tied.
  */
 #define WEIGHT_AVAILABLE 1LL
 #define WEIGHT_SERVICE 1000LL
 #define WEIGHT_PRIMARY 10000000LL
 #define WEIGHT_PRIORITY 1000000000LL
 
-/* Why a node cannot take services: the members "unavailable" and "reason". Both are NULL if it can. */
+/*
+ * Why a node cannot take services, for the JSON members "unavailable" and "reason". Both are NULL if it can.
+ */
 struct unavailability {
     const char *text, *reason;
 };
 
-/* Describe what that manager does. Return false, with the answer unchanged, if this host does not have it. */
+/*
+ * Adds the state of Proxmox VE's HA manager. Returns false, and adds nothing, if this host does not have it.
+ */
 bool proxmox_describe(json_t *answer);
+
+/* Adds the state of Pacemaker. Returns false, and adds nothing, if this host does not have it. */
 bool pacemaker_describe(json_t *answer);
 
 /* Returns whether this is one of Pacemaker's words for "false", which SBD shares. */
@@ -32,12 +38,12 @@ bool cib_is_false(const char *word);
 /* Describes SBD. Call it last: a reset by SBD overrides what the manager would do without quorum. */
 void sbd_describe(json_t *answer);
 
-/* Adds issues. Returns NULL, or a sentence that says why it cannot. */
+/* Computes a forecast, and adds its results to `issues`. Returns NULL, or a sentence on why it has failed. */
 typedef const char *forecast_function(const void *state, json_t *issues);
 
 /*
- * Adds the forecast to an answer that has "nodes" and "issues". `digest` changes whenever the forecast may;
- * 0 if that is not known.
+ * Adds the forecast to an answer that has "nodes" and "issues". `digest` must change whenever the inputs of
+ * the forecast do. Pass 0 if no such digest is available.
  */
 void forecast_describe(json_t *answer, uint64_t digest, forecast_function *function, const void *state);
 

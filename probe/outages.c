@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Finds those of Pacemaker's services that do not work in their wanted role. Each of them gets an issue,
- * unless the administrator has disabled it, or something that it plainly needs. A guess only chooses the
- * cause.
+ * Finds the Pacemaker services that do not work in their wanted role. Each gets an issue, unless the
+ * administrator has disabled the service or something that it clearly depends on. Where a dependency is only
+ * guessed, the service still gets an issue, but with the cause "maybe_intended".
  */
 #include <stdlib.h>
 #include <string.h>
@@ -37,8 +37,8 @@ struct name resource_service(const xmlNode *resource)
 }
 
 /*
- * Returns whether the resource works on a node other than `except`. crm_mon goes on listing it on a dead node
- * until that is fenced. "cached" means online.
+ * Returns whether the resource works on a node other than `except`. crm_mon keeps listing a resource on a
+ * dead node until the node is fenced, so this checks the attribute "cached", which means "node is online".
  */
 static bool works(const xmlNode *resource, const char *except)
 {
@@ -52,7 +52,7 @@ static bool works(const xmlNode *resource, const char *except)
     return false;
 }
 
-/* Does the same, but for a part of a bundle demands that its whole replica works. */
+/* Like works(), but a part of a bundle works only if all parts of its replica do. */
 static bool instance_works(const xmlNode *resource, const char *except)
 {
     if (!is_bundled(resource))
@@ -109,7 +109,7 @@ static const xmlNode *node_of(const struct state *state, const xmlNode *resource
     return xml_find(state->nodes, "name", xml_attribute(resource->children, "name"));
 }
 
-/* Returns whether it is unmanaged on purpose. crm_mon also calls it so if Pacemaker has blocked it. */
+/* Returns whether the resource is unmanaged on purpose. crm_mon also calls a blocked resource unmanaged. */
 static bool is_left_alone(const struct state *state, const xmlNode *resource)
 {
     if (!is_blocked(resource))
@@ -132,9 +132,9 @@ static enum role wanted_role(const struct state *state, const xmlNode *resource)
 }
 
 /*
- * Whoever disables a resource also means to stop those that need it, but crm_mon marks only the one. These
- * paths lead to the constraints in which a resource refers to another one, to a remote node or to a ticket.
- * They serve only to explain a service that has stopped, and predict nothing.
+ * Disabling a resource also stops the resources that depend on it, but crm_mon marks only the first as
+ * disabled. These XPaths select the constraints by which a resource depends on another resource, a remote
+ * node or a ticket. They serve only to explain why a service has stopped, and not for forecasts.
  */
 #define MANDATORY "[not(@kind!='Mandatory' or @score < 1000000 or starts-with(@score, '-'))]"
 static const struct {
@@ -182,7 +182,7 @@ static void follow_references(xmlDoc *cib, bool may_guess, const json_t *off, js
     }
 }
 
-/* Adds to `excused` the IDs that share a resource set's constraint with an ID in `off`. That is a guess. */
+/* Adds to `excused` the IDs that are in one set constraint with an ID in `off`. The dependency is a guess. */
 static void follow_sets(xmlDoc *cib, const json_t *off, json_t *excused)
 {
     xmlNodeSet *members =
@@ -210,7 +210,7 @@ static json_t *find_excuse(const xmlNode *resource, const json_t *off, const jso
                                                      : NULL;
 }
 
-/* Adds the tickets that another site may have, and the resources whose rule may name working hours. */
+/* Adds to `off` the tickets that this site lacks, and to `excused` the resources with a time-based rule. */
 static void add_tickets_and_schedules(const struct state *state, json_t *off, json_t *excused)
 {
     xmlNodeSet *set = xml_select(state->cib, CONSTRAINTS "/*[@ticket or .//date_spec]");
@@ -230,7 +230,7 @@ static void add_tickets_and_schedules(const struct state *state, json_t *off, js
 
 /*
  * Returns a new set of the resources that are stopped or unpromoted on purpose, with their groups and clones.
- * With `may_guess`, it also has those for which that is merely possible.
+ * With `may_guess`, the set includes resources that only might be off on purpose.
  */
 static json_t *find_off_on_purpose(const struct state *state, const json_t *roles, bool may_guess)
 {
@@ -349,11 +349,12 @@ static const xmlNode *find_ban(const struct state *state, const xmlNode *resourc
 
 struct explanation {
     const char *cause;
-    const xmlNode *node; /* that the cause concerns, or NULL */
-    bool is_suspect;     /* Pacemaker may have given up, which shows once it is idle */
+    const xmlNode *node; /* the node that the cause concerns, or NULL */
+    /* Pacemaker may have given up on the service. That is known only once its controller is idle. */
+    bool is_suspect;
 };
 
-/* Says why the resource does not work. `is_idle`: Pacemaker is known to have nothing left to do. */
+/* Returns why the resource does not work. Pass `is_idle` if Pacemaker is known to have nothing left to do. */
 static struct explanation explain(const struct state *state, const xmlNode *resource, bool is_idle)
 {
     const xmlNode *place = node_of(state, resource), *unclean = xml_find(state->nodes, "unclean", "true");
@@ -383,14 +384,14 @@ static struct explanation explain(const struct state *state, const xmlNode *reso
     return (struct explanation){"starting", NULL, true};
 }
 
-/* Returns whether the resource has failed itself. Then it is no excuse that it refers to a disabled one. */
+/* Returns whether the resource itself has failed, so that depending on a disabled resource is no excuse. */
 static bool is_broken_itself(const struct state *state, const xmlNode *resource)
 {
     return find_ban(state, resource) != NULL || resource_has_failed(resource) ||
            xml_has(node_of(state, resource), "unclean", "true");
 }
 
-/* What is known about all services. Each member is an object whose keys are their names. */
+/* What is known about all services. Each field is a JSON object that is keyed by service name. */
 struct overview {
     json_t *roles, *off, *maybe_off, *awaited;
     const json_t *confirmed;
@@ -412,7 +413,7 @@ static struct explanation examine(const struct state *state, const struct overvi
     return explain(state, resource, set_has(overview->confirmed, service.text));
 }
 
-/* Adds an issue to an object, by a key that all instances of the service share. Returns the key's issue. */
+/* Stores an issue under a key that all instances of the service share. Returns the issue that is stored. */
 static json_t *note(json_t *issues, const char *kind, const char *service, struct explanation found,
                     bool promoted)
 {
@@ -420,7 +421,9 @@ static json_t *note(json_t *issues, const char *kind, const char *service, struc
     char key[sizeof(struct name) + 16];
 
     snprintf(key, sizeof(key), "%s %s", kind, service);
-    /* One instance may be merely waiting for another, which Pacemaker has given up. */
+    /*
+     * Do not overwrite a definite cause: this instance may only be waiting for another one that has failed.
+     */
     if (!found.is_suspect || !set_has(issues, key))
         json_object_set_new(issues, key, issue_new(service, found.cause, node, promoted));
     return json_object_get(issues, key);

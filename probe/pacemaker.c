@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Pacemaker 2 and 3. The state comes from crm_mon. Options and priorities come from the configuration on
- * disk, which costs no second tool, and is there while Pacemaker is stopped. Sets of attributes that have a
- * rule are ignored, because only the scheduler can evaluate those.
+ * Probes Pacemaker 2 and 3. The state comes from crm_mon. Options and priorities come from the CIB on disk,
+ * which saves running a second tool and works while Pacemaker is stopped. Attribute sets that have a rule are
+ * ignored, because only Pacemaker's scheduler can evaluate rules.
  */
 #include "probe/pacemaker.h"
 
@@ -295,8 +295,8 @@ const xmlNode *state_own_node(const struct state *state)
 }
 
 /*
- * Returns whether the service stays on its node. It is about to leave one that is unavailable, unless it is
- * unmanaged, as all are in maintenance mode, or tolerates its bad health.
+ * Returns whether the service will stay on its node. A service leaves an unavailable node, unless it is
+ * unmanaged (as all are in maintenance mode), or the node is only unhealthy and the service allows that.
  */
 static bool stays(const struct state *state, const xmlNode *resource, const char *unavailable)
 {
@@ -304,7 +304,7 @@ static bool stays(const struct state *state, const xmlNode *resource, const char
            (unavailable == unhealthy && cib_is_true(cib_meta(state, resource, "allow-unhealthy-nodes")));
 }
 
-/* Returns the node's weight. As for priority-fencing-delay, promotion adds 1 to a priority other than 0. */
+/* Returns the node's weight. Promotion adds 1 to a non-zero priority, as with priority-fencing-delay. */
 static long long weigh(const struct state *state, const xmlNode *node)
 {
     const char *unavailable = state_why_unavailable(state, node).text;
@@ -323,12 +323,12 @@ static long long weigh(const struct state *state, const xmlNode *node)
         priorities += value + (value != 0 && is_primary);
         weight += is_primary ? WEIGHT_PRIMARY : WEIGHT_SERVICE;
     }
-    /* Even an infinite priority leaves room for the lower steps. */
+    /* Cap the priorities, so that the smaller parts of the weight still fit within WIRE_WEIGHT_MAX. */
     priorities = MIN(priorities, ((long long)WIRE_WEIGHT_MAX - weight) / WEIGHT_PRIORITY);
     return weight + MAX(priorities, 0) * WEIGHT_PRIORITY;
 }
 
-/* ---- all ---- */
+/* ---- querying Pacemaker ---- */
 
 static void state_fini(struct state *state)
 {
@@ -341,8 +341,8 @@ static void state_fini(struct state *state)
 }
 
 /*
- * Asks for the status. Returns as xml_run_tool() does, and replaces the state only on success. The fencing
- * history takes a connection to one more daemon.
+ * Runs crm_mon, and replaces `state` if that succeeds. Returns the result of xml_run_tool(). The fencing
+ * history is optional, because crm_mon has to connect to one more daemon for it.
  */
 static int ask_crm_mon(xmlDoc *cib, bool with_history, struct state *state)
 {
@@ -390,9 +390,9 @@ static bool is_idle(const struct state *state)
 }
 
 /*
- * Adds the issues of the services to the answer. A service that does not run may be about to start. Pacemaker
- * has given it up if the controller is idle, and the service does not run after that either. So this function
- * may replace the state by a newer one.
+ * Adds the issues of the services to the answer. A service that does not run may be about to start. It counts
+ * as given up only if the controller is idle and a second crm_mon still shows it stopped. This function may
+ * therefore replace `state` with a newer one.
  */
 static void describe_issues(struct state *state, json_t *answer)
 {
@@ -425,7 +425,7 @@ static const char *make_forecast(const void *context, json_t *issues)
 {
     const struct state *state = context;
 
-    /* Pacemaker may start nothing until it has probed that node. */
+    /* Pacemaker may start nothing until it has probed the resources on a joining node. */
     if (forecast_is_for("shutdown") && xml_find(state->nodes, "pending", "true") != NULL)
         return "A node has not joined Pacemaker yet.";
     if (!fencing_forecast(state, issues))
@@ -541,7 +541,7 @@ static void describe_cluster(xmlDoc *cib, json_t *answer)
 
 bool pacemaker_describe(json_t *answer)
 {
-    const char *path = getenv("CIB_file"); /* which crm_mon honours too */
+    const char *path = getenv("CIB_file"); /* crm_mon honours this variable too */
     xmlDoc *cib;
 
     if (path == NULL)
@@ -549,7 +549,7 @@ bool pacemaker_describe(json_t *answer)
     if (access(path, F_OK) != 0 && errno == ENOENT) {
         if (access(CIB_DIRECTORY, F_OK) != 0)
             return false;
-        /* It is installed, but has never run here. Perhaps it does on the other nodes. */
+        /* Pacemaker is installed, but has never run here. It may be running on the other nodes. */
         json_object_set_new(answer, "stopped", json_true());
         json_object_set_new(answer, "weight", json_integer(0));
         return true;

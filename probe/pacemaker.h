@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the files about Pacemaker share. A `resource` or `node` is an element of crm_mon's output. */
+/*
+ * Internal declarations of the Pacemaker probe. `resource` and `node` are XML elements of crm_mon's output.
+ */
 #ifndef QUORATE_PROBE_PACEMAKER_H
 #define QUORATE_PROBE_PACEMAKER_H
 
@@ -8,14 +10,17 @@
 #include "probe/xml.h"
 
 #define SCORE_INFINITY 1000000
-#define FAILURES_MANY 3 /* a fail count */
+/* From this fail count on, a resource counts as failing often. */
+#define FAILURES_MANY 3
 
-/* Paths in the configuration. */
+/* XPaths into Pacemaker's configuration (the CIB). */
 #define RESOURCES "/cib/configuration/resources"
 #define CONSTRAINTS "/cib/configuration/constraints"
 #define PROMOTABLE_BUNDLES RESOURCES "/bundle[*/@promoted-max > 0 or */@masters > 0]"
 #define ENABLED "[not(ancestor-or-self::*/meta_attributes/nvpair[@name='target-role' and @value='Stopped'])]"
-/* fence_kdump only waits for a crash dump, and fence_heuristics_* only guard another device. */
+/*
+ * Matches real fence agents. fence_kdump only waits for a dump, and fence_heuristics_* guard other devices.
+ */
 #define FENCE_AGENT                                                                                          \
     "@class='stonith' and @type!='fence_kdump' and not(starts-with(@type, 'fence_heuristics'))"
 #define FENCE_DEVICES                                                                                        \
@@ -23,16 +28,22 @@
               "@id]" ENABLED
 #define DRBD RESOURCES "//primitive[@provider='linbit' and @type='drbd']"
 
-/* Paths in crm_mon's output. */
+/* The XPath of all resources except fence devices, in crm_mon's output. */
 #define SERVICES "resources//resource[not(starts-with(@resource_agent, 'stonith:'))]"
 
 struct state {
     xmlDoc *cib, *status;
-    /* From the configuration. `derived` are the primitives that have a template. */
+    /*
+     * Elements of the CIB: cluster options, meta attributes, and the primitives that derive from a template.
+     */
     xmlNodeSet *options, *meta_pairs, *derived;
-    /* From crm_mon. `failures` have a fail count, and `resources` lacks the fence devices. */
+    /*
+     * Elements of crm_mon's output. `failures` holds the resource histories that have a fail count, and
+     * `resources` omits the fence devices.
+     */
     xmlNodeSet *summary, *nodes, *failures, *resources;
-    xmlNodeSet *places; /* a <node> inside a <resource>, for each running instance */
+    /* For each running instance, the <node> element inside its <resource>. The code calls this a "place". */
+    xmlNodeSet *places;
 };
 
 /* ---- pacemaker.c ---- */
@@ -43,12 +54,13 @@ long long cib_score(const char *text);
 /* Parses a duration, which is in seconds unless it has a unit. Returns -1 for all negative values. */
 int cib_duration_s(const char *text);
 
-const char *cib_option(const xmlNodeSet *options, const char *name); /* "" if it is not set */
+/* Returns the value of a cluster option, or "" if it is not set. */
+const char *cib_option(const xmlNodeSet *options, const char *name);
 
 /* Returns whether diskless SBD can fence any node. */
 bool cib_has_watchdog_fencing(const xmlNodeSet *options);
 
-/* Compares two IDs. Instances of a clone may be called "db:1". */
+/* Returns whether two IDs name the same resource, ignoring an instance number such as in "db:1". */
 bool cib_same_resource(const char *one, const char *other);
 
 /*
@@ -58,7 +70,7 @@ bool cib_same_resource(const char *one, const char *other);
 const char *cib_meta(const struct state *state, const xmlNode *resource, const char *name);
 #define META_ATTRIBUTES "priority allow-unhealthy-nodes is-managed maintenance promoted-max master-max"
 
-/* Returns whether the administrator has told Pacemaker to leave this very resource alone. */
+/* Returns whether the resource's own meta attributes put it in maintenance or make it unmanaged. */
 bool state_is_unmanaged(const struct state *state, const xmlNode *resource);
 
 /* Returns whether Pacemaker has quorum and a designated controller. A state file needs no controller. */
@@ -70,11 +82,12 @@ bool resource_has_failed(const xmlNode *resource);
 /* Returns whether a start or a promotion of the resource is in flight. */
 bool resource_is_coming_up(const xmlNode *resource);
 
-/* Returns the member that hosts this place, also for a bundle or a guest node; NULL for a remote node. */
+/* Returns the cluster node that hosts an element of state->places, even in a container; NULL if remote. */
 const xmlNode *state_host_of(const struct state *state, const xmlNode *place);
 
 bool state_is_in_maintenance(const struct state *state, const xmlNode *node);
-const xmlNode *state_own_node(const struct state *state); /* NULL: not known */
+/* Returns the element of the local node, or NULL if it cannot be identified. */
+const xmlNode *state_own_node(const struct state *state);
 
 /* Says why the node cannot take services. */
 struct unavailability state_why_unavailable(const struct state *state, const xmlNode *node);
@@ -131,7 +144,10 @@ bool fencing_has_failed(const struct state *state, const xmlNode *node);
 /* Adds to the answer's issues the fence devices that have failed, and the nodes for which there is none. */
 void fencing_add_issues(const struct state *state, json_t *answer);
 
-/* Asks the fencer for more such nodes, if that runs no fence agent. Returns false if it does not answer. */
+/*
+ * Asks the fencer which nodes cannot be fenced, unless the query might run a fence agent. Returns false if
+ * the fencer does not answer.
+ */
 bool fencing_forecast(const struct state *state, json_t *issues);
 #define FENCER_SILENT "Pacemaker's fencer does not answer stonith_admin."
 

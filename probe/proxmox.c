@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Proxmox VE. Its tools take a second to start, so this reads files only. This node's guests are found
- * without /etc/pve, because they keep running while that is down.
+ * Probes Proxmox VE. Its tools take a second to start, so this only reads files. The local guests are found
+ * without /etc/pve, because they keep running while that file system is down.
  */
 #include <glob.h>
 #include <limits.h>
@@ -15,18 +15,24 @@
 #include "common/os/file.h"
 #include "probe/guests.h"
 
-/* Only root can create these. Any user could create the abstract socket that Proxmox itself looks for. */
+/*
+ * These files show running guests, and only root can create them. Proxmox itself looks for an abstract
+ * socket, which any user could create.
+ */
 #define VM_FILES "/run/qemu-server/[0-9]*.pid"
 #define CONTAINER_FILES "/sys/fs/cgroup/lxc/[0-9]*/cgroup.events"
 #define HYBRID_CONTAINER_FILES "/sys/fs/cgroup/unified/lxc/[0-9]*/cgroup.events"
 
 #define WATCHDOG_ARMED "/run/watchdog-mux.active"
 #define WATCHDOG_S 60
-#define MASTER_SILENT_S 180 /* another node takes over after two minutes */
-#define LRM_SILENT_S 60     /* pve-ha-lrm writes its status every 5 to 10 s, if it has quorum */
+/* The HA master counts as dead after this long. Normally, another node takes over after two minutes. */
+#define MASTER_SILENT_S 180
+/* pve-ha-lrm counts as dead after this long. With quorum, it writes its status every 5 to 10 s. */
+#define LRM_SILENT_S 60
 
 struct state {
-    json_t *members, *guests, *ha;           /* the files; NULL if missing */
+    /* The parsed files .members, .vmlist and ha/manager_status. Each is NULL if its file is missing. */
+    json_t *members, *guests, *ha;
     json_t *running_here, *reported_running; /* objects whose keys are guest IDs */
 };
 
@@ -38,7 +44,7 @@ static struct unavailability why_unavailable(const struct state *state, const ch
 #define ID "%15[0-9]"
 
 /*
- * Returns a new object that says for each guest in .rrd whether it runs. There pvestatd publishes
+ * Returns a new object that says for each guest in .rrd whether it runs. In that file, pvestatd publishes
  * "pve-vm-9.0/ID:UPTIME:...", or "pve2.3-vm/..." before version 9.
  */
 static json_t *find_reported_running(void)
@@ -59,7 +65,9 @@ static json_t *find_reported_running(void)
     return ids;
 }
 
-/* Reads a virtual machine's PID file or a container's cgroup.events. A crash leaves either behind. */
+/*
+ * Returns whether a VM's PID file or a container's cgroup.events shows a live process. Both outlive a crash.
+ */
 static bool shows_process(const char *path)
 {
     FILE *file = fopen(path, "re");
@@ -114,9 +122,8 @@ static bool is_online(const struct state *state, const char *name)
 }
 
 /*
- * Returns whether the guest is seen to run. HA's state "started" is only what it wants. Its flag "running" is
- * the result of a check by that node's pve-ha-lrm, and stands in for pvestatd as long as the node is
- * available.
+ * Returns whether the guest is seen to run. The HA state "started" is only the goal. The HA flag "running"
+ * comes from a real check by the node's pve-ha-lrm, and is used if pvestatd has no data on the guest.
  */
 static bool is_running(const struct state *state, const char *id, const json_t *ha)
 {
@@ -131,7 +138,7 @@ static bool is_running(const struct state *state, const char *id, const json_t *
     return has(ha, "state", "started") && set_has(ha, "running") && why_unavailable(state, node).text == NULL;
 }
 
-/* Returns whether the guest is seen not to run, if is_running() has said no. */
+/* Returns whether a guest that is not seen to run is known to be stopped, rather than in an unknown state. */
 static bool is_seen_stopped(const struct state *state, const char *id, const char *node)
 {
     return has(state->members, "nodename", node) ||
@@ -171,14 +178,12 @@ static void describe_guests(const struct state *state, json_t *answer)
 
 /* ---- HA guests that do not work ---- */
 
-/*
- * Returns the cause, or NULL if the guest works. A guest stays in recovery only if there is no node for it.
- */
+/* Returns why an HA guest does not work, or NULL. A guest stays in "recovery" only if no node can take it. */
 static const char *why_not_working(const struct state *state, const char *id, const json_t *ha)
 {
     if (has(ha, "state", "recovery"))
         return "unplaced";
-    /* HA protects no guest that is missing from its state, as all are if its daemons have never run. */
+    /* HA does not protect a guest that its state lacks. It lacks all guests if its daemons have never run. */
     if (is_running(state, id, ha))
         return ha == NULL || has(ha, "state", "error") ? "unmanaged" : NULL;
     if (has(ha, "state", "error"))
@@ -189,8 +194,8 @@ static const char *why_not_working(const struct state *state, const char *id, co
 }
 
 /*
- * Lists the HA guests that do not work. It goes by the configuration, because HA's state lacks a guest until
- * a master has taken it up.
+ * Lists the HA guests that do not work. The guests come from the configuration, because a guest appears in
+ * HA's state only after a master has processed it.
  */
 static json_t *list_issues(const struct state *state)
 {
@@ -231,7 +236,7 @@ static json_t *read_lrm_status(const char *name)
     return json_load_file(path, 0, NULL);
 }
 
-/* Returns whether HA has work for this node, as a guest's owner (the key "node") or as its "target". */
+/* Returns whether an active HA guest names this node under `key`, which is "node" (its owner) or "target". */
 static bool has_ha_guest(const struct state *state, const char *key)
 {
     const char *name;
@@ -249,8 +254,8 @@ static bool has_ha_guest(const struct state *state, const char *key)
 }
 
 /*
- * Returns whether the watchdog would reset this node without quorum. HA's master arms it too, but disarms it
- * when it loses quorum. An active pve-ha-lrm does not.
+ * Returns whether the watchdog would reset this node on a loss of quorum. Both the HA master and an active
+ * pve-ha-lrm arm the watchdog, but the master disarms it when it loses quorum.
  */
 static bool would_be_reset(const struct state *state)
 {
@@ -302,9 +307,9 @@ static json_t *list_nodes(const struct state *state)
 }
 
 /*
- * Returns this node's weight. Guests survive a loss of quorum unless the watchdog is armed, so that counts
- * most. It is also armed on the target of a migration, and for minutes after the last HA guest has left, so
- * having one comes next.
+ * Returns this node's weight. An armed watchdog counts most, because otherwise the guests survive a loss of
+ * quorum. Owning an HA guest comes next, because the watchdog is also armed on the target of a migration, and
+ * for minutes after the last HA guest has left.
  */
 static long long weigh(const struct state *state, bool is_armed)
 {
@@ -317,7 +322,7 @@ static long long weigh(const struct state *state, bool is_armed)
            count * WEIGHT_SERVICE + is_available * WEIGHT_AVAILABLE;
 }
 
-/* ---- all ---- */
+/* ---- the answer ---- */
 
 static void describe_state(const struct state *state, json_t *answer)
 {
@@ -327,7 +332,7 @@ static void describe_state(const struct state *state, json_t *answer)
     answer_set(answer, "manager", "Proxmox VE");
     json_object_set_new(answer, "weight", json_integer(weigh(state, is_armed)));
     answer_set(answer, "without_quorum", is_armed ? "reset" : "freeze");
-    /* Timeouts are the same on all nodes, so they must fit the watchdog even where it is not armed now. */
+    /* Report the watchdog even if it is not armed here: corosync's timeouts must suit it on every node. */
     if (is_armed || uses_ha(state))
         json_object_set_new(answer, "watchdog",
                             json_pack("{s:s, s:i}", "kind", "proxmox", "timeout_s", WATCHDOG_S));

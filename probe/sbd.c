@@ -11,7 +11,7 @@
 #define TIMEOUT_DEFAULT_S 5
 
 struct settings {
-    const char *path; /* NULL: there is no such file */
+    const char *path; /* the environment file, or NULL if it does not exist */
     int timeout_s;
     bool has_disk, ignores_pacemaker;
 };
@@ -54,12 +54,12 @@ void sbd_describe(json_t *answer)
     other = read_settings("/etc/sysconfig/sbd");
     if (other.path != NULL && settings.timeout_s == 0)
         settings = other;
-    /* The disk's header overrides the timeout. SBD tolerates a loss of quorum while it can read the disk. */
+    /* With a disk, the timeout is in the disk's header, and so is unknown here. */
     if (settings.has_disk)
         settings.timeout_s = 0;
     else if (settings.timeout_s == 0)
         settings.timeout_s = TIMEOUT_DEFAULT_S;
-    /* Nor does SBD reset a node whose Pacemaker ignores quorum. */
+    /* SBD tolerates a loss of quorum while it can read its disk, or if Pacemaker ignores quorum. */
     if (!settings.has_disk && !settings.ignores_pacemaker &&
         (policy == NULL || strcmp(policy, "ignore") != 0))
         answer_set(answer, "without_quorum", "reset");

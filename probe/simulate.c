@@ -11,10 +11,11 @@
 #include "common/probe/probe.h"
 #include "probe/pacemaker.h"
 
-#define TRANSITIONS_MAX 4 /* some moves take several, and a few configurations never settle */
+/* The limit on simulated transitions. Some moves take several, and a few configurations never settle. */
+#define TRANSITIONS_MAX 4
 #define DRBD_GOOD_SCORE 1000
 
-/* Runs transitions on the file until nothing is left to do. Returns as roles_list() does, or NULL. */
+/* Simulates transitions on the CIB file until it is stable. Returns the roles_list(), or NULL on failure. */
 static json_t *settle(const char *path, const char *except, int transitions)
 {
     xmlNodeSet *resources;
@@ -81,7 +82,7 @@ static void request_shutdown(xmlNode *node_state)
 
 /*
  * Forbids the promotion of DRBD on nodes without good data, and adds those resources to the set `lagging`.
- * Its agent gives them a small positive score, so the scheduler would try them, and the promotion would fail.
+ * The DRBD agent gives such nodes a small positive score, so the scheduler would try a promotion that fails.
  */
 static void rule_out_bad_replicas(xmlDoc *cib, json_t *lagging)
 {
@@ -111,9 +112,10 @@ static json_t *roles_without(const struct state *state, xmlDoc *cib, const char 
 
     if (shuts_down)
         request_shutdown(xml_find(states, "uname", node));
-    else /* as --node-fail does, with which Pacemaker 3.0 omits the result from its XML */
+    else
+        /* This is what --node-fail does. With that option, Pacemaker 3.0 omits the result from its XML. */
         set_attribute(xml_find(states, "uname", node), "in_ccm", "false");
-    /* Validating the copy after each action is slow, but Pacemaker 3 has deprecated the way around that. */
+    /* Try without schema validation first, which is faster. Pacemaker 3 deprecates that, hence the retry. */
     for (int i = 0; i < 2 && roles == NULL; i++) {
         set_attribute(xmlDocGetRootElement(copy), "validate-with",
                       i == 0 ? "none" : xml_attribute(xmlDocGetRootElement(cib), "validate-with"));
@@ -125,9 +127,7 @@ static json_t *roles_without(const struct state *state, xmlDoc *cib, const char 
     return roles;
 }
 
-/*
- * Gives the service a promotion score on each online node where it does not run. Returns whether one exists.
- */
+/* Gives the service a promotion score on each online node where it is not running. Returns true if any. */
 static bool assume_scores(const struct state *state, xmlDoc *cib, const char *service)
 {
     xmlNodeSet *states = xml_select(cib, "/cib/status/node_state");
@@ -153,9 +153,7 @@ static bool assume_scores(const struct state *state, xmlDoc *cib, const char *se
 /* The services' roles before and after the loss of a node. Each is a result of roles_list(). */
 struct outcome {
     json_t *before, *after;
-    /*
-     * The roles afterwards if each newly started instance may be promoted; NULL if there is no such instance.
-     */
+    /* The roles after the loss, assuming that newly started instances can be promoted; NULL without any. */
     json_t *at_best;
 };
 
@@ -183,7 +181,10 @@ static json_t *roles_at_best(const struct state *state, xmlDoc *cib, const char 
     return roles;
 }
 
-/* Adds the services that are worse off afterwards. An unmanaged one has an issue already, unless it stops. */
+/*
+ * Adds an issue for each service that has a lower role after the loss of `node`. Unmanaged services already
+ * have an issue, so they are skipped, except in the forecast for a shutdown.
+ */
 static void add_losses(const struct state *state, const struct outcome *outcome, const json_t *lagging,
                        const char *node, json_t *issues)
 {
@@ -206,7 +207,7 @@ static void add_losses(const struct state *state, const struct outcome *outcome,
     }
 }
 
-/* Simulates the loss of each online member. What is starting or moving now is first allowed to arrive. */
+/* Simulates the loss of each online member, after letting pending starts and moves complete. */
 static bool try_each_node(const struct state *state, const char *path, json_t *issues)
 {
     json_t *before = settle(path, "", TRANSITIONS_MAX);

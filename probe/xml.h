@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Runs Pacemaker's tools, and reads their XML. The caller owns each document, and elements and texts are
- * valid as long as that is.
+ * valid until their document is freed.
  */
 #ifndef QUORATE_PROBE_XML_H
 #define QUORATE_PROBE_XML_H
@@ -27,8 +27,12 @@ const char *xml_attribute(const xmlNode *element, const char *name);
 bool xml_has(const xmlNode *element, const char *name, const char *value);
 bool xml_is_element(const xmlNode *element, const char *name);
 
-/* Evaluate an XPath, and exit if memory runs out. Free the set with xmlXPathFreeNodeSet. */
+/*
+ * Returns the nodes that an XPath selects, and exits without memory. Free the set with xmlXPathFreeNodeSet.
+ */
 xmlNodeSet *xml_select(xmlDoc *document, const char *path);
+
+/* Returns whether an XPath, given in printf style, selects anything. */
 bool xml_exists(xmlDoc *document, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Returns the first element whose attribute has this value, or NULL. */

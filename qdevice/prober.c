@@ -32,9 +32,7 @@ struct result {
 
 /* ---- the helper: it ends when the daemon closes the socket, or dies ---- */
 
-/*
- * Returns whether the node has a primary. One that is being promoted counts, as it may accept writes already.
- */
+/* Returns whether the node runs a promoted instance, or is promoting one, which may already accept writes. */
 static bool runs_promoted(const struct services_report *report, uint32_t node_id)
 {
     for (uint32_t i = 0; i < report->service_count; i++) {
@@ -53,8 +51,8 @@ static bool has_request(int fd, uint32_t timeout_ms)
 }
 
 /*
- * Waits for that long, or until the daemon sends a request. That is one byte, which says whether the node has
- * quorum. Returns false if the daemon has closed the socket.
+ * Waits for `pause_ms`, or until the daemon sends a request. A request is one byte, which says whether the
+ * node has quorum. Returns false if the daemon has closed the socket.
  */
 static bool pause_for(int fd, uint32_t pause_ms, const struct services_report *report, bool *quorate)
 {
@@ -72,8 +70,9 @@ static bool pause_for(int fd, uint32_t pause_ms, const struct services_report *r
 }
 
 /*
- * Changes come in series, such as demote, stop and promote, and the probe is at its most expensive in
- * between. So the pause is short after a change, and then doubles until it has its usual length.
+ * Runs the probe in a loop. Changes come in series, such as demote, stop and promote, and the probe is at its
+ * most expensive in between. So the pause is short after a change, and then doubles until it has its usual
+ * length.
  */
 static _Noreturn void probe_for_ever(int fd, uint32_t node_id, bool quorate)
 {
@@ -158,7 +157,9 @@ static void start_helper(struct prober *prober)
         hang_up(prober);
 }
 
-/* A silent helper waits for a probe that cannot be killed, so a second one would only get stuck too. */
+/*
+ * Restarts a dead helper. A silent helper is only reported: its probe is stuck, and a new one would be too.
+ */
 static void on_timer(void *data)
 {
     struct prober *prober = data;

@@ -12,18 +12,21 @@
 #include "common/os/loop_timer.h"
 #include "qdevice/logic/agent.h"
 
-/* All zero until it is started. */
+/* The daemon's handle on the helper. It must be zeroed before prober_start(). */
 struct prober {
     struct loop_timer timer;
     uint32_t node_id;
     bool quorate;
-    pid_t pid; /* 0: there is no helper */
-    int fd;    /* -1: it has ended */
+    pid_t pid; /* 0 if there is no helper */
+    int fd;    /* the socket to the helper; -1 after it has ended */
     void (*on_event)(void *context, struct agent_event *event);
     void *context;
 };
 
-/* Events come from the loop, never from within this call. A failure is logged, and costs only the weight. */
+/*
+ * Starts the helper. `on_event` is called from the loop, never from within this call. A failure is logged,
+ * and only leaves the node's weight unknown.
+ */
 void prober_start(struct prober *prober, qb_loop_t *loop, uint32_t node_id,
                   void (*on_event)(void *context, struct agent_event *event), void *context);
 /* Makes the probe run now, or again as soon as it has finished. Never blocks. */

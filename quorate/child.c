@@ -14,7 +14,7 @@
 #define ANSWER_SIZE_MAX ((size_t)256 << 20)
 #define EXIT_NO_ANSWER 100
 
-/* The exit status is the negated error, and the answer is the output or the reason of the failure. */
+/* Runs in the child. Writes the output, or the failure's text, to `fd`, and exits with the negated error. */
 static _Noreturn void answer(child_function *function, const void *context, int fd)
 {
     FILE *stream = dup2(fd, ANSWER_FD) >= 0 ? fdopen(ANSWER_FD, "w") : NULL;
@@ -24,7 +24,8 @@ static _Noreturn void answer(child_function *function, const void *context, int 
     int null;
 
     null = open("/dev/null", O_RDWR);
-    if (null < 0) /* the static executable needs no /dev */
+    /* The static executable must also work without /dev. */
+    if (null < 0)
         null = open("/", O_PATH);
     for (int standard = STDIN_FILENO; standard <= STDERR_FILENO; standard++)
         dup2(null, standard);

@@ -12,8 +12,8 @@
 typedef enum q_err child_function(const void *context, struct q_buf *out, struct q_failure *why);
 
 /*
- * Blocks, and returns the function's result. `out` must be empty, and gets what the function has appended;
- * free it after a failure too. The child has none of the caller's descriptors, so it cannot print.
+ * Calls `function` in a child, waits for it, and returns its result. `out` must be empty, and receives the
+ * function's output. Free it even after a failure. The child inherits no descriptors, so it cannot print.
  */
 enum q_err child_call(child_function *function, const void *context, struct q_buf *out,
                       struct q_failure *why);

@@ -21,16 +21,20 @@ struct command_option {
 
 struct command {
     const char *name;      /* NULL ends the table */
-    const char *arguments; /* for the help; may be "" */
+    const char *arguments; /* as shown in the help; may be "" */
     const char *summary;
     command_function *run;
     int arguments_min, arguments_max;
     struct command_option options[COMMAND_OPTIONS_MAX]; /* besides --timeout and --help */
-    const char *notes;                                  /* the last lines of its help; may be NULL */
-    const char *heading;                                /* starts a group in the list of commands */
-    bool creates_data;                                  /* the data directory may be new */
-    bool may_wait;   /* Q_ERR_AGAIN is not a failure, and means EXIT_WAITING */
-    bool keeps_root; /* main does not become the owner of the data directory */
+    const char *notes;                                  /* the last lines of the command's help, or NULL */
+    /* If not NULL, this command starts a new group with this heading in the list of commands. */
+    const char *heading;
+    /* The command may be given a data directory that does not exist yet. */
+    bool creates_data;
+    /* For this command, Q_ERR_AGAIN is not a failure, and leads to the exit status EXIT_WAITING. */
+    bool may_wait;
+    /* main() does not switch to the user who owns the data directory before it runs this command. */
+    bool keeps_root;
 };
 
 /* Returns the command of that name. If there is none, it returns NULL, and `why` says so. */
@@ -40,14 +44,16 @@ const struct command *command_find(const struct command *table, const char *name
 bool command_has_option(const struct command *command, const char *name);
 
 /*
- * Checks a parsed command line. Each of `rows` has a `count`, which shows whether the option was given.
- * Q_ERR_INVALID.
+ * Checks that the command accepts the given options and number of arguments. The `count` of each of `rows`
+ * shows whether that option was given. Fails with Q_ERR_INVALID.
  */
 enum q_err command_check(const struct command *command, const struct option_row *rows,
                          const char *const *arguments, int argument_count, struct q_failure *why);
 
-/* Prints the list of commands, or the help of one, to standard output. */
+/* Prints the list of all commands to standard output. */
 void command_print_list(const struct command *table);
+
+/* Prints the help of one command to standard output. */
 void command_print_help(const struct command *command);
 
 #endif

@@ -17,7 +17,7 @@
 #define RECORD_NAME "change"
 #define RECORD_FILE RECORD_DIRECTORY "/" RECORD_NAME
 
-/* The bytes of LOCK_FILE. Their locks belong to the open file, so a child process inherits them. */
+/* The bytes of LOCK_FILE that are locked. These are open-file locks, so a child process inherits them. */
 enum byte {
     WORKING, /* locked by the command that is at work */
     NEXT     /* locked by a command while it waits for WORKING */

@@ -16,19 +16,24 @@
 
 #define JOB_LOG EVENT_LOG_DIRECTORY "/setup.log"
 
-/* Blocks until an earlier command has stopped. From then on, signals only make job_is_cancelled() true. */
+/*
+ * Takes the lock, after waiting for any earlier command to stop. From then on, SIGINT and SIGTERM only make
+ * job_is_cancelled() true.
+ */
 enum q_err job_begin(struct q_failure *why);
 
-bool job_is_superseded(void); /* a newer command is waiting for this one to stop */
-bool job_is_cancelled(void);  /* the same, or there was a signal */
+/* Returns whether a newer command is waiting for this one to stop. */
+bool job_is_superseded(void);
+/* Returns whether this command is superseded, or has received SIGINT or SIGTERM. */
+bool job_is_cancelled(void);
 
 /*
- * Exits with `status`, and returns true in a child process, which has the lock and the connections, and whose
- * output goes to JOB_LOG. False: there is no child.
+ * Moves the command to the background. The parent exits with `status`. The call returns true in the child,
+ * which keeps the lock and the connections, and writes its output to JOB_LOG. Returns false on failure.
  */
 bool job_detach(int status);
 
-/* Replaces the record; CHANGE_NONE removes it. Both texts are single lines. */
+/* Replaces the record on disk, or removes it for CHANGE_NONE. `command` and `detail` must be single lines. */
 enum q_err job_record(enum change_state state, const char *command, const char *detail,
                       struct q_failure *why);
 void job_read_record(struct change_facts *change);

@@ -16,7 +16,7 @@
 #include "quorate/logic/words/stale.h"
 #include "quorate/logic/words/vote.h"
 
-/* null for "". Names come from the configuration and may be any bytes. */
+/* Returns a sanitised JSON string, or null for "". Names from the configuration may contain any bytes. */
 static json_t *text(const char *bytes)
 {
     char unmarked[4 * FACTS_WHY_SIZE] = "", plain[4 * FACTS_WHY_SIZE];
@@ -45,7 +45,7 @@ static json_t *links(const struct node_facts *node)
     return array;
 }
 
-/* null for a node that is not in this node's partition, and where there is no arbiter. */
+/* Returns whether the node has the arbiter's vote, or null if it is not a member or there is no arbiter. */
 static json_t *arbiter_vote(const struct core_facts *core, const struct node_facts *node)
 {
     return node->is_member && core->device_votes > 0 ? json_boolean(node->has_device_vote) : json_null();
@@ -68,7 +68,7 @@ static json_t *nodes(const struct core_facts *core)
     return array;
 }
 
-/* null where corosync does not answer. */
+/* Returns the member "cluster", which is null if corosync does not answer. */
 static json_t *cluster(const struct core_facts *core)
 {
     if (core->state != SOURCE_ANSWERS)
@@ -98,7 +98,7 @@ static json_t *vote_lasts(const struct device_facts *device)
     return seconds > 0 ? q_json_lease(seconds) : json_null();
 }
 
-/* null where no device answers. */
+/* Returns the member "arbiter", which is null if corosync-qdevice does not answer. */
 static json_t *arbiter(const struct facts *facts)
 {
     const struct device_facts *device = &facts->device;
@@ -300,7 +300,7 @@ static json_t *served_nodes(const struct cluster_facts *cluster)
     return array;
 }
 
-/* Of the arbiter on this host; null where there is none. */
+/* Returns the clusters of the arbiter on this host, or null if no arbiter answers here. */
 static json_t *served_clusters(const struct arbiter_facts *arbiter)
 {
     json_t *array;
@@ -325,7 +325,7 @@ static json_t *served_clusters(const struct arbiter_facts *arbiter)
     return array;
 }
 
-/* Splits the remedy at its marks, so that prose and commands take turns. */
+/* Splits the remedy at each WORDS_MARK, into an array in which prose and commands alternate. */
 static json_t *remedy_parts(const struct remedy *remedy)
 {
     json_t *array = json_array();
@@ -371,7 +371,7 @@ json_t *json_from_event(const struct event *event)
                      text(event->cause), "planned", event->is_planned);
 }
 
-/* Appends the services' events from the index *next on, as far as they happened before this time. */
+/* Appends the service events from index *next up to the time `before_ms`, and advances *next. */
 static void append_service_events(const struct facts *facts, size_t *next, int64_t before_ms, json_t **array)
 {
     const struct service_history *history = facts->service_history;
@@ -388,7 +388,7 @@ static void append_service_events(const struct facts *facts, size_t *next, int64
     }
 }
 
-/* Returns the index of the first event of a service that the status lists. */
+/* Returns the index of the oldest service event to list: at most EVENTS_MAX of the last day are listed. */
 static size_t first_service_event(const struct facts *facts)
 {
     const struct service_history *history = facts->service_history;

@@ -26,7 +26,8 @@
 #include "quorate/logic/words/words.h"
 
 #define PROGRAM "quorate"
-#define DEFAULT_TIMEOUT_MS 2000 /* until a daemon is reported as hung */
+/* A daemon that does not answer within this time is reported as hung. */
+#define DEFAULT_TIMEOUT_MS 2000
 
 /* ---- the commands that only gather and print ---- */
 
@@ -41,7 +42,7 @@ static enum q_err ask(const struct call *call, enum gather_depth depth, const st
     return Q_OK;
 }
 
-/* Prints and frees the buffer. The exit status becomes `status`, if that has worked. */
+/* Prints and frees the buffer. Sets the exit status to `status`, or to EXIT_NOT_DONE if printing fails. */
 static enum q_err print(struct call *call, struct q_buf *out, int status)
 {
     bool written = !out->failed && fwrite(q_buf_bytes(out), 1, out->size, stdout) == out->size;
@@ -261,8 +262,8 @@ static enum q_err run_help(struct call *call, struct q_failure *why)
 }
 
 /*
- * Options may come before the command, so those of all commands are parsed first, and checked afterwards.
- * NULL: `why` says what is wrong.
+ * Parses the command line. Returns the command, or NULL with the reason in `why`. Options may precede the
+ * command, so the options of all commands are parsed first, and checked against the command afterwards.
  */
 static const struct command *parse(int argc, char **argv, struct call *call, struct q_failure *why)
 {

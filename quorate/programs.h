@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The other programs that quorate runs. Their paths are compiled in: root may run quorate from anywhere, and
- * another user may be able to write there. The static executable is all of them, and chooses by argv[0].
+ * another user may be able to write there. The static executable contains the programs, and selects one by
+ * argv[0].
  */
 #ifndef QUORATE_QUORATE_PROGRAMS_H
 #define QUORATE_QUORATE_PROGRAMS_H

@@ -15,8 +15,9 @@
 #define SERVICES_MAX 4096
 #define SERVICES_NAME_SIZE 64
 #define SERVICES_TEXT_SIZE 256
-#define SERVICES_PENDING_S 120         /* after this time, a service that does not work is an outage */
-#define SERVICES_PROXMOX_PENDING_S 300 /* Proxmox VE's failover takes two or three minutes */
+#define SERVICES_PENDING_S 120 /* after this time, a service that does not work is an outage */
+/* The same limit as SERVICES_PENDING_S for Proxmox VE, whose failover takes two or three minutes. */
+#define SERVICES_PROXMOX_PENDING_S 300
 /* The service log starts a new file at this size in bytes, and gets a line at least at this interval. */
 #define SERVICES_LOG_SIZE (512 * 1024)
 #define SERVICES_LOG_ALIVE_S 300
@@ -29,21 +30,22 @@ enum services_policy {
     POLICY_UNKNOWN,
     POLICY_STOP,
     POLICY_DEMOTE, /* promoted instances are demoted, and other services stop */
-    POLICY_FREEZE, /* they keep running, but no others start */
+    POLICY_FREEZE, /* running services continue, but no others start */
     POLICY_IGNORE,
     POLICY_FENCE,
-    POLICY_RESET /* by the watchdog */
+    POLICY_RESET /* the watchdog resets the node */
 };
 
 enum services_watchdog { WATCHDOG_NONE, WATCHDOG_SBD, WATCHDOG_PROXMOX };
 
-/* Why a node cannot take services, as far as there is a command against it. */
+/* Why a node cannot take services. Only the reasons that a command can remedy are told apart. */
 enum services_reason { REASON_OTHER, REASON_STANDBY, REASON_MAINTENANCE, REASON_STOPPED };
 
 struct services_node {
-    uint32_t id; /* corosync's */
+    uint32_t id; /* corosync's node ID */
     char name[SERVICES_TEXT_SIZE];
-    char unavailable[SERVICES_NAME_SIZE]; /* why it cannot take services: "is in standby" */
+    /* Why the node cannot take services, such as "is in standby", or "" if it can. */
+    char unavailable[SERVICES_NAME_SIZE];
     enum services_reason reason;
     /* The manager recovers nothing until this node has been fenced. */
     bool is_unclean;
@@ -95,7 +97,7 @@ enum services_forecast {
     FORECAST_NONE, /* the probe makes no forecasts */
     FORECAST_CURRENT,
     FORECAST_RECENT, /* the forecast is about a minute old at most, but something may have changed */
-    FORECAST_DUE     /* the forecast is older than that, or missing */
+    FORECAST_DUE     /* the forecast is missing, or needs to be renewed */
 };
 
 /* What a service does on one node. */
@@ -121,7 +123,7 @@ enum service_state {
     SERVICE_PENDING,
     /* The service has failed, and is not yet known to work again. */
     SERVICE_UNPROVEN,
-    /* This is an outage. */
+    /* The service does not work, and that counts as an outage. */
     SERVICE_DOWN,
     /* The service does not work, perhaps on purpose. */
     SERVICE_STOPPED,
@@ -161,7 +163,7 @@ struct service {
 struct service_failure {
     /* Indices into `summaries` and `nodes`. */
     uint32_t summary, node;
-    /* In seconds since 1970, by the manager's clock. */
+    /* The time of the failure in seconds since 1970, by the manager's clock. */
     int64_t time;
     /* A start or promotion has failed, not a running instance. */
     bool is_of_start;
@@ -187,7 +189,8 @@ struct service_summary {
      */
     uint32_t awaited;
     /*
-     * How much of its issue's pending_s the service has spent on such operations, for each awaited service.
+     * The parts of the issue's pending_s that were spent waiting for a start or promotion, by awaited
+     * service.
      */
     struct {
         uint32_t summary, seconds;

@@ -18,7 +18,7 @@
 #define LOCK_FILE EVENT_LOG_DIRECTORY "/events.lock"
 #define PACKET_SIZE 8192
 
-/* The bytes of the lock file, by who holds them. */
+/* The bytes of the lock file. Each comment says which processes lock that byte. */
 enum {
     BYTE_WRITERS,          /* every writer of the event log */
     BYTE_NOTIFICATIONS,    /* the recorder that logs votequorum's notifications */
@@ -181,7 +181,7 @@ bool event_log_open(enum event_log_role role)
 
 void event_log_close(void)
 {
-    /* Letting go first ensures that of two writers that end together, at least one finds itself the last. */
+    /* Unlock before testing, so that if two writers exit together, at least one of them logs "end". */
     if (take(BYTE_WRITERS, F_UNLCK) && !another_holds(lock_fd, BYTE_WRITERS))
         append(start_line("end"));
     stop_saving(&events);

@@ -13,12 +13,12 @@
  * Each line starts with the time in milliseconds since 1970:
  *
  *   TIME begin             a writer has started, and there was none before: changes may have been missed
- *   TIME members ID...     of a new ring
+ *   TIME members ID...     the members of a new ring
  *   TIME quorum 0|1
  *   TIME vote 0|1 [WHY]    WHY is the device's cause (common/base/cause.h)
  *   TIME closed            the arbiter has closed the connection cleanly, as it does when it is stopped
  *   TIME stopped           corosync has ended
- *   TIME exited            and has done so cleanly
+ *   TIME exited            the exit of corosync was a clean shutdown
  *   TIME end               the last writer was stopped cleanly
  *
  * Lines are states, so a repeated one is harmless. But two writers that both log a brief loss of quorum,
@@ -47,7 +47,10 @@
 /* A file that is full gets this suffix, and replaces the previous one. */
 #define EVENT_LOG_OLD ".old"
 
-/* As WHY. The recorder cannot tell a granted vote from a forced one, and logs neither word. */
+/*
+ * Values of WHY in a "vote" line. Only the device logs the last two, since the recorder cannot tell them
+ * apart.
+ */
 #define EVENT_LOG_DEVICE_STOPPED "vote=stopped"
 #define EVENT_LOG_GRANTED "vote=granted"
 #define EVENT_LOG_FORCED "vote=forced"
@@ -55,26 +58,27 @@
 enum event_log_role { EVENT_LOG_DEVICE, EVENT_LOG_RECORDER };
 
 /*
- * Makes this process a writer for the rest of its life. False, with errno: it is none, and the functions
- * that write do nothing. They never block, and a line that cannot be written is lost.
+ * Makes this process a writer of the event log. Returns false with errno on failure, and the functions that
+ * write then do nothing. Those functions never block, and a line that cannot be written is lost.
  */
 bool event_log_open(enum event_log_role role);
 
 /* Stops being a writer, and waits up to a second for the disk. Call it before a clean exit. */
 void event_log_close(void);
 
+/* Each of these writes one of the lines that are listed at the top of this file. */
 void event_log_members(const uint32_t *ids, uint32_t count);
 void event_log_quorum(bool quorate);
 void event_log_stopped(void);
 void event_log_exited(void);
 void event_log_arbiter_closed(void);
-void event_log_vote(bool has_vote, const char *why); /* "": not known */
+void event_log_vote(bool has_vote, const char *why); /* `why` is "" if unknown */
 
 /* Returns whether another process writes the event log now. */
 bool event_log_has_writer(void);
 
 /*
- * Offers to write the service log, and returns whether this process is its writer now. The device goes first.
+ * Offers to write the service log, and returns whether this process is the writer. The device has priority.
  */
 bool event_log_become_services_writer(enum event_log_role role);
 
@@ -87,7 +91,7 @@ void event_log_close_services(void);
 /* Returns whether any process writes the service log now. */
 bool event_log_has_services_writer(void);
 
-/* Returns when the first writer of this boot started, in milliseconds since 1970; 0: none has. */
+/* Returns when the first writer since boot started, in milliseconds since 1970, or 0 if none has. */
 int64_t event_log_boot_ms(void);
 
 #endif

@@ -18,7 +18,7 @@ struct decoder {
     json_t *indices;
 };
 
-/* Returns the index of the service's summary, which is added if necessary; SERVICES_NO_INDEX without room. */
+/* Finds or adds the service's summary. Returns its index, or SERVICES_NO_INDEX if there is no room. */
 static uint32_t find_summary(struct decoder *decoder, const char *name)
 {
     struct services_report *report = decoder->report;
@@ -143,7 +143,7 @@ static bool add_issue(json_t *json, struct decoder *decoder)
     return true;
 }
 
-/* Adds a service whose state is unknown. Too many are no error: the weight must not be lost over them. */
+/* Adds a service whose state is unknown. Overflow is ignored, since an error would discard the weight too. */
 static bool add_unseen(json_t *json, struct decoder *decoder)
 {
     if (json_is_string(json))
@@ -187,7 +187,7 @@ static bool add_failure(json_t *json, struct decoder *decoder)
     return true;
 }
 
-/* Reads the lists of nodes and services. Returns the list that is not valid, or NULL. */
+/* Reads the lists of nodes and services. Returns NULL, or the description of the first invalid list. */
 static const char *read_lists(json_t *root, struct decoder *decoder)
 {
     static const struct {
@@ -217,7 +217,7 @@ static const char *read_lists(json_t *root, struct decoder *decoder)
     return NULL;
 }
 
-/* Reads the configured names. Too many are no error, because the weight must not be lost over them. */
+/* Reads the configured names. Overflow is ignored, since an error would discard the node's weight too. */
 static bool read_configured(json_t *object, struct services_report *report)
 {
     const char *name;
@@ -280,7 +280,7 @@ static bool read_forecast(json_t *root, struct services_report *report)
     return true;
 }
 
-/* Returns the part that is not valid, or NULL. */
+/* Decodes the whole report. Returns NULL, or the description of the first invalid part. */
 static const char *read_report(json_t *root, struct decoder *decoder)
 {
     struct services_report *report = decoder->report;
@@ -318,7 +318,7 @@ void services_decode(const void *text, size_t size, struct services_report *repo
     struct decoder decoder = {report, json_object()};
     const char *invalid;
 
-    /* The lists are large and mostly unused, so their pages stay untouched. */
+    /* Clear only the fields before the lists, which are large and mostly unused, to save memory pages. */
     memset(report, 0, offsetof(struct services_report, nodes));
     invalid = read_report(root, &decoder);
     json_decref(decoder.indices);

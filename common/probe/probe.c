@@ -17,12 +17,16 @@
 #include "common/probe/service_log.h"
 #include "common/probe/tracker.h"
 
-/* The pause is this many times the probe's processor time. The daemons that it asks need some too. */
+/*
+ * The pause is this multiple of the probe's CPU time, with a margin for the daemons that the probe queries.
+ */
 #define PAUSE_FACTOR 200
 #define PAUSE_MS_MAX 60000
 #define OVERDUE_MS 2000
 
-/* After so long without an answer, a service that is pending again may have worked in between. */
+/*
+ * The tracker's record is discarded after this long without an answer: a service may have worked meanwhile.
+ */
 #define GAP_MS 900000
 
 /*
@@ -30,7 +34,7 @@
  */
 #define RECENT SERVICES_DIRECTORY "/services"
 
-/* The times are monotonic. */
+/* The header of the file RECENT. The answer is valid until until_ms. Both times are monotonic. */
 struct header {
     uint64_t answered_ms, until_ms, answer_size;
 };
@@ -90,7 +94,7 @@ static struct header read_recent(struct q_buf *file)
     return header.answer_size <= file->size - sizeof(header) ? header : (struct header){0};
 }
 
-/* Applies the tracker's saved record to an answer of this time. Returns the updated record. */
+/* Applies the tracker's saved record to a report from the time `answered_ms`. Returns the updated record. */
 static json_t *track(const struct q_buf *file, struct header saved, struct services_report *report,
                      uint64_t answered_ms)
 {
@@ -123,7 +127,8 @@ bool services_probe_recall(struct services_report *report)
 
 /*
  * Decodes what the probe has just printed, or why it has failed. Returns the tracker's next record. The
- * answer is dated at the probe's start, so that a slow probe does not prove a service with an old status.
+ * answer is dated at the probe's start, or a slow probe would make a service seem to have run for longer than
+ * was observed.
  */
 static json_t *take_answer(struct capture *run, enum q_err err, uint64_t start_ms,
                            struct services_report *report)

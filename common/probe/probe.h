@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Runs the services probe for the device and for quorate. That is the administrator's executable if there
- * is one, and otherwise quorate-services. Whatever goes wrong ends up in report->problem.
+ * Runs the services probe for the device and for quorate. The probe is the administrator's executable if
+ * there is one, and otherwise quorate-services. Whatever goes wrong ends up in report->problem.
  */
 #ifndef QUORATE_COMMON_PROBE_PROBE_H
 #define QUORATE_COMMON_PROBE_PROBE_H
@@ -20,16 +20,20 @@
 #define SERVICES_FORECAST_TIMEOUT_MS 600000
 
 /*
- * Blocks for up to `timeout_ms`, or until `cancel_fd` (-1: none) is hung up, and then kills all processes
- * of the probe. Returns the milliseconds to pause before the next run, which limits the processor time.
- * If a shorter timeout than the usual one runs out, a recent answer takes the place of this one.
+ * Runs the probe. Blocks for up to `timeout_ms`, or until `cancel_fd` (-1 for none) is hung up, and then
+ * kills all processes of the probe. If a timeout below SERVICES_PROBE_TIMEOUT_MS expires, a recent saved
+ * answer is used instead. Returns the milliseconds to pause before the next run, which limits the CPU load.
  */
 uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_report *report);
 
-/* Runs it with a new forecast, which is slow. `question` is "failure", "doctor" or "shutdown". */
+/*
+ * Runs the probe and asks for a new forecast, which is slow. `question` is "failure", "doctor" or "shutdown".
+ */
 void services_probe_forecast(const char *question, uint64_t timeout_ms, struct services_report *report);
 
-/* Gets the latest answer that any process here got. False if there is none, or the next one is overdue. */
+/*
+ * Loads the latest answer that any local process has saved. Returns false if there is none, or it is stale.
+ */
 bool services_probe_recall(struct services_report *report);
 
 /*

@@ -10,7 +10,7 @@
 /* A writer that has had no answer for this long was stalled. The probe pauses for a minute at most. */
 #define STALL_MS 90000
 /*
- * During an outage, one failure a minute is enough. A night of restarts must not push out its own beginning.
+ * During an outage, log one failure a minute at most, or a restart loop would evict the outage's first lines.
  */
 #define FAILURE_PAUSE_S 60
 #define FIELDS_SIZE (2 * SERVICES_TEXT_SIZE)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Turns the probe's answers into the lines of the service log (common/os/event_log.h). Pure.
+ * Turns the probe's answers into the lines of the service log (common/os/event_log.h). Does no I/O.
  *
  * Each line starts with the time in milliseconds since 1970 and a blank. Tabs separate the other fields.
  *
@@ -12,7 +12,7 @@
  *   TIME failed SERVICE NODE WHEN   the manager has noticed a failure at WHEN, in seconds since 1970
  *
  * The manager itself is logged as a service too, because it is an outage if it runs on no node. Lines may
- * repeat what earlier ones have said. The log knows nothing of silences.
+ * repeat what earlier ones have said. Silenced services are logged too.
  */
 #ifndef QUORATE_COMMON_PROBE_SERVICE_LOG_H
 #define QUORATE_COMMON_PROBE_SERVICE_LOG_H
@@ -33,7 +33,7 @@ struct service_log {
     size_t size;
 };
 
-/* Appends the lines that follow from a tracked report. `now_ms` is monotonic, `wall_ms` counts from 1970. */
+/* Appends the log lines for a report after tracker_step(). `now_ms` is monotonic; `wall_ms` is Unix time. */
 void service_log_step(struct service_log *log, const struct services_report *report, bool quorate,
                       uint64_t now_ms, int64_t wall_ms, struct q_buf *lines);
 

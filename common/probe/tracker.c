@@ -25,7 +25,7 @@
 #include <sys/param.h>
 
 #define PENDING_MS (SERVICES_PENDING_S * INT64_C(1000))
-/* A monitor needs some time to run, and its result to reach every node. */
+/* The time allowed for a monitor operation to run, and for its result to reach every node. */
 #define MONITOR_MARGIN_S 10
 /* The first monitor normally follows the start at once, but another service's slow action can delay it. */
 #define FIRST_MONITOR_S 60
@@ -50,7 +50,7 @@ struct notes {
 struct step {
     struct services_report *report;
     const json_t *record;
-    /* One for each summary of the report. */
+    /* An array that is indexed like report->summaries. */
     struct notes *notes;
     int64_t now_ms, wall_s;
     /* Since when a service that is pending for the first time in this answer has been waiting. */
@@ -80,7 +80,7 @@ static void set_flag(json_t *object, const char *key)
     json_object_set_new(object, key, json_true());
 }
 
-/* Returns the member that is an object itself, and adds it if necessary. */
+/* Returns the nested object under `key`, and creates it if necessary. */
 static json_t *child(json_t *object, const char *key)
 {
     if (!has(object, key))
@@ -151,12 +151,12 @@ static void note_failure(struct step *step, const struct service_failure *failur
     notes->failed_nodes |= services_node_bit(failure->node);
     if (notes->new_failure == NULL || failure->time > notes->new_failure->time) {
         notes->new_failure = failure;
-        /* An old failure may have been followed by a good run, so it begins no series at its own time. */
+        /* An old failure may have been followed by a good run, so a series of failures starts only now. */
         notes->new_failure_ms = age_ms < PENDING_MS ? step->now_ms - age_ms : step->now_ms;
     }
 }
 
-/* Applies rules 2 and 4 to a failure that has interrupted the whole service. */
+/* Applies rules 2 and 4 of tracker.h to a failure that has interrupted the whole service. */
 static void count_failure(const struct step *step, const struct notes *notes)
 {
     json_t *entry = notes->entry;
@@ -170,7 +170,7 @@ static void count_failure(const struct step *step, const struct notes *notes)
     set_node(step, entry, "failed_on", notes->new_failure->node);
 }
 
-/* ---- proof ---- */
+/* ---- proving that a service works ---- */
 
 static int64_t time_to_prove_ms(const json_t *entry, const struct service *instance)
 {
@@ -258,7 +258,7 @@ static void follow_issue(struct step *step, struct service *issue)
     }
     if (issue->cause == CAUSE_UNPLACED && !step->report->summaries[issue->summary].has_failure)
         end_series_of_failures(entry);
-    /* If the manager has given up, its next attempt gets the full time. */
+    /* The manager has given up. Reset the pending time, so that its next attempt starts from zero. */
     if (!service_is_pending(issue)) {
         end_wait(entry);
         return;
@@ -310,7 +310,7 @@ static void follow_operation(struct step *step, const struct service *instance)
         set_flag(notes->entry, "is_forfeited");
 }
 
-/* Adds the time since the previous answer to the service's wait for an operation, if rule 4 allows that. */
+/* Adds the time since the previous answer to the service's wait for an operation (rule 4 in tracker.h). */
 static void count_wait(struct step *step, uint32_t index)
 {
     struct service_summary *service = &step->report->summaries[index];
@@ -357,8 +357,8 @@ static void report_waits(struct step *step, uint32_t index)
 /* ---- one step ---- */
 
 /*
- * Returns when a wait that is new in this answer has begun. A service was already waiting while no manager
- * ran. But if that has become an outage, the manager that has now been started gets its full time.
+ * Returns the start time for a service that is newly pending in this answer. The time in which no manager ran
+ * counts as waiting. But if that time was long enough to be an outage itself, the wait starts anew.
  */
 static int64_t start_of_wait(const json_t *entries, const char *manager, int64_t now_ms)
 {

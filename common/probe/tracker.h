@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Follows the services from one answer of the probe to the next. Pure.
+ * Follows the services from one answer of the probe to the next. Does no I/O.
  *
  * A probe sees only one moment, and at nearly any moment Pacemaker lists a service that dies after each start
  * as started. It also forgets failures, after a cleanup, a restart or the failure-timeout. So whoever runs

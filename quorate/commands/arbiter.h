@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the commands share that manage an arbiter's clusters. On failure, `why` says what is wrong. */
+/* Helpers for the commands that manage an arbiter's clusters. On failure, `why` says what is wrong. */
 #ifndef QUORATE_QUORATE_COMMANDS_ARBITER_H
 #define QUORATE_QUORATE_COMMANDS_ARBITER_H
 
@@ -13,8 +13,8 @@ enum q_err setup_check_names(const struct enrol_options *enrol, const char *cons
                              struct q_failure *why);
 
 /*
- * Gets the running arbiter's status; errors as for daemon_ask_json. In any case, *place becomes the one of
- * the two usual stores that the arbiter uses, or would use.
+ * Fetches the running arbiter's status, with the errors of daemon_ask_json(). Even on failure, sets *place to
+ * the default certificate store (NSS or PEM) that the arbiter uses or would use.
  */
 enum q_err setup_find_arbiter(const struct setup_options *options, json_t **status, struct certs_place *place,
                               struct q_failure *why);

@@ -23,7 +23,8 @@
 #define UNIT "corosync-qdevice"
 #define STAGED CERTS_NODE_PARENT "/staged"
 #define ANNOUNCE_MS 2000
-#define RELOAD_AGAIN_MS 3000 /* corosync refuses a reload while the ring changes */
+/* The pause before another attempt to reload. Corosync refuses a reload while the ring changes. */
+#define RELOAD_AGAIN_MS 3000
 
 /* ---- the certificate ---- */
 
@@ -113,7 +114,10 @@ static enum q_err set_master_wins(struct change *change, bool is_on, struct q_fa
     return Q_OK;
 }
 
-/* When the device stops, it passes this on, and the arbiter does not miss the cluster. */
+/*
+ * Tells the device that the cluster is leaving its arbiter. The device passes this on when it stops, so that
+ * the arbiter does not report the cluster as vanished.
+ */
 static void announce_leaving(const struct change *change)
 {
     static const char request[] = "leaving\n";
@@ -136,7 +140,7 @@ static enum q_err stop_device(struct change *change, struct q_failure *why)
     if (change->request.action == CONF_LEAVE || change->request.replace)
         announce_leaving(change);
     err = unit_control("stop", UNIT, why);
-    /* A node may leave although the device is no longer installed. */
+    /* `quorate leave` must also succeed if the device's unit is no longer installed. */
     return err != Q_OK && !change->new_device.is_active && !unit_is_active(UNIT) ? Q_OK : err;
 }
 
@@ -150,7 +154,10 @@ static enum q_err start_device(struct change *change, struct device_state wanted
     return err;
 }
 
-/* An enabled device would start corosync at boot, which many administrators have switched off on purpose. */
+/*
+ * Returns the state that the device's unit should have after the change. An enabled device starts corosync at
+ * boot, so it is not newly enabled where the administrator has switched that off.
+ */
 static struct device_state wanted_device(const struct change *change, bool was_interrupted)
 {
     struct device_state wanted = {.is_active = true, .is_connected = true};
@@ -204,13 +211,17 @@ static enum q_err write_new(struct change *change, const struct rollout *rollout
 {
     enum q_err err = install(&change->new_identity, why);
 
-    change->has_installed_identity = true; /* after an error, perhaps in part */
+    /* Set this even after an error, because a part may have been installed. */
+    change->has_installed_identity = true;
     if (err != Q_OK || (change->file.is_shared && !rollout_is_leader(rollout)))
         return err;
     return conf_file_commit(&change->file, why);
 }
 
-/* An old certificate that is invalid cannot be installed. If it was in use, the last stage fails. */
+/*
+ * Restores the old certificate and corosync.conf. An invalid certificate cannot be reinstalled, which is only
+ * printed here. If it was in use, the final verification fails.
+ */
 static enum q_err write_old(struct change *change, struct q_failure *why)
 {
     if (change->has_installed_identity && install(&change->old_identity, why) != Q_OK)
@@ -244,7 +255,9 @@ enum q_err change_step_back(struct change *change, struct q_failure *why)
     return start_device(change, change->old_device, why);
 }
 
-/* One reload reaches all nodes, so the others give the leader some time. */
+/*
+ * Makes corosync reload. One reload reaches all nodes, so nodes other than the leader wait before they try.
+ */
 static enum q_err reload(struct change *change, const struct rollout *rollout, const struct core_facts *core,
                          struct q_failure *why)
 {
@@ -287,16 +300,15 @@ enum q_err change_follow_up(struct change *change, struct rollout *rollout, cons
         return q_fail(why, Q_ERR_AGAIN,
                       "Proxmox has not updated " COROSYNC_CONF "; journalctl -u pve-cluster shows why.");
     case ROLLOUT_LOADED:
-        /*
-         * Reload only if there is something to take back. The undo may be due to another node's pending edit.
-         */
+        /* An undo avoids a needless reload, which could activate another node's pending edit. */
         if (is_undoing && plan_is_loaded(&facts->core, &change->old_running))
             return Q_OK;
         if (!plan_is_loaded(&facts->core, to_load))
             return reload(change, rollout, &facts->core, why);
         if (is_undoing || !change->needs_vote || !change->stops_device)
             return Q_OK;
-        rollout->own.cannot_undo = true; /* the old configuration has no quorum without the device */
+        /* Once the device is stopped, the old configuration would have no quorum. */
+        rollout->own.cannot_undo = true;
         return stop_device(change, why);
     default:
         if (!is_undoing && change->request.action == CONF_JOIN && !change->stops_device &&

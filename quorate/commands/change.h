@@ -16,46 +16,51 @@ struct device_state {
 };
 
 struct change {
-    /* The caller fills these in. */
+    /* The caller fills in the fields from here to key_has_changed. */
     struct conf_request request;
     struct conf_file file;
     bool stops_device;
-    char key[ENROLLEE_KEY_SIZE]; /* describe_key() at the time of the check */
-    bool key_has_changed;        /* gather_key_has_changed() at that time */
+    /* The result of describe_key() when the change was first checked. */
+    char key[ENROLLEE_KEY_SIZE];
+    /* The result of gather_key_has_changed() when the change was first checked. */
+    bool key_has_changed;
 
-    struct certs_identity old_identity, new_identity; /* without a new certificate, both are empty */
+    /* The node's certificates before and after the change. Both are empty if it gets no new certificate. */
+    struct certs_identity old_identity, new_identity;
     struct device_state old_device, new_device;
     struct config_file_facts old_running;
-    bool needs_vote; /* for quorum; then the device keeps running until corosync has reloaded */
+    /* Quorum depends on the device's vote, so the device keeps running until corosync has reloaded. */
+    bool needs_vote;
     bool has_set_master_wins, has_installed_identity, has_started_device;
     unsigned reloads;
 };
 
-/* Gets a certificate if the arbiter does not accept the present one. It is kept aside until the commit. */
+/* Enrols if the arbiter rejects the present certificate. The new certificate is staged until the commit. */
 enum q_err change_stage_certificate(struct change *change, const struct facts *facts, struct q_failure *why);
 
 /*
  * Repeats the check for pending edits, if the rollout will reload. Another node may need a reload although
- * this one does not, and the files may change while the command waits. Q_ERR_BUSY: see pending_check.
+ * this one does not, and the files may change while the command waits. Fails as pending_check() does.
  */
 enum q_err change_check_pending(const struct change *change, const struct rollout *rollout,
                                 const struct facts *facts, struct q_failure *why);
 
-/* Does what leads to the stage after rollout->own.stage. */
+/* Performs the action that takes this node from rollout->own.stage to the next stage. */
 enum q_err change_act(struct change *change, const struct rollout *rollout, const struct facts *facts,
                       struct q_failure *why);
 
 /*
- * Checks whether the stage is reached. Call it after change_act until it returns Q_OK. Q_ERR_AGAIN: not yet,
- * and `why` says what is missing. Anything else is a failure. It may set rollout->own.cannot_undo.
+ * Checks whether the next stage has been reached. Call it after change_act() until it returns Q_OK.
+ * Q_ERR_AGAIN means not yet, and `why` says what is missing. Any other result is a failure. The call may set
+ * rollout->own.cannot_undo.
  */
 enum q_err change_follow_up(struct change *change, struct rollout *rollout, const struct facts *facts,
                             struct q_failure *why);
 
-/* Reverts the step from STAGED to STOPPED. */
+/* Goes back from ROLLOUT_STOPPED to ROLLOUT_STAGED, by restoring the previous state of the device. */
 enum q_err change_step_back(struct change *change, struct q_failure *why);
 
-/* Deletes the staged certificate. Until then, a repeated command needs no new code. */
+/* Deletes the staged certificate. While that exists, repeating the command needs no new enrolment code. */
 void change_clean_up(const struct change *change);
 
 void change_fini(struct change *change);

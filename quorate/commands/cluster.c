@@ -17,8 +17,10 @@
 #define LOOK_MS 200
 #define LONG_LOOK_MS 1000
 #define LONG_WAIT_MS 86400000
-#define TELL_MS 3600000 /* how long a failed command stays, to tell nodes on which it is run later */
-#define VOTE_MS 25000   /* a new arbiter may withhold its first vote for 19 s */
+/* How long a failed command keeps running, to report its failure to nodes where it is started later. */
+#define TELL_MS 3600000
+/* How long to wait for the vote. A new arbiter may withhold its first vote for 19 s. */
+#define VOTE_MS 25000
 #define NAMES_SIZE 512
 
 struct run {
@@ -32,9 +34,11 @@ struct run {
     bool has_begun;              /* this run has started to change the node */
     bool is_unfinished;          /* this node has neither the old state nor the new one */
     bool is_detached;
-    struct q_failure problem;     /* of the latest action, or why it has not taken effect yet */
-    char cause[FACTS_WHY_SIZE];   /* of the undo */
-    char waiting[FACTS_WHY_SIZE]; /* the latest line about whom it waits for */
+    /* Why the latest action has failed, or has not taken effect yet. */
+    struct q_failure problem;
+    char cause[FACTS_WHY_SIZE]; /* why the change is undone */
+    /* The latest line that was printed about the nodes that this run waits for. */
+    char waiting[FACTS_WHY_SIZE];
 };
 
 /* ---- sentences ---- */
@@ -57,7 +61,7 @@ static void name_awaited(const struct run *run, char names[NAMES_SIZE])
             words_add(names, NAMES_SIZE, "%s%s", names[0] != '\0' ? ", " : "", name_of(run, peer));
 }
 
-/* What has gone wrong on other nodes. Each sentence is followed by a space. */
+/* Writes what has gone wrong on other nodes. Each sentence is followed by a space. */
 static void describe_peers(const struct run *run, char text[FACTS_WHY_SIZE])
 {
     const struct rollout *rollout = &run->rollout;
@@ -96,7 +100,7 @@ static void look(struct run *run)
     gather_free(facts);
 }
 
-/* A node that returns before anything has changed must take part too. */
+/* Requires all present members to take part, including one that has returned since the first check. */
 static void require_members(struct rollout *rollout, const struct core_facts *core)
 {
     for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
@@ -144,7 +148,9 @@ static void observe(struct run *run)
 
 static void record(struct run *run, enum change_state state, const char *detail)
 {
-    /* Until this run takes over, the command that has to be repeated is the interrupted one. */
+    /*
+     * Until this run has changed anything, keep naming the earlier, interrupted command as the one to repeat.
+     */
     const char *command =
         run->is_unfinished && !run->has_begun ? run->earlier.command : run->rollout.own.command;
 
@@ -178,7 +184,10 @@ static void act(struct run *run)
         fail(run);
 }
 
-/* The record goes before the last report, after which the other runs exit and cannot help a repeated one. */
+/*
+ * Removes the record once the change is verified. This must precede the last report to the other nodes: they
+ * exit after it, and could then not take part if the command had to be repeated.
+ */
 static void advance(struct run *run)
 {
     if (run->rollout.own.stage != ROLLOUT_VERIFIED)
@@ -250,7 +259,7 @@ static void wait_long(struct run *run)
         puts(line);
 }
 
-/* Returns the step that has ended the rollout. */
+/* Runs the rollout to its end, and returns the step that has ended it. */
 static enum rollout_step roll_out(struct run *run)
 {
     static void (*const steps[])(struct run *) = {
@@ -351,7 +360,10 @@ static void explain(struct run *run, enum rollout_step end, struct q_failure *wh
     (void)q_fail(why, Q_ERR_IO, "%s%s", run->cause, state);
 }
 
-/* Otherwise a node on which the command is run later would wait for this one, without knowing why. */
+/*
+ * Keeps reporting the failure from the background. Otherwise, a node on which the command is run later would
+ * wait for this node without knowing why.
+ */
 static void tell_failure(struct run *run, const struct q_failure *why)
 {
     uint64_t until_ms = clock_monotonic_ms() + TELL_MS;
@@ -392,13 +404,13 @@ static enum q_err conclude(struct run *run, enum rollout_step end, struct q_fail
 enum q_err cluster_change(struct change *change, const char *command, const struct facts *checked,
                           const struct setup_options *options, struct q_failure *why)
 {
-    static struct run run; /* large */
+    static struct run run; /* static because it is large */
     struct rollout_report *own = &run.rollout.own;
 
     run.change = change;
     run.options = options;
     run.checked = &checked->core;
-    /* The other nodes are told if the file cannot be written. After a mistyped code they keep waiting. */
+    /* A write error is reported to the other nodes. A mistyped code is not, so they wait for another try. */
     if (conf_file_stage(&change->file, &run.problem) != Q_OK)
         fail(&run);
     else if (change->request.action == CONF_JOIN && change_stage_certificate(change, checked, why) != Q_OK)
@@ -412,7 +424,7 @@ enum q_err cluster_change(struct change *change, const char *command, const stru
     run.rollout.own_id = checked->core.own_id;
     require_members(&run.rollout, run.checked);
     own->stage = ROLLOUT_STAGED;
-    /* Reloading the old file leads back only if that is what corosync was running with. */
+    /* Reloading the old file undoes the change only if corosync was running with that file's values. */
     own->cannot_undo =
         run.is_unfinished || plan_digest(&change->file.old_values) != plan_digest(&checked->core.running);
     SAY(own->digest, "%" PRIx64,

@@ -12,7 +12,8 @@
  * are not waited for.
  *
  * Blocks. If it has to wait for other nodes, the process exits with EXIT_WAITING, and the function
- * returns in the background (job.h). Q_ERR_AGAIN: the change is made, but a node lacks the arbiter's vote.
+ * returns in the background (job.h). Returns Q_ERR_AGAIN if the change is made, but a node lacks the
+ * arbiter's vote.
  */
 enum q_err cluster_change(struct change *change, const char *command, const struct facts *checked,
                           const struct setup_options *options, struct q_failure *why);

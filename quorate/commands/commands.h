@@ -14,7 +14,7 @@
 
 #include "common/base/err.h"
 
-/* The statuses 0 to 2 are a command's answer. */
+/* Exit statuses. The statuses 0 to 2 are reserved for a command's own result. */
 #define EXIT_NOT_DONE 3
 #define EXIT_WAITING 4
 
@@ -22,21 +22,23 @@
 #define SERVE_USER "quorate"
 
 struct setup_options {
-    const char *host;       /* invite: how nodes reach this arbiter; NULL: guess */
-    uint32_t port;          /* 0: the default */
-    const char *stale_node; /* join: the value of that setting; NULL: choose by the services */
+    /* For `invite`: the address at which nodes reach this arbiter, or NULL to guess it. */
+    const char *host;
+    uint32_t port; /* 0 selects the default port */
+    /* For `join`: the value of stale_node, or NULL to choose it by the cluster's services. */
+    const char *stale_node;
     bool yes, force, dry_run, replace, wait, two_node;
-    uint32_t timeout_ms; /* for an answer from a daemon */
+    uint32_t timeout_ms; /* how long to wait for a daemon's answer */
 };
 
-/* The options of invite, revoke and enrol. NULL: not given. */
+/* The options of invite, revoke and enrol. A string is NULL if its option was not given. */
 struct enrol_options {
     const char *identity, *expires, *cluster, *node;
     bool another, pem;
 };
 
 struct serve_options {
-    const char *listen; /* ADDRESS:PORT, an IPv6 address in brackets */
+    const char *listen; /* ADDRESS:PORT, with an IPv6 address in brackets */
     const char *user;   /* the user of the HTTP process */
     bool is_public;     /* other hosts may connect */
 };
@@ -47,7 +49,7 @@ struct notify_options {
 
 /* A parsed command line. */
 struct call {
-    uint32_t timeout_ms; /* for an answer from a daemon */
+    uint32_t timeout_ms; /* how long to wait for a daemon's answer */
     bool json, help;
     const char *data;         /* the data directory, or NULL */
     const char *const *words; /* the command and its arguments, then NULL */
@@ -56,24 +58,25 @@ struct call {
     struct serve_options serve;
     struct enrol_options enrol;
     struct notify_options notify;
-    int exit_status; /* for Q_OK; a command whose status is its answer sets it */
+    /* The exit status if the command returns Q_OK. Commands that report a result through it set it. */
+    int exit_status;
 };
 
 typedef enum q_err command_function(struct call *call, struct q_failure *why);
 
-/* On any host. */
+/* The commands for any host. */
 command_function run_silence, run_unsilence, run_watch, run_notify, run_serve, run_report;
 
-/* On the arbiter. */
+/* The commands for the arbiter's host. */
 command_function run_arbiter, run_invite, run_revoke, run_forget, run_log, run_backup, run_restore;
 
-/* On a node. */
+/* The commands for a cluster node. */
 command_function run_enrol, run_cancel;
 
 /*
- * On a node, and able to end with Q_ERR_AGAIN: the change is made, but a vote or quorum is still missing. If
- * join, leave or set has to wait for other nodes, the process forks: the parent exits with EXIT_WAITING, and
- * the call returns in the child (cluster.h).
+ * These commands for a node may return Q_ERR_AGAIN, which means that the change is made, but a vote or quorum
+ * is still missing. If join, leave or set has to wait for other nodes, the process forks: the parent exits
+ * with EXIT_WAITING, and the call returns in the child (cluster.h).
  */
 command_function run_join, run_leave, run_set, run_confirm_off;
 

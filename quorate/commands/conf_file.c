@@ -20,8 +20,10 @@
 #include "quorate/gather/gather.h"
 #include "quorate/programs.h"
 
-#define LOCK_EXPIRY_MS 150000 /* Proxmox breaks a lock after two minutes, if asked to */
-#define LOCK_COMMIT_MS 10000  /* the devices may be stopped by now */
+/* How long staging waits for Proxmox's lock. On request, Proxmox breaks a lock after two minutes. */
+#define LOCK_EXPIRY_MS 150000
+/* The commit waits less long for the lock, because the devices may be stopped by then. */
+#define LOCK_COMMIT_MS 10000
 #define LOCK_POLL_MS 500
 
 static enum q_err fail(struct q_failure *why, const char *verb, const char *path)
@@ -58,7 +60,7 @@ enum q_err conf_file_plan(struct conf_file *file, const struct conf_request *req
         return q_fail(why, Q_ERR_IO,
                       "This node has " PROXMOX
                       ", but no corosync.conf in it. Run systemctl start pve-cluster.");
-    /* Elsewhere, a node would refuse to start with the old version while the files are being edited. */
+    /* Raise config_version only on Proxmox. Elsewhere, a node that still had the old one could not start. */
     for_file.raise_version = file->is_shared;
     err = read_text(file->path, &file->old, why);
     if (err == Q_OK)
@@ -122,7 +124,7 @@ static void unlock(const struct conf_file *file)
 
 /* ---- writing ---- */
 
-/* Without a name, this is a rehearsal: the text is written and removed again. */
+/* Atomically replaces the file `name`. If `name` is NULL, only writes a test file and removes it again. */
 static bool replace_at(int directory, const char *name, const struct q_buf *text, const struct stat *like)
 {
     const char *temporary = name != NULL ? "corosync.conf.quorate-new" : "corosync.conf.quorate-test";
@@ -140,7 +142,7 @@ static bool replace_at(int directory, const char *name, const struct q_buf *text
 
 enum mode { REHEARSE, REPLACE };
 
-/* Follows a link at `path`. The result has the owner and mode of `model`. */
+/* Writes `text` to `path`, following symbolic links. The file gets the owner and mode of the file `model`. */
 static enum q_err write_text(const char *path, const char *model, const struct q_buf *text, enum mode mode,
                              struct q_failure *why)
 {
@@ -152,7 +154,7 @@ static enum q_err write_text(const char *path, const char *model, const struct q
 
     if (realpath(path, real) == NULL)
         snprintf(real, sizeof(real), "%s", path);
-    else if (access(real, W_OK) != 0) /* immutable, or on a read-only mount of its own */
+    else if (access(real, W_OK) != 0) /* the file is immutable, or is a read-only mount */
         return fail(why, "write", path);
     snprintf(parent, sizeof(parent), "%s", real);
     directory = open(dirname(parent), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -165,7 +167,7 @@ static enum q_err write_text(const char *path, const char *model, const struct q
     return err;
 }
 
-/* On Proxmox too, the node's own file must be writable. Taking the lock proves that the shared one is. */
+/* On Proxmox, taking the lock proves that the shared file is writable. The local copy is tested too. */
 enum q_err conf_file_stage(const struct conf_file *file, struct q_failure *why)
 {
     enum q_err err;

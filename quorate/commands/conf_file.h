@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync.conf on disk, for `quorate join`, `leave` and `set`. All functions block. */
+/* Changes corosync.conf on disk, for `quorate join`, `leave` and `set`. All functions block. */
 #ifndef QUORATE_QUORATE_COMMANDS_CONF_FILE_H
 #define QUORATE_QUORATE_COMMANDS_CONF_FILE_H
 
@@ -14,7 +14,8 @@ struct conf_file {
     struct q_buf old;
     struct conf_edit edit;
     struct config_file_facts old_values, new_values;
-    char backup[sizeof(COROSYNC_CONF) + 32]; /* "" until conf_file_commit has changed the file */
+    /* The path of the old file's copy. It is "" until conf_file_commit() has changed the file. */
+    char backup[sizeof(COROSYNC_CONF) + 32];
 };
 
 bool conf_file_is_proxmox(void);
@@ -26,10 +27,10 @@ bool conf_file_is_proxmox(void);
 enum q_err conf_file_plan(struct conf_file *file, const struct conf_request *request, struct q_failure *why);
 void conf_file_fini(struct conf_file *file);
 
-/* Has corosync test the file, and rehearses the commit. Leaves nothing behind. */
+/* Checks the present file with `corosync -t`, and tests that the new text can be written. Changes nothing. */
 enum q_err conf_file_stage(const struct conf_file *file, struct q_failure *why);
 
-/* Fails with Q_ERR_BUSY if somebody else has edited the file since conf_file_plan. So do the next two. */
+/* Fails with Q_ERR_BUSY if the file was edited since conf_file_plan(). Commit and undo also check this. */
 enum q_err conf_file_check(const struct conf_file *file, struct q_failure *why);
 
 /*

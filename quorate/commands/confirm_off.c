@@ -18,8 +18,12 @@
 #include "quorate/logic/words/words.h"
 
 #define POLL_MS 100
-#define ANSWER_MS 15000 /* for the arbiter and the disk */
-#define QUORUM_MS 15000 /* a node that has just connected waits for up to 10 s (qnetd/logic/arrival.c) */
+/* How long to wait for the device, which may have to wait for the arbiter and the disk. */
+#define ANSWER_MS 15000
+/*
+ * How long to wait for quorum. The arbiter may delay a newly connected node by 10 s (qnetd/logic/arrival.c).
+ */
+#define QUORUM_MS 15000
 #define FENCING_MS 20000
 #define FENCING_POLL_MS 1000
 
@@ -33,7 +37,7 @@ static void print_wrapped(const char *text)
     q_buf_fini(&out);
 }
 
-/* Sends the device a request. Q_ERR_AGAIN: the outcome is not known yet. */
+/* Sends a request to the device. Returns Q_ERR_AGAIN if the outcome is not known yet. */
 static enum q_err ask_device(const char *request, struct q_failure *why)
 {
     struct control_answer answer;
@@ -85,7 +89,7 @@ static const struct services_node *find_unclean(void)
     return NULL;
 }
 
-/* Quorum is not enough for Pacemaker, which does not take our word that a node is off. */
+/* Waits for Pacemaker to fence the missing nodes. Quorum alone does not make it recover their services. */
 static enum q_err wait_for_fencing(struct q_failure *why)
 {
     uint64_t until_ms = clock_monotonic_ms() + FENCING_MS;

@@ -75,7 +75,7 @@ static void add_node(const struct node_facts *node, bool is_own, struct enrollee
     }
 }
 
-/* Lists the file's nodes. Ours has a local address or, while the network is not up, the host's name. */
+/* Adds the nodes of corosync.conf. The local node is found by its address, or else by the host's name. */
 static void add_nodes_of_file(const struct q_buf *text, struct enrollee *enrollee, char name[FACTS_TEXT_SIZE])
 {
     struct conf_reader reader;
@@ -122,7 +122,7 @@ static void digest(const void *key, size_t size, char text[ENROLLEE_KEY_SIZE])
         snprintf(text + 2 * i, 3, "%02x", bytes[i]);
 }
 
-/* A key that the ring does not use may differ between its nodes. */
+/* Without crypto, the key is ignored, because an unused key may differ between the nodes. */
 void describe_key(const struct config_file_facts *file, const struct q_buf *text, char out[ENROLLEE_KEY_SIZE])
 {
     const char *hash = file->value[CONF_HASH], *path = file->value[CONF_KEYFILE];
@@ -142,7 +142,7 @@ void describe_key(const struct config_file_facts *file, const struct q_buf *text
     certs_buf_clean(&key);
 }
 
-/* ---- all of it ---- */
+/* ---- entry points ---- */
 
 uint16_t describe_arbiter_port(const struct facts *facts, const char *host)
 {

@@ -25,8 +25,8 @@ static enum q_err test_connection(const struct join_params *params, struct conne
 }
 
 /*
- * The code comes from standard input, because every user can see a program's arguments. `is_accepted`: the
- * arbiter accepts the certificate that the node has now.
+ * Exchanges an enrolment code for a certificate. The code is read from standard input, because every user can
+ * see a program's arguments. `is_accepted` says that the arbiter accepts the node's present certificate.
  */
 static enum q_err redeem_code(const struct facts *facts, struct join_params params, bool is_accepted,
                               char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1], struct q_failure *why)
@@ -36,7 +36,7 @@ static enum q_err redeem_code(const struct facts *facts, struct join_params para
     enum q_err err;
 
     describe_node(facts, params.host, params.port, &enrollee, name);
-    /* A cluster that is being renamed has its vote under the old name. */
+    /* A cluster that is being renamed uses the arbiter under its old name, and not yet under the new one. */
     if (strcmp(params.cluster, facts_conf(facts)->value[CONF_CLUSTER_NAME]) != 0)
         enrollee.has_device = enrollee.is_served = false;
     enrollee.is_served |= is_accepted;
@@ -75,13 +75,13 @@ enum q_err enrol_node(const struct facts *facts, const struct enrol_request *req
         if (certs_place_exists(&place) && test_connection(&params, &result, why) == Q_OK)
             return Q_OK;
     }
-    if (result.step < CONNECT_TEST_HANDSHAKE) /* a new certificate would not help */
+    if (result.step < CONNECT_TEST_HANDSHAKE) /* failed before TLS, so a new certificate would not help */
         return Q_ERR_IO;
     err = redeem_code(facts, params, false, certified, why);
     return err == Q_OK ? test_connection(&params, &result, why) : err;
 }
 
-/* The device loads a new certificate at once, and its present arbiter may not accept that. */
+/* Asks before installing a certificate that the present arbiter may reject. The device loads it at once. */
 static enum q_err confirm_replacement(const struct setup_options *options, const struct facts *facts,
                                       const struct join_params *params, struct q_failure *why)
 {
@@ -97,7 +97,7 @@ static enum q_err confirm_replacement(const struct setup_options *options, const
     return setup_confirm(options, true, why);
 }
 
-/* Always asks for a code, and needs neither corosync nor its configuration. */
+/* Runs `quorate enrol`. It always asks for a code, and needs neither corosync nor corosync.conf. */
 enum q_err run_enrol(struct call *call, struct q_failure *why)
 {
     const struct setup_options *options = &call->setup;

@@ -14,13 +14,14 @@
 struct enrol_request {
     const char *host;
     uint16_t port;
-    bool replace;                      /* another arbiter's certificates may be replaced */
-    const struct certs_place *staging; /* receives the new certificate; NULL: the node's own store does */
+    bool replace; /* another arbiter's certificates may be replaced */
+    /* The store that receives the new certificate, or NULL for the node's own store. */
+    const struct certs_place *staging;
 };
 
 /*
- * Asks for a code, unless the arbiter already accepts the certificate in the node's store, or the one in
- * `staging`. *is_new is false in the first of these cases only. Blocks.
+ * Asks for a code and enrols, unless the arbiter already accepts the certificate in the node's store or in
+ * `staging`. Sets *is_new unless the certificate in the node's own store was accepted. Blocks.
  */
 enum q_err enrol_node(const struct facts *facts, const struct enrol_request *request, bool *is_new,
                       struct q_failure *why);

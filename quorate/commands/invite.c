@@ -21,8 +21,8 @@ struct line {
 };
 
 /*
- * The address of the default route's interface; unlike a name, it needs no DNS on the nodes. Connecting a UDP
- * socket sends nothing. Without such a route, the host's name is the best guess.
+ * Returns the address of the default route's interface; unlike a name, it needs no DNS on the nodes.
+ * Connecting a UDP socket sends nothing. Without such a route, the host's name is the best guess.
  */
 static const char *guess_host(char host[HOST_SIZE])
 {
@@ -50,7 +50,7 @@ static void print_line(void *context, const struct invitation *invitation)
 
 enum scope { SCOPE_ANY, SCOPE_ONE, SCOPE_LOOPBACK };
 
-/* What the arbiter's option -l means. Debian resolves a host's own name to a loopback address. */
+/* Classifies the arbiter's listen address (-l). Debian resolves a host's own name to a loopback address. */
 static enum scope scope_of(const char *address)
 {
     char text[NI_MAXHOST] = "";
@@ -125,7 +125,7 @@ static enum q_err check_arbiter(const struct setup_options *options, json_t **st
     return Q_OK;
 }
 
-/* A code for "n1,n2" would work on no node. Only new names are checked, so any old one can be revoked. */
+/* Rejects names such as "n1,n2", whose code would work on no node. `revoke` does not make this check. */
 static enum q_err check_single_names(const char *const *names, struct q_failure *why)
 {
     if (names[1] == NULL && strchr(names[0], ',') != NULL)

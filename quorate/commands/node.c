@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `quorate join`, `leave` and `set` up to the user's confirmation (cluster.c does the rest), and `cancel`. */
+/* Implements `quorate cancel`, and `join`, `leave` and `set` up to the confirmation. cluster.c continues. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,7 +25,7 @@ struct facts *setup_check_node(const struct setup_options *options, struct q_fai
     const struct facts *facts = gather(options->timeout_ms, GATHER_NODE);
     const char *problem = NULL;
 
-    setvbuf(stdout, NULL, _IOLBF, 0); /* other programs write in between */
+    setvbuf(stdout, NULL, _IOLBF, 0); /* keep our lines in order with those of child programs */
     words_set_columns(terminal_columns());
     if (facts == NULL)
         problem = "Cannot start the processes that ask corosync.";
@@ -81,7 +81,7 @@ static enum q_err check_version(const struct conf_file *file, const struct facts
     return Q_OK;
 }
 
-/* Without a reload, for example if only the certificate is new, pending edits stay on disk. */
+/* Checks for other edits of corosync.conf that the reload would activate, unless no reload is needed. */
 static enum q_err check_pending(struct change *change, const struct facts *facts, bool *is_risky,
                                 struct q_buf *out, struct q_failure *why)
 {
@@ -135,7 +135,7 @@ static enum q_err propose(const struct setup_options *options, struct change *ch
     return setup_confirm(options, is_risky, why);
 }
 
-/* Writes the command in a standard form, which is the same for all ways of asking for one result. */
+/* Writes the command in a canonical form, so that equivalent commands on different nodes compare equal. */
 static void name_command(const struct change *change, char command[FACTS_COMMAND_SIZE])
 {
     const struct conf_request *request = &change->request;
@@ -238,7 +238,7 @@ enum q_err run_join(struct call *call, struct q_failure *why)
     return change_node(options, &request, facts, why);
 }
 
-/* Whether the user accepts. */
+/* Explains two_node, and returns whether the user wants to set it. */
 static bool offer_two_node(const struct setup_options *options)
 {
     bool can_ask = !options->yes && !options->force && !options->dry_run && isatty(STDIN_FILENO) == 1;

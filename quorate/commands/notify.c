@@ -44,7 +44,10 @@ static bool has_own_settings(void)
     return getenv("SSL_CERT_FILE") != NULL;
 }
 
-/* A sender that is started only for a test that fails is stopped again, so the next one has new settings. */
+/*
+ * Sends a test message, through the sender if possible. If the sender was started only for this test and the
+ * test fails, it is stopped again, so that the next attempt picks up corrected settings.
+ */
 static enum q_err send_test(const struct target *target, bool has_targets, struct q_failure *why)
 {
     enum q_err err = sample_send_through_sender(target, why);
@@ -91,7 +94,7 @@ static enum q_err ensure_sender(struct q_failure *why)
     return q_fail(why, Q_ERR_IO, "The settings are saved, but nothing is sending messages. %s", remedy);
 }
 
-/* By its URL or its name. NULL: there is none. */
+/* Finds a target by its URL or its name. Returns NULL if there is none. */
 static const struct notify_entry *find(const struct notify_list *list, const char *word)
 {
     struct target target;
@@ -175,7 +178,7 @@ static enum q_err test_all(const struct notify_list *list, struct q_failure *why
     return list->count > 0 ? ensure_sender(why) : q_fail(why, Q_ERR_NOT_FOUND, NO_TARGETS);
 }
 
-/* Looks at the host and sends its alerts, for ever. */
+/* Polls the host's state and sends alerts. Never returns. */
 static _Noreturn void run_sender(uint64_t timeout_ms)
 {
     static struct findings findings;
@@ -205,7 +208,7 @@ void notify_start_sender(uint64_t timeout_ms)
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent)
         _exit(0);
-    signal(SIGHUP, SIG_IGN); /* it is meant for the arbiter */
+    signal(SIGHUP, SIG_IGN); /* SIGHUP is meant for the arbiter, which is the parent */
     closefrom(STDERR_FILENO + 1);
     run_sender(timeout_ms);
 }

@@ -5,7 +5,9 @@
 
 #include <stdint.h>
 
-/* Runs the sender in a child process, which ends with this one, also if this one runs another program. */
+/*
+ * Runs the alert sender in a child process. The child ends with its parent, even after the parent's exec().
+ */
 void notify_start_sender(uint64_t timeout_ms);
 
 #endif

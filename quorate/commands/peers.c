@@ -10,15 +10,17 @@
 #include "common/os/clock.h"
 #include "common/os/qb_listener.h"
 
-#define GROUP "quorate-rollout-1" /* the number changes with struct rollout_report */
+/* The CPG group. Raise the number whenever struct rollout_report changes. */
+#define GROUP "quorate-rollout-1"
 #define AGAIN_MS 200
 
 static struct {
-    struct rollout *rollout; /* NULL: not connected */
+    struct rollout *rollout; /* NULL while not connected */
     cpg_handle_t cpg;
     struct rollout_report sent;
     bool is_member;
-    bool must_repeat; /* for a run that has just joined */
+    /* Our report must be sent again, because another node's command has just joined the group. */
+    bool must_repeat;
     unsigned in_flight;
 } group;
 
@@ -89,7 +91,7 @@ static bool has_update(void)
     return group.must_repeat || memcmp(&group.sent, &group.rollout->own, sizeof(group.sent)) != 0;
 }
 
-/* If corosync is busy, the next call tries again. If it is gone, cpg_dispatch says so. */
+/* Sends our report if needed. If corosync is busy, the next call retries. cpg_dispatch() notices an exit. */
 static void send_update(void)
 {
     struct iovec message = {&group.rollout->own, sizeof(group.rollout->own)};

@@ -32,8 +32,10 @@
 struct restore {
     const struct setup_options *options;
     struct backup wanted, present;
-    bool is_present_whole; /* otherwise there is no arbiter yet, or a damaged one */
-    const char *saved;     /* the backup of the present state; NULL: none */
+    /* The present state could be read completely. It cannot if there is no arbiter yet, or a damaged one. */
+    bool is_present_whole;
+    /* The path of the backup that was taken of the present state, or NULL. */
+    const char *saved;
     bool has_unit, was_active, has_stopped, has_started;
     struct swap swap;
 };
@@ -56,7 +58,10 @@ static enum restore_ca compare_cas(const struct restore *restore)
     return RESTORE_CA_SAME;
 }
 
-/* Whether `backup` has a file that `other` lacks, or has differently. NSS stores always have a count. */
+/*
+ * Returns whether `backup` has a file that is missing or different in `other`. CERTS_UPSTREAM_COUNT is
+ * ignored, because an NSS store always has that file.
+ */
 static bool has_other_files(const struct backup *backup, const struct backup *other)
 {
     const char *name;
@@ -172,7 +177,10 @@ static enum q_err check(struct restore *restore, const char *file, bool *is_risk
 
 /* ---- stage and commit ---- */
 
-/* pcs and pvecm need NSS, so the package gets PEM only if the administrator has chosen it, here or there. */
+/*
+ * Chooses between NSS and PEM. pcs and pvecm need NSS, so a packaged arbiter gets PEM only if the
+ * administrator has chosen PEM on this host, or on the host that the backup comes from.
+ */
 static enum certs_form choose_form(const struct restore *restore)
 {
     if (arbiter_data_dir() != NULL || json_is_true(json_object_get(restore->wanted.json, "wants_pem")))
@@ -287,14 +295,14 @@ static enum q_err undo(struct restore *restore, const char *cause, struct q_fail
     return q_fail(why, Q_ERR_IO, "%s The previous state is back.", cause);
 }
 
-/* ---- all ---- */
+/* ---- the command ---- */
 
 static void on_signal(int number)
 {
     (void)number;
 }
 
-/* A lost terminal must not leave the arbiter stopped. Other programs would inherit SIG_IGN. */
+/* Keeps a lost terminal from leaving the arbiter stopped. SIG_IGN would be inherited by child programs. */
 static void survive_signals(void)
 {
     static const int numbers[] = {SIGHUP, SIGINT, SIGPIPE, SIGTERM};
@@ -320,7 +328,7 @@ static enum q_err carry_out(struct restore *restore, struct q_failure *why)
     return Q_OK;
 }
 
-/* Root reads the file, and then becomes the owner of a data directory. The file "-" is standard input. */
+/* Runs `quorate restore`. It reads the file ("-" for stdin) before switching to a data directory's owner. */
 enum q_err run_restore(struct call *call, struct q_failure *why)
 {
     const struct setup_options *options = &call->setup;

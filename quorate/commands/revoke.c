@@ -13,13 +13,18 @@
 
 struct plan {
     struct revoke_params params;
-    char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1]; /* as its certificates spell it */
-    json_t *names;  /* its keys are the nodes that have a certificate or a code; "" is the whole cluster */
-    json_t *status; /* of the arbiter; NULL: it does not answer */
-    json_t *roster; /* see status_roster_json(); NULL: the same */
+    char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1]; /* spelled as in the cluster's certificates */
+    /*
+     * An object whose keys are the nodes that have a certificate or a code. "" stands for the whole cluster.
+     */
+    json_t *names;
+    /* The arbiter's status, or NULL if it does not answer. */
+    json_t *status;
+    /* The cluster's nodes as status_roster_json() lists them, or NULL if the arbiter does not answer. */
+    json_t *roster;
 };
 
-/* ---- what is meant ---- */
+/* ---- selecting the certificates ---- */
 
 static bool is_selected(const char *wanted, const char *identity)
 {
@@ -65,7 +70,7 @@ static enum q_err read_names(struct plan *plan, struct q_failure *why)
     return err;
 }
 
-/* A node may have been invited by its host name or address, and not by the name that its device reports. */
+/* Returns the name in a node's certificate, which may differ from the name that its device reports. */
 static const char *certified_name(const struct plan *plan, const char *name)
 {
     json_t *node;
@@ -135,7 +140,9 @@ static enum q_err make_plan(const struct setup_options *options, struct plan *pl
         return err;
     if (plan->status != NULL)
         (void)daemon_ask_json(&request, &plan->roster, NULL);
-    /* After a restore, there may be certificates that the record does not have. */
+    /*
+     * --identity skips this check, because after a restore there may be certificates that are not on record.
+     */
     if (!is_known(plan) && plan->params.identity == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND,
                       "The arbiter knows no cluster \"%s\". corosync-qnetd-certutil --list shows them all. "
@@ -144,9 +151,9 @@ static enum q_err make_plan(const struct setup_options *options, struct plan *pl
     return node != NULL ? choose_node(plan, node, why) : Q_OK;
 }
 
-/* ---- what it costs ---- */
+/* ---- warning about the consequences ---- */
 
-/* Prints what happens to the cluster's nodes. True: a running one loses the vote, or may. */
+/* Prints what will happen to the cluster's nodes. Returns true if a running node may lose the vote. */
 static bool warn(const struct plan *plan)
 {
     const char *only = plan->params.node;

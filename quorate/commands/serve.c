@@ -33,14 +33,14 @@
 #define CHANNEL_TIMEOUT_MS 5000 /* an HTTP process that reads nothing for this long is hung */
 
 struct collector {
-    const struct facts *facts; /* of the latest look; NULL: it has failed */
-    json_t *json;              /* the same, without the time */
+    const struct facts *facts; /* from the latest poll; NULL if that has failed */
+    json_t *json;              /* the facts as JSON, without the member "time" */
     uint64_t version;
 };
 
 /* ---- one snapshot ---- */
 
-/* The version changes if more than the time has changed. */
+/* Appends the facts as JSON, and updates collector->version if anything but the time has changed. */
 static void put_json(struct collector *collector, const struct findings *findings, struct q_buf *out)
 {
     json_t *json = json_from(collector->facts, findings);
@@ -95,10 +95,10 @@ static bool pass_on(int channel, struct q_buf *out)
     return true;
 }
 
-/* Returns the channel to it; -1, with errno: there is none. */
+/* Starts the HTTP process. Returns a socket to it, or -1 with errno set. */
 static int start_http(const struct serve_options *options, pid_t *http)
 {
-    /* Only root can change to another user. Without a data directory nobody else can ask the daemons. */
+    /* With a data directory, a non-root user may run this. The HTTP process cannot change its user then. */
     const char *user = arbiter_data_dir() != NULL && geteuid() != 0 ? "" : options->user;
     const char *const argv[] = {"quorate-http", options->listen, user, options->is_public ? "public" : NULL,
                                 NULL};
@@ -119,7 +119,7 @@ static int start_http(const struct serve_options *options, pid_t *http)
     return errno != 0 || fcntl(ends[1], F_SETFL, O_NONBLOCK) != 0 ? -1 : ends[1];
 }
 
-/* Reports a crash or hang; the process prints its own start-up errors. */
+/* Kills the HTTP process, and reports if it had crashed or hung. It prints its start-up errors itself. */
 static int end_http(pid_t http)
 {
     int status;
@@ -140,7 +140,7 @@ enum q_err run_serve(struct call *call, struct q_failure *why)
     pid_t http;
     int channel;
 
-    /* As our daemons do. The HTTP process inherits this. */
+    /* Ignore the same signals as our daemons do. The HTTP process inherits this. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGUSR2, SIG_IGN);
     channel = start_http(&call->serve, &http);

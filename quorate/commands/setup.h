@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the commands share that change something: asking the user, and checking that this is a node. */
+/* Helpers for the commands that change something: asking the user, and checking that this host is a node. */
 #ifndef QUORATE_QUORATE_COMMANDS_SETUP_H
 #define QUORATE_QUORATE_COMMANDS_SETUP_H
 
@@ -11,12 +11,15 @@ struct facts;
 bool setup_ask(const char *question);
 
 /*
- * Asks "Continue?", unless --yes or --force answers for the user. A change is risky if the caller has warned
- * that it is unsafe, or that the cluster will survive less; then --yes is not enough. Q_ERR_INVALID: stop.
+ * Asks "Continue?", unless --yes or --force answers for the user. Pass `is_risky` after a warning that the
+ * change is unsafe or reduces fault tolerance. --yes is then not enough. Returns Q_ERR_INVALID for no.
  */
 enum q_err setup_confirm(const struct setup_options *options, bool is_risky, struct q_failure *why);
 
-/* Returns a copy of the facts, which outlives a fork. NULL unless root asks and corosync runs: see `why`. */
+/*
+ * Checks that the user is root and that corosync runs with votequorum and a cluster name. Returns a static
+ * copy of the facts, which stays valid after a fork, or NULL with the reason in `why`.
+ */
 struct facts *setup_check_node(const struct setup_options *options, struct q_failure *why);
 
 #endif

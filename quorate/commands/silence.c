@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The checks that the administrator has silenced: one file for each in /etc/quorate/silenced (with --data, in
- * DIR/silenced), named by findings_silence_key(). What a file contains does not matter, so it can say why.
+ * DIR/silenced), named by findings_silence_key(). The content is ignored, so the administrator can note a
+ * reason there.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -48,7 +49,7 @@ enum q_err run_silence(struct call *call, struct q_failure *why)
     return Q_OK;
 }
 
-/* Removes a silence, also one whose name is not a check's, which somebody may have created by hand. */
+/* Runs `quorate unsilence`. It also removes a hand-made file whose name matches no check. */
 enum q_err run_unsilence(struct call *call, struct q_failure *why)
 {
     const char *name = call->words[1], *subject = call->words[2];

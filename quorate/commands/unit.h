@@ -7,10 +7,10 @@
 
 #include "common/base/err.h"
 
-/* Runs "systemctl VERB UNIT", whose own messages go to standard error. Q_ERR_IO. */
+/* Runs "systemctl VERB UNIT", whose own messages go to standard error. Fails with Q_ERR_IO. */
 enum q_err unit_control(const char *verb, const char *unit, struct q_failure *why);
 
-/* Asks systemd about a unit. The answer is false if there is no such unit, or no systemd. */
+/* These three query systemd. Each returns false if there is no such unit, or no systemd. */
 bool unit_exists(const char *unit);
 bool unit_is_enabled(const char *unit);
 bool unit_is_active(const char *unit);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * quorate watch: on a terminal the first screen stays at the bottom while events scroll by above it; to a
- * file or pipe, and in JSON, only the events are printed, one per line.
+ * Implements `quorate watch`. On a terminal, the status screen stays at the bottom, and events scroll by
+ * above it. To a file or pipe, and in JSON, only the events are printed, one per line.
  */
 #include <poll.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 
 #define INTERVAL_MS 1000
 
-/* Appends an event as a line, or as a paragraph for a terminal. Takes the reference. */
+/* Appends an event as a line, or as a wrapped paragraph for a terminal. Releases the reference to `event`. */
 static void put_text(json_t *event, bool is_terminal, struct q_buf *out)
 {
     const char *time = json_string_value(json_object_get(event, "time"));

@@ -12,7 +12,7 @@
 #define NSS_FILES "@(cert[89].db|key[34].db|secmod.db|pkcs11.txt|pwdfile.txt|" CERTS_EXPORTED_CA ")"
 #define ISSUED "+([0-9]).crt"
 
-/* The unit reads both of the system's files, and the one in default/ wins. */
+/* Returns the directory of the options file. The unit reads /etc/sysconfig and /etc/default, which wins. */
 static const char *options_directory(void)
 {
     if (arbiter_data_dir() != NULL)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The directories that hold an arbiter's files, and the names in them that are the arbiter's. Backup and
- * restore touch no other file. Each directory may be a mount point, or a link that only root can change.
+ * An area is a directory that holds an arbiter's files, with patterns for the names of those files. Backup
+ * and restore touch no other file. Each directory may be a mount point, or a link that only root can change.
  */
 #ifndef QUORATE_QUORATE_DATA_AREAS_H
 #define QUORATE_QUORATE_DATA_AREAS_H
@@ -25,9 +25,12 @@ enum area_id {
 /* The patterns are for fnmatch(3) with FNM_EXTMATCH; "" matches no file. */
 struct area {
     const char *path;
-    const char *section;   /* of a backup; the same for both forms of store */
-    const char *copied;    /* the files that a backup has byte for byte */
-    const char *converted; /* the files whose contents a backup has in another form */
+    /* The area's section in a backup. The NSS and the PEM store share their section names. */
+    const char *section;
+    /* Matches the files that a backup copies byte for byte. */
+    const char *copied;
+    /* Matches the files whose contents a backup holds in another form, such as keys. */
+    const char *converted;
 };
 
 const struct area *area_get(enum area_id id);

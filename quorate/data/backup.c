@@ -80,13 +80,16 @@ static enum q_err decode_records(struct backup *backup, struct q_failure *why)
     env_file_get(q_json_string(backup->json, "options"), RESTORE_OPTIONS_VARIABLE, backup->options,
                  sizeof(backup->options));
     for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++) {
-        if (area_is_used(id, CERTS_PEM)) /* the other form has the same sections */
+        if (area_is_used(id, CERTS_PEM)) /* the NSS areas would repeat the same sections */
             err = decode_files(backup, id, why);
     }
     return err;
 }
 
-/* Comparing the public parts would miss damage to the private part, so this makes a signature. */
+/*
+ * Returns whether `key` belongs to `cert`. It makes a test signature, because comparing the public keys would
+ * miss damage to the private key.
+ */
 static bool is_key_of(EVP_PKEY *key, const X509 *cert)
 {
     X509 *copy = X509_dup(cert);
@@ -97,7 +100,7 @@ static bool is_key_of(EVP_PKEY *key, const X509 *cert)
     return fits;
 }
 
-/* Expired certificates pass, because the CA's key can renew them. */
+/* Decodes and checks the keys and certificates. Expired certificates pass, since the CA can renew them. */
 static enum q_err decode_keys(struct backup *backup, struct q_failure *why)
 {
     const json_t *keys = json_object_get(backup->json, "keys");
@@ -192,7 +195,7 @@ static enum q_err take_records(struct backup *backup, enum certs_form form, stru
     enum q_err err;
 
     (void)gethostname(host, sizeof(host) - 1);
-    /* In a data directory, PEM is not the administrator's choice. */
+    /* A data directory always uses PEM, so there the form says nothing about what the administrator wants. */
     backup->json =
         json_pack("{s:i, s:s, s:I, s:b, s:s, s:o}", FORMAT_KEY, FORMAT_VERSION, "host", host, "time",
                   (json_int_t)time(NULL), "wants_pem", form == CERTS_PEM && arbiter_data_dir() == NULL,
@@ -290,7 +293,7 @@ enum q_err backup_load(const char *file, struct backup *backup, struct q_failure
     return Q_OK;
 }
 
-/* A pipe cannot be synced. */
+/* Writes the backup and syncs it. EINVAL from fsync() is ignored, because the stream may be a pipe. */
 static enum q_err write_to(const struct backup *backup, FILE *stream, const char *name, struct q_failure *why)
 {
     if (json_dumpf(backup->json, stream, JSON_INDENT(1)) != 0 || fputc('\n', stream) == EOF ||
@@ -330,7 +333,10 @@ enum q_err backup_save(const struct backup *backup, const char *file, struct q_f
 
 /* ---- the command ---- */
 
-/* In a child, because the owner of a data directory may not be allowed to write root's file. */
+/*
+ * Takes the backup as the owner of the data directory. This runs in a child, because the parent may need root
+ * to write the output file.
+ */
 static enum q_err take_as_owner(const void *context, struct q_buf *out, struct q_failure *why)
 {
     struct backup backup = {0};
@@ -341,7 +347,8 @@ static enum q_err take_as_owner(const void *context, struct q_buf *out, struct q
         err = areas_lock(why);
     if (err == Q_OK)
         err = backup_take(&backup, why);
-    if (backup_check_options(&backup, why) != Q_OK) /* which may also explain why there is no CA */
+    /* This error overrides an earlier one, because such options may be the reason why no CA was found. */
+    if (backup_check_options(&backup, why) != Q_OK)
         err = Q_ERR_INVALID;
     if (err == Q_OK)
         q_json_write(json_incref(backup.json), 0, out);

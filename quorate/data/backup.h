@@ -21,35 +21,38 @@
 #include "quorate/data/areas.h"
 #include "quorate/logic/setup/restore_plan.h"
 
-/* Zero it first, and call backup_fini() after a failure too. */
+/* A backup in memory. Zero it before use, and call backup_fini() even after a failure. */
 struct backup {
     json_t *json;
-    enum certs_form form; /* of the store that backup_take() has read */
-    /* Decoded from the JSON: */
+    /* Whether the store that backup_take() has read is NSS or PEM. */
+    enum certs_form form;
+    /* The remaining fields are decoded from `json`. */
     char options[RESTORE_OPTIONS_SIZE];
     struct revocations revoked;
     struct certs_identity server;
-    EVP_PKEY *ca_key; /* NULL: the CA is external */
+    EVP_PKEY *ca_key; /* NULL if the CA is external */
 };
 
 void backup_fini(struct backup *backup);
 
 /*
- * Reads this host's arbiter; call areas_lock() first. If the keys are missing or damaged, this fails, but
- * the options and files have been read.
+ * Reads the files of this host's arbiter into `backup`. Call areas_lock() first. If the keys are missing or
+ * damaged, this fails, but the options and files have been read.
  */
 enum q_err backup_take(struct backup *backup, struct q_failure *why);
 
 /* Reads a file, or standard input for "-", and checks that an arbiter could work with its contents. */
 enum q_err backup_load(const char *file, struct backup *backup, struct q_failure *why);
 
-/* Writes a new file, which gets its name only when it has been read back. */
+/*
+ * Writes the backup to a new file. The file gets its final name only after it has been read back and checked.
+ */
 enum q_err backup_save(const struct backup *backup, const char *file, struct q_failure *why);
 
-/* Returns the object with the files of this area; borrowed, and NULL if there is none. */
+/* Returns a borrowed reference to the JSON object with the files of this area, or NULL if there is none. */
 json_t *backup_files(const struct backup *backup, enum area_id id);
 
-/* Appends the bytes of a member of that object. False: it is damaged, or there is no memory. */
+/* Appends the bytes of one member of backup_files(). Returns false if it is damaged, or without memory. */
 bool backup_decode_file(const json_t *file, struct q_buf *bytes);
 
 /* Fails with Q_ERR_INVALID if the options move files to where backup and restore do not look. */

@@ -84,8 +84,8 @@ static enum q_err make_subdirectories(struct q_failure *why)
 }
 
 /*
- * A new CA in place of a lost one would lock out every node. The durable directory is created after the CA,
- * so it shows that there has been one.
+ * Creates the CA if the directory is new, but never replaces a lost CA, which would lock out every node. The
+ * durable directory is created after the CA, so its presence shows that a CA has existed.
  */
 static enum q_err ensure_ca(struct q_failure *why)
 {
@@ -111,7 +111,7 @@ static enum q_err ensure_ca(struct q_failure *why)
     return err;
 }
 
-/* Only backups read this file, so the arbiter starts without it too. */
+/* Saves the arbiter's options for later backups. Nothing else reads the file, so a failure is not fatal. */
 static void note_options(uint32_t port, const char *const *options)
 {
     const char *directory = area_get(AREA_OPTIONS)->path;
@@ -161,7 +161,10 @@ enum q_err data_run_arbiter(uint32_t port, const char *const *options, struct q_
 {
     enum q_err err;
 
-    /* Upstream's corosync-qnetd has no such helper, and would ignore the data directory. */
+    /*
+     * Only Quorate's arbiter comes with this helper. Upstream's corosync-qnetd would ignore the data
+     * directory.
+     */
     if (access(PROGRAM_ENROL, X_OK) != 0)
         return q_fail(why, Q_ERR_NOT_FOUND, "Cannot run %s: %s. " PROGRAMS_ARBITER_HINT, PROGRAM_ENROL,
                       strerror(errno));

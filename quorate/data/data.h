@@ -18,8 +18,9 @@
 enum q_err data_select(const char *directory, bool may_be_new, struct q_failure *why);
 
 /*
- * Turns root into the directory's owner, for good. So the arbiter can read whatever is written there, and the
- * owner cannot redirect root with a link. Does nothing for other users, or without a data directory.
+ * Permanently switches from root to the user who owns the data directory. The arbiter can then read all that
+ * is written there, and the owner cannot redirect root's writes with a symbolic link. Does nothing for other
+ * users, or without a data directory.
  */
 enum q_err data_become_owner(struct q_failure *why);
 
@@ -28,7 +29,7 @@ enum q_err data_check_stopped(struct q_failure *why);
 
 /*
  * Creates the CA if the directory is new, and replaces this process with the arbiter. Returns only on
- * failure. `port` 0: the default. `options` are for corosync-qnetd, and end with NULL.
+ * failure. A `port` of 0 selects the default. `options` are for corosync-qnetd, and end with NULL.
  */
 enum q_err data_run_arbiter(uint32_t port, const char *const *options, struct q_failure *why);
 

@@ -23,13 +23,13 @@
 #define ANY_FILE "!(.|..)"
 #define PUBLIC_DIRECTORY 0755
 
-/* A rename; without `from`, a new directory; without either, a sync of all areas. */
+/* A step to undo: a rename, or a new directory if `from` is NULL, or a sync of all areas if both are NULL. */
 struct swap_step {
     struct swap_step *previous;
     const char *from, *to;
 };
 
-/* The result lives as long as the process. */
+/* Joins two parts of a path. The result is never freed. */
 static const char *join(const char *directory, const char *name)
 {
     return kept_text("%s/%s", directory, name);
@@ -50,7 +50,7 @@ bool swap_was_interrupted(void)
     return access(stage_of(AREA_PEM), F_OK) == 0 || access(stage_of(AREA_NSS), F_OK) == 0;
 }
 
-/* ---- system calls that follow no planted link; they fail with errno ---- */
+/* ---- system calls that do not follow a planted symbolic link; a failure sets errno ---- */
 
 static int open_parent(const char *path)
 {
@@ -90,7 +90,7 @@ static bool remove_directory(const char *path)
 
 /* ---- steps that can be undone ---- */
 
-/* Some file systems cannot sync a directory. */
+/* Syncs a directory if it exists. EINVAL is ignored, because some file systems cannot sync directories. */
 static enum q_err sync_directory(const char *path, struct q_failure *why)
 {
     int fd = certs_directory_reach(path);
@@ -110,7 +110,7 @@ static enum q_err sync_areas(struct q_failure *why)
     return err;
 }
 
-/* Call it before the step, so that no step is ever taken without a record. */
+/* Adds a step to the undo list. Call it before taking the step, so that no step can go unrecorded. */
 static enum q_err record(struct swap *swap, const char *from, const char *to, struct q_failure *why)
 {
     struct swap_step *step = malloc(sizeof(*step));
@@ -130,7 +130,7 @@ static void forget_last(struct swap *swap)
     free(step);
 }
 
-/* Keeps the order of the steps before and after it, even if the power fails. */
+/* Syncs all areas, so that earlier steps reach the disk before later ones, even if the power fails. */
 static enum q_err barrier(struct swap *swap, struct q_failure *why)
 {
     enum q_err err = record(swap, NULL, NULL, why);
@@ -157,7 +157,10 @@ static enum q_err move_file(const struct certs_directory *directory, const char 
     return err;
 }
 
-/* Like the certificate tools, root passes on the parent's owner, and lets the daemon's group read. */
+/*
+ * Chooses the owner, group and mode of a new file. As in the certificate tools, root gives a private file the
+ * owner of its directory, and a group through which the daemon can read it.
+ */
 static bool choose_access(int parent, mode_t mode, struct stat *like)
 {
     const struct group *group = NULL;
@@ -192,7 +195,10 @@ static bool create_directory(const char *path, mode_t mode)
     return is_done;
 }
 
-/* The directory gets its name last, because an existing directory is never changed. */
+/*
+ * Creates a directory under a temporary name, and renames it once its owner and mode are set. A repeated
+ * restore would not correct them, because it leaves existing directories alone.
+ */
 static enum q_err make_directory(struct swap *swap, const char *path, mode_t mode, struct q_failure *why)
 {
     const char *early = kept_text("%s" STAGE, path);
@@ -219,7 +225,7 @@ static enum q_err delete_file(const struct certs_directory *directory, const cha
     return Q_OK;
 }
 
-/* Only for directories that a swap has made. */
+/* Deletes a directory with all its files. Use it only on directories that a swap has created. */
 static enum q_err delete_directory(const char *path, struct q_failure *why)
 {
     enum q_err err = area_visit(path, ANY_FILE, delete_file, NULL, why);
@@ -241,7 +247,7 @@ static enum q_err delete_stages(struct q_failure *why)
     return err;
 }
 
-/* The marker goes first, because it says that the records are complete (qnetd/state/state_dir.h). */
+/* Deletes the records of grants. The marker, which says that they are complete (state_dir.h), goes first. */
 static enum q_err delete_grants(struct q_failure *why)
 {
     const char *state = join(arbiter_path(ARBITER_PATH_RUN), "state");
@@ -279,7 +285,7 @@ static enum q_err stage_area(struct swap *swap, enum area_id id, struct q_failur
     struct stat st;
     json_t *file;
 
-    /* With the same permissions, whoever may write the store may also write its stage. */
+    /* The staging directory gets the area's permissions, so that the same users can write to both. */
     if (err == Q_OK)
         err = make_directory(swap, stage_of(id),
                              stat(area_get(id)->path, &st) == 0 ? st.st_mode & 0770 : 0700, why);
@@ -305,8 +311,8 @@ static enum q_err stage_keys(const void *context, struct q_buf *out, struct q_fa
 
     (void)out;
     /*
-     * NSS opens its files by their paths. So become any user who could replace the store, and the stage with
-     * it.
+     * NSS opens its files by path, and so would follow a planted link. If another user could plant one in the
+     * store, switch to that user first.
      */
     if (swap->form == CERTS_NSS && store_form_nss.prepare(CERTS_ARBITER_NSS, CERTS_CREATE, why) != Q_OK)
         return Q_ERR_ACCESS;
@@ -362,8 +368,9 @@ static enum q_err move_in(struct swap *swap, enum area_id id, const char *patter
 }
 
 /*
- * The store in use goes last, or the arbiter would fall back on an unused one. An arbiter takes its lock
- * before it opens the store. So if none is running afterwards, none can start until the new store exists.
+ * Makes both stores unusable by moving their CA lists away. NSS takes precedence and so goes last, or the
+ * arbiter could fall back on an unused PEM store. An arbiter takes its lock before it opens the store, so if
+ * none is running after this, none can start until the new store exists.
  */
 static enum q_err disable_stores(struct swap *swap, struct q_failure *why)
 {
@@ -398,7 +405,7 @@ enum q_err swap_commit(struct swap *swap, struct q_failure *why)
     return err == Q_OK ? sync_areas(why) : err;
 }
 
-/* ---- the end ---- */
+/* ---- undo and finish ---- */
 
 /* Reverses the steps. Stops at the first failure, so that a store never reappears without all its files. */
 enum q_err swap_undo(struct swap *swap, struct q_failure *why)

@@ -23,11 +23,13 @@ struct swap_step;
 /* The caller sets the first four fields, and zeroes the rest. */
 struct swap {
     const struct backup *backup;
-    enum certs_form form; /* of the new store */
-    bool has_options;     /* false: the file of options stays */
-    char old_name[64];    /* of the subdirectories for the old files; it must be new */
+    enum certs_form form; /* whether the new store is NSS or PEM */
+    bool has_options;     /* the options file is replaced too */
+    /* The name of the subdirectories that receive the old files. It must not be in use yet. */
+    char old_name[64];
 
-    struct swap_step *last; /* of those that have been taken */
+    /* The latest step that has been taken. The steps form a list for swap_undo(). */
+    struct swap_step *last;
 };
 
 /* Returns whether an earlier swap was neither finished nor undone. */
@@ -36,15 +38,18 @@ bool swap_was_interrupted(void);
 /* Writes the new files beside the old ones. That does not disturb a running arbiter. */
 enum q_err swap_stage(struct swap *swap, struct q_failure *why);
 
-/* Puts the new files in place, and deletes the records of grants for good. Q_ERR_BUSY: an arbiter runs. */
+/*
+ * Puts the new files in place, and irreversibly deletes the records of grants. Fails with Q_ERR_BUSY if an
+ * arbiter is running.
+ */
 enum q_err swap_commit(struct swap *swap, struct q_failure *why);
 
-/* Puts the old files back, also after a failure of any step. A swap ends with this or the next function. */
+/* Puts the old files back, even after a failed step. Every swap ends with swap_undo() or swap_finish(). */
 enum q_err swap_undo(struct swap *swap, struct q_failure *why);
 
 /*
- * Deletes the old files that are in `saved` (NULL: none are), and prints where the others are. It never
- * deletes a store, which may hold keys that a backup does not know.
+ * Deletes the old files that the backup `saved` (which may be NULL) contains, and prints where the others
+ * are. It never deletes a certificate store, which may hold keys that a backup omits.
  */
 void swap_finish(struct swap *swap, const struct backup *saved);
 

@@ -22,12 +22,13 @@
 #include "quorate/logic/words/served.h"
 
 #define ARBITER_SOCKET arbiter_path(ARBITER_PATH_SOCKET)
-#define PAGE_SIZE 250                    /* clusters per answer */
-#define PAGES_MAX 400                    /* so that no arbiter can go on for ever */
-#define NODES_MAX 250000                 /* of all clusters, for the same reason */
+#define PAGE_SIZE 250 /* clusters per answer */
+/* These two limits bound the time and memory that a faulty arbiter can use up. */
+#define PAGES_MAX 400
+#define NODES_MAX 250000                 /* in all clusters together */
 #define TIME_MAX_S INT64_C(253402300799) /* the end of the year 9999 */
 
-/* Adds an empty cluster. NULL: no memory, or too many. */
+/* Adds an empty cluster. Returns NULL without memory, or if there are too many. */
 static struct cluster_facts *add_cluster(struct arbiter_facts *arbiter)
 {
     if (arbiter->cluster_count == PAGES_MAX * PAGE_SIZE ||
@@ -37,7 +38,7 @@ static struct cluster_facts *add_cluster(struct arbiter_facts *arbiter)
     return &arbiter->clusters[arbiter->cluster_count++];
 }
 
-/* Finds or adds a node. The pointer is valid until the next call. NULL: no memory, or too many. */
+/* Finds or adds a node, which is valid until the next call. Returns NULL without memory, or at the limit. */
 static struct served_node *get_node(struct arbiter_facts *arbiter, struct cluster_facts *cluster, uint32_t id)
 {
     struct served_node *nodes = cluster->nodes;
@@ -59,12 +60,12 @@ static struct served_node *get_node(struct arbiter_facts *arbiter, struct cluste
     return &nodes[index];
 }
 
-/* ---- ours ---- */
+/* ---- Quorate's arbiter ---- */
 
 static void copy_text(const char *text, char *shown, size_t size)
 {
     snprintf(shown, size, "%s", text);
-    printable_disarm(shown, strlen(shown), false); /* it may end within a character */
+    printable_disarm(shown, strlen(shown), false); /* truncation may have split a character */
 }
 
 static void take_text(const json_t *object, const char *key, char *shown, size_t size)
@@ -72,7 +73,7 @@ static void take_text(const json_t *object, const char *key, char *shown, size_t
     copy_text(q_json_string(object, key), shown, size);
 }
 
-/* The answer to one request; NULL: none, or not in JSON, which *state tells apart. */
+/* Sends a request, and returns the JSON answer or NULL. *state says whether the arbiter answered at all. */
 static json_t *ask(const char *request, uint64_t timeout_ms, enum source *state)
 {
     struct control_answer answer;
@@ -137,7 +138,7 @@ static void read_cluster(const json_t *object, struct cluster_facts *cluster, st
     }
 }
 
-/* Reads the clusters, page by page. Returns false if an answer is missing, and so are clusters. */
+/* Reads the clusters page by page. Returns false if a request fails, which leaves the list incomplete. */
 static bool read_clusters(uint64_t timeout_ms, struct arbiter_facts *arbiter)
 {
     json_int_t offset = 0;
@@ -190,7 +191,7 @@ static bool read_entries(const struct facts *facts, struct history *history)
                                             .cluster = cluster,
                                             .cause = q_json_string(one, "cause")};
 
-        /* A later entry waits for the next look, because this one may lack the name of its node. */
+        /* Leave newer entries for the next poll. The facts of this poll may lack the names of their nodes. */
         if (entry.number > facts->arbiter.newest_entry)
             break;
         take_text(one, "cluster", cluster, sizeof(cluster));
@@ -203,7 +204,8 @@ static bool read_entries(const struct facts *facts, struct history *history)
 void gather_arbiter_history(struct facts *facts)
 {
     static struct history history;
-    static bool has_log; /* the arbiter that answered last */
+    /* The arbiter that answered last keeps a log, which upstream's does not. */
+    static bool has_log;
     bool answers = facts->arbiter.state == SOURCE_ANSWERS;
 
     if (answers)
@@ -214,16 +216,16 @@ void gather_arbiter_history(struct facts *facts)
     facts->arbiter_history = &history;
 }
 
-/* ---- upstream's ---- */
+/* ---- upstream's arbiter ---- */
 
-/* Where the text of the list has got to. */
+/* The parser's position in upstream's list of clusters. */
 struct reading {
     struct arbiter_facts *arbiter;
     struct cluster_facts *cluster;
-    uint32_t node_id; /* 0: before the cluster's first node */
+    uint32_t node_id; /* 0 before the cluster's first node */
 };
 
-/* What follows the label, if the line has this one; otherwise NULL. */
+/* Returns the text after `label` if the line starts with it, and otherwise NULL. */
 static const char *after(const char *line, const char *label)
 {
     line += strspn(line, " ");
@@ -233,7 +235,7 @@ static const char *after(const char *line, const char *label)
     return line + strspn(line, " \t");
 }
 
-/* The first number of a list such as "1, 2 (7), 3". Moves *list to the next one, or to NULL. */
+/* Returns the first ID of a list such as "1, 2 (7), 3". Advances *list to the next ID, or sets it to NULL. */
 static uint32_t next_id(const char **list)
 {
     uint32_t id = (uint32_t)strtoul(*list, NULL, 10);
@@ -323,7 +325,7 @@ static void read_upstream(uint64_t timeout_ms, struct arbiter_facts *arbiter)
     control_answer_fini(&answer);
 }
 
-/* ---- both ---- */
+/* ---- common to both arbiters ---- */
 
 static void note_last_seen(struct cluster_facts *cluster, int64_t now_s)
 {
@@ -361,7 +363,7 @@ void gather_arbiter(struct facts *facts)
     static bool has_run;
     char path[CERTS_PATH_SIZE];
 
-    /* A crash leaves the lock file behind. */
+    /* A missing lock file shows a clean shutdown, because a crash leaves the file behind. */
     has_run = has_run || arbiter->state == SOURCE_ANSWERS;
     arbiter->was_stopped =
         has_run && arbiter->state == SOURCE_ABSENT && access(arbiter_path(ARBITER_PATH_LOCK), F_OK) != 0;
@@ -389,7 +391,7 @@ void gather_arbiter(struct facts *facts)
         take_text(json_object_get(status, "group"), "warning", arbiter->group_warning,
                   sizeof(arbiter->group_warning));
         if (!read_clusters(facts->timeout_ms, arbiter) && arbiter->state == SOURCE_ANSWERS)
-            arbiter->state = SOURCE_SILENT; /* a part of the list must not pass for all of it */
+            arbiter->state = SOURCE_SILENT; /* do not present a partial list as complete */
     } else if (arbiter->state == SOURCE_ANSWERS) {
         read_upstream(facts->timeout_ms, arbiter);
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Would this machine come back from a reboot as it is now? Looks at what the running daemons read when they
- * start. Certificates are in stores.c, and the keys of corosync.conf are compared by logic/facts/settings.c.
+ * Checks whether this machine would work after a reboot, by examining the files that the running daemons read
+ * when they start. stores.c checks the certificates, and logic/facts/settings.c compares corosync.conf.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -48,7 +48,9 @@ static void add_finding(struct boot_finding *list, const char *subject, const ch
 
 #define FOUND(problem, subject, ...) add_finding(facts->boot.found[problem], subject, kept_text(__VA_ARGS__))
 
-/* The file with a terminator, valid until the next call; NULL with errno. `size` may be NULL. */
+/*
+ * Returns a file's NUL-terminated content, valid until the next call, or NULL with errno. `size` may be NULL.
+ */
 static char *read_file(const char *path, size_t *size)
 {
     static struct q_buf bytes;
@@ -61,10 +63,10 @@ static char *read_file(const char *path, size_t *size)
     return (char *)bytes.data + bytes.start;
 }
 
-/* About files that were found to be good, kept until the next reboot. Zeros: there is none. */
+/* A note under /run about files that were found to be good. It is all zero if no note exists. */
 struct note {
     uint64_t digest;
-    int64_t loaded_ms; /* when their daemon had read them */
+    int64_t loaded_ms; /* when the daemon read the files */
 };
 
 static struct note recall(const char *name)
@@ -90,13 +92,13 @@ static void remember(const char *name, struct note note)
         (void)file_replace(AT_FDCWD, path, kept_text("%s.%d", path, (int)getpid()), text, strlen(text));
 }
 
-/* Seconds would not do: a script restarts a daemon and changes its files within one. */
+/* Converts a time to milliseconds. A script can restart a daemon and change its files in the same second. */
 static int64_t in_ms(struct timespec time)
 {
     return (int64_t)time.tv_sec * 1000 + time.tv_nsec / 1000000;
 }
 
-/* Of the files that match: when the latest was changed, or 0 if there is none, and a digest of all. */
+/* Computes a digest of the matching files. Returns their latest ctime in milliseconds, or 0 without files. */
 static int64_t scan_files(const char *pattern, uint64_t *digest)
 {
     glob_t found = {0};
@@ -119,9 +121,9 @@ static int64_t scan_files(const char *pattern, uint64_t *digest)
 }
 
 /*
- * Whether files that a daemon has read at `loaded_ms` are different now. It cannot be asked, so this goes by
- * their times. The note excuses a change that has been undone, or was only one of permissions. It also
- * reveals a file that has been deleted, which leaves no time behind.
+ * Returns whether the files that a daemon read at `loaded_ms` have changed since. The daemon cannot be asked,
+ * so this compares file times, and keeps a digest in a note. The digest rules out a change that was undone or
+ * affected only permissions. It also reveals a deleted file, which has no time to compare.
  */
 static bool has_changed(const char *name, const char *pattern, int64_t loaded_ms)
 {
@@ -144,8 +146,8 @@ static const char *in_proc(const char *pid_file, const char *name)
 }
 
 /*
- * Appends a space and each word, without quotes, and without the options that only concern the log.
- * `harmless` has their letters, after a dash.
+ * Appends each word of `text`, unquoted and after a space. It skips options whose characters are all in
+ * `harmless`, such as "-fd", because those affect only logging.
  */
 static void add_words(char *text, const char *harmless, char words[WORDS_SIZE])
 {
@@ -155,7 +157,9 @@ static void add_words(char *text, const char *harmless, char words[WORDS_SIZE])
     }
 }
 
-/* Returns how the program was called; NULL if it does not run. */
+/*
+ * Appends a running daemon's arguments to `words`, and returns its argv[0]. Returns NULL if it does not run.
+ */
 static const char *read_command_line(const char *pid_file, const char *harmless, char words[WORDS_SIZE])
 {
     size_t size = 0;
@@ -178,7 +182,7 @@ bool gather_device_has_own_store(void)
            (strstr(words, "net_nss_") != NULL || strstr(words, "net_tls_") != NULL);
 }
 
-/* The units read both files, and the later one wins. */
+/* Reads the daemon's configured options. As in the units, /etc/default overrides /etc/sysconfig. */
 static void read_options(const char *unit, const char *variable, const char *harmless, char words[WORDS_SIZE])
 {
     static const char *const directories[] = {"/etc/sysconfig", "/etc/default"};
@@ -246,7 +250,7 @@ static void examine_directory(struct facts *facts, const char *path, bool is_mad
 
 /* ---- corosync ---- */
 
-/* Corosync logs each test as if it had exited, so files that have passed are not tested again. */
+/* Runs `corosync -t`. Each run logs an alarming exit message, so files that have passed are not retested. */
 static void test_file(struct facts *facts)
 {
     static const char files[] = "{" COROSYNC_CONF "," Q_CONFDIR "/uidgid.d/*,/etc/passwd,/etc/group}";
@@ -300,7 +304,10 @@ bool gather_key_has_changed(const struct facts *facts)
 
     if (path == NULL || stat(path, &st) != 0)
         return false;
-    /* A reload reads the key too. Only our device knows when that was, unless it has restarted since. */
+    /*
+     * A reload reads the key again. Only our device knows the time of the reload, unless it has restarted
+     * since.
+     */
     if (facts->core.has_reloaded && facts->device.configured_ms == 0)
         loaded_ms = (facts->now + 1) * 1000;
     else if (facts->core.has_reloaded)
@@ -348,7 +355,9 @@ static void examine_ports(struct facts *facts, const struct node_facts *own)
 
 /* ---- names and commands ---- */
 
-/* The device tries all addresses of a name, but corosync takes the first. */
+/*
+ * Checks that `name` still resolves to the address in use. Corosync takes the first result, the device any.
+ */
 static void examine_name(struct facts *facts, const char *name, const char *used, bool must_be_first)
 {
     struct addrinfo hints = {.ai_family = strchr(used, ':') != NULL ? AF_INET6 : AF_INET,
@@ -368,7 +377,7 @@ static void examine_name(struct facts *facts, const char *name, const char *used
         FOUND(BOOT_NAME, name, "%s was %s, but now resolves to %s", name, used, address);
 }
 
-/* The host in "HOST:PORT" or "[HOST]:PORT". */
+/* Returns the host in "HOST:PORT" or "[HOST]:PORT". */
 static const char *without_port(const char *text)
 {
     const char *colon = strrchr(text, ':');
@@ -408,7 +417,10 @@ static void examine_program(struct facts *facts, const char *program)
     fclose(file);
 }
 
-/* The device finds out only at the next run, which with "mode: sync" is the one that matters. */
+/*
+ * Checks that the heuristics commands exist. The device would notice only at their next run, which with
+ * "mode: sync" is during a membership change, when the result matters.
+ */
 static void examine_heuristics(struct facts *facts)
 {
     const struct settings_facts *settings = &facts->core.settings;

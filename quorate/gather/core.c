@@ -21,7 +21,9 @@
 
 /* ---- values of cmap ---- */
 
-/* One request per value, because requests are slow on a busy machine. */
+/*
+ * Holds a cmap value of any type. This saves a second request for the type, which is slow on a busy machine.
+ */
 union value {
     uint8_t u8;
     uint16_t u16;
@@ -65,7 +67,7 @@ __attribute__((format(printf, 2, 3))) static uint64_t number(cmap_handle_t cmap,
     return value;
 }
 
-/* A value as corosync.conf would have it; "": not set. */
+/* Reads a value as text, in the form that corosync.conf uses. The text is "" if the key is not set. */
 static void text(cmap_handle_t cmap, const char *key, char shown[FACTS_TEXT_SIZE])
 {
     union value value = {0};
@@ -84,7 +86,7 @@ static void text(cmap_handle_t cmap, const char *key, char shown[FACTS_TEXT_SIZE
 
 /*
  * Reads why the last reload failed. If a key's colon is missing, the "name" that upstream's corosync quotes
- * includes the value, which may be a secret. Our core cuts the name itself.
+ * includes the value, which may be a secret. The message is therefore truncated after the name.
  */
 static void read_reload_error(cmap_handle_t cmap, char error[FACTS_TEXT_SIZE])
 {
@@ -122,7 +124,7 @@ static void read_settings(cmap_handle_t cmap, struct settings_facts *settings)
 
 /* ---- nodes ---- */
 
-/* The node of that id, made if it is new, in its place by id; NULL: there is no room. */
+/* Finds the node with this ID, or inserts it in sorted order. Returns NULL if there is no room. */
 static struct node_facts *node_of(struct core_facts *core, uint32_t id)
 {
     uint32_t at = 0;
@@ -197,7 +199,7 @@ static void read_nodes(cmap_handle_t cmap, struct core_facts *core)
     }
 }
 
-/* The address that this node uses as its own. */
+/* Finds this node's interfaces, and notes if corosync has bound to a loopback address. */
 static void read_own_address(cmap_handle_t cmap, struct core_facts *core)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1], addresses[FACTS_TEXT_SIZE], *at;
@@ -269,7 +271,7 @@ static void read_votes(votequorum_handle_t votequorum, struct core_facts *core)
         read_votes_of(votequorum, &core->nodes[i]);
 }
 
-/* Corosync remembers every node that it has seen, also after it has been taken out of the node list. */
+/* Drops the nodes that are neither configured nor members. Corosync remembers every node that it has seen. */
 static void drop_removed_nodes(struct core_facts *core)
 {
     uint32_t kept = 0;
@@ -309,9 +311,10 @@ static void read_link(cmap_handle_t statistics, uint32_t node_id, int index, str
 
 /* ---- the ring ---- */
 
-#define PAUSES_KEPT 10 /* by corosync */
+/* Corosync remembers this many scheduling pauses. */
+#define PAUSES_KEPT 10
 
-/* Of the last day. */
+/* Finds corosync's longest scheduling pause in the last 24 hours. */
 static void read_pauses(cmap_handle_t statistics, struct ring_facts *ring)
 {
     uint64_t since_ms = ((uint64_t)time(NULL) - 86400) * 1000;
@@ -369,7 +372,9 @@ static void read_statistics(cmap_handle_t statistics, struct core_facts *core)
 
 /* ---- connections ---- */
 
-/* They stay open, since each one costs corosync more than all that is asked over it. */
+/*
+ * The connections to corosync. They stay open, because connecting costs corosync more than all the queries.
+ */
 static struct {
     bool has_cmap, has_statistics, has_votequorum;
     cmap_handle_t cmap, statistics;
@@ -409,11 +414,11 @@ static enum source connect_all(void)
     if (qb_connections_check("cmap", NULL, NULL) == Q_OK &&
         (!corosync.has_votequorum || qb_connections_check("votequorum", NULL, NULL) == Q_OK))
         return SOURCE_ANSWERS;
-    disconnect(); /* another user's process is in corosync's place, so corosync is not running */
+    disconnect(); /* another user's process is posing as corosync */
     return SOURCE_ABSENT;
 }
 
-/* ---- all ---- */
+/* ---- entry point ---- */
 
 void gather_core(struct facts *facts)
 {

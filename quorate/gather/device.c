@@ -56,7 +56,7 @@ static void read_vote(const json_t *status, struct device_facts *device)
     device->lease_ms = number(json_object_get(status, "timing"), "lease_ms");
     device->lease_left_ms = number(vote, "lease_left_ms");
     device->extended_left_s = lease_s(without, "extended_left");
-    if (device->cause.vote == VOTE_FORCED) /* it outlasts the arbiter, and ends with the ring */
+    if (device->cause.vote == VOTE_FORCED) /* a forced vote lasts until the ring changes */
         device->extended_left_s = WIRE_FOREVER_S;
     device->elected = json_is_true(json_object_get(without, "elected"));
     device->promised = !device->elected && json_is_true(json_object_get(without, "promised"));
@@ -106,7 +106,7 @@ static bool read_answer(struct control_answer *answer, struct device_facts *devi
 
 void gather_device(struct facts *facts)
 {
-    /* Upstream's device ignores the last word. */
+    /* Upstream's device ignores the word "json", and answers in text. */
     static const char request[] = "status verbose json\n";
     struct control_answer answer;
 
@@ -120,7 +120,7 @@ void gather_device(struct facts *facts)
     } else if (answer.outcome == CONTROL_CANNOT_CONNECT) {
         facts->device.state = answer.is_denied ? SOURCE_DENIED : SOURCE_ABSENT;
     } else if (answer.outcome == CONTROL_REFUSED) {
-        facts->device.state = SOURCE_ANSWERS; /* it waits for its configuration */
+        facts->device.state = SOURCE_ANSWERS; /* the device is still waiting for its configuration */
     }
     control_answer_fini(&answer);
 }

@@ -44,7 +44,7 @@ static void gather_configuration(struct facts *facts)
 }
 
 /*
- * The first line that contains these words and is not a comment, starting after them; false: there is none.
+ * Finds the first non-comment line that contains `words`, and copies what follows them. False if none does.
  */
 static bool find_line(const char *path, const char *words, char rest[LINE_SIZE])
 {
@@ -61,7 +61,7 @@ static bool find_line(const char *path, const char *words, char rest[LINE_SIZE])
     return at != NULL;
 }
 
-/* How corosync runs: its priority, whether its memory is locked, and since when. */
+/* Reads corosync's scheduling policy, whether its memory is locked, and its start time. */
 static void gather_process(struct facts *facts)
 {
     char line[LINE_SIZE], status[64];
@@ -78,7 +78,7 @@ static void gather_process(struct facts *facts)
         facts->corosync_started = st.st_mtime;
 }
 
-/* A device may run although its control socket is gone, or somewhere else. */
+/* Returns whether the device's process is alive. Its control socket may be missing, or have another path. */
 static bool device_has_process(void)
 {
     char line[LINE_SIZE], status[64];
@@ -87,7 +87,7 @@ static bool device_has_process(void)
     if (!find_line(DEVICE_PID_FILE, "", line) || sscanf(line, "%d", &pid) != 1)
         return false;
     snprintf(status, sizeof(status), "/proc/%d/status", pid);
-    /* A zombie has no memory. */
+    /* A zombie process has no VmSize line. */
     return find_line(status, "Name:\tcorosync-qdevic", line) && find_line(status, "VmSize:", line);
 }
 
@@ -111,7 +111,7 @@ static bool starts_at_boot(const char *unit)
     return is_wanted;
 }
 
-/* Without systemd nothing is known. */
+/* Finds which units start at boot. Without systemd, that stays unknown. */
 static void gather_units(struct facts *facts)
 {
     facts->device_unit.known = facts->arbiter.unit.known = access("/run/systemd/system", F_OK) == 0;

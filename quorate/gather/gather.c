@@ -29,18 +29,23 @@
 
 #define CONNECT_TEST_MS 3000
 #define GREETING_MS 1500
-#define LISTEN_MS 2000 /* some pings, with the default token timeout */
+/* How long to listen on a link that is down. With the default token timeout, this covers several pings. */
+#define LISTEN_MS 2000
 #define COLLECT_MS 100
 #define CERTIFICATE_S 60
 #define EXAMINE_MS 60000
-#define STALE_MS 120000        /* older results from the background are not used */
-#define EXAMINE_AGAIN_MS 10000 /* after a problem, so that its end shows soon */
+#define STALE_MS 120000 /* older results from the background are not used */
+/* After a problem, the examination is repeated sooner, so that a repair is noticed quickly. */
+#define EXAMINE_AGAIN_MS 10000
 
 typedef void gatherer(struct facts *facts);
 
-/* ---- the way to the arbiter ---- */
+/* ---- testing the connection to the arbiter ---- */
 
-/* Our arbiter tells its time, and why it refuses a certificate. The answer's pointers are useless. */
+/*
+ * Asks Quorate's arbiter for its time, and for why it refuses our certificate. This runs in a child, so the
+ * pointers in the returned struct ask_answer are not valid in the caller.
+ */
 static enum q_err ask_time_and_refusal(const void *context, struct q_buf *out, struct q_failure *why)
 {
     const struct connect_test_params *params = context;
@@ -80,7 +85,8 @@ static void note_time_and_refusal(const struct connect_test_params *params, stru
 static void test_one_host(struct facts *facts)
 {
     const struct config_file_facts *conf = facts_conf(facts);
-    const char *host = kept_text("%s", facts->connect_test.host); /* a child does not inherit the facts */
+    /* Copy the name, because the memory of `facts` is not mapped in a child process. */
+    const char *host = kept_text("%s", facts->connect_test.host);
     const char *port_text = conf->value[CONF_DEVICE_PORT];
     struct certs_place place;
     struct connect_test_params params = {.place = &place,
@@ -119,11 +125,12 @@ static void test_one_host(struct facts *facts)
 /* ---- processes that cannot be killed ---- */
 
 #define EXIT_MS 200
-#define STUCK_MAX 4 /* of one gatherer */
+/* A gatherer is not started again while this many of its processes are stuck. */
+#define STUCK_MAX 4
 
 /* A process that waits for a hung disk or FUSE daemon outlives SIGKILL, and has to be reaped later. */
 static struct {
-    pid_t pid; /* 0: free */
+    pid_t pid; /* 0 if the slot is free */
     gatherer *task;
 } stuck[16 * STUCK_MAX];
 
@@ -146,7 +153,7 @@ static void kill_worker(pid_t pid, gatherer *task)
     }
 }
 
-/* Reaps what has exited. True: do not start this gatherer now, or its processes would pile up. */
+/* Reaps stuck processes that have exited. Returns true if `task` has too many left to start another. */
 static bool is_stuck(gatherer *task)
 {
     unsigned count = 0;
@@ -159,11 +166,14 @@ static bool is_stuck(gatherer *task)
     return count >= STUCK_MAX;
 }
 
-/* ---- all at once ---- */
+/* ---- running gatherers in parallel ---- */
 
 #define GATHERERS_MAX 4
 
-/* In memory that only the children of fork_sharing share: others may run as another user (stores.c). */
+/*
+ * Allocates the facts in shared memory that only the children of fork_sharing() inherit. Other children must
+ * not have access, because they may switch to another user (see stores.c).
+ */
 static struct facts *share_facts(void)
 {
     void *memory =
@@ -180,7 +190,7 @@ static pid_t fork_sharing(struct facts *facts)
     return child;
 }
 
-/* Running processes; each keeps the other end of the pipe open until it ends. */
+/* A set of gatherer processes. Each holds the write end of a pipe, so `all_ended` gets EOF when all exit. */
 struct workers {
     pid_t children[GATHERERS_MAX];
     gatherer *tasks[GATHERERS_MAX];
@@ -188,7 +198,7 @@ struct workers {
     int all_ended;
 };
 
-/* Kills the processes that have not finished by then; their facts stay unknown. False if any was. */
+/* Waits until `end_ms`, and kills the remaining workers. Returns false if any was killed or never started. */
 static bool finish(struct workers *workers, uint64_t end_ms)
 {
     bool has_ended = clock_poll_until(workers->all_ended, POLLIN, MAX(end_ms, clock_monotonic_ms() + 2));
@@ -244,8 +254,10 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
  */
 static struct {
     pid_t pid;
-    int channel;         /* one byte there: ask; one byte back: done */
-    struct facts *facts; /* shared; of these it fills in `core` */
+    /* A socket to the process. We send one byte to start a query, and it sends one back when it is done. */
+    int channel;
+    /* Shared memory, in which the process fills in `core`. */
+    struct facts *facts;
 } core_caller = {.channel = -1};
 
 static void answer_for_ever(int channel)
@@ -276,7 +288,10 @@ static bool ask_core(void)
 {
     int ends[2];
 
-    /* An idle process writes nothing. So it has died, or has answered in a round that then failed. */
+    /*
+     * An idle process sends nothing. If the socket is readable, it has died or left an old answer: replace
+     * it.
+     */
     if (poll(&(struct pollfd){.fd = core_caller.channel, .events = POLLIN}, 1, 0) > 0)
         stop_core_caller();
     if (core_caller.facts == NULL)
@@ -312,10 +327,10 @@ static void hear_core(struct core_facts *core, uint64_t end_ms)
         stop_core_caller();
 }
 
-/* Whether the other end of a link that is down can be heard: looks a second time, a while later. */
+/* Finds links that are down in one direction only, by checking after a pause whether pings still arrive. */
 static void listen_again(struct facts *facts)
 {
-    static struct core_facts later; /* large */
+    static struct core_facts later; /* static because it is large */
     bool any_down = false;
 
     for (uint32_t i = 0; i < facts->core.node_count * FACTS_LINKS_MAX; i++) {
@@ -339,9 +354,9 @@ static void listen_again(struct facts *facts)
     }
 }
 
-/* ---- all ---- */
+/* ---- testing each address of the arbiter ---- */
 
-/* Each host gets its own process and time, so that one that is silent does not hide the others. */
+/* Tests each configured arbiter host in its own process, so that a silent host does not hide the others. */
 static bool test_each_host(struct facts *facts)
 {
     char hosts[FACTS_TEXT_SIZE], *rest = hosts, *failures = facts->tested.failures;
@@ -356,7 +371,7 @@ static bool test_each_host(struct facts *facts)
         SAY(facts->connect_test.host, "%s", host);
         if (!start(&workers, (gatherer *const[]){test_one_host}, 1, facts))
             return false;
-        /* While the device is connected, a busy machine is the likelier cause of silence. */
+        /* Wait longer if the device is connected, because silence then more likely means a busy machine. */
         finish(&workers,
                clock_monotonic_ms() + CONNECT_TEST_MS + (facts->device.connected ? facts->timeout_ms : 0));
         if (facts->connect_test.why[0] != '\0')
@@ -369,7 +384,8 @@ static bool test_each_host(struct facts *facts)
     return true;
 }
 
-static size_t candidate_at; /* the one that the next child greets */
+/* The index in facts->tested.candidates of the address that the next child process contacts. */
+static size_t candidate_at;
 
 static void greet_candidate(struct facts *facts)
 {
@@ -413,7 +429,7 @@ static size_t list_candidates(struct facts *facts)
     return count;
 }
 
-/* The device takes the first address that answers, so only a question to each reveals a second arbiter. */
+/* Contacts every address of the arbiter, to detect two different arbiters. The device uses only the first. */
 static void gather_candidates(struct facts *facts)
 {
     struct workers workers[FACTS_CANDIDATES_MAX];
@@ -446,18 +462,19 @@ static bool examine_thoroughly(struct facts *facts)
 /* ---- the examination ---- */
 
 /*
- * What "healthy" needs beyond the daemons' answers may take seconds. A call waits for it only if there are no
- * recent results. Otherwise it is repeated in the background, on a copy of the facts, and each call gets the
- * latest results.
+ * The examination consists of the slow checks of GATHER_HOST, which may take seconds. gather() waits for it
+ * only if there are no recent results. Otherwise it is repeated in the background, on a copy of the facts,
+ * and each call gets the latest results.
  */
 static struct {
     struct facts *running, *latest;
     struct workers workers;
-    uint64_t began_ms, end_ms; /* of the one that is running, or else of the latest */
+    /* The start and the deadline of the running examination, or else of the latest one. */
+    uint64_t began_ms, end_ms;
     uint64_t due_ms, stale_ms;
 } examination;
 
-/* A device that is not connected says why by itself. */
+/* Tests a new connection while the device is connected. A disconnected device reports the reason itself. */
 static void test_connection(struct facts *facts)
 {
     if (!facts->device.connected)
@@ -513,7 +530,8 @@ static bool examine(struct facts *facts)
     if (examination.running != NULL && now_ms >= examination.stale_ms)
         end_examination();
     latest = examination.latest;
-    if (!facts->device.connected) /* the test has only seen the beginning of this outage */
+    /* Once the device is disconnected, its own report replaces the older result of the connection test. */
+    if (!facts->device.connected)
         latest->tested.failures[0] = '\0';
     facts->examination_timed_out = latest->examination_timed_out;
     facts->examination_lacked = facts_lacking(latest);
@@ -533,7 +551,9 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
     gatherer *const gatherers[] = {gather_device, gather_files,
                                    is_repeated ? gather_recent_services : gather_services,
                                    gather_certificate};
-    /* Reading it takes longer than everything else. */
+    /*
+     * The certificates are cached for CERTIFICATE_S, because reading them takes longer than everything else.
+     */
     static struct certificate_facts certificate, arbiter_certificate;
     static int64_t certificate_read;
 
@@ -562,7 +582,7 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
             gather_arbiter(facts);
         /* A slow arbiter may have used up the time. The answers that have arrived meanwhile still count. */
         end_ms = MAX(end_ms, clock_monotonic_ms() + COLLECT_MS);
-        hear_core(&facts->core, end_ms); /* first, because a worker that hangs uses up the time */
+        hear_core(&facts->core, end_ms); /* before finish(), which a hung worker would delay */
         finish(&workers, end_ms);
         /* An arbiter whose certificates were deleted must not be taken for a node without corosync. */
         if (depth > GATHER_NODE && facts->arbiter.unit.starts_at_boot &&

@@ -12,16 +12,21 @@
 #include "common/os/arbiter_paths.h"
 #include "quorate/logic/facts/facts.h"
 
-#define CORE_PID_FILE Q_RUNDIR "/corosync.pid" /* a crash leaves it behind */
+#define CORE_PID_FILE Q_RUNDIR "/corosync.pid" /* remains after a crash */
 #define DEVICE_PID_FILE Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid"
 #define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"
 
 enum gather_depth {
-    GATHER_NODE,    /* not the clusters of the arbiter on this host */
-    GATHER_DAEMONS, /* those too */
-    GATHER_HOST, /* what "healthy" needs: also the certificates, a test connection, and what a reboot reads */
-    GATHER_SHUTDOWN, /* the same, but the forecast for the services is of a shutdown, not of a failure */
-    GATHER_THOROUGH  /* also why a link or the connection is down: some seconds more */
+    /* Queries corosync, the device, the files and the services, but not the arbiter on this host. */
+    GATHER_NODE,
+    /* Queries the arbiter on this host as well. */
+    GATHER_DAEMONS,
+    /* Also checks the certificate stores, a test connection, and the files that a reboot would read. */
+    GATHER_HOST,
+    /* Like GATHER_HOST, but the forecast for the services assumes a shutdown instead of a failure. */
+    GATHER_SHUTDOWN,
+    /* Also finds out why a link or the connection to the arbiter is down, which takes some seconds more. */
+    GATHER_THOROUGH
 };
 
 /*
@@ -43,43 +48,54 @@ void gather_follow_events(void);
 /* Makes gather() read the service log into facts->service_history. */
 void gather_follow_service_log(void);
 
-/* Makes gather() keep the events that are too old for facts->history in its member `evicted`. */
+/* Makes gather() keep the events that no longer fit in facts->history, in facts->history->evicted. */
 void gather_keep_all_events(void);
 
 /* Makes gather() read the log of the arbiter on this host into facts->arbiter_history. */
 void gather_follow_arbiter_log(void);
 
-/* Returns false with a data directory: quorate is then about that arbiter only, even on a node. */
+/* Returns whether to gather facts about a node. With a data directory, quorate looks only at that arbiter. */
 static inline bool gather_wants_node(void)
 {
     return arbiter_data_dir() == NULL;
 }
 
-/* Queries one source each, and fills in its facts, the state last. */
+/*
+ * Each of the following functions queries one source, and fills in its part of the facts. A source's `state`
+ * field is set last, because the process may be killed at any time.
+ */
 void gather_core(struct facts *facts);
 void gather_device(struct facts *facts);
 void gather_files(struct facts *facts);
 void gather_certificate(struct facts *facts);
-void gather_stores(struct facts *facts); /* after the core, the files and the arbiter */
+void gather_stores(struct facts *facts); /* needs the facts of corosync, files and arbiter */
 void gather_services(struct facts *facts);
-void gather_recent_services(struct facts *facts); /* runs the probe only if nobody else has lately */
-void gather_boot(struct facts *facts);            /* after the daemons and the files */
+void gather_recent_services(struct facts *facts); /* reuses a recent answer of the probe */
+void gather_boot(struct facts *facts);            /* needs the facts of the daemons and files */
 void gather_route(struct facts *facts);
 void gather_silenced(struct facts *facts);
-void gather_history(struct facts *facts); /* in the process itself, after the core */
-void gather_arbiter(struct facts *facts); /* in the process itself, since its clusters are on the heap */
-void gather_arbiter_history(struct facts *facts); /* in the process itself, after the arbiter */
+/* Reads the event log. Call it in the main process, once the facts of corosync are known. */
+void gather_history(struct facts *facts);
+/* Queries the local arbiter. Call it in the main process, because it allocates the clusters on the heap. */
+void gather_arbiter(struct facts *facts);
+/* Reads the local arbiter's decision log. Call it in the main process, after gather_arbiter(). */
+void gather_arbiter_history(struct facts *facts);
 
-/* Renews the probe's forecast as far as `depth` needs it: now if `may_wait`, or else for a later call. */
+/*
+ * Renews the probe's forecast if `depth` needs it. Without `may_wait`, a routine renewal runs in the
+ * background.
+ */
 void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait);
 
-/* Sets facts->tested.guest on Proxmox VE, if this arbiter is on our subnet with a guest's MAC address. */
+/* On Proxmox VE, sets facts->tested.guest if the arbiter `host` has the MAC address of one of the guests. */
 void gather_arbiter_guest(const char *host, struct facts *facts);
 
 /* Returns the directory that has a file for each silenced check, in a static buffer. */
 const char *gather_silenced_directory(void);
 
-/* Starts the process that records events, unless it is running. Waits so long for it to be ready. */
+/*
+ * Starts the process that records events, unless it is running. Waits up to `timeout_ms` until it is ready.
+ */
 void gather_keep_recording(uint64_t timeout_ms);
 
 /*
@@ -94,13 +110,13 @@ bool gather_device_has_own_store(void);
 /* Returns whether the administrator's own files for the unit have a line that begins with `key`. */
 bool gather_unit_overrides(const char *unit, const char *key);
 
-/* Adds the member "conditions" of a daemon's status. */
+/* Appends to `conditions` the entries of the array "conditions" in a daemon's JSON status. */
 void gather_conditions(const json_t *status, struct conditions_facts *conditions);
 
 /* Reads the values from the text of a corosync.conf into `file`, which starts out zeroed. */
 void gather_conf_values(const void *text, size_t size, struct config_file_facts *file);
 
-/* Finds the interfaces that have these addresses: "r(0) ip(10.1.0.1) r(1) ip(10.2.0.1) ". */
+/* Finds the interfaces for the addresses in a cmap text such as "r(0) ip(10.1.0.1) r(1) ip(10.2.0.1) ". */
 void gather_interfaces(const char *addresses, struct core_facts *core);
 
 #endif

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads the node's event log (common/os/event_log.h), and compares each look at the host with the last. */
+/*
+ * Reads the node's event log (common/os/event_log.h), and finds further events by comparing each poll with
+ * the previous one.
+ */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,7 +54,7 @@ static void read_lines(const struct tail *tail)
             line = end + 1;
         }
         if (line == text && size == (ssize_t)sizeof(text))
-            continue; /* too long to be ours */
+            continue; /* skip a line that is longer than any that we write */
         (void)lseek(tail->fd, line - (text + size), SEEK_CUR);
         if (line == text)
             return;
@@ -84,7 +87,7 @@ struct disk_request {
     unsigned timeout_s;
 };
 
-/* For child_call(), because the disk may hang. A file that cannot be read counts as empty. */
+/* Reads files through child_call(), because the disk may hang. An unreadable file counts as empty. */
 static enum q_err read_files(const void *context, struct q_buf *out, struct q_failure *why)
 {
     const struct disk_request *request = context;
@@ -104,7 +107,10 @@ static void read_earlier_boots(struct history *history, const struct facts *fact
     const struct disk_request log = {{EVENT_LOG_SAVED EVENT_LOG_OLD, EVENT_LOG_SAVED}, timeout_s};
     struct q_buf text = {0};
 
-    /* A node that was fenced often boots without starting corosync. */
+    /*
+     * Without corosync, take the node names from the file. A fenced node often boots without starting
+     * corosync.
+     */
     if (facts->core.state != SOURCE_ANSWERS && child_call(read_files, &conf, &text, NULL) == Q_OK)
         events_name_nodes_by_conf(history, (const char *)q_buf_bytes(&text), text.size, facts->host);
     q_buf_reset(&text);
@@ -134,7 +140,7 @@ static void read_service_log(struct facts *facts)
 
 /* ---- comparing ---- */
 
-/* A look that got no answer is skipped. */
+/* Adds events for changes at the local arbiter. A poll in which the arbiter did not answer is skipped. */
 static void compare_arbiter(struct history *history, const struct facts *facts)
 {
     static struct arbiter_facts before;

@@ -30,7 +30,7 @@ static uint32_t mtu_of(const char *interface)
     return found ? (uint32_t)request.ifr_mtu : 0;
 }
 
-/* The interface that has this numeric address; "" if none has. */
+/* Finds the name of the interface that has this numeric address. The name is "" if there is none. */
 static void find_interface(const char *address, char name[IF_NAMESIZE])
 {
     struct ifaddrs *all;
@@ -64,7 +64,7 @@ void gather_interfaces(const char *addresses, struct core_facts *core)
     }
 }
 
-/* The local address for datagrams to that destination; nothing is sent. */
+/* Finds the source address that the kernel would use for the destination `to`. Nothing is sent. */
 static bool own_address_towards(const struct addrinfo *to, char address[NI_MAXHOST])
 {
     int fd = socket(to->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -114,7 +114,10 @@ static bool find_neighbour(const char *address, uint64_t timeout_ms, char mac[MA
     return found;
 }
 
-/* Before a join, this node may never have talked to the arbiter. An empty datagram makes the kernel ask. */
+/*
+ * Finds the MAC address of a host on our subnet. Before a join, it may be missing from the neighbour table,
+ * so an empty datagram makes the kernel resolve it.
+ */
 static bool find_mac(const struct addrinfo *to, uint64_t timeout_ms, char mac[MAC_SIZE])
 {
     char address[NI_MAXHOST];
@@ -134,7 +137,7 @@ static bool find_mac(const struct addrinfo *to, uint64_t timeout_ms, char mac[MA
     return true;
 }
 
-/* Neither the guest's notes count, nor its snapshots, which follow in sections of their own. */
+/* Returns whether a "net" line of the guest's configuration has this MAC address. Snapshots are ignored. */
 static bool guest_has_mac(const char *path, const char *mac)
 {
     struct q_buf file = {0};

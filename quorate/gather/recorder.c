@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The recorder writes the event log. It is a process of its own, so that nothing that hangs makes it late. */
+/* The recorder writes the event log. It is a separate process, so that a hung query cannot delay it. */
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -16,16 +16,18 @@
 #include "common/os/qb_listener.h"
 #include "quorate/gather/gather.h"
 
-#define LOOK_MS 200 /* for corosync, and at the vote */
+/* The interval between attempts to connect to corosync, and between polls of the device's vote. */
+#define LOOK_MS 200
 #define READY_FD (STDERR_FILENO + 1)
 #define END_S 2
 
 static volatile sig_atomic_t is_ending;
-static int logged_vote = -1; /* -1: none since corosync's start */
+/* The vote that was last logged, or -1 if none has been since corosync started. */
+static int logged_vote = -1;
 
 /*
- * Votequorum does not notify a change of the device's vote unless quorum changes with it. Our device logs
- * every change itself; for upstream's, and for one that was killed, this is all that can be known.
+ * Polls the device's vote, and logs a change. Votequorum notifies such a change only if quorum changes too.
+ * Our device logs every change itself, but upstream's does not, and neither does one that was killed.
  */
 static void look_at_vote(votequorum_handle_t votequorum)
 {
@@ -61,7 +63,7 @@ static void on_quorum(votequorum_handle_t votequorum, uint64_t context, uint32_t
     event_log_quorum(quorate != 0);
 }
 
-/* Lets the parent go on: from now on nothing is missed. */
+/* Tells the waiting parent that recording has begun, by closing the pipe. */
 static void say_ready(void)
 {
     static bool said;
@@ -71,7 +73,7 @@ static void say_ready(void)
     said = true;
 }
 
-/* Until corosync ends, or this process is to end. Returns false at once if corosync is not running. */
+/* Logs notifications until corosync exits or SIGTERM arrives. Returns false if corosync is not running. */
 static bool track(void)
 {
     votequorum_callbacks_t callbacks = {.votequorum_quorum_notify_fn = on_quorum,

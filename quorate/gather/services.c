@@ -18,10 +18,11 @@
 #include "quorate/gather/gather.h"
 #include "quorate/logic/words/words.h"
 
-#define COPY_S 3 /* Proxmox has copied a new shared file by then */
+/* Proxmox copies a changed corosync.conf to the node within this many seconds. */
+#define COPY_S 3
 #define DEVICE_UNIT_FILES "{/etc,/run,/lib,/usr/lib}/systemd/system/corosync-qdevice.service{,.d/*.conf}"
 
-/* 0 if there is no such file. */
+/* Returns the seconds since the file was modified, or 0 if it does not exist. */
 static uint32_t age_s(const char *path, int64_t now)
 {
     struct stat st;
@@ -92,7 +93,10 @@ static void ask(struct facts *facts, bool may_recall)
 
     if (!gather_wants_node() || access(COROSYNC_CONF, F_OK) != 0)
         return;
-    /* This stays if the process is killed. The probe's time ends earlier, so that none of it is left. */
+    /*
+     * Preset the problem, in case this process is killed. The probe gets a shorter timeout than this process,
+     * so that none of the probe's processes is left behind.
+     */
     SAY(report->problem, SERVICES_PROBE_LATE);
     if (!may_recall || !services_probe_recall(report))
         (void)services_probe_run(facts->timeout_ms * 3 / 4, -1, report);
@@ -114,9 +118,9 @@ void gather_recent_services(struct facts *facts)
 #define STATUS_WAIT_MS 10000
 #define FORECAST_WAIT_MS 120000
 
-static struct services_report forecast; /* large */
+static struct services_report forecast; /* not on the stack, because it is large */
 
-/* The second run of the probe hands the result to all who recall its answer. */
+/* Renews the forecast in a detached process. An ordinary run follows, to update the probe's saved answer. */
 static void forecast_in_background(void)
 {
     int lock = open(SERVICES_DIRECTORY "/forecast.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -155,7 +159,9 @@ void gather_forecast(struct facts *facts, enum gather_depth depth, bool may_wait
 
     if (age == FORECAST_NONE || depth < GATHER_HOST)
         return;
-    /* The probe has just been too slow. It may hang in a file system, where nothing could kill it. */
+    /*
+     * A cached answer means that the probe has just timed out. Do not run it again: it may hang unkillably.
+     */
     if (may_wait && facts->services.is_cached) {
         if (age == FORECAST_DUE)
             SAY(facts->services.forecast_problem, SERVICES_PROBE_LATE " Try a longer --timeout.");

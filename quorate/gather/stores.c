@@ -20,10 +20,10 @@
 
 #define CHILD_LIFE_S 30
 
-/* A child process answers it, because opening a store may give up root. */
+/* A request to examine a store. It runs in a child process, because opening a store may drop root. */
 struct question {
     struct certs_place place;
-    const char *cluster; /* NULL: it is the arbiter's store */
+    const char *cluster; /* NULL for the arbiter's store */
     bool is_thorough;
 };
 
@@ -75,7 +75,7 @@ static enum q_err examine_arbiter(const struct certs_ca *ca, const struct questi
     size_t unreadable = 0;
     enum q_err err = revoked_read(question->place.dir, &revoked, why);
 
-    if (err == Q_OK && question->is_thorough) /* there may be thousands */
+    if (err == Q_OK && question->is_thorough) /* slow: there may be thousands of certificates */
         err = certs_ca_issued(ca, &issued, &unreadable, why);
     revocations_fini(&revoked);
     sk_X509_pop_free(issued, X509_free);
@@ -95,7 +95,8 @@ static enum q_err read_arbiter(const struct question *question, struct store_con
     struct certs_ca *ca;
     enum q_err err = certs_ca_open(&question->place, CERTS_READ, &ca, why);
 
-    if (err == Q_ERR_NOT_FOUND) /* the store would advise a new CA, although there may be a backup */
+    /* Replace the store's message, which advises creating a new CA even though there may be a backup. */
+    if (err == Q_ERR_NOT_FOUND)
         return q_fail(why, err, "There is no CA.");
     if (err != Q_OK)
         return err;
@@ -112,9 +113,9 @@ static enum q_err answer(const void *context, struct q_buf *out, struct q_failur
     struct store_contents contents = {0};
     enum q_err err;
 
-    alarm(CHILD_LIFE_S); /* in case it hangs and outlives its parent */
+    alarm(CHILD_LIFE_S); /* in case this child hangs and outlives its parent */
     err = (question->cluster != NULL ? read_node : read_arbiter)(question, &contents, why);
-    if (err != Q_OK && err != Q_ERR_EXPIRED) /* the dates say that */
+    if (err != Q_OK && err != Q_ERR_EXPIRED) /* expiry is reported from the dates instead */
         SAY(contents.problem, "%s", why->text);
     q_buf_append(out, &contents, sizeof(contents));
     return Q_OK;
@@ -154,8 +155,8 @@ static void examine(const struct question *question, struct store_facts *store)
 }
 
 /*
- * An enabled unit starts the arbiter as its user, even if root runs it by hand now. Without one, the owner of
- * the socket tells who runs the arbiter.
+ * Returns whether the store must be readable for the unit's user. An enabled unit will use that user, even if
+ * root runs the arbiter by hand now. Otherwise, the owner of the control socket shows who runs it.
  */
 static bool needs_unit_user(const struct arbiter_facts *arbiter, const struct passwd *user)
 {
@@ -202,7 +203,8 @@ static void find_unreadable(const char *dir, struct arbiter_facts *arbiter)
 
 void gather_stores(struct facts *facts)
 {
-    const struct config_file_facts conf = *facts_conf(facts); /* a child does not inherit the facts */
+    /* Copy the values, because the memory of `facts` is not mapped in a child process. */
+    const struct config_file_facts conf = *facts_conf(facts);
     struct question node = {.cluster = conf.value[CONF_CLUSTER_NAME]},
                     arbiter = {.is_thorough = facts->is_thorough};
     bool is_stopped_arbiter = !facts_is_node(facts) && facts->arbiter.state == SOURCE_ABSENT &&
@@ -214,7 +216,7 @@ void gather_stores(struct facts *facts)
     certs_place_choose(facts->arbiter.has_data_dir, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &arbiter.place);
     if (facts_device_is_configured(facts) && !facts_tls_is_off(facts) && !gather_device_has_own_store())
         examine(&node, &facts->store);
-    /* Only a running arbiter knows that there should be a store, if it has been deleted. */
+    /* If the PEM store has been deleted, only the running arbiter can tell us that it should exist. */
     if (!facts->arbiter.is_set_up && strcmp(facts->arbiter.certificate_directory, CERTS_ARBITER_PEM) == 0)
         certs_place_choose(true, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &arbiter.place);
     if (facts->arbiter.is_set_up || is_stopped_arbiter ||

@@ -32,10 +32,11 @@
 #define FAILED 3     /* exit status */
 #define FRESH_MS 500 /* requests within this time share a snapshot */
 #define READ_SIZE 65536
-#define UNSENT_MAX 16384 /* bytes; above this, the kernel starts no new segment for a client */
+/* The kernel accepts no more data for a client while this many bytes are unsent. */
+#define UNSENT_MAX 16384
 
 struct options {
-    const char *listen; /* ADDRESS:PORT, an IPv6 address in brackets */
+    const char *listen; /* ADDRESS:PORT, with an IPv6 address in brackets */
     const char *user;   /* the user to run as */
     bool is_public;     /* other hosts may connect */
 };
@@ -66,7 +67,7 @@ static bool limit_unsent(int fd)
            setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &size, sizeof(size)) == 0;
 }
 
-/* A listening socket; -1: the error has been printed. */
+/* Returns a listening socket, or prints an error and returns -1. */
 static int open_listener(const struct options *options)
 {
     static const struct addrinfo numeric = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV | AI_PASSIVE,
@@ -81,7 +82,7 @@ static int open_listener(const struct options *options)
     snprintf(what, sizeof(what), "Cannot listen on %s", options->listen);
     if (colon == NULL)
         return fail(what, "this is not ADDRESS:PORT");
-    if (!text_parse_number(colon + 1, 1, UINT16_MAX, &port)) /* getaddrinfo() would wrap it around */
+    if (!text_parse_number(colon + 1, 1, UINT16_MAX, &port)) /* getaddrinfo() accepts ports above 65535 */
         return fail(what, "the port must be a number from 1 to 65535");
     snprintf(host, sizeof(host), "%.*s", (int)(colon - options->listen) - 2 * in_brackets,
              options->listen + in_brackets);
@@ -125,9 +126,9 @@ static int give_up_everything(const char *user)
 }
 
 /*
- * Isolates a process that was started without root, in a user namespace. There may be no /tmp, but a
- * process's own fdinfo directory has nothing of use either. Many hosts, and Docker, forbid user namespaces.
- * The page is served there too, with a warning.
+ * Isolates a process that was started without root, in a user namespace. Its new root is its own fdinfo
+ * directory, which holds nothing useful and exists even without /tmp. Where user namespaces are forbidden, as
+ * in Docker, this only prints a warning.
  */
 static int give_up_without_root(void)
 {
@@ -144,15 +145,15 @@ static int give_up_without_root(void)
     return 0;
 }
 
-/* ---- at work ---- */
+/* ---- serving ---- */
 
 struct feed {
     struct q_buf in;
-    uint64_t asked_ms; /* 0: no request is open */
+    uint64_t asked_ms; /* when a snapshot was requested; 0 if none is awaited */
     uint64_t fresh_until_ms;
 };
 
-/* Reads what has arrived. False: the collector has ended, or there is no memory for what it says. */
+/* Reads snapshots from the collector. Returns false if it has exited, or memory has run out. */
 static bool receive(struct http_server *server, struct feed *feed)
 {
     struct q_buf *in = &feed->in;
@@ -170,14 +171,20 @@ static bool receive(struct http_server *server, struct feed *feed)
         if (!http_server_update(server, &snapshot))
             return false;
         q_buf_consume(in, length);
-        /* Pause for as long as the look took, so that thousands of clusters do not keep an arbiter busy. */
+        /*
+         * Add the time that the poll took, so that polling thousands of clusters does not keep an arbiter
+         * busy.
+         */
         feed->fresh_until_ms = now_ms + FRESH_MS + MIN(now_ms - feed->asked_ms, SNAPSHOT_LIFE_MS / 4);
         feed->asked_ms = 0;
     }
     return err == Q_ERR_AGAIN;
 }
 
-/* Clients wait for a new snapshot. If none comes, the old one has expired by then. False: as above. */
+/*
+ * Requests a new snapshot if the present one is not fresh, and waits for it. The wait times out only after
+ * the old snapshot has expired. Returns false if the collector has exited, or memory has run out.
+ */
 static bool refresh(struct http_server *server, struct feed *feed)
 {
     if (feed->asked_ms == 0 && clock_monotonic_ms() >= feed->fresh_until_ms) {
@@ -226,5 +233,5 @@ int main(int argc, char **argv)
         if (wait[0].revents != 0 && !receive(server, &feed))
             break;
     }
-    _exit(0); /* a sanitizer's search for leaks would need /proc */
+    _exit(0); /* skips the sanitizer's leak check, which would need /proc */
 }

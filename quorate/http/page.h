@@ -6,7 +6,7 @@
 #define QUORATE_QUORATE_HTTP_PAGE_H
 
 extern const char page_html[];
-extern const char
-    page_policy[]; /* for "Content-Security-Policy": the page's own script and style, and nothing else */
+/* The value of the Content-Security-Policy header. It allows only the page's own script and style. */
+extern const char page_policy[];
 
 #endif

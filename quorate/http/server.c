@@ -15,20 +15,24 @@
 #include "quorate/http/page.h"
 #include "quorate/logic/http/site.h"
 
-#define CLIENTS_MAX 400      /* beyond this, the longest idle client is dropped */
-#define CLIENT_LIFE_MS 20000 /* after its latest request; also the time to read the answer */
-#define CLIENT_MEMORY 32768  /* bytes; browsers also send the cookies of all other ports of this host */
+#define CLIENTS_MAX 400 /* beyond this, the longest idle client is dropped */
+/* A client is dropped this long after its latest request, even if it is still reading the answer. */
+#define CLIENT_LIFE_MS 20000
+/*
+ * The bytes of memory per connection. It must fit the cookies that browsers send for this host's other ports.
+ */
+#define CLIENT_MEMORY 32768
 
 struct client {
     TAILQ_ENTRY(client) link;
     int fd;
-    uint64_t since_ms;    /* of its latest request, or of its arrival */
-    bool is_disconnected; /* and no longer in the list */
+    uint64_t since_ms;    /* when the client connected, or last sent a request */
+    bool is_disconnected; /* shut down, and removed from the list of clients */
 };
 
 struct http_server {
     struct MHD_Daemon *daemon;
-    TAILQ_HEAD(, client) clients; /* the idlest first */
+    TAILQ_HEAD(, client) clients; /* the longest idle client comes first */
     unsigned client_count;
     struct MHD_Response *responses[SITE_CONTENTS];
     struct site_state state;
@@ -44,12 +48,12 @@ static void remove_client(struct http_server *server, struct client *client)
     server->client_count--;
 }
 
-/* libmicrohttpd notices that the connection has ended, and closes it. */
+/* Drops a client by shutting its socket down. libmicrohttpd notices that, and closes the connection. */
 static void disconnect(struct http_server *server, struct client *client)
 {
     remove_client(server, client);
     client->is_disconnected = true;
-    /* Or the kernel would keep what is unsent. */
+    /* A linger time of zero makes the kernel discard unsent data on close. */
     (void)setsockopt(client->fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},
                      sizeof(struct linger));
     shutdown(client->fd, SHUT_RDWR);
@@ -77,14 +81,16 @@ static void on_connection(void *context, struct MHD_Connection *connection, void
     client = calloc(1, sizeof(*client));
     *socket_context = client;
     if (client == NULL)
-        return; /* its request will be refused */
+        return; /* on_request() will refuse this connection */
     client->fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
     if (server->client_count == CLIENTS_MAX)
         disconnect(server, TAILQ_FIRST(&server->clients));
     add_client(server, client);
 }
 
-/* Cuts off those whose time is up; returns the milliseconds until the next one, -1: there is none. */
+/*
+ * Drops the clients that have expired. Returns the milliseconds until the next expiry, or -1 without clients.
+ */
 static int end_idle_clients(struct http_server *server)
 {
     uint64_t now_ms = clock_monotonic_ms();
@@ -131,8 +137,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     content = site_choose(&request, &server->state);
     if (*request_context == NULL && content != SITE_METHOD) {
         /*
-         * An answer at the first call, before the end of the request, would be the last one of the
-         * connection.
+         * Answer at the second call. After an answer at the first, libmicrohttpd would close the connection.
          */
         *request_context = server;
         return MHD_YES;
@@ -144,7 +149,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 static bool set_response(struct http_server *server, enum site_content content, const void *bytes,
                          size_t size)
 {
-    /* libmicrohttpd copies the bytes, but its declaration is that of a function that may keep them. */
+    /* The cast that drops const is safe, because libmicrohttpd copies the bytes. */
     struct MHD_Response *response =
         MHD_create_response_from_buffer(size, (void *)(uintptr_t)bytes, MHD_RESPMEM_MUST_COPY);
 
@@ -179,7 +184,7 @@ bool http_server_update(struct http_server *server, const struct snapshot *snaps
            set_response(server, SITE_UNCHANGED, "", 0);
 }
 
-/* ---- all ---- */
+/* ---- set-up and main loop ---- */
 
 static bool set_fixed_responses(struct http_server *server)
 {

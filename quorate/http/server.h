@@ -10,20 +10,24 @@
 
 #include "quorate/logic/http/snapshot.h"
 
-#define SNAPSHOT_LIFE_MS 10000 /* after that, clients get an error instead */
+/* Once the latest snapshot is this old, clients get an error instead. */
+#define SNAPSHOT_LIFE_MS 10000
 
 struct http_server;
 
 /*
- * Takes over a listening, non-blocking socket; -1: connections come from http_server_connect only.
- * `any_host`: see site.h. The server lasts as long as the process. NULL: no memory.
+ * Creates a server that lasts as long as the process, and takes over a listening, non-blocking socket. With a
+ * `listener` of -1, connections come only from http_server_connect(). site.h explains `any_host`. Returns
+ * NULL on failure.
  */
 struct http_server *http_server_new(int listener, bool any_host);
 
 /* Serves a connected, non-blocking socket, which it takes over. This is for tests and fuzzers. */
 bool http_server_connect(struct http_server *server, int fd);
 
-/* Copies new answers. Clients that are still reading the former ones keep them. False without memory. */
+/*
+ * Copies a new snapshot. Responses that are being sent keep their old content. Returns false without memory.
+ */
 bool http_server_update(struct http_server *server, const struct snapshot *snapshot);
 
 /* Returns a descriptor that is readable when there is something to do. */

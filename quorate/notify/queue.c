@@ -23,7 +23,7 @@
 #define QUEUE_SIZE (BACKLOG_MAX * PIPE_BUF)
 
 struct entry {
-    uint64_t number; /* of its file; 0: it has none */
+    uint64_t number; /* the number of the message's file in the outbox, or 0 */
     struct notice notice;
 };
 
@@ -33,13 +33,13 @@ static struct queue {
     struct target target;
     pid_t pid;
     int pipe;
-    uint64_t number; /* of its latest file */
+    uint64_t number; /* the number of this target's latest file in the outbox */
 } queues[NOTIFY_TARGETS_MAX];
 static unsigned queue_count;
 
 #define ALL_FILES 0
 
-/* The names sort by number. ALL_FILES gives a pattern. */
+/* Returns the path of a message in the outbox, or a glob pattern for ALL_FILES. The names sort by number. */
 static const char *file_of(const struct target *target, uint64_t number)
 {
     static char path[PATH_MAX];
@@ -91,7 +91,10 @@ static void attempt(const struct target *target, struct backlog *backlog)
         notify_note_failure(target, why.text);
 }
 
-/* Takes an entry from the pipe. An event is run at once, and only once: a hook may do anything for it. */
+/*
+ * Reads an entry from the pipe. An alert joins the backlog. An event for a hook is delivered at once and is
+ * never retried, because the hook may have side effects.
+ */
 static void receive(const struct target *target, struct backlog *backlog)
 {
     static struct backlog_removals removed;
@@ -131,7 +134,8 @@ static _Noreturn void work(const struct target *target, int pipe)
     closefrom(STDERR_FILENO + 1);
     for (;;) {
         int timeout_ms = time_until_attempt_ms(&backlog);
-        bool is_fresh = timeout_ms == 0 && backlog.failures == 0; /* so it keeps its place among the events */
+        /* A first attempt comes before further reads, so that alerts and events stay in order. */
+        bool is_fresh = timeout_ms == 0 && backlog.failures == 0;
 
         if (!is_fresh && poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, timeout_ms) > 0)
             receive(target, &backlog);
@@ -179,7 +183,7 @@ static void read_outbox(struct queue *queue, bool is_wanted)
     globfree(&files);
 }
 
-/* After a failure, messages wait in the outbox for the next attempt. */
+/* Starts the target's process. If that fails, messages wait in the outbox until queue_update() retries. */
 static void start(struct queue *queue)
 {
     int ends[2] = {-1, -1};
@@ -223,7 +227,8 @@ void queue_update(const struct notify_list *list)
             continue;
         if (queues[i].pid > 0 && kill(queues[i].pid, SIGKILL) == 0)
             (void)waitpid(queues[i].pid, NULL, 0);
-        if (list->ignored[0] == '\0') /* or its file may only be unreadable for now */
+        /* Keep the outbox if any file was ignored, because the target may only be unreadable for now. */
+        if (list->ignored[0] == '\0')
             read_outbox(&queues[i], false);
         close(queues[i].pipe);
         queues[i] = queues[--queue_count];

@@ -13,10 +13,10 @@
 #include "quorate/logic/notify/notice.h"
 #include "quorate/notify/store.h"
 
-/* Starts a process for each target that has none, and drops the queues of those that are not in the list. */
+/* Starts a process for each listed target that has none, and drops the queues of unlisted targets. */
 void queue_update(const struct notify_list *list);
 
-/* Queues a message for a target in that list. Waits only for the disk. */
+/* Queues a message for a target that queue_update() has seen. Blocks only to write the outbox. */
 void queue_add(const struct target *target, const struct notice *notice);
 
 #endif

@@ -13,7 +13,8 @@
 #include "quorate/notify/send.h"
 #include "quorate/notify/store.h"
 
-#define ANSWER_S 45 /* a look at the host, and one attempt */
+/* The time allowed for an answer. It covers one poll of the host, and one attempt at delivery. */
+#define ANSWER_S 45
 
 enum q_err sample_send_directly(const struct target *target, struct q_failure *why)
 {

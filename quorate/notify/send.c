@@ -22,10 +22,10 @@
 #define ANSWER_SIZE 4096
 #define REASON_SIZE 200
 #define DISCORD_SIZE 2000
-#define DISCORD_SILENT 4096 /* its flag SUPPRESS_NOTIFICATIONS */
+#define DISCORD_SILENT 4096 /* Discord's flag SUPPRESS_NOTIFICATIONS */
 #define SENDMAIL "/usr/sbin/sendmail"
 
-/* For people, as valid UTF-8. */
+/* The human-readable text of a message, as valid UTF-8. */
 struct letter {
     char subject[FACTS_WHY_SIZE];
     char body[PIPE_BUF - FACTS_TEXT_SIZE];
@@ -57,7 +57,7 @@ static const char *find_ca_file(void)
                                         "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
                                         "/etc/ssl/cert.pem"};
 
-    /* If none exists, libcurl fails on the last. */
+    /* If none of the files exists, return the last one, so that libcurl reports the error. */
     for (size_t i = 0; file == NULL; i++) {
         if (access(usual[i], R_OK) == 0 || i + 1 == ARRAY_COUNT(usual))
             file = usual[i];
@@ -90,8 +90,8 @@ static enum q_err explain_refusal(const struct target *target, long status, char
 }
 
 /*
- * `headers` ends with NULL. Redirects are not followed. libcurl's detailed errors may quote the URL, so they
- * are not used.
+ * Sends an HTTP POST. `headers` ends with NULL. Redirects are not followed. libcurl's detailed errors may
+ * quote the URL, so they are not used.
  */
 static enum q_err post(const struct target *target, const char *const *headers, const char *body,
                        struct q_failure *why)
@@ -157,7 +157,7 @@ static enum q_err send_json(const struct target *target, const struct notice *no
                             const struct letter *letter, struct q_failure *why)
 {
     static const char *const states[] = {"ok", "warning", "warning", "degraded", "down"};
-    static const int gotify_priorities[] = {0, 2, 5, 8, 10}; /* its app makes a sound from 4 on */
+    static const int gotify_priorities[] = {0, 2, 5, 8, 10}; /* Gotify's app makes a sound from 4 on */
     json_t *json =
         json_pack("{s:i, s:s, s:o, s:o?, s:s, s:s, s:s, s:s, s:s++}", "schema", 1, "event", notice->event,
                   "time", q_json_time(notice->time_ms), "host", json_string(notice->host), "state",

@@ -8,9 +8,11 @@
 #include "quorate/logic/notify/target.h"
 
 /*
- * Makes one attempt, which blocks for 30 s at most. Q_ERR_INVALID: the target has refused, perhaps only this
- * message. Q_ERR_AGAIN: nothing was sent. Q_ERR_IO: any other failure. After a failure, `why` is a
- * sentence that does not contain the URL.
+ * Makes one attempt at delivery, which blocks for 30 s at most. After a failure, `why` is a sentence that
+ * does not contain the URL, and the result is one of these:
+ *  - Q_ERR_INVALID: the target has refused, perhaps only this message.
+ *  - Q_ERR_AGAIN: nothing was sent.
+ *  - Q_ERR_IO: any other failure.
  */
 enum q_err notify_send(const struct target *target, const struct notice *notice, struct q_failure *why);
 

@@ -19,9 +19,10 @@
 #include "quorate/notify/queue.h"
 #include "quorate/notify/sample.h"
 
-/* For what the event log does not show: services, links, and the connections of device and arbiter. */
+/* The polling interval, for changes that the event log does not show: services, links and connections. */
 #define IDLE_MS 5000
-#define CLUSTERS_PER_MS 5 /* so that thousands of them do not keep an arbiter busy */
+/* The interval grows by 1 ms for this many clusters, so that polling does not keep a large arbiter busy. */
+#define CLUSTERS_PER_MS 5
 
 static struct alerts alerts;
 static struct q_buf saved;
@@ -29,7 +30,7 @@ static const struct notify_list *list;
 static bool is_sending;
 static uint64_t next_look_ms;
 
-/* The wall clock at the start, without its later jumps. */
+/* Returns a monotonic time that equals the wall clock at the first call. */
 static uint64_t now_ms(void)
 {
     static uint64_t offset_ms;
@@ -49,7 +50,7 @@ static void load(void)
                 now_ms());
 }
 
-/* After a failure, the next look tries again. */
+/* Saves the state of the alerts if it has changed. After a failure, the next poll tries again. */
 static void save(void)
 {
     const char *path = notify_path(NOTIFY_PATH_TOLD);
@@ -69,8 +70,9 @@ static void save(void)
 }
 
 /*
- * Whether this process is the one that sends. A full disk is no reason to be silent, so a sender goes ahead
- * even if it cannot write the lock. A page does not: it may have a read-only view of another sender's files.
+ * Tries to take the sender's lock, and returns whether this process should send. A full disk must not
+ * suppress alerts, so a sender goes ahead even if it cannot write the lock file. `quorate serve` (`is_page`)
+ * does not, because it may have a read-only view of another sender's files.
  */
 static bool become_sender(bool is_page)
 {
@@ -82,7 +84,8 @@ static bool become_sender(bool is_page)
 
         if ((is_page && list->count == 0) || pid_lock_is_held(notify_path(NOTIFY_PATH_LOCK)))
             return false;
-        if (data_dir_check(false, NULL) != Q_OK) /* it has to stay empty until the arbiter has marked it */
+        /* A new data directory must stay empty until the arbiter has marked it as its own. */
+        if (data_dir_check(false, NULL) != Q_OK)
             return false;
         if (arbiter_data_dir() == NULL) {
             (void)mkdir(EVENT_LOG_DIRECTORY, 0755);
@@ -145,7 +148,8 @@ static void update_alerts(const struct facts *facts, const struct findings *find
         for (unsigned i = 0; i < list->count; i++)
             queue_add(&list->entries[i].target, &notice);
     }
-    save(); /* after the outbox, so that a crash in between repeats the message */
+    /* Save after queueing, so that a crash in between repeats the message instead of losing it. */
+    save();
     next_look_ms =
         now_ms() + (alerts.is_changing ? 0 : IDLE_MS) + facts->arbiter.cluster_count / CLUSTERS_PER_MS;
 }

@@ -11,13 +11,15 @@
 #define SENDER_TICK_MS 1000
 
 /*
- * Takes the sender's lock if it can, and tends the queues. Call it every SENDER_TICK_MS, with SIGPIPE
- * ignored. Returns whether a look at the host is due. That is never so without targets or hooks, or while
- * another process sends.
+ * Takes the sender's lock if it is free, and maintains the queues. Call it every SENDER_TICK_MS, with SIGPIPE
+ * ignored. Returns whether the caller should gather facts now, which is never the case without targets or
+ * hooks, or while another process is the sender.
  */
 bool sender_tick(bool is_page);
 
-/* Fills in the findings, and sends what is due. Call it after each gather(), due or not, even with NULL. */
+/*
+ * Computes the findings, and sends any alerts. Call it after every gather(), even if that has returned NULL.
+ */
 void sender_look(const struct facts *facts, struct findings *findings);
 
 #endif

@@ -19,7 +19,7 @@
 #include "common/os/kept_text.h"
 #include "quorate/logic/doctor/checks.h"
 
-/* What editors and package managers leave behind, and the usual ways to switch a file off. */
+/* Files to skip: the leftovers of editors and package managers, and the usual names for a disabled file. */
 #define LEFTOVERS "@(.*|*~|#*#|README*|*.@(dpkg-*|rpm*|bak|old|orig|disabled))"
 
 const char *notify_path(enum notify_path which)
@@ -58,7 +58,7 @@ static bool read_first_line(const char *path, char *line, int size)
 
 /* ---- targets and hooks ---- */
 
-/* Returns why the file is ignored, or NULL. */
+/* Reads one file into `target`. Returns NULL, or the reason why the file is ignored. */
 typedef const char *reader(const char *path, struct target *target);
 
 static const char *read_target(const char *path, struct target *target)

@@ -18,10 +18,10 @@ enum notify_path {
     NOTIFY_PATH_TARGETS,
     NOTIFY_PATH_HOOKS,
     NOTIFY_PATH_LOCK,    /* held by the one process that sends */
-    NOTIFY_PATH_FAILURE, /* the start of the names of files that say why a target fails */
-    NOTIFY_PATH_SOCKET,  /* for test.h */
+    NOTIFY_PATH_FAILURE, /* the prefix of the files that say why a target fails */
+    NOTIFY_PATH_SOCKET,  /* the socket for test messages (sample.h) */
     NOTIFY_PATH_TOLD,    /* the alerts that are firing */
-    NOTIFY_PATH_OUTBOX,  /* for queue.h */
+    NOTIFY_PATH_OUTBOX,  /* the undelivered messages (queue.h) */
     NOTIFY_PATH_COUNT
 };
 
@@ -30,16 +30,16 @@ const char *notify_path(enum notify_path which);
 struct notify_list {
     unsigned count;
     struct notify_entry {
-        char name[NAME_MAX + 1]; /* of its file */
+        char name[NAME_MAX + 1]; /* the name of the target's file */
         struct target target;
     } entries[NOTIFY_TARGETS_MAX];
-    char ignored[FACTS_WHY_SIZE]; /* as in struct notify_facts */
+    char ignored[FACTS_WHY_SIZE]; /* sentences about the files that were ignored */
 };
 
 /* Reads the targets and the hooks. The result is valid until the next call. */
 const struct notify_list *notify_list(void);
 
-/* Records for the doctor why the target keeps failing; NULL: it works. */
+/* Records for the doctor why the target keeps failing. A `sentence` of NULL clears the record. */
 void notify_note_failure(const struct target *target, const char *sentence);
 
 /* Reads all facts but `sender_is_manual`. The sender must call it in a child, or it would lose its lock. */

@@ -8,7 +8,8 @@
 #include "quorate/logic/doctor/outages.h"
 #include "quorate/logic/words/served.h"
 
-#define VANISHED_MAX 100 /* clusters that are named */
+/* At most this many absent clusters get a metric with their name. */
+#define VANISHED_MAX 100
 
 static void head(struct q_buf *out, const char *name, const char *type, const char *help)
 {
@@ -27,13 +28,13 @@ static void put_counter(struct q_buf *out, const char *name, const char *help, u
     text_append(out, "%s %" PRIu64 "\n", name, value);
 }
 
-/* A value given in microseconds. */
+/* Appends a number of microseconds as seconds, and ends the line. */
 static void put_seconds(struct q_buf *out, uint64_t us)
 {
     text_append(out, "%" PRIu64 ".%06" PRIu64 "\n", us / 1000000, us % 1000000);
 }
 
-/* Appends NAME="VALUE". Values of corosync.conf have no line feeds. */
+/* Appends NAME="VALUE". Line feeds need no escaping, because values from corosync.conf have none. */
 static void put_label(struct q_buf *out, const char *name, const char *value)
 {
     text_append(out, "%s=\"", name);
@@ -45,7 +46,7 @@ static void put_label(struct q_buf *out, const char *name, const char *value)
     text_append(out, "\"");
 }
 
-/* ---- what ha_cluster_exporter has, too ---- */
+/* ---- metrics that ha_cluster_exporter also has ---- */
 
 static void put_votes(const struct core_facts *core, struct q_buf *out)
 {
@@ -76,7 +77,7 @@ static void put_members(const struct core_facts *core, struct q_buf *out)
     }
 }
 
-/* A network is faulty when some member is not reached over it. -1: there is no such network. */
+/* Returns 1 if this link number reaches all members, 0 if it is down for any of them, and -1 if unused. */
 static int network_state(const struct core_facts *core, int link)
 {
     int state = -1;
@@ -249,7 +250,7 @@ static void put_vanished(const struct arbiter_facts *arbiter, struct q_buf *out)
     }
 }
 
-/* States instead of names: there may be thousands of clusters. */
+/* Appends the arbiter's metrics. Clusters are counted by state, because there may be thousands of them. */
 static void put_served(const struct arbiter_facts *arbiter, struct q_buf *out)
 {
     static const char *const states[] = {"whole", "partly", "split", "shut_down", "without_vote", "vanished"};
@@ -276,7 +277,7 @@ static void put_served(const struct arbiter_facts *arbiter, struct q_buf *out)
                     arbiter->decisions);
 }
 
-/* ---- all ---- */
+/* ---- entry point ---- */
 
 void metrics_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out)
 {

@@ -192,7 +192,7 @@ static void put_clusters(const struct arbiter_facts *arbiter, struct q_buf *out)
                     arbiter->cluster_count - shown);
 }
 
-/* ---- all ---- */
+/* ---- the whole screen ---- */
 
 /* Appends all problems, or the first warning. */
 static void put_findings(const struct findings *findings, const struct headline *headline, struct q_buf *out)
@@ -257,7 +257,8 @@ void screen_put(const struct facts *facts, const struct findings *findings, bool
 
     headline_find(facts, findings, &headline);
     put_headline(&headline, colour, out);
-    if (headline.cause[0] != '\0' && !headline.is_about_clusters) /* their list follows */
+    /* If the headline is about an arbiter's clusters, the list of clusters below gives the cause. */
+    if (headline.cause[0] != '\0' && !headline.is_about_clusters)
         words_wrap(out, "", headline.cause);
     /* Evidence belongs next to its cause, and not under "What to do". */
     if (headline.tells_what[0] && !headline.tells_evidence[0] && findings->list[0].evidence[0] != '\0') {
@@ -282,7 +283,8 @@ void screen_put_doctor(const struct facts *facts, const struct findings *finding
 
     headline_find(facts, findings, &headline);
     put_headline(&headline, colour, out);
-    if (headline.state == HEADLINE_UNKNOWN && findings->problems == 0) /* no finding says why */
+    /* Without a problem in the list below, nothing else would say why the state is unknown. */
+    if (headline.state == HEADLINE_UNKNOWN && findings->problems == 0)
         words_wrap(out, "", headline.cause);
     findings_put_all(facts, findings, colour, out);
 }

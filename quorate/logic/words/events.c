@@ -15,13 +15,15 @@
 #include "quorate/logic/words/served.h"
 #include "quorate/logic/words/words.h"
 
-#define LOOK_GAP_MS 15000 /* a sender or an open page looks more often */
+/* A longer pause between two polls is a gap. The alert sender and an open status page poll more often. */
+#define LOOK_GAP_MS 15000
 #define CERTIFICATE_DAYS 30
 #define FORCED_TEXT "An administrator forced quorum on %s."
 
 /* The vote and quorum are logged by different processes, so one change can appear in either order. */
 #define SAME_CHANGE_MS 1000
-#define LONGEST_LEASE_MS 15000 /* apart from an extended one */
+/* The longest that an ordinary lease lasts. An extended lease may last longer. */
+#define LONGEST_LEASE_MS 15000
 
 const char *const event_names[EVENT_KIND_COUNT] = {
     [EVENT_QUORUM_LOST] = "quorum_lost",
@@ -67,7 +69,7 @@ uint64_t events_first_of_day(const struct history *history, int64_t now_s)
 {
     uint64_t number = history->count > EVENTS_MAX ? history->count - EVENTS_MAX : 0;
 
-    /* From the oldest, because a machine without a clock boots in the past. */
+    /* Search from the oldest event. Times may jump backwards when a machine without a clock reboots. */
     while (number < history->count && events_get(history, number)->time_ms / 1000 <= now_s - DAY_S)
         number++;
     return number;
@@ -98,7 +100,7 @@ add(struct history *history, int64_t time_ms, enum event_kind kind, const char *
     return event;
 }
 
-/* Returns the event of the latest loss, or NULL if there was none, or too many events ago. */
+/* Returns the event of the latest loss, or NULL if there was none or it has been evicted. */
 static struct event *latest_loss(struct history *history, const struct possession *possession)
 {
     return events_get(history, possession->loss - 1) != NULL
@@ -258,7 +260,7 @@ static void say_who_was_missing(const struct history *history, char cause[EVENTS
                   missing.count == 1 ? "was" : "were");
 }
 
-/* Names the votes that were lacking. */
+/* Writes the cause of a loss of quorum: the missing nodes, and why the arbiter's vote was lacking. */
 static void explain_quorum(struct history *history, struct event *loss)
 {
     bool lacked_vote = history->vote.state == POSSESSION_LACKING ||
@@ -274,7 +276,7 @@ static void explain_quorum(struct history *history, struct event *loss)
 
 /* ---- lines of the event log ---- */
 
-/* " after 98 ms", or "" if the loss is not known. */
+/* Writes the time since `loss`, such as " after 98 ms". Writes "" if `loss` is NULL. */
 static void say_how_long(const struct event *loss, int64_t time_ms, char text[48])
 {
     int64_t ms = loss != NULL ? time_ms - loss->time_ms : -1;
@@ -326,7 +328,7 @@ static void read_members(struct history *history, int64_t time_ms, const char *t
     history->core_was_stopped = false;
 }
 
-/* Returns the event if quorum was lost. */
+/* Handles a "quorum" line. Returns the new event if quorum was lost, and otherwise NULL. */
 static struct event *read_quorum(struct history *history, int64_t time_ms, bool quorate)
 {
     const char *name = own_name(history);
@@ -345,7 +347,8 @@ static struct event *read_quorum(struct history *history, int64_t time_ms, bool 
         loss->is_planned = history->after_gap && history->device_was_stopped;
         if (!history->lost_in_gap)
             explain_quorum(history, loss);
-        else if (history->vote.state == POSSESSION_LACKING) /* only what was seen before the gap is known */
+        else if (history->vote.state == POSSESSION_LACKING)
+            /* The loss fell into a gap in the log, so only the state before the gap is known. */
             memcpy(loss->cause, history->vote_cause, sizeof(loss->cause));
     }
     history->quorum.state = quorate ? POSSESSION_HELD : POSSESSION_LACKING;
@@ -353,7 +356,7 @@ static struct event *read_quorum(struct history *history, int64_t time_ms, bool 
     return loss;
 }
 
-/* The recorder may log the loss first; the device's line then adds the cause. */
+/* Handles a "vote 0" line. The recorder may log the loss first, and the device's line then adds the cause. */
 static void read_vote_lost(struct history *history, int64_t time_ms, const char *line)
 {
     const struct cause why = cause_read(line);
@@ -387,7 +390,9 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
         explain_quorum(history, quorum_loss);
 }
 
-/* A forced vote is not the arbiter's, so its end is not another loss. */
+/*
+ * Records a forced vote. The arbiter's vote stays lacking, so the end of the forced vote is not a new loss.
+ */
 static void read_vote_forced(struct history *history, int64_t time_ms)
 {
     const char *name = own_name(history);
@@ -432,8 +437,8 @@ static void read_vote_granted(struct history *history, int64_t time_ms, const ch
 }
 
 /*
- * The last node loses quorum when its device is stopped. That is an outage if corosync goes on, but is part
- * of the plan if a shutdown follows.
+ * Marks a loss of quorum as planned if a clean stop of the device caused it. The last running node loses
+ * quorum in that way. This is an outage if corosync keeps running, but not if a shutdown follows.
  */
 static void excuse_shutdown(struct history *history)
 {
@@ -468,7 +473,7 @@ static void read_stopped(struct history *history, int64_t time_ms)
     history->member_count = 0;
 }
 
-/* What follows these words; NULL: the text does not start with them. */
+/* Returns the text after the prefix `words` and any blanks, or NULL if the text lacks that prefix. */
 static const char *after_words(const char *text, const char *words)
 {
     size_t length = strlen(words);
@@ -579,7 +584,8 @@ void events_read_saved(struct history *history, const char *text, size_t size, i
         if (current != 0 && lines.boot_ms != current)
             note_boot(history, lines.boot_ms);
         current = lines.boot_ms;
-        if (time_ms > started_ms && time_ms <= EVENTS_TIME_MAX_MS) /* a container has its host's uptime */
+        /* A container reports its host's uptime, so it may have started later than `started_ms`. */
+        if (time_ms > started_ms && time_ms <= EVENTS_TIME_MAX_MS)
             started_ms = time_ms;
         events_read_line(history, lines.line);
     }
@@ -590,8 +596,8 @@ void events_read_saved(struct history *history, const char *text, size_t size, i
 /* ---- links and certificates ---- */
 
 /*
- * Returns a sentence for a change that was found by a look long after the previous one, or else "". The page
- * looks only while somebody has it open, and the time of that look says nothing about the change.
+ * Returns a sentence saying that the time of a change is unknown, if the previous poll was long ago.
+ * Otherwise returns "". Such gaps occur because the status page polls only while somebody has it open.
  */
 static struct words say_when(int64_t previous_ms, int64_t now_ms)
 {
@@ -615,7 +621,7 @@ static void compare_links(struct history *history, const struct node_facts *node
 
         if (!was->known || !link->known)
             continue;
-        /* The count also shows an outage that began and ended between two looks. */
+        /* down_count also reveals an outage that began and ended between two polls. */
         if (went_down)
             add(history, now_ms, EVENT_LINK_DOWN, node->name, "%s is down.%s", words_link(node, i).text,
                 when.text);
@@ -669,7 +675,7 @@ void events_compare_arbiter(struct history *history, const struct arbiter_facts 
         add(history, now_ms, EVENT_ARBITER_STOPPED, facts->host, "The arbiter stopped.%s", when.text);
     if (before->state == SOURCE_ABSENT && arbiter->state == SOURCE_ANSWERS)
         add(history, now_ms, EVENT_ARBITER_STARTED, facts->host, "The arbiter started.%s", when.text);
-    /* The worst come last, so that they remain if there are more than EVENTS_MAX. */
+    /* Add the worst clusters last, so that their events survive if there are more than EVENTS_MAX. */
     for (uint32_t i = arbiter->cluster_count; i-- > 0;) {
         const struct cluster_facts *cluster = &arbiter->clusters[i],
                                    *former = served_find(before, cluster->name);
@@ -727,7 +733,7 @@ void events_read_entry(struct history *history, const struct arbiter_facts *arbi
     char text[FACTS_WHY_SIZE] = "";
     struct event *event;
 
-    /* The entries before this one have made room for newer ones before they were read. */
+    /* A gap in the numbers means that the arbiter has dropped entries before we could read them. */
     if (entry->number != history->entries_read + 1)
         history->since_ms = entry->time_ms;
     history->entries_read = entry->number;
@@ -738,7 +744,7 @@ void events_read_entry(struct history *history, const struct arbiter_facts *arbi
     event->is_planned = cause.decided == DECIDED_STOPPED;
 }
 
-/* Returns whether the arbiter's log tells the same as this event, which comes from comparing two looks. */
+/* Returns whether the arbiter's log also covers this event, which was found by comparing two polls. */
 static bool is_in_arbiters_log(const struct event *event)
 {
     return event->kind >= EVENT_CLUSTER_HEALTHY || event->kind == EVENT_ARBITER_STARTED;
@@ -761,7 +767,7 @@ size_t events_list_day(const struct facts *facts, const struct event *list[EVENT
 
         if (seen == NULL && logged == NULL)
             break;
-        /* The times of the log are whole seconds. */
+        /* Compare whole seconds, because the arbiter's log has no finer times. */
         if (seen == NULL || (logged != NULL && logged->time_ms / 1000 >= seen->time_ms / 1000)) {
             list[count++] = logged;
             log_end--;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What has happened on this node, for hooks, quorate watch, the page and the doctor. Pure.
+ * The history of events on this node, for hooks, `quorate watch`, the status page and the doctor. Does no
+ * I/O.
  *
- * Changes of quorum, members and the arbiter's vote come from the lines of the event log
- * (common/os/event_log.h), so none is missed, however brief. Corosync does not notify votequorum's clients
- * of links; they, certificates and the clusters of an arbiter are found by comparing one look at the
- * host with the next.
+ * Changes of quorum, members and the arbiter's vote come from the event log (common/os/event_log.h), so even
+ * the briefest is seen. Changes of links, certificates and an arbiter's clusters are not in that log. They
+ * are found by comparing the facts of one poll with those of the next.
  *
- * The page looks only while somebody has it open. So it keeps a second history, which is read from the
- * arbiter's log of decisions, and shows that instead of the changes of clusters that it has noticed itself.
+ * The status page polls only while somebody has it open. It therefore keeps a second history, which it reads
+ * from the arbiter's decision log, and shows that instead of the cluster changes that it has polled.
  */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_EVENTS_H
 #define QUORATE_QUORATE_LOGIC_WORDS_EVENTS_H
@@ -16,8 +16,10 @@
 #include "quorate/logic/facts/facts.h"
 
 #define EVENTS_MAX 500
-#define EVENTS_LISTED_MAX (2 * EVENTS_MAX) /* from both histories */
-#define EVENTS_LINE_SIZE 8192              /* of the event log */
+/* The maximum number of events in the node's and the arbiter's history together. */
+#define EVENTS_LISTED_MAX (2 * EVENTS_MAX)
+/* The buffer size for one line of the event log. */
+#define EVENTS_LINE_SIZE 8192
 #define EVENTS_CAUSE_SIZE 640
 #define EVENTS_TIME_SIZE 40
 #define EVENTS_TIME_MAX_MS INT64_C(253402300799000) /* the end of the year 9999 */
@@ -61,55 +63,73 @@ extern const char *const event_names[EVENT_KIND_COUNT];
 struct event {
     int64_t time_ms;
     enum event_kind kind;
-    char node[FACTS_TEXT_SIZE];    /* the subject: this node or another */
-    char text[384];                /* a sentence */
-    char cause[EVENTS_CAUSE_SIZE]; /* of a loss, in sentences; "": not known */
-    bool is_planned;               /* a loss by a clean stop; that may turn out only with a later line */
+    /* The node, cluster or service that the event is about. */
+    char node[FACTS_TEXT_SIZE];
+    char text[384]; /* what happened, as a sentence */
+    /* The cause in whole sentences, or "" if none is known. */
+    char cause[EVENTS_CAUSE_SIZE];
+    /* The event is a loss that a clean shutdown caused. A later line of the log may still set this. */
+    bool is_planned;
 };
 
-/* Quorum, or the arbiter's vote. */
+/* Tracks whether this node holds something. It is used for quorum, and for the arbiter's vote. */
 struct possession {
     enum { POSSESSION_UNKNOWN, POSSESSION_HELD, POSSESSION_LACKING } state;
-    uint64_t loss; /* 1 + the number of the event in which it was last lost; 0: never */
+    /* The number of the latest loss event plus 1, or 0 if there has been no loss. */
+    uint64_t loss;
 };
 
-/* The history is large, and all zero at first. */
+/* A history starts out zeroed. It is large, since it holds EVENTS_MAX events. */
 struct history {
-    uint64_t count;          /* of all events so far; they are numbered from 0 */
-    uint64_t first_new;      /* the first that happened after the previous look at the host */
-    uint64_t first_unseen;   /* the same for the next look */
-    bool is_recorded;        /* somebody writes the event log now, */
-    int64_t since_ms;        /* and it has had no gap since then */
-    bool device_was_stopped; /* cleanly, and it has not voted since */
-    bool core_was_stopped;   /* cleanly, and it has not run since */
-    bool had_neighbours;     /* in the latest ring of this boot */
-    /* If this is set, each `struct event` that makes room for a newer one is appended to it. */
+    /* The number of events so far, including evicted ones. Events are numbered from 0. */
+    uint64_t count;
+    /* The number of the first event that happened after the previous poll. */
+    uint64_t first_new;
+    /* The value that first_new will have at the next poll. */
+    uint64_t first_unseen;
+    /* Some process is writing the event log now. */
+    bool is_recorded;
+    /* The time since which the event log has had no gap. */
+    int64_t since_ms;
+    /* corosync-qdevice was shut down cleanly, and has not voted since. */
+    bool device_was_stopped;
+    /* Corosync was shut down cleanly, and has not run since. */
+    bool core_was_stopped;
+    /* The latest ring since this boot included other nodes. */
+    bool had_neighbours;
+    /* If this is not NULL, each `struct event` that a newer one evicts is appended to this buffer. */
     struct q_buf *evicted;
 
-    /* The rest belongs to events.c. */
+    /* The remaining fields are private to events.c. */
     struct event ring[EVENTS_MAX];
-    struct core_facts core; /* as last known */
+    struct core_facts core; /* the latest facts from corosync */
     struct possession quorum, vote;
     char vote_cause[EVENTS_CAUSE_SIZE]; /* why the vote was last lost */
-    bool vote_is_forced;                /* by an administrator; the arbiter's is lacking meanwhile */
-    bool has_ended;                     /* the latest line says that the last writer was stopped cleanly */
-    bool lost_with_corosync;            /* quorum lasted until corosync last ended */
-    int64_t closed_ms;                  /* when the arbiter last closed the connection cleanly */
-    bool after_gap;                     /* quorum has not been logged since a gap */
-    bool lost_in_gap;                   /* the latest loss of quorum was noticed only after one */
-    uint32_t member_count;              /* 0: not known */
+    /* An administrator has forced the vote. Meanwhile, the arbiter's vote counts as lacking. */
+    bool vote_is_forced;
+    bool has_ended; /* the latest line says that the last writer was stopped cleanly */
+    /* This node still had quorum when corosync last exited. */
+    bool lost_with_corosync;
+    int64_t closed_ms; /* when the arbiter last closed the connection cleanly */
+    /* The log has had a gap, and no line about quorum has followed yet. */
+    bool after_gap;
+    /* The latest loss of quorum happened during a gap in the log. */
+    bool lost_in_gap;
+    uint32_t member_count; /* 0 if the members are not known */
     uint32_t members[FACTS_NODES_MAX];
-    int64_t compared_ms, arbiter_compared_ms; /* the previous looks at corosync and the arbiter; 0: none */
-    int64_t certificate_told;                 /* expiry of the certificate that was last reported */
-    /* The arbiter that started at this time has been read up to this entry of its log. */
+    /* The times of the previous polls of corosync and of the arbiter, or 0 before the first. */
+    int64_t compared_ms, arbiter_compared_ms;
+    /* The expiry time of the latest certificate that an event has warned about. */
+    int64_t certificate_told;
+    /* The read position in the arbiter's log: the arbiter's start time, and the last entry that was read. */
     char arbiter_started[EVENTS_TIME_SIZE];
     uint64_t entries_read;
 };
 
-/* Gives the names for the lines that follow. */
+/* Sets the node names that are used for the log lines that are read from now on. */
 void events_name_nodes(struct history *history, const struct core_facts *core);
 
-/* Takes the names from the text of corosync.conf instead. This node is the one that is named like `host`. */
+/* Sets the node names from the text of corosync.conf. The local node is the one whose name matches `host`. */
 void events_name_nodes_by_conf(struct history *history, const char *text, size_t size, const char *host);
 
 /* An iterator over the lines that earlier boots have left in a saved log. Set the first three members. */
@@ -122,29 +142,29 @@ struct saved_lines {
     char buffer[EVENTS_LINE_SIZE];
 };
 
-/* Advances to the next such line. Returns false at the end. */
+/* Advances to the next line of an earlier boot. Returns false at the end of the log. */
 bool events_next_saved_line(struct saved_lines *lines);
 
 /*
- * Reads the saved log, without the lines of the present boot, which has `boot_ms` as in event_log_boot_ms().
- * The machine started at `started_ms`. Call it once, before events_read_line().
+ * Reads the saved log, except the lines of the present boot, which `boot_ms` identifies (see
+ * event_log_boot_ms()). `started_ms` is when the machine started. Call this once, before events_read_line().
  */
 void events_read_saved(struct history *history, const char *text, size_t size, int64_t boot_ms,
                        int64_t started_ms);
 
-/* Reads one line of the event log, without its newline. A line that makes no sense is ignored. */
+/* Reads one line of the event log, without its newline. A malformed line is ignored. */
 void events_read_line(struct history *history, const char *line);
 
-/* Adds what has changed about links and certificates since the previous call. */
+/* Adds events for the changes of links and certificates since the previous call. */
 void events_compare(struct history *history, const struct facts *facts, int64_t now_ms);
 
-/* Adds what has changed between two looks at the arbiter on this host. The nodes of `before` are not read. */
+/* Adds events for the changes between two polls of the local arbiter. The nodes of `before` are not read. */
 void events_compare_arbiter(struct history *history, const struct arbiter_facts *before,
                             const struct facts *facts, int64_t now_ms);
 
 /*
- * Prepares the page's second history for reading the arbiter's log, and notices a restart. Returns the number
- * of the last entry that has been read.
+ * Prepares a history for reading the arbiter's decision log, and starts over if the arbiter has restarted.
+ * Returns the number of the last entry that has been read.
  */
 uint64_t events_follow_arbiter(struct history *history, const struct facts *facts);
 
@@ -154,20 +174,20 @@ struct arbiter_entry {
     const char *cluster, *cause;
 };
 
-/* Reads the next entry of that log. One that we have no words for is left out. */
+/* Adds the next entry of the arbiter's decision log as an event. An entry of an unknown kind is skipped. */
 void events_read_entry(struct history *history, const struct arbiter_facts *arbiter,
                        const struct arbiter_entry *entry);
 
-/* Lists the events of the last 24 hours from both histories, the newest first. Returns how many. */
+/* Merges the last 24 hours of the node's and the arbiter's history, newest first. Returns the count. */
 size_t events_list_day(const struct facts *facts, const struct event *list[EVENTS_LISTED_MAX]);
 
-/* Returns the event with this number, or NULL if it has not happened yet, or has made room for newer ones. */
+/* Returns the event with this number, or NULL if it has not happened yet or has been evicted. */
 const struct event *events_get(const struct history *history, uint64_t number);
 
 /* Returns the number of the first event of the last 24 hours; history->count if there is none. */
 uint64_t events_first_of_day(const struct history *history, int64_t now_s);
 
-/* Returns since when every event is known; 0: nobody is recording, so events may be missing at any time. */
+/* Returns the time since which the history is complete, or 0 if no process is writing the event log. */
 int64_t events_known_since_ms(const struct history *history);
 
 #endif

@@ -124,7 +124,7 @@ static bool is_refused(const struct served_node *node)
     return node->connected && !node->has_vote;
 }
 
-/* "n1, n2 and n3" */
+/* Lists the nodes that `wanted` accepts, as in "n1, n2 and n3". */
 static struct words name_nodes(const struct cluster_facts *cluster,
                                bool (*wanted)(const struct served_node *))
 {
@@ -274,7 +274,7 @@ void served_title(const struct cluster_facts *cluster, uint32_t count, char *tex
 
 /* ---- the log of decisions ---- */
 
-/* Appends the sentence for the code `decided`. Returns false if there is none. */
+/* Appends the sentence for cause->decided. Returns false if that code has no sentence. */
 static bool add_decided(const struct cluster_facts *cluster, const struct cause *cause, char *text,
                         size_t size)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The clusters of the arbiter on this host: what state each is in, and how to say that. Pure. */
+/* Classifies and describes the clusters that the arbiter on this host serves. Does no I/O. */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_SERVED_H
 #define QUORATE_QUORATE_LOGIC_WORDS_SERVED_H
 
@@ -7,25 +7,25 @@
 
 #include "quorate/logic/words/words.h"
 
-/* For programs: "healthy". */
+/* The machine-readable name of each cluster state, such as "healthy". */
 extern const char *const served_state_names[CLUSTER_STATE_COUNT];
 
-/* Fills in counts and states, and puts the worst cluster first. Call it when all have their nodes. */
+/* Computes each cluster's counts and state, and sorts the worst first. Call it once all nodes are added. */
 void served_assess(struct arbiter_facts *arbiter);
 
 /* Returns the cluster of that name, or NULL, after served_assess(). The clusters' nodes are not read. */
 const struct cluster_facts *served_find(const struct arbiter_facts *arbiter, const char *name);
 
-/* Returns the names of the nodes that are not connected, and of those that are and have the vote. */
+/* Returns the names of the nodes that are not connected. */
 struct words served_absent(const struct cluster_facts *cluster);
+
+/* Returns the names of the nodes that are connected and have the vote. */
 struct words served_voting(const struct cluster_facts *cluster);
 
-/*
- * Returns the names of the nodes that had quorum last. None, unless the arbiter knows that others are stale.
- */
+/* Returns the names of the nodes that had quorum last. The list is empty unless other nodes are stale. */
 struct words served_current(const struct cluster_facts *cluster);
 
-/* Returns the node that the arbiter heard last; NULL: there are no nodes. */
+/* Returns the node that the arbiter heard from last, or NULL if the cluster has no nodes. */
 const struct served_node *served_last_heard(const struct cluster_facts *cluster);
 
 /* Returns whether the cluster waits for a lease or a promise, which quorate confirm-off would end. */
@@ -34,12 +34,12 @@ bool served_waits_for_absent(const struct cluster_facts *cluster);
 /* Returns the name of a node for a sentence, or "node 7". */
 struct words served_name(const struct cluster_facts *cluster, uint32_t id);
 
-/* Each of these appends whole sentences to `text`. */
+/* The functions below append to the string in `text`. */
 
-/* Appends one cluster: "alpha is split: n1 has the arbiter's vote, and n2 does not." */
+/* Appends a cluster's state, such as "alpha is split: n1 has the arbiter's vote, and n2 does not." */
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size);
 
-/* Appends why a split was decided as it was, or what the cluster waits for. Otherwise nothing. */
+/* Appends why a split was decided as it was, or what the cluster is waiting for, if either applies. */
 void served_reason(const struct cluster_facts *cluster, char *text, size_t size);
 
 /* Appends the reason like served_reason, and when the wait ends. */

@@ -9,11 +9,13 @@
 #include "common/base/printable.h"
 #include "quorate/logic/words/words.h"
 
-/* These limits hold for a process that runs for years. The log's files cannot have more events than this. */
+/*
+ * These limits bound the memory of a long-running process. The log files cannot hold more events than this.
+ */
 #define SERVICE_EVENTS_MAX 65536
 #define TIMELINES_MAX (2 * SERVICES_MAX)
 #define CHANGES_MAX 512
-/* A writer's line is overdue this long after SERVICES_LOG_ALIVE_S. */
+/* The log counts as stale if its periodic "alive" line is late by this many seconds. */
 #define OVERDUE_S 90
 
 /* ---- events ---- */
@@ -106,7 +108,8 @@ static void append_change(struct service_timeline *timeline, struct service_chan
     if (ARRAY_HAS_ROOM(timeline->changes, timeline->count, timeline->capacity))
         timeline->changes[timeline->count++] = change;
     else
-        timeline->count = 0; /* unknown is better than a state that has ended */
+        /* Out of memory. Make the state unknown, rather than keep showing an outdated one. */
+        timeline->count = 0;
 }
 
 static void note_outage(struct service_history *history, struct service_timeline *timeline, bool is_unplaced)
@@ -177,7 +180,7 @@ static void end_gap(struct service_history *history, int64_t time_ms)
         put_event(history, gap, "", "");
 }
 
-/* Reads the fields of a line about one service. Returns false if they make no sense. */
+/* Reads the fields of a line about one service. Returns false if they are malformed. */
 static bool read_service(struct service_history *history, int64_t time_ms, const char *verb, char *fields)
 {
     char *name = strsep(&fields, "\t"), *node = strsep(&fields, "\t");

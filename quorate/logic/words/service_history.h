@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What has happened to the services, for the page and quorate log. Pure.
+ * What has happened to the services, for the status page and `quorate log`. Does no I/O.
  *
  * It is read from the service log (common/probe/service_log.h), and is kept apart from the node's other
  * events, so that it pushes none of them out and runs no hooks. An outage begins when the service stops
@@ -16,7 +16,7 @@
 struct service_change {
     int64_t time_ms;
     enum service_state state;
-    /* The service is down only because it has no place, which the administrator may have accepted. */
+    /* The service is down only because no node may run it, which the administrator may have accepted. */
     bool is_unplaced;
 };
 
@@ -31,7 +31,7 @@ struct service_timeline {
     bool was_found_interrupted;
     /* When the present outage began; 0 if there is none. */
     int64_t outage_ms;
-    /* So far, the service has only lacked a place in the present outage. */
+    /* The only cause of the present outage so far is that no node may run the service. */
     bool is_only_unplaced;
 };
 
@@ -39,15 +39,15 @@ struct service_event {
     int64_t time_ms;
     enum event_kind kind;
     char service[SERVICES_NAME_SIZE], node[SERVICES_NAME_SIZE];
-    /* The length of the outage that has ended, or of the gap. */
+    /* The length of the outage that has ended, or of the gap in the log. */
     int64_t duration_ms;
     /* The change happened at an unknown time before time_ms. */
     bool is_late;
-    /* The event begins or ends an outage in which the service only lacked a place. */
+    /* The event begins or ends an outage whose only cause was that no node could run the service. */
     bool is_unplaced;
 };
 
-/* All zero at first. */
+/* The timelines and events of all services. A history starts out zeroed. */
 struct service_history {
     /* Sorted by name. */
     struct service_timeline *timelines;
@@ -62,7 +62,7 @@ struct service_history {
     bool has_writer;
 };
 
-/* Reads one line of the log, without its newline. A line that makes no sense is ignored. */
+/* Reads one line of the service log, without its newline. A malformed line is ignored. */
 void service_history_read_line(struct service_history *history, const char *line);
 
 /* Reads the saved log, except the lines of the boot `boot_ms`. Call it before service_history_read_line(). */
@@ -75,7 +75,7 @@ bool service_history_is_current(const struct service_history *history, int64_t n
 /* Returns the timeline of a service, or NULL if nothing is known about it. */
 const struct service_timeline *service_history_find(const struct service_history *history, const char *name);
 
-/* Puts an event into words. */
+/* Converts a service event into a general event with a readable sentence. */
 void service_history_describe(const struct service_event *event, struct event *described);
 
 #endif

@@ -180,7 +180,9 @@ const char *services_consequence(const struct facts *facts)
     return policies[facts->services.without_quorum].would;
 }
 
-/* Returns when quorum last changed, if that was such an event and since corosync's start; otherwise 0. */
+/*
+ * Returns the time of the latest quorum change since corosync started, if it is of `kind`, and otherwise 0.
+ */
 static int64_t quorum_changed_at(const struct facts *facts, enum event_kind kind)
 {
     const struct history *history = facts->history;
@@ -241,7 +243,7 @@ static void add_reset(const struct facts *facts, char *text, size_t size)
         words_add(text, size, " Its services keep running until then, so do not start them elsewhere.");
 }
 
-/* Returns whether the policy is against a service that still runs. Demotion leaves unpromoted instances. */
+/* Returns whether the no-quorum policy should have stopped or demoted this instance, which still runs. */
 static bool defies_policy(const struct facts *facts, const struct service *service)
 {
     enum services_policy policy = facts->services.without_quorum;

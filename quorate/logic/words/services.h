@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the services probe and the nodes' weights mean, in sentences. Pure. Each function appends to `text`.
+ * Interprets the report of the services probe and the nodes' weights, and puts them into sentences. Does no
+ * I/O. Functions that take `text` append to it.
  */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_SERVICES_H
 #define QUORATE_QUORATE_LOGIC_WORDS_SERVICES_H
@@ -12,10 +13,10 @@
 /* Returns what the probe says about a member; NULL if it says nothing, or the node is missing. */
 const struct services_node *services_node(const struct facts *facts, const struct node_facts *node);
 
-/* Does the same, also for a missing node. */
+/* Returns what the probe says about a node, even a missing one, or NULL if it says nothing. */
 const struct services_node *services_find_node(const struct facts *facts, const struct node_facts *node);
 
-/* Returns the running instances, then the issues, and then NULL. */
+/* Returns entry `index` of the instances followed by the issues, or NULL past the end. */
 const struct service *services_get(const struct facts *facts, uint32_t index);
 
 /* Returns the group, clone or bundle that has this member; "" if none has, and NULL for an unknown name. */
@@ -33,10 +34,10 @@ uint64_t services_present_nodes(const struct facts *facts, const struct service_
 /* Lists a member's instances that are in this state: "db (promoted), web and 3 more". */
 struct words services_on(const struct facts *facts, const struct node_facts *node, enum instance_state state);
 
-/* Returns the words between a node and such a list: "runs", "is starting". */
+/* Returns the verb for a node that has instances in this state, such as "runs" or "is starting". */
 const char *services_verb(enum instance_state state);
 
-/* Says "runs db and web", "is in standby" or "runs no services"; nothing if that is unknown. */
+/* Appends "runs db and web", "is in standby" or "runs no services". Appends nothing for an unknown node. */
 void services_describe_node(const struct facts *facts, const struct node_facts *node, char *text,
                             size_t size);
 
@@ -56,7 +57,7 @@ void services_without_quorum(const struct facts *facts, char *text, size_t size)
 /* Returns the weight that the arbiter has for this node. */
 struct wire_weight services_weight(const struct facts *facts, uint32_t node_id);
 
-/* Says whether the vote follows the services, or why not; nothing without services or an arbiter. */
+/* Appends whether the services decide a tie, or why not. Appends nothing without services or an arbiter. */
 void services_rule(const struct facts *facts, char *text, size_t size);
 
 #endif

@@ -44,7 +44,8 @@ const char *stale_rule_blocker(const struct facts *facts)
         return "TLS is off";
     if (facts_conf_without_arbiter_s(&facts->core.running) == 0)
         return "without_arbiter is 0";
-    if (facts->device.is_planned || facts->device.presence[0] == '\0') /* the arbiter has yet to say */
+    /* The arbiter has not yet said whether the rule is in force. */
+    if (facts->device.is_planned || facts->device.presence[0] == '\0')
         return NULL;
     return "not all nodes have agreed on it at the arbiter, or a disk cannot be written";
 }
@@ -84,7 +85,10 @@ void stale_add_reason(const char *fields, struct words current, char *text, size
               words_time(since_s).minute);
 }
 
-/* Nodes that start together need no vote, and the resource manager may then promote a stale one. */
+/*
+ * The order matters: nodes that start together have quorum without the arbiter's vote, and the resource
+ * manager may then promote a stale node.
+ */
 void stale_add_start_order(struct words current, char *text, size_t size)
 {
     struct words order = {0};
@@ -97,7 +101,10 @@ void stale_add_start_order(struct words current, char *text, size_t size)
     words_continue(text, size, order.text);
 }
 
-/* The arbiter's time is that of its vote. The nodes parted before that, and long before if it was away. */
+/*
+ * The field "since" is the time of the arbiter's vote. The nodes parted earlier, and much earlier if the
+ * arbiter was unreachable, which is why the text says "or earlier".
+ */
 void stale_add_loss(const struct facts *facts, char *text, size_t size)
 {
     const struct device_facts *device = &facts->device;

@@ -12,8 +12,8 @@
 
 struct decision {
     bool is_refusal;
-    bool wins[FACTS_NODES_MAX]; /* by index in core.nodes */
-    uint32_t loser_count;       /* of configured nodes */
+    bool wins[FACTS_NODES_MAX]; /* indexed like core.nodes */
+    uint32_t loser_count;       /* counts configured nodes only */
     struct unlisted unlisted;
 };
 
@@ -66,7 +66,9 @@ bool vote_went_elsewhere(const struct core_facts *core, const struct cause *caus
     return memchr(holders, true, core->node_count) != NULL;
 }
 
-/* Ffsplit also counts nodes that are off, if they are in the list of a connected node. */
+/*
+ * The count may include nodes that are off: ffsplit counts every node that a connected node has configured.
+ */
 struct unlisted vote_unlisted(const struct core_facts *core, const struct cause *cause)
 {
     uint32_t listed = facts_count_configured(core), counted = fields_number(cause->line, "nodes");
@@ -259,7 +261,7 @@ static const char *sentence_of_wait(enum cause_wait wait)
         return "It waits for the heuristics of another node.";
     case WAIT_DISK:
         return "It waits for its disk.";
-    case WAIT_EXTENDED_LEASE: /* the sentence before has said so */
+    case WAIT_EXTENDED_LEASE: /* the caller's previous sentence has explained this wait */
     case WAIT_STALE:
     case WAIT_NONE:
     case WAIT_OTHER:

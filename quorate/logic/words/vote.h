@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Why this node has or lacks the arbiter's vote, in whole sentences and with the names of nodes. Our device
- * gives the cause as fields (qdevice/logic/cause.c), including those of the arbiter's verdict. Pure.
+ * gives the cause as fields (qdevice/logic/cause.c), including those of the arbiter's verdict. Does no I/O.
  */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_VOTE_H
 #define QUORATE_QUORATE_LOGIC_WORDS_VOTE_H
@@ -11,26 +11,28 @@
 #include "quorate/logic/facts/facts.h"
 
 /*
- * Writes a cause in words: "The cluster is split. The arbiter voted for n1, because it has the lowest node
- * ID." `cause` is what our device says, now or earlier (device_facts.cause). "" if its line is empty.
+ * Writes a cause as sentences, such as "The cluster is split. The arbiter voted for n1, because it has the
+ * lowest node ID." `cause` is a present or earlier device_facts.cause. An empty cause gives "".
  */
 void vote_sentence(const struct core_facts *core, const struct cause *cause, char *text, size_t size);
 
-/* Writes the present cause in words, also if the device is upstream's. "" if no device answers. */
+/* Writes why this node has or lacks the vote now, even with an upstream device. Gives "" without a device. */
 void vote_describe(const struct facts *facts, char *text, size_t size);
 
-/* Appends "The arbiter voted for n1, because ...", by this rule. There are `count` names. */
+/*
+ * Appends "The arbiter voted for NAMES, because ...", with the reason for `rule`. `count` counts the names.
+ */
 void vote_add_winners(enum cause_rule rule, const char *names, uint32_t count, char *text, size_t size);
 
-/* Appends what the arbiter waits for, if `cause` says, after a sentence about it. */
+/* Appends what the arbiter waits for, if anything. The preceding sentence must be about the arbiter. */
 void vote_add_wait(const struct cause *cause, char *text, size_t size);
 
-/* Returns whether the arbiter's decision in `cause` refuses configured nodes, which were thus running. */
+/* Returns whether the decision in `cause` refuses any configured node, which proves that it was running. */
 bool vote_tells_of_split(const struct core_facts *core, const struct cause *cause);
 
 /*
- * Returns whether the nodes are missing because of a split. One that shuts down is still connected for a
- * moment, which the arbiter also takes for one.
+ * Returns whether the missing nodes are missing because of a split, and not a clean shutdown. A node that
+ * shuts down stays connected for a moment after leaving the ring, which looks like a split to the arbiter.
  */
 bool vote_saw_split(const struct facts *facts);
 
@@ -44,7 +46,7 @@ bool vote_went_elsewhere(const struct core_facts *core, const struct cause *caus
 /* Nodes that the arbiter's decision in `cause` counts, but that are not in this node's list. */
 struct unlisted {
     uint32_t count;
-    uint32_t id; /* one of them that is connected; 0: none is */
+    uint32_t id; /* the ID of an unlisted node that is connected, or 0 */
 };
 
 struct unlisted vote_unlisted(const struct core_facts *core, const struct cause *cause);

@@ -9,7 +9,8 @@
 #include "common/base/array.h"
 #include "common/base/printable.h"
 
-#define QUOTED_MAX 64 /* bytes of a name that are shown */
+/* words_name() shows at most this many bytes of a name. */
+#define QUOTED_MAX 64
 /* Longer lines are hard to read, and shorter ones have no room for a word. */
 #define COLUMNS_MIN 20
 #define COLUMNS_MAX 120
@@ -48,7 +49,7 @@ void words_vadd(char *text, size_t size, const char *format, va_list args)
             *at = WORDS_MARK;
         format = marked;
     }
-    /* Half a command could do harm. */
+    /* If truncation has cut through a command, drop it: running half a command could do harm. */
     if ((size_t)vsnprintf(text + used, size - used, format, args) >= size - used &&
         count_marks(text) % 2 != 0)
         *strrchr(text, WORDS_MARK) = '\0';
@@ -191,7 +192,7 @@ struct words words_name(const char *name)
     for (i = 0; name[i] != '\0' && i < QUOTED_MAX; i++)
         SAY(words.text, name[i] == '"' ? "\\%c" : "%c", name[i]);
     SAY(words.text, "%s%s", name[i] != '\0' ? "..." : "", quote);
-    printable_disarm(words.text, strlen(words.text), false); /* the cut may be within a character */
+    printable_disarm(words.text, strlen(words.text), false); /* truncation may have split a character */
     return words;
 }
 
@@ -274,7 +275,7 @@ const char *words_plural(uint64_t count)
     return count == 1 ? "" : "s";
 }
 
-/* Columns that a text takes: each character of UTF-8 is one. */
+/* Returns the width of a text in columns, counting each UTF-8 character as one. */
 static size_t width(const char *text, size_t size)
 {
     size_t columns = 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Helpers for text that people read: sentences in fixed buffers, lists of node names, and wrapped paragraphs.
- * Pure. Text that does not fit is truncated, and is always NUL-terminated.
+ * Does no I/O. Text that does not fit is truncated, and is always NUL-terminated.
  */
 #ifndef QUORATE_QUORATE_LOGIC_WORDS_WORDS_H
 #define QUORATE_QUORATE_LOGIC_WORDS_WORDS_H
@@ -14,13 +14,13 @@
 
 #define DAY_S 86400
 
-/* Stands before and after each command in a text. Only words_wrap() and words_unmark() remove it. */
+/* This byte encloses each shell command in a text. Only words_wrap() and words_unmark() remove it. */
 #define WORDS_MARK '\001'
 
 /*
  * Appends to a terminated text in a buffer of `size` bytes. Backticks in `format` enclose a command, and
- * become WORDS_MARK. Those in an argument mean nothing, so no name can pose as a command. Pass each name in a
- * command through words_shell(). A command that does not fit is left out as a whole.
+ * become WORDS_MARK. Backticks in an argument are ordinary characters, so no name can pose as a command. Pass
+ * each name in a command through words_shell(). A command that does not fit is left out as a whole.
  */
 void words_add(char *text, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
 void words_vadd(char *text, size_t size, const char *format, va_list args)
@@ -33,15 +33,15 @@ void words_continue(char *text, size_t size, const char *sentences);
 /* Removes the marks around commands, in place, and returns `text`. */
 char *words_unmark(char *text);
 
-/* A few words. They are returned by value, so that words_missing(core).text can be an argument. */
+/* A short text that is returned by value, so that words_missing(core).text can be a printf argument. */
 struct words {
     char text[FACTS_WHY_SIZE];
-    uint32_t count; /* of the items, if the words are a list */
+    uint32_t count; /* the number of items, if the text is a list */
 };
 
 #define WORDS_LISTED_MAX 6
 
-/* Zeroed, it is empty. It counts all items, but keeps only those that may be shown. */
+/* A list of names to be joined. It starts out zeroed. It counts all items, but stores only the first few. */
 struct word_list {
     uint32_t count;
     char items[WORDS_LISTED_MAX + 1][FACTS_TEXT_SIZE];
@@ -55,7 +55,7 @@ struct words words_list(const struct word_list *list, const char *conjunction);
 /* Lists the configured nodes that are not in this node's ring. */
 struct words words_missing(const struct core_facts *core);
 
-/* Says of those nodes "n2 was shut down" or "n3 and n4 were shut down". */
+/* Returns a clause about the missing nodes, such as "n2 was shut down" or "n3 and n4 were shut down". */
 struct words words_shut_down(const struct core_facts *core);
 
 /* Lists the nodes that `wanted` accepts. */
@@ -74,14 +74,14 @@ bool words_is_plain(const char *name);
 struct words words_name(const char *name);
 
 /*
- * Returns the last argument of a command, quoted for a shell unless it is plain. "-- " goes before one that
- * looks like an option. One that is too long becomes "NAME".
+ * Quotes a name for use as the last argument of a shell command, unless it is plain. A name that looks like
+ * an option is preceded by "-- ". A name that is too long is replaced by "NAME".
  */
 struct words words_shell(const char *name);
 
 #define WORDS_TITLE_MAX 80 /* bytes */
 
-/* Returns the first clause of a text, without its punctuation. A long one ends with "...". */
+/* Returns the first clause of a text, without its punctuation. A long clause is truncated with "...". */
 struct words words_title(const char *text);
 
 /* Returns "Link 0 to n2 (10.0.0.2)", without the address if it is the name. */
@@ -114,7 +114,7 @@ const char *words_plural(uint64_t count);
 /* Sets the width of the terminal, for all paragraphs from now on. It is 80 until this is called. */
 void words_set_columns(unsigned columns);
 
-/* Sets what words_wrap() puts around commands from now on; at first, nothing. The texts are not copied. */
+/* Sets the strings that words_wrap() puts around commands. They default to "", and are not copied. */
 void words_set_command_style(const char *before, const char *after);
 
 /*
